@@ -9,4 +9,9 @@ target_link_libraries(real_process PUBLIC
   real_asio real_command_line)
 add_executable(plumbd ${main})
 target_link_libraries(plumbd PRIVATE real_process)
+# The allocator of glibc takes a sixth of a put's processor time. Sanitizers bring their own.
+find_library(JEMALLOC_LIBRARY jemalloc)
+if(JEMALLOC_LIBRARY AND NOT PLUMBLINE_SANITIZE)
+  target_link_libraries(plumbd PRIVATE ${JEMALLOC_LIBRARY})
+endif()
 set_target_properties(plumbd PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${plumbline_BINARY_DIR}/bin ENABLE_EXPORTS ON)

@@ -21,7 +21,7 @@ struct Machine::Written {
 };
 
 struct Machine::Store {
-  explicit Store(std::unique_ptr<storage::SqliteStore> opened)
+  explicit Store(std::shared_ptr<storage::SqliteStore> opened)
       : files(std::move(opened)), tables(files->database()) {}
 
   // Calls SQLite on a worker, when no other call does.
@@ -37,14 +37,14 @@ struct Machine::Store {
   // Ends the transaction, after these commands.
   Written write(const Position& position, const std::vector<Executed>& batch);
 
-  std::unique_ptr<storage::SqliteStore> files;
+  std::shared_ptr<storage::SqliteStore> files;
   Tables tables;
   bool writes = false;  // a transaction is open
   fiber::Mutex free;
 };
 
 Status Machine::open(Yield& yield) {
-  Result<std::unique_ptr<storage::SqliteStore>> opened = Errc::kCrashed;
+  Result<std::shared_ptr<storage::SqliteStore>> opened = Errc::kCrashed;
   world_.workers.run(yield, [&] { opened = storage::SqliteStore::open(world_, root_); });
   return use(yield, std::move(opened));
 }
@@ -66,7 +66,7 @@ Status Machine::load(Yield& yield, LogIndex index, machine::Snapshot& from) {
                                    std::to_string(index.value)};
 }
 
-Status Machine::use(Yield& yield, Result<std::unique_ptr<storage::SqliteStore>> opened) {
+Status Machine::use(Yield& yield, Result<std::shared_ptr<storage::SqliteStore>> opened) {
   if (!opened) return opened.error();
   store_ = std::make_shared<Store>(std::move(*opened));
   Result<Position> position = Errc::kCrashed;
@@ -161,11 +161,8 @@ void Machine::read(BytesView request, Answered done) {
 }
 
 Result<std::shared_ptr<machine::Capture>> Machine::capture(Yield& yield) {
-  Result<std::shared_ptr<machine::Capture>> captured = Errc::kCrashed;
-  store_->run(yield, world_, [&] {
-    const Status done = store_->files->take_over();
-    captured = done ? store_->files->capture() : done.error();
-  });
+  const fiber::Lock lock(store_->free, yield);
+  auto captured = store_->files->capture(yield);
   if (captured) durable_ = position_.applied;
   return captured;
 }

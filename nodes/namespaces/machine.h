@@ -58,7 +58,7 @@ class Machine final : public machine::Machine {
     Revision next;  // if it has changed something
   };
 
-  Status use(Yield& yield, Result<std::unique_ptr<storage::SqliteStore>> opened);
+  Status use(Yield& yield, Result<std::shared_ptr<storage::SqliteStore>> opened);
 
   World& world_;
   const std::string root_;

@@ -51,12 +51,13 @@ void Group::apply_loop(Yield& yield) {
   }
 }
 
+// One for each entry of the next batch; empty if the entry is no command.
 std::vector<Blob> Group::next_commands() const {
   std::vector<Blob> commands;
   const LogIndex end = std::min(last_to_apply(), applied_.plus(options_.apply_batch));
   for (LogIndex index = applied_.next(); index <= end; index = index.next()) {
     const raft::Entry& entry = core_->entry(index);
-    if (entry.kind == raft::EntryKind::kCommand) commands.push_back(entry.payload);
+    commands.push_back(entry.kind == raft::EntryKind::kCommand ? entry.payload : Blob());
   }
   return commands;
 }
@@ -65,11 +66,18 @@ std::vector<Blob> Group::next_commands() const {
 // answered, and seen by reads, after that.
 Status Group::apply_batch(Yield& yield) {
   const fiber::Lock lock(applying_, yield);
+  // A leader's snapshot may have replaced the next entries while this fiber was suspended.
+  if (applied_ < core_->base().index) return {};
   const bool at_once = !machine_->durable();
   std::vector<Applied> batch;
   LogIndex last = applied_;
-  if (!at_once) machine_->expect(yield, next_commands());
-  for (std::uint32_t i = 0; i < options_.apply_batch && last < last_to_apply(); ++i) {
+  std::size_t most = options_.apply_batch;
+  if (!at_once) {
+    const std::vector<Blob> commands = next_commands();
+    most = commands.size();
+    machine_->expect(yield, commands);
+  }
+  for (std::uint32_t i = 0; i < most && (!at_once || last < last_to_apply()); ++i) {
     // While the last command was applied a leader's snapshot may have taken the place of the next.
     if (last < core_->base().index) break;
     last = last.next();
@@ -95,7 +103,8 @@ Result<Group::Applied> Group::apply(Yield& yield, LogIndex index) {
     auto answer = machine_->apply(yield, index, applied.entry.payload.view());
     if (!answer) {
       const Error& why = answer.error();
-      return Error{why.code, "entry " + std::to_string(index.value) + ": " + why.detail};
+      return Error{why.code, "entry " + std::to_string(index.value) + ": " + why.detail,
+                   why.by_system};
     }
     applied.answer = std::move(*answer);
   }

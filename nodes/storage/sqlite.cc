@@ -4,11 +4,13 @@
 
 #include <utility>
 
+#include "nodes/storage/sqlite_pages.h"
+
 namespace plumbline::storage {
 namespace {
 
-// At the end of each page, for its hash (sqlite_vfs.cc).
-constexpr int kReservedBytes = 8;
+// Connections hold the locks that others wait for only for moments, unless their thread is stopped.
+constexpr int kLockWaitMilliseconds = 600'000;
 
 int bind(sqlite3_stmt* statement, int position, const SqlValue& value) {
   if (const auto* const number = std::get_if<std::int64_t>(&value)) {
@@ -38,26 +40,43 @@ void Sqlite::Closer::operator()(sqlite3_stmt* statement) const { sqlite3_finaliz
 
 Sqlite::~Sqlite() = default;
 
-Result<std::unique_ptr<Sqlite>> Sqlite::open(World& world, std::string path) {
-  std::unique_ptr<Sqlite> made(new Sqlite(world, std::move(path)));
+Status Sqlite::connect(int flags) {
   sqlite3* database = nullptr;
-  const int opened = sqlite3_open_v2(made->path_.c_str(), &database,
-                                     SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, made->vfs_.name());
-  made->database_.reset(database);
-  if (opened != SQLITE_OK) return made->status_of(opened, "open").error();
+  const int opened =
+      sqlite3_open_v2(path_.c_str(), &database, flags | SQLITE_OPEN_NOMUTEX, vfs_.name());
+  database_.reset(database);
+  if (opened != SQLITE_OK) return status_of(opened, "open");
   sqlite3_extended_result_codes(database, 1);
-  int reserved = kReservedBytes;
+  sqlite3_busy_timeout(database, kLockWaitMilliseconds);
+  // Only checkpoint() changes the database file. Before SQLite 3.51.3, a checkpoint beside a writer
+  // can also damage it.
+  sqlite3_wal_autocheckpoint(database, 0);
+  sqlite3_db_config(database, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
+  run("PRAGMA temp_store=MEMORY");
+  return status_;
+}
+
+Result<std::unique_ptr<Sqlite>> Sqlite::open_reader(World& world, const Sqlite& writer) {
+  std::unique_ptr<Sqlite> made(new Sqlite(world, writer.path_, &writer.vfs_));
+  if (const Status done = made->connect(SQLITE_OPEN_READONLY); !done) return done.error();
+  return made;
+}
+
+Result<std::unique_ptr<Sqlite>> Sqlite::open(World& world, std::string path) {
+  std::unique_ptr<Sqlite> made(new Sqlite(world, std::move(path), nullptr));
+  const Status opened = made->connect(SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE);
+  if (!opened) return opened.error();
+  sqlite3* const database = made->database_.get();
+  int reserved = kPageHashBytes;
   sqlite3_file_control(database, "main", SQLITE_FCNTL_RESERVE_BYTES, &reserved);
-  // The index of the log is in memory, because nobody else uses the database.
-  made->run("PRAGMA locking_mode=EXCLUSIVE");
   made->run("PRAGMA journal_mode=WAL");
   made->run("PRAGMA synchronous=NORMAL");
-  made->run("PRAGMA temp_store=MEMORY");
   // Nothing is written before a commit, which then reports a full disk.
   made->run("PRAGMA cache_spill=OFF");
-  made->run("PRAGMA wal_autocheckpoint=0");
-  // After a crash, nobody knows how much of the log is durable. It is left to the next start.
-  sqlite3_db_config(database, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
+  // This also opens the log of a new database.
+  made->run("PRAGMA page_count", {}, [&](const SqlRow& row) {
+    made->first_pages_ = static_cast<std::uint64_t>(row.number(0));
+  });
   sqlite3_wal_hook(
       database,
       [](void* self, sqlite3*, const char*, int pages) {
@@ -111,9 +130,7 @@ Status Sqlite::commit() {
 
 Status Sqlite::checkpoint() {
   if (!status_) return status_;
-  // The file of the log keeps its size. Of a file that is cut off, a loss of power may leave the
-  // first part, which would take the database back to earlier commits.
-  const int done = sqlite3_wal_checkpoint_v2(database_.get(), "main", SQLITE_CHECKPOINT_RESTART,
+  const int done = sqlite3_wal_checkpoint_v2(database_.get(), "main", SQLITE_CHECKPOINT_TRUNCATE,
                                              nullptr, nullptr);
   const Status status = status_of(done, "checkpoint");
   if (status) log_pages_ = 0;
@@ -126,6 +143,7 @@ Status Sqlite::status_of(int code, const char* what) {
   const int kind = code & 0xff;
   if (kind == SQLITE_OK || kind == SQLITE_DONE) return {};
   const std::string where = "SQLite database " + path_ + ": ";
+  if (problem && problem->code == Errc::kCorrupt) return *problem;
   if (problem) return Error{problem->code, where + problem->message(), true};
   const bool is_damaged = kind == SQLITE_CORRUPT || kind == SQLITE_NOTADB;
   const char* const reason = database_ ? sqlite3_errmsg(database_.get()) : sqlite3_errstr(code);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
@@ -46,7 +47,10 @@ class SqlRow {
 // An error is kept: from then on run() does nothing, and status() has the reason.
 class Sqlite {
  public:
+  // Opens the one connection that writes and checkpoints.
   static Result<std::unique_ptr<Sqlite>> open(World& world, std::string path);
+  // Opens a connection that reads what `writer` has committed, also while another thread uses that.
+  static Result<std::unique_ptr<Sqlite>> open_reader(World& world, const Sqlite& writer);
   ~Sqlite();
   Sqlite(const Sqlite&) = delete;
   Sqlite& operator=(const Sqlite&) = delete;
@@ -63,11 +67,15 @@ class Sqlite {
   // transaction has had no effect, and another one may begin.
   Status commit();
   // Makes all commits durable in the database file itself, which does not change until the next
-  // checkpoint. After kNoSpace, which is not kept, it can be repeated.
+  // checkpoint. After kNoSpace, which is not kept, it can be repeated. REQUIRES: no connection is
+  // in a transaction.
   Status checkpoint();
+  // Of the database, after the last commit.
+  std::uint64_t page_count() const { return std::max(first_pages_, vfs_.committed_pages()); }
   // Of commits since the last checkpoint.
   std::uint64_t log_pages() const { return log_pages_; }
   const std::string& path() const { return path_; }
+  PageFile& pages() { return vfs_.pages(); }
 
  private:
   struct Closer {
@@ -75,7 +83,9 @@ class Sqlite {
     void operator()(sqlite3_stmt* statement) const;
   };
 
-  Sqlite(World& world, std::string path) : path_(std::move(path)), vfs_(world, path_) {}
+  Sqlite(World& world, std::string path, const SqliteVfs* writer)
+      : path_(std::move(path)), vfs_(world, path_, writer) {}
+  Status connect(int flags);
   sqlite3_stmt* prepare(const char* sql);
   Status status_of(int code, const char* what);
 
@@ -84,6 +94,7 @@ class Sqlite {
   std::unique_ptr<sqlite3, Closer> database_;
   std::map<std::string_view, std::unique_ptr<sqlite3_stmt, Closer>> statements_;
   Status status_;
+  std::uint64_t first_pages_ = 0;  // when it was opened
   std::uint64_t log_pages_ = 0;
 };
 

@@ -1,43 +1,129 @@
 #include "nodes/storage/sqlite_pages.h"
 
+#include <algorithm>
+
 #include "nodes/base/hash.h"
 #include "nodes/base/little_endian.h"
+#include "nodes/fiber/fiber.h"
+#include "nodes/storage/states.h"
 
 namespace plumbline::storage {
 namespace {
 
-constexpr std::size_t kPageBytes = 4096;     // SQLite's default
-constexpr std::size_t kFrameHeadBytes = 24;  // before each page of the log
-constexpr std::size_t kHashedBytes = kPageBytes - sizeof(std::uint64_t);
+constexpr std::size_t kHashedBytes = kSqlitePageBytes - kPageHashBytes;
+// SQLite never writes the page at this offset, which it reserves for locks.
+constexpr std::uint64_t kLockPageOffset = 1 << 30;
 
-std::uint64_t hash_at(std::uint64_t offset, BytesView page) {
-  return hash_bytes(page.substr(0, kHashedBytes), offset);
+Result<std::unique_ptr<File>> create_without_name(Disk& disk, const std::string& path) {
+  auto file = disk.open(Yield::never(), path, OpenMode::kCreate);
+  // A crash may have left the name.
+  if (!file && file.error().code == Errc::kExists) {
+    file = disk.open(Yield::never(), path, OpenMode::kWrite);
+  }
+  if (!file) return file;
+  if (const Status removed = disk.remove(Yield::never(), path); !removed) return removed.error();
+  return file;
 }
 
 }  // namespace
 
-Bytes PageHashes::seal(std::uint64_t offset, BytesView bytes) {
-  Bytes sealed(bytes);
-  if (bytes.size() != kPageBytes) return sealed;
-  if (file_ == Of::kLog) log_[offset] = hash_bytes(bytes);
-  if (file_ == Of::kDatabase) store(sealed.data() + kHashedBytes, hash_at(offset, bytes));
-  return sealed;
+void seal_page(std::uint64_t offset, char* page) {
+  store(page + kHashedBytes, hash_bytes({page, kHashedBytes}, offset));
 }
 
-bool PageHashes::is_intact(std::uint64_t offset, BytesView bytes) {
-  if (file_ == Of::kLog && bytes.size() == kFrameHeadBytes + kPageBytes) {
-    // SQLite checks this page itself.
-    log_[offset + kFrameHeadBytes] = hash_bytes(bytes.substr(kFrameHeadBytes));
+Status check_pages(const std::string& path, std::uint64_t offset, BytesView pages) {
+  for (; !pages.empty(); pages.remove_prefix(kSqlitePageBytes), offset += kSqlitePageBytes) {
+    const std::uint64_t hash = hash_bytes(pages.substr(0, kHashedBytes), offset);
+    if (pages.size() >= kSqlitePageBytes &&
+        (offset == kLockPageOffset || number_at<std::uint64_t>(pages, kHashedBytes) == hash)) {
+      continue;
+    }
+    const std::string number = std::to_string(offset / kSqlitePageBytes + 1);
+    return Error{Errc::kCorrupt, "page " + number + " of " + path + " is damaged", true};
   }
-  if (bytes.size() != kPageBytes) return true;
-  if (file_ == Of::kLog) {
-    const auto known = log_.find(offset);
-    return known == log_.end() || known->second == hash_bytes(bytes);
+  return {};
+}
+
+Result<std::size_t> SqliteFile::read(std::uint64_t offset, std::span<char> into) {
+  const auto count = file_->read(Yield::never(), offset, into);
+  if (count) std::ranges::fill(into.subspan(*count), '\0');
+  return count;
+}
+
+Status SqliteFile::write(std::uint64_t offset, BytesView bytes) {
+  return file_->write(Yield::never(), offset, bytes);
+}
+
+Status SqliteFile::truncate(std::uint64_t size) { return file_->truncate(Yield::never(), size); }
+
+Status SqliteFile::sync() {
+  Status done = file_->sync(Yield::never());
+  if (done && !name_is_durable_) done = disk_.sync_directory(Yield::never(), parent_of(path_));
+  name_is_durable_ = done.ok();
+  return done;
+}
+
+Result<std::uint64_t> SqliteFile::size() { return file_->size(Yield::never()); }
+
+// SQLite reads parts of the header first, and the whole first page before it relies on them.
+Result<std::size_t> PageFile::read(std::uint64_t offset, std::span<char> into) {
+  const auto count = SqliteFile::read(offset, into);
+  if (!count || into.size() != kSqlitePageBytes || offset + *count == 0) return count;
+  const Status intact = check_pages(path_, offset, {into.data(), into.size()});
+  return intact ? count : intact.error();
+}
+
+Status PageFile::write(std::uint64_t offset, BytesView bytes) {
+  if (bytes.size() != kSqlitePageBytes) {
+    return Error{Errc::kCorrupt, path_ + " has pages of another size"};
   }
-  // SQLite may leave out a page that it has freed.
-  const bool was_written = bytes.find_first_not_of('\0') != bytes.npos;
-  return file_ == Of::kOther || !was_written ||
-         number_at<std::uint64_t>(bytes, kHashedBytes) == hash_at(offset, bytes);
+  for (const std::weak_ptr<Image>& weak : images_) {
+    const std::shared_ptr<Image> image = weak.lock();
+    if (Status kept = image ? keep_page(*image, offset) : Status(); !kept) return kept;
+  }
+  Bytes page(bytes);
+  seal_page(offset, page.data());
+  return SqliteFile::write(offset, page);
+}
+
+Status PageFile::keep_page(Image& image, std::uint64_t offset) {
+  if (offset >= image.bytes || image.places.contains(offset)) return {};
+  if (!image.old_pages) {
+    auto file = create_without_name(disk_, path_ + "-old");
+    if (!file) return file.error();
+    image.old_pages = std::move(*file);
+  }
+  Bytes page(kSqlitePageBytes, '\0');
+  if (const auto count = SqliteFile::read(offset, page); !count) return count.error();
+  const std::uint64_t place = image.places.size() * kSqlitePageBytes;
+  Status written = image.old_pages->write(Yield::never(), place, page);
+  if (written) image.places[offset] = place;
+  return written;
+}
+
+Result<std::shared_ptr<const PageFile::Image>> PageFile::make_image() {
+  const auto bytes = size();
+  if (!bytes) return bytes.error();
+  const auto image = std::make_shared<Image>();
+  image->bytes = *bytes;
+  std::erase_if(images_, [](const std::weak_ptr<Image>& one) { return one.expired(); });
+  images_.push_back(image);
+  return std::shared_ptr<const Image>(image);
+}
+
+Result<Bytes> PageFile::read_image(const Image& image, std::uint64_t offset, std::size_t most) {
+  const std::uint64_t end = offset + std::min<std::uint64_t>(most, image.bytes - offset);
+  const std::uint64_t first = offset - offset % kSqlitePageBytes;
+  Bytes pages((end - first + kSqlitePageBytes - 1) / kSqlitePageBytes * kSqlitePageBytes, '\0');
+  auto count = SqliteFile::read(first, pages);
+  const auto after = image.places.lower_bound(end);
+  for (auto old = image.places.lower_bound(first); count && old != after; ++old) {
+    count = image.old_pages->read(Yield::never(), old->second,
+                                  {&pages[old->first - first], kSqlitePageBytes});
+  }
+  if (!count) return count.error();
+  if (const Status intact = check_pages(path_, first, pages); !intact) return intact.error();
+  return pages.substr(offset - first, end - offset);
 }
 
 }  // namespace plumbline::storage

@@ -1,9 +1,9 @@
 #include "nodes/storage/sqlite_store.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "nodes/fiber/fiber.h"
+#include "nodes/storage/sqlite_pages.h"
 #include "nodes/storage/states.h"
 
 namespace plumbline::storage {
@@ -11,55 +11,6 @@ namespace {
 
 constexpr const char* kDatabase = "/state.db";
 constexpr std::size_t kCopiedAtOnce = 1 << 20;
-
-// A file that nobody changes, in a folder of its own. Both go with this.
-class SqliteCopy final : public machine::Capture {
- public:
-  SqliteCopy(World& world, std::string folder, std::uint64_t bytes)
-      : world_(world), folder_(std::move(folder)), bytes_(bytes) {}
-  ~SqliteCopy() override {
-    world_.workers.post(nullptr, [&disk = world_.disk, folder = std::move(folder_)] {
-      // What stays because of an error is removed at the next start.
-      static_cast<void>(remove_folder(Yield::never(), disk, folder));
-    });
-  }
-  SqliteCopy(const SqliteCopy&) = delete;
-  SqliteCopy& operator=(const SqliteCopy&) = delete;
-
-  bool is_checkpoint() const override { return true; }
-  std::uint64_t bytes() const override { return bytes_; }
-  Result<Bytes> read(Yield& yield, std::uint64_t offset, std::size_t most) override {
-    const auto file = world_.disk.open(yield, folder_ + kDatabase, OpenMode::kRead);
-    if (!file) return file.error();
-    Bytes bytes(std::min<std::uint64_t>(most, bytes_ - offset), '\0');
-    const auto count = (*file)->read(yield, offset, bytes);
-    if (!count) return count.error();
-    if (*count == bytes.size()) return bytes;
-    return Error{Errc::kCorrupt, folder_ + kDatabase + " is too short"};
-  }
-
- private:
-  World& world_;
-  std::string folder_;
-  const std::uint64_t bytes_;
-};
-
-Result<std::uint64_t> copy_file(Disk& disk, const std::string& from, const std::string& to) {
-  const auto source = disk.open(Yield::never(), from, OpenMode::kRead);
-  if (!source) return source.error();
-  const auto target = disk.open(Yield::never(), to, OpenMode::kCreate);
-  if (!target) return target.error();
-  Bytes piece(kCopiedAtOnce, '\0');
-  for (std::uint64_t done = 0;;) {
-    const auto count = (*source)->read(Yield::never(), done, piece);
-    if (!count) return count.error();
-    if (*count == 0) return done;
-    const Status written =
-        (*target)->write(Yield::never(), done, BytesView(piece).substr(0, *count));
-    if (!written) return written.error();
-    done += *count;
-  }
-}
 
 // A folder counts once it has this file.
 Status mark_complete(Yield& yield, Disk& disk, const std::string& path) {
@@ -70,17 +21,47 @@ Status mark_complete(Yield& yield, Disk& disk, const std::string& path) {
 Status write_database(Yield& yield, Disk& disk, const std::string& path, machine::Snapshot& from) {
   const auto file = disk.open(yield, path + kDatabase, OpenMode::kCreate);
   if (!file) return file.error();
+  Bytes pages;
   for (std::uint64_t done = 0; done < from.bytes();) {
-    const auto piece = from.read(yield, done, kCopiedAtOnce);
+    const auto piece = from.read(yield, done + pages.size(), kCopiedAtOnce - pages.size());
     if (!piece) return piece.error();
-    if (Status written = (*file)->write(yield, done, *piece); !written) return written;
-    done += piece->size();
+    pages += *piece;
+    if (pages.size() < kCopiedAtOnce && done + pages.size() < from.bytes()) continue;
+    if (Status intact = check_pages("the database", done, pages); !intact) return intact;
+    if (Status written = (*file)->write(yield, done, pages); !written) return written;
+    done += pages.size();
+    pages.clear();
   }
   if (Status synced = (*file)->sync(yield); !synced) return synced;
   return mark_complete(yield, disk, path);
 }
 
 }  // namespace
+
+class SqliteStore::Captured final : public machine::Capture {
+ public:
+  Captured(std::shared_ptr<SqliteStore> store, std::shared_ptr<const PageFile::Image> image)
+      : store_(std::move(store)), image_(std::move(image)) {}
+
+  bool is_checkpoint() const override { return true; }
+  std::uint64_t bytes() const override { return image_->bytes; }
+  Result<Bytes> read(Yield& yield, std::uint64_t offset, std::size_t most) override {
+    Result<Bytes> bytes = Errc::kCrashed;
+    store_->run_as_reader(yield, [&](Reader&) {
+      bytes = store_->database_->pages().read_image(*image_, offset, most);
+    });
+    return bytes;
+  }
+
+ private:
+  std::shared_ptr<SqliteStore> store_;
+  std::shared_ptr<const PageFile::Image> image_;
+};
+
+SqliteStore::SqliteStore(World& world, std::string root, std::uint64_t state)
+    : world_(world), root_(std::move(root)), state_(state) {
+  for (Reader& reader : readers_) idle_readers_.push(&reader);
+}
 
 Status SqliteStore::open_database() {
   auto database = Sqlite::open(world_, state_path(root_, state_) + kDatabase);
@@ -89,21 +70,21 @@ Status SqliteStore::open_database() {
   return {};
 }
 
-Result<std::unique_ptr<SqliteStore>> SqliteStore::open(World& world, const std::string& root) {
+Result<std::shared_ptr<SqliteStore>> SqliteStore::open(World& world, const std::string& root) {
   const auto state = newest_state(Yield::never(), world.disk, root);
   if (!state) return state.error();
   if (*state == 0) return create(world, root);
-  std::unique_ptr<SqliteStore> store(new SqliteStore(world, root, *state));
+  std::shared_ptr<SqliteStore> store(new SqliteStore(world, root, *state));
   if (const Status opened = store->open_database(); !opened) return opened.error();
   const Status cleaned = remove_others(Yield::never(), world.disk, root, *state, Others::kAll);
   if (!cleaned) return cleaned.error();
   return store;
 }
 
-Result<std::unique_ptr<SqliteStore>> SqliteStore::create(World& world, const std::string& root) {
+Result<std::shared_ptr<SqliteStore>> SqliteStore::create(World& world, const std::string& root) {
   const auto state = add_state(Yield::never(), world.disk, root);
   if (!state) return state.error();
-  std::unique_ptr<SqliteStore> store(new SqliteStore(world, root, *state));
+  std::shared_ptr<SqliteStore> store(new SqliteStore(world, root, *state));
   Status done = store->open_database();
   if (done) done = mark_complete(Yield::never(), world.disk, state_path(root, *state));
   if (done) done = remove_others(Yield::never(), world.disk, root, *state, Others::kEarlier);
@@ -111,13 +92,13 @@ Result<std::unique_ptr<SqliteStore>> SqliteStore::create(World& world, const std
   return store;
 }
 
-Result<std::unique_ptr<SqliteStore>> SqliteStore::load(Yield& yield, World& world,
+Result<std::shared_ptr<SqliteStore>> SqliteStore::load(Yield& yield, World& world,
                                                        const std::string& root,
                                                        machine::Snapshot& from) {
   const auto state = add_state(yield, world.disk, root);
   if (!state) return state.error();
   const std::string path = state_path(root, *state);
-  std::unique_ptr<SqliteStore> store(new SqliteStore(world, root, *state));
+  std::shared_ptr<SqliteStore> store(new SqliteStore(world, root, *state));
   store->waits_to_take_over_ = true;
   Status done = mark_loaded(yield, world.disk, path);
   if (done) done = write_database(yield, world.disk, path, from);
@@ -137,6 +118,7 @@ Status SqliteStore::take_over() {
 }
 
 SqliteStore::~SqliteStore() {
+  readers_ = {};
   database_.reset();
   if (!waits_to_take_over_) return;
   world_.workers.post(nullptr, [&disk = world_.disk, path = state_path(root_, state_)] {
@@ -144,16 +126,60 @@ SqliteStore::~SqliteStore() {
   });
 }
 
-Result<std::shared_ptr<machine::Capture>> SqliteStore::capture() {
-  if (const Status done = database_->checkpoint(); !done) return done.error();
-  std::string folder = state_path(root_, state_) + "." + std::to_string(++captures_);
-  const Status made = world_.disk.make_directory(Yield::never(), folder);
-  if (!made) return made.error();
-  const auto bytes = copy_file(world_.disk, database_->path(), folder + kDatabase);
-  // Removes the folder also after an error.
-  const auto copy = std::make_shared<SqliteCopy>(world_, std::move(folder), bytes ? *bytes : 0);
-  if (!bytes) return bytes.error();
-  return std::shared_ptr<machine::Capture>(copy);
+Status SqliteStore::write(Yield& yield, const std::function<Status()>& call) {
+  const fiber::Lock lock(writing_, yield);
+  Status done;
+  world_.workers.run(yield, [&] { done = call(); });
+  sizes_ = {database_->page_count(), database_->log_pages()};
+  return done;
+}
+
+void SqliteStore::run_as_reader(Yield& yield, const std::function<void(Reader&)>& call) {
+  Reader* const reader = *idle_readers_.pop(yield);
+  world_.workers.run(yield, [&] { call(*reader); });
+  idle_readers_.push(reader);
+}
+
+void SqliteStore::run_alone(Yield& yield, UniqueFunction<void()> call) {
+  const fiber::Lock lock(writing_, yield);
+  for (std::size_t i = 0; i < kReaders; ++i) idle_readers_.pop(yield);
+  world_.workers.run(yield, std::move(call));
+  sizes_.log_pages = database_->log_pages();
+  for (Reader& reader : readers_) idle_readers_.push(&reader);
+}
+
+Status SqliteStore::read(Yield& yield, const std::function<void(Sqlite&)>& view) {
+  Status done;
+  run_as_reader(yield, [&](Reader& reader) {
+    auto open = reader ? std::exchange(reader, nullptr) : Sqlite::open_reader(world_, *database_);
+    if (!open) {
+      done = open.error();
+      return;
+    }
+    (*open)->run("BEGIN");
+    view(**open);
+    done = (*open)->commit();
+    // A connection that has failed is closed, which ends its transaction.
+    if (done) reader = std::move(*open);
+  });
+  return done;
+}
+
+Status SqliteStore::checkpoint(Yield& yield) {
+  Status done;
+  run_alone(yield, [&] { done = database_->checkpoint(); });
+  return done;
+}
+
+Result<std::shared_ptr<machine::Capture>> SqliteStore::capture(Yield& yield) {
+  Result<std::shared_ptr<const PageFile::Image>> image = Errc::kCrashed;
+  run_alone(yield, [&] {
+    Status done = take_over();
+    if (done) done = database_->checkpoint();
+    image = done ? database_->pages().make_image() : done.error();
+  });
+  if (!image) return image.error();
+  return std::shared_ptr<machine::Capture>(std::make_shared<Captured>(shared_from_this(), *image));
 }
 
 }  // namespace plumbline::storage

@@ -1,9 +1,13 @@
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
+#include "nodes/fiber/sync.h"
 #include "nodes/machine/machine.h"
 #include "nodes/storage/sqlite.h"
 #include "nodes/world/world.h"
@@ -13,16 +17,17 @@ namespace plumbline::storage {
 // The SQLite database of a state machine: `<root>/<number>/state.db`. One that was received from a
 // leader lies beside it, and replaces it later. Nothing else may be in `root`.
 //
-// Functions without a Yield block the thread for the disk.
-class SqliteStore {
+// Functions without a Yield block the thread for the disk. The others use SQLite on workers: one
+// connection writes while others read, and a checkpoint runs alone.
+class SqliteStore : public std::enable_shared_from_this<SqliteStore> {
  public:
   // Opens the database in `root`, or makes an empty one. Errors: kCorrupt when it is damaged.
-  static Result<std::unique_ptr<SqliteStore>> open(World& world, const std::string& root);
+  static Result<std::shared_ptr<SqliteStore>> open(World& world, const std::string& root);
   // Replaces the database in `root` by an empty one.
-  static Result<std::unique_ptr<SqliteStore>> create(World& world, const std::string& root);
+  static Result<std::shared_ptr<SqliteStore>> create(World& world, const std::string& root);
   // Writes what capture() has returned elsewhere, durably, beside the database in `root`. Errors:
-  // those of `from`; kCorrupt when it is no database.
-  static Result<std::unique_ptr<SqliteStore>> load(Yield& yield, World& world,
+  // those of `from`; kCorrupt when it is no database, or a page is damaged.
+  static Result<std::shared_ptr<SqliteStore>> load(Yield& yield, World& world,
                                                    const std::string& root,
                                                    machine::Snapshot& from);
   // Makes a loaded database the one that open() finds, durably. Otherwise nothing is left of it
@@ -32,20 +37,43 @@ class SqliteStore {
   SqliteStore(const SqliteStore&) = delete;
   SqliteStore& operator=(const SqliteStore&) = delete;
 
+  // The connection that writes. Use it inside write().
   Sqlite& database() { return *database_; }
-  // A copy of the database file, after a checkpoint. REQUIRES: no transaction is open.
-  Result<std::shared_ptr<machine::Capture>> capture();
+  // REQUIRES: `call` leaves no transaction open.
+  Status write(Yield& yield, const std::function<Status()>& call);
+  // Shows the last commit to `view`, in one transaction. After an error, what `view` has found does
+  // not count.
+  Status read(Yield& yield, const std::function<void(Sqlite&)>& view);
+  Status checkpoint(Yield& yield);
+  // The database file after take_over() and a checkpoint. Later commits do not change the capture.
+  Result<std::shared_ptr<machine::Capture>> capture(Yield& yield);
+
+  struct Sizes {
+    std::uint64_t pages = 0;
+    std::uint64_t log_pages = 0;  // of commits since the last checkpoint
+  };
+  // After the last write() or checkpoint. For the event loop.
+  const Sizes& sizes() const { return sizes_; }
 
  private:
-  SqliteStore(World& world, std::string root, std::uint64_t state)
-      : world_(world), root_(std::move(root)), state_(state) {}
+  class Captured;
+  // With the writer, they occupy all threads that a real process has for such calls.
+  static constexpr std::size_t kReaders = 3;
+  using Reader = std::unique_ptr<Sqlite>;  // opened at its first use
+
+  SqliteStore(World& world, std::string root, std::uint64_t state);
+  void run_as_reader(Yield& yield, const std::function<void(Reader&)>& call);
+  void run_alone(Yield& yield, UniqueFunction<void()> call);
   Status open_database();
 
   World& world_;
   const std::string root_;
   const std::uint64_t state_;  // the number of its folder
   std::unique_ptr<Sqlite> database_;
-  std::uint64_t captures_ = 0;
+  Sizes sizes_;
+  fiber::Mutex writing_;
+  std::array<Reader, kReaders> readers_;
+  fiber::Channel<Reader*> idle_readers_;
   bool waits_to_take_over_ = false;
 };
 

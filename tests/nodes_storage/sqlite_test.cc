@@ -28,9 +28,10 @@ TEST(SqliteStore, ACaptureKeepsItsStateAndReplacesAnother) {
     const auto store = SqliteStore::open(world, "db");
     if (!expect_ok(store)) return;
     add_number((*store)->database(), 1);
-    const auto captured = (*store)->capture();
+    const auto captured = (*store)->capture(yield);
     if (!expect_ok(captured)) return;
     add_number((*store)->database(), 2);
+    expect_ok((*store)->checkpoint(yield));
     const auto loaded = SqliteStore::load(yield, world, "db", **captured);
     if (!expect_ok(loaded)) return;
     expect_eq(numbers((*loaded)->database()), Numbers{1});
@@ -48,13 +49,65 @@ TEST(SqliteStore, WhatWasLoadedForNothingIsForgotten) {
   EXPECT_TRUE(one.run([](Yield& yield, World& world) {
     const auto store = SqliteStore::open(world, "db");
     if (!expect_ok(store)) return;
-    const auto captured = (*store)->capture();
+    const auto captured = (*store)->capture(yield);
     add_number((*store)->database(), 1);
     expect_ok(SqliteStore::load(yield, world, "db", **captured));
   }));
   EXPECT_TRUE(one.run([](Yield&, World& world) {
     const auto store = SqliteStore::open(world, "db");
     if (expect_ok(store)) expect_eq(numbers((*store)->database()), Numbers{1});
+  }));
+}
+
+TEST(SqliteStore, ADamagedPageIsNeitherSentNorLoaded) {
+  OneEngine one;
+  EXPECT_TRUE(one.run([](Yield& yield, World& world) {
+    const auto store = *SqliteStore::open(world, "db");
+    add_number(store->database(), 1);
+    const auto captured = *store->capture(yield);
+    Bytes bytes = *machine::read_all(yield, *captured);
+    expect_eq(*captured->read(yield, 4'090, 20), bytes.substr(4'090, 20));
+    bytes[5'000] ^= 1;
+    expect_eq(SqliteStore::load(yield, world, "db", *machine::copied(bytes)).error().message(),
+              "page 2 of the database is damaged");
+    const auto file = world.disk.open(yield, "db/1/state.db", OpenMode::kWrite);
+    expect_ok((*file)->write(yield, 4'096, Bytes(4'096, '\0')));
+    expect_eq(machine::read_all(yield, *captured).error().message(),
+              "page 2 of db/1/state.db is damaged");
+  }));
+}
+
+// R-plum-4, R-plum-62
+TEST(Sqlite, AReaderKeepsItsCommitWhileTheWriterContinues) {
+  OneEngine one;
+  EXPECT_TRUE(one.run([](Yield&, World& world) {
+    const auto writer = std::move(*Sqlite::open(world, "a.db"));
+    add_number(*writer, 1);
+    const auto reader = std::move(*Sqlite::open_reader(world, *writer));
+    writer->run("BEGIN");
+    add_number(*writer, 2);
+    reader->run("BEGIN");
+    expect_eq(numbers(*reader), Numbers{1});
+    expect_ok(writer->commit());
+    expect_eq(numbers(*reader), Numbers{1});
+    expect_ok(reader->commit());
+    expect_eq(numbers(*reader), Numbers{1, 2});
+    expect_ok(writer->checkpoint());
+    add_number(*writer, 3);
+    expect_eq(numbers(*reader), Numbers{1, 2, 3});
+  }));
+}
+
+TEST(Sqlite, DamageToALogThatWasCopiedTakesNoCommitBack) {
+  OneEngine one;
+  EXPECT_TRUE(one.run([](Yield& yield, World& world) {
+    auto database = std::move(*Sqlite::open(world, "a.db"));
+    for (std::int64_t number = 0; number < 6; ++number) add_number(*database, number);
+    expect_ok(database->checkpoint());
+    database.reset();
+    const auto log = std::move(*world.disk.open(yield, "a.db-wal", OpenMode::kWrite));
+    expect_ok(log->write(yield, *log->size(yield) / 2, "?"));
+    expect_eq(numbers(**Sqlite::open(world, "a.db")), Numbers{0, 1, 2, 3, 4, 5});
   }));
 }
 
@@ -106,7 +159,8 @@ TEST(Sqlite, ADamagedPageIsAnErrorThatNamesIt) {
       const Status& status = (*database)->status();
       expect_eq(status.ok(), false);
       expect_eq(status.error().code == Errc::kCorrupt, true);
-      expect_eq(status.error().detail.find(file + ", page at byte ") != std::string::npos, true);
+      expect_eq(status.error().detail.find(" of " + file + " is damaged") != std::string::npos,
+                true);
     }));
   }
 }

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+
+#include "nodes/storage/sqlite_pages.h"
+
+namespace plumbline::storage {
+
+// SQLite's write-ahead log: a header, and then frames, each a head and a page
+// (https://sqlite.org/fileformat.html#the_write_ahead_log).
+//
+// Pages get their hashes here already. SQLite checks the log only when it opens the database, and
+// the program `sqlite3` copies the log into the database when it closes that.
+//
+// REQUIRES: SQLite empties the log before its first commit, and writes frames only in commits.
+class WalFile final : public SqliteFile {
+ public:
+  using SqliteFile::SqliteFile;
+  Result<std::size_t> read(std::uint64_t offset, std::span<char> into) override;
+  // The frames of a small commit reach the disk in one call.
+  Status write(std::uint64_t offset, BytesView bytes) override;
+  // Empties the log, durably.
+  Status truncate(std::uint64_t size) override;
+  std::uint32_t committed_pages() const { return committed_pages_; }
+
+ private:
+  // A place between two frames, with SQLite's checksum of all before it.
+  struct End {
+    std::uint64_t offset = 0;
+    std::uint32_t first = 0;
+    std::uint32_t second = 0;
+
+    void add_to_sum(BytesView bytes);
+  };
+
+  Status finish_frame();
+
+  std::uint64_t salt_ = 0;  // distinguishes frames from those of earlier logs in this file
+  End committed_;
+  std::uint32_t committed_pages_ = 0;  // of the database
+  End end_;
+  Bytes unwritten_;
+};
+
+}  // namespace plumbline::storage

@@ -1,1 +1,2 @@
 plumbline_messages(network_controller commands)
+plumbline_messages(network_controller_kv kv)

@@ -8,10 +8,13 @@ const char* reason(int status) {
     case 200: return "OK";
     case 204: return "No Content";
     case 400: return "Bad Request";
+    case 401: return "Unauthorized";
     case 403: return "Forbidden";
     case 404: return "Not Found";
     case 405: return "Method Not Allowed";
     case 409: return "Conflict";
+    case 410: return "Gone";
+    case 412: return "Precondition Failed";
     case 413: return "Content Too Large";
     case 429: return "Too Many Requests";
     case 431: return "Request Header Fields Too Large";
@@ -37,7 +40,11 @@ Bytes encode(const Response& response, const std::string& method, bool last) {
   add("connection", last ? "close" : "keep-alive");
   if (response.status != 204) {
     add("content-type", response.content_type);
-    if (!response.stream) add("content-length", std::to_string(response.body.size()));
+    if (response.chunks) {
+      add("transfer-encoding", "chunked");
+    } else if (!response.stream) {
+      add("content-length", std::to_string(response.body.size()));
+    }
   }
   bytes += "\r\n";
   if (response.status != 204 && method != "HEAD") bytes += response.body;

@@ -32,6 +32,7 @@ struct Request {
   std::vector<std::string> arguments;
   // The client wants to send further requests on this connection.
   bool keep_alive = true;
+  bool takes_chunks = true;  // not in HTTP/1.0
 };
 
 // Sends further bytes of a body. False when the client is gone.
@@ -44,6 +45,9 @@ struct Response {
   Headers headers;  // further ones
   // Instead of `body`: called once to write a body of any length. The connection ends after it.
   std::function<void(Yield&, WriteBody)> stream = {};
+  // The same for a body that has an end. It is sent in chunks, so the connection stays open. If the
+  // function returns false, the connection ends, and the client sees that the body is incomplete.
+  std::function<bool(Yield&, WriteBody)> chunks = {};
 };
 
 // The answer to `request` as bytes. After an answer with `last`, the server closes the connection.

@@ -77,7 +77,8 @@ void RequestReader::parse_head(BytesView head) {
   request_ = {.method = std::string(message.method_string()),
               .path = std::string(target.substr(0, path_size)),
               .query = std::string(target.substr(std::min(path_size + 1, target.size()))),
-              .keep_alive = message.keep_alive()};
+              .keep_alive = message.keep_alive(),
+              .takes_chunks = message.version() > 10};
   for (const auto& field : message) {
     request_.headers.emplace_back(lower_case(field.name_string()), std::string(field.value()));
   }

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "network/http1/path.h"
+#include "nodes/base/hex.h"
 #include "nodes/world/time_limit.h"
 
 namespace plumbline::http1 {
@@ -74,10 +75,17 @@ void Server::answer_all(Yield& yield, Client& client, BytesView received) {
   for (bool last = false; !last;) {
     if (std::optional<Request> request = reader.next()) {
       Response response = answer(yield, *request);
+      if (response.chunks && !request->takes_chunks) {
+        response.stream = std::exchange(response.chunks, {});
+      }
+      head_end.reset();
       last = !request->keep_alive || response.stream;
       if (!write(yield, client, encode(response, request->method, last))) return;
       if (response.stream && request->method != "HEAD") {
         response.stream(yield, [&](BytesView bytes) { return write(yield, client, bytes); });
+      }
+      if (response.chunks && request->method != "HEAD") {
+        last = !write_chunks(yield, client, response) || last;
       }
     } else if (reader.error() != 0) {
       last = true;
@@ -117,6 +125,16 @@ bool Server::write(Yield& yield, Client& client, BytesView bytes) {
   }
   if (client.place) client.place->set_unread(0);
   return is_open;
+}
+
+bool Server::write_chunks(Yield& yield, Client& client, const Response& response) {
+  const auto write_chunk = [&](BytesView bytes) {
+    if (bytes.empty()) return true;  // such a chunk would end the body
+    Bytes chunk = hex16(bytes.size());
+    chunk.erase(0, chunk.find_first_not_of('0'));
+    return write(yield, client, chunk.append("\r\n").append(bytes).append("\r\n"));
+  };
+  return response.chunks(yield, write_chunk) && write(yield, client, "0\r\n\r\n");
 }
 
 Response Server::answer(Yield& yield, Request& request) {

@@ -57,6 +57,7 @@ class Server {
   // Empty when the client has finished writing, or the connection has broken.
   Bytes read(Yield& yield, Stream& stream, Instant end);
   bool write(Yield& yield, Client& client, BytesView bytes);
+  bool write_chunks(Yield& yield, Client& client, const Response& response);
 
   World& world_;
   Limits limits_;

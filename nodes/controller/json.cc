@@ -1,5 +1,7 @@
 #include "nodes/controller/json.h"
 
+#include <algorithm>
+#include <limits>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
@@ -9,97 +11,237 @@
 namespace plumbline::controller {
 namespace {
 
+using namespaces::Item;
 using namespaces::Type;
 using namespaces::Value;
-using namespaces::Write;
 using nlohmann::json;
 
-// Of a value within a list of items. What lies deeper has no meaning, and could take much memory.
-constexpr int kDepthMax = 3;
+constexpr std::size_t kPartsMax = 8 * namespaces::kItemsMax;
+constexpr std::size_t kRightsMax = 1000;
+constexpr std::int64_t kIntMax = std::numeric_limits<std::int64_t>::max();
 
-Error malformed(std::string why) { return {Errc::kInvalid, std::move(why)}; }
-
-json parse(BytesView text) {
-  const auto keep = [](int depth, json::parse_event_t, json&) { return depth <= kDepthMax; };
-  return json::parse(text, keep, /*allow_exceptions=*/false);
-}
-
-// None: there is no such member, or it is no text.
-std::optional<std::string> text_in(const json& object, const char* name) {
-  const auto member = object.find(name);
-  if (member == object.end() || !member->is_string()) return std::nullopt;
-  return member->get<std::string>();
-}
-
-Result<Value> value_in(const json& object) {
-  std::optional<std::string> text = text_in(object, "value");
-  if (!text)
-    return malformed("value required, as a JSON string: {\"value\": \"100\", \"type\": \"int\"}");
-  if (!object.contains("type")) return Value{Type::kString, std::move(*text)};
-  const std::optional<std::string> name = text_in(object, "type");
-  const std::optional<Type> type = namespaces::type_of(name.value_or(""));
-  if (!type) {
-    return malformed("invalid type " + name.value_or("") +
-                     "; use string, int, double, bool or bytes");
+// Takes the members out of one object, and keeps the first problem.
+class Members {
+ public:
+  explicit Members(json object) : object_(std::move(object)) {
+    if (!object_.is_object()) fail("expected a JSON object in UTF-8");
   }
-  if (*type != Type::kBytes) return Value{*type, std::move(*text)};
+
+  void fail(std::string why) {
+    if (problem_.empty()) problem_ = std::move(why);
+  }
+  std::optional<std::string> text(const char* name) {
+    json member = take(name, &json::is_string, "a JSON string, in quotes");
+    if (member.is_null()) return std::nullopt;
+    return std::move(member.get_ref<std::string&>());
+  }
+  bool flag(const char* name) { return take(name, &json::is_boolean, "true or false") == true; }
+  json list(const char* name) { return take(name, &json::is_array, "a list"); }
+  std::optional<std::int64_t> number(const char* name, std::int64_t least,
+                                     std::int64_t most = kIntMax) {
+    const json member = take(name, &json::is_number_integer, "a whole number of 64 bits");
+    if (member.is_null()) return std::nullopt;
+    const auto value = member.get<std::int64_t>();
+    const bool overflows = member.is_number_unsigned() && value < 0;
+    if (!overflows && least <= value && value <= most) return value;
+    fail(name + (" must be from " + std::to_string(least) + " to " + std::to_string(most)));
+    return std::nullopt;
+  }
+  std::optional<Revision> revision(const char* name) {
+    const auto value = number(name, 0);
+    return value ? std::optional(Revision(static_cast<std::uint64_t>(*value))) : std::nullopt;
+  }
+  void ignore(const char* name) {
+    if (object_.is_object()) object_.erase(name);
+  }
+
+  // Other members are refused: otherwise a mistyped condition would be no condition.
+  template <class T>
+  Result<T> finish(T result) {
+    if (problem_.empty() && !object_.empty()) {
+      fail("unexpected member " + quote(object_.begin().key().substr(0, 100)) +
+           "; see /openapi.json");
+    }
+    if (problem_.empty()) return result;
+    return Error{Errc::kInvalid, problem_};
+  }
+
+ private:
+  // Null if there is none.
+  json take(const char* name, bool (json::*has_kind)() const, const char* kind) {
+    const auto found = object_.find(name);
+    if (found == object_.end()) return {};
+    json member = std::move(*found);
+    object_.erase(found);
+    if ((member.*has_kind)()) return member;
+    fail(std::string(name) + " must be " + kind);
+    return {};
+  }
+
+  json object_;
+  std::string problem_;
+};
+
+Members parse_body(BytesView text) {
+  return Members(text.empty() ? json::object()
+                              : json::parse(text, nullptr, /*allow_exceptions=*/false));
+}
+
+Value take_value(Members& members) {
+  std::optional<std::string> text = members.text("value");
+  const std::string name = members.text("type").value_or("");
+  const std::optional<Type> type = name.empty() ? Type::kString : namespaces::type_of(name);
+  if (!text) members.fail(R"(value required: {"value": "100", "type": "int"})");
+  if (!type)
+    members.fail("invalid type " + name.substr(0, 100) +
+                 "; use string, int, double, bool or bytes");
+  if (!text || !type) return {};
+  if (*type != Type::kBytes) return {*type, std::move(*text)};
   std::optional<Bytes> bytes = decode_base64(*text);
-  if (!bytes || encode_base64(*bytes) != *text) {
-    return malformed("the value is no Base64, as aGVsbG8= for hello");
+  if (bytes && encode_base64(*bytes) == *text) return {Type::kBytes, std::move(*bytes)};
+  members.fail("the value is no Base64, as aGVsbG8= for hello");
+  return {};
+}
+
+Item take_conditions(Members& members) {
+  return {.if_revision = members.revision("ifRevision"), .expected = members.text("expected")};
+}
+
+Item take_put(Members& members) {
+  Item item = take_conditions(members);
+  item.value = take_value(members);
+  const auto ttl = members.number("ttl", 1, namespaces::kTtlMsMax / 1000);
+  const auto ttl_ms = members.number("ttlMs", 1, namespaces::kTtlMsMax);
+  if (ttl && ttl_ms) members.fail("send ttl or ttlMs, not both");
+  item.ttl_ms = ttl ? *ttl * 1000 : ttl_ms.value_or(0);
+  // A client may send back what it has read.
+  for (const char* const name : {"namespace", "key", "updatedAt", "revision"}) members.ignore(name);
+  return item;
+}
+
+Item take_item(Members& members) {
+  std::string key = members.text("key").value_or("");
+  if (key.empty()) members.fail("key required");
+  Item item = members.flag("delete") ? take_conditions(members) : take_put(members);
+  item.key = std::move(key);
+  return item;
+}
+
+access::Permission take_permission(Members& members) {
+  const auto space = members.text("namespace");
+  const auto prefix = members.text("prefix");
+  if (space.has_value() == prefix.has_value()) members.fail("send either namespace or prefix");
+  const std::string name = space.value_or(prefix.value_or(""));
+  const auto problem = namespaces::problem_of_name("namespace", name);
+  if (problem && prefix != "") members.fail(problem->text);
+  return {space ? KeyRange{.key = name} : namespaces::names_with(name), members.flag("read"),
+          members.flag("write")};
+}
+
+// A list of at least one object.
+template <class T>
+std::vector<T> take_all(Members& members, const char* name, T (*take_one)(Members&)) {
+  std::vector<T> all;
+  for (json& object : members.list(name)) {
+    Members inner(std::move(object));
+    Result<T> one = inner.finish(take_one(inner));
+    if (!one) {
+      members.fail("item " + std::to_string(all.size() + 1) + ": " + one.error().detail);
+      break;
+    }
+    all.push_back(std::move(*one));
   }
-  return Value{Type::kBytes, std::move(*bytes)};
+  if (all.empty()) members.fail(std::string(name) + " required: a list with at least one object");
+  return all;
 }
 
 }  // namespace
 
-Result<Value> value_from_json(BytesView text) {
-  const json object = parse(text);
-  if (!object.is_object()) return malformed("the body is no JSON object");
-  return value_in(object);
+Result<Item> put_from_json(BytesView text) {
+  Members members = parse_body(text);
+  return members.finish(take_put(members));
 }
 
-Result<std::vector<Write>> items_from_json(BytesView text) {
-  const json object = parse(text);
-  if (!object.is_object()) return malformed("the body is no JSON object");
-  const auto items = object.find("items");
-  if (items == object.end() || !items->is_array() || items->empty()) {
-    return malformed("items required: {\"items\": [{\"key\": \"a\", \"value\": \"1\"}]}");
+Result<Item> delete_from_json(BytesView text) {
+  Members members = parse_body(text);
+  return members.finish(take_conditions(members));
+}
+
+Result<Item> increment_from_json(BytesView text) {
+  Members members = parse_body(text);
+  Item item = take_conditions(members);
+  item.delta = members.number("delta", -kIntMax - 1).value_or(1);
+  return members.finish(std::move(item));
+}
+
+Result<Item> restore_from_json(BytesView text) {
+  Members members = parse_body(text);
+  Item item = take_conditions(members);
+  item.restore = members.revision("revision");
+  if (!item.restore) members.fail(R"(revision required: {"revision": 7})");
+  return members.finish(std::move(item));
+}
+
+Result<std::vector<Item>> items_from_json(BytesView text) {
+  Members members = parse_body(text);
+  return members.finish(take_all(members, "items", take_item));
+}
+
+Result<access::Token> token_from_json(BytesView text) {
+  Members members = parse_body(text);
+  const std::string secret = members.text("secret").value_or("");
+  if (const auto problem = access::problem_of_secret(secret)) members.fail(*problem);
+  access::Token token{.digest = access::digest_of(secret),
+                      .permissions = take_all(members, "rights", take_permission)};
+  if (token.permissions.size() > kRightsMax) {
+    members.fail("a token has at most " + std::to_string(kRightsMax) + " rights; use a prefix");
   }
-  std::vector<Write> writes;
-  for (const json& item : *items) {
-    const std::string where = "item " + std::to_string(writes.size() + 1) + ": ";
-    if (!item.is_object()) return malformed(where + "it is no JSON object");
-    std::optional<std::string> key = text_in(item, "key");
-    if (!key || key->empty()) return malformed(where + "key required");
-    Result<Value> value = value_in(item);
-    if (!value) return malformed(where + value.error().detail);
-    writes.push_back({std::move(*key), std::move(*value)});
+  return members.finish(std::move(token));
+}
+
+bool has_too_many_parts(BytesView text) {
+  if (text.size() <= kPartsMax) return false;
+  std::size_t parts = 0;
+  bool in_string = false;
+  for (std::size_t i = 0; i < text.size() && parts <= kPartsMax; ++i) {
+    const char c = text[i];
+    if (c == '\\') ++i;
+    if (c == '"') in_string = !in_string;
+    if (!in_string && (c == ',' || c == '[' || c == '{')) ++parts;
   }
-  return writes;
+  return parts > kPartsMax;
 }
 
 Bytes quote(std::string_view text) {
-  return json(text).dump(-1, ' ', false, json::error_handler_t::replace);
+  const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; };
+  if (!std::all_of(text.begin(), text.end(), is_plain)) {
+    return json(text).dump(-1, ' ', false, json::error_handler_t::replace);
+  }
+  Bytes quoted(text.size() + 2, '"');
+  text.copy(quoted.data() + 1, text.size());
+  return quoted;
 }
 
-Bytes to_json(const std::vector<std::string>& names) {
-  Bytes list = "[";
-  for (const std::string& name : names) {
-    if (list.size() > 1) list += ',';
-    list += quote(name);
-  }
-  return list + "]";
+void append_element(Bytes& list, BytesView element) {
+  if (!list.empty()) list += ',';
+  list += element;
+}
+
+Bytes names_of(std::string_view space, std::string_view key) {
+  return "\"namespace\":" + quote(space) + ",\"key\":" + quote(key);
 }
 
 Bytes members_of(const Value& value) {
-  const bool is_binary = value.type == Type::kBytes;
-  return "\"value\":" + (is_binary ? '"' + encode_base64(value.data) + '"' : quote(value.data)) +
-         ",\"type\":\"" + name_of(value.type) + "\"";
+  return "\"value\":" + quote(text_of(value)) + ",\"type\":\"" + name_of(value.type) + "\"";
 }
 
-Bytes to_json(std::string_view space, const namespaces::Entry& entry) {
-  return "{\"namespace\":" + quote(space) + ",\"key\":" + quote(entry.key) + "," +
-         members_of(entry.value) + ",\"updatedAt\":" + std::to_string(entry.updated_at) + "}";
+Bytes members_of(const std::optional<Value>& value) {
+  return value ? members_of(*value) : R"("type":"deleted")";
+}
+
+Bytes event_to_json(std::string_view space, const namespaces::Write& write, Revision revision) {
+  return "{" + names_of(space, write.key) + "," + members_of(write.value) +
+         and_number("revision", revision.value) + "}";
 }
 
 }  // namespace plumbline::controller

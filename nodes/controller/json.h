@@ -6,23 +6,36 @@
 
 #include "nodes/base/bytes.h"
 #include "nodes/base/result.h"
-#include "nodes/namespaces/entry.h"
+#include "nodes/namespaces/command.h"
 
-// The JSON of requests and responses.
+// The JSON of requests and responses, as docs/controller.md shows it.
 namespace plumbline::controller {
 
-// {"value": "100", "type": "int"}. Errors: kInvalid with the reason for the client, as below.
-Result<namespaces::Value> value_from_json(BytesView text);
-// {"items": [{"key": "a", "value": "100", "type": "int"}]}, with at least one item.
-Result<std::vector<namespaces::Write>> items_from_json(BytesView text);
+// The bodies of requests. Errors: kInvalid with the reason for the client.
+Result<namespaces::Item> put_from_json(BytesView text);
+Result<namespaces::Item> delete_from_json(BytesView text);
+Result<namespaces::Item> increment_from_json(BytesView text);
+Result<namespaces::Item> restore_from_json(BytesView text);
+Result<std::vector<namespaces::Item>> items_from_json(BytesView text);
+Result<access::Token> token_from_json(BytesView text);
+// The text has more members and elements than the largest batch, so parsing it takes much memory.
+bool has_too_many_parts(BytesView text);
 
 // With quotes.
 Bytes quote(std::string_view text);
-// ["a","b"]
-Bytes to_json(const std::vector<std::string>& names);
-// The members "value" and "type". Bytes are Base64.
+// Adds an element or a member to those in `list`.
+void append_element(Bytes& list, BytesView element);
+// The members "namespace" and "key".
+Bytes names_of(std::string_view space, std::string_view key);
+// The members "value" and "type", or only the type "deleted".
 Bytes members_of(const namespaces::Value& value);
-// The whole object, with "updatedAt".
-Bytes to_json(std::string_view space, const namespaces::Entry& entry);
+Bytes members_of(const std::optional<namespaces::Value>& value);
+// A further member, with the comma before it.
+template <class Number>
+Bytes and_number(const char* name, Number number) {
+  return ",\"" + Bytes(name) + "\":" + std::to_string(number);
+}
+// The data of an event "kv".
+Bytes event_to_json(std::string_view space, const namespaces::Write& write, Revision revision);
 
 }  // namespace plumbline::controller

@@ -1,38 +1,73 @@
 #include "nodes/controller/node.h"
 
-#include "nodes/namespaces/machine.h"
+#include <utility>
+
+#include "nodes/controller/grpc_service.h"
+#include "nodes/controller/json.h"
+#include "nodes/controller/routes.h"
 
 namespace plumbline::controller {
 namespace {
 
-template <class Serve>
+// A byte of a name takes up to 3 bytes in a path, and one of a value up to 6 in JSON.
+constexpr http1::SizeLimits kRequestSize{.head_bytes = 64 << 10, .body_bytes = 8 << 20};
+constexpr std::size_t kMessageBytesMax = Store::kCommandBytesMax + (64 << 10);
+
 replica::ReplicaOptions with_store(World& world, replica::ReplicaOptions options,
-                                   const std::shared_ptr<EventStreams>& streams, Serve serve) {
+                                   const std::shared_ptr<LiveState>& live,
+                                   replica::ReplicaOptions::ServeHttp serve) {
   options.store = "controller";
-  options.make_machine = [&world, streams] {
-    return std::make_unique<namespaces::Machine>(world, Node::kDirectory, streams.get());
+  options.make_machine = [&world, live] {
+    return std::make_unique<namespaces::Machine>(world, Node::kDirectory, live.get());
   };
-  options.serve_http = serve;
+  // Frames carry no token, so none of their bytes may become a command. The machine refuses this.
+  options.encode_command = [](const replica::Command&) { return Blob(); };
+  options.serve_http = std::move(serve);
   return options;
 }
 
 }  // namespace
 
-Node::Node(World& world, replica::ReplicaOptions options,
-           const std::shared_ptr<EventStreams>& streams)
-    : Replica(world, with_store(world, std::move(options), streams,
-                                [this](std::unique_ptr<Stream> stream, Bytes received,
-                                       http1::Server::Place place) {
-                                  server_.serve(std::move(stream), std::move(received),
-                                                std::move(place));
-                                })),
-      server_(world),
-      guarded_(server_, this->options().client_address),
-      store_(world, *group(this->options().group)),
-      routes_(store_, guarded_) {
-  guarded_.add("GET", "/v1/stream", [this, streams](Yield&, const http1::Request& request) {
-    return streams->open(request, *group(this->options().group));
-  });
-}
+class Node::Service {
+ public:
+  Service(World& world, replica::Group& group, std::shared_ptr<LiveState> live, Options options)
+      : http1_(world, {kRequestSize}),
+        http2_(world, {.limits = {.message_bytes = kMessageBytesMax}}),
+        store_(world, group, http2_, std::move(live), std::move(options)),
+        feed_(world, store_, event_to_json),
+        router_(http1_, store_, group.options().client_address),
+        grpc_(world, store_, http2_) {
+    add_write_routes(router_, store_);
+    add_read_routes(router_, store_, feed_);
+    add_usage_routes(router_, store_);
+    add_token_routes(router_, store_);
+  }
+
+  void serve(std::unique_ptr<Stream> stream, Bytes received, http1::Server::Place place) {
+    if (received == "PRI ")
+      return http2_.serve(std::move(stream), std::move(received), std::move(place));
+    http1_.serve(std::move(stream), std::move(received), std::move(place));
+  }
+
+ private:
+  http1::Server http1_;
+  http2::Server http2_;
+  Store store_;
+  Feed feed_;
+  Router router_;
+  GrpcService grpc_;
+};
+
+Node::Node(World& world, replica::ReplicaOptions replica, Options options)
+    : Node(world, std::move(replica), std::move(options), std::make_shared<LiveState>()) {}
+
+Node::Node(World& world, replica::ReplicaOptions replica, Options options,
+           const std::shared_ptr<LiveState>& live)
+    : Replica(world, with_store(world, std::move(replica), live,
+                                [this](auto... client) { service_->serve(std::move(client)...); })),
+      service_(std::make_unique<Service>(world, *group(this->options().group), live,
+                                         std::move(options))) {}
+
+Node::~Node() = default;
 
 }  // namespace plumbline::controller

@@ -1,33 +1,30 @@
 #pragma once
 
 #include <memory>
-#include <utility>
 
-#include "network/http1/server.h"
-#include "nodes/controller/event_streams.h"
-#include "nodes/controller/origin.h"
-#include "nodes/controller/routes.h"
-#include "nodes/controller/store.h"
+#include "nodes/controller/options.h"
 #include "nodes/replica/replica.h"
 
 namespace plumbline::controller {
 
-// A member of the controller. Its port serves HTTP.
+class LiveState;
+
+// A member of the controller. Its port serves HTTP and gRPC.
 class Node final : public replica::Replica {
  public:
   static constexpr const char* kDirectory = "namespaces";  // of the database
 
-  Node(World& world, replica::ReplicaOptions options)
-      : Node(world, std::move(options), std::make_shared<EventStreams>(world)) {}
+  Node(World& world, replica::ReplicaOptions replica, Options options = {});
+  ~Node() override;
 
  private:
-  Node(World& world, replica::ReplicaOptions options, const std::shared_ptr<EventStreams>& streams);
+  class Service;
+
+  Node(World& world, replica::ReplicaOptions replica, Options options,
+       const std::shared_ptr<LiveState>& live);
 
   // Clients are served when the log is recovered, long after the constructor.
-  http1::Server server_;
-  GuardedServer guarded_;
-  Store store_;
-  Routes routes_;
+  std::unique_ptr<Service> service_;
 };
 
 }  // namespace plumbline::controller

@@ -2,71 +2,68 @@
 
 #include <algorithm>
 #include <string_view>
-#include <utility>
 
-#include "nodes/controller/store.h"
+#include "network/http2/status.h"
 
 namespace plumbline::controller {
 namespace {
 
-std::string_view header_in(const http1::Request& request, std::string_view name) {
-  const auto found = std::find_if(request.headers.begin(), request.headers.end(),
-                                  [&](const auto& header) { return header.first == name; });
-  return found == request.headers.end() ? std::string_view() : found->second;
+// As browsers write an origin or a host.
+std::string normalized(std::string text) {
+  if (text.ends_with('/')) text.pop_back();
+  for (char& c : text) {
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  }
+  return text;
 }
 
-// "localhost:5173"
-bool is_local(std::string_view host) {
-  const std::size_t port = host.rfind(':');
-  if (port != host.npos && host.find(']', port) == host.npos) host = host.substr(0, port);
-  return host == "localhost" || host == "127.0.0.1" || host == "[::1]";
+// Of "http://localhost:5173" or "localhost:5173".
+std::string_view host_in(std::string_view text) {
+  if (const std::size_t scheme = text.find("://"); scheme != text.npos)
+    text.remove_prefix(scheme + 3);
+  const std::size_t port = text.rfind(':');
+  return text.find(']', port) == text.npos ? text.substr(0, port) : text;
 }
 
-void allow(std::string_view origin, http1::Response& response) {
-  if (origin.empty()) return;
-  response.headers.emplace_back("access-control-allow-origin", origin);
-  response.headers.emplace_back("access-control-expose-headers", "etag");
-  response.headers.emplace_back("vary", "origin");
+bool is_loopback(std::string_view host) {
+  if (host.starts_with("127.")) return host.find_first_not_of("0123456789.") == host.npos;
+  return host == "localhost" || host == "[::1]" || host == "::1";
 }
 
 }  // namespace
 
-GuardedServer::GuardedServer(http1::Server& server, const Address& address)
-    : server_(server), is_local_(address.host == "::1" || is_local(address.host)) {}
-
-void GuardedServer::add(const std::string& method, const std::string& path,
-                        http1::Server::Handler run) {
-  add_guarded(method, path, std::move(run));
-  // A browser asks before it lets a page send a PUT or a DELETE.
-  add_guarded("OPTIONS", path, [](Yield&, const http1::Request&) {
-    return http1::Response{.status = 204,
-                           .headers = {{"access-control-allow-methods", "GET, PUT, POST, DELETE"},
-                                       {"access-control-allow-headers", "*"}}};
-  });
+Origins::Origins(const Address& address, const std::vector<std::string>& allowed)
+    : is_local_(is_loopback(address.host)) {
+  for (const std::string& origin : allowed) allowed_.push_back(normalized(origin));
 }
 
-void GuardedServer::add_guarded(const std::string& method, const std::string& path,
-                                http1::Server::Handler run) {
-  server_.add(method, path,
-              [this, run = std::move(run)](Yield& yield, const http1::Request& request) mutable {
-                std::string problem = problem_of(request);
-                if (!problem.empty()) return refuse(403, std::move(problem));
-                http1::Response response = run(yield, request);
-                allow(header_in(request, "origin"), response);
-                return response;
-              });
-}
-
-std::string GuardedServer::problem_of(const http1::Request& request) const {
-  const std::string_view origin = header_in(request, "origin");
-  const std::size_t scheme = std::min(origin.find("://"), origin.size());
-  if (!origin.empty() && !is_local(origin.substr(std::min(scheme + 3, origin.size())))) {
-    return "pages of " + std::string(origin) + " may not use this server";
+std::optional<Refusal> Origins::check(const http1::Request& request) const {
+  const std::string* const origin = http2::find(request.headers, "origin");
+  if (origin != nullptr && !is_loopback(host_in(*origin)) &&
+      std::ranges::count(allowed_, *origin) == 0) {
+    return Refusal{403, "pages of " + *origin + " may not use this server; see --allow-origin"};
   }
   // Another website can have a name that leads to this machine.
-  const std::string_view host = header_in(request, "host");
-  if (!is_local_ || host.empty() || is_local(host)) return {};
-  return "this server is localhost, not " + std::string(host);
+  const std::string* const header = http2::find(request.headers, "host");
+  if (!is_local_ || header == nullptr) return std::nullopt;
+  const std::string host = normalized(std::string(host_in(*header)));
+  if (host.empty() || is_loopback(host) || std::ranges::count(allowed_, host, host_in) != 0)
+    return std::nullopt;
+  return Refusal{403, "this server is localhost, not " + *header + "; see --allow-origin"};
+}
+
+void share_with_page(const http1::Request& request, http1::Response& response) {
+  const std::string* const origin = http2::find(request.headers, "origin");
+  if (origin == nullptr) return;
+  response.headers.emplace_back("access-control-allow-origin", *origin);
+  response.headers.emplace_back("access-control-expose-headers", "*");
+  response.headers.emplace_back("vary", "origin");
+}
+
+http1::Response preflight() {
+  return {.status = 204,
+          .headers = {{"access-control-allow-methods", "GET, PUT, POST, DELETE"},
+                      {"access-control-allow-headers", "*, authorization"}}};
 }
 
 }  // namespace plumbline::controller

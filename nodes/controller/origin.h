@@ -1,27 +1,31 @@
 #pragma once
 
+#include <optional>
 #include <string>
+#include <vector>
 
-#include "network/http1/server.h"
+#include "network/http1/message.h"
+#include "nodes/controller/refusal.h"
 #include "nodes/world/streams.h"
 
 namespace plumbline::controller {
 
-// Adds routes to a server. Pages in a browser may use them if this machine has served the page;
-// pages of other websites get 403.
-class GuardedServer {
+// Which pages in a browser may use the store: those that this machine has served, and those of
+// configured origins.
+class Origins {
  public:
-  // REQUIRES: the server lives as long as the node, as this does. `address` is where it listens.
-  GuardedServer(http1::Server& server, const Address& address);
-  void add(const std::string& method, const std::string& path, http1::Server::Handler run);
+  // `address` is where the server listens.
+  Origins(const Address& address, const std::vector<std::string>& allowed);
+  std::optional<Refusal> check(const http1::Request& request) const;
 
  private:
-  void add_guarded(const std::string& method, const std::string& path, http1::Server::Handler run);
-  // Nothing: the request may be answered.
-  std::string problem_of(const http1::Request& request) const;
-
-  http1::Server& server_;
-  const bool is_local_;  // it listens for this machine only
+  const bool is_local_;  // the server listens for this machine only
+  std::vector<std::string> allowed_;
 };
+
+// Lets the page read the response. REQUIRES: the request has passed Origins::check().
+void share_with_page(const http1::Request& request, http1::Response& response);
+// The answer to OPTIONS, with which a browser asks before it lets a page send a request.
+http1::Response preflight();
 
 }  // namespace plumbline::controller

@@ -1,32 +1,18 @@
 #pragma once
 
-#include <string>
-
-#include "network/http1/message.h"
-#include "nodes/controller/origin.h"
+#include "nodes/controller/feed.h"
+#include "nodes/controller/router.h"
 #include "nodes/controller/store.h"
 
+// The requests of docs/controller.md. REQUIRES: all arguments live as long as the node.
 namespace plumbline::controller {
 
-// The paths below /v1/kv, as README.md lists them.
-class Routes {
- public:
-  // Adds them to `server`. REQUIRES: both live as long as this.
-  Routes(Store& store, GuardedServer& server);
-
- private:
-  using Request = http1::Request;
-  using Response = http1::Response;
-
-  Response put(Yield& yield, const Request& request);
-  Response get(Yield& yield, const std::string& space, const std::string& key);
-  Response erase(Yield& yield, const Request& request);
-  Response put_batch(Yield& yield, const Request& request);
-  Response list(Yield& yield, const Request& request);
-  Response list_keys(Yield& yield, const Request& request);
-  Response list_spaces(Yield& yield);
-
-  Store& store_;
-};
+// Puts, deletes, batches, increments, restores and sessions.
+void add_write_routes(Router& router, Store& store);
+// Keys, lists, history and streams. REQUIRES: the feed encodes by event_to_json().
+void add_read_routes(Router& router, Store& store, Feed& feed);
+// The list of namespaces, and statistics.
+void add_usage_routes(Router& router, Store& store);
+void add_token_routes(Router& router, Store& store);
 
 }  // namespace plumbline::controller

@@ -1,10 +1,8 @@
 #include "nodes/controller/store.h"
 
-#include <algorithm>
 #include <utility>
 
-#include "nodes/namespaces/machine.h"
-#include "nodes/replica/attempts.h"
+#include "nodes/world/address.h"
 
 namespace plumbline::controller {
 namespace {
@@ -12,84 +10,167 @@ namespace {
 // Clients give up after 5 s.
 constexpr Duration kTimeMax = seconds(4);
 
-http1::Response unavailable(std::string why) {
-  http1::Response response = refuse(503, std::move(why));
-  response.headers.emplace_back("retry-after", "1");
-  return response;
-}
-
 // REQUIRES: the request is not done.
-http1::Response failure_of(const replica::Reply& reply) {
+Refusal failure_of(const replica::Reply& reply) {
   switch (reply.how) {
     case replica::Ended::kNotLeader:
-      return unavailable("this member does not lead; ask another one");
+      return {503, "this member reaches no leader; ask another one, or repeat the request"};
     case replica::Ended::kNotCommitted:
-    case replica::Ended::kTransferring:
-      return unavailable("the leader has changed; repeat the request");
-    case replica::Ended::kOverloaded:
-      return unavailable("too many requests; repeat this one later");
-    case replica::Ended::kNoSpace: return refuse(507, "the disk of the server is full");
-    case replica::Ended::kInvalid: return refuse(400, reply.detail);
+    case replica::Ended::kTransferring: return {503, "the leader has changed; repeat the request"};
+    case replica::Ended::kOverloaded: return {503, "too many requests; repeat this one later"};
+    case replica::Ended::kNotReady:
+      return {503, "the leader refuses this member; all need the same administrator's token"};
+    case replica::Ended::kNoSpace: return {507, "the disk of the server is full"};
+    case replica::Ended::kInvalid: return {400, reply.detail};
     case replica::Ended::kDone:
     case replica::Ended::kUnknown:
     case replica::Ended::kChangePending:
-    case replica::Ended::kNotReady:
     case replica::Ended::kNotCaughtUp:
     case replica::Ended::kMembersDiffer: break;
   }
-  return refuse(504, "the outcome is unknown: a write may have taken effect, or may yet");
+  return {504, "the outcome is unknown: a write may have taken effect, or may yet"};
+}
+
+// A read has no outcome that could be unknown.
+std::optional<Refusal> failure_of_read(const replica::Reply& reply) {
+  if (reply.how == replica::Ended::kDone) return std::nullopt;
+  if (reply.how == replica::Ended::kUnknown) return Refusal{503, "no leader has answered in time"};
+  return failure_of(reply);
+}
+
+Store::Written written_by(namespaces::Outcome outcome) {
+  const auto refused = [&](int status) {
+    return Store::Written{Refusal{status, outcome.text, outcome.revision}};
+  };
+  switch (outcome.verdict) {
+    case namespaces::Verdict::kMismatch: return refused(412);
+    case namespaces::Verdict::kConflict: return refused(409);
+    case namespaces::Verdict::kAbsent: return refused(404);
+    case namespaces::Verdict::kForgotten: return refused(410);
+    case namespaces::Verdict::kDenied: return {Refusal{403, outcome.text}};
+    case namespaces::Verdict::kDone: break;
+  }
+  return {.revision = outcome.revision, .text = std::move(outcome.text)};
 }
 
 }  // namespace
 
-http1::Response refuse(int status, std::string why) {
-  return {.status = status, .body = std::move(why) + "\n"};
+Store::Store(World& world, replica::Group& group, http2::Server& server,
+             std::shared_ptr<LiveState> live, Options options)
+    : world_(world),
+      group_(group),
+      live_(std::move(live)),
+      options_(std::move(options)),
+      guard_(options_.admin_token, *live_),
+      executor_(world, group, server, forwarding()),
+      timekeeper_(world, group, executor_, *live_, options_) {}
+
+forward::Options Store::forwarding() {
+  const auto address_of = [this](ReplicaId member) -> std::optional<Address> {
+    const namespaces::Addresses& known = *live_->summary().addresses;
+    if (!known.contains(member)) return std::nullopt;
+    const Result<Address> address = parse_address(known.at(member));
+    return address ? std::optional(*address) : std::nullopt;
+  };
+  return {.time_max = kTimeMax,
+          .address_of = address_of,
+          .prepare = [this](BytesView command) { return timekeeper_.prepare(command); },
+          .credentials = guard_.member_credentials(),
+          .is_member = [this](const http2::Metadata& sent) { return guard_.is_member(sent); }};
 }
 
-void set_revision(http1::Response& response, Revision revision) {
-  response.headers.emplace_back("etag", '"' + std::to_string(revision.value) + '"');
+std::optional<Refusal> Store::admit(Yield& yield, const Access& access) {
+  std::optional<Refusal> refusal = guard_.check(access);
+  if (!refusal || access.caller.empty()) return refusal;
+  // Another member may have granted the right a moment ago.
+  if (auto failure = reach_leader(yield)) return failure;
+  return guard_.check(access);
 }
 
-http1::Response Store::write(Yield& yield, std::string space,
-                             std::vector<namespaces::Write> writes) {
-  const namespaces::Command command{.space = std::move(space),
-                                    .time = world_.clock.wall().ns / 1'000'000'000,
-                                    .writes = std::move(writes)};
-  if (const auto problem = namespaces::problem_of(command)) {
-    return refuse(problem->is_too_large ? 413 : 400, problem->text);
-  }
+Store::Written Store::write(Yield& yield, const Access& access, namespaces::Command command) {
+  if (const auto problem = namespaces::problem_of(command)) return {refusal_of(*problem)};
+  command.time = world_.clock.wall().ns / seconds(1).ns;
+  if (!guard_.has_all_rights(access.caller)) command.caller = access.caller;
   const Blob encoded(namespaces::encode(command));
-  const raft::Raft* const core = group_.core();
-  const bool another_leads =
-      core != nullptr && core->leader() && core->leader() != group_.options().self;
-  const Instant now = world_.clock.now();
-  const Instant limit = now + kTimeMax;
-  const replica::Reply reply = replica::try_until(yield, world_, another_leads ? now : limit, [&] {
-    return replica::wait_for(yield, world_, limit,
-                             [&](replica::Done done) { group_.propose(encoded, std::move(done)); });
-  });
-  if (reply.how != replica::Ended::kDone) return failure_of(reply);
-  http1::Response response;
-  set_revision(response, reply.answer.revision);
-  return response;
+  if (encoded.size() > kCommandBytesMax) {
+    return {Refusal{413, "the write has " + std::to_string(encoded.size()) +
+                             " bytes; the limit is " + std::to_string(kCommandBytesMax)}};
+  }
+  const replica::Reply reply = executor_.execute(yield, encoded, Instant::never());
+  if (reply.how != replica::Ended::kDone) return {failure_of(reply)};
+  return written_by(namespaces::outcome_of(reply.answer));
 }
 
-http1::Response Store::read(Yield& yield, const Answer& answer) {
+std::uint64_t Store::next_nonce() {
+  return world_.random.bits(Key("controller.session").with(++nonces_));
+}
+
+std::optional<Refusal> Store::reach_leader(Yield& yield) {
+  return failure_of_read(executor_.catch_up(yield, Instant::never()));
+}
+
+// If the deadline `first` has passed, deletes all keys that have expired by now. Merely hiding them
+// would not do, because a later leader's clock may be behind.
+std::optional<Refusal> Store::expire(Yield& yield, std::optional<Duration> first) {
   const Instant limit = world_.clock.now() + kTimeMax;
-  const replica::Reply reply = replica::try_until(yield, world_, limit, [&] {
-    return replica::wait_for(yield, world_, limit, [&](replica::Done done) {
-      group_.read({}, /*from_here=*/false, std::move(done));
-    });
+  std::optional<Duration> now;
+  while (first && (!now || first <= now)) {
+    if (world_.clock.now() > limit)
+      return Refusal{503, "many keys are expiring; repeat the request"};
+    const replica::Reply reply = timekeeper_.tick_if_due(yield, *first);
+    if (!reply.index) return failure_of_read(reply);
+    if (!now) now = live_->summary().clock;
+    first = live_->summary().next_expiry;
+  }
+  return std::nullopt;
+}
+
+std::optional<Refusal> Store::catch_up(Yield& yield) {
+  if (auto failure = reach_leader(yield)) return failure;
+  return expire(yield, live_->summary().next_expiry);
+}
+
+std::optional<Refusal> Store::show(Yield& yield, const Access& access,
+                                   const namespaces::Machine::View& view) {
+  Revision shown;
+  const Status done = machine().show(yield, [&](const namespaces::Tables& tables) {
+    shown = tables.revision();
+    view(tables);
   });
-  if (reply.how == replica::Ended::kUnknown) return unavailable("no leader has answered in time");
-  if (reply.how != replica::Ended::kDone) return failure_of(reply);
-  http1::Response response;
-  const auto& machine = static_cast<const namespaces::Machine&>(group_.state());
-  const Status read =
-      machine.show(yield, [&](const namespaces::Tables& tables) { response = answer(tables); });
-  if (read) return response;
-  group_.report_damage(read.error());
-  return refuse(500, "the database cannot be read: " + read.error().message());
+  if (!done) {
+    group_.report_damage(done.error());
+    return Refusal{500, "the database cannot be read: " + done.error().message()};
+  }
+  // The rights must be at least as new as the data.
+  live_->wait_for(yield, shown);
+  return guard_.check(access);
+}
+
+std::optional<Refusal> Store::read(Yield& yield, const Access& access,
+                                   const namespaces::Machine::View& view) {
+  if (auto failure = catch_up(yield)) return failure;
+  return show(yield, access, view);
+}
+
+Store::Found Store::find(Yield& yield, const Access& access, const std::string& key,
+                         std::optional<Revision> at) {
+  Found found;
+  const auto view = [&](const namespaces::Tables& tables) {
+    found = {.revision = tables.revision(), .changed = tables.usage(access.space).revision};
+    namespaces::Past past = at ? tables.find_at(access.space, key, *at)
+                               : namespaces::Past{true, tables.find(access.space, key)};
+    if (!past.is_known) found.refusal = unknown_revision(*at);
+    found.entry = std::move(past.entry);
+  };
+  if (auto failure = reach_leader(yield)) return {failure};
+  if (auto failure = show(yield, access, view)) return {failure};
+  live_->reads.count(access.space, key);
+  if (at || !found.entry || found.entry->ttl == Duration()) return found;
+  const Duration deadline = found.entry->expires_at;
+  if (auto failure = expire(yield, deadline)) return {failure};
+  if (live_->summary().clock < deadline) return found;
+  if (auto failure = show(yield, access, view)) return {failure};
+  return found;
 }
 
 }  // namespace plumbline::controller

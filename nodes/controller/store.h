@@ -1,41 +1,83 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <memory>
+#include <optional>
 #include <string>
 
-#include "network/http1/message.h"
-#include "nodes/namespaces/command.h"
-#include "nodes/namespaces/tables.h"
-#include "nodes/replica/group.h"
-#include "nodes/world/world.h"
+#include "nodes/controller/guard.h"
+#include "nodes/controller/timekeeper.h"
+#include "nodes/namespaces/machine.h"
 
 namespace plumbline::controller {
 
-// What requests do to the namespaces of a group whose machine is namespaces::Machine. They wait for
-// a leader if there is none.
+// What requests do to the namespaces, whichever protocol has brought them and whichever member
+// leads. They wait some seconds for a leader if there is none.
 class Store {
  public:
-  // REQUIRES: the group lives as long as the node, as this does.
-  Store(World& world, replica::Group& group) : world_(world), group_(group) {}
+  static constexpr std::size_t kCommandBytesMax = 3 << 20;
 
-  // 200 with an empty body, when all writes are durable and visible. Otherwise they have certainly
-  // not taken effect, except after 504.
-  http1::Response write(Yield& yield, std::string space, std::vector<namespaces::Write> writes);
+  // Serves other members by `server`. REQUIRES: the group has a namespaces::Machine that reports to
+  // `live`. Group and server live as long as the node, as this does.
+  Store(World& world, replica::Group& group, http2::Server& server, std::shared_ptr<LiveState> live,
+        Options options);
 
-  // Shows the tables with all writes that were answered before this call. `answer` runs on a
-  // worker, so it must not touch the node.
-  using Answer = std::function<http1::Response(const namespaces::Tables&)>;
-  http1::Response read(Yield& yield, const Answer& answer);
+  // The first step of each request.
+  std::optional<Refusal> admit(Yield& yield, const Access& access);
+
+  struct Written {
+    std::optional<Refusal> refusal;
+    Revision revision;
+    std::string text;  // of namespaces::Outcome
+  };
+  // Ends when the command is durable, and visible on this member.
+  Written write(Yield& yield, const Access& access, namespaces::Command command);
+  // For a new session.
+  std::uint64_t next_nonce();
+
+  // Ends when this member has all writes that were answered before the call, and no expired key.
+  std::optional<Refusal> catch_up(Yield& yield);
+  // Shows the tables as this member has them. `view` runs on a worker, so it must not touch the
+  // node. After a refusal, the client must learn nothing of what the view has seen.
+  std::optional<Refusal> show(Yield& yield, const Access& access,
+                              const namespaces::Machine::View& view);
+  // Both together.
+  std::optional<Refusal> read(Yield& yield, const Access& access,
+                              const namespaces::Machine::View& view);
+
+  struct Found {
+    std::optional<Refusal> refusal;
+    std::optional<namespaces::Entry> entry;
+    Revision revision;  // of the store
+    Revision changed;   // the namespace has not changed after it
+  };
+  // Reads one key of the namespace of `access`, now or as it was.
+  Found find(Yield& yield, const Access& access, const std::string& key,
+             std::optional<Revision> at = {});
+
+  // Like catch_up(), without regard to expiry.
+  std::optional<Refusal> reach_leader(Yield& yield);
+
+  const namespaces::Machine& machine() const {
+    return static_cast<const namespaces::Machine&>(group_.state());
+  }
+  LiveState& live() { return *live_; }
+  const Guard& guard() const { return guard_; }
+  const Options& options() const { return options_; }
 
  private:
+  forward::Options forwarding();
+  std::optional<Refusal> expire(Yield& yield, std::optional<Duration> first);
+
   World& world_;
   replica::Group& group_;
+  const std::shared_ptr<LiveState> live_;
+  const Options options_;
+  const Guard guard_;
+  forward::Executor executor_;
+  Timekeeper timekeeper_;
+  std::uint64_t nonces_ = 0;
 };
-
-// An answer for people.
-http1::Response refuse(int status, std::string why);
-// Sets the header `etag` to a revision: that of an entry, or that of the store when it was changed
-// or read.
-void set_revision(http1::Response& response, Revision revision);
 
 }  // namespace plumbline::controller

@@ -5,7 +5,6 @@
 #include "nodes/etcd/requests.h"
 #include "nodes/etcd/response.h"
 #include "nodes/raft/membership.h"
-#include "nodes/world/address.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -38,8 +37,7 @@ void Cluster::publish(Yield& yield) {
 // Without client addresses until they are known.
 pb::Member Cluster::describe_self() const {
   const replica::ReplicaOptions& options = group_.options();
-  replica::NodeAddresses addresses{.for_clients = text_of(options.client_address)};
-  if (options.nodes) addresses = options.nodes()[world_.self];
+  const replica::NodeAddresses addresses = executor_.own_addresses();
   pb::Member self;
   self.set_id(options.self.value);
   self.set_name(options.name.empty() ? "n" + std::to_string(world_.self.value) : options.name);

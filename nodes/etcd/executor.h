@@ -1,25 +1,13 @@
 #pragma once
 
-#include <deque>
-#include <memory>
-#include <vector>
-
-#include "network/etcd/forward.pb.h"
-#include "network/http2/client.h"
-#include "network/http2/server.h"
 #include "nodes/etcd/machine.h"
 #include "nodes/etcd/requests.h"
-#include "nodes/replica/group.h"
-#include "nodes/world/world.h"
+#include "nodes/forward/executor.h"
 
 namespace plumbline::etcd {
 
-// Executes what the clients of this member ask for, whichever member leads. It waits for a leader
-// if there is none.
-//
-// Commands go to the leader over a connection, because Transport may deliver a message twice. Those
-// that arrive together share a message and an update of the log.
-class Executor {
+// Executes the requests of etcd's API, whichever member leads.
+class Executor : public forward::Executor {
  public:
   // Serves other members by a method of `server`. REQUIRES: the group has an etcd::Machine. Group
   // and server live as long as the node, as this does.
@@ -32,38 +20,6 @@ class Executor {
   };
   // Executes the request of a client, or refuses it as etcd does.
   Answer answer(Yield& yield, const Request& request, Instant deadline);
-  // Ends when this member has applied the command too: its client then sees the effect also with
-  // serializable reads. `deadline` is that of the client; it is answered before, and in any case
-  // within some seconds.
-  replica::Reply execute(Yield& yield, const Blob& command, Instant deadline);
-  // `from_here`: see Group::read.
-  replica::Reply read(Yield& yield, const Bytes& request, bool from_here, Instant deadline);
-  // Ends when this member has applied all commands that were answered before the call.
-  replica::Reply catch_up(Yield& yield, Instant deadline);
-  // The same once after each start, so that clients of this member never see an older state than
-  // before.
-  replica::Reply catch_up_once(Yield& yield, Instant deadline);
-
-  // A client of the member. nullptr when its address is not known.
-  std::shared_ptr<http2::Client> client_of(ReplicaId leader);
-
- private:
-  replica::Reply propose(Yield& yield, const Blob& command, Instant deadline);
-  void propose_soon(Blob command, replica::Done done);
-  replica::Reply forward(Yield& yield, const Blob& command, Instant deadline);
-  void forward_waiting(Yield& yield);
-  // As many replies as there are commands.
-  std::vector<replica::Reply> call_leader(Yield& yield, ReplicaId leader,
-                                          const forward::Commands& message);
-  http2::GrpcStatus answer_member(Yield& yield, http2::ServerCall& call);
-
-  World& world_;
-  replica::Group& group_;
-  bool caught_up_ = false;  // since the start
-  std::vector<replica::Proposal> to_propose_;
-  std::deque<replica::Proposal> to_forward_;
-  Address leader_;  // of the client
-  std::shared_ptr<http2::Client> client_;
 };
 
 }  // namespace plumbline::etcd

@@ -6,6 +6,7 @@
 
 #include "nodes/base/base64.h"
 #include "nodes/base/parse_number.h"
+#include "nodes/base/utf8.h"
 
 namespace plumbline::namespaces {
 namespace {
@@ -53,9 +54,15 @@ std::optional<Type> type_of(std::string_view name) {
   return static_cast<Type>(found - kNames.begin());
 }
 
+std::string text_of(const Value& value) {
+  return value.type == Type::kBytes ? encode_base64(value.data) : value.data;
+}
+
 std::optional<std::string> problem_of(const Value& value) {
   switch (value.type) {
     case Type::kString:
+      if (is_utf8(value.data)) return std::nullopt;
+      return "a string is UTF-8; use the type bytes";
     case Type::kBytes: return std::nullopt;
     case Type::kInt:
       if (parse_number<std::int64_t>(value.data)) return std::nullopt;

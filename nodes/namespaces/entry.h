@@ -8,6 +8,7 @@
 
 #include "nodes/base/bytes.h"
 #include "nodes/base/ids.h"
+#include "nodes/base/time.h"
 
 namespace plumbline::namespaces {
 
@@ -29,12 +30,17 @@ struct Value {
 // Why `data` is no value of its type, for people. None: it is one.
 std::optional<std::string> problem_of(const Value& value);
 
+// As JSON shows it: bytes are Base64.
+std::string text_of(const Value& value);
+
 // A key with its value.
 struct Entry {
   std::string key;
   Value value;
   Revision revision;            // that has written it
   std::int64_t updated_at = 0;  // seconds since 1970; for one key it never decreases
+  Duration ttl;                 // as it was written; zero: the key does not expire
+  Duration expires_at;          // on the clock of the log; zero likewise
 };
 
 // A change of one key. None: the key is deleted.

@@ -1,20 +1,51 @@
 #pragma once
 
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "nodes/access/rights.h"
 #include "nodes/base/ids.h"
+#include "nodes/base/time.h"
 #include "nodes/namespaces/entry.h"
 
 namespace plumbline::namespaces {
+
+// The address at which each member serves clients, as host:port.
+using Addresses = std::map<ReplicaId, std::string>;
+
+// What the event loop knows of the tables without reading them. Times are those of the log's clock
+// (nodes/lease/log_clock.h).
+struct Summary {
+  Revision revision;
+  Revision forgotten;  // the history has all changes after this revision
+  Duration clock;
+  std::optional<Duration> next_expiry;    // no key expires earlier
+  std::optional<Duration> oldest_change;  // in the history
+  std::int64_t history_bytes = 0;
+  std::shared_ptr<const access::Rights> rights = std::make_shared<access::Rights>();
+  std::shared_ptr<const Addresses> addresses = std::make_shared<Addresses>();
+};
+
+// The effects of a batch of commands.
+struct Changes {
+  std::vector<Commit> commits;  // in the order of revisions
+  Summary summary;              // after them
+};
 
 // Follows the state of one member, for example to send it to streams. Called on the event loop;
 // must not suspend.
 class Follower {
  public:
   virtual ~Follower() = default;
-  // The member has the state of this revision from now on: at a start, and when a leader's snapshot
-  // has replaced an older state. What was committed in between is not announced.
-  virtual void begin(Revision revision) = 0;
-  // The next commit, in the order of revisions. Readers of this member see it already.
-  virtual void follow(const Commit& commit) = 0;
+  // The member has this state from now on: at a start, and when a leader's snapshot has replaced an
+  // older state. What was committed in between is not announced.
+  virtual void begin(const Summary& summary) = 0;
+  // The next batch. Readers of this member see it already.
+  virtual void follow(const Changes& changes) = 0;
 };
 
 }  // namespace plumbline::namespaces

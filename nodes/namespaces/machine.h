@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,17 +12,22 @@
 #include "nodes/machine/machine.h"
 #include "nodes/namespaces/follower.h"
 #include "nodes/namespaces/tables.h"
+#include "nodes/namespaces/writer.h"
 #include "nodes/storage/sqlite_store.h"
 #include "nodes/world/world.h"
 
 namespace plumbline::namespaces {
+
+// If `done` reports damage, adds how to restore the store.
+Status with_advice(const Status& done);
 
 // The state machine of the controller: executes encoded Commands on tables in SQLite.
 //
 // Invariants
 //  1. SQLite's commits are the ends of batches. Each has the keys and the index of the last applied
 //     entry.
-//  2. The event loop never waits for SQLite, which runs on workers, one call at a time.
+//  2. The event loop never waits for SQLite, which runs on workers.
+//  3. Readers see only whole batches, and do not wait for one.
 class Machine final : public machine::Machine {
  public:
   // REQUIRES: `root` is a directory for this machine alone, or not there. `follower` may be
@@ -35,6 +41,8 @@ class Machine final : public machine::Machine {
   void begin() override;
   std::optional<LogIndex> durable() const override { return durable_; }
   std::optional<std::string> refusal(BytesView command) const override;
+  // Executes and commits the whole batch in one call on a worker. apply() returns the answers.
+  void expect(Yield& yield, const std::vector<Blob>& commands) override;
   Result<machine::Answer> apply(Yield& yield, LogIndex index, BytesView command) override;
   Status end_batch(Yield& yield, LogIndex applied) override;
   // Answers with the revision. What clients read comes from show().
@@ -42,33 +50,44 @@ class Machine final : public machine::Machine {
   Revision revision() const override { return position_.revision; }
   std::uint64_t digest() const override { return position_.digest; }
   Result<std::shared_ptr<machine::Capture>> capture(Yield& yield) override;
-  std::uint64_t capture_bytes() const override { return 2 * bytes_; }
-  std::uint64_t bytes() const override { return bytes_; }
+  std::uint64_t capture_bytes() const override;
+  std::uint64_t bytes() const override;
 
   // Shows the tables to `view`, on a worker, after all commands that were answered. An error: they
   // cannot be read.
   using View = std::function<void(const Tables&)>;
   Status show(Yield& yield, const View& view) const;
+  // The database file, after all commands that were answered. It may outlive this machine.
+  Result<std::shared_ptr<machine::Capture>> back_up(Yield& yield) const;
 
  private:
-  struct Store;
-  struct Written;
   struct Executed {
-    Command command;
-    Revision next;  // if it has changed something
+    machine::Answer answer;
+    Position position;  // after the command
+  };
+  struct Batch {
+    Position before;
+    std::vector<Blob> commands;  // one for each entry; empty if that is no command
+    std::map<LogIndex, Executed> executed;
+    Changes changes;
+    Status done;
+
+    bool lacks_space() const { return !done && done.error().code == Errc::kNoSpace; }
   };
 
   Status use(Yield& yield, Result<std::shared_ptr<storage::SqliteStore>> opened);
+  Status shorten_log(Yield& yield);
+  Status write_batch();  // on a worker
 
   World& world_;
   const std::string root_;
   Follower* const follower_;
-  std::shared_ptr<Store> store_;  // shared with readers, because this may be replaced meanwhile
+  // Shared with readers, because this machine may be replaced while they wait.
+  std::shared_ptr<storage::SqliteStore> store_;
+  std::optional<Writer> writer_;
   Position position_;
   LogIndex durable_;
-  std::uint64_t bytes_ = 0;  // of the database
-  std::vector<Executed> batch_;
-  std::vector<Commit> commits_;  // by this batch
+  Batch batch_;
 };
 
 }  // namespace plumbline::namespaces

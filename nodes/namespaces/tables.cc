@@ -1,141 +1,222 @@
 #include "nodes/namespaces/tables.h"
 
-#include <map>
+#include <algorithm>
+#include <iterator>
 #include <utility>
+
+#include "nodes/namespaces/command.h"
 
 namespace plumbline::namespaces {
 namespace {
 
-using storage::SqlBlob;
 using storage::SqlRow;
 using storage::SqlText;
-using storage::SqlValue;
 
-constexpr std::int64_t kTablesVersion = 1;
+constexpr std::int64_t kKeysAtOnce = 256;
+constexpr std::int64_t kExaminedMax = 2048;  // rows for one page
+constexpr std::size_t kItemBytes = 128;      // besides names and value
 
-std::int64_t signed_of(std::uint64_t number) { return static_cast<std::int64_t>(number); }
-std::uint64_t unsigned_of(std::int64_t number) { return static_cast<std::uint64_t>(number); }
+// Counts what a page holds, and the work for it.
+class Filling {
+ public:
+  explicit Filling(PageSize size) : left_(size) {}
+  // False: the page ends before the next row.
+  bool examine() { return left_.bytes > 0 && left_.items > 0 && ++examined_ <= kExaminedMax; }
+  void add(std::size_t bytes) {
+    left_.bytes -= std::min(left_.bytes, kItemBytes + bytes);
+    --left_.items;
+  }
+  void add(const Change& change) {
+    const auto& [key, value] = change.write;
+    add(change.space.size() + key.size() + (value ? value->data.size() : 0));
+  }
 
-// Columns: key, type, value, revision, updated_at.
-Entry entry_of(const SqlRow& row) {
-  return {.key = std::string(row.bytes(0)),
-          .value = {type_of(row.bytes(1)).value_or(Type::kString), Bytes(row.bytes(2))},
-          .revision = Revision(unsigned_of(row.number(3))),
-          .updated_at = row.number(4)};
+ private:
+  PageSize left_;
+  std::int64_t examined_ = 0;
+};
+
+Revision revision_in(const SqlRow& row, int column) {
+  return Revision(unsigned_of(row.number(column)));
 }
 
-// The first text after all that begin with `prefix`. Empty: there is none.
-std::string end_of(std::string_view prefix) {
-  std::string end(prefix);
-  while (!end.empty() && end.back() == '\xff') end.pop_back();
-  if (!end.empty()) ++end.back();
-  return end;
+Usage usage_in(const SqlRow& row) {
+  return {std::string(row.bytes(0)), row.number(1), row.number(2), row.number(3),
+          revision_in(row, 4)};
 }
+
+// No name lies between the two, because names have no NUL.
+std::string name_after(const std::string& name) { return name + '\x01'; }
 
 }  // namespace
 
-Result<Position> Tables::open() {
-  std::int64_t version = 0;
-  database_.run("PRAGMA user_version", {}, [&](const SqlRow& row) { version = row.number(0); });
-  if (version > kTablesVersion) {
-    return Error{Errc::kInvalid,
-                 database_.path() + " was written by a later version of this program"};
-  }
-  if (version == 0) {
-    database_.run("BEGIN");
-    database_.run(
-        "CREATE TABLE entries(namespace TEXT NOT NULL, key TEXT NOT NULL, type TEXT NOT NULL,"
-        " value BLOB NOT NULL, revision INTEGER NOT NULL, updated_at INTEGER NOT NULL,"
-        " PRIMARY KEY(namespace, key))");
-    database_.run("CREATE TABLE position(applied INTEGER, revision INTEGER, digest INTEGER)");
-    database_.run("INSERT INTO position VALUES(0, 0, 0)");
-    database_.run("PRAGMA user_version=1");
-    if (const Status done = database_.commit(); !done) return done.error();
-  }
-  Position position;
-  database_.run("SELECT applied, revision, digest FROM position", {}, [&](const SqlRow& row) {
-    position = {LogIndex(unsigned_of(row.number(0))), Revision(unsigned_of(row.number(1))),
-                unsigned_of(row.number(2))};
-  });
-  if (!database_.status()) return database_.status().error();
-  revision_ = position.revision;
-  return position;
+Tables::Tables(storage::Sqlite& database) : database_(database) {
+  database_.run("SELECT applied, revision, digest, forgotten, base FROM position", {},
+                [&](const SqlRow& row) {
+                  position_ = {LogIndex(unsigned_of(row.number(0))), revision_in(row, 1),
+                               unsigned_of(row.number(2))};
+                  forgotten_ = revision_in(row, 3);
+                  ids_.base = revision_in(row, 4);
+                });
 }
 
 std::optional<Entry> Tables::find(std::string_view space, std::string_view key) const {
-  std::optional<Entry> found;
+  return unpack(database_, key, find_row(database_, space, key));
+}
+
+Past Tables::find_at(std::string_view space, std::string_view key, Revision at) const {
+  if (at > revision()) return {};
+  Row row = find_row_before(database_, space, key, ids_.first_after(at));
+  // A version is kept until its replacement is forgotten, however old it is.
+  if (row.revision ? row.revision > at : !knows(at)) return {};
+  return {true, unpack(database_, key, std::move(row))};
+}
+
+// The first kKeysAtOnce keys after `after` that may have existed at the revision.
+std::set<std::string> Tables::next_keys(const Listing& listing, const std::string& after,
+                                        bool is_past) const {
+  KeyRange range = names_with(listing.prefix);
+  range.key = std::max(range.key, name_after(after));
+  std::set<std::string> keys;
+  const auto add = [&](const SqlRow& row) { keys.emplace_hint(keys.end(), row.bytes(0)); };
   database_.run(
-      "SELECT key, type, value, revision, updated_at FROM entries WHERE namespace=? AND key=?",
-      {SqlText{space}, SqlText{key}}, [&](const SqlRow& row) { found = entry_of(row); });
+      "SELECT key FROM entries WHERE namespace=? AND key>=? AND key<? ORDER BY key LIMIT ?",
+      {SqlText{listing.space}, SqlText{range.key}, SqlText{range.end}, kKeysAtOnce}, add);
+  if (!is_past) return keys;
+  if (std::ssize(keys) == kKeysAtOnce) range.end = *keys.rbegin();
+  database_.run(
+      "SELECT DISTINCT key FROM history INDEXED BY versions"
+      " WHERE namespace=? AND key>=? AND key<? AND id>=? ORDER BY key LIMIT ?",
+      {SqlText{listing.space}, SqlText{range.key}, SqlText{range.end}, ids_.first_after(listing.at),
+       kKeysAtOnce},
+      add);
+  while (std::ssize(keys) > kKeysAtOnce) keys.erase(std::prev(keys.end()));
+  return keys;
+}
+
+Page<Entry, std::string> Tables::list(const Listing& listing, PageSize size) const {
+  const bool is_past = listing.at < revision() && listing.at < usage(listing.space).revision;
+  const auto entry_of = [&](const std::string& key) -> std::optional<Entry> {
+    if (is_past) return find_at(listing.space, key, listing.at).entry;
+    return listing.values ? find(listing.space, key) : Entry{.key = key};
+  };
+  Page<Entry, std::string> page{.next = listing.after};
+  Filling filling(size);
+  while (page.next) {
+    const std::set<std::string> keys = next_keys(listing, *page.next, is_past);
+    for (const std::string& key : keys) {
+      if (!filling.examine()) return page;
+      page.next = key;
+      std::optional<Entry> entry = entry_of(key);
+      if (!entry) continue;
+      filling.add(listing.space.size() + key.size() + entry->value.data.size());
+      page.items.push_back(std::move(*entry));
+    }
+    if (std::ssize(keys) < kKeysAtOnce) page.next.reset();
+  }
+  return page;
+}
+
+Page<Change, Revision> Tables::versions(const std::string& space, const std::string& key,
+                                        Revision at, PageSize size) const {
+  Page<Change, Revision> page;
+  Filling filling(size);
+  for (at = std::min(at, revision());; at = page.items.back().revision.previous()) {
+    Change version{space, {key, std::nullopt}};
+    if (std::optional<Entry> entry = find_at(space, key, at).entry) {
+      version = {space, {key, std::move(entry->value)}, entry->revision, entry->updated_at};
+    } else {
+      // The last change, if it is known, has deleted the key.
+      database_.run(
+          "SELECT id, changed_at FROM history WHERE namespace=? AND key=? AND id<?"
+          " ORDER BY id DESC LIMIT 1",
+          {SqlText{space}, SqlText{key}, ids_.first_after(at)}, [&](const SqlRow& row) {
+            version.revision = ids_.position_of(row.number(0)).revision;
+            version.time = row.number(1);
+          });
+    }
+    if (!version.revision) return page;
+    if (!filling.examine()) return {std::move(page.items), at};
+    filling.add(version);
+    page.items.push_back(std::move(version));
+  }
+}
+
+bool Tables::is_replaced(const Change& change, Revision until) const {
+  bool found = false;
+  database_.run(
+      "SELECT 1 FROM history INDEXED BY versions"
+      " WHERE namespace=? AND key=? AND id>=? AND id<? LIMIT 1",
+      {SqlText{change.space}, SqlText{change.write.key}, ids_.first_after(change.revision),
+       ids_.first_after(until)},
+      [&](const SqlRow&) { found = true; });
   return found;
 }
 
-void Tables::list(std::string_view space, std::string_view prefix, const Visit& visit) const {
-  const std::string end = end_of(prefix);
-  const auto show = [&](const SqlRow& row) { visit(entry_of(row)); };
-  if (end.empty()) {
-    return database_.run(
-        "SELECT key, type, value, revision, updated_at FROM entries WHERE namespace=? AND key>=?"
-        " ORDER BY key",
-        {SqlText{space}, SqlText{prefix}}, show);
-  }
-  database_.run(
-      "SELECT key, type, value, revision, updated_at FROM entries WHERE namespace=? AND key>=?"
-      " AND key<? ORDER BY key",
-      {SqlText{space}, SqlText{prefix}, SqlText{end}}, show);
-}
-
-std::vector<std::string> Tables::keys(std::string_view space) const {
-  std::vector<std::string> names;
-  database_.run("SELECT key FROM entries WHERE namespace=? ORDER BY key", {SqlText{space}},
-                [&](const SqlRow& row) { names.emplace_back(row.bytes(0)); });
-  return names;
-}
-
-// One search in the index for each namespace, however many keys it has.
-std::vector<std::string> Tables::spaces() const {
-  std::vector<std::string> names;
-  for (bool found = true; std::exchange(found, false);) {
-    database_.run("SELECT namespace FROM entries WHERE namespace>? ORDER BY namespace LIMIT 1",
-                  {SqlText{names.empty() ? std::string_view() : names.back()}},
-                  [&](const SqlRow& row) {
-                    names.emplace_back(row.bytes(0));
-                    found = true;
-                  });
-  }
-  return names;
-}
-
-Commit Tables::execute(const Command& command, Revision next) {
-  std::map<std::string_view, const Write*> last;
-  for (const Write& write : command.writes) last[write.key] = &write;
-  Commit commit{.revision = next, .space = command.space};
-  for (const auto& [key, write] : last) {
-    const std::optional<Value>& value = write->value;
-    if (value) {
-      const bool is_binary = value->type == Type::kBytes;
-      const SqlValue data = is_binary ? SqlValue(SqlBlob{value->data}) : SqlText{value->data};
-      database_.run(
-          "INSERT INTO entries VALUES(?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET"
-          " type=excluded.type, value=excluded.value, revision=excluded.revision,"
-          " updated_at=max(updated_at, excluded.updated_at)",
-          {SqlText{command.space}, SqlText{key}, SqlText{name_of(value->type)}, data,
-           signed_of(next.value), command.time});
-    } else {
-      database_.run("DELETE FROM entries WHERE namespace=? AND key=?",
-                    {SqlText{command.space}, SqlText{key}});
-      if (database_.changes() == 0) continue;
+Page<Change, watch::Position> Tables::changes(const Replay& replay, PageSize size) const {
+  Page<Change, watch::Position> page;
+  if (!replay.space.empty() && usage(replay.space).revision < replay.from.revision) return page;
+  Filling filling(size);
+  const auto add = [&](const SqlRow& row) {
+    const watch::Position position = ids_.position_of(row.number(0));
+    if (!page.next && !filling.examine()) page.next = position;
+    if (page.next || (!replay.space.empty() && row.bytes(1) != replay.space)) return;
+    Change change{std::string(row.bytes(1)),
+                  {std::string(row.bytes(2)), std::nullopt},
+                  position.revision,
+                  row.number(3)};
+    if (replay.latest_only && is_replaced(change, replay.until)) return;
+    if (auto entry = find_at(change.space, change.write.key, change.revision).entry) {
+      change.write.value = std::move(entry->value);
     }
-    commit.writes.push_back(*write);
-    revision_ = next;
-  }
-  return commit;
+    filling.add(change);
+    page.items.push_back(std::move(change));
+  };
+  database_.run(
+      "SELECT id, namespace, key, changed_at FROM history WHERE id>=? AND id<? ORDER BY id LIMIT ?",
+      {ids_.id_of(replay.from), ids_.first_after(replay.until), kExaminedMax + 1}, add);
+  return page;
 }
 
-void Tables::save(const Position& position) {
-  database_.run("UPDATE position SET applied=?, revision=?, digest=?",
-                {signed_of(position.applied.value), signed_of(position.revision.value),
-                 signed_of(position.digest)});
+bool Tables::has_changed(const std::string& space, const KeyRange& keys, Revision since) const {
+  if (since > revision()) return true;
+  if (usage(space).revision <= since) return false;
+  if (!knows(since)) return true;
+  if (keys.single()) return is_replaced({space, {keys.key, std::nullopt}, since}, revision());
+  bool found = false;
+  database_.run(
+      "SELECT 1 FROM history NOT INDEXED WHERE id>=? AND namespace=? AND key>=? AND key<? LIMIT 1",
+      {ids_.first_after(since), SqlText{space}, SqlText{keys.key}, SqlText{keys.end}},
+      [&](const SqlRow&) { found = true; });
+  return found;
+}
+
+Usage Tables::usage(const std::string& space) const {
+  Usage found{.space = space, .revision = forgotten_};
+  database_.run("SELECT * FROM namespaces WHERE namespace=?", {SqlText{space}},
+                [&](const SqlRow& row) { found = usage_in(row); });
+  return found;
+}
+
+Page<Usage, std::string> Tables::spaces(const std::string& after, PageSize size) const {
+  Page<Usage, std::string> page;
+  Filling filling(size);
+  const std::int64_t rows = signed_of(std::min<std::size_t>(size.items, kExaminedMax)) + 1;
+  database_.run("SELECT * FROM namespaces WHERE namespace>? ORDER BY namespace LIMIT ?",
+                {SqlText{after}, rows}, [&](const SqlRow& row) {
+                  if (!page.next && !filling.examine()) page.next = page.items.back().space;
+                  if (page.next) return;
+                  page.items.push_back(usage_in(row));
+                  filling.add(page.items.back().space.size());
+                });
+  return page;
+}
+
+std::optional<Duration> Tables::next_expiry() const {
+  std::optional<Duration> first;
+  database_.run("SELECT expires_at FROM entries WHERE expires_at>0 ORDER BY expires_at LIMIT 1", {},
+                [&](const SqlRow& row) { first = nanoseconds(row.number(0)); });
+  return first;
 }
 
 }  // namespace plumbline::namespaces

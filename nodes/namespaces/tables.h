@@ -1,16 +1,17 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
+#include <limits>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "nodes/base/ids.h"
-#include "nodes/base/result.h"
-#include "nodes/namespaces/command.h"
+#include "nodes/base/key_range.h"
 #include "nodes/namespaces/entry.h"
+#include "nodes/namespaces/rows.h"
 #include "nodes/storage/sqlite.h"
 
 namespace plumbline::namespaces {
@@ -24,36 +25,99 @@ struct Position {
   friend bool operator==(const Position&, const Position&) = default;
 };
 
-// All namespaces with their keys, in SQLite (FORMAT.md). Names are compared as bytes.
+// A page is full when it has reached one of these. REQUIRES: both are positive.
+struct PageSize {
+  std::size_t bytes = 0;
+  std::size_t items = std::numeric_limits<std::size_t>::max();
+};
+
+// A part of a long result. The work for it is bounded, so it may be empty and yet not the last.
+template <class Item, class Cursor>
+struct Page {
+  std::vector<Item> items;
+  std::optional<Cursor> next;  // none: this is the last page
+};
+
+struct Listing {
+  std::string space;
+  std::string prefix;
+  std::string after;  // a key, or Page::next
+  Revision at;
+  bool values = true;  // otherwise only the keys of entries count
+};
+
+// One key after one commit.
+struct Change {
+  std::string space;
+  Write write;
+  Revision revision;
+  std::int64_t time = 0;  // seconds since 1970
+};
+
+struct Replay {
+  std::string space;  // empty: all
+  watch::Position from;
+  Revision until;            // the last one
+  bool latest_only = false;  // of the changes of each key
+};
+
+struct Usage {
+  std::string space;
+  std::int64_t keys = 0;
+  std::int64_t bytes = 0;  // of keys and values
+  std::int64_t stored_bytes = 0;
+  Revision revision;  // the namespace has not changed after it
+};
+
+// A key at an earlier revision.
+struct Past {
+  bool is_known = false;
+  std::optional<Entry> entry;
+};
+
+// Reads the namespaces and their history from SQLite (FORMAT.md). Names are compared as bytes.
+// REQUIRES: the database does not change while this exists.
 //
-// When the database fails, functions find and change nothing, and the status of the database
-// has the reason from then on.
+// When the database fails, functions find nothing, and the status of the database has the reason.
 class Tables {
  public:
-  explicit Tables(storage::Sqlite& database) : database_(database) {}
+  explicit Tables(storage::Sqlite& database);
+  // For the writer, whose transaction has not saved these numbers yet.
+  Tables(storage::Sqlite& database, Revision revision, Revision forgotten, ChangeIds ids)
+      : database_(database), position_{.revision = revision}, forgotten_(forgotten), ids_(ids) {}
 
-  // Makes the tables if the database is empty. Errors: kInvalid when a later version made them.
-  Result<Position> open();
+  const Position& position() const { return position_; }
+  Revision revision() const { return position_.revision; }
+  // The whole state of this revision, and all changes after it, can be read.
+  bool knows(Revision at) const { return forgotten_ <= at && at <= revision(); }
 
   std::optional<Entry> find(std::string_view space, std::string_view key) const;
-  using Visit = std::function<void(Entry)>;
-  // All keys of a namespace that begin with `prefix`, in their order.
-  void list(std::string_view space, std::string_view prefix, const Visit& visit) const;
-  std::vector<std::string> keys(std::string_view space) const;
-  // Those that have a key, in their order.
-  std::vector<std::string> spaces() const;
+  Past find_at(std::string_view space, std::string_view key, Revision at) const;
+  // In the order of keys. REQUIRES: knows(listing.at).
+  Page<Entry, std::string> list(const Listing& listing, PageSize size) const;
+  // The versions of a key up to revision `at`, newest first.
+  Page<Change, Revision> versions(const std::string& space, const std::string& key, Revision at,
+                                  PageSize size) const;
+  // In their order. REQUIRES: knows() the revision before the first one, and the last one.
+  Page<Change, watch::Position> changes(const Replay& replay, PageSize size) const;
+  // Also true if that is not known.
+  bool has_changed(const std::string& space, const KeyRange& keys, Revision since) const;
 
-  // Changes keys in the transaction that is open. The writes of the result are those that have
-  // changed something, and its revision is `next` in any case.
-  Commit execute(const Command& command, Revision next);
-  void save(const Position& position);
-
-  // Of the last change that they show.
-  Revision revision() const { return revision_; }
+  Usage usage(const std::string& space) const;
+  // In the order of names. Those without keys stay as long as their history.
+  Page<Usage, std::string> spaces(const std::string& after, PageSize size) const;
+  // Of all keys.
+  std::optional<Duration> next_expiry() const;
 
  private:
+  std::set<std::string> next_keys(const Listing& listing, const std::string& after,
+                                  bool is_past) const;
+  bool is_replaced(const Change& change, Revision until) const;
+
   storage::Sqlite& database_;
-  Revision revision_;
+  Position position_;
+  Revision forgotten_;
+  ChangeIds ids_;
 };
 
 }  // namespace plumbline::namespaces

@@ -1,0 +1,1 @@
+plumbline_messages(network_forward messages)

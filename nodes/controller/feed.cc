@@ -1,0 +1,286 @@
+#include "nodes/controller/feed.h"
+
+#include <string>
+#include <utility>
+#include <variant>
+
+namespace plumbline::controller {
+namespace {
+
+using namespaces::Tables;
+
+constexpr Duration kHeartbeatEvery = seconds(1);
+
+// Keys of one namespace are together, because names have no NUL.
+Bytes watched_key(const std::string& space, const Bytes& key) { return space + '\0' + key; }
+
+KeyRange watched_range(const std::string& space, const KeyRange& keys) {
+  if (space.empty()) return keys;
+  return {watched_key(space, keys.key), keys.single() ? Bytes() : watched_key(space, keys.end)};
+}
+
+// Leaves the id only to the last event of each commit. `is_fragment`: the last commit continues.
+void keep_last_ids(std::vector<Feed::Event>& events, bool is_fragment) {
+  for (std::size_t i = 0; i < events.size(); ++i) {
+    const bool continues = i + 1 == events.size() ? is_fragment : events[i + 1].id == events[i].id;
+    if (continues) events[i].id.reset();
+  }
+}
+
+}  // namespace
+
+// A stream from its beginning, or from a reset, to the next reset or its end. Functions return
+// false when it cannot go on.
+class Feed::Sender {
+ public:
+  Sender(Yield& yield, Feed& feed, watch::StreamId id, const Access& access, const Send& send)
+      : yield_(yield),
+        feed_(feed),
+        id_(id),
+        listener_(feed.listeners_.at(id)),
+        access_(access),
+        send_(send) {}
+
+  // True: the history lacks changes that the client needs.
+  bool run(std::optional<Revision> since, bool state) {
+    const Revision now = revision();
+    if (since > now) return true;  // of another store
+    const bool has_begun = since ? replay({access_.space, {since->next(), 0}, now})
+                                 : emit({{"reset"}}) && (!state || send_state(now));
+    if (has_begun && emit_synced(now)) {
+      while (send_next()) continue;
+    }
+    return has_gap_ && !listener_.ended;
+  }
+
+ private:
+  Revision revision() const { return feed_.store_.live().summary().revision; }
+  namespaces::PageSize page_size() const { return {feed_.store_.options().page_bytes}; }
+
+  bool may_go_on() {
+    if (!listener_.ended) listener_.ended = feed_.store_.guard().check(access_);
+    return !listener_.ended;
+  }
+  bool emit(const std::vector<Event>& events) {
+    return may_go_on() && (events.empty() || send_(events));
+  }
+  bool emit_synced(Revision at) { return emit({{.name = "synced", .id = at}}); }
+
+  // Shows the tables if they still know revision `at`.
+  bool show(Revision at, const namespaces::Machine::View& view) {
+    const auto failure = feed_.store_.show(yield_, access_, [&](const Tables& tables) {
+      has_gap_ = !tables.knows(at);
+      if (!has_gap_) view(tables);
+    });
+    if (failure) listener_.ended = failure;
+    return !failure && !has_gap_;
+  }
+
+  bool send_state(Revision at) {
+    if (!access_.space.empty()) return send_keys(access_.space, at);
+    namespaces::Page<namespaces::Usage, std::string> page{.next = ""};
+    while (page.next) {
+      const std::string after = *page.next;
+      if (!show(at, [&](const Tables& tables) { page = tables.spaces(after, page_size()); }))
+        return false;
+      for (const namespaces::Usage& usage : page.items) {
+        if (!send_keys(usage.space, at)) return false;
+      }
+    }
+    return true;
+  }
+
+  bool send_keys(const std::string& space, Revision at) {
+    namespaces::Page<namespaces::Entry, std::string> page{.next = ""};
+    while (page.next) {
+      const namespaces::Listing listing{.space = space, .after = *page.next, .at = at};
+      if (!show(at, [&](const Tables& tables) { page = tables.list(listing, page_size()); }))
+        return false;
+      std::vector<Event> events;
+      for (namespaces::Entry& entry : std::exchange(page.items, {})) {
+        events.push_back({"kv", Blob(feed_.encode_(space, {entry.key, std::move(entry.value)},
+                                                   entry.revision))});
+      }
+      if (!emit(events)) return false;
+    }
+    return true;
+  }
+
+  bool replay(namespaces::Replay wanted) {
+    namespaces::Page<namespaces::Change, watch::Position> page{.next = wanted.from};
+    while (page.next && page.next->revision <= wanted.until) {
+      wanted.from = *page.next;
+      const auto view = [&](const Tables& tables) { page = tables.changes(wanted, page_size()); };
+      if (!show(wanted.from.revision.previous(), view)) return false;
+      std::vector<Event> events;
+      for (const namespaces::Change& change : std::exchange(page.items, {})) {
+        events.push_back({"kv", Blob(feed_.encode_(change.space, change.write, change.revision))});
+        // Without the replaced values, the client has a state that existed only at the end.
+        if (!wanted.latest_only) events.back().id = change.revision;
+      }
+      keep_last_ids(events,
+                    page.next && !events.empty() && events.back().id == page.next->revision);
+      if (!emit(events)) return false;
+    }
+    return true;
+  }
+
+  bool send_next() {
+    const watch::Watches::Next next = feed_.watches_.next(id_);
+    if (const auto* const response = std::get_if<watch::Response>(&next))
+      return send_shared(*response);
+    if (const auto* const reading = std::get_if<watch::Reading>(&next))
+      return send_latest(reading->from);
+    if (!may_go_on()) return false;
+    listener_.woken.clear();
+    listener_.woken.wait(yield_);
+    return true;
+  }
+
+  bool send_shared(const watch::Response& response) {
+    if (response.kind == watch::Response::Kind::kProgress) return emit_synced(response.revision);
+    std::vector<Event> events;
+    for (const watch::Event& event : response.events)
+      events.push_back({"kv", event.value, event.revision});
+    keep_last_ids(events, response.is_fragment);
+    return emit(events);
+  }
+
+  // The client lags by more than the shared events.
+  bool send_latest(watch::Position from) {
+    const Revision until = revision();
+    feed_.watches_.finish(id_, {.next = {until.next(), 0}});
+    return replay({access_.space, from, until, /*latest_only=*/true}) && emit_synced(until);
+  }
+
+  Yield& yield_;
+  Feed& feed_;
+  const watch::StreamId id_;
+  Listener& listener_;
+  const Access& access_;
+  const Send& send_;
+  bool has_gap_ = false;
+};
+
+Feed::Feed(World& world, Store& store, Encode encode)
+    : world_(world),
+      store_(store),
+      encode_(encode),
+      watches_({.shared_bytes = store.options().shared_event_bytes,
+                .response_bytes = store.options().page_bytes},
+               store.live().summary().revision) {
+  store.live().add(*this);
+  world.tasks.spawn("stream.heartbeat", [this](Yield& yield) {
+    for (;;) {
+      world_.tasks.sleep_until(yield, world_.clock.now() + kHeartbeatEvery);
+      if (!listeners_.empty()) send_heartbeats(yield);
+    }
+  });
+}
+
+// A member that is cut off must not let its clients take their state for current.
+void Feed::send_heartbeats(Yield& yield) {
+  const std::optional<Refusal> failure = store_.reach_leader(yield);
+  for (auto& [id, listener] : listeners_) {
+    if (failure) listener.ended = failure;
+    watches_.request_progress(id);
+  }
+  wake_listeners();
+}
+
+void Feed::wake_listeners() {
+  for (const watch::StreamId id : watches_.woken()) {
+    if (const auto found = listeners_.find(id); found != listeners_.end())
+      found->second.woken.set();
+  }
+  if (rights_ == store_.live().summary().rights) return;
+  rights_ = store_.live().summary().rights;
+  for (auto& [id, listener] : listeners_) listener.woken.set();
+}
+
+void Feed::begin(const namespaces::Summary& summary) {
+  watches_.changed_up_to(summary.revision);
+  wake_listeners();
+}
+
+void Feed::follow(const namespaces::Changes& changes) {
+  if (listeners_.empty()) return begin(changes.summary);
+  for (const namespaces::Commit& commit : changes.commits) {
+    std::vector<watch::Event> events;
+    for (const namespaces::Write& write : commit.writes) {
+      events.push_back({.revision = commit.revision,
+                        .deleted = !write.value,
+                        .key = Blob(watched_key(commit.space, write.key)),
+                        .value = Blob(encode_(commit.space, write, commit.revision))});
+    }
+    watches_.changed(std::move(events));
+  }
+  wake_listeners();
+}
+
+watch::StreamId Feed::listen(KeyRange keys) {
+  const watch::StreamId id = watches_.open();
+  listeners_[id];
+  watches_.create(id, {.selection = {.keys = std::move(keys)}, .splits_revisions = true});
+  return id;
+}
+
+void Feed::close(watch::StreamId id) {
+  listeners_.erase(id);
+  watches_.close(id);
+}
+
+std::optional<Refusal> Feed::check_room() const {
+  if (listeners_.size() < store_.options().streams_max) return std::nullopt;
+  return Refusal{503, "this member serves " + std::to_string(listeners_.size()) +
+                          " streams, which is its limit; ask another one"};
+}
+
+std::optional<Refusal> Feed::accept(Yield& yield, Subscription& subscription) {
+  if (auto failure = store_.catch_up(yield)) return failure;
+  if (auto refusal = store_.guard().check(subscription.access)) return refusal;
+  if (!subscription.state && !subscription.since)
+    subscription.since = store_.live().summary().revision;
+  return check_room();
+}
+
+std::optional<Refusal> Feed::stream(Yield& yield, const Subscription& subscription,
+                                    const Send& send) {
+  const Access& access = subscription.access;
+  if (auto refusal = check_room()) return refusal;
+  for (std::optional<Revision> since = subscription.since;; since.reset()) {
+    const watch::StreamId id = listen(watched_range(access.space, namespaces::names_with("")));
+    const bool has_gap = Sender(yield, *this, id, access, send).run(since, subscription.state);
+    std::optional<Refusal> ended = std::move(listeners_.at(id).ended);
+    close(id);
+    if (!has_gap) return ended;
+  }
+}
+
+std::optional<Refusal> Feed::wait(Yield& yield, const Access& access, const KeyRange& keys,
+                                  Revision since, Duration most) {
+  if (auto refusal = check_room()) return refusal;
+  const Instant end = world_.clock.now() + most;
+  const watch::StreamId id = listen(watched_range(access.space, keys));
+  Listener& listener = listeners_.at(id);
+  bool is_over = false;
+  const auto look = [&](const Tables& tables) {
+    is_over = tables.has_changed(access.space, keys, since);
+  };
+  std::optional<Refusal> refusal = store_.read(yield, access, look);
+  while (!refusal && !is_over) {
+    const watch::Watches::Next next = watches_.next(id);
+    if (const auto* const response = std::get_if<watch::Response>(&next)) {
+      is_over = !response->events.empty() && response->events.back().revision > since;
+    } else {
+      listener.woken.clear();
+      is_over = std::holds_alternative<watch::Reading>(next) ||
+                !listener.woken.wait_until(yield, world_.tasks, end);
+    }
+    refusal = listener.ended ? listener.ended : store_.guard().check(access);
+  }
+  close(id);
+  return refusal;
+}
+
+}  // namespace plumbline::controller

@@ -1,0 +1,72 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "nodes/controller/store.h"
+#include "nodes/watch/watches.h"
+
+namespace plumbline::controller {
+
+// The streams and long polls of one protocol. docs/controller.md describes events and ids.
+//
+// A stream holds a position and no events: the newest ones are encoded once for all streams
+// (nodes/watch), and older ones are read from the history, a page at a time.
+class Feed final : public namespaces::Follower {
+ public:
+  // The data of an event "kv".
+  using Encode = Bytes (*)(std::string_view space, const namespaces::Write&, Revision);
+  struct Event {
+    const char* name;
+    Blob data;  // empty except for "kv"
+    std::optional<Revision> id;
+  };
+  // Suspends while the client does not read. False: it is gone.
+  using Send = std::function<bool(const std::vector<Event>&)>;
+
+  struct Subscription {
+    Access access;
+    bool state = false;
+    std::optional<Revision> since;
+  };
+
+  // REQUIRES: the store lives as long as the node, as this does.
+  Feed(World& world, Store& store, Encode encode);
+
+  void begin(const namespaces::Summary& summary) override;
+  void follow(const namespaces::Changes& changes) override;
+
+  // Decides whether a stream may begin, and where.
+  std::optional<Refusal> accept(Yield& yield, Subscription& subscription);
+  // After accept(). Ends when the client is gone, or with the reason why this member cannot go on.
+  std::optional<Refusal> stream(Yield& yield, const Subscription& subscription, const Send& send);
+  // Suspends until one of these keys has changed after `since`, or for `most`.
+  std::optional<Refusal> wait(Yield& yield, const Access& access, const KeyRange& keys,
+                              Revision since, Duration most);
+
+ private:
+  struct Listener {
+    fiber::Event woken;
+    std::optional<Refusal> ended;
+  };
+  class Sender;
+
+  // For changes after the current revision.
+  watch::StreamId listen(KeyRange keys);
+  void close(watch::StreamId id);
+  std::optional<Refusal> check_room() const;
+  void wake_listeners();
+  void send_heartbeats(Yield& yield);
+
+  World& world_;
+  Store& store_;
+  const Encode encode_;
+  watch::Watches watches_;
+  std::map<watch::StreamId, Listener> listeners_;
+  std::shared_ptr<const access::Rights> rights_;  // that the listeners have checked
+};
+
+}  // namespace plumbline::controller

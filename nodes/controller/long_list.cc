@@ -1,0 +1,38 @@
+#include "nodes/controller/long_list.h"
+
+#include <utility>
+
+#include "network/http1/path.h"
+
+namespace plumbline::controller {
+namespace {
+
+bool write_pages(Yield& yield, const LongList& list, LongList::Page page, http1::WriteBody& write) {
+  if (!write(list.head)) return false;
+  for (bool has_elements = false; !page.refusal; page = list.read(yield, *page.next)) {
+    if (!page.elements.empty() && std::exchange(has_elements, true)) page.elements.insert(0, ",");
+    if (!write(page.elements)) return false;
+    if (!page.next) return write(list.tail);
+  }
+  return false;
+}
+
+}  // namespace
+
+http1::Response respond_with(Yield& yield, const Call& call, LongList list) {
+  LongList::Page first = list.read(yield, call.text("after"));
+  if (first.refusal) return refuse(*first.refusal);
+  http1::Response response = json_at(list.revision, {});
+  if (!first.next || call.number("limit")) {
+    response.body = list.head + first.elements + list.tail;
+    if (first.next) response.headers.emplace_back("plum-next", http1::encode_percent(*first.next));
+    return response;
+  }
+  response.chunks = [list = std::move(list), first = std::move(first)](
+                        Yield& own, http1::WriteBody write) mutable {
+    return write_pages(own, list, std::move(first), write);
+  };
+  return response;
+}
+
+}  // namespace plumbline::controller

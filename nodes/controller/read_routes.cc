@@ -1,0 +1,204 @@
+#include <functional>
+#include <limits>
+#include <utility>
+
+#include "network/http1/events.h"
+#include "nodes/base/parse_number.h"
+#include "nodes/controller/json.h"
+#include "nodes/controller/long_list.h"
+#include "nodes/controller/routes.h"
+
+namespace plumbline::controller {
+namespace {
+
+using http1::Response;
+using namespaces::Entry;
+using namespaces::Tables;
+using enum Parameter::Kind;
+
+constexpr std::uint64_t kWaitMsDefault = 30'000;
+constexpr Revision kNoSuchRevision(std::numeric_limits<std::uint64_t>::max());
+
+constexpr Parameter kKey{"key", "Read this one key"};
+constexpr Parameter kPrefix{"prefix", "Only keys that begin with these bytes"};
+constexpr Parameter kAfter{"after", "Only keys after this one; see the header Plum-Next"};
+constexpr Parameter kLimit{"limit", "One page of at most this length", kNumber, 1};
+constexpr Parameter kRevision{"revision", "As it was at this revision", kNumber};
+constexpr Parameter kBefore{"before", "Only versions before this revision", kNumber, 1};
+constexpr Parameter kSince{"since", "Wait for changes after this revision", kNumber};
+constexpr Parameter kWait{"waitMs", "With since: answer after this time", kNumber, 0, 300'000};
+constexpr Parameter kDetails{"details", "Add revision and ttlMs", kSwitch};
+constexpr Parameter kValues{
+    .name = "values", .meaning = "Lengths instead of values", .kind = kSwitch, .on = "length"};
+constexpr Parameter kSpace{"namespace", "Only this namespace"};
+constexpr Parameter kState{"state", "Begin with all keys", kSwitch};
+constexpr Parameter kLastEventId{"Last-Event-ID", "Resume after this revision", kHeader};
+
+// How the client wants to see entries.
+struct Format {
+  explicit Format(const Call& call)
+      : space(call.access.space),
+        details(call.query.contains("details")),
+        lengths(call.query.contains("values")) {}
+
+  Bytes to_json(const Entry& entry) const {
+    Bytes object = "{" + names_of(space, entry.key) + ",";
+    object += lengths ? "\"type\":" + quote(name_of(entry.value.type)) +
+                            and_number("length", entry.value.data.size())
+                      : members_of(entry.value);
+    object += and_number("updatedAt", entry.updated_at);
+    if (details) object += and_number("revision", entry.revision.value);
+    if (details && entry.ttl != Duration())
+      object += and_number("ttlMs", entry.ttl.ns / milliseconds(1).ns);
+    return std::move(object) + "}";
+  }
+
+  std::string space;
+  bool details;
+  bool lengths;
+};
+
+namespaces::PageSize page_size_of(const Store& store, const Call& call) {
+  namespaces::PageSize size{store.options().page_bytes};
+  size.items = call.number("limit").value_or(size.items);
+  return size;
+}
+
+// Returns at once unless the request is a long poll.
+std::optional<Refusal> wait_for_change(Feed& feed, Yield& yield, const Call& call,
+                                       const KeyRange& keys) {
+  const std::optional<Revision> since = call.revision("since");
+  const auto wait = call.number("waitMs");
+  if (wait && !since)
+    return Refusal{400, "waitMs needs since=REVISION; use the last Plum-Revision"};
+  if (!since) return std::nullopt;
+  return feed.wait(yield, call.access, keys, *since,
+                   milliseconds(static_cast<std::int64_t>(wait.value_or(kWaitMsDefault))));
+}
+
+Response get_key(Store& store, Feed& feed, Yield& yield, const Call& call) {
+  if (const auto refusal = wait_for_change(feed, yield, call, {.key = call.key}))
+    return refuse(*refusal);
+  const Store::Found found = store.find(yield, call.access, call.key, call.revision("revision"));
+  if (found.refusal) return refuse(*found.refusal);
+  Response response;
+  if (found.entry) {
+    response = json_at(found.revision, Format(call).to_json(*found.entry), found.entry->revision);
+  } else {
+    response =
+        refuse({404, "namespace " + call.access.space + " has no key " + call.key, found.revision});
+    response.headers.emplace_back("etag", quote(std::to_string(found.revision.value)));
+  }
+  response.headers.emplace_back("plum-changed", std::to_string(found.changed.value));
+  return response;
+}
+
+LongList::Page page_of(const Tables& tables, const namespaces::Listing& listing,
+                       namespaces::PageSize size, const Format& format) {
+  if (!tables.knows(listing.at)) return {unknown_revision(listing.at)};
+  const auto found = tables.list(listing, size);
+  LongList::Page page{.next = found.next};
+  for (const Entry& entry : found.items) {
+    append_element(page.elements, listing.values ? format.to_json(entry) : quote(entry.key));
+  }
+  return page;
+}
+
+Response list_keys(Store& store, Feed& feed, bool values, Yield& yield, const Call& call) {
+  if (!call.key.empty()) return get_key(store, feed, yield, call);
+  namespaces::Listing listing{
+      .space = call.access.space, .prefix = call.text("prefix"), .values = values};
+  if (const auto refusal =
+          wait_for_change(feed, yield, call, namespaces::names_with(listing.prefix)))
+    return refuse(*refusal);
+  if (const auto failure = store.catch_up(yield)) return refuse(*failure);
+  listing.at = call.revision("revision").value_or(store.live().summary().revision);
+  const auto read = [&store, listing, access = call.access, size = page_size_of(store, call),
+                     format = Format(call)](Yield& own, const std::string& after) mutable {
+    listing.after = after;
+    LongList::Page page;
+    const auto view = [&](const Tables& tables) { page = page_of(tables, listing, size, format); };
+    if (auto refusal = store.show(own, access, view)) page = {refusal};
+    return page;
+  };
+  const Bytes head = values ? "[" : "{\"namespace\":" + quote(listing.space) + ",\"keys\":[";
+  Response response = respond_with(yield, call, {head, values ? "]" : "]}", listing.at, read});
+  if (response.status != 410 || call.revision("revision")) return response;
+  return refuse({503, "keys change faster than the history keeps them; repeat the request"});
+}
+
+Response get_history(Store& store, Yield& yield, const Call& call) {
+  const Revision last = call.revision("before").value_or(kNoSuchRevision).previous();
+  const namespaces::PageSize size = page_size_of(store, call);
+  Response response;
+  const auto refusal = store.read(yield, call.access, [&](const Tables& tables) {
+    const auto page = tables.versions(call.access.space, call.key, last, size);
+    Bytes list;
+    for (const namespaces::Change& version : page.items) {
+      append_element(list, "{" + members_of(version.write.value) +
+                               and_number("revision", version.revision.value) +
+                               and_number("updatedAt", version.time) + "}");
+    }
+    response =
+        json_at(tables.revision(), "{" + names_of(call.access.space, call.key) + ",\"versions\":[" +
+                                       list + "],\"more\":" + (page.next ? "true}" : "false}"));
+  });
+  return refusal ? refuse(*refusal) : response;
+}
+
+Bytes to_event_stream(const std::vector<Feed::Event>& events) {
+  Bytes bytes;
+  for (const auto& [name, data, id] : events) {
+    http1::ServerEvent event{name, data.empty() ? "{}" : Bytes(data.view())};
+    if (id) event.id = std::to_string(id->value);
+    bytes += http1::encode(event);
+  }
+  return bytes;
+}
+
+Response open_stream(Feed& feed, Yield& yield, const Call& call) {
+  Feed::Subscription subscription{call.access, call.query.contains("state"),
+                                  call.revision("since")};
+  if (const std::string* const id = call.header("last-event-id")) {
+    // An id of another server leads to a reset, because EventSource gives up after an error.
+    subscription.since = Revision(parse_number<std::uint64_t>(*id).value_or(kNoSuchRevision.value));
+  }
+  if (const auto refusal = feed.accept(yield, subscription)) return refuse(*refusal);
+  Response response{.content_type = "text/event-stream",
+                    .headers = {{"cache-control", "no-store"}}};
+  response.stream = [&feed, subscription](Yield& own, http1::WriteBody write) {
+    feed.stream(own, subscription,
+                [&](const auto& events) { return write(to_event_stream(events)); });
+  };
+  return response;
+}
+
+}  // namespace
+
+void add_read_routes(Router& router, Store& store, Feed& feed) {
+  const auto add = [&](const char* path, const char* summary, const char* answer,
+                       std::vector<Parameter> parameters, Router::Handler run) {
+    router.add({"GET", path, summary, Needs::kRead, std::move(parameters), "", answer},
+               std::move(run));
+  };
+  add("/v1/kv/{namespace}", "List entries", "Entries",
+      {kPrefix, kAfter, kLimit, kRevision, kSince, kWait, kDetails, kValues, kKey},
+      std::bind_front(list_keys, std::ref(store), std::ref(feed), /*values=*/true));
+  add("/v1/kv/{namespace}/keys", "List the names of keys", "Keys",
+      {kPrefix, kAfter, kLimit, kRevision, kSince, kWait},
+      std::bind_front(list_keys, std::ref(store), std::ref(feed), /*values=*/false));
+  add("/v1/kv/{namespace}/{key}", "Read a key", "Entry",
+      {kRevision, kSince, kWait, kDetails, kValues},
+      std::bind_front(get_key, std::ref(store), std::ref(feed)));
+  add("/v1/history/{namespace}/{key}", "List the versions of a key", "History", {kBefore, kLimit},
+      std::bind_front(get_history, std::ref(store)));
+  router.add({.method = "GET",
+              .path = "/v1/stream",
+              .summary = "Changes, as the events kv, synced and reset",
+              .needs = Needs::kRead,
+              .parameters = {kSpace, kState, kSince, kLastEventId},
+              .content_type = "text/event-stream"},
+             std::bind_front(open_stream, std::ref(feed)));
+}
+
+}  // namespace plumbline::controller

@@ -1,0 +1,71 @@
+#include "nodes/controller/timekeeper.h"
+
+#include <string>
+
+#include "nodes/base/parse_number.h"
+#include "nodes/namespaces/command.h"
+
+namespace plumbline::controller {
+namespace {
+
+constexpr Duration kLookEvery = milliseconds(100);
+// While keys have a TTL. The next leader does not know of the time after the last entry.
+constexpr Duration kLogClockEvery = seconds(4);
+// Before the deadline of tick_if_due(). No encoded command begins with it.
+constexpr char kIfDue = '?';
+
+}  // namespace
+
+Timekeeper::Timekeeper(World& world, replica::Group& group, forward::Executor& executor,
+                       const LiveState& live, const Options& options)
+    : world_(world), group_(group), executor_(executor), live_(live), options_(options) {
+  world.tasks.spawn("controller.tick", [this](Yield& yield) {
+    for (;;) {
+      world_.tasks.sleep_until(yield, world_.clock.now() + kLookEvery);
+      while (executor_.leads() && has_work()) {
+        if (tick_if_due(yield, Duration()).how != replica::Ended::kDone) break;
+      }
+    }
+  });
+}
+
+Duration Timekeeper::now() {
+  return clock_.read(world_.clock.now(), group_.core()->term(), live_.summary().clock);
+}
+
+bool Timekeeper::has_work() {
+  const namespaces::Summary& state = live_.summary();
+  const Duration time = now();
+  if (state.next_expiry && (time >= *state.next_expiry || time >= state.clock + kLogClockEvery))
+    return true;
+  // With some slack, so that a full history does not cost a tick for each batch of writes.
+  if (state.oldest_change) {
+    const auto bytes = static_cast<std::uint64_t>(state.history_bytes);
+    if (bytes - bytes / 256 > options_.history_bytes) return true;
+    if (time - *state.oldest_change - kLookEvery >= options_.history_age) return true;
+  }
+  const auto published = state.addresses->find(group_.options().self);
+  return published == state.addresses->end() ||
+         published->second != executor_.own_addresses().for_clients;
+}
+
+Bytes Timekeeper::tick() const {
+  return namespaces::encode({.kind = namespaces::Command::Kind::kTick,
+                             .time = world_.clock.wall().ns / seconds(1).ns,
+                             .tick = {group_.options().self, executor_.own_addresses().for_clients,
+                                      options_.history_age, options_.history_bytes}});
+}
+
+replica::Reply Timekeeper::tick_if_due(Yield& yield, Duration deadline) {
+  return executor_.execute(yield, Blob(kIfDue + std::to_string(deadline.ns)), Instant::never());
+}
+
+std::optional<Blob> Timekeeper::prepare(BytesView command) {
+  const Duration time = now();
+  if (!command.starts_with(kIfDue)) return Blob(namespaces::with_clock(command, time));
+  const auto deadline = parse_number<std::int64_t>(command.substr(1));
+  if (!deadline || time.ns < *deadline) return std::nullopt;
+  return Blob(namespaces::with_clock(tick(), time));
+}
+
+}  // namespace plumbline::controller

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <optional>
+
+#include "nodes/controller/live_state.h"
+#include "nodes/controller/options.h"
+#include "nodes/forward/executor.h"
+#include "nodes/lease/log_clock.h"
+
+namespace plumbline::controller {
+
+// The leader's part of expiry and retention: writes the time into each command, and proposes a
+// namespaces::Tick when one has work.
+class Timekeeper {
+ public:
+  // REQUIRES: all live as long as the node, as this does.
+  Timekeeper(World& world, replica::Group& group, forward::Executor& executor,
+             const LiveState& live, const Options& options);
+
+  // See forward::Options.
+  std::optional<Blob> prepare(BytesView command);
+  // On any member: if the leader's clock has reached `deadline`, commits a tick. Otherwise the
+  // reply has no index, and the log stays as it is.
+  replica::Reply tick_if_due(Yield& yield, Duration deadline);
+
+ private:
+  // REQUIRES for these: this member leads.
+  Duration now();
+  bool has_work();
+  Bytes tick() const;
+
+  World& world_;
+  replica::Group& group_;
+  forward::Executor& executor_;
+  const LiveState& live_;
+  const Options& options_;
+  lease::LogClock clock_;
+};
+
+}  // namespace plumbline::controller

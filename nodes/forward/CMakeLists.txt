@@ -1,0 +1,1 @@
+plumbline_room(nodes_forward DEPS nodes_replica network_http2 network_forward)

@@ -1,0 +1,231 @@
+#include "nodes/forward/executor.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "nodes/fiber/sync.h"
+#include "nodes/replica/attempts.h"
+#include "nodes/world/address.h"
+
+namespace plumbline::forward {
+namespace {
+
+using replica::try_until;
+using replica::wait_for;
+
+constexpr char kMethod[] = "/plumbline.Member/Execute";
+// In one message, unless a single command has more. A message may have 2 MiB.
+constexpr std::size_t kForwardedBytesMax = 256u << 10;
+
+// A little earlier than the client gives up, so that it learns the reason.
+Instant limit_of(Instant now, Instant deadline, Duration most) {
+  if (deadline > now + most) return now + most;
+  return now + (deadline - now) * 9 / 10;
+}
+
+replica::Reply from_wire(Reply&& message) {
+  return {.how = static_cast<replica::Ended>(message.ended()),
+          .answer = {.outcome = static_cast<machine::Outcome>(message.outcome()),
+                     .revision = Revision(message.revision()),
+                     .value = std::move(*message.mutable_value())},
+          .index = LogIndex(message.index()),
+          .detail = std::move(*message.mutable_detail())};
+}
+
+void to_wire(replica::Reply&& reply, Reply& message) {
+  message.set_ended(static_cast<std::uint32_t>(reply.how));
+  message.set_detail(std::move(reply.detail));
+  message.set_index(reply.index.value);
+  message.set_outcome(static_cast<std::uint32_t>(reply.answer.outcome));
+  message.set_revision(reply.answer.revision.value);
+  if (reply.answer.value) message.set_value(std::move(*reply.answer.value));
+}
+
+}  // namespace
+
+Executor::Executor(World& world, replica::Group& group, http2::Server& server, Options options)
+    : world_(world), group_(group), options_(std::move(options)) {
+  server.add(kMethod,
+             [this](Yield& yield, http2::ServerCall call) { return answer_member(yield, call); });
+}
+
+replica::Reply Executor::execute(Yield& yield, const Blob& command, Instant deadline) {
+  const Instant limit = limit_of(world_.clock.now(), deadline, options_.time_max);
+  replica::Reply reply = try_until(yield, world_, limit, [&] {
+    return leads() ? propose(yield, command, limit) : forward(yield, command, limit);
+  });
+  caught_up_ |= reply.how == replica::Ended::kDone;
+  return reply;
+}
+
+replica::Reply Executor::read(Yield& yield, const Bytes& request, bool from_here,
+                              Instant deadline) {
+  if (from_here) {
+    replica::Reply ready = catch_up_once(yield, deadline);
+    if (ready.how != replica::Ended::kDone) return ready;
+  }
+  const Instant limit = limit_of(world_.clock.now(), deadline, options_.time_max);
+  return try_until(yield, world_, limit, [&] {
+    return wait_for(yield, world_, limit,
+                    [&](replica::Done done) { group_.read(request, from_here, std::move(done)); });
+  });
+}
+
+replica::Reply Executor::catch_up_once(Yield& yield, Instant deadline) {
+  replica::Reply reply{.how = replica::Ended::kDone};
+  if (!caught_up_) reply = catch_up(yield, deadline);
+  caught_up_ |= reply.how == replica::Ended::kDone;
+  return reply;
+}
+
+replica::Reply Executor::catch_up(Yield& yield, Instant deadline) {
+  return read(yield, options_.empty_read, false, deadline);
+}
+
+replica::Reply Executor::propose(Yield& yield, const Blob& command, Instant deadline) {
+  return wait_for(yield, world_, deadline,
+                  [&](replica::Done done) { propose_soon(command, std::move(done)); });
+}
+
+// With all others that arrive in this turn of the event loop.
+void Executor::propose_soon(Blob command, replica::Done done) {
+  if (to_propose_.empty()) {
+    world_.tasks.spawn("propose", [this](Yield&) { propose_waiting(); });
+  }
+  to_propose_.push_back({std::move(command), std::move(done)});
+}
+
+void Executor::propose_waiting() {
+  std::vector<replica::Proposal> waiting = std::exchange(to_propose_, {});
+  if (!options_.prepare) return group_.propose(std::move(waiting));
+  std::vector<replica::Proposal> prepared;
+  for (auto& [command, done] : waiting) {
+    if (!leads()) {
+      done({.how = replica::Ended::kNotLeader});
+    } else if (std::optional<Blob> entry = options_.prepare(command.view())) {
+      prepared.push_back({std::move(*entry), std::move(done)});
+    } else {
+      done({.how = replica::Ended::kDone});
+    }
+  }
+  group_.propose(std::move(prepared));
+}
+
+bool Executor::leads() const {
+  return group_.core() != nullptr && group_.core()->role() == raft::Role::kLeader;
+}
+
+replica::Reply Executor::forward(Yield& yield, const Blob& command, Instant deadline) {
+  const replica::Reply reply = wait_for(yield, world_, deadline, [&](replica::Done done) {
+    if (to_forward_.empty()) {
+      world_.tasks.spawn("forward", [this](Yield& own) { forward_waiting(own); });
+    }
+    to_forward_.push_back({command, std::move(done)});
+  });
+  if (reply.how != replica::Ended::kDone) return reply;
+  const replica::Reply applied = wait_for(yield, world_, deadline, [&](replica::Done done) {
+    group_.wait_until_applied(reply.index, std::move(done));
+  });
+  return applied.how == replica::Ended::kDone ? reply : applied;
+}
+
+// Those that fit into a message; the others follow at once in another one.
+void Executor::forward_waiting(Yield& yield) {
+  const ReplicaId leader = group_.core() == nullptr ? ReplicaId() : group_.core()->leader();
+  Commands message;
+  message.set_cluster(group_.options().log.identity.cluster);
+  message.set_to(leader.value);
+  message.set_from(group_.options().self.value);
+  std::vector<replica::Done> waiting;
+  std::size_t bytes = 0;
+  while (!to_forward_.empty()) {
+    replica::Proposal& next = to_forward_.front();
+    bytes += next.command.size();
+    if (!waiting.empty() && bytes > kForwardedBytesMax) break;
+    message.add_commands(Bytes(next.command.view()));
+    waiting.push_back(std::move(next.done));
+    to_forward_.pop_front();
+  }
+  if (!to_forward_.empty()) {
+    world_.tasks.spawn("forward", [this](Yield& own) { forward_waiting(own); });
+  }
+  std::vector<replica::Reply> replies = call_leader(yield, leader, message);
+  for (std::size_t i = 0; i < waiting.size(); ++i) waiting[i](std::move(replies[i]));
+}
+
+std::vector<replica::Reply> Executor::call_leader(Yield& yield, ReplicaId leader,
+                                                  const Commands& message) {
+  const auto all = [&](replica::Ended how) {
+    return std::vector<replica::Reply>(message.commands_size(), {.how = how});
+  };
+  const std::shared_ptr<http2::Client> client = client_of(leader);
+  if (client == nullptr) return all(replica::Ended::kNotLeader);
+  const http2::Reply sent = client->call(
+      yield, kMethod, message.SerializeAsString(),
+      {.deadline = world_.clock.now() + options_.time_max, .metadata = options_.credentials});
+  if (sent.unprocessed) return all(replica::Ended::kNotLeader);
+  if (sent.status.code == http2::GrpcCode::kUnauthenticated) return all(replica::Ended::kNotReady);
+  Replies answer;
+  if (!sent.status.ok() || !answer.ParseFromString(sent.message) ||
+      answer.replies_size() != message.commands_size()) {
+    return all(replica::Ended::kUnknown);
+  }
+  std::vector<replica::Reply> replies;
+  for (Reply& reply : *answer.mutable_replies()) replies.push_back(from_wire(std::move(reply)));
+  return replies;
+}
+
+replica::NodeAddresses Executor::own_addresses() const {
+  const replica::ReplicaOptions& options = group_.options();
+  if (options.nodes) return options.nodes()[world_.self];
+  return {.for_clients = text_of(options.client_address)};
+}
+
+std::shared_ptr<http2::Client> Executor::client_of(ReplicaId leader) {
+  const std::optional<Address> address = options_.address_of(leader);
+  if (!address) return nullptr;
+  if (client_ == nullptr || leader_ != *address) {
+    leader_ = *address;
+    client_ = std::make_shared<http2::Client>(world_, leader_);
+  }
+  return client_;
+}
+
+http2::GrpcStatus Executor::answer_member(Yield& yield, http2::ServerCall& call) {
+  if (options_.is_member && !options_.is_member(call.metadata())) {
+    return {http2::GrpcCode::kUnauthenticated, "only members of the store may call this method"};
+  }
+  const std::optional<Bytes> message = call.read(yield);
+  Commands commands;
+  if (!message || !commands.ParseFromString(*message)) {
+    return {http2::GrpcCode::kInternal, "the request is no message of its method"};
+  }
+  struct Batch {
+    std::vector<replica::Reply> replies;
+    std::size_t open = 0;
+    fiber::Event ended;
+  };
+  const auto batch = std::make_shared<Batch>();
+  // The address of a member may be that of another server by now.
+  const bool is_meant = commands.cluster() == group_.options().log.identity.cluster &&
+                        commands.to() == group_.options().self.value;
+  const replica::Ended how = is_meant ? replica::Ended::kUnknown : replica::Ended::kNotLeader;
+  batch->replies.resize(commands.commands_size(), {.how = how});
+  for (Bytes& command : *commands.mutable_commands()) {
+    if (!is_meant) break;
+    propose_soon(Blob(std::move(command)), [batch, i = batch->open++](replica::Reply reply) {
+      batch->replies[i] = std::move(reply);
+      if (--batch->open == 0) batch->ended.set();
+    });
+  }
+  if (batch->open > 0) batch->ended.wait_until(yield, world_.tasks, call.deadline());
+  // The member answers its clients when it has applied the commands.
+  if (is_meant) group_.send_commit_index(ReplicaId(commands.from()));
+  Replies answer;
+  for (replica::Reply& reply : batch->replies) to_wire(std::move(reply), *answer.add_replies());
+  call.write(yield, answer.SerializeAsString());
+  return {};
+}
+
+}  // namespace plumbline::forward

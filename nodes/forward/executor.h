@@ -1,0 +1,84 @@
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "network/forward/messages.pb.h"
+#include "network/http2/client.h"
+#include "network/http2/server.h"
+#include "nodes/replica/group.h"
+#include "nodes/world/world.h"
+
+namespace plumbline::forward {
+
+// What differs between stores.
+struct Options {
+  // For a request without a time limit of the client, or with a longer one.
+  Duration time_max;
+  // A read that the machine answers without work.
+  Bytes empty_read;
+  // Where a member serves clients. None: it is not known.
+  std::function<std::optional<Address>(ReplicaId)> address_of;
+  // The leader calls this at the moment at which it proposes a command, and logs the result. None:
+  // the command is done without an entry, and its reply has no index. Absent: commands stay as they
+  // are.
+  std::function<std::optional<Blob>(BytesView command)> prepare;
+  // Members share their port with clients. A member sends `credentials`, and the leader checks
+  // them; refused commands end with kNotReady. Absent: the leader takes commands from all callers.
+  http2::Metadata credentials;
+  std::function<bool(const http2::Metadata&)> is_member;
+};
+
+// Executes what the clients of this member ask for, whichever member leads. It waits for a leader
+// if there is none.
+//
+// Commands go to the leader over a connection, because Transport may deliver a message twice. Those
+// that arrive together share a message and an update of the log.
+class Executor {
+ public:
+  // Serves other members by a method of `server`. REQUIRES: group
+  // and server live as long as the node, as this does.
+  Executor(World& world, replica::Group& group, http2::Server& server, Options options);
+
+  // Ends when this member has applied the command too: its client then sees the effect also with
+  // serializable reads. `deadline` is that of the client; it is answered before, and in any case
+  // within some seconds.
+  replica::Reply execute(Yield& yield, const Blob& command, Instant deadline);
+  // `from_here`: see Group::read.
+  replica::Reply read(Yield& yield, const Bytes& request, bool from_here, Instant deadline);
+  // Ends when this member has applied all commands that were answered before the call.
+  replica::Reply catch_up(Yield& yield, Instant deadline);
+  // The same once after each start, so that clients of this member never see an older state than
+  // before.
+  replica::Reply catch_up_once(Yield& yield, Instant deadline);
+
+  bool leads() const;
+  // What this member must publish, so that others find it.
+  replica::NodeAddresses own_addresses() const;
+  // A client of the member. nullptr when its address is not known.
+  std::shared_ptr<http2::Client> client_of(ReplicaId leader);
+
+ private:
+  replica::Reply propose(Yield& yield, const Blob& command, Instant deadline);
+  void propose_soon(Blob command, replica::Done done);
+  void propose_waiting();
+  replica::Reply forward(Yield& yield, const Blob& command, Instant deadline);
+  void forward_waiting(Yield& yield);
+  // As many replies as there are commands.
+  std::vector<replica::Reply> call_leader(Yield& yield, ReplicaId leader, const Commands& message);
+  http2::GrpcStatus answer_member(Yield& yield, http2::ServerCall& call);
+
+  World& world_;
+  replica::Group& group_;
+  const Options options_;
+  bool caught_up_ = false;  // since the start
+  std::vector<replica::Proposal> to_propose_;
+  std::deque<replica::Proposal> to_forward_;
+  Address leader_;  // of the client
+  std::shared_ptr<http2::Client> client_;
+};
+
+}  // namespace plumbline::forward

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "nodes/namespaces/entry.h"
+#include "nodes/storage/sqlite.h"
+#include "nodes/watch/event.h"
+
+// The rows that both readers and the writer use (FORMAT.md).
+namespace plumbline::namespaces {
+
+inline std::int64_t signed_of(std::uint64_t number) { return static_cast<std::int64_t>(number); }
+inline std::uint64_t unsigned_of(std::int64_t number) { return static_cast<std::uint64_t>(number); }
+
+// Makes the tables if the database is empty. Errors: kInvalid when another version made them.
+Status make_tables(storage::Sqlite& database);
+
+// One version of a key, as `entries` and `history` store it.
+struct Row {
+  Revision revision;  // zero: the key is absent
+  Type type = Type::kString;
+  std::int64_t updated_at = 0;
+  Duration ttl;
+  Duration expires_at;
+  std::int64_t size = 0;  // of the value
+  bool is_compressed = false;
+  Bytes stored;
+
+  // The column `value`.
+  storage::SqlValue column() const;
+};
+// Without revision and times.
+Row pack(const Value& value);
+// None: the key is absent. A value that cannot be decompressed is an error of the database.
+std::optional<Entry> unpack(storage::Sqlite& database, std::string_view key, Row row);
+
+// The ids of `history`, which are in the order of all changes.
+struct ChangeIds {
+  Revision base;  // at which the store has begun
+
+  std::int64_t id_of(watch::Position position) const;
+  std::int64_t first_after(Revision revision) const { return id_of({revision.next(), 0}); }
+  watch::Position position_of(std::int64_t id) const;
+};
+
+Row find_row(storage::Sqlite& database, std::string_view space, std::string_view key);
+// The version before the first change of the key from `id` on; without one, the current version.
+Row find_row_before(storage::Sqlite& database, std::string_view space, std::string_view key,
+                    std::int64_t id);
+
+}  // namespace plumbline::namespaces

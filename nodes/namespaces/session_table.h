@@ -1,0 +1,32 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+
+#include "nodes/machine/sessions.h"
+#include "nodes/namespaces/command.h"
+#include "nodes/storage/sqlite.h"
+
+namespace plumbline::namespaces {
+
+// The sessions of clients, in memory and in the table `sessions`. Only the caller that has opened a
+// session can use it, because its answers show values.
+class SessionTable {
+ public:
+  // Replaces what is in memory.
+  Status load(storage::Sqlite& database);
+  // Writes those that have changed.
+  void save(storage::Sqlite& database);
+
+  SessionId open(LogIndex index, const Command& command);
+  // See machine::Sessions.
+  std::optional<machine::Answer> answer_once(LogIndex index, const Command& command,
+                                             const std::function<machine::Answer()>& execute);
+
+ private:
+  machine::Sessions sessions_;
+  std::map<SessionId, Bytes> owners_;
+};
+
+}  // namespace plumbline::namespaces

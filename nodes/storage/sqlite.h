@@ -62,6 +62,10 @@ class Sqlite {
   // Rows that the last INSERT, UPDATE or DELETE has changed.
   std::int64_t changes() const;
   const Status& status() const { return status_; }
+  // The caller has found a row that it cannot decode.
+  void report_damage(const std::string& what) {
+    if (status_) status_ = Error{Errc::kCorrupt, "SQLite database " + path_ + ": " + what};
+  }
 
   // Ends the transaction that run("BEGIN") has begun. After kNoSpace, which is not kept, the
   // transaction has had no effect, and another one may begin.

@@ -10,7 +10,10 @@ namespace {
 
 class ControllerRoutes : public ::testing::Test {
  protected:
-  ControllerRoutes() { leader_ = cluster_.elect(); }
+  ControllerRoutes() {
+    leader_ = cluster_.elect();
+    cluster_.simulation.run_for(seconds(1));  // the leader publishes its address
+  }
 
   std::string ask(const std::string& line, const Bytes& body = "") {
     return ask(leader_, line, body);
@@ -32,7 +35,7 @@ class ControllerRoutes : public ::testing::Test {
   NodeId leader_;
 };
 
-// R-plum-1, R-plum-7, R-plum-12, R-plum-16
+// R-plum-1, R-plum-7, R-plum-9, R-plum-10, R-plum-11, R-plum-12, R-plum-13, R-plum-15, R-plum-16
 TEST_F(ControllerRoutes, KeepTypedValuesInNamespaces) {
   EXPECT_EQ(ask("GET /v1/kv"), R"(200 {"namespaces":[]})");
   EXPECT_EQ(ask("PUT /v1/kv/app/counter", R"({"value": "100", "type": "int"})"),
@@ -130,11 +133,12 @@ TEST_F(ControllerRoutes, AreClosedToPagesOfOtherWebsites) {
   EXPECT_EQ(ask_from("OPTIONS /v1/kv/a/b", local).substr(9, 3), "204");
 }
 
-TEST_F(ControllerRoutes, AreReadOnEachMemberAndWrittenOnTheLeader) {
+TEST_F(ControllerRoutes, AreServedByEachMember) {
   const NodeId follower = cluster_.followers().front();
   EXPECT_EQ(ask("PUT /v1/kv/a/k", R"({"value":"1"})").substr(0, 3), "200");
   EXPECT_EQ(ask(follower, "GET /v1/kv/a/keys"), R"(200 {"namespace":"a","keys":["k"]})");
-  EXPECT_EQ(ask(follower, "DELETE /v1/kv/a/k").substr(0, 3), "503");
+  EXPECT_EQ(ask(follower, "DELETE /v1/kv/a/k"), "204 ");
+  EXPECT_EQ(ask("GET /v1/kv/a"), "200 []");
 }
 
 }  // namespace

@@ -47,6 +47,7 @@ Store::Written written_by(namespaces::Outcome outcome) {
     case namespaces::Verdict::kConflict: return refused(409);
     case namespaces::Verdict::kAbsent: return refused(404);
     case namespaces::Verdict::kForgotten: return refused(410);
+    case namespaces::Verdict::kTooLarge: return refused(413);
     case namespaces::Verdict::kDenied: return {Refusal{403, outcome.text}};
     case namespaces::Verdict::kDone: break;
   }

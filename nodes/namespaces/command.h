@@ -69,6 +69,7 @@ enum class Verdict : std::uint8_t {
   kAbsent,     // there is no value to restore
   kForgotten,  // a revision or a session
   kDenied,     // the caller lacks a right
+  kTooLarge,   // the values that a batch replaces
 };
 struct Outcome {
   Verdict verdict = Verdict::kDone;

@@ -12,6 +12,9 @@ namespace {
 using storage::SqlRow;
 using storage::SqlText;
 
+// Replaced values move to the history, and SQLite keeps them in memory until the commit.
+constexpr std::size_t kReplacedBytesMax = 32 << 20;
+
 // The work of one tick.
 constexpr std::int64_t kExpiredKeysMax = 1000;
 constexpr std::int64_t kExpiredBytesMax = 4 << 20;
@@ -171,7 +174,22 @@ machine::Answer Writer::write_once(LogIndex index, const Command& command) {
                  "the session, or this write of it, is no longer known; open another session"});
 }
 
+bool Writer::replaces_too_much(const Command& command) const {
+  if (command.writes.size() * kValueBytesMax <= kReplacedBytesMax) return false;
+  std::uint64_t bytes = 0;
+  for (const Item& item : command.writes) {
+    database_.run("SELECT size FROM entries WHERE namespace=? AND key=?",
+                  {SqlText{command.space}, SqlText{item.key}},
+                  [&](const SqlRow& row) { bytes += unsigned_of(row.number(0)); });
+  }
+  return bytes > kReplacedBytesMax;
+}
+
 Outcome Writer::write(const Command& command) {
+  if (replaces_too_much(command)) {
+    return {Verdict::kTooLarge, "the batch replaces or deletes more than " +
+                                    std::to_string(kReplacedBytesMax) + " bytes; split it"};
+  }
   expire_keys_of(command);
   Outcome outcome;
   Updates updates;

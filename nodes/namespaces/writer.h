@@ -52,6 +52,7 @@ class Writer {
 
   bool is_allowed(const Command& command) const;
   machine::Answer write_once(LogIndex index, const Command& command);
+  bool replaces_too_much(const Command& command) const;
   Outcome write(const Command& command);
   Outcome plan(const std::string& space, const Item& item, Update& update) const;
   void commit(const std::string& space, Updates updates, std::int64_t time);

@@ -188,6 +188,13 @@ TEST_F(ControllerWrites, AtTheLimitsAreForwarded) {
   };
   EXPECT_EQ(write_three((1 << 20) - 100), 200);
   EXPECT_EQ(write_three(1 << 20), 413);
+  const auto delete_it = [&](std::size_t times) {
+    const json items(times, json{{"key", "k"}, {"delete", true}});
+    return status("POST /v1/kv/a/batch", json{{"items", items}}.dump());
+  };
+  EXPECT_EQ(delete_it(33), 413);
+  EXPECT_EQ(get("/v1/stats/a")["keys"], 1);
+  EXPECT_EQ(delete_it(32), 200);
 }
 
 TEST_F(ControllerWrites, AreUnknownOnlyIfTheyHaveEnteredALog) {

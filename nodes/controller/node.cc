@@ -41,6 +41,7 @@ class Node::Service {
     add_read_routes(router_, store_, feed_);
     add_usage_routes(router_, store_);
     add_token_routes(router_, store_);
+    add_backup_route(router_, store_);
   }
 
   void serve(std::unique_ptr<Stream> stream, Bytes received, http1::Server::Place place) {

@@ -14,5 +14,6 @@ void add_read_routes(Router& router, Store& store, Feed& feed);
 // The list of namespaces, and statistics.
 void add_usage_routes(Router& router, Store& store);
 void add_token_routes(Router& router, Store& store);
+void add_backup_route(Router& router, Store& store);
 
 }  // namespace plumbline::controller

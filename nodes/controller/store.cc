@@ -131,6 +131,11 @@ std::optional<Refusal> Store::catch_up(Yield& yield) {
   return expire(yield, live_->summary().next_expiry);
 }
 
+Refusal Store::report_damage(const Error& error) {
+  group_.report_damage(error);
+  return {500, "the database cannot be read: " + error.message()};
+}
+
 std::optional<Refusal> Store::show(Yield& yield, const Access& access,
                                    const namespaces::Machine::View& view) {
   Revision shown;
@@ -138,10 +143,7 @@ std::optional<Refusal> Store::show(Yield& yield, const Access& access,
     shown = tables.revision();
     view(tables);
   });
-  if (!done) {
-    group_.report_damage(done.error());
-    return Refusal{500, "the database cannot be read: " + done.error().message()};
-  }
+  if (!done) return report_damage(done.error());
   // The rights must be at least as new as the data.
   live_->wait_for(yield, shown);
   return guard_.check(access);

@@ -59,6 +59,9 @@ class Store {
   // Like catch_up(), without regard to expiry.
   std::optional<Refusal> reach_leader(Yield& yield);
 
+  // The member then fetches the state from another one, or halts.
+  Refusal report_damage(const Error& error);
+
   const namespaces::Machine& machine() const {
     return static_cast<const namespaces::Machine&>(group_.state());
   }

@@ -68,6 +68,17 @@ Status make_tables(storage::Sqlite& database) {
   return database.commit();
 }
 
+bool has_own_tables(storage::Sqlite& database) {
+  std::string own;
+  for (const std::string_view statement : kSchema) {
+    if (statement.starts_with("CREATE")) own += statement;
+  }
+  std::string found;
+  database.run("SELECT sql FROM sqlite_schema WHERE sql NOT NULL ORDER BY rowid", {},
+               [&](const SqlRow& row) { found += row.bytes(0); });
+  return found == own;
+}
+
 storage::SqlValue Row::column() const {
   if (is_compressed || type == Type::kBytes) return storage::SqlBlob{stored};
   return SqlText{stored};

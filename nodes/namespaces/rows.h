@@ -16,6 +16,8 @@ inline std::uint64_t unsigned_of(std::int64_t number) { return static_cast<std::
 
 // Makes the tables if the database is empty. Errors: kInvalid when another version made them.
 Status make_tables(storage::Sqlite& database);
+// The database has exactly what make_tables() makes.
+bool has_own_tables(storage::Sqlite& database);
 
 // One version of a key, as `entries` and `history` store it.
 struct Row {

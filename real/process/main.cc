@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include "real/command_line/refusal.h"
+#include "real/process/controller_flags.h"
 #include "real/process/dkv_variables.h"
 #include "real/process/log_line.h"
 #include "real/process/partition_flags.h"
@@ -48,10 +49,10 @@ int main(int argc, char** argv) {
   plumbline::process::RingFlags ring_flags;
   CLI::App* ring = app.add_subcommand("ring", "Run a node of a hash ring, which has no leader");
   plumbline::process::add_flags(*ring, ring_flags);
-  plumbline::process::ReplicaFlags controller_flags;
+  plumbline::process::ControllerFlags controller_flags;
   CLI::App* controller =
       app.add_subcommand("controller", "Run a store of typed values in namespaces, for HTTP");
-  plumbline::process::add_controller_flags(*controller, controller_flags);
+  plumbline::process::add_flags(*controller, controller_flags);
   plumbline::process::PartitionFlags partition_flags;
   CLI::App* partition = app.add_subcommand(
       "partition", "Run a node of a store whose keys are divided into partitions");
@@ -70,6 +71,6 @@ int main(int argc, char** argv) {
   if (partition->parsed()) {
     return run(plumbline::process::understand(partition_flags), "plumbd");
   }
-  return run(plumbline::process::understand(controller->parsed() ? controller_flags : flags),
-             "plumbd");
+  if (controller->parsed()) return run(plumbline::process::understand(controller_flags), "plumbd");
+  return run(plumbline::process::understand(flags), "plumbd");
 }

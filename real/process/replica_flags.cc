@@ -258,19 +258,6 @@ void add_flags(CLI::App& command, ReplicaFlags& flags) {
       "switch a plant on, a bug compiled in on purpose (plants build only)");
 }
 
-void add_controller_flags(CLI::App& command, ReplicaFlags& flags) {
-  flags.node = 1;
-  flags.data = "plumbd-controller";
-  flags.store = "controller";
-  flags.listen = "127.0.0.1:8080";
-  flags.peers = {"1=127.0.0.1:0"};
-  add_flags(command, flags);
-  for (const char* name : {"--node", "--data", "--listen", "--peer"}) {
-    command.get_option(name)->required(false)->capture_default_str();
-  }
-  command.remove_option(command.get_option("--store"));
-}
-
 Result<ReplicaSettings> understand(const ReplicaFlags& flags) {
   if (Status good = check_numbers(flags); !good) return good.error();
   const auto peers = parse_peers(flags.peers);

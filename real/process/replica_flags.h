@@ -3,10 +3,13 @@
 #include <CLI/CLI.hpp>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "nodes/base/result.h"
+#include "nodes/controller/options.h"
+#include "nodes/machine/machine.h"
 #include "nodes/partition/range.h"
 #include "nodes/replica/replica.h"
 #include "nodes/world/streams.h"
@@ -54,8 +57,6 @@ struct ReplicaFlags {
 };
 
 void add_flags(CLI::App& command, ReplicaFlags& flags);
-// The same for `plumbd controller`, which needs none of them: it is then the only member.
-void add_controller_flags(CLI::App& command, ReplicaFlags& flags);
 
 // The same, understood and checked.
 struct ReplicaSettings {
@@ -69,6 +70,8 @@ struct ReplicaSettings {
   bool trace = false;
   replica::ReplicaOptions options;
   std::vector<partition::Range> partitions;  // of a store of this kind
+  controller::Options controller;
+  std::shared_ptr<machine::Snapshot> backup;  // from which a new controller starts, if any
   // More groups of the same node; plumbd has one.
   std::vector<replica::ReplicaOptions> other_groups;
 };

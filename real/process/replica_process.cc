@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "nodes/controller/node.h"
+#include "nodes/controller/restore.h"
 #include "nodes/etcd/node.h"
 #include "nodes/partition/node.h"
 #include "real/asio/asio_world.h"
@@ -67,6 +68,7 @@ class ReplicaProcess {
       : settings_(settings), book_(settings.book) {}
 
   Status open();
+  Status restore();
   // Returns whether the node wants to start again.
   bool run();
 
@@ -131,6 +133,18 @@ Status ReplicaProcess::open() {
   return {};
 }
 
+Status ReplicaProcess::restore() {
+  World& world = world_->world();
+  const auto revision = controller::restore_store(world, settings_.options, *settings_.backup);
+  if (!revision) {
+    const Error& why = revision.error();
+    return Error{why.code, "cannot restore the backup to " + settings_.data + ": " + why.detail,
+                 why.by_system};
+  }
+  tell(world.self, "has restored the backup as revision " + std::to_string(revision->value));
+  return {};
+}
+
 std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
   streams_ = std::make_unique<NotingStreams>(
       world.streams, [this](const Result<Address>& where) { listening(where); });
@@ -146,7 +160,8 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
     return std::make_unique<etcd::Node>(*node_world_, std::move(options));
   }
   if (settings_.store == "controller") {
-    return std::make_unique<controller::Node>(*node_world_, std::move(options));
+    return std::make_unique<controller::Node>(*node_world_, std::move(options),
+                                              settings_.controller);
   }
   if (settings_.store == "partition") {
     return std::make_unique<partition::Node>(*node_world_, options, settings_.partitions);
@@ -225,9 +240,11 @@ bool ReplicaProcess::run() {
 }  // namespace
 
 Exit run_replica(const ReplicaSettings& settings) {
-  for (;;) {
+  for (bool is_first = true;; is_first = false) {
     ReplicaProcess process(settings);
-    if (const Status opened = process.open(); !opened) {
+    Status opened = process.open();
+    if (opened && is_first && settings.backup) opened = process.restore();
+    if (!opened) {
       log_line("error", line_of(opened.error()));
       return exit_of(opened.error());
     }

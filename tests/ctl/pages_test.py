@@ -56,10 +56,18 @@ class Page:
         dev.chmod(0o755)
 
     def on_free_ports(self, command):
-        """7001 and 8001 are those of `./dev cluster`."""
+        """7001 and 8001 are those of `./dev cluster`, and 8080 is the default of the controller."""
         clients = self.store.base
+        command = command.replace("plumbd controller", "plumbd controller --listen 127.0.0.1:8080")
+        command = command.replace(":8080", ":8001")
         return re.sub(r"\b([78])00(\d)\b",
                       lambda port: str(clients - 1000 * (port[1] == "7") + int(port[2])), command)
+
+    def close(self):
+        """Also ends the controllers that the page has started in its folder."""
+        self.output_of("for lock in $(ls */LOCK); do"
+                       " flock -n $lock true || kill $(cat $lock); flock $lock true; done")
+        self.store.close()
 
     def output_of(self, command):
         """(exit code, output)."""
@@ -98,7 +106,7 @@ class Pages(unittest.TestCase):
         self.assertGreaterEqual(sum(map(len, folders)), least, f"{path} shows too little")
         for commands in folders:
             page = Page()
-            self.addCleanup(page.store.close)
+            self.addCleanup(page.close)
             for command, shown in commands:
                 self.assertEqual(page.run(command, shown), "")
 

@@ -1,0 +1,56 @@
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "nodes/controller/routes.h"
+
+namespace plumbline::controller {
+namespace {
+
+constexpr const char* kSqliteType = "application/vnd.sqlite3";
+// Each download keeps its own copy of the pages that are overwritten meanwhile.
+constexpr long kDownloadsMax = 4;
+
+// A client notices a failure by the length of the body.
+void send_file(Yield& yield, Store& store, machine::Capture& file, http1::WriteBody write) {
+  for (std::uint64_t sent = 0; sent < file.bytes();) {
+    const Result<Bytes> piece = file.read(yield, sent, store.options().page_bytes);
+    if (!piece) store.report_damage(namespaces::with_advice(piece.error()).error());
+    if (!piece || !write(*piece)) return;
+    sent += piece->size();
+  }
+}
+
+// `place` lives as long as the download.
+http1::Response begin_backup(Yield& yield, Store& store, std::shared_ptr<void> place) {
+  if (const auto failure = store.catch_up(yield)) return refuse(*failure);
+  const auto file = store.machine().back_up(yield);
+  if (!file && file.error().code == Errc::kNoSpace) {
+    return refuse({507, "the disk of this member is too full to begin a backup; ask another one"});
+  }
+  if (!file) return refuse(store.report_damage(file.error()));
+  http1::Response response{.content_type = kSqliteType,
+                           .headers = {{"content-length", std::to_string((*file)->bytes())}}};
+  response.stream = [&store, file = *file, place = std::move(place)](Yield& sending,
+                                                                     http1::WriteBody write) {
+    send_file(sending, store, *file, std::move(write));
+  };
+  return response;
+}
+
+}  // namespace
+
+void add_backup_route(Router& router, Store& store) {
+  router.add({.method = "GET",
+              .path = "/v1/backup",
+              .summary = "The whole store at one revision, as a SQLite file",
+              .needs = Needs::kAdmin,
+              .content_type = kSqliteType},
+             [&store, places = std::make_shared<bool>()](Yield& yield, const Call&) {
+               if (places.use_count() <= kDownloadsMax) return begin_backup(yield, store, places);
+               return refuse({503, std::to_string(kDownloadsMax) +
+                                       " backups are running; repeat the request later"});
+             });
+}
+
+}  // namespace plumbline::controller

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <CLI/CLI.hpp>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "real/process/replica_flags.h"
+
+namespace plumbline::process {
+
+// The flags of `plumbd controller`. Without any, the process is the only member.
+struct ControllerFlags {
+  ReplicaFlags replica;
+  std::optional<std::string> admin_token_file;
+  std::vector<std::string> origins;
+  std::int64_t history_seconds = controller::Options().history_age.ns / seconds(1).ns;
+  std::uint64_t history_mib = controller::Options().history_bytes >> 20;
+  std::optional<std::string> restore;
+};
+
+void add_flags(CLI::App& command, ControllerFlags& flags);
+// Errors: kInvalid, with one line for the operator.
+Result<ReplicaSettings> understand(const ControllerFlags& flags);
+
+}  // namespace plumbline::process

@@ -90,6 +90,7 @@ void Controller::add(const char* method, const char* path, Method run) {
 void Controller::serve(Yield& yield) {
   auto listener = world_.streams.listen(options_.listen);
   if (!listener) {
+    if (options_.cannot_listen) options_.cannot_listen(listener.error());
     return world_.tasks.halt("cannot serve clients: " + listener.error().message());
   }
   if (options_.ready) options_.ready(**listener);

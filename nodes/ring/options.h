@@ -29,6 +29,8 @@ struct Options {
   TakeNotice notice;  // may be absent
   // Called when the node has recovered and accepts clients.
   std::function<void(const Listener&)> ready;
+  // Called instead when the address for clients is refused, before the node halts.
+  std::function<void(const Error&)> cannot_listen;
 };
 
 // A line for the operator when no ring can have these options.

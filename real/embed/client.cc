@@ -16,9 +16,6 @@
 namespace plumbline::embed {
 namespace {
 
-// Of the descriptors that most systems allow a process, about half.
-constexpr std::uint64_t kClientsMax = 500;
-
 Error invalid(std::string line) { return {Errc::kInvalid, std::move(line)}; }
 
 Outcome outcome_of(quorum::Outcome outcome) {
@@ -88,7 +85,7 @@ Result<real::AsioWorldOptions> Client::Parts::understand(ring::Options& ring) co
   ring.copies = options.copies;
   ring.quorums = {.read = options.read_quorum, .write = options.write_quorum};
   ring.cluster = options.cluster;
-  ring.clients_max = kClientsMax;
+  ring.clients_max = options.clients_max;
   ring.notice = options.notice;
   if (const auto problem = ring::problem_of(ring)) return invalid(*problem);
   return result;
@@ -109,13 +106,14 @@ Status Client::Parts::run() {
   world_options->incarnation = directory->incarnation();
   world_options->directory = directory->store();
   world_options->on_halt = [this](const std::string& reason) {
-    halted = Error{Errc::kCrashed, reason};
+    if (!halted) halted = Error{Errc::kCrashed, reason};
     loop.stop();
   };
   trace::Sink& trace = options.trace == nullptr ? silent : *options.trace;
   auto made = real::AsioWorld::open(loop, std::move(*world_options), trace);
   if (!made) return made.error();
   world = std::move(*made);
+  ring.cannot_listen = [this](const Error& error) { halted = error; };
   ring.ready = [this](const Listener& listener) {
     set(State::kReady);
     if (options.ready) options.ready(real::text_of(real::local_address(listener)));

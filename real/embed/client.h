@@ -42,6 +42,9 @@ struct Options {
   std::uint32_t read_quorum = 2;
   std::uint32_t write_quorum = 2;
   std::uint64_t cluster = 1;  // nodes of other clusters are refused
+  // Connections of clients at a time; 0: no limit. Each takes a file descriptor, of which most
+  // systems allow a process 1,024.
+  std::uint64_t clients_max = 500;
   // The directory may be on a shared file system that does not show locks to other machines.
   bool allow_local_locks = false;
   std::vector<int> stop_signals;  // that end start()

@@ -12,6 +12,23 @@
 #endif
 
 namespace plumbline::process {
+namespace {
+
+// Port 0 is any free port, for tests.
+Status check_addresses(const std::map<NodeId, Address>& book) {
+  for (auto one = book.begin(); one != book.end(); ++one) {
+    const auto same = std::find_if(std::next(one), book.end(), [&](const auto& other) {
+      return other.second == one->second && one->second.port != 0;
+    });
+    if (same == book.end()) continue;
+    return invalid("nodes " + std::to_string(one->first.value) + " and " +
+                   std::to_string(same->first.value) + " have the same address, " +
+                   real::text_of(one->second) + "; correct --peer or the peers file");
+  }
+  return {};
+}
+
+}  // namespace
 
 Result<std::pair<NodeId, Address>> parse_peer(const std::string& text) {
   const std::size_t equals = text.find('=');
@@ -34,26 +51,21 @@ Status add_peer(std::map<NodeId, Address>& peers, const std::string& text,
   return invalid(where + ": node " + std::to_string(peer->first.value) + " is listed twice");
 }
 
-Result<std::map<NodeId, Address>> parse_peers(const std::vector<std::string>& texts) {
+Result<std::map<NodeId, Address>> parse_peers(const std::vector<std::string>& texts, NodeId self) {
   std::map<NodeId, Address> peers;
   for (const std::string& text : texts) {
     if (const Status added = add_peer(peers, text, "--peer " + text); !added) return added.error();
   }
-  return peers;
+  if (peers.contains(self)) return peers;
+  const std::string node = std::to_string(self.value);
+  return invalid("--node " + node + " has no address; add --peer " + node + "=host:port");
 }
 
-// Port 0 is any free port, for tests.
-Status check_addresses(const std::map<NodeId, Address>& book) {
-  for (auto one = book.begin(); one != book.end(); ++one) {
-    const auto same = std::find_if(std::next(one), book.end(), [&](const auto& other) {
-      return other.second == one->second && one->second.port != 0;
-    });
-    if (same == book.end()) continue;
-    return invalid("nodes " + std::to_string(one->first.value) + " and " +
-                   std::to_string(same->first.value) + " have the same address, " +
-                   real::text_of(one->second) + "; correct --peer or the peers file");
-  }
-  return {};
+Result<Address> parse_listen_peers(const std::string& text, const std::map<NodeId, Address>& book,
+                                   NodeId self, bool insecure) {
+  if (const Status good = check_addresses(book); !good) return good.error();
+  if (text.empty()) return parse_listen("--peer", real::text_of(book.at(self)), insecure);
+  return parse_listen("--listen-peers", text, insecure);
 }
 
 // There is no TLS and no authentication yet, so other machines must not reach a node by accident.

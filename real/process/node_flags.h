@@ -22,9 +22,12 @@ Result<std::pair<NodeId, Address>> parse_peer(const std::string& text);
 // Parses one of `peers` and adds it. `where` tells the operator which words are meant.
 Status add_peer(std::map<NodeId, Address>& peers, const std::string& text,
                 const std::string& where);
-// The values of --peer.
-Result<std::map<NodeId, Address>> parse_peers(const std::vector<std::string>& texts);
-Status check_addresses(const std::map<NodeId, Address>& book);
+// The values of --peer, one of which must name `self`.
+Result<std::map<NodeId, Address>> parse_peers(const std::vector<std::string>& texts, NodeId self);
+// Where `self` listens for other nodes: at the value of --listen-peers, or at its address in `book`
+// if `text` is empty. Refuses a book in which two nodes have one address.
+Result<Address> parse_listen_peers(const std::string& text, const std::map<NodeId, Address>& book,
+                                   NodeId self, bool insecure);
 Result<Address> parse_listen(const char* flag, const std::string& text, bool insecure);
 // Warns of names by which other machines look for this node, but which are loopback addresses here:
 // Debian's installer gives them to the machine's own name. The node listens at `addresses`.

@@ -260,22 +260,15 @@ void add_flags(CLI::App& command, ReplicaFlags& flags) {
 
 Result<ReplicaSettings> understand(const ReplicaFlags& flags) {
   if (Status good = check_numbers(flags); !good) return good.error();
-  const auto peers = parse_peers(flags.peers);
+  const auto peers = parse_peers(flags.peers, NodeId(flags.node));
   if (!peers) return peers.error();
-  if (peers->count(NodeId(flags.node)) == 0) {
-    const std::string node = std::to_string(flags.node);
-    return invalid("--node " + node + " has no address; add --peer " + node + "=host:port");
-  }
   const auto members = parse_members(flags, *peers);
   if (!members) return members.error();
   if (Status fits = check_membership(flags, *members); !fits) return fits.error();
   std::map<NodeId, Address> book = *peers;
   if (Status listed = add_listed(book, flags.peers_file); !listed) return listed.error();
-  if (Status good = check_addresses(book); !good) return good.error();
   const auto listen_peers =
-      flags.listen_peers.empty()
-          ? parse_listen("--peer", real::text_of(book.at(NodeId(flags.node))), flags.insecure)
-          : parse_listen("--listen-peers", flags.listen_peers, flags.insecure);
+      parse_listen_peers(flags.listen_peers, book, NodeId(flags.node), flags.insecure);
   if (!listen_peers) return listen_peers.error();
   const auto listen = parse_listen("--listen", flags.listen, flags.insecure);
   if (!listen) return listen.error();

@@ -1,7 +1,6 @@
 #include "real/process/replica_process.h"
 
 #include <signal.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -17,6 +16,7 @@
 #include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
 #include "real/asio/loop.h"
+#include "real/process/descriptors.h"
 #include "real/process/introductions.h"
 #include "real/process/log_line.h"
 #include "real/process/node_flags.h"
@@ -27,8 +27,6 @@
 namespace plumbline::process {
 namespace {
 
-// For the log, snapshots and connections to peers, with plenty to spare.
-constexpr std::uint64_t kOwnDescriptors = 256;
 // In the store; see nodes/log/FORMAT.md.
 constexpr const char* kLogReserve = "log/reserve";
 constexpr Duration kIntroduceEvery = milliseconds(500);
@@ -48,18 +46,6 @@ void tell(NodeId self, const std::string& what, Notice::Level level = Notice::Le
 std::string line_of(const Error& error) {
   const bool refusal = error.code == Errc::kInvalid || error.code == Errc::kExists;
   return refusal && !error.detail.empty() ? error.detail : error.message();
-}
-
-// Takes all the descriptors that the system allows. How many of them clients may have: a log that
-// cannot open its next file would halt the node.
-std::uint64_t descriptors_for_clients() {
-  rlimit files{};
-  ::getrlimit(RLIMIT_NOFILE, &files);
-  files.rlim_cur = files.rlim_max;
-  ::setrlimit(RLIMIT_NOFILE, &files);
-  ::getrlimit(RLIMIT_NOFILE, &files);
-  const std::uint64_t all = files.rlim_cur;
-  return std::max<std::uint64_t>(all - std::min(kOwnDescriptors, all / 2), 1);
 }
 
 class ReplicaProcess {

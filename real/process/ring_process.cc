@@ -2,11 +2,13 @@
 
 #include <signal.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <optional>
 
 #include "real/asio/address.h"
 #include "real/embed/client.h"
+#include "real/process/descriptors.h"
 #include "real/process/log_line.h"
 #include "real/process/node_flags.h"
 #include "real/process/signals.h"
@@ -15,24 +17,20 @@
 namespace plumbline::process {
 namespace {
 
+// Each client takes memory, however many descriptors the system allows.
+constexpr std::uint64_t kRingClientsMax = 10'000;
+
 // Errors: kInvalid, with one line for the operator.
 Result<embed::Options> understand_ring(const RingFlags& flags) {
-  const auto peers = parse_peers(flags.peers);
+  const NodeId self(flags.node);
+  const auto peers = parse_peers(flags.peers, self);
   if (!peers) return peers.error();
-  const auto own = peers->find(NodeId(flags.node));
-  const std::string node = std::to_string(flags.node);
-  if (own == peers->end()) {
-    return invalid("--node " + node + " has no address; add --peer " + node + "=host:port");
-  }
-  if (const Status good = check_addresses(*peers); !good) return good.error();
-  const auto listen_peers =
-      flags.listen_peers.empty()
-          ? parse_listen("--peer", text_of(own->second), flags.insecure)
-          : parse_listen("--listen-peers", flags.listen_peers, flags.insecure);
+  const auto listen_peers = parse_listen_peers(flags.listen_peers, *peers, self, flags.insecure);
   if (!listen_peers) return listen_peers.error();
   const auto listen = parse_listen("--listen", flags.listen, flags.insecure);
   if (!listen) return listen.error();
   if (const Status selected = select_plant(flags.plant); !selected) return selected.error();
+  warn_of_hidden_names(*peers, self, {*listen_peers, *listen});
   embed::Options options{.node = flags.node,
                          .data = flags.data,
                          .listen_peers = text_of(*listen_peers),
@@ -94,8 +92,7 @@ Exit run_ring(const RingFlags& flags) {
   TraceLog trace;
   if (flags.trace) options->trace = &trace;
   const NodeId self(flags.node);
-  warn_of_hidden_names(*parse_peers(flags.peers), self,
-                       {*parse_address(options->listen_peers), *parse_address(options->listen)});
+  options->clients_max = std::min(kRingClientsMax, descriptors_for_clients());
   options->ready = [self](const std::string& address) {
     std::printf("ready: node %u serves clients on %s\n", self.value, address.c_str());
     std::fflush(stdout);

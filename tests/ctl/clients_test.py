@@ -101,12 +101,14 @@ class HalfClosed(Server):
 
 class Idle(Server):
     def test_clients_that_take_all_descriptors(self):
-        address = self.serve("replica", files_max=64)
-        with contextlib.ExitStack() as stack:
-            for _ in range(100):
-                stack.enter_context(socket.create_connection(address))
-            self.await_line("warning plumbd: node 1 refuses further clients: it has 32 ")
-        self.assertEqual(self.log.read_text(encoding="utf-8").count("refuses"), 1)
+        for kind in ("replica", "ring"):
+            with self.subTest(kind):
+                address = self.serve(kind, files_max=64)
+                with contextlib.ExitStack() as stack:
+                    for _ in range(100):
+                        stack.enter_context(socket.create_connection(address))
+                    self.await_line("warning plumbd: node 1 refuses further clients: it has 32 ")
+                self.assertEqual(self.log.read_text(encoding="utf-8").count("refuses"), 1)
 
 
 class Unread(Server):

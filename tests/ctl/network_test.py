@@ -3,6 +3,7 @@
 Usage: network_test.py PROGRAMS FAILING_ACCEPT
 """
 
+import contextlib
 import os
 import pathlib
 import shutil
@@ -20,6 +21,7 @@ PROGRAMS = pathlib.Path()  # set by main
 FAILING_ACCEPT = pathlib.Path()
 SKIPPED = 77  # exit code for ctest
 UNREACHABLE = 3  # exit code of plumbctl
+MACHINE = 3  # exit code of plumbd
 NAMES = {1: "one", 2: "two", 3: "three"}
 INSIDE = "NETWORK_TEST_INSIDE"
 
@@ -125,6 +127,58 @@ class Container(unittest.TestCase):
             children = pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/children")
             os.kill(int(children.read_text(encoding="ascii")), signal.SIGALRM)
             self.assertEqual(process.wait(timeout=store.SECONDS_MAX), 1)
+
+
+class PassingCauses(unittest.TestCase):
+    """Each kind of node names a cause that may pass, and ends with exit code 3."""
+
+    KINDS = (["replica"], ["replica", "--store", "mvcc"], ["controller"], ["ring"], ["partition"])
+    PEERS_PORT, CLIENTS_PORT = 7501, 8501
+
+    def command(self, kind, data):
+        return [PROGRAMS / "plumbd", *kind, "--node", "1", "--data", data, "--peer",
+                f"1=127.0.0.1:{self.PEERS_PORT}", "--listen", f"127.0.0.1:{self.CLIENTS_PORT}"]
+
+    @contextlib.contextmanager
+    def running(self, command):
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as node:
+            try:
+                self.assertIn(b"ready: ", node.stdout.readline())
+                yield
+            finally:
+                node.terminate()
+
+    @contextlib.contextmanager
+    def read_only(self, folder):
+        sh(f"mount --bind -o ro '{folder}' '{folder}'")
+        try:
+            yield
+        finally:
+            sh(f"umount '{folder}'")
+
+    def assert_refused(self, command, cause):
+        done = subprocess.run(command, capture_output=True, check=False, text=True,
+                              timeout=store.SECONDS_MAX)
+        self.assertEqual(done.returncode, MACHINE, done.stderr)
+        self.assertIn(cause, done.stderr)
+        self.assertNotIn("input/output", done.stderr.lower())
+
+    def test_a_read_only_disk_and_a_locked_directory(self):
+        for kind in self.KINDS:
+            with self.subTest(kind), tempfile.TemporaryDirectory() as folder:
+                command = self.command(kind, folder + "/data")
+                for _ in ("without data", "with data"):
+                    with self.read_only(folder):
+                        self.assert_refused(command, "Read-only file system")
+                    with self.running(command):
+                        self.assert_refused(command, "is in use by process")
+
+    def test_a_port_in_use(self):
+        for kind in self.KINDS:
+            for port in (self.PEERS_PORT, self.CLIENTS_PORT):
+                with self.subTest(kind, port=port), tempfile.TemporaryDirectory() as folder:
+                    with socket.create_server(("127.0.0.1", port)):
+                        self.assert_refused(self.command(kind, folder), f"127.0.0.1:{port}")
 
 
 def main():

@@ -47,12 +47,12 @@ std::vector<std::string_view> kind_names() {
 }  // namespace
 
 std::string suggestion(std::string_view name, const std::vector<std::string_view>& known) {
-  const auto nearest =
-      std::min_element(known.begin(), known.end(), [&](std::string_view a, std::string_view b) {
-        return edit_distance(name, a) < edit_distance(name, b);
-      });
-  if (nearest == known.end()) return {};
-  return "; did you mean \"" + std::string(*nearest) + "\"?";
+  const std::vector<std::string> names(known.begin(), known.end());
+  const std::string nearest = nearest_name(name, names);
+  if (!nearest.empty()) return "; did you mean \"" + nearest + "\"?";
+  std::string all;
+  for (const std::string& one : names) all += (all.empty() ? "; the known ones are " : ", ") + one;
+  return all;
 }
 
 void Reader::fail(const std::string& path, const std::string& what) {

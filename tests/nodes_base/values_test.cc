@@ -159,6 +159,8 @@ TEST(Nearest, NamesTheMistypedWordOrNothing) {
   const std::vector<std::string> names = {"workloads", "duration_ms", "faults"};
   EXPECT_EQ(nearest_name("duration_msec", names), "duration_ms");
   EXPECT_EQ(nearest_name("fault", names), "faults");
+  EXPECT_EQ(nearest_name("FAULTS", names), "faults");
+  EXPECT_EQ(nearest_name("Work", names), "workloads");
   EXPECT_EQ(nearest_name("zebra", names), "");
 }
 

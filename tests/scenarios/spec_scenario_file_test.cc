@@ -58,12 +58,13 @@ TEST_P(ScenarioRefusal, SaysWhatIsWrongInOneLine) {
 
 INSTANTIATE_TEST_SUITE_P(
     UnknownKeys, ScenarioRefusal,
-    testing::Values(
-        Bad{"/clustre", "{}", "/clustre: unknown key; did you mean \"cluster\"?"},
-        Bad{"/cluster/node", "3", "/cluster/node: unknown key; did you mean \"nodes\"?"},
-        Bad{"/workloads/0/think", "3", "/workloads/0/think: unknown key; did you mean \"kind\"?"},
-        Bad{"/swarm", R"({"count": 3, "kind": []})",
-            "/swarm/kind: unknown key; did you mean \"kinds\"?"}));
+    testing::Values(Bad{"/clustre", "{}", "/clustre: unknown key; did you mean \"cluster\"?"},
+                    Bad{"/cluster/node", "3",
+                        "/cluster/node: unknown key; did you mean \"nodes\"?"},
+                    Bad{"/workloads/0/think", "3",
+                        "/workloads/0/think: unknown key; did you mean \"think_ms\"?"},
+                    Bad{"/swarm", R"({"count": 3, "kind": []})",
+                        "/swarm/kind: unknown key; did you mean \"kinds\"?"}));
 
 INSTANTIATE_TEST_SUITE_P(
     WrongTypes, ScenarioRefusal,
@@ -100,6 +101,10 @@ INSTANTIATE_TEST_SUITE_P(
         Bad{"/name", "", "/: key \"name\" is missing"},
         Bad{"/name", "\"Good one\"",
             "/name: \"Good one\" must consist of lower case letters, digits and dashes"},
+        Bad{"/mode", "\"LIVENESS\"",
+            "/mode: unknown mode \"LIVENESS\"; did you mean \"liveness\"?"},
+        Bad{"/mode", "\"quick\"",
+            "/mode: unknown mode \"quick\"; the known ones are safety, liveness"},
         Bad{"/mode", "\"live\"", "/mode: unknown mode \"live\"; did you mean \"liveness\"?"},
         Bad{"/quiet_ms", "30000", "/quiet_ms: 30000 must be less than duration_ms, which is 30000"},
         Bad{"/recovery_timeouts", "54",

@@ -122,13 +122,13 @@ constexpr GlossaryEntry kWordEntries[] = {
      "", "", "frontier, linearizable, algorithm"},
     {kWord, "frontier", "configurations, search",
      "all states that some order may have reached at one point of the history",
-     "The search goes through the history return by return. It keeps every state that is still "
-     "possible, together with the open operations that led to it. If no state is left, no order "
+     "The search tries one order after another. It remembers each state that it has reached at a "
+     "return, with the open operations that led to it. If no state gets past some return, no order "
      "explains the answers.",
      "", "", "zone, budget, linearizable"},
     {kWord, "algorithm", "", "the method by which a check reached its verdict",
-     "Replay if revisions give the order; zones if values are written once; otherwise a search of "
-     "the frontier. Transactions are judged by cycles in their dependency graph. All these methods "
+     "Replay if revisions give the order; zones if values are written once; otherwise a search for "
+     "an order. Transactions are judged by cycles in their dependency graph. All these methods "
      "are exact.",
      "", "", "zone, frontier, revisions, dependency"},
     {kWord, "budget", "steps, step-budget", "the number of steps after which a search gives up",

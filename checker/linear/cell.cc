@@ -24,7 +24,7 @@ Action Cell::saw_other_than(State state) const {
 
 Action Cell::found_and_removed() const { return {.kind = kRemoved, .to = Sequences::kNil}; }
 
-Action Cell::set(State state) const { return {.kind = kSet, .overwrites = true, .to = state}; }
+Action Cell::set(State state) const { return {.kind = kSet, .to = state}; }
 
 Action Cell::swap(State expected, State next) const {
   if (expected == next) return saw(expected);
@@ -98,7 +98,7 @@ void Cell::prepare(std::vector<Entry>& entries) {
   count_writers(entries);
   count_shown(entries);
   mark_once(entries);
-  mark_unseen(entries);
+  merge_unseen(entries);
 }
 
 void Cell::reset_facts() {
@@ -192,11 +192,9 @@ void Cell::write_unseen_value(Action& action) {
 }
 
 void Cell::count_shown(const std::vector<Entry>& entries) {
-  shown_not_nil_ = 0;
   for (const Entry& entry : entries) {
     if (!entry.definite || entry.dropped || !entry.action.shows) continue;
     ++nodes_[entry.action.from].shown;
-    if (entry.action.from != Sequences::kNil) ++shown_not_nil_;
   }
   for (State n = static_cast<State>(nodes_.size()) - 1; n >= 0; --n) {
     nodes_[n].shown_below += nodes_[n].shown;
@@ -209,10 +207,8 @@ void Cell::count_shown(const std::vector<Entry>& entries) {
 void Cell::mark_once(const std::vector<Entry>& entries) {
   bool nil_returns = false;
   bool empty_returns = initial_ != Sequences::kEmpty;
-  only_appends_ = true;
   for (const Entry& entry : entries) {
     if (entry.dropped || entry.action.pure || entry.action.kind == kAppend) continue;
-    only_appends_ = false;
     nil_returns = nil_returns || entry.action.to == Sequences::kNil;
     empty_returns = empty_returns || entry.action.to == Sequences::kEmpty;
   }
@@ -225,12 +221,11 @@ void Cell::mark_once(const std::vector<Entry>& entries) {
   }
 }
 
-void Cell::mark_unseen(std::vector<Entry>& entries) {
+void Cell::merge_unseen(std::vector<Entry>& entries) {
   for (Entry& entry : entries) {
     const std::uint8_t kind = entry.action.kind;
-    entry.unseen = !blind_ && entry.definite && (kind == kSet || kind == kAppend) &&
-                   !writes_wanted(entry.action);
-    if (entry.unseen) write_unseen_value(entry.action);
+    if (blind_ || !entry.definite || (kind != kSet && kind != kAppend)) continue;
+    if (!writes_wanted(entry.action)) write_unseen_value(entry.action);
   }
 }
 
@@ -249,9 +244,7 @@ bool Cell::hopeless(State from, std::uint32_t seen, const Entry& entry, State to
     if (seen < left.shown) return true;
     // The continuations of a sequence with a token are reached by appending to it, and in no other
     // way; anything may be written over nil and over the empty sequence.
-    std::uint32_t ahead = left.shown_below - left.shown;
-    if (from == Sequences::kNil) ahead = shown_not_nil_;
-    if (from <= Sequences::kEmpty && !only_appends_) ahead = 0;
+    const std::uint32_t ahead = from > Sequences::kEmpty ? left.shown_below - left.shown : 0;
     if (ahead > (appends ? entered.shown_below : 0)) return true;
   }
   if (!appends) return false;

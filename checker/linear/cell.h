@@ -81,7 +81,7 @@ class Cell : public Model {
   void write_unseen_value(Action& action);
   void count_shown(const std::vector<Entry>& entries);
   void mark_once(const std::vector<Entry>& entries);
-  void mark_unseen(std::vector<Entry>& entries);
+  void merge_unseen(std::vector<Entry>& entries);
 
   const NodeFacts& facts(State state) const;
 
@@ -91,8 +91,6 @@ class Cell : public Model {
   std::vector<TokenFacts> tokens_;
   Token unseen_token_ = 0;
   bool blind_ = false;
-  bool only_appends_ = false;
-  std::uint32_t shown_not_nil_ = 0;
 };
 
 }  // namespace plumbline::checker

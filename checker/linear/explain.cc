@@ -133,7 +133,7 @@ std::optional<Because> value_without_writer(const KeyCase& key, std::uint32_t an
 }  // namespace
 
 std::string subject_text(const KeyCase& key) {
-  return key.model().keyed ? "key " + key.key() : "the history";
+  return key.model().keyed && !key.key().empty() ? "key " + key.key() : "the history";
 }
 
 Explanation explain(KeyCase& key, const std::vector<std::uint32_t>& core,

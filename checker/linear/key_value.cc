@@ -133,13 +133,7 @@ class PlainStrings final : public Model {
 
   Action compile(const Operation& op) override { return translate(op, meaning_, *this); }
 
-  void prepare(std::vector<Entry>& entries) override {
-    drop_idle(entries);
-    blind_ = std::any_of(entries.begin(), entries.end(), [](const Entry& entry) {
-      const std::uint8_t kind = entry.action.kind;
-      return !entry.dropped && (kind == kSawOther || kind == kRemoved);
-    });
-  }
+  void prepare(std::vector<Entry>& entries) override { drop_idle(entries); }
 
   State initial() const override { return initial_; }
 
@@ -164,13 +158,7 @@ class PlainStrings final : public Model {
     return std::nullopt;
   }
 
-  // A change that need not happen, into something that nobody will compare with: whoever comes next
-  // replaces it, unseen.
-  bool hopeless(State from, std::uint32_t seen, const Entry& entry, State to) const override {
-    (void)from;
-    (void)seen;
-    return !blind_ && !entry.definite && to == kOther;
-  }
+  bool hopeless(State, std::uint32_t, const Entry&, State) const override { return false; }
 
   std::string text(State state) const override {
     if (state == kAbsent) return "nil";
@@ -194,7 +182,7 @@ class PlainStrings final : public Model {
     return {.kind = kSawOther, .pure = true, .from = state};
   }
   Action found_and_removed() const { return {.kind = kRemoved, .to = kAbsent}; }
-  Action set(State state) const { return {.kind = kSet, .overwrites = true, .to = state}; }
+  Action set(State state) const { return {.kind = kSet, .to = state}; }
   Action swap(State expected, State next) const {
     if (expected == next) return saw(expected);
     return {.kind = kSwap, .shows = true, .from = expected, .to = next};
@@ -223,7 +211,6 @@ class PlainStrings final : public Model {
   const Meaning& meaning_;
   std::vector<std::string> compared_;
   State initial_ = kAbsent;
-  bool blind_ = false;
   std::vector<std::string> texts_ = {"", ""};  // By state.
   std::map<std::string, State> numbers_;
   std::vector<std::string> appends_;

@@ -17,10 +17,9 @@ using State = std::int32_t;
 
 // An operation with its answer, as the model understood it.
 struct Action {
-  std::uint8_t kind = 0;    // The model's own.
-  bool pure = false;        // Never changes the state.
-  bool shows = false;       // Possible in exactly one state, `from`.
-  bool overwrites = false;  // Possible in every state, and leads to one and the same.
+  std::uint8_t kind = 0;  // The model's own.
+  bool pure = false;      // Never changes the state.
+  bool shows = false;     // Possible in exactly one state, `from`.
   State from = 0;
   State to = 0;  // The model's own when neither a state is set nor reached.
 
@@ -35,8 +34,6 @@ struct Entry {
   std::int64_t returned_at = kNever;
   bool definite = false;
   bool dropped = false;  // Has no bearing on the verdict: not searched.
-  // Definite, and nobody can tell whether it happened once something overwrites it.
-  bool unseen = false;
   // Definite, and wherever it is possible without being hopeless it may as well happen at once: of
   // all the entries that a search could try there, this one suffices. Of several, the one that
   // returns first.
@@ -64,7 +61,7 @@ class Model {
   virtual Action compile(const Operation& operation) = 0;
 
   // Looks at all entries before a search. It may drop an entry that is not definite, or make it
-  // definite with a deadline, if the verdict cannot depend on it; it marks the unseen ones and
+  // definite with a deadline, if the verdict cannot depend on it; it
   // gathers what hopeless() needs. REQUIRES: the actions came from compile().
   virtual void prepare(std::vector<Entry>& entries) = 0;
 

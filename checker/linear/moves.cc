@@ -43,7 +43,6 @@ bool Moves::try_entry(std::uint32_t number) {
   if (!entry.definite && *to == here_->state) return false;
   start_next(*to);
   next_.set_done(time_.slot(number));
-  if (entry.action.overwrites) absorb_unseen();
   settle(next_);
   return true;
 }
@@ -57,7 +56,6 @@ bool Moves::try_group(std::size_t number) {
   if (!to || *to == here_->state || cut(entries_[group.entry], *to)) return false;
   start_next(*to);
   ++next_.used[number];
-  if (group.action.overwrites) absorb_unseen();
   settle(next_);
   return true;
 }
@@ -83,13 +81,6 @@ void Moves::start_next(State to) {
   next_ = *here_;
   next_.state = to;
   if (to != here_->state) next_.seen = 0;
-}
-
-// What nobody can have seen may as well have happened just before it was overwritten.
-void Moves::absorb_unseen() {
-  for (const std::uint32_t entry : time_.open_at(next_.position)) {
-    if (entries_[entry].unseen) next_.set_done(time_.slot(entry));
-  }
 }
 
 // Whatever is open and true in this state without changing it happens now: to wait cannot help.

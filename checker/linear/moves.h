@@ -57,7 +57,6 @@ class Moves {
   std::optional<State> ask(State state, const Action& action);
   bool cut(const Entry& entry, State to) const;
   void start_next(State to);
-  void absorb_unseen();
   void settle(Config& config);
 
   Model& model_;

@@ -11,8 +11,7 @@ namespace {
 // A bag: elements come out in any order.
 //
 // Which element an unknown dequeue took shows only when somebody finds the queue empty or drains
-// it. Until then it is a credit: one of the elements there are is gone, but it is open which. Since
-// it may take effect as late as one likes, a credit is taken only just before it is needed.
+// it. Until then it is a credit: one of the elements there are is gone, but it is open which.
 class UnorderedQueue final : public Queues {
  public:
   using Queues::Queues;
@@ -43,8 +42,6 @@ class UnorderedQueue final : public Queues {
   bool hopeless(State from, std::uint32_t seen, const Entry& entry, State to) const override {
     (void)seen;
     const std::uint8_t kind = entry.action.kind;
-    const bool looks = kind == kFoundNone || kind == kDrained;
-    if (credits(from) > 0 && !looks && kind != kTakeAny) return true;
     if (kind == kDrainAny) return bags_->at(from, kSpokenFor) > 0;
     if (kind != kTakeAny) return false;
     const std::uint32_t spoken_for = bags_->at(to, kSpokenFor);

@@ -20,7 +20,7 @@ struct Size {
   int clients = 10;
   int keys = 1;
   // A loose bound of what was measured; it fails when the search starts to branch.
-  std::uint64_t steps_per_operation = 40;  // Two searches take turns.
+  std::uint64_t steps_per_operation = 20;
 };
 
 void PrintTo(const Size& size, std::ostream* out) { *out << size.model; }

@@ -6,7 +6,7 @@
 
 #include "checker/formats/model_guess.h"
 #include "checker/history/names.h"
-#include "checker/txn/levels.h"
+#include "checker/txn/txn.h"
 
 namespace plumbline::checker {
 namespace {
@@ -98,8 +98,8 @@ Result<Subject> by_linear_model(const History& history, Subject subject) {
 Result<Subject> by_transactions(Subject subject) {
   subject.family = Family::kTransactions;
   if (subject.level.empty()) subject.level = "strict-serializable";
-  if (among(subject.level, txn_level_names())) return subject;
-  return wrong_level(subject.level, subject.model, txn_level_names());
+  if (among(subject.level, checked_txn_levels())) return subject;
+  return wrong_level(subject.level, subject.model, checked_txn_levels());
 }
 
 // Both levels mean the same here: each request is a transaction on the whole store.
@@ -155,7 +155,7 @@ std::span<const std::string_view> known_levels() {
   static const std::vector<std::string_view> kNames = [] {
     std::vector<std::string_view> aliases;
     for (const Alias& alias : kAliases) aliases.push_back(alias.name);
-    return joined(kLinearLevels, txn_level_names(), guarantee_names(), aliases);
+    return joined(kLinearLevels, checked_txn_levels(), guarantee_names(), aliases);
   }();
   return kNames;
 }

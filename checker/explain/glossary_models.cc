@@ -26,7 +26,8 @@ constexpr GlossaryEntry kModelEntries[] = {
      "a client that sees a change also sees every change that led to it",
      "Changes that depend on each other are seen in that order by all clients. Independent changes "
      "may be seen in any order. This model combines the four session guarantees and extends them "
-     "across sessions.",
+     "across sessions. As a level of transactions, it adds this to read-atomic and allows lost "
+     "updates.",
      "c1: put(x, 1); c2: get(x) = 1, put(y, 2)\n"
      "c3: get(y) = 2, get(x) = nil    breaks it",
      "missed-own-write, non-monotonic-read, non-monotonic-write, write-before-read",

@@ -251,7 +251,9 @@ std::string Explainer::why_missed(const Hop& hop, const Name& name) const {
     if (!read.replaced_known) continue;
     for (const Step& step : compiled_.steps_of(hop.to)) {
       if (step.reads()) continue;
-      if (versions_.before[versions_.version_of(step.element)] != read.version) continue;
+      const std::uint32_t before = versions_.before[versions_.version_of(step.element)];
+      // The initial state, whose number is that of the key, is older than every version.
+      if (before == kNone || (before != read.version && step.key != read.version)) continue;
       const std::string value = to_text(*step.value);
       const std::string key = key_text(step.key);
       if (compiled_.keys[step.key].is_list()) {

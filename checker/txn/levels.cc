@@ -112,8 +112,27 @@ constexpr auto kLevelNames = [] {
 
 const LevelInfo& info_of(TxnLevel level) { return kLevels[static_cast<std::size_t>(level)]; }
 
-std::span<const TxnLevel> below(const LevelInfo& info) {
-  return {info.below.data(), info.below_count};
+struct Inherited {
+  AnomalySet forbids;
+  std::uint32_t implies = 0;  // A bit for each level.
+};
+
+// By level: its own and that of all levels below it.
+constexpr auto kInherited = [] {
+  std::array<Inherited, kLevels.size()> all = {};
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    all[i] = {kLevels[i].forbids, 1U << i};
+    for (std::size_t j = 0; j < kLevels[i].below_count; ++j) {
+      const Inherited& weaker = all[static_cast<std::size_t>(kLevels[i].below[j])];
+      all[i].forbids.add(weaker.forbids);
+      all[i].implies |= weaker.implies;
+    }
+  }
+  return all;
+}();
+
+const Inherited& inherited_by(TxnLevel level) {
+  return kInherited[static_cast<std::size_t>(level)];
 }
 
 }  // namespace
@@ -134,18 +153,10 @@ Result<TxnLevel> txn_level_named(std::string_view name) {
 }
 
 bool implies(TxnLevel stronger, TxnLevel weaker) {
-  if (stronger == weaker) return true;
-  for (const TxnLevel level : below(info_of(stronger))) {
-    if (implies(level, weaker)) return true;
-  }
-  return false;
+  return (inherited_by(stronger).implies >> static_cast<unsigned>(weaker) & 1) != 0;
 }
 
-AnomalySet forbidden_by(TxnLevel level) {
-  AnomalySet all = info_of(level).forbids;
-  for (const TxnLevel weaker : below(info_of(level))) all.add(forbidden_by(weaker));
-  return all;
-}
+AnomalySet forbidden_by(TxnLevel level) { return inherited_by(level).forbids; }
 
 std::vector<std::string> levels_ruled_out(AnomalySet found) {
   std::vector<std::string> out;

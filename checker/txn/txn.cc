@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "checker/history/names.h"
+#include "checker/txn/causal.h"
 #include "checker/txn/completion.h"
 #include "checker/txn/cycles.h"
 #include "checker/txn/explain.h"
@@ -14,12 +16,15 @@
 namespace plumbline::checker {
 namespace {
 
+bool has_session(const txn::Cycle& hops) {
+  return std::ranges::count(hops, txn::EdgeKind::kSession, &txn::Hop::kind) > 0;
+}
+
 class Judge {
  public:
-  Judge(const History& history, TxnLevel level, const TxnOptions& options)
+  Judge(const History& history, AnomalySet forbidden, const TxnOptions& options)
       : history_(history),
-        level_(level),
-        forbidden_(forbidden_by(level)),
+        forbidden_(forbidden),
         options_(options),
         compiled_(history, options.initial),
         versions_(txn::find_versions(compiled_, findings_)) {}
@@ -35,9 +40,10 @@ class Judge {
     if (auto unclear = unclear_key(); !unclear.empty()) return {unknown(std::move(unclear))};
     if (unfinished_.meets(forbidden_)) {
       return {unknown("undecided because the budget of " + std::to_string(options_.step_budget) +
-                      " steps was spent in the search for an anomaly that " +
-                      std::string(name_of(level_)) + " forbids; --budget sets a larger one")};
+                      " steps was spent in the search for an anomaly that " + options_.level +
+                      " forbids; --budget sets a larger one")};
     }
+    if (options_.level == kCausalLevel) return judge_causality();
     if (needs_whole_transactions()) return judge_fractures();
     // Anti-dependencies tell where an append that was not read belongs, if all cycles count.
     if (forbidden_.has(Anomaly::kG2Item)) {
@@ -65,6 +71,32 @@ class Judge {
     findings_.add(
         {monotonic ? Anomaly::kGMonotonic : Anomaly::kFracturedRead, txn::Detail::kPlain, *cycle});
     return violations();
+  }
+
+  // A read that misses a write of its past closes a cycle with at most one anti-dependency,
+  // whatever the order of versions is. The level allows other cycles of that shape, such as a lost
+  // update.
+  std::vector<Report> judge_causality() {
+    const std::optional<txn::Cycle> cycle = cycle_of_missed_past();
+    if (!cycle) return {valid()};
+    const bool sessions = has_session(*cycle) || std::ranges::any_of(versions_.orders, has_session,
+                                                                     &txn::Versions::Order::path);
+    const txn::Finding finding{sessions ? Anomaly::kGSingleProcess : Anomaly::kGSingle,
+                               txn::Detail::kPlain, *cycle};
+    findings_.add(finding);
+    Report report = txn::Explainer(history_, compiled_, versions_).report(finding);
+    complete(report);
+    return {report};
+  }
+
+  std::optional<txn::Cycle> cycle_of_missed_past() {
+    const txn::CausalPast past(compiled_, versions_);
+    steps_ += past.steps();
+    if (past.missed_write()) return past.missed_write();
+    versions_.orders = past.orders();
+    std::optional<txn::Cycle> cycle = cycle_within(cycles_up_to(Anomaly::kG1cProcess));
+    versions_.orders = past.orders_on(cycle.value_or(txn::Cycle()));
+    return cycle;
   }
 
   // The likely order is wrong. So the versions are ordered as the level demands. If that closes a
@@ -152,9 +184,12 @@ class Judge {
   }
 
   void complete(Report& report) const {
-    report.property = name_of(level_);
+    report.property = options_.level;
     report.steps = steps_;
     report.ruled_out = levels_ruled_out(findings_.found());
+    if (options_.level == kCausalLevel && report.verdict == Verdict::kInvalid) {
+      report.ruled_out.emplace_back(kCausalLevel);
+    }
     report.still_possible = levels_still_possible(findings_.found());
   }
 
@@ -198,7 +233,6 @@ class Judge {
   }
 
   const History& history_;
-  TxnLevel level_;
   AnomalySet forbidden_;
   const TxnOptions& options_;
   txn::Findings findings_;
@@ -210,13 +244,25 @@ class Judge {
 
 }  // namespace
 
+std::vector<std::string_view> checked_txn_levels() {
+  std::vector<std::string_view> names(txn_level_names().begin(), txn_level_names().end());
+  names.push_back(kCausalLevel);
+  return names;
+}
+
 std::vector<Report> check_transactions(const History& history, const TxnOptions& options) {
+  if (options.level == kCausalLevel) {
+    AnomalySet forbidden = forbidden_by(TxnLevel::kReadAtomic);
+    forbidden.add(forbidden_by(TxnLevel::kStrongSessionReadCommitted));
+    return Judge(history, forbidden, options).judge();
+  }
   const Result<TxnLevel> level = txn_level_named(options.level);
-  if (level) return Judge(history, level.value(), options).judge();
+  if (level) return Judge(history, forbidden_by(level.value()), options).judge();
   Report report;
   report.verdict = Verdict::kUnknown;
   report.property = options.level;
-  report.sentence = "not judged because of an " + level.problem().reason;
+  report.sentence =
+      "not judged because of an " + unknown_name("level", options.level, checked_txn_levels());
   return {report};
 }
 

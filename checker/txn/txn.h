@@ -15,8 +15,16 @@ namespace plumbline::checker {
 inline constexpr std::string_view kDefaultTxnLevel = "strict-serializable";
 inline constexpr std::uint64_t kDefaultTxnStepBudget = 50'000'000;
 
+// Stronger than read-atomic and strong-session-read-committed, and weaker than
+// strong-session-snapshot-isolation. It is no TxnLevel, because no set of anomalies defines it
+// (causal.h). So the reports of other levels do not list it.
+inline constexpr std::string_view kCausalLevel = "causal";
+
+// txn_level_names() and kCausalLevel.
+std::vector<std::string_view> checked_txn_levels();
+
 struct TxnOptions {
-  // A name of txn_level_names().
+  // A name of checked_txn_levels().
   std::string level = std::string(kDefaultTxnLevel);
   // The value of each register before the first write. Lists begin empty.
   Value initial;

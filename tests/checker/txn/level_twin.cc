@@ -72,6 +72,7 @@ struct LevelRule {
   bool monotonic = false;
   bool cursor = false;
   int order = 0;  // 1: of sessions; 2: of real time.
+  bool causal = false;
 };
 constexpr std::array kLevelRules = {
     LevelRule{"read-uncommitted", 0},
@@ -85,6 +86,7 @@ constexpr std::array kLevelRules = {
     LevelRule{"snapshot-isolation", 3, true, true, true},
     LevelRule{"serializable", 4, true, true, true},
     LevelRule{"strong-session-read-committed", 1, false, false, false, 1},
+    LevelRule{"causal", 1, true, true, false, 1, true},
     LevelRule{"strong-read-committed", 1, false, false, false, 2},
     LevelRule{"strong-session-snapshot-isolation", 3, true, true, true, 1},
     LevelRule{"strong-snapshot-isolation", 3, true, true, true, 2},
@@ -212,9 +214,9 @@ class LevelOrders {
     if (writer == i || (writer != kNobody && ops_[writer].outcome == Outcome::kFail)) return;
     if (writer != kNobody) read.whole = writes_[key][writer].back() == read.seen;
     if (!read.whole) faults_.dirty = true;
-    // An update follows the last read before it.
+    // An update follows the last read of a whole version before it.
     for (Outer& earlier : outer_) {
-      if (first && earlier.reader == i && earlier.key == key) earlier.first = false;
+      if (first && read.whole && earlier.reader == i && earlier.key == key) earlier.first = false;
     }
     outer_.push_back(read);
   }
@@ -313,6 +315,7 @@ class LevelOrders {
     }
     if (!replaces) return;
     for (const LevelRule& rule : kLevelRules) {
+      if (allowed_.contains(rule.name)) continue;
       if (rule.cycles > 0 && faults_.dirty) continue;
       if (rule.atomic && (faults_.internal || !atomic)) continue;
       if (rule.monotonic && !monotonic) continue;
@@ -324,6 +327,8 @@ class LevelOrders {
       if (rule.cycles == 2 && !single_free(followed(rw, after), rw)) continue;
       if (rule.cycles == 3 && !acyclic(joined(plain, followed(rw, plain)))) continue;
       if (rule.cycles == 4 && !acyclic(joined(plain, rw))) continue;
+      if (rule.causal && !single_free(followed(rw, closed(joined(wr, precedence(false)))), rw))
+        continue;
       allowed_.insert(rule.name);
     }
   }

@@ -14,7 +14,7 @@ class LevelTwin {
  public:
   explicit LevelTwin(const History& history, const Value& initial = {});
 
-  // Whether some order satisfies the level, a name of txn_level_names().
+  // Whether some order satisfies the level, a name of checked_txn_levels().
   bool allows(std::string_view level) const;
 
  private:

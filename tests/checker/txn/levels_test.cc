@@ -7,7 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "checker/check.h"
 #include "checker/txn/txn.h"
+#include "tests/checker/support/random_txns.h"
 #include "tests/checker/txn/notation.h"
 
 namespace plumbline::checker {
@@ -129,6 +131,17 @@ TEST(TxnLevels, OpenOrdersAreDecidedByWhatTheLevelDemands) {
        {"c1 0-1 wx1", "c2 0-1 wx2", "c1 2-3 rx=2", "c2 2-3 rx=1"},
        "G-single-process"},
       {"serializable", {"c1 0-1 wx1", "c2 0-1 wx2", "c1 2-3 rx=2", "c2 2-3 rx=1"}, ""},
+      // A write is missed through a chain of reads, or of reads and sessions.
+      {"causal", {"wx1", "rx=1 wy1", "ry=1 rx=nil"}, "G-single"},
+      {"causal", {"ax1", "ax2", "rx12 ay1", "ry1 rx1"}, "G-single"},
+      {"causal",
+       {"c1 0-1 wx1", "c1 2-3 wx2", "c1 4-5 wy1", "c2 4-5 ry=1 rx=1"},
+       "G-single-process"},
+      {"causal", {"c1 0-1 wx1", "c2 0-1 wx2", "c1 2-3 rx=2", "c2 2-3 rx=1"}, "G-single-process"},
+      // A lost update, a long fork, and a stale read of another client.
+      {"causal", {"wx1", "rx=1 wx2", "rx=1 wx3"}, ""},
+      {"causal", {"wx1", "wy1", "rx=1 ry=nil", "rx=nil ry=1"}, ""},
+      {"causal", {"c1 0-1 wx1", "c2 2-3 rx=nil"}, ""},
       {"serializable", {"rx=5 wy1", "ry=1 wx6"}, "", Value(5)},
       {"serializable", {"wx6", "rx=nil"}, "garbage-read", Value(5)},
       {"serializable", {"rx=5 ry=5"}, "", Value(5)},
@@ -138,6 +151,26 @@ TEST(TxnLevels, OpenOrdersAreDecidedByWhatTheLevelDemands) {
     const bool valid = reports[0].verdict == Verdict::kValid;
     EXPECT_EQ(valid ? "" : topics(reports), c.topic) << c.level << "\n" << shown(txns(c.rows));
   }
+}
+
+TEST(TxnLevels, AMissedWriteOfThePastIsExplainedByItsPath) {
+  const History history = txns({"wx1", "rx=1 wy1", "ry=1 rx=nil", "wz1"});
+  const CheckResult result = check_history(history, {.level = "causal"});
+  ASSERT_EQ(result.verdict, Verdict::kInvalid);
+  EXPECT_EQ(result.finding()->witness, (std::vector<std::uint64_t>{0, 1, 2}));
+  EXPECT_TRUE(result.finding()->sentence.ends_with("#2 read nil of x, which #0 replaced with 1"));
+  EXPECT_EQ(result.finding()->ruled_out.back(), "causal");
+}
+
+TEST(TxnLevels, LongHistoriesAreFoundCausalInFewSteps) {
+  constexpr int kTransactions = 5'000;
+  Dice dice(1);
+  const History history = random_txns(
+      {.registers = true, .blind = true, .transactions = kTransactions, .clients = 10, .keys = 20},
+      dice);
+  const auto reports = check_transactions(history, {.level = "causal"});
+  EXPECT_EQ(reports[0].verdict, Verdict::kValid);
+  EXPECT_LE(reports[0].steps, 200U * kTransactions);
 }
 
 TEST(TxnLevels, AStrongerLevelForbidsAllThatAWeakerOneDoes) {

@@ -111,7 +111,7 @@ void compare_levels(const char* what, std::uint64_t seed, bool registers, bool b
     History history = random_txns(shape, dice);
     if (dice.percent(25)) history = with_other_read(std::move(history), dice);
     const LevelTwin twin(history, shape.initial);
-    for (const std::string_view level : txn_level_names()) {
+    for (const std::string_view level : checked_txn_levels()) {
       // What read uncommitted makes of lists that no committed state explains is not defined.
       if (!registers && level == "read-uncommitted" && !twin.allows("read-committed")) continue;
       const auto reports =
@@ -121,6 +121,7 @@ void compare_levels(const char* what, std::uint64_t seed, bool registers, bool b
       Tally& tally = tallies[level];
       if (verdict == Verdict::kUnknown) {
         ++tally.undecided;
+        ASSERT_NE(level, kCausalLevel) << shown(history);
         EXPECT_TRUE(registers ||
                     !forbidden_by(txn_level_named(level).value()).has(Anomaly::kG2Item));
         EXPECT_TRUE(forbidden_by(txn_level_named(level).value()).has(Anomaly::kGSingle));
@@ -147,6 +148,12 @@ TEST(TxnTwin, RegistersAgreeAtEachLevel) { compare_levels("rw-register", 50'000'
 
 TEST(TxnTwin, BlindRegistersAgreeAtEachLevel) {
   compare_levels("blind rw-register", 60'000'000, true, true);
+}
+
+TEST(TxnTwin, ADirtyReadDoesNotHideWhichVersionAWriteReplaced) {
+  const History history = txns({"rx=3 wx1 wx2", "rx=2 rx=1 wx3"});
+  EXPECT_FALSE(LevelTwin(history).allows("read-uncommitted"));
+  EXPECT_EQ(topics(check_transactions(history, {.level = "read-uncommitted"})), "cyclic-versions");
 }
 
 TEST(TxnTwin, ListsAgreeWithEveryOrder) {

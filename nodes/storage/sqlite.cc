@@ -59,6 +59,8 @@ Status Sqlite::connect(int flags) {
 Result<std::unique_ptr<Sqlite>> Sqlite::open_reader(World& world, const Sqlite& writer) {
   std::unique_ptr<Sqlite> made(new Sqlite(world, writer.path_, &writer.vfs_));
   if (const Status done = made->connect(SQLITE_OPEN_READONLY); !done) return done.error();
+  // In KiB. Each commit of the writer empties this cache, so a larger one would gain little.
+  made->run("PRAGMA cache_size=-512");
   return made;
 }
 

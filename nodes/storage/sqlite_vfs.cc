@@ -20,7 +20,11 @@ namespace plumbline::storage {
 namespace {
 
 // Its first use asks for the environment of the process, which code of a node must not do.
-const int kInitialized = sqlite3_initialize();
+const int kInitialized = [] {
+  // Otherwise the allocations of all connections take one lock.
+  sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+  return sqlite3_initialize();
+}();
 
 // The writer opens the files, and readers find them open.
 struct SharedFiles {

@@ -1,9 +1,8 @@
-#!/usr/bin/env python3
-"""A controller whose database has ten times its memory limit: large_controller PROGRAMS.
+"""A controller whose database has ten times its memory limit: controller_large_test.py PROGRAMS.
 
 R-plum-53. Loads a million keys, reads and lists them, restarts, sends them to an empty member, and
 restores a backup. It fails if the resident memory of a process has ever exceeded the limit.
-Needs 5 GiB in the folder for temporary files.
+It takes minutes and 5 GiB of temporary files, so only `./dev bench large` runs it.
 """
 
 import base64
@@ -14,10 +13,8 @@ import shutil
 import sys
 import time
 
-sys.dont_write_bytecode = True
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "ctl"))
-import store  # noqa: E402  (a sibling's module)
-from controller import Controller  # noqa: E402
+import store
+from controller import Controller
 
 LIMIT_MIB = 64
 LIST_MIB_MAX = 16

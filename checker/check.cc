@@ -15,6 +15,7 @@
 #include "checker/linear/revisions.h"
 #include "checker/model_stepper.h"
 #include "checker/mvcc/mvcc.h"
+#include "checker/namespaces/checks.h"
 #include "checker/sessions/sessions.h"
 #include "checker/subject.h"
 #include "checker/txn/txn.h"
@@ -226,6 +227,20 @@ MvccOptions mvcc_options(const CheckOptions& options) {
   return mvcc;
 }
 
+void add_caches(CheckResult& result, const History& history, const CheckOptions& options) {
+  result.add(mvcc::check_caches(history, options.caches));
+  result.add(namespaces::check_callbacks(history, {options.caches}));
+}
+
+void add_namespaces(CheckResult& result, const History& history, CheckOptions options) {
+  const namespaces::Model& model = *namespaces::find_model(result.model);
+  const namespaces::Bounds bounds{options.caches, options.mvcc.drift_thousandths};
+  result.add(model.check(history, bounds));
+  if (model.base.empty()) return;
+  options.model = model.base;
+  result.add(check_history(namespaces::base_history(model, history, bounds), options).reports);
+}
+
 }  // namespace
 
 CheckResult check_history(const History& history, const CheckOptions& options) {
@@ -252,8 +267,9 @@ CheckResult check_history(const History& history, const CheckOptions& options) {
   switch (subject.value().family) {
     case Subject::Family::kLinear:
       LinearCheck(result, history, subject.value(), options).run();
-      if (subject.value().has_caches) result.add(mvcc::check_caches(history, options.caches));
+      if (subject.value().has_caches) add_caches(result, history, options);
       break;
+    case Subject::Family::kNamespaces: add_namespaces(result, history, options); break;
     case Subject::Family::kTransactions:
       result.add(check_transactions(history, txn_options(subject.value(), options)));
       break;

@@ -6,6 +6,7 @@
 
 #include "checker/formats/model_guess.h"
 #include "checker/history/names.h"
+#include "checker/namespaces/checks.h"
 #include "checker/txn/txn.h"
 
 namespace plumbline::checker {
@@ -129,6 +130,11 @@ Result<Subject> subject_of(const History& history, const CheckOptions& options) 
     return by_transactions(std::move(subject));
   }
   if (subject.model == kMvccModel) return by_mvcc(history, std::move(subject));
+  if (namespaces::find_model(subject.model) != nullptr) {
+    if (!subject.level.empty()) return cannot("the model " + subject.model + " has no levels");
+    subject.family = Family::kNamespaces;
+    return subject;
+  }
   if (subject.model == kCachedModel) {
     subject.model = kBehindCaches;
     subject.has_caches = true;
@@ -146,7 +152,7 @@ Result<Subject> subject_of(const History& history, const CheckOptions& options) 
 
 std::span<const std::string_view> known_models() {
   static const std::vector<std::string_view> kNames =
-      joined(model_names(), guarantee_names(),
+      joined(model_names(), guarantee_names(), namespaces::all_model_names(),
              std::array{kListAppend, kRwRegister, kMvccModel, kCachedModel});
   return kNames;
 }

@@ -14,6 +14,7 @@ struct Subject {
     kLinear,        // Objects whose operations take effect one at a time.
     kTransactions,  // Lists and registers that transactions read and write.
     kMvcc,          // A store with revisions, watches and leases.
+    kNamespaces,    // A model of checker/namespaces.
     kGuarantee,     // One guarantee of guarantees.h.
   };
 

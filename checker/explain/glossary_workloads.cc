@@ -165,13 +165,35 @@ constexpr GlossaryEntry kCheckers[] = {
      "One replay in the order of the revisions judges everything: answers of reads and "
      "transactions, events of watches, ends of leases, and errors of reads at compacted revisions.",
      "txn at revision 8, watch from 8, compact(8)", "", "revisions, watch, lease, compaction"},
-    {kChecker, "cached-key-value", "cache",
+    {kChecker, "cached-key-value", "cache, cache-callbacks",
      "a store of keys whose clients read copies",
      "Reads whose server has a name that begins with cache may lag, but each client sees changes "
      "in their order, its own writes at once, and the final state in the end. All other operations "
      "are judged like those of kv-append.",
      "c1: put(x, 7) at revision 8    c2: get(x) = nil from cache2 soon after",
      "change-missed, stale-for-too-long, divergence", "kv-append, revision"},
+    {kChecker, "cached-batches", "batch-is-whole",
+     "a store of keys with atomic batches, whose clients read copies",
+     "A cache may lag, but if it shows one write of a batch, it shows no older value of the other "
+     "keys of that batch. All other transactions must be strictly serializable.",
+     "c1: batch(x = 7, y = 7)    c2: x = 7 and y = nil from cache2", "fractured-read",
+     "cached-key-value"},
+    {kChecker, "expiring-key-value", "expiry-never-early, expiry-in-time, expiry-is-final",
+     "a store whose keys are deleted after their time to live",
+     "A value is a number and its time to live in milliseconds. A key is absent only after that "
+     "time, is absent soon after it once all faults have ended, and never comes back by itself.",
+     "c1: write(x, [7, 300]) at 1.0 s    c2: read(x) = nil at 1.1 s", "",
+     "cached-key-value, lease"},
+    {kChecker, "fenced-lock", "lock-exclusion",
+     "a lock with a time to live, whose revision is a fencing token",
+     "The next token is granted only after the lock was released or its time has passed. The "
+     "resource that the lock protects accepts no token after a higher one.",
+     "c1 takes the lock for 800 ms at 1.0 s    c2 takes it at 1.2 s", "", "lease, mutex"},
+    {kChecker, "guarded-key-value", "rights",
+     "a store whose clients need a token with the right to read or write",
+     "No read or write succeeds without its right, or after the revocation of its token. A cache "
+     "may show older data for a limited time. A refused write has no effect.",
+     "c1 revokes a token at 1 s    c2 reads with it at 2 s", "", "cached-key-value"},
     {kChecker, "at-most-once", "exactly-once, retries-answer-alike",
      "each request takes effect at most once, however often the client retries it",
      "Attempts with the same session and sequence are one request. The check looks for tokens that "

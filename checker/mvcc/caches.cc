@@ -4,7 +4,6 @@
 #include <limits>
 #include <map>
 #include <optional>
-#include <set>
 #include <string_view>
 #include <utility>
 
@@ -20,7 +19,6 @@ using Index = std::uint32_t;
 struct KeyChanges {
   std::vector<Index> answered;
   std::vector<Index> unknown;
-  std::set<Value> written;
 };
 
 class Caches {
@@ -54,17 +52,29 @@ class Caches {
     return op.function == Function::kDelete ? Value() : op.arguments[0];
   }
 
-  // The first answered change of the key with a revision in (after, up_to] that had returned
-  // before `by`.
-  std::optional<Index> change_between(const Text& key, std::int64_t after, std::int64_t up_to,
-                                      std::int64_t by) const {
-    const auto& all = changes(key).answered;
-    auto at = std::upper_bound(all.begin(), all.end(), after,
+  // The first answered change that the read lacks, with a revision up to `up_to`, that had returned
+  // before `by`. A delete of an absent key changes nothing.
+  std::optional<Index> missed_change(Index read, std::int64_t up_to, std::int64_t by) const {
+    const auto& all = changes(op(read).key).answered;
+    auto at = std::upper_bound(all.begin(), all.end(), revision(read),
                                [&](std::int64_t r, Index i) { return r < revision(i); });
     for (; at != all.end() && revision(*at) <= up_to; ++at) {
-      if (op(*at).returned_at < by) return *at;
+      const bool stays_absent = op(read).results[0].is_nil() && value_after(op(*at)).is_nil();
+      if (op(*at).returned_at < by && !stays_absent) return *at;
     }
     return std::nullopt;
+  }
+
+  // If the read shows an absent key: a write up to its revision that no delete can have followed.
+  std::optional<Index> lost_write(Index read) const {
+    if (!op(read).results[0].is_nil()) return std::nullopt;
+    const KeyChanges& all = changes(op(read).key);
+    const auto deletes = [&](Index i) { return value_after(op(i)).is_nil(); };
+    const auto last = std::find_if(all.answered.rbegin(), all.answered.rend(),
+                                   [&](Index i) { return revision(i) <= revision(read); });
+    if (last == all.answered.rend() || deletes(*last)) return std::nullopt;
+    if (std::any_of(all.unknown.begin(), all.unknown.end(), deletes)) return std::nullopt;
+    return *last;
   }
 
   // Its own process has made what this read saw.
@@ -111,7 +121,6 @@ class Caches {
     if (!is_change(one) || one.outcome == Outcome::kFail) return;
     KeyChanges& changes = changes_[one.key];
     (ok && one.revision ? changes.answered : changes.unknown).push_back(i);
-    changes.written.insert(value_after(one));
   }
 
   const History& history_;
@@ -196,10 +205,14 @@ Report check_cache_is_prefix(const History& history, const CacheOptions& options
   const Caches caches(history, options);
   std::map<std::int64_t, Index> newest;  // By process: the read of the greatest revision.
   for (const Index read : caches.reads()) {
+    if (const auto lost = caches.lost_write(read)) {
+      return caches.finding(
+          kProperty, "change-missed", {*lost, read},
+          caches.read_text(read) + ", although no delete had followed " + caches.who(*lost));
+    }
     const auto at = newest.find(caches.op(read).process);
     const std::int64_t reached = at == newest.end() ? 0 : caches.revision(at->second);
-    const auto missed =
-        caches.change_between(caches.op(read).key, caches.revision(read), reached, kNever);
+    const auto missed = caches.missed_change(read, reached, kNever);
     if (missed) {
       return caches.finding(kProperty, "change-missed", {*missed, at->second, read},
                             caches.read_text(read) + ", without revision " +
@@ -219,8 +232,8 @@ Report check_cache_bounded_staleness(const History& history, const CacheOptions&
   for (const Index read : caches.reads()) {
     const std::int64_t called = caches.op(read).invoked_at;
     if (called < options.connected_from + options.staleness_bound_ns) continue;
-    const auto missed = caches.change_between(caches.op(read).key, caches.revision(read),
-                                              kAnyRevision, called - options.staleness_bound_ns);
+    const auto missed =
+        caches.missed_change(read, kAnyRevision, called - options.staleness_bound_ns);
     if (!missed) continue;
     const TimeText time{caches.op(*missed).returned_at, called};
     return caches.finding(kProperty, "stale-for-too-long", {*missed, read},

@@ -1,0 +1,1 @@
+plumbline_room(checker_namespaces DEPS checker_history checker_verdict checker_mvcc)

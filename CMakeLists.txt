@@ -6,6 +6,7 @@ set(PLUMBLINE_SANITIZE "" CACHE STRING "Comma-separated sanitizers to build with
 option(PLUMBLINE_FUZZ "Build the fuzzers of tests/fuzz as well; needs clang" OFF)
 option(PLUMBLINE_WERROR "End the build at a compiler's warning" OFF)
 option(PLUMBLINE_CHECKER_ONLY "Build only the checkers, without the libraries of the store" OFF)
+option(PLUMBLINE_CLIENT_ONLY "Build only plumkv, the C++ client of the controller" OFF)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -24,6 +25,14 @@ include(cmake/rooms.cmake)
 # Another project that includes this one (docs/own-system.md) links what is found here.
 set(CMAKE_FIND_PACKAGE_TARGETS_GLOBAL ON)
 find_package(nlohmann_json REQUIRED)
+if(PLUMBLINE_CLIENT_ONLY)
+  find_package(Boost 1.81 REQUIRED COMPONENTS context)
+  foreach(module nodes/base nodes/trace nodes/world nodes/fiber nodes/cache nodes/cache_client
+      network/http1 real/asio real/sdk)
+    add_subdirectory(${module})
+  endforeach()
+  return()
+endif()
 if(PROJECT_IS_TOP_LEVEL)
   include(CTest)
 endif()

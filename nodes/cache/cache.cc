@@ -4,67 +4,104 @@
 #include <utility>
 
 namespace plumbline::cache {
+namespace {
+
+bool is_outdated(const Change& change, const Table& table) {
+  const Change* const known = table.find(change.key);
+  return known != nullptr && known->revision > change.revision;
+}
+
+void apply_to(Table& state, Change change) {
+  if (change.value) {
+    state.put(std::move(change));
+  } else {
+    state.erase(change.key);
+  }
+}
+
+std::optional<Value> value_of(const Change* change) {
+  return change == nullptr ? std::nullopt : change->value;
+}
+
+}  // namespace
+
+const Change* View::find(std::string_view key) const {
+  if (const Change* const own = own_.find(key)) return own->value ? own : nullptr;
+  return state_.find(key);
+}
+
+Change View::read(const std::string& key) const {
+  if (const Change* const own = own_.find(key)) return *own;
+  if (const Change* const known = state_.find(key)) return *known;
+  return {key, std::nullopt, revision_};
+}
+
+std::vector<Change> View::read_all() const {
+  std::vector<Change> all;
+  for (const Change* const known : state_.all()) {
+    if (own_.find(known->key) == nullptr) all.push_back(*known);
+  }
+  const auto first_own = std::ssize(all);
+  for (const Change* const own : own_.all()) {
+    if (own->value) all.push_back(*own);
+  }
+  std::inplace_merge(all.begin(), all.begin() + first_own, all.end(),
+                     [](const Change& a, const Change& b) { return a.key < b.key; });
+  return all;
+}
 
 void Cache::begin_state() {
-  next_.emplace();
+  next_ = Table();
   incomplete_.clear();
 }
 
 void Cache::receive(Change change) {
   if (next_) {
-    apply(*next_, std::move(change));
-  } else if (change.revision > revision_) {
+    if (!is_outdated(change, *next_)) apply_to(*next_, std::move(change));
+  } else if (change.revision > view_.revision_) {
     Change& last = incomplete_[change.key];
     last = std::move(change);
   }
 }
 
-// A page of the state may already have a later change than the one that arrives after it.
-void Cache::apply(State& state, Change change) {
-  const auto known = state.find(change.key);
-  if (known != state.end() && known->second.revision > change.revision) return;
-  if (change.value) {
-    state.insert_or_assign(std::move(change.key), Entry{*std::move(change.value), change.revision});
-  } else if (known != state.end()) {
-    state.erase(known);
+std::vector<Update> Cache::complete(Revision revision) {
+  if (!next_ && revision < view_.revision_) return {};
+  std::vector<Update> updates =
+      next_ ? replace_state(*std::exchange(next_, std::nullopt), revision) : apply_changes();
+  std::stable_sort(updates.begin(), updates.end(),
+                   [](const Update& a, const Update& b) { return a.revision < b.revision; });
+  view_.loaded_ = true;
+  view_.revision_ = revision;
+  for (const Change* const own : view_.own_.all()) {
+    if (own->revision <= revision) view_.own_.erase(own->key);
   }
+  return updates;
 }
 
-std::vector<Change> Cache::complete(Revision revision) {
-  // A server that lags shows an old state.
-  if (revision < revision_) {
-    interrupt();
-    return {};
+std::vector<Update> Cache::apply_changes() {
+  std::vector<Update> updates;
+  for (auto& [key, change] : std::exchange(incomplete_, {})) {
+    updates.push_back({change, value_of(view_.state_.find(key))});
+    apply_to(view_.state_, std::move(change));
   }
-  std::vector<Change> changes;
-  if (next_) {
-    changes = differences(revision);
-    state_ = *std::exchange(next_, std::nullopt);
-  } else {
-    for (auto& [key, change] : std::exchange(incomplete_, {})) {
-      apply(state_, change);
-      changes.push_back(std::move(change));
-    }
-  }
-  std::stable_sort(changes.begin(), changes.end(),
-                   [](const Change& a, const Change& b) { return a.revision < b.revision; });
-  loaded_ = true;
-  revision_ = revision;
-  std::erase_if(own_, [&](const auto& own) { return own.second.revision <= revision; });
-  return changes;
+  return updates;
 }
 
-std::vector<Change> Cache::differences(Revision revision) const {
-  std::vector<Change> changes;
-  for (const auto& [key, entry] : *next_) {
-    const auto before = state_.find(key);
-    if (before != state_.end() && before->second.revision == entry.revision) continue;
-    changes.push_back({key, entry.value, entry.revision});
+std::vector<Update> Cache::replace_state(Table next, Revision revision) {
+  // Every member sends a current state. One with a lower revision therefore comes from a new store
+  // at the same address, which has none of this client's writes.
+  if (revision < view_.revision_) view_.own_ = {};
+  std::vector<Update> updates;
+  for (const Change* const now : next.all()) {
+    const Change* const before = view_.state_.find(now->key);
+    if (before == nullptr || *before != *now) updates.push_back({*now, value_of(before)});
   }
-  for (const auto& [key, entry] : state_) {
-    if (!next_->contains(key)) changes.push_back({key, std::nullopt, revision});
+  for (const Change* const before : view_.state_.all()) {
+    if (next.find(before->key) != nullptr) continue;
+    updates.push_back({{before->key, std::nullopt, revision}, before->value});
   }
-  return changes;
+  view_.state_ = std::move(next);
+  return updates;
 }
 
 void Cache::interrupt() {
@@ -73,29 +110,8 @@ void Cache::interrupt() {
 }
 
 void Cache::wrote(Change change) {
-  if (change.revision <= revision_) return;
-  Change& own = own_[change.key];
-  if (own.revision < change.revision) own = std::move(change);
-}
-
-Change Cache::read(const std::string& key) const {
-  if (const auto own = own_.find(key); own != own_.end()) return own->second;
-  if (const auto entry = state_.find(key); entry != state_.end()) {
-    return {key, entry->second.value, entry->second.revision};
-  }
-  return {key, std::nullopt, revision_};
-}
-
-std::vector<Change> Cache::read_all() const {
-  std::map<std::string, Change> all = own_;
-  for (const auto& [key, entry] : state_) {
-    all.try_emplace(key, Change{key, entry.value, entry.revision});
-  }
-  std::vector<Change> result;
-  for (auto& [key, change] : all) {
-    if (change.value) result.push_back(std::move(change));
-  }
-  return result;
+  if (change.revision <= view_.revision_ || is_outdated(change, view_.own_)) return;
+  view_.own_.put(std::move(change));
 }
 
 }  // namespace plumbline::cache

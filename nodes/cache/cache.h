@@ -3,48 +3,62 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
-#include "nodes/base/ids.h"
+#include "nodes/cache/change.h"
+#include "nodes/cache/table.h"
 
 namespace plumbline::cache {
 
-struct Value {
-  std::string text;
-  std::string type;  // "string", "int" and so on, as the store has it
+// What a client may read at one moment: the namespace at revision(), and later writes of this
+// client that were acknowledged. Copies are cheap, like those of a Table.
+class View {
+ public:
+  // False until the first state is complete.
+  bool loaded() const { return loaded_; }
+  Revision revision() const { return revision_; }
+  // nullptr if the key is absent.
+  const Change* find(std::string_view key) const;
+  // The key with the revision of its last change. An absent key has the revision at which it was
+  // known to be absent.
+  Change read(const std::string& key) const;
+  // All keys that exist, in their order.
+  std::vector<Change> read_all() const;
 
-  friend bool operator==(const Value&, const Value&) = default;
+ private:
+  friend class Cache;
+
+  bool loaded_ = false;
+  Revision revision_;
+  Table state_;
+  Table own_;  // acknowledged writes after `revision_`
 };
 
-// One key after a change.
-struct Change {
-  std::string key;
-  std::optional<Value> value;  // none: the key was deleted
-  Revision revision;
-
-  friend bool operator==(const Change&, const Change&) = default;
-};
-
-// What a client of the controller knows of one namespace.
+// Keeps the view of one namespace up to date.
 //
-//  1. It holds the state of the namespace at revision(), and acknowledged writes of this client
-//     that are later. So whoever has read one change also sees all changes before it.
+//  1. A client that has read one change of another client also sees all changes before it.
 //  2. Changes are announced when the stream has them, in the order of their revisions, each once.
-//  3. What arrives late or twice changes nothing: the higher revision wins.
+//  3. A change that arrives late or twice has no effect: the higher revision wins.
 //
 // Life cycle: the shell reads an event stream and passes each event on. When the stream breaks, it
-// calls interrupt(), and continues with a stream that resumes after revision().
+// calls interrupt(), and continues with a stream that resumes after the revision of the view.
 class Cache {
  public:
+  Cache() = default;
+  explicit Cache(View view) : view_(std::move(view)) {}
+
+  const View& view() const { return view_; }
+
   // -- Events of the stream.
 
-  // The whole state follows, and the changes since the server has begun to send it. It replaces the
-  // present one when it is complete.
+  // The whole state follows. It replaces the present one when it is complete.
   void begin_state();
   // One key of the state, or one change.
   void receive(Change change);
   // All up to this revision has arrived. Returns what has changed, in the order of the revisions.
-  std::vector<Change> complete(Revision revision);
+  std::vector<Update> complete(Revision revision);
   // The stream has ended. What was not complete will arrive again.
   void interrupt();
 
@@ -52,35 +66,13 @@ class Cache {
 
   void wrote(Change change);
 
-  // -- Reads.
-
-  // False until the first state is complete.
-  bool loaded() const { return loaded_; }
-  // That of the state.
-  Revision revision() const { return revision_; }
-  // The key as this client may see it now, with the revision of its last change. An absent key has
-  // the revision at which it was known to be absent.
-  Change read(const std::string& key) const;
-  // All keys that exist.
-  std::vector<Change> read_all() const;
-
  private:
-  struct Entry {
-    Value value;
-    Revision revision;
-  };
-  using State = std::map<std::string, Entry>;
+  std::vector<Update> replace_state(Table next, Revision revision);
+  std::vector<Update> apply_changes();
 
-  static void apply(State& state, Change change);
-  // From the present state to the one that has arrived.
-  std::vector<Change> differences(Revision revision) const;
-
-  bool loaded_ = false;
-  Revision revision_;
-  State state_;
-  std::map<std::string, Change> own_;         // acknowledged writes after `revision_`
-  std::optional<State> next_;                 // the state that is arriving
-  std::map<std::string, Change> incomplete_;  // by key, the last change after `revision_`
+  View view_;
+  std::optional<Table> next_;                 // the state that is arriving
+  std::map<std::string, Change> incomplete_;  // by key, the last change after the view
 };
 
 }  // namespace plumbline::cache

@@ -19,6 +19,17 @@
 #include <sanitizer/common_interface_defs.h>
 #endif
 
+#if defined(__SANITIZE_THREAD__)
+#define PLUMB_TSAN 1
+#elif defined(__has_feature)
+#if __has_feature(thread_sanitizer)
+#define PLUMB_TSAN 1
+#endif
+#endif
+#ifdef PLUMB_TSAN
+#include <sanitizer/tsan_interface.h>
+#endif
+
 namespace plumbline {
 namespace fiber {
 namespace {
@@ -79,6 +90,9 @@ struct Fiber {
   StackSwitch pump_switch;
   const void* pump_bottom = nullptr;
   std::size_t pump_size = 0;
+#ifdef PLUMB_TSAN
+  std::unique_ptr<void, void (*)(void*)> sanitized{__tsan_create_fiber(0), __tsan_destroy_fiber};
+#endif
 
   context::fiber run(context::fiber&& pump);
   void leave();
@@ -158,6 +172,11 @@ void Scheduler::run_ready() {
 void Scheduler::resume(Fiber& fiber) {
   Fiber* const before = running_;
   running_ = &fiber;
+#ifdef PLUMB_TSAN
+  // The thread sanitizer counts calls and returns per fiber, so one function makes both switches.
+  void* const pump = __tsan_get_current_fiber();
+  __tsan_switch_to_fiber(fiber.sanitized.get(), 0);
+#endif
   if (fiber.stack.top == nullptr) {
     fiber.stack = stacks_.take();
     context::stack_context stack;
@@ -174,6 +193,9 @@ void Scheduler::resume(Fiber& fiber) {
   fiber.pump_switch.leave(bottom, fiber.stack.size);
   fiber.inside = std::move(fiber.inside).resume();
   fiber.pump_switch.arrive(nullptr, nullptr);
+#ifdef PLUMB_TSAN
+  __tsan_switch_to_fiber(pump, 0);
+#endif
   running_ = before;
 }
 

@@ -1,62 +1,57 @@
 #pragma once
 
-#include <condition_variable>
-#include <deque>
-#include <functional>
 #include <memory>
-#include <mutex>
-#include <shared_mutex>
-#include <string>
 #include <thread>
-#include <vector>
 
-#include "nodes/client/cached_namespace.h"
-#include "nodes/trace/trace.h"
-#include "real/asio/asio_world.h"
-#include "real/asio/loop.h"
-#include "real/sdk/plumkv/DistributedMemory.hpp"
+#include "nodes/cache_client/cached_namespace.h"
+#include "real/sdk/published_view.h"
+#include "real/sdk/runtime.h"
+#include "real/sdk/settings.h"
+#include "real/sdk/subscribers.h"
 
-namespace plum::kv {
+namespace plumbline::sdk {
 
-// The threads of one DistributedMemory: one runs a CachedNamespace, the other calls subscribers.
-class DistributedMemory::Connection {
+// A CachedNamespace on the event loop of one process, for use by its other threads. It lives until
+// it is closed and its last call has ended.
+class Connection : public std::enable_shared_from_this<Connection> {
  public:
-  using Change = plumbline::cache::Change;
-  using Outcome = plumbline::client::NamespaceOutcome;
-  using Subscriber = std::function<void(const std::string& key, const std::string& value)>;
+  // In a child after fork(), it continues with the copy and the callbacks of `parent`.
+  // REQUIRES: the caller holds process_mutex().
+  static Connection* open(const Settings& settings, const Connection* parent);
+  // Waits for a running callback, but not for calls: a signal handler may have interrupted one.
+  void close();
 
-  Connection(std::string name, plumbline::Address server);
-  ~Connection();
+  const Settings& settings() const { return settings_; }
+  bool is_inherited() const { return runtime_.is_inherited(); }
+  PublishedView::Reader view() const { return PublishedView::Reader(published_); }
 
-  void wait_until_loaded();
-  bool put(const std::string& key, std::string type, std::string text);
-  bool remove(const std::string& key);
-  // Throws std::runtime_error if nothing is known of the key.
-  Change read(const std::string& key);
-  void subscribe(Subscriber subscriber);
+  // Returns call(namespace, yield, deadline), which runs on the event loop.
+  template <class Call>
+  client::NamespaceOutcome run(const Call& call) {
+    const std::shared_ptr<Connection> alive = shared_from_this();
+    client::NamespaceOutcome outcome;
+    runtime_.run([&](Yield& yield) {
+      outcome = call(*space_, yield, runtime_.world().clock.now() + settings_.timeout);
+    });
+    return outcome;
+  }
+
+  std::uint64_t subscribe(Subscribers::Callback callback);
+  void unsubscribe(std::uint64_t id);
 
  private:
-  using Call = plumbline::UniqueFunction<Outcome(plumbline::Yield&, plumbline::Instant deadline)>;
-
-  // Runs a call on the event loop, and waits for its end.
-  Outcome run(plumbline::Duration limit, Call call);
-  void announce(std::vector<Change> changes);
+  Connection(Settings settings, const cache::View& start);
+  void open_namespace(bool subscribed);
+  void start_callback_thread();
   void call_subscribers();
 
-  plumbline::real::EventLoop loop_;
-  plumbline::trace::NullSink silent_;
-  std::unique_ptr<plumbline::real::AsioWorld> world_;
-  std::shared_mutex cache_mutex_;  // of the cache of `space_`; only the event loop changes it
-  std::unique_ptr<plumbline::client::CachedNamespace> space_;
-
-  std::mutex changes_mutex_;  // of all below
-  std::condition_variable changes_added_;
-  std::deque<Change> changes_;
-  std::vector<Subscriber> subscribers_;
-  bool ends_ = false;
-
-  std::thread loop_thread_;
-  std::thread subscriber_thread_;
+  const Settings settings_;
+  Runtime& runtime_;
+  PublishedView published_;
+  std::unique_ptr<client::CachedNamespace> space_;  // only for the event loop
+  Subscribers subscribers_;
+  std::thread callback_thread_;
+  std::shared_ptr<Connection> until_closed_;
 };
 
-}  // namespace plum::kv
+}  // namespace plumbline::sdk

@@ -1,78 +1,80 @@
 #include <algorithm>
 #include <map>
 
-#include "scenarios/controller/http_store.h"
+#include "network/http1/path.h"
+#include "scenarios/controller/controller_loop.h"
 #include "scenarios/controller/typed_number.h"
 #include "scenarios/controller/workloads.h"
-#include "scenarios/workload/client_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
 
-using checker::Function;
-using checker::Value;
-using nlohmann::json;
-
 constexpr std::uint64_t kItemsMax = 4;
 
-// R-plum-62: a batch is atomic, and no list shows a part of it. To the checker, both are
-// transactions.
-class BatchClient final : public ClientLoop {
+// R-plum-62: a batch is atomic, and no list or cache shows a part of it. R-plum-34: after
+// refresh(), a cache is as current as a list. To the checker, all of them are transactions.
+class BatchClient final : public ControllerLoop {
  public:
-  explicit BatchClient(ClientContext context) : ClientLoop(context, Pace::kAfterAnswer) {}
+  explicit BatchClient(ClientContext context)
+      : ControllerLoop(context, "cached-batches"), space_(context.world, observed_options()) {}
 
  private:
+  // Records each view that a thread of a program could read.
+  client::NamespaceOptions observed_options() {
+    client::NamespaceOptions options = namespace_options();
+    options.publish = [this, last = Values()](const cache::View& view) mutable {
+      if (!view.loaded() || steps_in(view) == last) return;
+      last = steps_in(view);
+      observe(Function::kTxn, "", last, view.revision(), cache_name(), steps_of({}));
+    };
+    return options;
+  }
+
   void operate(Yield& yield, std::uint64_t n) override {
-    const auto reads = static_cast<std::uint64_t>(context_.slot.spec.read_ppm);
-    if (context_.random.chance(key_for("workload.kind", n), reads)) return list(yield);
-    put(yield, n);
+    if (!draw_read(n)) return put(yield, n);
+    if (draw("batch.refresh", n, 2) == 0) return list(yield);
+    const std::size_t index = invoked(Function::kTxn, "", steps_of({}));
+    const Answer answer = space_.refresh(yield, deadline());
+    answered(index, answer, steps_in(space_.view()));
   }
   void end(Yield& yield) override { list(yield); }
 
   void put(Yield& yield, std::uint64_t n) {
-    const auto keys = static_cast<std::uint64_t>(context_.slot.spec.keys.low);
-    const std::uint64_t first = context_.random.below(key_for("batch.first", n), keys);
+    const std::vector<std::string> keys = all_keys();
+    const std::uint64_t first = draw("batch.first", n, keys.size());
     const std::uint64_t count =
-        1 + context_.random.below(key_for("batch.count", n), std::min(keys, kItemsMax));
-    const std::int64_t number = unique_value(n);
-    std::vector<Value> steps;
-    json items = json::array();
+        1 + draw("batch.count", n, std::min<std::uint64_t>(keys.size(), kItemsMax));
+    Values steps;
+    std::vector<client::KeyWrite> writes;
     for (std::uint64_t i = 0; i < count; ++i) {
-      const std::string key = key_name(1 + (first + i) % keys);
-      json item = encode_number(number);
-      item["key"] = key;
-      items.push_back(std::move(item));
-      steps.push_back(Value::List{"w", key, number});
+      const std::string& key = keys[(first + i) % keys.size()];
+      writes.push_back({key, encode_number(unique_value(n))});
+      steps.emplace_back(Values{"w", key, unique_value(n)});
     }
-    const http1::Request request{
-        .method = "POST", .path = "/v1/kv/batches/batch", .body = json{{"items", items}}.dump()};
-    store_.record(yield, Function::kTxn, "", steps, request,
-                  [&](const http1::Reply&) { return steps; });
+    if (draw("batch.fails", n, 8) == 0) writes.back().if_text = "never written";
+    const std::size_t index = invoked(Function::kTxn, "", steps);
+    answered(index, space_.write(yield, writes, deadline()), steps);
   }
 
   void list(Yield& yield) {
-    const http1::Request request{
-        .method = "GET", .path = "/v1/kv/batches", .query = "prefix=" + context_.slot.key_prefix};
-    store_.record(yield, Function::kTxn, "", steps_of({}), request, [&](const auto& reply) {
-      std::map<std::string, Value> seen;
-      for (const json& entry : json::parse(reply.body, nullptr, /*allow_exceptions=*/false)) {
-        seen[entry.value("key", "")] = decode_number(entry);
-      }
-      return steps_of(seen);
-    });
+    http_.record(yield, Function::kTxn, "", steps_of({}),
+                 {"GET", "/v1/kv/" + http1::encode_percent(space_name())},
+                 [&](const http1::Reply& reply) { return steps_of(numbers_in_list(reply)); });
   }
 
-  std::vector<Value> steps_of(const std::map<std::string, Value>& seen) const {
-    std::vector<Value> steps;
-    for (std::int64_t number = 1; number <= context_.slot.spec.keys.low; ++number) {
-      const std::string key = key_name(static_cast<std::uint64_t>(number));
-      const auto found = seen.find(key);
-      steps.push_back(Value::List{"r", key, found == seen.end() ? Value() : found->second});
-    }
+  Values steps_in(const cache::View& view) const {
+    std::map<std::string, Value> seen;
+    for (const cache::Change& entry : view.read_all()) seen[entry.key] = decode_number(entry.value);
+    return steps_of(seen);
+  }
+
+  Values steps_of(std::map<std::string, Value> seen) const {
+    Values steps;
+    for (const std::string& key : all_keys()) steps.emplace_back(Values{"r", key, seen[key]});
     return steps;
   }
 
-  HttpStore store_{context_};
+  client::CachedNamespace space_;
 };
 
 }  // namespace

@@ -2,58 +2,124 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <nlohmann/json.hpp>
 #include <utility>
+
+#include "network/http1/path.h"
+#include "scenarios/controller/typed_number.h"
 
 namespace plumbline::scenarios {
 namespace {
 
 using checker::Outcome;
+using nlohmann::json;
 
-constexpr Duration kAgainAfter = milliseconds(20);
+constexpr Duration kAgainAfter = milliseconds(50);
 
-Outcome outcome_of(const http1::Reply& reply) {
-  using Fate = http1::Reply::Fate;
-  if (reply.fate != Fate::kAnswered) {
-    return reply.fate == Fate::kNotSent ? Outcome::kFail : Outcome::kUnknown;
-  }
+Outcome outcome_of(const http1::Request& request, const http1::Reply& reply) {
   switch (reply.status) {
+    case 0: return reply.fate == http1::Reply::Fate::kNotSent ? Outcome::kFail : Outcome::kUnknown;
     case 200:
-    case 204:
-    case 404: return Outcome::kOk;
-    case 500:
+    case 204: return Outcome::kOk;
+    case 404: return request.method == "GET" ? Outcome::kOk : Outcome::kFail;
     case 504: return Outcome::kUnknown;
     default: return Outcome::kFail;
   }
 }
 
+json parse_body(const http1::Reply& reply) {
+  return json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
+}
+
+std::string text_in(const json& entry, const char* member) {
+  const auto found = entry.find(member);
+  return found != entry.end() && found->is_string() ? found->get<std::string>() : "";
+}
+
+cache::Value value_of(const json& entry) {
+  return {text_in(entry, "value"), text_in(entry, "type")};
+}
+
 }  // namespace
 
-HttpStore::HttpStore(const ClientContext& context)
-    : context_(context), at_(context.slot.id + context.world.incarnation.value) {}
+http1::Request key_request(const char* method, const std::string& space, const std::string& key) {
+  const std::string path = "/v1/kv/" + http1::encode_percent(space);
+  if (key == "keys" && std::string_view(method) == "GET") return {method, path, "key=keys"};
+  return {method, path + "/" + http1::encode_percent(key)};
+}
 
-std::optional<std::int64_t> HttpStore::Answer::revision() const {
+http1::Request put_request(const std::string& space, const std::string& key, std::int64_t number) {
+  const cache::Value value = encode_number(number);
+  http1::Request request = key_request("PUT", space, key);
+  request.body = json{{"value", value.text}, {"type", value.type}}.dump();
+  return request;
+}
+
+std::optional<cache::Value> value_in(const http1::Reply& reply) {
+  return reply.status == 404 ? std::nullopt : std::optional(value_of(parse_body(reply)));
+}
+
+std::vector<checker::Value> number_in(const http1::Reply& reply) {
+  return {decode_number(value_in(reply))};
+}
+
+std::map<std::string, checker::Value> numbers_in_list(const http1::Reply& reply) {
+  std::map<std::string, checker::Value> numbers;
+  for (const json& entry : parse_body(reply)) {
+    numbers[text_in(entry, "key")] = decode_number(value_of(entry));
+  }
+  return numbers;
+}
+
+std::optional<std::int64_t> etag_of(const http1::Reply& reply) {
   const std::string& tag = reply.header("etag");
   if (tag.empty()) return std::nullopt;
   return std::strtoll(tag.c_str() + 1, nullptr, 10);
 }
 
-HttpStore::Answer HttpStore::ask(Yield& yield, const http1::Request& request) {
+HttpStore::HttpStore(const ClientContext& context, std::string token)
+    : context_(context),
+      token_(std::move(token)),
+      at_(context.slot.id + context.world.incarnation.value + context.slot.next_operation) {}
+
+const Address& HttpStore::server() const {
+  return context_.servers[at_ % context_.servers.size()].address;
+}
+
+http1::Reply HttpStore::ask(Yield& yield, const http1::Request& request) {
   World& world = context_.world;
   const WorkloadSpec& spec = context_.slot.spec;
   const Instant deadline = world.clock.now() + milliseconds(spec.timeout_ms);
   for (;;) {
-    const Server& server = context_.servers[at_ % context_.servers.size()];
     const Instant limit = std::min(deadline, world.clock.now() + milliseconds(spec.attempt_ms.low));
-    Answer answer{.reply = http1::ask(yield, world, server.address, request, limit),
-                  .server = server.address.host};
-    answer.outcome = outcome_of(answer.reply);
-    if (answer.outcome == Outcome::kOk) return answer;
+    http1::Reply reply = http1::ask(yield, world, server(), request, limit);
+    if (reply.status != 0 && reply.status < 500) return reply;
     ++at_;
-    const bool may_repeat = answer.outcome == Outcome::kFail || request.method == "GET";
+    const bool may_repeat = outcome_of(request, reply) == Outcome::kFail || request.method == "GET";
     const Instant again_at = world.clock.now() + kAgainAfter;
-    if (!may_repeat || again_at >= deadline) return answer;
+    if (!may_repeat || again_at >= deadline) return reply;
     world.tasks.sleep_until(yield, again_at);
   }
+}
+
+checker::Operation HttpStore::record(Yield& yield, checker::Function function,
+                                     const std::string& key, std::vector<checker::Value> arguments,
+                                     http1::Request request, const Results& results) {
+  const std::size_t index =
+      context_.recorder.invoked(context_.slot.id, function, key, std::move(arguments));
+  if (!token_.empty()) request.headers.emplace_back("authorization", "Bearer " + token_);
+  const http1::Reply reply = ask(yield, request);
+  checker::Operation answer;
+  answer.outcome = outcome_of(request, reply);
+  if (answer.outcome == Outcome::kOk) {
+    if (results) answer.results = results(reply);
+    answer.revision = etag_of(reply);
+    answer.set_server(server().host);
+  } else {
+    answer.set_note(reply.body);
+  }
+  context_.recorder.answered(index, answer);
+  return answer;
 }
 
 }  // namespace plumbline::scenarios

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -8,49 +10,38 @@
 #include "checker/history/operation.h"
 #include "checker/history/value.h"
 #include "network/http1/client.h"
+#include "nodes/cache/change.h"
 #include "scenarios/workload/workload.h"
 
 namespace plumbline::scenarios {
+
+http1::Request key_request(const char* method, const std::string& space, const std::string& key);
+http1::Request put_request(const std::string& space, const std::string& key, std::int64_t number);
+
+// Of an answer to GET: the value of one key, the same as the results of a read, and a list.
+std::optional<cache::Value> value_in(const http1::Reply& reply);
+std::vector<checker::Value> number_in(const http1::Reply& reply);
+std::map<std::string, checker::Value> numbers_in_list(const http1::Reply& reply);
+std::optional<std::int64_t> etag_of(const http1::Reply& reply);
 
 // Sends requests to the members of a controller, and records them. It stays with one member as long
 // as that answers, and repeats a request only if it has certainly changed nothing.
 class HttpStore {
  public:
-  explicit HttpStore(const ClientContext& context);
+  explicit HttpStore(const ClientContext& context, std::string token = "");
 
-  struct Answer {
-    checker::Outcome outcome = checker::Outcome::kUnknown;
-    http1::Reply reply;
-    std::string server;
-
-    // In the header `etag`: of the change, or of the state that was read.
-    std::optional<std::int64_t> revision() const;
-  };
-  Answer ask(Yield& yield, const http1::Request& request);
-
-  // Records an operation while `request` is under way. `read` has the results when it is answered.
-  template <class Read>
-  void record(Yield& yield, checker::Function function, const std::string& key,
-              std::vector<checker::Value> arguments, const http1::Request& request,
-              const Read& read) {
-    const std::size_t index =
-        context_.recorder.invoked(context_.slot.id, function, key, std::move(arguments));
-    const Answer answer = ask(yield, request);
-    checker::Operation operation;
-    operation.outcome = answer.outcome;
-    if (answer.outcome == checker::Outcome::kOk) {
-      operation.results = read(answer.reply);
-      // For a single key, the header has the revision of that key and not of the store.
-      if (function == checker::Function::kTxn) operation.revision = answer.revision();
-    } else {
-      operation.set_note(answer.reply.body);
-    }
-    operation.set_server(answer.server);
-    context_.recorder.answered(index, std::move(operation));
-  }
+  using Results = std::function<std::vector<checker::Value>(const http1::Reply&)>;
+  // Records an operation while `request` is under way, and returns how it has ended.
+  checker::Operation record(Yield& yield, checker::Function function, const std::string& key,
+                            std::vector<checker::Value> arguments, http1::Request request,
+                            const Results& results = nullptr);
 
  private:
+  http1::Reply ask(Yield& yield, const http1::Request& request);
+  const Address& server() const;
+
   const ClientContext& context_;
+  const std::string token_;
   std::size_t at_;  // the position of the server that is asked
 };
 

@@ -9,31 +9,35 @@ namespace plumbline::scenarios {
 namespace {
 
 constexpr std::int64_t kUnwritten = -1;
-constexpr std::size_t kPaddingBytes = 300;
+constexpr std::size_t kPaddingBytes = 1'100;  // enough to be stored compressed
+constexpr std::size_t kFrameHeaderBytes = 9;
+
+// A file that a user has compressed: a frame of zstd with one raw block (RFC 8878).
+// REQUIRES: the text has less than 32 bytes.
+std::string compressed_file(const std::string& text) {
+  return std::string("\x28\xb5\x2f\xfd\x20") + static_cast<char>(text.size()) +
+         static_cast<char>(text.size() << 3 | 1) + std::string(2, '\0') + text;
+}
 
 }  // namespace
 
-nlohmann::json encode_number(std::int64_t number) {
+cache::Value encode_number(std::int64_t number) {
   const std::string text = std::to_string(number);
   switch (number % 5) {
-    case 0: return {{"value", text}, {"type", "int"}};
-    case 1: return {{"value", text + ".5"}, {"type", "double"}};
-    case 2: return {{"value", encode_base64(text + '\0')}, {"type", "bytes"}};
-    case 3: return {{"value", text + std::string(kPaddingBytes, '.')}, {"type", "string"}};
-    default: return {{"value", text}, {"type", "string"}};
+    case 0: return {text, "int"};
+    case 1: return {text + ".00390625", "double"};
+    case 2: return {encode_base64(compressed_file(text)), "bytes"};
+    case 3: return {text + std::string(kPaddingBytes, '.'), "string"};
+    default: return {text + "\n\"ü\"", "string"};
   }
 }
 
-checker::Value decode_number(const nlohmann::json& object) {
-  if (!object.is_object() || !object.contains("value") || !object.contains("type")) {
-    return kUnwritten;
-  }
-  std::string text = object["value"].get<std::string>();
-  if (object["type"] == "bytes") text = decode_base64(text).value_or("");
+checker::Value decode_number(const std::optional<cache::Value>& value) {
+  if (!value) return {};
+  std::string text = value->text;
+  if (value->type == "bytes") text = decode_base64(text).value_or("").erase(0, kFrameHeaderBytes);
   const std::int64_t number = std::strtoll(text.c_str(), nullptr, 10);
-  const nlohmann::json written = encode_number(number);
-  const bool is_same = written["value"] == object["value"] && written["type"] == object["type"];
-  return is_same ? number : kUnwritten;
+  return encode_number(number) == *value ? number : kUnwritten;
 }
 
 }  // namespace plumbline::scenarios

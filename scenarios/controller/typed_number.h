@@ -1,17 +1,17 @@
 #pragma once
 
 #include <cstdint>
-#include <nlohmann/json.hpp>
+#include <optional>
 
 #include "checker/history/value.h"
+#include "nodes/cache/change.h"
 
-// Values of the controller in histories are numbers, each written once. In requests, numbers have
-// different types and lengths, so that a value that is combined with another one's type is found.
+// Values of the controller in histories are numbers. In requests, numbers have different types and
+// lengths, so that a value that has lost a byte or has another one's type is found.
 namespace plumbline::scenarios {
 
-// An object with "value" and "type".
-nlohmann::json encode_number(std::int64_t number);
-// The number for which an object has these members; for others, a number that no client writes.
-checker::Value decode_number(const nlohmann::json& object);
+cache::Value encode_number(std::int64_t number);
+// Nil for an absent key. For a value that is no encoded number, a number that no client writes.
+checker::Value decode_number(const std::optional<cache::Value>& value);
 
 }  // namespace plumbline::scenarios

@@ -1,48 +1,55 @@
-#include "scenarios/controller/http_store.h"
-#include "scenarios/controller/typed_number.h"
+#include <array>
+
+#include "network/http1/path.h"
+#include "scenarios/controller/controller_loop.h"
 #include "scenarios/controller/workloads.h"
-#include "scenarios/workload/client_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
 
-using checker::Function;
+// R-plum-12, R-plum-18: these look like routes, patterns or escapes. None is a prefix of another.
+constexpr std::array kAwkwardNames = {"keys", "a_", "ab", "AB", "batch", "a/b?#", "a%2Fb", "ü +"};
 
 // R-plum-51: each key is linearizable. R-plum-50: no acknowledged write is lost.
-class ValueClient final : public ClientLoop {
+class ValueClient final : public ControllerLoop {
  public:
-  explicit ValueClient(ClientContext context) : ClientLoop(context, Pace::kAfterAnswer) {}
+  explicit ValueClient(ClientContext context) : ControllerLoop(context, "cached-key-value") {}
 
  private:
   void operate(Yield& yield, std::uint64_t n) override {
     const std::string key = pick_key(n);
-    const std::uint64_t kind = context_.random.below(key_for("workload.kind", n), 1'000'000);
-    const auto reads = static_cast<std::uint64_t>(context_.slot.spec.read_ppm);
-    const std::uint64_t deletes = (1'000'000 - reads) / 4;
-    if (kind < reads) return read_back(yield, key);
-    const auto nothing = [](const http1::Reply&) { return std::vector<checker::Value>(); };
-    if (kind < reads + deletes) {
-      return store_.record(yield, Function::kDelete, key, {}, request("DELETE", key), nothing);
+    const bool is_rare = draw("value.rare", n, 4) == 0;
+    if (draw_read(n)) return is_rare ? read_by_prefix(yield, key) : read_back(yield, key);
+    if (is_rare) {
+      http_.record(yield, Function::kDelete, key, {},
+                   key_request("DELETE", space_name(), stored_name(key)));
+    } else {
+      http_.record(yield, Function::kPut, key, {unique_value(n)},
+                   put_request(space_name(), stored_name(key), unique_value(n)));
     }
-    const std::int64_t number = unique_value(n);
-    http1::Request put = request("PUT", key);
-    put.body = encode_number(number).dump();
-    store_.record(yield, Function::kPut, key, {number}, put, nothing);
   }
 
   void read_back(Yield& yield, const std::string& key) override {
-    store_.record(yield, Function::kGet, key, {}, request("GET", key), [](const auto& reply) {
-      if (reply.status == 404) return std::vector<checker::Value>(1);
-      const auto object = nlohmann::json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
-      return std::vector<checker::Value>{decode_number(object)};
+    http_.record(yield, Function::kGet, key, {}, key_request("GET", space_name(), stored_name(key)),
+                 number_in);
+  }
+
+  void read_by_prefix(Yield& yield, const std::string& key) {
+    const http1::Request request{"GET", "/v1/kv/" + http1::encode_percent(space_name()),
+                                 "prefix=" + http1::encode_percent(stored_name(key))};
+    http_.record(yield, Function::kGet, key, {}, request, [](const http1::Reply& reply) {
+      Values found;
+      for (const auto& [name, number] : numbers_in_list(reply)) found.push_back(number);
+      if (found.size() > 1) return Values(1, Value(found));
+      found.resize(1);
+      return found;
     });
   }
 
-  static http1::Request request(const char* method, const std::string& key) {
-    return {.method = method, .path = "/v1/kv/values/" + key};
+  std::string stored_name(const std::string& key) const {
+    const std::size_t number = std::stoul(key.substr(context_.slot.key_prefix.size()));
+    return number <= kAwkwardNames.size() ? kAwkwardNames[number - 1] : key + ".";
   }
-
-  HttpStore store_{context_};
 };
 
 }  // namespace

@@ -79,8 +79,8 @@ class RandomRun {
     cache_.interrupt();
     arriving_.clear();
     connected_ = true;
-    const std::uint64_t known = cache_.loaded() ? cache_.revision().value : 0;
-    if (cache_.loaded() && draw(3) != 0) {
+    const std::uint64_t known = cache_.view().loaded() ? cache_.view().revision().value : 0;
+    if (cache_.view().loaded() && draw(3) != 0) {
       for (std::uint64_t r = known + 1; r <= history_.size(); ++r) send_revision(Revision(r));
       return;
     }
@@ -137,9 +137,9 @@ class RandomRun {
   void check_reads() {
     for (std::uint64_t key = 0; key < kKeys; ++key) {
       const Revision own = own_[name(key)];
-      const Change seen = cache_.read(name(key));
-      const Change expected = state_at(name(key), std::max(cache_.revision(), own));
-      if (own > cache_.revision()) {
+      const Change seen = cache_.view().read(name(key));
+      const Change expected = state_at(name(key), std::max(cache_.view().revision(), own));
+      if (own > cache_.view().revision()) {
         ASSERT_EQ(seen, expected);
       } else {
         ASSERT_EQ(seen.value, expected.value) << seen.key;

@@ -17,7 +17,8 @@ std::string text_of(const Change& change) {
          std::to_string(change.revision.value);
 }
 
-std::string text_of(const std::string& verb, const std::vector<Change>& changes) {
+template <class Changes = std::vector<Change>>
+std::string text_of(const std::string& verb, const Changes& changes) {
   std::string text = verb;
   for (const Change& change : changes) text += text_of(change);
   return text + "\n";
@@ -54,9 +55,9 @@ class Script {
     } else if (verb == "wrote") {
       cache_.wrote(change_of(rest));
     } else if (verb == "read") {
-      return text_of("read", {cache_.read(rest)});
+      return text_of("read", {cache_.view().read(rest)});
     } else if (verb == "all") {
-      return text_of("all", cache_.read_all());
+      return text_of("all", cache_.view().read_all());
     } else {
       cache_.receive(change_of(verb));
     }

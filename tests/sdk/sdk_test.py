@@ -1,102 +1,119 @@
-"""The documented examples on a real controller: sdk_test.py PROGRAMS SDK_DOCUMENT."""
+"""The C++ client on real controllers: sdk_test.py PROGRAMS TEST_PROGRAMS [TEST...]."""
 
-import os
 import pathlib
+import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 import unittest
 
-PROGRAMS = ""  # set by main
-DOCUMENT = ""
+import members
+
+BUILT = pathlib.Path()  # set by main
+ADMIN = "the-secret-of-the-administrator"
+PRINTED = [
+    ("count", "1\n"),
+    ("types", "1running01\n100 75.5 1\nID: 123\n1\n"),
+    ("batch", "k1 = v1\nk2 = v2\n1\n"),
+    ("extensions", "abc123 value\n8080 task3\n1 101\n"),
+    ("share", "DEBUG 10 1 unknown\n"),
+    ("finish", ""),
+    ("change", ""),
+    ("count", "2\n"),
+]
 
 
-class Sdk(unittest.TestCase):
-    def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.data = pathlib.Path(folder.name) / "data"
-        self.address = "127.0.0.1:0"
-        self.start()
-        self.environment = {**os.environ, "CONTROLLER_BASE": f"http://{self.address}"}
-
-    def start(self):
-        """At a free port, and then at the same one."""
-        self.server = subprocess.Popen(
-            [pathlib.Path(PROGRAMS) / "plumbd", "controller", "--listen", self.address, "--data",
-             self.data], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
-        self.addCleanup(self.stop, self.server)
-        self.address = self.server.stdout.readline().split()[-1]
-
-    @staticmethod
-    def stop(process):
-        process.kill()
-        process.wait()
-        process.stdout.close()
-
-    def begin(self, example):
-        """A process, whose output can be read line by line."""
-        process = subprocess.Popen([DOCUMENT, example], env=self.environment,
-                                   stdout=subprocess.PIPE, text=True)
-        self.addCleanup(self.stop, process)
+class Sdk(members.Case):
+    def begin(self, program, *words):
+        process = self.enterContext(subprocess.Popen(
+            [BUILT / program, *words], env=self.environment, text=True, bufsize=1,
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+        self.addCleanup(process.kill)
         return process
 
-    def run_example(self, example):
-        result = subprocess.run([DOCUMENT, example], env=self.environment, capture_output=True,
-                                text=True, timeout=30, check=True)
-        return result.stdout
+    def expect(self, process, *lines):
+        self.assertEqual([process.stdout.readline().rstrip("\n") for _ in lines], list(lines))
 
-    def end(self, process, how):
-        process.send_signal(how)
-        return process.wait(30)
+    def leader(self):
+        while len(self.members) > 1:
+            if leader := self.place.json("status")[1].get("leader"):
+                return self.members[leader - 1]
+        return self.members[0]
 
-    def test_a_crash_leaves_its_flag(self):
+    def run_examples(self, count):
+        """Kills the leader before each example. Of three, it stays down until the next one."""
+        self.start(count)
+        subscriber = self.begin("sdk_document", "subscribe")
+        second_step = self.begin("sdk_document", "begin")
+        self.expect(subscriber, "subscribed")
+        self.expect(second_step, "waits")
+        for example, printed in PRINTED:
+            leader = self.leader()
+            leader.kill()
+            if count == 1:
+                leader.start()
+            process = self.begin("sdk_document", example)
+            self.assertEqual((process.communicate()[0], process.returncode), (printed, 0))
+            if count > 1:
+                leader.start()
+        self.expect(second_step, "42 files")
+        self.expect(subscriber, "Key task.status changed to running",
+                    "Status changed from  to running", "Key other changed to 1",
+                    "Key task.status changed to ", "Status changed from running to ")
+
+    def test_examples_on_one_process(self):
+        """R-plum-28, R-plum-29, R-plum-46, R-plum-48, R-plum-56, R-plum-57, R-plum-60"""
+        self.run_examples(1)
+
+    def test_examples_on_three_members(self):
+        self.run_examples(3)
+
+    def test_only_a_crash_leaves_its_flag(self):
         """R-plum-44"""
-        # The document's program calls exit() while tasks wait, whose stacks the sanitizer
-        # does not see.
-        self.environment["ASAN_OPTIONS"] = "detect_leaks=0"
-        worker = self.begin("recover")
-        self.assertEqual([worker.stdout.readline() for _ in range(2)], ["starts\n", "step 1\n"])
-        self.end(worker, signal.SIGKILL)
-        worker = self.begin("recover")
-        self.assertEqual(worker.stdout.readline(), "resumes from step_1 at 10\n")
-        self.assertEqual(worker.stdout.readline(), "step 1\n")
-        self.assertEqual(self.end(worker, signal.SIGTERM), 0)
-        worker = self.begin("recover")
-        self.assertEqual(worker.stdout.readline(), "starts\n")
-
-    def test_all_processes_read_the_same_values(self):
-        """R-plum-28, R-plum-29, R-plum-46"""
-        self.assertEqual(self.run_example("share"), "DEBUG 10 75.5 1 unknown\n")
-
-    def test_a_result_is_there_before_its_flag(self):
-        """R-plum-48"""
-        second = self.begin("begin")
-        self.assertEqual(second.stdout.readline(), "waits\n")
-        self.run_example("finish")
-        self.assertEqual(second.stdout.readline(), "42 files\n")
-
-    def test_subscribers_see_each_change(self):
-        """R-plum-32, R-plum-33, R-plum-39; a callback may call the client."""
-        subscriber = self.begin("subscribe")
-        self.assertEqual(subscriber.stdout.readline(), "subscribed\n")
-        self.run_example("change")
-        lines = subscriber.stdout.read().splitlines()
-        self.assertEqual([line.partition(", now")[0] for line in lines],
-                         ["Key status changed to running", "Key status changed to ",
-                          "Key last changed to 1"])
-
-    def test_the_copy_survives_the_server(self):
-        """R-plum-37: a restart of the controller breaks neither the copy nor the subscription."""
-        subscriber = self.begin("subscribe")
-        self.assertEqual(subscriber.stdout.readline(), "subscribed\n")
-        self.stop(self.server)
         self.start()
-        self.run_example("change")
-        self.assertIn("Key last changed to 1, now 1", subscriber.stdout.read())
+        # The program calls exit() while tasks wait, whose stacks the sanitizer does not see.
+        self.environment.update(ASAN_OPTIONS="detect_leaks=0", PLUM_INSTANCE_ID="instance-1")
+        for example in ["recover-writing", "recover-reading"] * 50:
+            with self.begin("sdk_document", example) as crashing:
+                found = [crashing.stdout.readline() for _ in range(2)]
+                crashing.kill()
+            self.assertEqual(found, ["starts\n", "works\n"])
+            ending = self.begin("sdk_document", example)
+            self.expect(ending, f"resumes from step_{crashing.pid} at {crashing.pid}", "works")
+            ending.send_signal(signal.SIGTERM)
+            ending.communicate(timeout=60)
+            self.assertEqual(ending.returncode, 0)
+        self.expect(self.begin("sdk_document", "recover-reading"), "starts")
+
+    def obey(self, command):
+        member = self.members[0]
+        if command in ("kill", "replace"):
+            member.kill()
+        if command == "replace":
+            shutil.rmtree(self.place.path / "n1")
+        if command in ("start", "replace"):
+            member.start()
+        if command in ("grant", "revoke"):
+            token = {"secret": "the-secret-of-a-reader", "rights": [{"prefix": "", "read": True}]}
+            method, body = ("PUT", token) if command == "grant" else ("DELETE", None)
+            with member.open(method, "/v1/tokens/reader", body,
+                             {"Authorization": f"Bearer {ADMIN}"}) as response:
+                self.assertEqual(response.status, 204)
+
+    def test_client(self):
+        """Runs client_test.cc, and does to the controller what that asks for."""
+        (self.place.path / "token").write_text(ADMIN)
+        self.start(1, "--admin-token-file", "token")
+        self.environment["PLUM_KV_TOKEN"] = ADMIN
+        tests = self.begin("sdk_client")
+        for line in tests.stdout:
+            print(line, end="", flush=True)
+            if line.startswith("controller: "):
+                self.obey(line.split()[1])
+                tests.stdin.write("\n")
+        self.assertEqual(tests.wait(), 0)
 
 
 if __name__ == "__main__":
-    PROGRAMS, DOCUMENT = sys.argv[1:3]
-    unittest.main(argv=sys.argv[:1])
+    members.Case.programs, BUILT = sys.argv[1], pathlib.Path(sys.argv[2])
+    unittest.main(argv=[sys.argv[0], *sys.argv[3:]])

@@ -1,0 +1,87 @@
+#include "real/sdk/runtime.h"
+
+#include <pthread.h>
+#include <semaphore.h>
+
+#include <exception>
+#include <stdexcept>
+#include <utility>
+
+#include "real/asio/worker_pool.h"
+#include "real/sdk/published_view.h"
+
+namespace plumbline::sdk {
+namespace {
+
+Runtime* last_runtime = nullptr;
+
+// The end of a task. Unlike a condition variable, a semaphore has no lock that a signal handler
+// could find taken.
+struct Completion {
+  Completion() { sem_init(&done, /*pshared=*/0, 0); }
+  ~Completion() { sem_destroy(&done); }
+  Completion(const Completion&) = delete;
+  Completion& operator=(const Completion&) = delete;
+
+  sem_t done;
+  std::exception_ptr failure;
+};
+
+}  // namespace
+
+BlockedSignals::BlockedSignals() {
+  sigset_t all;
+  sigfillset(&all);
+  pthread_sigmask(SIG_BLOCK, &all, &before_);
+}
+
+BlockedSignals::~BlockedSignals() { pthread_sigmask(SIG_SETMASK, &before_, nullptr); }
+
+std::mutex& process_mutex() {
+  static std::mutex mutex;
+  return mutex;
+}
+
+Runtime& Runtime::of_this_process() {
+  if (last_runtime != nullptr && !last_runtime->inherited_) return *last_runtime;
+  if (std::exchange(last_runtime, new Runtime()) == nullptr) {
+    pthread_atfork([] { process_mutex().lock(); }, [] { process_mutex().unlock(); },
+                   continue_in_child);
+  }
+  return *last_runtime;
+}
+
+void Runtime::continue_in_child() {
+  last_runtime->inherited_ = true;
+  PublishedView::forget_readers();
+  process_mutex().unlock();
+}
+
+Runtime::Runtime() {
+  auto opened = real::AsioWorld::open(loop_, {}, silent_);
+  if (!opened) throw std::runtime_error("cannot start the event loop: " + opened.error().detail);
+  world_ = std::move(*opened);
+  real::start_thread([this] { loop_.run(); }).detach();
+}
+
+void Runtime::post(UniqueFunction<void()> call) {
+  const BlockedSignals blocked;
+  loop_.post(std::move(call));
+}
+
+void Runtime::run(UniqueFunction<void(Yield&)> task) {
+  Completion completion;
+  const auto complete = [&](Yield& yield) {
+    try {
+      task(yield);
+    } catch (const std::exception&) {
+      completion.failure = std::current_exception();
+    }
+    sem_post(&completion.done);
+  };
+  post([&] { world().tasks.spawn("call", complete); });
+  while (sem_wait(&completion.done) != 0) continue;  // a signal has interrupted the wait
+  if (completion.failure) std::rethrow_exception(completion.failure);
+}
+
+}  // namespace plumbline::sdk

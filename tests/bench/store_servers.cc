@@ -9,6 +9,7 @@ namespace plumbline::bench {
 namespace {
 
 constexpr char kEtcd[] = "/usr/bin/etcd";
+constexpr char kRedis[] = "/usr/bin/redis-server";
 
 std::string url_of(const real::ReservedPort& port) { return "http://" + text_of(port.address()); }
 std::string name_of(std::size_t node) { return "n" + std::to_string(node + 1); }
@@ -49,7 +50,7 @@ std::vector<std::string> StoreServers::flags_of_plumbd(std::size_t node) const {
   const Node& self = *nodes_[node];
   std::vector<std::string> flags = {"replica",
                                     "--store",
-                                    "mvcc",
+                                    product_ == Product::kController ? "controller" : "mvcc",
                                     "--node",
                                     std::to_string(node + 1),
                                     "--data",
@@ -63,13 +64,24 @@ std::vector<std::string> StoreServers::flags_of_plumbd(std::size_t node) const {
   return flags;
 }
 
+std::vector<std::string> StoreServers::flags_of_redis(std::size_t node) const {
+  const Address address = nodes_[node]->clients.address();
+  const std::string directory = std::filesystem::path(nodes_[node]->directory).parent_path();
+  return {"--bind",        address.host, "--port",       std::to_string(address.port),
+          "--dir",         directory,    "--appendonly", "yes",
+          "--appendfsync", "always",     "--save",       ""};
+}
+
+harness::ChildOptions StoreServers::command_of(std::size_t node) const {
+  const std::string output = nodes_[node]->directory + ".log";
+  if (product_ == Product::kEtcd) return {kEtcd, flags_of_etcd(node), output};
+  if (product_ == Product::kRedis) return {kRedis, flags_of_redis(node), output};
+  return {PLUMBD, flags_of_plumbd(node), output};
+}
+
 void StoreServers::start() {
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
-    const bool etcd = product_ == Product::kEtcd;
-    auto process =
-        harness::ChildProcess::start({.program = etcd ? kEtcd : PLUMBD,
-                                      .arguments = etcd ? flags_of_etcd(i) : flags_of_plumbd(i),
-                                      .output = nodes_[i]->directory + ".log"});
+    auto process = harness::ChildProcess::start(command_of(i));
     if (!process) give_up(process.error().message());
     nodes_[i]->process = std::move(*process);
   }

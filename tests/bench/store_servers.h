@@ -12,9 +12,10 @@
 
 namespace plumbline::bench {
 
-enum class Product { kEtcd, kPlumbd };
+enum class Product { kEtcd, kPlumbd, kRedis, kController };
 
-// A store of one or more processes of this machine, each with its default settings.
+// A store of one or more processes of this machine, each with its default settings. Redis has one
+// process, and is set to sync each write as the others do.
 class StoreServers {
  public:
   // The processes keep their data and their messages in `directory`, which must exist.
@@ -41,6 +42,8 @@ class StoreServers {
     std::unique_ptr<harness::ChildProcess> process;
   };
 
+  harness::ChildOptions command_of(std::size_t node) const;
+  std::vector<std::string> flags_of_redis(std::size_t node) const;
   std::vector<std::string> flags_of_etcd(std::size_t node) const;
   std::vector<std::string> flags_of_plumbd(std::size_t node) const;
 

@@ -11,11 +11,17 @@ struct Subscriber {
   std::map<std::string_view, const Operation*> callbacks;
   std::map<std::string_view, const Operation*> reads;
 
+  // nullptr if there is none.
+  const Operation* newer_callback(const Operation& read) const {
+    const auto last = callbacks.find(read.key);
+    if (last == callbacks.end()) return nullptr;
+    return revision_of(*last->second) > revision_of(read) ? last->second : nullptr;
+  }
+
   bool was_called_for(const Operation& read) const {
     const auto last = callbacks.find(read.key);
     if (last == callbacks.end()) return read.results[0].is_nil();
-    return last->second->results[0] == read.results[0] ||
-           revision_of(*last->second) > revision_of(read);
+    return last->second->results[0] == read.results[0] || newer_callback(read) != nullptr;
   }
 };
 
@@ -29,7 +35,10 @@ Report check_callbacks(const History& history, const Bounds& bounds) {
     std::string_view cache = op.server().view();
     if (!cache.ends_with(kCallbackSuffix)) {
       subscribers[cache].reads[op.key] = &op;
-      continue;
+      const Operation* const newer = subscribers[cache].newer_callback(op);
+      if (newer == nullptr) continue;
+      return finding(history, kProperty, "non-monotonic-read", {newer, &op},
+                     "a cache shows an older state than it has announced");
     }
     cache.remove_suffix(kCallbackSuffix.size());
     const Operation* const before = std::exchange(subscribers[cache].callbacks[op.key], &op);

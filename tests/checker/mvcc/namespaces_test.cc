@@ -66,6 +66,14 @@ TEST(Namespaces, CallbacksComeOnceAndReachTheFinalState) {
   EXPECT_EQ(with({40, kGet, {}, {2}, 2, "cache2/callback"}), "cache-callbacks");
 }
 
+TEST(Namespaces, NoReadIsOlderThanACallbackBeforeIt) {
+  EXPECT_EQ(broken("cached-key-value", {{10, kPut, {1}, {}, 1},
+                                        {20, kPut, {2}, {}, 2},
+                                        {30, kGet, {}, {2}, 2, "cache1/callback"},
+                                        {40, kGet, {}, {1}, 1, "cache1"}}),
+            "cache-callbacks");
+}
+
 TEST(Namespaces, AKeyLeavesACacheOnlyByADelete) {
   const Step put{10, kPut, {1}, {}, 1};
   const Step absent{30, kGet, {}, {kNil}, 5, "cache1"};

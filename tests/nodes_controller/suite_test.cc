@@ -32,7 +32,7 @@ TEST_P(ControllerSuite, IsConsistentWithAllKindsOfFaults) {
 INSTANTIATE_TEST_SUITE_P(, ControllerSuite,
                          ::testing::Values("values", "batches", "caches", "many-caches",
                                            "hand-over", "crash", "ttl", "counter", "lock",
-                                           "rights"));
+                                           "rights", "races"));
 
 // R-plum-45
 TEST(ControllerControl, ACounterByGetAndPutLosesUpdates) {

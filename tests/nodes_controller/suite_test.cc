@@ -31,8 +31,8 @@ TEST_P(ControllerSuite, IsConsistentWithAllKindsOfFaults) {
 
 INSTANTIATE_TEST_SUITE_P(, ControllerSuite,
                          ::testing::Values("values", "batches", "caches", "many-caches",
-                                           "hand-over", "crash", "ttl", "counter", "lock",
-                                           "rights", "races"));
+                                           "hand-over", "crash", "ttl", "counter", "lock", "rights",
+                                           "races"));
 
 // R-plum-45
 TEST(ControllerControl, ACounterByGetAndPutLosesUpdates) {

@@ -16,16 +16,27 @@ inline constexpr char kCommitRule[] = "I6 commit rule";
 inline constexpr char kMatchIsDurable[] = "I7 match is durable";
 inline constexpr char kOneVotePerTerm[] = "I8 one vote per term";
 inline constexpr char kQuorumsOverlap[] = "I9 quorums overlap";
+inline constexpr char kOneChangeAtATime[] = "I9 one change at a time";
+inline constexpr char kSnapshotConfiguration[] = "I9 a snapshot has the committed configuration";
 // What a replica has sent or acknowledged survives a power loss.
 inline constexpr char kDurability[] = "I10 durability";
 // Replicas that have applied the same entries have the same state.
 inline constexpr char kEqualStates[] = "I11 equal states";
+// Without the other replicas and without further faults (scenarios/invariants/quorum_trial.h).
+inline constexpr char kQuorumCommits[] = "a quorum can commit";
+inline constexpr char kPreVotePredicts[] = "a pre-vote predicts the vote";
+// Voters do not defend a lease against a transfer, so the holder must have given the lease up.
+inline constexpr char kTransferRequested[] = "only the last leader requests a transfer";
 
 // Conditions on one replica and its past, restarts included.
 inline constexpr char kTermNeverDecreases[] = "I2 term never decreases";
 inline constexpr char kCommitNeverDecreases[] = "I2 commit index never decreases";
 inline constexpr char kStoredCommitNeverDecreases[] = "I2 stored commit index never decreases";
 inline constexpr char kLeaderAppendOnly[] = "leader append-only";
+inline constexpr char kOnlyConflictsRemove[] = "only a conflict removes entries";
+inline constexpr char kMatchNeverDecreases[] = "I7 match never decreases";
+// Of a state machine with files of its own.
+inline constexpr char kAppliedIsDurable[] = "applied index <= durable index";
 
 // Conditions on one replica at one moment. The commit index is stored with term and vote.
 inline constexpr char kStoredCommitKnown[] = "I2 stored commit <= commit";
@@ -48,6 +59,8 @@ inline constexpr char kVotersVote[] = "only votes of voters count";
 inline constexpr char kRoundsAnswered[] = "acknowledged round <= round";
 inline constexpr char kAppendsInOrder[] = "appends in flight are in order";
 inline constexpr char kAppendsBeforeNext[] = "appends in flight end before next";
+inline constexpr char kAppendsOnlyReplicating[] = "appends are in flight only while replicating";
+inline constexpr char kBytesInFlight[] = "bytes in flight = sum of appends in flight";
 inline constexpr char kDoubtOnlyFollows[] = "a replica in doubt only follows";
 
 }  // namespace plumbline::raft::invariant

@@ -84,11 +84,18 @@ std::optional<Violation> check_progress(const Raft& r, const Progress& p) {
   if (p.next > r.last_index().next())
     return violated(invariant::kNextInLog, p.next, r.last_index());
   if (p.acked_round > p.round) return violated(invariant::kRoundsAnswered, p.acked_round, p.round);
+  if (p.pace != Progress::Pace::kReplicate && !p.inflight.empty()) {
+    return violated(invariant::kAppendsOnlyReplicating, p.inflight.size(), 0);
+  }
   LogIndex previous = p.match;
+  std::uint64_t bytes = 0;
   for (const Progress::Flight& flight : p.inflight) {
     if (flight.last <= previous) return violated(invariant::kAppendsInOrder, flight.last, previous);
     previous = flight.last;
+    bytes += flight.bytes;
   }
+  if (bytes != p.inflight_bytes)
+    return violated(invariant::kBytesInFlight, p.inflight_bytes, bytes);
   if (previous >= p.next) return violated(invariant::kAppendsBeforeNext, previous, p.next);
   return std::nullopt;
 }

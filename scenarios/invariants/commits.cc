@@ -28,7 +28,9 @@ void RaftInvariants::observe_commit(Mirror& mirror, const raft::Raft& core) {
 // definition.
 void RaftInvariants::first_commit(const Mirror& mirror, const raft::Raft& core, LogIndex index) {
   const LoggedEntry entry = mirror.log[index.value - 1];
-  committed_.push_back({entry, core.term()});
+  const bool configures =
+      committed_.empty() || core.entry(index).kind == raft::EntryKind::kConfiguration;
+  committed_.push_back({entry, core.term(), configures ? index : committed_.back().configuration});
   if (index == LogIndex(1)) return;
   raft::Voters holders;
   for (const Mirror& other : mirrors_) {
@@ -81,6 +83,21 @@ void RaftInvariants::observe_progress(const Mirror& mirror, const raft::Raft& co
   }
 }
 
+// Only a follower that reports lost entries may make its match index decrease.
+void RaftInvariants::observe_matches(Mirror& mirror, const raft::Raft& core) {
+  if (core.leading() == nullptr) return mirror.matches.clear();
+  const auto& peers = core.leading()->peers;
+  mirror.matches.resize(peers.size());
+  for (std::size_t i = 0; i < peers.size(); ++i) {
+    const raft::Progress& peer = peers[i];
+    const auto [id, match] = std::exchange(mirror.matches[i], {peer.id, peer.match});
+    if (id != peer.id || match <= peer.match || peer.in_doubt) continue;
+    fail(raft::invariant::kMatchNeverDecreases,
+         "leader " + name(mirror.node) + " lowers the match index of " + raft::describe(id) +
+             " from " + at(match) + " to " + at(peer.match));
+  }
+}
+
 void RaftInvariants::observe_applied(Mirror& mirror, const replica::Group& member) {
   mirror.kept_state = member.state().durable();
   const LogIndex applied = member.applied();
@@ -94,6 +111,13 @@ void RaftInvariants::observe_applied(Mirror& mirror, const replica::Group& membe
                     " to " + at(applied) + ", with commit index " + at(member.core()->commit()));
   }
   mirror.applied = applied;
+  const LogIndex durable = std::max(mirror.durable, member.core()->snapshot().index);
+  if (mirror.kept_state && mirror.before && applied > durable) {
+    return fail(raft::invariant::kAppliedIsDurable,
+                name(mirror.node) + " applies entry " + at(applied) +
+                    " to the files of its state machine, but has synced its log only up to entry " +
+                    at(durable));
+  }
   // While a machine with files executes a batch, it is ahead of the applied index.
   if (mirror.kept_state && applied != member.core()->commit()) return;
   const std::uint64_t digest = member.state().digest();

@@ -35,6 +35,12 @@ void RaftInvariants::know_configuration(const Mirror& mirror, const raft::Raft& 
   if (core.entry(index).kind != raft::EntryKind::kConfiguration) return;
   const raft::SnapshotMeta before = core.meta_at(index.previous());
   if (before.configuration.voters.empty()) return;
+  if (before.configuration_index > std::max(core.commit(), LogIndex(committed_.size()))) {
+    return fail(raft::invariant::kOneChangeAtATime,
+                name(mirror.node) + " changes the members with entry " + at(index) +
+                    ", although the configuration of entry " + at(before.configuration_index) +
+                    " is not committed");
+  }
   const raft::SnapshotMeta now = core.meta_at(index);
   if (!may_decide_apart(before.configuration, now.configuration)) return;
   fail(raft::invariant::kQuorumsOverlap,
@@ -42,6 +48,25 @@ void RaftInvariants::know_configuration(const Mirror& mirror, const raft::Raft& 
            " to " + raft::describe(now.configuration) + " with entry " +
            std::to_string(index.value) +
            "; two quorums, one of each configuration, may have no voter in common");
+}
+
+void RaftInvariants::observe_snapshot(Mirror& mirror, const raft::Raft& core) {
+  if (mirror.snapshot == core.snapshot().index) return;
+  mirror.snapshot = core.snapshot().index;
+  check_configuration(mirror, core.snapshot());
+  check_configuration(mirror, core.base());
+}
+
+void RaftInvariants::check_configuration(const Mirror& mirror, const raft::SnapshotMeta& meta) {
+  if (!meta.index || violation_) return;
+  const LogIndex index = committed_[meta.index.value - 1].configuration;
+  const LoggedEntry& entry = committed_[index.value - 1].entry;
+  const raft::Entry held{entry.term, raft::EntryKind::kConfiguration, encode(meta.configuration)};
+  if (meta.configuration_index == index && logged(held) == entry) return;
+  fail(raft::invariant::kSnapshotConfiguration,
+       "the snapshot of " + name(mirror.node) + " at entry " + at(meta.index) +
+           " has the members " + raft::describe(meta.configuration) + " of entry " +
+           at(meta.configuration_index) + " instead of those committed with entry " + at(index));
 }
 
 }  // namespace plumbline::scenarios

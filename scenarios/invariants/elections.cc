@@ -43,6 +43,13 @@ void RaftInvariants::check_elected(const raft::Raft& core, const std::string& wh
                                              " voted");
 }
 
+void RaftInvariants::observe_vote_request(const raft::Message& message) {
+  if (!message.transfer || successors_.contains({message.term.previous(), message.from})) return;
+  fail(raft::invariant::kTransferRequested,
+       raft::describe(message.from) + " stands for term " + std::to_string(message.term.value) +
+           " as the target of a transfer, which the leader of the term before has not requested");
+}
+
 void RaftInvariants::observe_vote(const raft::Message& message) {
   const auto [vote, first] = votes_.try_emplace({message.term, message.from}, message.to);
   if (first || vote->second == message.to) return;

@@ -35,6 +35,8 @@ void RaftInvariants::observe_start(Mirror& mirror, const replica::Group& member)
   mirror.base = {};
   mirror.log.clear();
   mirror.cursor = 0;
+  mirror.snapshot = {};
+  mirror.removal = {};
 }
 
 // A damaged disk excuses no forgotten term or vote, for they are in two places; and lost entries
@@ -77,6 +79,12 @@ void RaftInvariants::observe_log(Mirror& mirror, const raft::Raft& core) {
   const std::size_t base = core.base().index.value;
   std::size_t same = std::min<std::size_t>(mirror.log.size(), core.last_index().value);
   while (same > base && mirror.log[same - 1].term != core.term_at(LogIndex(same))) --same;
+  mirror.has_removed_entries |= same < mirror.log.size();
+  if (same < mirror.log.size() && same == core.last_index().value) {
+    return fail(raft::invariant::kOnlyConflictsRemove,
+                name(mirror.node) + " removes the entries after entry " + at(core.last_index()) +
+                    ", although no entry of a leader conflicts with them");
+  }
   compare_log_from(mirror, core, LogIndex(same + 1));
   for (int i = 0; i < kComparedAgain && mirror.log.size() > base; ++i) {
     const LogIndex index(1 + base + mirror.cursor++ % (mirror.log.size() - base));
@@ -103,6 +111,7 @@ void RaftInvariants::observe_base(Mirror& mirror, const raft::Raft& core) {
   std::size_t same = std::min<std::size_t>(mirror.log.size(), base.index.value);
   while (same > 0 && mirror.log[same - 1] != committed_[same - 1].entry) --same;
   if (same < base.index.value) {
+    mirror.has_removed_entries |= same < mirror.log.size();
     mirror.log.resize(same);
     for (std::size_t i = same; i < base.index.value; ++i) {
       mirror.log.push_back(committed_[i].entry);

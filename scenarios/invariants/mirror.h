@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "nodes/base/ids.h"
@@ -43,11 +44,11 @@ struct Mirror {
   log::Options log_options;
   replica::MakeMachine make_machine;
   std::optional<LogIndex> kept_state;  // of a machine with files of its own: Machine::durable()
-  std::vector<LoggedEntry> log;  // index 1 first, also of what the replica has compacted
-  LogIndex base;                 // entries up to here are known from what was committed
-  LogIndex durable;              // entries up to here were synced
-  LogIndex durable_before;       // the same without the last batch
-  raft::HardState promised;      // term and vote as they were last known to be synced
+  std::vector<LoggedEntry> log;        // index 1 first, also of what the replica has compacted
+  LogIndex base;                       // entries up to here are known from what was committed
+  LogIndex durable;                    // entries up to here were synced
+  LogIndex durable_before;             // the same without the last batch
+  raft::HardState promised;            // term and vote as they were last known to be synced
   LogIndex commit;
   LogIndex applied;
   Term led;  // the last term that it was seen to lead
@@ -60,6 +61,21 @@ struct Mirror {
   // Zero again when the log has come back to there.
   LogIndex lost_up_to;
   std::uint64_t cursor = 0;  // of the log positions that are compared again, a few after each event
+  LogIndex snapshot;         // the last one whose configuration was checked
+  std::vector<std::pair<ReplicaId, LogIndex>> matches;  // of its followers, while it leads
+
+  // For the checks at rare moments.
+  struct Position {
+    Term stands_in;  // the last term in which it was a candidate
+    Term led;
+    LogIndex configuration;
+    ReplicaId successor;
+    friend bool operator==(const Position&, const Position&) = default;
+  };
+  Position position;
+  bool has_removed_entries = false;  // from the end of its log, in this event
+  raft::Ticket removal;  // the write that removes them from the disk, until it is synced
+  raft::Ticket synced;
 
   bool holds(LogIndex index, const LoggedEntry& entry) const {
     return index.value <= log.size() && log[index.value - 1] == entry;

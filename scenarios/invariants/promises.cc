@@ -154,6 +154,21 @@ void RaftInvariants::check_durable_image(const Mirror& mirror) {
     fail(kProperty, who + " would lack entries, although it has synced all up to " +
                         std::to_string(kept_for_sure.value));
   }
+  if (harm == Harm::kNone) check_further_entries(mirror, image);
+}
+
+// A disk may hold entries that the log in memory lacks, but only until their removal is synced.
+void RaftInvariants::check_further_entries(const Mirror& mirror, const Image& image) {
+  LogIndex index = image.base.index;
+  for (const raft::Entry& entry : image.entries) {
+    index = index.next();
+    if (index <= mirror.durable || mirror.holds(index, logged(entry))) continue;
+    if (mirror.removal && known_.contains({index, entry.term})) continue;
+    return fail(raft::invariant::kLogMatching, "after a power loss now, " + name(mirror.node) +
+                                                   " would have an entry " + at(index) +
+                                                   " of term " + std::to_string(entry.term.value) +
+                                                   ", which is not in its log");
+  }
 }
 
 }  // namespace plumbline::scenarios

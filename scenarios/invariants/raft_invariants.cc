@@ -70,13 +70,17 @@ void RaftInvariants::fail(const char* property, std::string sentence) {
 
 void RaftInvariants::message_sent(NodeId from, std::string_view kind, BytesView payload) {
   if (!simulation_.has_own_disk(from)) return;
-  if (kind != replica::name_of(raft::MessageKind::kVoteReply) &&
-      kind != replica::name_of(raft::MessageKind::kAppendReply)) {
-    return;
-  }
+  using enum raft::MessageKind;
+  const auto is = [kind](raft::MessageKind one) { return kind == replica::name_of(one); };
+  if (!is(kAppendReply) && !is(kVoteReply) && !is(kVote) && !is(kTimeoutNow)) return;
   std::optional<replica::GroupMessage> got = replica::decode_message(payload);
   if (!got || got->group != group_ || got->message.reject) return;
-  if (got->message.kind == raft::MessageKind::kVoteReply) observe_vote(got->message);
+  switch (got->message.kind) {
+    case kTimeoutNow: successors_.emplace(got->message.term, got->message.to); return;
+    case kVote: return observe_vote_request(got->message);
+    case kVoteReply: observe_vote(got->message); break;
+    default: break;
+  }
   promises_.push_back(std::move(got->message));
 }
 
@@ -107,11 +111,15 @@ void RaftInvariants::after_event(NodeId node) {
   observe_leadership(*mirror, core);
   observe_commit(*mirror, core);
   observe_progress(*mirror, core);
+  observe_matches(*mirror, core);
+  observe_snapshot(*mirror, core);
   observe_applied(*mirror, *member);
+  check_disk_at_rare_moment(*mirror, core);
   for (const raft::Message& message : promises) {
     check_promise(*mirror, core, message);
     if (++promises_seen_ % kPromisesPerImage == 0) check_durable_image(*mirror);
   }
+  check_quorum_at_rare_moment(*mirror, core);
   mirror->before.emplace(core);
 }
 

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -62,14 +63,18 @@ class RaftInvariants {
   void know_entry(const Mirror& mirror, const raft::Raft& core, LogIndex index);
   // configurations.cc: I9.
   void know_configuration(const Mirror& mirror, const raft::Raft& core, LogIndex index);
+  void observe_snapshot(Mirror& mirror, const raft::Raft& core);
+  void check_configuration(const Mirror& mirror, const raft::SnapshotMeta& meta);
   // elections.cc: I1, I4, I8.
   void observe_leadership(Mirror& mirror, const raft::Raft& core);
   void check_elected(const raft::Raft& core, const std::string& who);
   void observe_vote(const raft::Message& message);
+  void observe_vote_request(const raft::Message& message);
   // commits.cc: I5, I6, I7, I11.
   void observe_commit(Mirror& mirror, const raft::Raft& core);
   void first_commit(const Mirror& mirror, const raft::Raft& core, LogIndex index);
   void observe_progress(const Mirror& mirror, const raft::Raft& core);
+  void observe_matches(Mirror& mirror, const raft::Raft& core);
   void observe_applied(Mirror& mirror, const replica::Group& member);
   // promises.cc: I10.
   struct Image;
@@ -77,6 +82,12 @@ class RaftInvariants {
   void check_promise(const Mirror& mirror, const raft::Raft& core, const raft::Message& message);
   bool has_synced(const Mirror& mirror, LogIndex index, const LoggedEntry& entry) const;
   void check_durable_image(const Mirror& mirror);
+  void check_further_entries(const Mirror& mirror, const Image& image);
+  // rare_moments.cc
+  bool has_reached_rare_probe();
+  void check_disk_at_rare_moment(Mirror& mirror, const raft::Raft& core);
+  void check_quorum_at_rare_moment(Mirror& mirror, const raft::Raft& core);
+  std::vector<raft::Raft> copy_smallest_quorum(const raft::Raft& core);
 
   sim::Simulation& simulation_;
   GroupId group_;
@@ -86,6 +97,7 @@ class RaftInvariants {
 
   std::map<Term, NodeId> leaders_;
   std::map<std::pair<Term, ReplicaId>, ReplicaId> votes_;
+  std::set<std::pair<Term, ReplicaId>> successors_;  // that the leader of a term has asked to stand
   struct Known {
     std::uint64_t payload = 0;
     LoggedEntry previous;
@@ -94,6 +106,7 @@ class RaftInvariants {
   struct Committed {
     LoggedEntry entry;
     Term in;  // the term in which it was committed, which binds the leaders of later ones
+    LogIndex configuration;  // the last configuration entry up to this one
   };
   std::vector<Committed> committed_;
   struct Digest {
@@ -104,6 +117,8 @@ class RaftInvariants {
   std::vector<raft::Message> promises_;  // sent in the event that is running
   std::uint64_t promises_seen_ = 0;
   std::uint64_t images_checked_ = 0;
+  std::vector<std::uint64_t> probe_counts_;  // after the last event
+  std::uint64_t overlapping_syncs_ = 0;      // that ended while later entries waited for theirs
 };
 
 }  // namespace plumbline::scenarios

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "scenarios/map/workloads.h"
+#include "scenarios/raft/operator_workload.h"
 #include "scenarios/raft/replica_system.h"
 
 namespace plumbline::scenarios {
@@ -19,6 +20,7 @@ System map_system() {
       {"append-session",
        "appends of unique tokens; clients retry them in a session, and keep it when they restart",
        make_append_session_client},
+      operator_workload(),
   };
   return map;
 }

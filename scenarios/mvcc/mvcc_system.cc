@@ -6,6 +6,7 @@
 
 #include "nodes/etcd/node.h"
 #include "scenarios/mvcc/workloads.h"
+#include "scenarios/raft/operator_workload.h"
 #include "scenarios/raft/replica_system.h"
 
 namespace plumbline::scenarios {
@@ -39,15 +40,17 @@ System mvcc_system() {
        make_watch_client},
       {"lease", "keys that are attached to leases, which clients keep alive, revoke and forget",
        make_lease_client},
+      operator_workload(),
   };
   mvcc.options = {
       {.name = "engine",
        .description = "in the simulator, 1: records are in the storage engine; 0: in memory",
        .value = 0},
       {.name = "progress",
-       .description =
-           "1: clients ask how far their watches are. etcd before 3.4.25 reports too much",
-       .value = 1},
+       .description = "1: clients ask how far their watches are; 2: they also ask after each new "
+                      "watch, and wait for the answer. etcd before 3.4.25 reports too much",
+       .value = 1,
+       .allowed = {0, 2}},
       {.name = "past_writes",
        .description = "1: transactions that write may also read an old revision. If that is "
                       "compacted, etcd's members no longer agree (etcd issue 18667)",

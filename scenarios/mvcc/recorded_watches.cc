@@ -15,6 +15,7 @@ using checker::Value;
 
 constexpr char kMethod[] = "/etcdserverpb.Watch/Watch";
 constexpr Duration kReconnectAfter = milliseconds(20);
+constexpr Duration kLookForProgressEvery = milliseconds(10);
 constexpr std::int64_t kAllWatches = -1;
 
 // Finds out soon that a server has lost its power.
@@ -82,6 +83,7 @@ void RecordedWatches::run(Yield& yield) {
     request_all(yield);
     read(yield, *stream);
     stream_ = nullptr;
+    awaits_progress_ = false;
     for (auto& [id, watch] : watches_) close(watch);
     if (at_ == at) move_to(at + 1);
     world_.tasks.sleep_until(yield, world_.clock.now() + kReconnectAfter);
@@ -142,6 +144,13 @@ void RecordedWatches::ask_for_progress(Yield& yield) {
   send(yield, message);
 }
 
+void RecordedWatches::wait_for_progress(Yield& yield) {
+  awaits_progress_ = stream_ != nullptr;
+  ask_for_progress(yield);
+  while (awaits_progress_)
+    world_.tasks.sleep_until(yield, world_.clock.now() + kLookForProgressEvery);
+}
+
 void RecordedWatches::move_to(std::size_t position) {
   at_ = position % servers_.size();
   if (stream_ != nullptr) stream_->cancel();
@@ -155,6 +164,7 @@ void RecordedWatches::end() {
 
 void RecordedWatches::receive(const pb::WatchResponse& response) {
   if (response.watch_id() == kAllWatches) {
+    awaits_progress_ = false;
     for (const auto& [id, watch] : watches_) {
       if (watch.created) note(watch, "progress", response.header().revision());
     }

@@ -40,6 +40,8 @@ class RecordedWatches {
   // One of them, which `number` selects.
   void cancel(Yield& yield, std::uint64_t number);
   void ask_for_progress(Yield& yield);
+  // Asks, and waits until an answer arrives or the stream ends.
+  void wait_for_progress(Yield& yield);
   // Leaves the stream, and goes on at the server with this position.
   void move_to(std::size_t position);
   // Ends all watches.
@@ -76,6 +78,7 @@ class RecordedWatches {
   std::map<Id, Watch> watches_;
   Id last_id_ = 0;
   bool running_ = false;
+  bool awaits_progress_ = false;
   NodeId server_;                              // of the stream
   std::shared_ptr<http2::ClientCall> stream_;  // nullptr while there is none
 };

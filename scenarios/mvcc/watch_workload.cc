@@ -38,7 +38,9 @@ class WatchClient : public StoreLoop {
         return;
       default: break;
     }
-    if (watches_.count() < kWatchesMax) watches_.add(yield, wish());
+    if (watches_.count() >= kWatchesMax) return;
+    watches_.add(yield, wish());
+    if (context_.scenario.option("progress") == 2) watches_.wait_for_progress(yield);
   }
 
   void write(Yield& yield) {

@@ -8,6 +8,8 @@
 namespace plumbline::scenarios {
 namespace {
 
+constexpr Duration kProvideSparesEvery = milliseconds(500);
+
 constexpr trace::Kind kRenewed{"node.renewed", "node {a} starts as a new member, replica {b}"};
 constexpr trace::Kind kRetired{"node.retired", "node {a} is retired and becomes a spare"};
 
@@ -106,6 +108,24 @@ void RaftCluster::renew(NodeId node) {
   identities_[node] = {.replica = id, .joins = true, .since = now()};
   seats_[id] = node;
   simulation().tell(kRenewed, node.value, id.value);
+}
+
+// For the workload "operator", which can only add replicas that run: starts each spare as a new
+// replica, and so each node whose replica can never be a member again.
+void RaftCluster::provide_spares() {
+  const raft::Raft* const best = best_informed();
+  const raft::Configuration committed =
+      best == nullptr ? raft::Configuration() : best->meta_at(best->commit()).configuration;
+  for (const NodeId node : nodes()) {
+    if (const auto identity = identities_.find(node); identity != identities_.end()) {
+      const ReplicaId id = identity->second.replica;
+      if (!is_up(node) || id >= committed.next_id || has(committed, id)) continue;
+    }
+    simulation().kill(node);
+    renew(node);
+    start(node);
+  }
+  at(now() + kProvideSparesEvery, [this] { provide_spares(); });
 }
 
 // A change that somebody holds and nobody has committed yet could still make it a member.

@@ -4,12 +4,15 @@
 
 #include "nodes/fiber/fiber.h"
 #include "nodes/log/snapshot_store.h"
+#include "scenarios/raft/operator_workload.h"
 #include "scenarios/raft/other_store.h"
 #include "scenarios/raft/replica_of.h"
 #include "scenarios/spec/fault_kinds.h"
 
 namespace plumbline::scenarios {
 namespace {
+
+const trace::Probe kCostLimited{"run.planned_cost_limited", trace::Probe::Need::kOptional};
 
 constexpr std::uint64_t kClusterIdentity = 0x706c756d62;  // every simulated cluster is the same one
 
@@ -71,6 +74,13 @@ RaftCluster::RaftCluster(const System& system, const Scenario& scenario, sim::Op
   for (std::uint32_t i = 1; i <= static_cast<std::uint32_t>(scenario.cluster.nodes.low); ++i) {
     identities_[NodeId(i)] = {.replica = ReplicaId(i)};
     seats_[ReplicaId(i)] = NodeId(i);
+  }
+  if (PlannedCost::applies_to(scenario)) {
+    planned_cost_.emplace();
+    simulation().trace().reached(kCostLimited);
+  }
+  if (count_operators(scenario) > 0 && scenario.cluster.spares.low > 0) {
+    simulation().schedule(TrueTime{}, [this] { provide_spares(); });
   }
   if (!asks_for_members(scenario)) return;
   simulation().add_node(NodeId(kOperator), "operator", [this](World& world) {
@@ -181,6 +191,19 @@ void RaftCluster::add_to(RunResult& result) const {
 
 void RaftCluster::after_event(NodeId node) {
   for (RaftInvariants& group : invariants_) group.after_event(node);
+  if (planned_cost_ && !excessive_cost_) check_planned_cost(node);
+}
+
+void RaftCluster::check_planned_cost(NodeId node) {
+  const replica::Replica* const replica = identities_.contains(node) ? replica_on(node) : nullptr;
+  if (replica == nullptr) return;
+  std::optional<std::string> sentence = planned_cost_->observe(now(), *replica->core());
+  if (!sentence) return;
+  excessive_cost_ = Violation{.property = PlannedCost::kProperty,
+                              .sentence = std::move(*sentence),
+                              .at = now(),
+                              .event = simulation().events()};
+  simulation().abort_run("violation of " + excessive_cost_->property);
 }
 
 void RaftCluster::message_sent(NodeId from, std::string_view kind, BytesView payload) {
@@ -195,7 +218,7 @@ std::optional<Violation> RaftCluster::violation() const {
   for (const RaftInvariants& group : invariants_) {
     if (group.violation()) return group.violation();
   }
-  return std::nullopt;
+  return excessive_cost_;
 }
 
 std::string RaftCluster::describe(NodeId node) const {

@@ -11,6 +11,7 @@
 #include "scenarios/client/operator.h"
 #include "scenarios/cluster/group.h"
 #include "scenarios/invariants/raft_invariants.h"
+#include "scenarios/raft/planned_cost.h"
 #include "scenarios/raft/replica_system.h"
 #include "scenarios/run/sim_cluster.h"
 #include "sim/disk_state.h"
@@ -92,6 +93,8 @@ class RaftCluster : public SimCluster, public Group {
   // Whether a wish is open that the group may still grant; to `node`, to make it a member.
   bool may_yet_change(const raft::Raft& best) const;
   bool may_yet_add(NodeId node) const;
+  void provide_spares();
+  void check_planned_cost(NodeId node);
 
   // recovery.cc
   // The member of a group on a node; nullptr while there is none that has recovered.
@@ -112,7 +115,9 @@ class RaftCluster : public SimCluster, public Group {
   std::map<std::uint64_t, PendingWish> pending_wishes_;
   std::map<NodeId, sim::DiskState> own_disks_;  // of nodes with the disk of another store
   std::uint64_t other_stores_ = 0;
-  std::deque<RaftInvariants> invariants_;  // of each group
+  std::deque<RaftInvariants> invariants_;    // of each group
+  std::optional<PlannedCost> planned_cost_;  // of the first group, where the limits apply
+  std::optional<Violation> excessive_cost_;
   // The first leader after the last fault that must lead on, and the term that it led then.
   std::optional<NodeId> steady_leader_;
   Term steady_term_;

@@ -168,7 +168,7 @@ const FaultShape& shape_of(FaultKind kind) {
 bool is_drawn_unnamed(FaultKind kind) { return kind != kDiskLies && kind != kTerminate; }
 
 bool may_be_aimed(FaultKind kind) {
-  return is_aimed_when_drawn(kind) || kind == kKill || kind == kTerminate;
+  return is_aimed_when_drawn(kind) || kind == kKill || kind == kTerminate || kind == kOneWayDelay;
 }
 
 bool is_aimed_when_drawn(FaultKind kind) {
@@ -198,7 +198,7 @@ bool may_cost_the_node(FaultKind kind) { return damages(kind) || kind == kWipe; 
 bool may_stay(FaultKind kind) {
   return kind == kPartition || kind == kOneWayPartition || kind == kFlappingPartition ||
          kind == kFlappingLink || kind == kKill || kind == kPowerLoss || kind == kPause ||
-         kind == kDiskSlow;
+         kind == kDiskSlow || kind == kDiskFull;
 }
 
 std::vector<std::uint32_t> outside_of(const Fault& fault) {

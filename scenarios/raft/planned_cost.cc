@@ -1,0 +1,71 @@
+#include "scenarios/raft/planned_cost.h"
+
+#include <utility>
+
+#include "nodes/raft/describe.h"
+#include "nodes/raft/membership.h"
+#include "scenarios/raft/operator_workload.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+// Messages, each with a write and a sync, that must fit into an election timeout.
+constexpr std::int64_t kStepsPerTimeout = 40;
+// The leader may compact its log between the end of a transfer and the follower's answer.
+constexpr int kSnapshotsMax = 3;
+
+}  // namespace
+
+bool PlannedCost::applies_to(const Scenario& scenario) {
+  const NetworkSpec& network = scenario.network;
+  const Duration step = microseconds(network.latency_us.high + scenario.disk.write_us.high +
+                                     scenario.disk.sync_us.high);
+  return count_operators(scenario) == 1 && scenario.faults.empty() && network.loss_ppm.low == 0 &&
+         network.slow_ppm.low == 0 && scenario.disk.capacity_kib.low == 0 &&
+         step * kStepsPerTimeout <= milliseconds(scenario.cluster.election_timeout_ms.low);
+}
+
+std::optional<std::string> PlannedCost::observe(TrueTime now, const raft::Raft& core) {
+  const auto last_leader = [this] {
+    return raft::describe(leader_) + ", the leader of term " + std::to_string(term_.value);
+  };
+  if (leader_ && core.term() > (hands_over_ ? term_.next() : term_)) {
+    return raft::describe(core.self()) + " begins term " + std::to_string(core.term().value) +
+           " without a fault, although " + last_leader() +
+           (hands_over_ ? ", needs one election to hand over" : ", was not asked to hand over");
+  }
+  const Duration limit = core.options().election_timeout / 2;
+  if (stepped_down_ && now - *stepped_down_ > limit) {
+    return "without a fault, the group has no leader for more than " +
+           std::to_string(limit.ns / milliseconds(1).ns) + " ms after " + last_leader();
+  }
+  if (core.leading() != nullptr && core.term() >= term_) {
+    observe_leader(core);
+    return count_snapshots(core);
+  }
+  if (core.self() == leader_ && !stepped_down_) stepped_down_ = now;
+  return std::nullopt;
+}
+
+void PlannedCost::observe_leader(const raft::Raft& core) {
+  if (core.term() > term_) *this = PlannedCost();
+  leader_ = core.self();
+  term_ = core.term();
+  hands_over_ |= core.leading()->transfer.to || !raft::is_voter(core.configuration(), leader_);
+}
+
+std::optional<std::string> PlannedCost::count_snapshots(const raft::Raft& core) {
+  if (core.options().catch_up_entries < core.last_index().value) return std::nullopt;
+  for (const raft::Progress& peer : core.leading()->peers) {
+    CatchUp& follower = followers_[peer.id];
+    if (peer.departing || std::exchange(follower.snapshot, peer.snapshot) == peer.snapshot)
+      continue;
+    if (++follower.snapshots <= kSnapshotsMax) continue;
+    return "without a fault, " + raft::describe(peer.id) + " needs more than " +
+           std::to_string(kSnapshotsMax) + " snapshots of " + raft::describe(leader_) +
+           " to catch up";
+  }
+  return std::nullopt;
+}
+
+}  // namespace plumbline::scenarios

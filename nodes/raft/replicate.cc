@@ -1,5 +1,6 @@
 #include <utility>
 
+#include "nodes/raft/membership.h"
 #include "nodes/raft/raft.h"
 
 namespace plumbline::raft {
@@ -40,6 +41,11 @@ Refusal Raft::refusal_of(const Propose& proposal) const {
   const Leader* leader = leading();
   if (leader == nullptr) return Refusal::kNotLeader;
   if (leader->transfer.to) return Refusal::kTransferring;
+  // A leader that removes itself hands over when that entry is committed. If further entries
+  // followed it, the successor could lack some of them and lose the election. But the commit needs
+  // an entry of this term.
+  const bool leaves = !is_voter(configuration(), self());
+  if (leaves && persistent_.log.last_term() == term()) return Refusal::kTransferring;
   std::uint64_t bytes = leader->uncommitted_bytes;
   if (bytes == 0) return Refusal::kNone;
   for (const Entry& entry : proposal.entries) bytes += entry.payload.size();

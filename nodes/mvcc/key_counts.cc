@@ -30,31 +30,42 @@ Bytes versions_of_segment(const Cursor& cursor) {
 bool KeyCounts::begins_segment(BytesView key) { return hash_bytes(key) % kSegmentKeys == 0; }
 
 void KeyCounts::add(BytesView key) {
+  if (!begins_segment(key)) return deferred_.push_back({Bytes(key), 1});
+  settle();
   Segment segment = segment_before(key);
-  if (begins_segment(key)) {
-    const std::uint64_t rest = keys_of_segment_from(key);
-    write({Bytes(key), rest + 1});
-    segment.keys -= rest;
-  } else {
-    ++segment.keys;
-  }
+  const std::uint64_t rest = keys_of_segment_from(key);
+  write({Bytes(key), rest + 1});
+  segment.keys -= rest;
   write(segment);
 }
 
 void KeyCounts::remove(BytesView key) {
+  if (!begins_segment(key)) return deferred_.push_back({Bytes(key), -1});
+  settle();
   Segment segment = segment_before(key);
-  if (begins_segment(key)) {
-    const Bytes record = count_key(key);
-    const std::optional<Bytes> keys = backend_.get(record);
-    if (!keys) return;  // the backend has failed
-    segment.keys += number_at<std::uint64_t>(*keys, 0);
-    backend_.erase(record);
-  }
-  --segment.keys;
+  const Bytes record = count_key(key);
+  const std::optional<Bytes> keys = backend_.get(record);
+  if (!keys) return;  // the backend has failed
+  segment.keys += number_at<std::uint64_t>(*keys, 0) - 1;
+  backend_.erase(record);
   write(segment);
 }
 
+// Begins with the last key, because a search finds where a segment begins, not where it ends.
+void KeyCounts::settle() {
+  std::sort(deferred_.begin(), deferred_.end(),
+            [](const Deferred& a, const Deferred& b) { return a.key < b.key; });
+  while (!deferred_.empty()) {
+    Segment segment = segment_before(deferred_.back().key);
+    for (; !deferred_.empty() && deferred_.back().key >= segment.first; deferred_.pop_back()) {
+      segment.keys += deferred_.back().keys;
+    }
+    write(segment);
+  }
+}
+
 std::uint64_t KeyCounts::count(const KeyRange& keys) const {
+  PLUMB_ASSERT(deferred_.empty());
   const Span versions = versions_in(keys);
   const std::unique_ptr<Cursor> cursor = backend_.cursor();
   std::uint64_t count = 0;

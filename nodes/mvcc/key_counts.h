@@ -30,6 +30,9 @@ class KeyCounts {
   void add(BytesView key);
   // REQUIRES: the key was added.
   void remove(BytesView key);
+  // Writes what add() and remove() have deferred, with one search and one write for each segment.
+  void settle();
+  // REQUIRES: nothing was added or removed since settle().
   std::uint64_t count(const KeyRange& keys) const;
 
  private:
@@ -38,11 +41,17 @@ class KeyCounts {
     std::uint64_t keys = 0;
   };
 
+  struct Deferred {
+    Bytes key;  // does not begin a segment
+    int keys;   // 1: added, -1: removed
+  };
+
   Segment segment_before(BytesView key) const;
   std::uint64_t keys_of_segment_from(BytesView key) const;
   void write(const Segment& segment);
 
   Backend& backend_;
+  std::vector<Deferred> deferred_;
 };
 
 // Remembers how many keys the last pages of ranges have left over: these are the count of the next

@@ -48,6 +48,7 @@ std::optional<Refusal> Store::refusal_of(const RangeRequest& range) const {
 }
 
 RangeResponse Store::execute(const RangeRequest& request) {
+  counts_.settle();
   RangeResponse response;
   response.revision = present();
   const Revision at = request.revision > 0 ? Revision(request.revision) : present();

@@ -128,6 +128,8 @@ void Store::change(BytesView key, Position before, const Bytes& record) {
   } else if (!before) {
     counts_.add(key);
   }
+  // A request with one change then reads before it writes. A backend can repeat that cheaply.
+  if (changes_ == 0) counts_.settle();
   const Position at{revision_.next(), changes_++};
   const Bytes version = version_key(key, at);
   backend_.put(version, record);
@@ -137,6 +139,7 @@ void Store::change(BytesView key, Position before, const Bytes& record) {
 
 void Store::finish_request() {
   if (changes_ == 0) return;
+  counts_.settle();
   revision_ = revision_.next();
   drop_unreadable(kDropsPerChange * std::exchange(changes_, 0));
 }

@@ -106,6 +106,9 @@ class Group {
   // Before the node ends: asks another member to lead. True when this one does not lead, or has no
   // other member. REQUIRES: core() is not null.
   bool hand_over();
+  // Before the node ends: has a machine with files make its state durable, so that the next start
+  // need not apply the log again. True when that is done, or would take too long.
+  bool save_machine();
   // All entries that it has accepted are durable.
   bool has_flushed() const { return core_->durable_index() == core_->last_index(); }
 
@@ -186,6 +189,8 @@ class Group {
     bool for_space = false;
     // One is to free the oldest segment of the log, and is not written yet.
     bool for_segment = false;
+    // The node is about to end, and waits for one that includes this entry.
+    LogIndex for_stop;
   };
 
   // A snapshot that is being taken, with what was counted when it began.

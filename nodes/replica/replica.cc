@@ -14,6 +14,8 @@ constexpr trace::Kind kForeignMessage{
 
 // For another member to lead: clients then need not wait for an election.
 constexpr Duration kHandOverLimit = seconds(1);
+// For a snapshot, which only shortens the next start.
+constexpr Duration kSaveLimit = seconds(1);
 // For entries that are being written; what was acknowledged is durable anyway.
 constexpr Duration kFlushLimit = seconds(5);
 constexpr Duration kPoll = milliseconds(2);
@@ -212,6 +214,7 @@ void Replica::wind_down(UniqueFunction<void()> done) {
       }
     };
     wait(kHandOverLimit, [](Group& group) { return group.hand_over(); });
+    wait(kSaveLimit, [](Group& group) { return group.save_machine(); });
     wait(kFlushLimit, [](Group& group) { return group.has_flushed(); });
     done();
   });

@@ -28,6 +28,8 @@ constexpr Duration kTryAgainAfter = seconds(1);
 constexpr Duration kTryForSpaceEvery = milliseconds(100);
 // What an entry that is synced alone takes of the log, without its payload.
 constexpr std::uint64_t kEntryBytesAlone = 1024;
+// A larger snapshot could delay the end of a node beyond its time limit.
+constexpr std::uint64_t kSavedAtStopMax = 64 << 20;
 
 // The next chunk of a snapshot's file.
 Result<Bytes> read_chunk(Yield& yield, machine::Capture& capture, std::uint64_t offset) {
@@ -74,8 +76,19 @@ bool Group::snapshot_is_due() const {
   const std::uint64_t segments = log_.segments_created() - snapshots_.segments;
   const bool log_due = options_.log_bytes_max != 0 &&
                        segments * options_.log.segment_bytes >= options_.log_bytes_max / 4;
-  return entries > 0 && (bytes_due || entries_due || log_due || log_is_long() ||
+  const bool stop_due = core_->snapshot().index < snapshots_.for_stop;
+  return entries > 0 && (bytes_due || entries_due || log_due || stop_due || log_is_long() ||
                          snapshots_.for_space || snapshots_.for_segment);
+}
+
+bool Group::save_machine() {
+  if (!machine_->durable() || log_.is_full() || snapshot_bytes() > kSavedAtStopMax) return true;
+  if (!snapshots_.for_stop) {
+    if (applied_ > core_->commit()) return true;  // its files are ahead of the log
+    snapshots_.for_stop = applied_;
+    snapshots_.wanted.set();
+  }
+  return core_->snapshot().index >= snapshots_.for_stop;
 }
 
 void Group::snapshot_loop(Yield& yield) {

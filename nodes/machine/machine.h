@@ -88,7 +88,7 @@ class Machine {
   // The reason why no replica can ever execute this command, as a text for people. Such a command
   // is refused before it enters the log (R-raft-23). None: the command may be proposed.
   virtual std::optional<std::string> refusal(BytesView command) const = 0;
-  // These commands follow. A machine with files may read now what they need.
+  // The next batch of a machine with files, to work ahead; empty for an entry that is no command.
   virtual void expect(Yield& /*yield*/, const std::vector<Blob>& /*commands*/) {}
   // Executes the next committed command. An error halts the node. A command that this machine does
   // not understand is an error: another kind of machine or a later version has proposed it, and

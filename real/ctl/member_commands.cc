@@ -75,13 +75,18 @@ std::string peers_line(const NewMember& added) {
   return std::to_string(added.node.value) + "=" + added.address;
 }
 
+std::string program_of(const std::string& store) {
+  if (store == "controller") return "plumbd controller";
+  return store.empty() || store == "map" ? "plumbd replica" : "plumbd replica --store " + store;
+}
+
 std::string start_command(const Cluster& cluster, const NewMember& added) {
   std::string peers;
   for (const auto& [peer, address] : cluster.addresses) {
     if (peer != added.node) peers += std::to_string(peer.value) + "=" + address + ",";
   }
-  return "plumbd replica --node " + std::to_string(added.node.value) + " --join --replica " +
-         std::to_string(cluster.next_replica.value) +
+  return program_of(cluster.store) + " --node " + std::to_string(added.node.value) +
+         " --join --replica " + std::to_string(cluster.next_replica.value) +
          " --data DIRECTORY --listen HOST:PORT --peer " + peers + peers_line(added);
 }
 

@@ -39,6 +39,7 @@ Cluster cluster_of(const std::vector<ServerStatus>& servers, const wire::Status&
   Cluster cluster;
   cluster.leader = NodeId(leads(best) ? best.node() : 0);
   cluster.identity = best.group_identity();
+  cluster.store = best.store();
   cluster.is_partitioned = best.store() == "partition";
   cluster.configuration = LogIndex(best.members().index());
   cluster.next_replica = ReplicaId(best.members().next_id());

@@ -28,6 +28,7 @@ struct Cluster {
   NodeId leader;                // zero when none of the servers leads
   std::uint64_t identity = 0;   // of the group; zero: not known yet
   bool is_partitioned = false;  // the members are those of the first partition
+  std::string store;            // its kind; empty from servers that have only the map
   LogIndex configuration;
   ReplicaId next_replica;                   // the number for the next member
   std::map<NodeId, std::string> addresses;  // where nodes reach each other

@@ -155,6 +155,11 @@ class WithMvccStore(unittest.TestCase):
         _, status = self.store.json("status")
         self.assertEqual({member["kind"] for member in status["members"]}, {"mvcc"})
 
+    def test_the_command_for_a_new_member_names_the_store(self):
+        _, added = self.store.json("members", "add", "4=127.0.0.1:9", "--learner")
+        self.assertRegex(added["command"], "^plumbd replica --store mvcc --node 4 --join ")
+        self.assertEqual(self.store.ctl("members", "remove", "4").returncode, 0)
+
     def test_data_keeps_its_store_and_a_damaged_table_is_replaced(self):
         """R-raft-19"""
         values = [random.Random(n).randbytes(1_000_000) for n in range(17)]  # one table

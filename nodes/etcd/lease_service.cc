@@ -6,6 +6,7 @@
 #include "network/etcd/messages.pb.h"
 #include "nodes/etcd/lease_requests.h"
 #include "nodes/etcd/response.h"
+#include "nodes/replica/attempts.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -23,6 +24,26 @@ constexpr Duration kAnswerWithin = seconds(7);
 const GrpcStatus kNoMessage{http2::GrpcCode::kInternal, "the request is no message of its method"};
 
 std::int64_t seconds_of(Duration span) { return span.ns / seconds(1).ns; }
+
+// An overloaded leader has room again when an entry is applied. Repeats the command at each such
+// moment, because clients would have taken the room at any later one.
+void propose_in_this_term(Yield& yield, World& world, replica::Group& group, const Blob& command) {
+  for (const Term term = group.core()->term(); group.core()->term() == term;) {
+    fiber::Event ended;
+    bool overloaded = false;
+    group.propose(command, [&](const replica::Reply& reply) {
+      overloaded = reply.how == replica::Ended::kOverloaded;
+      ended.set();
+    });
+    ended.wait(yield);
+    if (!overloaded) return;
+    const replica::Reply next =
+        replica::wait_for(yield, world, world.clock.now() + kRevokeEvery, [&](replica::Done done) {
+          group.wait_until_applied(group.applied().next(), std::move(done));
+        });
+    if (next.how != replica::Ended::kDone) return;
+  }
+}
 
 }  // namespace
 
@@ -52,19 +73,15 @@ void LeaseService::follow_role() {
   term ? live_.leases.lead(world_.clock.now(), term) : live_.leases.follow();
 }
 
-// The command enters the log in the term in which it was decided, or never, because nothing
-// suspends in between. A later leader that has it in its log answers no keep-alive before it has
-// applied it.
+// The command enters the log in the term in which it was decided, or never. A later leader that has
+// it in its log answers no keep-alive before it has applied it.
 void LeaseService::revoke_expired(Yield& yield) {
   follow_role();
   while (live_.leases.next_deadline() <= world_.clock.now()) {
     const auto revocation = live_.leases.revoke_expired(world_.clock.now());
     if (revocation) {
       idle_.clear();
-      fiber::Event ended;
-      group_.propose(Blob(revoke_command(revocation->leases)),
-                     [&](const replica::Reply& /*reply*/) { ended.set(); });
-      ended.wait(yield);
+      propose_in_this_term(yield, world_, group_, Blob(revoke_command(revocation->leases)));
       live_.leases.revocation_ended(world_.clock.now());
       idle_.set();
     } else {

@@ -43,6 +43,7 @@ std::shared_ptr<DistributedMemory> DistributedMemory::create(const std::string& 
 Result<std::shared_ptr<DistributedMemory>> DistributedMemory::tryCreate(
     const std::string& name, const Options& options) noexcept {
   return sdk::catch_as(Outcome::kRefused, [&]() -> Result<std::shared_ptr<DistributedMemory>> {
+    // NOLINTNEXTLINE(bugprone-unhandled-exception-at-new): catch_as() handles it
     const std::shared_ptr<DistributedMemory> memory(new DistributedMemory(name, options));
     return {wait_for_first_copy(memory->handle_->connection()), memory};
   });

@@ -63,12 +63,12 @@ std::size_t ControllerLoop::invoked(Function function, const std::string& key, V
   return context_.recorder.invoked(context_.slot.id, function, key, std::move(arguments));
 }
 
-void ControllerLoop::answered(std::size_t index, const Answer& answer, Values results,
+void ControllerLoop::answered(std::size_t index, const Answer& answer, const Values& results,
                               const std::string& server) {
   checker::Operation operation;
   if (answer.ok()) {
     operation.outcome = checker::Outcome::kOk;
-    operation.results = std::move(results);
+    operation.results = results;
     operation.revision = static_cast<std::int64_t>(answer.revision.value);
   } else if (answer.ending != client::Ending::kUnknown) {
     operation.outcome = checker::Outcome::kFail;
@@ -82,7 +82,7 @@ void ControllerLoop::observe(Function function, const std::string& key, Values r
                              Revision revision, const std::string& server, Values arguments) {
   const std::int64_t process = kFirstObserver + context_.slot.id;
   answered(context_.recorder.invoked(process, function, key, std::move(arguments)),
-           {.revision = revision}, std::move(results), server);
+           {.revision = revision}, results, server);
 }
 
 ControllerLoop::Answer ControllerLoop::get_number(Yield& yield, client::CachedNamespace& space,

@@ -35,7 +35,7 @@ class ControllerLoop : public ClientLoop {
   void wait_for_caches(Yield& yield);
 
   std::size_t invoked(Function function, const std::string& key, Values arguments = {});
-  void answered(std::size_t index, const Answer& answer, Values results = {},
+  void answered(std::size_t index, const Answer& answer, const Values& results = {},
                 const std::string& server = "");
   // Records a read that takes no time. It belongs to a second process of this client, so it may
   // happen during an operation.

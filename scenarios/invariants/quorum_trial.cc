@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "nodes/raft/describe.h"
+#include "nodes/raft/invariant_names.h"
 #include "nodes/raft/membership.h"
 #include "scenarios/invariants/majority.h"
 

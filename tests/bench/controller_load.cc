@@ -108,7 +108,8 @@ std::size_t Connections::receive(std::size_t count, const Take& take) {
       const ssize_t got = ::recv(sockets_[from]->number(), piece.data(), piece.size(), 0);
       if (got <= 0) give_up(sockets_[from]->name() + " has closed a connection");
       Bytes& bytes = received_[from].append(piece.data(), static_cast<std::size_t>(got));
-      for (; const std::size_t size = size_(bytes); ++taken) {
+      for (std::size_t size = size_(bytes); size != 0; size = size_(bytes)) {
+        ++taken;
         if (take) take(from, BytesView(bytes).substr(0, size));
         bytes.erase(0, size);
       }

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <string>
 
+#include "nodes/raft/invariant_names.h"
 #include "scenarios/explore/seed_job.h"
 #include "scenarios/invariants/quorum_trial.h"
 #include "scenarios/raft/planned_cost.h"

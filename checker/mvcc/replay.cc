@@ -213,7 +213,6 @@ class Run {
   Choice choice_at(std::int64_t revision) const {
     Choice choice;
     choice.revision = revision;
-    choice.scan = unused_.first();
     const auto fact = evidence_.begin(revision);
     const bool seen = fact != evidence_.end() && fact->revision == revision;
     for (auto answer = answers_at(revision); at(answer, revision); ++answer) {
@@ -234,8 +233,22 @@ class Run {
     }
     // A delete was seen, which a lease that ended explains best; or nothing.
     choice.scans = true;
+    choice.scan = last_unused_before(revision);
     add_leases(revision, seen ? choice.candidates : choice.late);
     return choice;
+  }
+
+  // A change takes effect soon after its call, or mostly never. So the newest are tried first.
+  std::uint32_t last_unused_before(std::int64_t revision) const {
+    const auto& changes = journal_.unknown();
+    const auto too_late =
+        std::partition_point(changes.begin(), changes.end(),
+                             [&](const UnknownChange& change) { return change.noted < revision; });
+    for (auto id = static_cast<std::uint32_t>(too_late - changes.begin());
+         id-- > unused_.first();) {
+      if (!used_[id] && !pinned_[id]) return id;
+    }
+    return unused_.end();
   }
 
   // Takes the next candidate that fits; false if there is none left.
@@ -255,11 +268,8 @@ class Run {
   std::optional<Candidate> next_of(Choice& choice) const {
     if (choice.next < choice.candidates.size()) return choice.candidates[choice.next++];
     if (choice.scans && choice.scan != unused_.end()) {
-      const std::uint32_t id = choice.scan;
-      // The later were called later still.
-      const bool in_time = journal_.unknown()[id].noted < choice.revision;
-      choice.scan = in_time ? unused_.after(id) : unused_.end();
-      if (in_time) return Candidate{Candidate::Kind::kUnknown, id};
+      const std::uint32_t id = std::exchange(choice.scan, unused_.before(choice.scan));
+      return Candidate{Candidate::Kind::kUnknown, id};
     }
     const std::size_t at = choice.next - choice.candidates.size();
     if (at >= choice.late.size()) return std::nullopt;

@@ -19,7 +19,7 @@ class UnusedList {
   }
 
   std::uint32_t first() const { return next_[end_]; }
-  std::uint32_t after(std::uint32_t number) const { return next_[number]; }
+  std::uint32_t before(std::uint32_t number) const { return last_[number]; }
   std::uint32_t end() const { return end_; }
 
   // REQUIRES: it is in.

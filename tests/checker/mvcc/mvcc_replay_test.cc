@@ -11,6 +11,7 @@
 
 #include "checker/history/text.h"
 #include "checker/mvcc/order.h"
+#include "tests/checker/mvcc/mvcc_builder.h"
 #include "tests/checker/mvcc/mvcc_twin.h"
 #include "tests/checker/support/cases.h"
 #include "tests/checker/support/mvcc_history.h"
@@ -80,6 +81,18 @@ TEST(MvccReplayTwin, AgreesOnSmallHistories) {
   EXPECT_GT(invalid, histories / 6);
   std::printf("mvcc: %d histories agree with the reference implementation: %d invalid\n", histories,
               invalid);
+}
+
+// As after many kills of the leader. Only the version in the last read shows which puts happened.
+TEST(MvccReplay, WritesThatWereLostLongAgoDoNotSpendTheBudget) {
+  StoreBuilder store;
+  for (int i = 0; i < 30; ++i) store.request(100 + i, put("lost", i), i).unknown(50);
+  store.put_ok(1, "other", 0, 100, 2);
+  for (int i = 0; i < 4; ++i) store.request(200 + i, put("k", i), 200 + i).unknown(250);
+  store.put_ok(1, "k", 9, 300, 7);
+  store.range_ok(1, "k", {list_of({"k", 9, 3, 7, 5, 0})}, 400, 7);
+  const Report report = report_of(store.history(), "mvcc-replay", {.step_budget = 100});
+  EXPECT_EQ(report.verdict, Verdict::kValid) << report.sentence;
 }
 
 TEST(MvccReplay, AHundredThousandOperations) {

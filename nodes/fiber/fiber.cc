@@ -6,6 +6,7 @@
 #include <exception>
 
 #include "nodes/base/assert.h"
+#include "nodes/fiber/leak_roots.h"
 
 #if defined(__SANITIZE_ADDRESS__)
 #define PLUMB_ASAN 1
@@ -233,6 +234,7 @@ StackPool::StackPool(std::size_t stack_bytes) : stack_bytes_(stack_bytes) {
 StackPool::~StackPool() {
   for (const Stack& stack : free_) {
     char* bottom = static_cast<char*>(stack.top) - stack.size;
+    remove_leak_root(bottom - kPageBytes, stack.size + 2 * kPageBytes);
     ::munmap(bottom - kPageBytes, stack.size + 2 * kPageBytes);
   }
 }
@@ -247,6 +249,7 @@ StackPool::Stack StackPool::take() {
   void* memory = ::mmap(nullptr, whole, PROT_READ | PROT_WRITE,
                         MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   PLUMB_ASSERT(memory != MAP_FAILED, "no memory for a fiber's stack");
+  add_leak_root(memory, whole);
   char* base = static_cast<char*>(memory);
   PLUMB_ASSERT(::mprotect(base, kPageBytes, PROT_NONE) == 0);
   PLUMB_ASSERT(::mprotect(base + kPageBytes + stack_bytes_, kPageBytes, PROT_NONE) == 0);

@@ -7,6 +7,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "nodes/fiber/leak_roots.h"
 #include "real/asio/worker_pool.h"
 #include "real/sdk/published_view.h"
 
@@ -26,6 +27,17 @@ struct Completion {
   sem_t done;
   std::exception_ptr failure;
 };
+
+// The loop may be in a fiber when the program ends, and Asio keeps memory on the thread's stack.
+void add_own_stack_as_leak_root() {
+  pthread_attr_t thread;
+  if (pthread_getattr_np(pthread_self(), &thread) != 0) return;
+  void* stack = nullptr;
+  std::size_t bytes = 0;
+  pthread_attr_getstack(&thread, &stack, &bytes);
+  pthread_attr_destroy(&thread);
+  fiber::add_leak_root(stack, bytes);
+}
 
 }  // namespace
 
@@ -61,7 +73,10 @@ Runtime::Runtime() {
   auto opened = real::AsioWorld::open(loop_, {}, silent_);
   if (!opened) throw std::runtime_error("cannot start the event loop: " + opened.error().detail);
   world_ = std::move(*opened);
-  real::start_thread([this] { loop_.run(); }).detach();
+  real::start_thread([this] {
+    add_own_stack_as_leak_root();
+    loop_.run();
+  }).detach();
 }
 
 void Runtime::post(UniqueFunction<void()> call) {

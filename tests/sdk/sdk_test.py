@@ -71,7 +71,7 @@ class Sdk(members.Case):
     def test_only_a_crash_leaves_its_flag(self):
         """R-plum-44"""
         self.start()
-        # The program calls exit() while tasks wait, whose stacks the sanitizer does not see.
+        # The program calls exit() in a signal handler, which may have interrupted the allocator.
         self.environment.update(ASAN_OPTIONS="detect_leaks=0", PLUM_INSTANCE_ID="instance-1")
         for example in ["recover-writing", "recover-reading"] * 50:
             with self.begin("sdk_document", example) as crashing:

@@ -238,7 +238,7 @@ class Run {
     return choice;
   }
 
-  // A change takes effect soon after its call, or mostly never. So the newest are tried first.
+  // Most changes take effect soon after their call, or never. So the newest are tried first.
   std::uint32_t last_unused_before(std::int64_t revision) const {
     const auto& changes = journal_.unknown();
     const auto too_late =

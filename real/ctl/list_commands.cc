@@ -110,7 +110,7 @@ Report run_status(Session& session) {
     silent.push_back({{"server", real::text_of(server.address)}, {"problem", problem_of(server)}});
   }
   report.fields["unreachable"] = std::move(silent);
-  if (seen.cluster.is_partitioned) list_partitions(session, report);
+  if (seen.cluster.is_partitioned()) list_partitions(session, report);
   return report;
 }
 

@@ -40,7 +40,6 @@ Cluster cluster_of(const std::vector<ServerStatus>& servers, const wire::Status&
   cluster.leader = NodeId(leads(best) ? best.node() : 0);
   cluster.identity = best.group_identity();
   cluster.store = best.store();
-  cluster.is_partitioned = best.store() == "partition";
   cluster.configuration = LogIndex(best.members().index());
   cluster.next_replica = ReplicaId(best.members().next_id());
   for (const wire::NodeAddresses& node : best.nodes()) {
@@ -152,7 +151,7 @@ Seen look_for_leader(Session& session) {
 }
 
 Changed change_members(Session& session, const Cluster& seen, const client::MemberChange& change) {
-  if (seen.is_partitioned) {
+  if (seen.is_partitioned()) {
     return {Outcome::kRefused, "the members of a partitioned store cannot be changed"};
   }
   return ask_leader(session, seen, [&](client::Admin& admin, Yield& yield) {

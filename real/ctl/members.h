@@ -27,12 +27,14 @@ struct Cluster {
   std::vector<Member> members;  // by node and replica
   NodeId leader;                // zero when none of the servers leads
   std::uint64_t identity = 0;   // of the group; zero: not known yet
-  bool is_partitioned = false;  // the members are those of the first partition
   std::string store;            // its kind; empty from servers that have only the map
   LogIndex configuration;
   ReplicaId next_replica;                   // the number for the next member
   std::map<NodeId, std::string> addresses;  // where nodes reach each other
   std::vector<ServerStatus> silent;         // servers of the list that gave no status
+
+  // The members are then those of the first partition.
+  bool is_partitioned() const { return store == "partition"; }
 };
 
 struct Seen {

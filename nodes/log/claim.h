@@ -15,6 +15,7 @@ struct Claim {
   // All before were synced when this was written.
   RecordNumber floor;
   // Hard state, end and last record of every group, the flush's records among them. No bases.
+  // Version 3: only of the groups with records from `floor` on, unless `floor` equals `next`.
   Groups groups;
   // The batch's sealed frames once more, and where they lie; empty when they are too many.
   std::uint64_t copy_of = 0;
@@ -24,6 +25,8 @@ struct Claim {
 // How many groups a claim of that size can hold, and how long one for so many must be.
 std::uint64_t groups_in(std::uint64_t claim_bytes);
 std::uint64_t claim_bytes_for(std::uint64_t groups);
+// Version 3: the length of a claim, in whole sectors.
+std::uint64_t chained_claim_bytes(std::uint64_t groups, std::uint64_t copy_bytes = 0);
 
 // Whole sectors. The copy is left out when there is no room. REQUIRES: there is room for the rows.
 Bytes encode_claim(const SegmentHeader& header, int slot, const Claim& claim);

@@ -43,6 +43,8 @@ Record decode_head(const char* frame) {
   if (record.kind == RecordKind::kHardState) {
     const char* state = frame + kFrameHeaderBytes;
     record.voted_for = ReplicaId(load<std::uint32_t>(frame + kFrameVotedForAt));
+    record.replica = ReplicaId(load<std::uint32_t>(frame + kFrameReplicaAt));
+    record.ended = record.replica && load<std::uint8_t>(frame + kFrameEndedAt) != 0;
     record.commit = index;
     record.doubt_until = LogIndex(load<std::uint64_t>(state + kStateDoubtUntilAt));
     record.doubt_term = Term(load<std::uint64_t>(state + kStateDoubtTermAt));
@@ -75,7 +77,7 @@ std::optional<SegmentName> parse_segment_name(std::string_view name) {
 Bytes encode_header(const SegmentHeader& header) {
   Bytes sector(kHeaderBytes, '\0');
   std::memcpy(sector.data(), kMagic.data(), kMagic.size());
-  store(sector.data() + kHeaderVersionAt, kFormatVersion);
+  store(sector.data() + kHeaderVersionAt, header.many_groups ? kManyGroupsVersion : kFormatVersion);
   store(sector.data() + kHeaderClusterAt, header.identity.cluster);
   store(sector.data() + kHeaderNodeAt, header.identity.node.value);
   store(sector.data() + kHeaderRecordMaxAt, header.record_bytes_max);
@@ -104,12 +106,14 @@ Result<SegmentHeader> decode_header(BytesView sector, const std::string& file,
   if (checksum != crc32c(sector.substr(kHeaderVersionAt)))
     return corrupt("has an invalid checksum");
   const auto version = load<std::uint32_t>(sector.data() + kHeaderVersionAt);
-  if (version != kFormatVersion) {
+  if (version != kFormatVersion && version != kManyGroupsVersion) {
     return Error{Errc::kInvalid, file + ": unknown log format version " + std::to_string(version) +
-                                     "; this program reads version " +
-                                     std::to_string(kFormatVersion)};
+                                     "; this program reads versions " +
+                                     std::to_string(kFormatVersion) + " and " +
+                                     std::to_string(kManyGroupsVersion)};
   }
   SegmentHeader header;
+  header.many_groups = version == kManyGroupsVersion;
   header.identity.cluster = load<std::uint64_t>(sector.data() + kHeaderClusterAt);
   header.identity.node = NodeId(load<std::uint32_t>(sector.data() + kHeaderNodeAt));
   header.record_bytes_max = load<std::uint32_t>(sector.data() + kHeaderRecordMaxAt);
@@ -140,7 +144,7 @@ Bytes encode_proof(const SegmentHeader& header, RecordNumber next) {
 std::optional<RecordNumber> decode_proof(const SegmentHeader& header, BytesView sector) {
   const BytesView proof = sector.substr(0, kProofBytes);
   const RecordNumber next(load<std::uint64_t>(proof.data() + kProofNextAt));
-  if (proof != encode_proof(header, next)) return std::nullopt;
+  if (!next || proof != encode_proof(header, next)) return std::nullopt;
   return next;
 }
 
@@ -160,6 +164,8 @@ void append_frame(Bytes& into, const Record& record) {
   store(frame + kFrameTermAt, record.term.value);
   store(frame + kFrameIndexAt, hard_state ? record.commit.value : record.index.value);
   if (hard_state) {
+    store(frame + kFrameReplicaAt, record.replica.value);
+    store(frame + kFrameEndedAt, std::uint8_t{record.ended});
     store(payload + kStateDoubtUntilAt, record.doubt_until.value);
     store(payload + kStateDoubtTermAt, record.doubt_term.value);
   } else if (length > 0) {

@@ -33,6 +33,8 @@ struct SegmentHeader {
   bool restarts = false;
   // How many records the segment was given before it had its name.
   std::uint64_t opening = 0;
+  // Version 3: the space of both claims holds one claim for each batch, one after the other.
+  bool many_groups = false;
 
   std::uint64_t claim_at(int slot) const {
     return kClaimsAt + static_cast<std::uint64_t>(slot) * claim_bytes;

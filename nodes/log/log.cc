@@ -6,6 +6,7 @@
 
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
+#include "nodes/base/little_endian.h"
 #include "nodes/log/directory.h"
 #include "nodes/log/segment.h"
 
@@ -120,6 +121,23 @@ std::uint64_t longest_frame(const Bytes& frames) {
   return longest;
 }
 
+GroupId group_at(const char* frame) { return GroupId(load<std::uint32_t>(frame + kFrameGroupAt)); }
+
+// Version 3: a segment grows with a long checkpoint, so that idle groups add little to each write.
+std::uint64_t segment_bytes_for(std::uint64_t checkpoint_bytes) {
+  constexpr std::uint64_t kShortCheckpoint = 16 << 10;
+  constexpr std::uint64_t kCheckpointsInSegment = 16;
+  return checkpoint_bytes <= kShortCheckpoint ? 0 : kCheckpointsInSegment * checkpoint_bytes;
+}
+
+// Version 3: claims get about a third of a segment, and at least the space for the first two.
+std::uint32_t half_of_claims(std::uint64_t groups, std::uint64_t segment_bytes) {
+  const std::uint64_t least = 2 * kClaimBytesMin;
+  const std::uint64_t third = (std::max(segment_bytes, least) - least) / 3;
+  const std::uint64_t all = std::max({least, third, chained_claim_bytes(groups) + kClaimBytesMin});
+  return static_cast<std::uint32_t>(round_up(all / 2, kSectorBytes));
+}
+
 // The call changed nothing, and may be repeated (nodes/world/disk.h).
 bool has_no_space(const Status& status) { return !status && status.error().code == Errc::kNoSpace; }
 
@@ -140,9 +158,10 @@ void Log::append(const Record& record) {
   PLUMB_ASSERT(record.payload.size() <= options_.record_bytes_max);
   const bool hard_state = record.kind == RecordKind::kHardState;
   PLUMB_ASSERT(!hard_state || record.payload.empty());
+  PLUMB_ASSERT(options_.many_groups || !record.replica);
   ++records_buffered_;
   if (options_.in_memory) return;
-  if (hard_state && record.doubt_until) doubtful_.erase(record.group);
+  if (hard_state && (record.doubt_until || record.ended)) doubtful_.erase(record.group);
   seen_.insert(record.group);
   append_frame(buffer_, record);
 }
@@ -204,15 +223,32 @@ Log::Batch Log::seal_batch(char* frames, std::uint64_t bytes) {
   const RecordNumber first = next_;
   Sealed sealed{groups_, uses_, first};
   seal_all(frames, bytes, segment_, at_, sealed);
+  if (segment_.many_groups) {
+    return {sealed.next, sealed.checksum, 0, chained_claim(sealed.next, {frames, bytes}), {}};
+  }
   // In turns: the one that is not written now tells of the flush before.
   const int slot = 1 - claim_slot_;
   const Claim claim{sealed.next, first, groups_, at_, BytesView(frames, bytes)};
   return {sealed.next, sealed.checksum, slot, encode_claim(segment_, slot, claim), {}};
 }
 
+Bytes Log::chained_claim(RecordNumber next, BytesView frames) const {
+  Claim claim{.next = next, .floor = next_};
+  for (std::uint64_t done = 0; done < frames.size(); done += frame_bytes_at(&frames[done])) {
+    const GroupId group = group_at(&frames[done]);
+    claim.groups.try_emplace(group, groups_.at(group));
+  }
+  if (chained_claim_bytes(claim.groups.size(), frames.size()) <= kClaimBytesMin) {
+    claim.copy_of = at_;
+    claim.copy = frames;
+  }
+  return encode_claim(segment_, 0, claim);
+}
+
 Status Log::write_batch(Yield& yield, const Batch& batch, BytesView frames) {
   Status status = file_->write(yield, at_, frames);
-  if (status) status = file_->write(yield, segment_.claim_at(batch.slot), batch.claim);
+  const std::uint64_t claim_at = segment_.many_groups ? claims_end_ : segment_.claim_at(batch.slot);
+  if (status) status = file_->write(yield, claim_at, batch.claim);
   if (has_no_space(status)) {
     // The file system copies what is written again. The next flush repeats the same bytes, so that
     // no others are left in their place.
@@ -226,6 +262,7 @@ Status Log::write_batch(Yield& yield, const Batch& batch, BytesView frames) {
   if (Status synced = file_->sync(yield); !synced) return synced;
   const RecordNumber first = std::exchange(next_, batch.next);
   claim_slot_ = batch.slot;
+  claims_end_ = claim_at + batch.claim.size();
   at_ = round_up(at_ + frames.size(), kSectorBytes);
   checksum_ = batch.checksum;
   counters_.records += next_.value - first.value;
@@ -332,11 +369,18 @@ Status Log::release(Yield& yield) {
 }
 
 std::uint64_t Log::fitting(const char* frames, std::uint64_t bytes) const {
-  // A claim has a row for each group.
-  if (seen_.size() > groups_in(segment_.claim_bytes)) return 0;
+  if (segment_.many_groups != options_.many_groups) return 0;
+  // A claim has a row for each group; in version 3 at most one for each frame, and perhaps a copy.
+  std::uint64_t frames_max = UINT64_MAX;
+  if (segment_.many_groups) {
+    const std::uint64_t left = segment_.data_at() - claims_end_;
+    frames_max = left < kClaimBytesMin ? 0 : (left - kClaimHeadBytes) / kLongRowBytes;
+  } else if (seen_.size() > groups_in(segment_.claim_bytes)) {
+    return 0;
+  }
   const std::uint64_t room = segment_.segment_bytes - std::min(segment_.segment_bytes, at_);
   std::uint64_t taken = 0;
-  while (taken < bytes) {
+  for (; taken < bytes && frames_max > 0; --frames_max) {
     const std::uint64_t frame = frame_bytes_at(frames + taken);
     if (taken + frame > room || frame > frame_bytes(segment_.record_bytes_max)) break;
     taken += frame;
@@ -363,16 +407,21 @@ SegmentHeader Log::next_header(const Bytes& opening, std::uint64_t room, bool re
                        .salt = salt,
                        .claim_bytes = static_cast<std::uint32_t>(claim_bytes_for(2 * seen_.size())),
                        .restarts = restarts,
-                       .opening = count_frames(opening)};
+                       .opening = count_frames(opening),
+                       .many_groups = options_.many_groups};
+  const bool is_short = reserve_ == Reserve::kReleased;
+  std::uint64_t usual = options_.segment_bytes;
+  if (header.many_groups) {
+    if (!restarts && !is_short) usual = std::max(usual, segment_bytes_for(opening.size()));
+    header.claim_bytes = half_of_claims(seen_.size(), is_short ? usual / 4 : usual);
+  }
   // However long the checkpoint, at least as much comes behind it. What restarts the log stands for
   // all of it, and the old one is still there: more than its length may be more than the disk has.
   const std::uint64_t opening_bytes = round_up(opening.size(), kSectorBytes);
   const std::uint64_t behind = restarts ? room : std::max(room, opening_bytes);
   const std::uint64_t needed = header.data_at() + opening_bytes + behind;
   // Some room for what little comes until there is a reserve again.
-  const bool is_short = reserve_ == Reserve::kReleased;
-  const std::uint64_t bytes =
-      is_short ? needed + options_.segment_bytes / 4 : std::max(options_.segment_bytes, needed);
+  const std::uint64_t bytes = is_short ? needed + usual / 4 : std::max(usual, needed);
   header.segment_bytes = round_up(bytes, kSectorBytes);
   return header;
 }
@@ -406,6 +455,7 @@ Status Log::begin_segment(Yield& yield, Bytes opening, std::uint64_t room, bool 
   checksum_ = sealed.checksum;
   next_ = sealed.next;
   claim_slot_ = 0;
+  claims_end_ = kClaimsAt + chained_claim_bytes(groups_.size());
   if (reserve_ == Reserve::kReleased) reserve_ = Reserve::kSpent;
   ++counters_.segments_created;
   measure();

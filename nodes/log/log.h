@@ -51,7 +51,7 @@ class Log {
   // With damages the directory stays as it is until the first flush, and a crash before that finds
   // the same damages again. The flush writes what was handed out and what is appended by then into
   // a new segment that takes the place of all others in one step. REQUIRES: by then a hard state
-  // that is in doubt was appended for each damaged group.
+  // that is in doubt, or has ended, was appended for each damaged group.
   static Result<Opened> open(Yield& yield, Disk& disk, trace::Sink& trace, std::string directory,
                              const Options& options, const Replay& replay);
 
@@ -116,6 +116,7 @@ class Log {
 
   Status write_all(Yield& yield, Bytes& frames, std::uint64_t& done);
   Batch seal_batch(char* frames, std::uint64_t bytes);
+  Bytes chained_claim(RecordNumber next, BytesView frames) const;
   Status write_batch(Yield& yield, const Batch& batch, BytesView frames);
   Status write_proof(Yield& yield);
   Status mend(Yield& yield, const Bytes& frames, std::uint64_t& done);
@@ -142,6 +143,7 @@ class Log {
   std::uint32_t checksum_ = 0;  // of the last record
   RecordNumber next_{1};
   int claim_slot_ = 1;
+  std::uint64_t claims_end_ = 0;  // version 3: where the next claim goes
   bool settled_ = true;
   // What all groups have come to; durable outside of a flush when no batch waits for space.
   Groups groups_;

@@ -9,6 +9,7 @@
 namespace plumbline::log {
 
 inline constexpr std::uint32_t kFormatVersion = 2;
+inline constexpr std::uint32_t kManyGroupsVersion = 3;
 
 // What survives a loss of power whole, or does not (nodes/world/disk.h). A batch starts on such a
 // boundary, so that writing one never touches a sector that was synced before.
@@ -70,6 +71,10 @@ inline constexpr std::uint64_t kRowEndAt = 40;
 inline constexpr std::uint64_t kRowEndTermAt = 48;
 inline constexpr std::uint64_t kRowLastAt = 56;
 inline constexpr std::uint64_t kRowBytes = 64;
+// Version 3.
+inline constexpr std::uint64_t kRowReplicaAt = 64;
+inline constexpr std::uint64_t kRowEndedAt = 68;
+inline constexpr std::uint64_t kLongRowBytes = 72;
 
 // Frame: a header, the payload, zeros up to a multiple of kFrameAlignment.
 inline constexpr std::uint64_t kFrameAlignment = 8;
@@ -81,7 +86,9 @@ inline constexpr std::uint64_t kFrameGroupAt = 24;
 inline constexpr std::uint64_t kFrameKindAt = 28;
 inline constexpr std::uint64_t kFrameEntryKindAt = 29;
 inline constexpr std::uint64_t kFrameKeepTailAt = 30;
+inline constexpr std::uint64_t kFrameEndedAt = 31;
 inline constexpr std::uint64_t kFrameVotedForAt = 32;
+inline constexpr std::uint64_t kFrameReplicaAt = 36;
 inline constexpr std::uint64_t kFrameTermAt = 40;
 inline constexpr std::uint64_t kFrameIndexAt = 48;
 inline constexpr std::uint64_t kFramePreviousAt = 56;

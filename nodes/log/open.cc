@@ -61,6 +61,7 @@ Status Log::take_up(Yield& yield, Recovered& recovered) {
   segment_ = recovered.last.header;
   checksum_ = recovered.last.checksum;
   claim_slot_ = recovered.last.claim_slot;
+  claims_end_ = recovered.last.claims_end;
   at_ = round_up(found.end, kSectorBytes);
   groups_ = recovered.groups;
   uses_ = recovered.uses;
@@ -105,6 +106,7 @@ Status Log::repair(Yield& yield, const Found& found, const LastSegment& last) {
   if (!status) return status;
   file_ = std::move(*file);
   claim_slot_ = 0;
+  claims_end_ = kClaimsAt + chained_claim_bytes(groups_.size());
   return {};
 }
 

@@ -38,6 +38,9 @@ struct Record {
   std::uint8_t entry_kind = 0;
   bool keep_tail = false;
   Blob payload;
+  // kHardState, with Options::many_groups: the member that this node is, and whether it has ended.
+  ReplicaId replica;
+  bool ended = false;
 
   friend bool operator==(const Record&, const Record&) = default;
 };
@@ -58,6 +61,8 @@ struct Options {
   Identity identity;
   // For tests and trials: nothing is written, and nothing is found again.
   bool in_memory = false;
+  // Version 3 of the format: a flush writes only about the groups that have records in it.
+  bool many_groups = false;
 };
 
 }  // namespace plumbline::log

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/log/claim_chain.h"
 #include "nodes/log/history.h"
 #include "nodes/log/scan.h"
 #include "nodes/world/disk.h"
@@ -68,6 +69,7 @@ class Reader {
  private:
   std::string path_of(SegmentName name) const { return directory_ + "/" + segment_name(name); }
   Facts& facts() { return recovered_.found.facts; }
+  bool has_chain() const { return recovered_.last.header.many_groups; }
   // `where` begins the sentence that the rule ends.
   Error refuse(Fact fact, const std::string& where) {
     facts().add(fact);
@@ -98,6 +100,9 @@ class Reader {
     if (Status status = check_end(path, *segment, scan, following); !status) return status;
     recovered_.uses.begin(name, segment->header.segment_bytes);
     take_records(path, *segment, scan);
+    if (segment->header.many_groups) {
+      for (std::optional<Claim>& claim : segment->claims) chain_.add(std::move(*claim));
+    }
     if (!following) keep_last(path, std::move(*segment));
     return {};
   }
@@ -186,14 +191,18 @@ class Reader {
     facts().add(Fact::kTorn, !tail_lost_ && !all_zeros(BytesView(segment.bytes).substr(end_)));
     facts().add(Fact::kOneCopy, segment.restored);
     facts().add(Fact::kUnproven, found.next != found.proven);
-    if (segment.newest) {
+    if (segment.header.many_groups) {
+      claim_ = chain_.newest();
+      claim_before_ = chain_.before_newest();
+      facts().add(Fact::kOneCopy, claim_->next != found.next);
+    } else if (segment.newest) {
       const auto newest = static_cast<std::size_t>(*segment.newest);
       claim_ = segment.claims[newest];
       claim_before_ = segment.claims[1 - newest];
     }
     claims_at_ = segment.header.claim_at(0);
     recovered_.last = {segment.header, std::move(segment.bytes), checksum_,
-                       segment.newest.value_or(1)};
+                       segment.newest.value_or(1), segment.claims_end};
   }
 
   // Holds the claims against the records: what was lost, of whom, and what is known nevertheless.
@@ -205,7 +214,9 @@ class Reader {
       return refuse(Fact::kNoClaim, place(found.file, found.next, claims_at_) + ": ");
     }
     for (const Hole& hole : holes_) {
-      if (hole.end > claim_->next) return refuse(Fact::kUnclaimedLoss, hole.where + ", and ");
+      const bool covered =
+          has_chain() ? chain_.covers(hole.first, hole.end) : hole.end <= claim_->next;
+      if (!covered) return refuse(Fact::kUnclaimedLoss, hole.where + ", and ");
     }
     for (const auto& [group, row] : claim_->groups) hear_claim(group, row);
     // Something is lost, and it cannot be said whose.
@@ -224,7 +235,8 @@ class Reader {
   void hear_claim(GroupId group, const GroupState& row) {
     History& history = histories_.try_emplace(group, group).first->second;
     const bool more = row.last > history.state().last;
-    const bool news = history.believe(row, claim_->next);
+    // A later claim of the chain with a row of this group may be lost.
+    const bool news = history.believe(row, has_chain() ? row.last.next() : claim_->next);
     if (more) tail_claimed_ = true;
     // Others were read behind it, or it is known that something was synced there.
     const bool lost = more && (tail_lost_ || row.last < number_);
@@ -284,6 +296,7 @@ class Reader {
   std::uint32_t checksum_ = 0;
   bool tail_lost_ = false;  // of the segment read last
   bool tail_claimed_ = false;
+  ClaimChain chain_;
   std::optional<Claim> claim_;
   std::optional<Claim> claim_before_;
   std::uint64_t claims_at_ = 0;

@@ -80,6 +80,8 @@ struct LastSegment {
   std::uint32_t checksum = 0;
   // Slot of the claim that counts; the other is free.
   int claim_slot = 1;
+  // Version 3: the offset after the last claim.
+  std::uint64_t claims_end = 0;
 };
 
 // recover() for those who go on writing: for Log::open.

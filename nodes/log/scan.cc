@@ -29,6 +29,11 @@ Status check_header(const SegmentHeader& header, const std::string& path, Segmen
     return Error{Errc::kInvalid, path + ": this log belongs to " + describe(header.identity) +
                                      ", not to " + describe(options.identity)};
   }
+  if (header.many_groups && !options.many_groups) {
+    return Error{Errc::kInvalid, path +
+                                     ": this log has format version 3, for groups that begin and "
+                                     "end; start the store that has written it"};
+  }
   const bool sound = header.claim_bytes >= kClaimHeadBytes &&
                      header.segment_bytes >= header.data_at() &&
                      header.claim_bytes % kSectorBytes == 0;
@@ -75,6 +80,7 @@ void take_claim(Segment& segment, int slot, std::uint64_t at) {
 // A claim that strayed may lie on the very records it speaks of, and is then all that is left of
 // them.
 void read_claims(Segment& segment) {
+  segment.claims.resize(2);
   for (const int slot : {0, 1}) {
     take_claim(segment, slot, segment.header.claim_at(slot));
     for (std::uint64_t at = kSectorBytes; at < segment.bytes.size(); at += kSectorBytes)
@@ -86,6 +92,27 @@ void read_claims(Segment& segment) {
         claim->next > segment.claims[static_cast<std::size_t>(*segment.newest)]->next;
     if (newer) segment.newest = slot;
   }
+}
+
+// Version 3. Without damage the first claim is about all groups, each further one continues the one
+// before it, and zeros follow.
+void read_chained_claims(Segment& segment) {
+  auto& claims = segment.claims;
+  bool intact = true;
+  for (std::uint64_t at = kSectorBytes; at < segment.bytes.size(); at += kSectorBytes) {
+    std::optional<Claim> claim = decode_claim(segment.header, 0, segment.bytes, at);
+    if (!claim) continue;
+    const RecordNumber floor = claims.empty() ? claim->next : claims.back()->next;
+    intact = intact && at == segment.claims_end && claim->floor == floor;
+    segment.claims_end = at + chained_claim_bytes(claim->groups.size(), claim->copy.size());
+    claims.push_back(std::move(claim));
+  }
+  const BytesView space = BytesView(segment.bytes).substr(0, segment.header.data_at());
+  intact = intact && !claims.empty() && segment.claims_end <= space.size();
+  if (intact && all_zeros(space.substr(segment.claims_end))) return;
+  segment.restored = true;
+  std::stable_sort(claims.begin(), claims.end(),
+                   [](const auto& a, const auto& b) { return a->next < b->next; });
 }
 
 // A place behind the claims is written once only, so what a claim copied cannot be outdated. A
@@ -165,6 +192,10 @@ void hear_witnesses(const Segment& segment, Scan& scan) {
     const auto proof = decode_proof(segment.header, BytesView(segment.bytes).substr(at));
     if (proof) scan.prove(*proof, "the proof at offset " + std::to_string(at));
   }
+  if (segment.header.many_groups) {
+    if (!segment.claims.empty()) scan.prove(segment.claims.back()->floor, "the last claim");
+    return;
+  }
   for (int slot = 0; slot < 2; ++slot) {
     const std::optional<Claim>& claim = segment.claims[static_cast<std::size_t>(slot)];
     if (!claim) continue;
@@ -190,7 +221,7 @@ Result<Segment> read_segment(Yield& yield, Disk& disk, const std::string& path, 
   Status status = read_into(yield, **file, kProofAt, bytes.first(data).subspan(kProofAt));
   if (status) status = read_into(yield, **file, data, bytes.subspan(data));
   if (!status) return status.error();
-  read_claims(segment);
+  header->many_groups ? read_chained_claims(segment) : read_claims(segment);
   restore_copies(segment);
   return segment;
 }

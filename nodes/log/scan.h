@@ -1,6 +1,5 @@
 #pragma once
 
-#include <array>
 #include <optional>
 #include <string>
 #include <vector>
@@ -20,7 +19,10 @@ namespace plumbline::log {
 struct Segment {
   SegmentHeader header;
   Bytes bytes;
-  std::array<std::optional<Claim>, 2> claims;
+  // By slot. Version 3: all that can be read, the oldest first.
+  std::vector<std::optional<Claim>> claims;
+  // Version 3: the offset after the last claim.
+  std::uint64_t claims_end = kClaimsAt;
   // Slot of the newest claim, none when neither can be read.
   std::optional<int> newest;
   // The header, or a record, was only there in its second place.

@@ -21,13 +21,13 @@ std::string reserve_path(const std::string& directory) {
 Status write_content(Yield& yield, File& file, const SegmentContent& content) {
   const SegmentHeader& header = content.header;
   const Claim claim{.next = content.next, .floor = content.next, .groups = content.groups};
-  const std::pair<std::uint64_t, Bytes> marks[] = {
+  std::vector<std::pair<std::uint64_t, Bytes>> marks = {
       {kHeaderAt[0], encode_header(header)},
       {kHeaderAt[1], encode_header(header)},
       {kProofAt, encode_proof(header, content.next)},
       {header.claim_at(0), encode_claim(header, 0, claim)},
-      {header.claim_at(1), encode_claim(header, 1, claim)},
   };
+  if (!header.many_groups) marks.emplace_back(header.claim_at(1), encode_claim(header, 1, claim));
   for (const auto& [at, bytes] : marks) {
     if (Status status = file.write(yield, at, bytes); !status) return status;
   }

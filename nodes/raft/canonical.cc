@@ -69,6 +69,7 @@ class Folder {
          {peer.probe_sent, peer.in_doubt, peer.departing, peer.promises, peer.caught_up}) {
       add(flag);
     }
+    if (peer.asleep) add(peer.asleep);
     add(peer.match);
     add(peer.next);
     add(peer.snapshot);
@@ -154,6 +155,7 @@ std::uint64_t Raft::hash() const {
   folder.add(volatile_.repaired_at);
   folder.add(volatile_.forwarded);
   folder.add(volatile_.attempt);
+  if (is_asleep()) folder.add(is_asleep());
   return folder.hash();
 }
 

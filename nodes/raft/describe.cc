@@ -16,6 +16,7 @@ std::string position(LogIndex index, Term term) {
 std::string describe_append(const Message& m) {
   std::string text = "append of term " + number(m.term.value) + " after " +
                      position(m.index, m.log_term) + ", commit " + number(m.commit.value);
+  if (m.sleep) text += ", sleep?";
   LogIndex index = m.index;
   for (const Entry& entry : m.entries) {
     index = index.next();
@@ -25,7 +26,8 @@ std::string describe_append(const Message& m) {
 }
 
 std::string describe_append_reply(const Message& m) {
-  const std::string term = " of term " + number(m.term.value) + (m.doubt ? ", in doubt" : "");
+  const std::string term = " of term " + number(m.term.value) + (m.doubt ? ", in doubt" : "") +
+                           (m.sleep ? ", asleep" : "");
   if (!m.reject) return "holds up to " + number(m.index.value) + term;
   return "refusal of " + number(m.index.value) + term + ", try " + position(m.hint, m.hint_term);
 }
@@ -174,6 +176,7 @@ std::string describe(const Raft& raft) {
   text += " of term " + number(raft.term_at(raft.last_index()).value);
   text += " (synced " + number(raft.durable_index().value);
   text += ", committed " + number(raft.commit().value) + ")";
+  if (raft.is_asleep()) text += ", asleep";
   if (raft.in_doubt()) text += ", in doubt up to " + number(raft.hard_state().doubt.until.value);
   return text;
 }

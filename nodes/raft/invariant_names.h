@@ -62,5 +62,6 @@ inline constexpr char kAppendsBeforeNext[] = "appends in flight end before next"
 inline constexpr char kAppendsOnlyReplicating[] = "appends are in flight only while replicating";
 inline constexpr char kBytesInFlight[] = "bytes in flight = sum of appends in flight";
 inline constexpr char kDoubtOnlyFollows[] = "a replica in doubt only follows";
+inline constexpr char kSleepIsIdle[] = "a sleeping replica waits for nothing";
 
 }  // namespace plumbline::raft::invariant

@@ -100,6 +100,15 @@ std::optional<Violation> check_progress(const Raft& r, const Progress& p) {
   return std::nullopt;
 }
 
+// Without a deadline, nothing that is lost would be sent again.
+bool is_idle(const Raft& r) {
+  if (r.commit() != r.last_index() || r.in_doubt()) return false;
+  if (const Leader* leader = r.leading())
+    return leader->reads.confirming.empty() && !leader->transfer.to;
+  const auto* follower = std::get_if<Follower>(&r.volatile_state().role);
+  return follower != nullptr && follower->leader && follower->reads.asked.empty();
+}
+
 std::optional<Violation> check_role(const Raft& r) {
   const RoleState& role = r.volatile_state().role;
   // Who has forgotten what it acknowledged must not decide who leads.
@@ -125,6 +134,9 @@ std::optional<Violation> check(const Raft& raft) {
   if (auto violation = check_log(raft)) return violation;
   if (auto violation = check_pending(raft.volatile_state().durability, raft.last_index())) {
     return violation;
+  }
+  if (raft.is_asleep() && !is_idle(raft)) {
+    return violated(invariant::kSleepIsIdle, raft.commit(), raft.last_index());
   }
   return check_role(raft);
 }

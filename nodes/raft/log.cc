@@ -18,6 +18,7 @@ void Log::truncate_after(LogIndex index) {
 void Log::compact(const SnapshotMeta& base) {
   PLUMB_ASSERT(matches(base.index, base.term));
   entries_.erase_front(slot(base.index.next()));
+  if (entries_.empty()) entries_ = Items();  // frees the memory of a group that was busy once
   base_ = base;
 }
 

@@ -43,6 +43,8 @@ struct Progress {
   // A learner that received, in less time than an election takes, all that there was when it began
   // to (thesis 4.2.1).
   bool caught_up = false;
+  // It has accepted the offer to sleep, and was sent nothing else since.
+  bool asleep = false;
   // Known to be on the follower's disk, and equal to the leader's log.
   LogIndex match;
   // First entry of the next append.

@@ -66,6 +66,7 @@ Raft::Raft(const Options& options, Persistent persistent, Volatile in_memory)
 
 Update Raft::step(Instant now, const Event& event, trace::Sink& sink) {
   Step s{now, sink, {}};
+  if (is_asleep()) wake_for(s, event);
   if (const auto* received = std::get_if<Receive>(&event)) {
     receive(s, received->message);
   } else if (const auto* proposal = std::get_if<Propose>(&event)) {
@@ -84,7 +85,11 @@ Update Raft::step(Instant now, const Event& event, trace::Sink& sink) {
     snapshot_failed(s, *failed);
   } else if (const auto* heartbeat = std::get_if<SendHeartbeat>(&event)) {
     Progress* const peer = leading() == nullptr ? nullptr : as_leader()->find(heartbeat->to);
-    if (peer != nullptr) send_append(s, *peer, Entries());
+    if (peer != nullptr && !is_asleep()) send_append(s, *peer, Entries());
+  } else if (const auto* sleep = std::get_if<Sleep>(&event)) {
+    offer_sleep(s, *sleep);
+  } else if (const auto* woken = std::get_if<Wake>(&event)) {
+    wake(s, *woken, /*wakes_leader=*/true);
   } else if (now >= next_deadline()) {
     leading() != nullptr ? lead_on(s) : wait_on(s);
   }
@@ -92,6 +97,7 @@ Update Raft::step(Instant now, const Event& event, trace::Sink& sink) {
 }
 
 Instant Raft::next_deadline() const {
+  if (is_asleep()) return Instant::never();
   if (const Leader* leader = leading()) {
     if (leader->peers.empty()) return Instant::never();
     const Instant next = std::min(leader->heartbeat_at, leader->check_quorum_at);

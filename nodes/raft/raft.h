@@ -70,6 +70,7 @@ class Raft {
     std::uint64_t forwarded = 0;
     // Elections that this replica has called since its term began; names its time-outs.
     std::uint64_t attempt = 0;
+    bool asleep = false;
 
     friend bool operator==(const Volatile&, const Volatile&) = default;
   };
@@ -124,6 +125,10 @@ class Raft {
   // A leader: whether the voters that answer, and are not in doubt, can elect another of them, with
   // its own vote or without it.
   bool others_can_lead(bool with_own_vote) const;
+  bool is_asleep() const { return volatile_.asleep; }
+  // It leads, nothing is in progress, and the members that are not absent are a quorum and have the
+  // whole log.
+  bool may_sleep(const Voters& absent) const;
 
   // Of two replicas of one group with the same options: whether they will behave alike, up to the
   // numbers of their tickets.
@@ -137,6 +142,7 @@ class Raft {
     Instant now;
     trace::Sink& sink;
     Update update;
+    bool offers_sleep = false;
   };
 
   // receive.cc: validates, then hands to the handler of its kind.
@@ -202,6 +208,11 @@ class Raft {
   void lead_on(Step& s);
   void heartbeat(Step& s);
   bool still_has_a_quorum(Step& s);
+  // sleep.cc
+  void offer_sleep(Step& s, const Sleep& sleep);
+  void accept_sleep(Step& s, const Message& m);
+  void wake_for(Step& s, const Event& event);
+  void wake(Step& s, const Wake& wake, bool wakes_leader);
 
   // commit_rule.cc
   void maybe_commit(Step& s);

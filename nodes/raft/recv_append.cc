@@ -67,6 +67,7 @@ void Raft::receive_append(Step& s, const Message& m) {
   advance_commit(s, std::min(m.commit, verified));
   note_repair(m, verified);
   settle_doubt(s);
+  if (m.sleep) accept_sleep(s, m);
   acknowledge_append(s, m, verified);
 }
 
@@ -117,6 +118,7 @@ void Raft::acknowledge_append(Step& s, const Message& m, LogIndex verified) {
   reply.round = m.round;
   reply.doubt = in_doubt();
   reply.promise = promise();
+  reply.sleep = is_asleep();
   // A heartbeat asks who still follows, so its answer does not wait for a disk: it promises no more
   // than what is there.
   reply.index = m.entries.empty() ? std::min(verified, durable_index()) : verified;

@@ -23,6 +23,8 @@ void Raft::receive_append_reply(Step& s, const Message& m) {
   adopt_later_term(s, m);
   Leader* leader = as_leader();
   if (leader == nullptr || m.term != term()) return;
+  // Only a further agreement to sleep has not woken this leader.
+  if (is_asleep()) return;
   Progress* peer = leader->find(m.from);
   if (peer == nullptr) return;
   if (m.round > peer->round || m.index > last_index()) {
@@ -32,6 +34,7 @@ void Raft::receive_append_reply(Step& s, const Message& m) {
   // Refused or not, it says that this replica still led when the message of that round arrived.
   peer->acked_round = std::max(peer->acked_round, m.round);
   peer->in_doubt = m.doubt;
+  peer->asleep = m.sleep && m.index == last_index();
   confirm_lease();
   m.reject ? follower_refused(s, *peer, m) : follower_accepted(s, *peer, m);
   confirm_reads(s);

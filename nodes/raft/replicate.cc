@@ -78,6 +78,8 @@ void Raft::send_append(Step& s, Progress& peer, Entries entries) {
   append.log_term = append.index ? term_at(append.index) : Term();
   append.commit = commit();
   append.round = ++peer.round;
+  append.sleep = s.offers_sleep;
+  peer.asleep = peer.asleep && append.sleep;
   append.entries = std::move(entries);
   send(s, std::move(append), Ticket());
 }

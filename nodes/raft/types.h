@@ -157,6 +157,8 @@ struct Message {
   Duration promise;
   // kVote: the leader itself wants this election, so nobody defends it.
   bool transfer = false;
+  // kAppend: the leader offers to let the group sleep. kAppendReply: its sender sleeps now.
+  bool sleep = false;
   // Rejected appends: the follower's best guess of where the logs may agree, and its term there
   // (thesis 3.5). kSnapshot: the entry that its configuration comes from.
   LogIndex hint;
@@ -281,9 +283,22 @@ struct SnapshotTaken {
 struct SnapshotFailed {
   ReplicaId to;
 };
+// In place of DeadlineReached, if Raft::may_sleep(absent): the leader's heartbeats offer sleep.
+// Once all followers have agreed, the leader sleeps too. A sleeping replica has no deadline, so its
+// shell must watch the other nodes (sleep.cc).
+struct Sleep {
+  Voters absent;  // members on silent nodes; the leader does not wait for them
+};
+// Ends the sleep. A replica that does not lead restarts its election timer, also if it was awake.
+struct Wake {
+  Duration leader_silent_for = {};
+  // Stands for election at once, unless it hears a leader.
+  bool first = false;
+};
 
-using Event = std::variant<Receive, Propose, ReadRequest, Synced, DeadlineReached, ChangeMembers,
-                           TransferLeadership, SnapshotTaken, SnapshotFailed, SendHeartbeat>;
+using Event =
+    std::variant<Receive, Propose, ReadRequest, Synced, DeadlineReached, ChangeMembers,
+                 TransferLeadership, SnapshotTaken, SnapshotFailed, SendHeartbeat, Sleep, Wake>;
 
 struct Options {
   ReplicaId self;

@@ -85,13 +85,18 @@ Status Group::apply_batch(Yield& yield) {
     if (!applied) return applied.error();
     at_once ? publish(*applied) : batch.push_back(std::move(*applied));
   }
+  Status ended = end_batch(yield, last);
+  for (std::size_t i = 0; ended && i < batch.size(); ++i) publish(batch[i]);
+  return ended;
+}
+
+Status Group::end_batch(Yield& yield, LogIndex last) {
   Status ended = machine_->end_batch(yield, last);
   while (!ended && ended.error().code == Errc::kNoSpace) {
     log_.want_space();
     world_.tasks.sleep_until(yield, world_.clock.now() + kEndAgainEvery);
     ended = machine_->end_batch(yield, last);
   }
-  for (std::size_t i = 0; ended && i < batch.size(); ++i) publish(batch[i]);
   return ended;
 }
 
@@ -133,7 +138,7 @@ Result<std::shared_ptr<machine::Machine>> Group::state_of(Yield& yield, log::Sna
 
 // The log begins after entries that were not applied here: a leader has sent a snapshot of them.
 // False when this node is to stop.
-bool Group::continue_from_snapshot(Yield& yield) {
+bool Group::replace_machine(Yield& yield) {
   const raft::SnapshotMeta wanted = core_->snapshot();
   auto machine = state_of(yield, {wanted.index, wanted.term});
   if (core_->snapshot() != wanted) {
@@ -156,6 +161,14 @@ bool Group::continue_from_snapshot(Yield& yield) {
                     machine_->digest());
   // The answers to commands before that entry are not known here.
   abandon_proposals();
+  return true;
+}
+
+// The same, and removes older snapshots.
+bool Group::continue_from_snapshot(Yield& yield) {
+  const raft::SnapshotMeta wanted = core_->snapshot();
+  if (!replace_machine(yield)) return false;
+  if (applied_ != wanted.index) return true;
   const log::SnapshotId kept{wanted.index, wanted.term};
   const auto removed = snapshots_.store.remove_older(yield, kept, wanted.index);
   if (removed) return true;

@@ -28,6 +28,7 @@ void to_wire(GroupId group, const raft::Message& message, wire::RaftMessage& out
   out.set_doubt(message.doubt);
   out.set_promise_ns(message.promise.ns);
   out.set_transfer(message.transfer);
+  out.set_sleep(message.sleep);
   out.set_hint(message.hint.value);
   out.set_hint_term(message.hint_term.value);
   for (const raft::Entry& entry : message.entries) {
@@ -64,6 +65,7 @@ bool message_from_wire(wire::RaftMessage& in, raft::Message& message) {
   message.doubt = in.doubt();
   message.promise = Duration{in.promise_ns()};
   message.transfer = in.transfer();
+  message.sleep = in.sleep();
   message.hint = LogIndex(in.hint());
   message.hint_term = Term(in.hint_term());
   return entries_from_wire(in, message);
@@ -145,6 +147,7 @@ std::optional<PeerMessage> kind_from_wire(wire::PeerMessage& in) {
     case wire::PeerMessage::kRaft: return raft_from_wire(*in.mutable_raft());
     case wire::PeerMessage::kChunk: return chunk_from_wire(*in.mutable_chunk());
     case wire::PeerMessage::kAck: return ack_from_wire(in.ack());
+    case wire::PeerMessage::kHeartbeat:
     case wire::PeerMessage::KIND_NOT_SET: break;
   }
   return std::nullopt;
@@ -152,9 +155,11 @@ std::optional<PeerMessage> kind_from_wire(wire::PeerMessage& in) {
 
 }  // namespace
 
-Bytes encode(GroupId group, const raft::Message& message, raft::GroupIdentity identity) {
+Bytes encode(GroupId group, const raft::Message& message, raft::GroupIdentity identity,
+             std::uint64_t life) {
   wire::PeerMessage out;
   out.set_group_identity(identity.value);
+  if (message.sleep) out.set_life(life);
   to_wire(group, message, *out.mutable_raft());
   return out.SerializeAsString();
 }
@@ -199,6 +204,7 @@ std::optional<PeerMessage> decode_peer(BytesView bytes) {
   wire::PeerMessage in;
   if (!in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return std::nullopt;
   std::optional<PeerMessage> message = kind_from_wire(in);
+  if (message) message->life = in.life();
   if (message && in.has_group_identity()) {
     message->identity = raft::GroupIdentity(in.group_identity());
   }

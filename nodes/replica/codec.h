@@ -29,10 +29,13 @@ struct PeerMessage {
   // Of the sender's group; zero: the sender does not know it yet. Nothing: release 496d5ff sent
   // this.
   std::optional<raft::GroupIdentity> identity = {};
+  // With an offer to sleep: the start of the node that has made it (neighbours.h).
+  std::uint64_t life = 0;
 };
 
 // `identity`: of the group; zero while it is not known.
-Bytes encode(GroupId group, const raft::Message& message, raft::GroupIdentity identity = {});
+Bytes encode(GroupId group, const raft::Message& message, raft::GroupIdentity identity = {},
+             std::uint64_t life = 0);
 Bytes encode(GroupId group, const SnapshotChunk& chunk, raft::GroupIdentity identity = {});
 Bytes encode(GroupId group, const SnapshotAck& ack, raft::GroupIdentity identity = {});
 // A chunk that is handed out has passed its checksum and lies within its content; it brings a

@@ -40,15 +40,7 @@ Group::Group(World& world, NodeLog& log, Deadlines& deadlines, ReplicaOptions op
 
 bool Group::recover(Yield& yield, const GroupLog& found, const std::vector<log::Damage>& damages,
                     bool log_is_empty) {
-  Status opened = machine_->open(yield);
-  while (!opened && opened.error().code == Errc::kNoSpace) {
-    log_.wait_to_begin(yield);
-    opened = machine_->open(yield);
-  }
-  if (!opened) {
-    machine_failed("cannot recover the state machine: ", opened.error(), found.configuration());
-    return false;
-  }
+  if (!open_machine(yield, found)) return false;
   if (found.empty()) return begin_with_nothing(yield, log_is_empty);
   // A log in memory is found empty, so there is a disk.
   if (const Status made = open_snapshots(yield); !made) return halt_on("snapshots", made);
@@ -58,6 +50,24 @@ bool Group::recover(Yield& yield, const GroupLog& found, const std::vector<log::
     found_group();
     return true;
   }
+  return continue_from(yield, found, damages);
+}
+
+bool Group::open_machine(Yield& yield, const GroupLog& found) {
+  Status opened = machine_->open(yield);
+  while (!opened && opened.error().code == Errc::kNoSpace) {
+    log_.wait_to_begin(yield);
+    opened = machine_->open(yield);
+  }
+  if (!opened) {
+    machine_failed("cannot recover the state machine: ", opened.error(), found.configuration());
+    return false;
+  }
+  return true;
+}
+
+bool Group::continue_from(Yield& yield, const GroupLog& found,
+                          const std::vector<log::Damage>& damages) {
   auto loaded =
       open_group(yield, snapshots_.store, found, damages, machine_, options_.make_machine);
   if (!loaded) return halt_on("the state", loaded.error());
@@ -153,8 +163,8 @@ raft::Configuration Group::first_configuration() const {
 // As one of its first members.
 void Group::found_group() {
   recovered_ = raft::Raft::bootstrap(first_configuration());
-  log_.append(record_of(options_.group, recovered_->hard_state));
-  log_.append(record_of(options_.group, LogIndex(1), recovered_->entries.front()));
+  append(record_of(options_.group, recovered_->hard_state));
+  append(record_of(options_.group, LogIndex(1), recovered_->entries.front()));
 }
 
 void Group::write_recovered(const RecoveredGroup& group) {
@@ -164,10 +174,10 @@ void Group::write_recovered(const RecoveredGroup& group) {
   }
   if (group.core.hard_state.doubt) tell_damage(group);
   if (!group.write_hard_state) return;
-  log_.append(record_of(options_.group, group.core.hard_state));
+  append(record_of(options_.group, group.core.hard_state));
   if (group.restart_log) {
     world_.trace.reached(kRestarted);
-    log_.append(record_of(options_.group, group.core.base, /*keep_tail=*/false, identity_.origin));
+    append(record_of(options_.group, group.core.base, /*keep_tail=*/false, identity_.origin));
   }
 }
 
@@ -195,18 +205,30 @@ void Group::tell_repair() {
 }
 
 void Group::start() {
+  start_core();
+  if (!log_.is_on_disk()) return;
+  snapshots_.outbox =
+      std::make_unique<SnapshotOutbox>(world_, options_.snapshot_send, outbox_ports());
+  snapshots_.inbox =
+      std::make_unique<SnapshotInbox>(world_, snapshots_.store, options_.self, inbox_ports());
+}
+
+void Group::start_core() {
   const raft::Raft::Recovered& recovered = *recovered_;
   world_.trace.emit(kRecovered, recovered.hard_state.term.value, recovered.entries.size(),
                     recovered.hard_state.commit.value, recovered.base.index.value);
   raft::Options tuning = options_.raft;
   tuning.self = options_.self;
-  tuning.timeout_seed = world_.random.bits(Key("raft.timeout_seed").with(options_.group));
-  tuning.new_identity =
-      raft::GroupIdentity(world_.random.bits(Key("replica.identity").with(options_.group)));
+  // A hosted group may return as another replica while the node runs.
+  const auto draw = [this](const Key& purpose) {
+    const Key key = purpose.with(options_.group);
+    return world_.random.bits(options_.log.many_groups ? key.with(options_.self) : key);
+  };
+  tuning.timeout_seed = draw(Key("raft.timeout_seed"));
+  tuning.new_identity = raft::GroupIdentity(draw(Key("replica.identity")));
   tuning.preferred = !options_.members.empty() && options_.members.front().replica == options_.self;
   core_.emplace(tuning, std::move(*recovered_), world_.clock.now());
   recovered_.reset();
-  if (log_.is_on_disk()) start_transfers();
 }
 
 void Group::start_applying() {
@@ -224,8 +246,12 @@ void Group::start_snapshots() {
 
 // ---- the core ----
 
+raft::Update Group::step(const raft::Event& event) {
+  return core_->step(world_.clock.now(), event, world_.trace);
+}
+
 void Group::drive(const raft::Event& event) {
-  raft::Update update = core_->step(world_.clock.now(), event, world_.trace);
+  raft::Update update = step(event);
   carry_out(update);
   if (leading_ && !identity_.origin.identity) propose_identity();
 }
@@ -304,13 +330,13 @@ void Group::carry_out(raft::Update& update) {
 }
 
 void Group::write_down(const raft::Persist& persist) {
-  if (persist.hard_state) log_.append(record_of(options_.group, *persist.hard_state));
+  if (persist.hard_state) append(record_of(options_.group, *persist.hard_state));
   if (persist.base) {
-    log_.append(record_of(options_.group, *persist.base, persist.keep_tail, identity_.origin));
+    append(record_of(options_.group, *persist.base, persist.keep_tail, identity_.origin));
   }
   LogIndex index = persist.first;
   for (const raft::Entry& entry : persist.entries) {
-    log_.append(record_of(options_.group, index, entry));
+    append(record_of(options_.group, index, entry));
     index = index.next();
   }
   written_ = persist.ticket;
@@ -340,10 +366,14 @@ void Group::deadline_reached() {
 void Group::send(const raft::Message& message) {
   // The state that it stands for goes with it, and takes its time.
   if (message.kind == raft::MessageKind::kSnapshot) return snapshots_.outbox->start(message);
+  transmit(message);
+}
+
+void Group::transmit(const raft::Message& message, std::uint64_t life) {
   const std::optional<NodeId> to = node_of(message.to);
   if (!to) return;
   world_.transport.send(*to, {name_of(message.kind), message.term.value, message.index.value},
-                        encode(options_.group, message, identity_.origin.identity));
+                        encode(options_.group, message, identity_.origin.identity, life));
 }
 
 void Group::send(const SnapshotChunk& chunk) {

@@ -35,9 +35,12 @@ namespace plumbline::replica {
 // step's Update says in the one order that is safe: a message that promises something waits for the
 // ticket of what it promises (docs/ARCHITECTURE.md). Applying, taking snapshots and sending them
 // run in fibers of their own, so none of them holds up another or the core.
+//
+// HostedGroup overrides the virtual functions, for groups that share fibers and a storage engine.
 class Group {
  public:
   Group(World& world, NodeLog& log, Deadlines& deadlines, ReplicaOptions options);
+  virtual ~Group() = default;
 
   // On the node's disk.
   static std::string snapshot_directory(GroupId group);
@@ -73,6 +76,10 @@ class Group {
     machine_failed("cannot read from the state machine: ", error, core_->configuration());
   }
   LogIndex applied() const { return applied_; }
+  // The last entry that the files of the machine hold durably. None: the state is in memory.
+  virtual std::optional<LogIndex> saved() const { return machine_->durable(); }
+  // Zero: not known. REQUIRES: core() is not null.
+  NodeId leader_node() const { return node_of(core_->leader()).value_or(NodeId()); }
   // Zero: not known yet.
   raft::GroupIdentity identity() const { return identity_.origin.identity; }
   const ReplicaOptions& options() const { return options_; }
@@ -112,7 +119,7 @@ class Group {
   // All entries that it has accepted are durable.
   bool has_flushed() const { return core_->durable_index() == core_->last_index(); }
 
- private:
+ protected:
   // Election time-outs between two attempts to hand over leadership because of this node's disk.
   static constexpr int kMakeWayEvery = 10;
 
@@ -214,13 +221,17 @@ class Group {
   };
 
   // recovery, in group.cc
+  bool open_machine(Yield& yield, const GroupLog& found);
+  bool continue_from(Yield& yield, const GroupLog& found, const std::vector<log::Damage>& damages);
+  void start_core();
   bool begin_with_nothing(Yield& yield, bool log_is_empty);
   raft::Configuration first_configuration() const;
   void found_group();
   void write_recovered(const RecoveredGroup& group);
   Status open_snapshots(Yield& yield);
   bool halt_on(const char* what, const Status& failed);
-  void machine_failed(const char* what, const Error& error, const raft::Configuration& members);
+  virtual void machine_failed(const char* what, const Error& error,
+                              const raft::Configuration& members);
   void tell_damage(const RecoveredGroup& group);
   void tell_repair();
   void notice(std::string what, Notice::Level level = Notice::Level::kWarning) const {
@@ -229,15 +240,17 @@ class Group {
 
   // The core. None of these suspends.
   void drive(const raft::Event& event);
+  virtual raft::Update step(const raft::Event& event);
+  virtual void append(const log::Record& record) { log_.append(record); }
   bool is_from(NodeId from, ReplicaId replica);
-  void carry_out(raft::Update& update);
+  virtual void carry_out(raft::Update& update);
   void write_down(const raft::Persist& persist);
-  void send(const raft::Message& message);
+  virtual void send(const raft::Message& message);
+  void transmit(const raft::Message& message, std::uint64_t life = 0);
   void send(const SnapshotChunk& chunk);
   void send(const SnapshotAck& ack);
-  void set_deadline() { deadlines_.set(options_.group, core_->next_deadline()); }
+  virtual void set_deadline() { deadlines_.set(options_.group, core_->next_deadline()); }
   std::optional<NodeId> node_of(ReplicaId replica) const;
-  NodeId leader_node() const { return node_of(core_->leader()).value_or(NodeId()); }
 
   // identity.cc
   void refuse(NodeId from, ReplicaId sender, const PeerMessage& message, Kinship kinship);
@@ -252,21 +265,24 @@ class Group {
   void apply_loop(Yield& yield);
   std::vector<Blob> next_commands() const;
   Status apply_batch(Yield& yield);
+  Status end_batch(Yield& yield, LogIndex last);
   Result<Applied> apply(Yield& yield, LogIndex index);
   void publish(const Applied& applied);
   bool continue_from_snapshot(Yield& yield);
+  bool replace_machine(Yield& yield);
   Result<std::shared_ptr<machine::Machine>> state_of(Yield& yield, log::SnapshotId id);
 
   // snapshots.cc
   void snapshot_loop(Yield& yield);
   bool snapshot_is_due() const;
-  bool log_is_long() const;
+  virtual bool log_is_long() const;
   Status take_snapshot(Yield& yield);
   Result<bool> write_file(Yield& yield, Taken& taken);
   Status write_chunks(Yield& yield, const Taken& taken, log::SnapshotWriter& file);
   Result<bool> keep_checkpoint(Yield& yield, Taken& taken);
   Result<SnapshotSource> open_snapshot(Yield& yield, log::SnapshotId id);
-  void start_transfers();
+  SnapshotOutbox::Ports outbox_ports();
+  SnapshotInbox::Ports inbox_ports();
 
   // requests.cc
   void admit(Proposal proposal, std::vector<Proposal>& admitted);
@@ -287,7 +303,7 @@ class Group {
   void forget_departed(const raft::Configuration& committed);
   void abandon_changes();
   void answer_transfers();
-  void tell_leader();
+  virtual void tell_leader();
 
   World& world_;
   NodeLog& log_;
@@ -300,6 +316,7 @@ class Group {
   std::shared_ptr<machine::Machine> machine_;
   LogIndex applied_;
   bool discards_machine_ = false;
+  std::uint32_t reads_in_machine_ = 0;  // that it has not answered yet
   // How often a leader's snapshot has replaced the machine.
   std::uint64_t replacements_ = 0;
   // Held while commands are applied, and while a capture begins.

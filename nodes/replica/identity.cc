@@ -88,7 +88,7 @@ void Group::write_identity() {
   if (!base.index) base.configuration = core_->configuration();
   if (base.configuration.voters.empty()) return;
   identity_.stage = Identity::Stage::kWritten;
-  log_.append(record_of(options_.group, base, /*keep_tail=*/true, identity_.origin));
+  append(record_of(options_.group, base, /*keep_tail=*/true, identity_.origin));
   log_.sync();
 }
 
@@ -105,7 +105,7 @@ void Group::propose_identity() {
   if (!core_->identity_in_log()) {
     raft::Propose propose;
     propose.entries.push_back(raft::make_identity_entry(core_->options().new_identity));
-    raft::Update update = core_->step(world_.clock.now(), propose, world_.trace);
+    raft::Update update = step(propose);
     if (!update.accepted) return;
     carry_out(update);
   }

@@ -24,7 +24,7 @@ const char* name_of(raft::Progress::Pace pace) {
 void Group::change_members(const raft::ChangeMembers& change, Done done) {
   if (!core_) return done(not_leader());
   if (log_.is_full() && core_->role() == raft::Role::kLeader) return done(no_space());
-  raft::Update update = core_->step(world_.clock.now(), change, world_.trace);
+  raft::Update update = step(change);
   if (update.accepted) {
     requests_.changes.push_back({.index = update.accepted, .done = std::move(done)});
   } else {
@@ -73,7 +73,7 @@ void Group::abandon_changes() {
 
 void Group::transfer_leadership(ReplicaId to, Done done) {
   if (!core_) return done(not_leader());
-  raft::Update update = core_->step(world_.clock.now(), raft::TransferLeadership{to}, world_.trace);
+  raft::Update update = step(raft::TransferLeadership{to});
   if (update.refusal == raft::Refusal::kNone) {
     requests_.transfers.push_back(std::move(done));
   } else {

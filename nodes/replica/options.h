@@ -74,6 +74,12 @@ struct ReplicaOptions {
   // OVERLOADED; a follower accepts what its leader sends. REQUIRES: at least sixteen times
   // log.segment_bytes.
   std::uint64_t log_bytes_max = 0;
+  // Node: the log entries of all hosted groups in memory. Above half of this, leaders keep no
+  // entries for followers that lag. Above it, a group accepts a command only if it has applied its
+  // log. With hosted groups this is the limit that refuses commands, and log_bytes_max is not.
+  std::uint64_t entry_bytes_max = 128 << 20;
+  // Node: the fibers that apply the entries of all hosted groups.
+  std::uint32_t appliers = 1;
   SnapshotSendOptions snapshot_send;
   // Node: called with what an operator must know without asking, as the rest of a sentence about
   // this node: what its disk has lost and when that is repaired; that it takes no writes, and when

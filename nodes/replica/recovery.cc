@@ -60,6 +60,8 @@ void GroupLog::take(const log::Record& record) {
                      .voted_for = record.voted_for,
                      .commit = record.commit,
                      .doubt = {record.doubt_until, record.doubt_term}};
+      replica_ = record.replica;
+      ended_ = record.ended;
       return;
     case log::RecordKind::kBase: {
       const auto base = decode_stored_base(record.payload.view());
@@ -98,6 +100,13 @@ std::optional<Term> GroupLog::term_at(LogIndex index) const {
   if (index == base_.index) return base_.term;
   if (index < base_.index || index > last_index()) return std::nullopt;
   return entries_[index.value - base_.index.value - 1].term;
+}
+
+std::vector<log::Damage> damages_of(GroupId group, const std::vector<log::Damage>& all) {
+  std::vector<log::Damage> own;
+  std::copy_if(all.begin(), all.end(), std::back_inserter(own),
+               [group](const log::Damage& damage) { return damage.group == group; });
+  return own;
 }
 
 std::optional<raft::SnapshotMeta> meta_of(const log::SnapshotHeader& header) {

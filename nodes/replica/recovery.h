@@ -27,6 +27,9 @@ class GroupLog {
   const raft::HardState& hard_state() const { return hard_state_; }
   const raft::SnapshotMeta& base() const { return base_; }
   const GroupOrigin& origin() const { return origin_; }
+  // Of a hosted group: the member on this node, and whether it has ended.
+  ReplicaId replica() const { return replica_; }
+  bool has_ended() const { return ended_; }
   // From behind the base.
   const std::vector<raft::Entry>& entries() const { return entries_; }
   LogIndex last_index() const { return base_.index.plus(entries_.size()); }
@@ -41,11 +44,15 @@ class GroupLog {
   GroupId group_;
   bool found_ = false;
   bool foreign_ = false;
+  bool ended_ = false;
+  ReplicaId replica_;
   raft::HardState hard_state_;
   raft::SnapshotMeta base_;
   GroupOrigin origin_;
   std::vector<raft::Entry> entries_;
 };
+
+std::vector<log::Damage> damages_of(GroupId group, const std::vector<log::Damage>& all);
 
 // A snapshot's header, as the core has it.
 std::optional<raft::SnapshotMeta> meta_of(const log::SnapshotHeader& header);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "nodes/replica/codec.h"
+#include "nodes/replica/hosted_groups.h"
 
 namespace plumbline::replica {
 namespace {
@@ -42,21 +43,26 @@ ReplicaOptions on_one_node(ReplicaOptions options, const ReplicaOptions& first) 
   return options;
 }
 
-std::vector<log::Damage> damages_of(GroupId group, const std::vector<log::Damage>& all) {
-  std::vector<log::Damage> own;
-  std::copy_if(all.begin(), all.end(), std::back_inserter(own),
-               [group](const log::Damage& damage) { return damage.group == group; });
-  return own;
+log::Options with_format(log::Options options, const GroupHost* host) {
+  options.many_groups = options.many_groups || host != nullptr;
+  return options;
 }
 
 }  // namespace
 
 Replica::Replica(World& world, ReplicaOptions options) : Replica(world, only(std::move(options))) {}
 
-Replica::Replica(World& world, std::vector<ReplicaOptions> groups)
+Replica::Replica(World& world, std::vector<ReplicaOptions> groups, GroupHost* host)
     : world_(world),
-      log_(world, groups.at(0).log, groups.at(0).notice, log_ports()),
+      log_(world, with_format(groups.at(0).log, host), groups.at(0).notice, log_ports()),
       deadlines_(world, [this](GroupId group) { groups_.at(group)->deadline_reached(); }) {
+  if (host != nullptr) {
+    ReplicaOptions& node = groups.front();
+    node.log = with_format(node.log, host);
+    hosted_ = std::make_unique<HostedGroups>(world_, log_, *host, node);
+    // A fixed group must not refuse commands because hosted ones need a long log.
+    node.log_bytes_max = 0;
+  }
   const ReplicaOptions first = groups.front();
   for (ReplicaOptions& options : groups) {
     const GroupId id = options.group;
@@ -76,47 +82,56 @@ NodeLog::Ports Replica::log_ports() {
   NodeLog::Ports ports;
   ports.flush_begins = [this] {
     for (const auto& [id, group] : groups_) group->flush_begins();
+    if (hosted_) hosted_->flush_begins();
   };
   ports.flushed = [this] {
     for (const auto& [id, group] : groups_) group->flushed();
-    if (groups_.size() > 1) free_oldest_segment();
+    if (hosted_) hosted_->flushed();
+    const bool has_grown =
+        std::exchange(segments_seen_, log_.segments_created()) != log_.segments_created();
+    if (hosted_ ? has_grown : groups_.size() > 1) free_oldest_segment();
   };
   ports.snapshot_bytes = [this] {
-    std::uint64_t bytes = 0;
+    std::uint64_t bytes = hosted_ ? hosted_->reserve_bytes() : 0;
     for (const auto& [id, group] : groups_) bytes += group->snapshot_bytes();
     return bytes;
   };
   ports.shorten = [this] {
     for (const auto& [id, group] : groups_) group->shorten_log();
+    if (hosted_) hosted_->shorten_log();
   };
   ports.is_shortening = [this] {
+    if (hosted_ && hosted_->is_shortening()) return true;
     return std::any_of(groups_.begin(), groups_.end(),
                        [](const auto& one) { return one.second->is_shortening(); });
   };
   ports.stays_full = [this] {
     for (const auto& [id, group] : groups_) group->disk_stays_full();
+    if (hosted_) hosted_->disk_stays_full();
   };
   return ports;
 }
 
 Group* Replica::group(GroupId id) {
   const auto found = groups_.find(id);
-  return found == groups_.end() ? nullptr : found->second.get();
+  if (found != groups_.end()) return found->second.get();
+  return hosted_ ? hosted_->group(id) : nullptr;
 }
 
 const Group* Replica::group(GroupId id) const {
   const auto found = groups_.find(id);
-  return found == groups_.end() ? nullptr : found->second.get();
+  if (found != groups_.end()) return found->second.get();
+  return hosted_ ? hosted_->group(id) : nullptr;
 }
 
 std::string Replica::describe() const {
-  if (groups_.size() == 1) return first_->describe();
+  if (groups_.size() == 1 && !hosted_) return first_->describe();
   std::string text;
   for (const auto& [id, group] : groups_) {
     text += (text.empty() ? "group " : "; group ") + std::to_string(id.value) + ": ";
     text += group->describe();
   }
-  return text;
+  return hosted_ ? text + hosted_->describe() : text;
 }
 
 void Replica::recover(Yield& yield) {
@@ -149,13 +164,14 @@ bool Replica::recover_groups(Yield& yield) {
     if (log.is_foreign()) {
       return halt("the log was written by another version of the program; start that version");
     }
-    if (groups_.count(id) != 0) continue;
+    if (groups_.count(id) != 0 || (hosted_ && log.replica())) continue;
     return halt("the log has entries of group " + std::to_string(id.value) +
                 ", but this node was started without it; start it with all of its groups");
   }
   if (const Status renamed = rename_old_directory(yield); !renamed) {
     return halt("cannot rename the directory of the snapshots: " + renamed.error().message());
   }
+  if (hosted_ && !hosted_->recover(yield, found, opened->damages)) return false;
   for (const auto& [id, group] : groups_) {
     if (!group->recover(yield, found.at(id), damages_of(id, opened->damages), is_empty))
       return false;
@@ -182,10 +198,17 @@ void Replica::start() {
   for (const auto& [id, group] : groups_) group->start_applying();
   clients_->start();
   for (const auto& [id, group] : groups_) group->start_snapshots();
+  if (hosted_) hosted_->start();
 }
 
 void Replica::receive(NodeId from, BytesView payload) {
   std::optional<PeerMessage> got = decode_peer(payload);
+  if (hosted_ && !(got && groups_.contains(got->group))) {
+    const bool taken =
+        got ? hosted_->receive(from, std::move(*got)) : hosted_->receive(from, payload);
+    if (!taken) world_.trace.emit(kForeignMessage, from.value);
+    return;
+  }
   Group* const to = got ? group(got->group) : nullptr;
   if (to == nullptr || !to->receive(from, std::move(*got))) {
     world_.trace.emit(kForeignMessage, from.value);
@@ -195,6 +218,7 @@ void Replica::receive(NodeId from, BytesView payload) {
 // A group that writes little would otherwise keep all segments since its last entries.
 void Replica::free_oldest_segment() {
   for (const GroupId id : log_.groups_in_oldest_segment()) {
+    if (!groups_.contains(id)) continue;
     Group& group = *groups_.at(id);
     if (log_.bytes() >= group.shared_log_bytes_max()) group.leave_oldest_segment();
   }
@@ -207,15 +231,21 @@ void Replica::wind_down(UniqueFunction<void()> done) {
     return result;
   };
   world_.tasks.spawn("wind down", [this, all, done = std::move(done)](Yield& yield) mutable {
-    const auto wait = [&](Duration limit, const auto& is_done) {
+    const auto wait = [&](Duration limit, const auto& is_done, const auto& is_done_for_hosted) {
       const Instant end = world_.clock.now() + limit;
-      while (world_.clock.now() < end && !all(is_done)) {
+      while (world_.clock.now() < end) {
+        const bool hosted_are_done = !hosted_ || ((*hosted_).*is_done_for_hosted)();
+        if (all(is_done) && hosted_are_done) return;
         world_.tasks.sleep_until(yield, world_.clock.now() + kPoll);
       }
     };
-    wait(kHandOverLimit, [](Group& group) { return group.hand_over(); });
-    wait(kSaveLimit, [](Group& group) { return group.save_machine(); });
-    wait(kFlushLimit, [](Group& group) { return group.has_flushed(); });
+    wait(
+        kHandOverLimit, [](Group& group) { return group.hand_over(); }, &HostedGroups::hand_over);
+    wait(
+        kSaveLimit, [](Group& group) { return group.save_machine(); },
+        &HostedGroups::save_machines);
+    wait(
+        kFlushLimit, [](Group& group) { return group.has_flushed(); }, &HostedGroups::has_flushed);
     done();
   });
 }

@@ -17,6 +17,9 @@
 
 namespace plumbline::replica {
 
+class GroupHost;
+class HostedGroups;
+
 // A node of a replicated store: a member of one Raft group, or of several. The groups share its
 // log, its messages to other nodes, its timer and its port for clients.
 //
@@ -27,12 +30,17 @@ class Replica : public Node {
  public:
   Replica(World& world, ReplicaOptions options);
   // One for each group, all different. Options that belong to the node are taken from the first.
-  Replica(World& world, std::vector<ReplicaOptions> groups);
+  // These groups are fixed. With a host, further ones can begin and end (hosted_groups.h); the
+  // constructor and the destructor do not call the host.
+  Replica(World& world, std::vector<ReplicaOptions> groups, GroupHost* host = nullptr);
   ~Replica() override;
 
-  // Nothing when the node has no such group.
+  // Nothing when the node has no such group. A hosted group may be gone after each suspension.
   Group* group(GroupId id);
   const Group* group(GroupId id) const;
+  // Null without a host.
+  HostedGroups* hosted() { return hosted_.get(); }
+  const HostedGroups* hosted() const { return hosted_.get(); }
 
   // The first group.
   const raft::Raft* core() const { return first_->core(); }
@@ -70,6 +78,8 @@ class Replica : public Node {
   Deadlines deadlines_;
   std::map<GroupId, std::unique_ptr<Group>> groups_;
   Group* first_ = nullptr;
+  std::unique_ptr<HostedGroups> hosted_;
+  std::uint64_t segments_seen_ = 0;  // that the log had created at the last flush
   std::unique_ptr<ClientPort> clients_;
 };
 

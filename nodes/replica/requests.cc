@@ -90,7 +90,7 @@ void Group::propose(std::vector<Proposal> commands) {
     propose.entries.push_back(
         {.term = {}, .kind = raft::EntryKind::kCommand, .payload = std::move(proposal.command)});
   }
-  raft::Update update = core_->step(world_.clock.now(), propose, world_.trace);
+  raft::Update update = step(propose);
   LogIndex index = update.accepted;
   for (Proposal& proposal : admitted) {
     if (index) {
@@ -204,9 +204,11 @@ void Group::answer_reads_up_to(LogIndex applied) {
 void Group::answer_read(Requests::Read read) {
   auto answered = [this, machine = machine_,
                    done = std::move(read.done)](Result<machine::Answer> answer) mutable {
+    --reads_in_machine_;
     if (answer) return done({.answer = std::move(*answer)});
     machine_failed("cannot read from the state machine: ", answer.error(), core_->configuration());
   };
+  ++reads_in_machine_;
   machine_->read(read.request, std::move(answered));
 }
 

@@ -22,7 +22,10 @@ constexpr std::size_t kQueueMax = 16;
 }  // namespace
 
 SnapshotInbox::SnapshotInbox(World& world, log::SnapshotStore& store, ReplicaId self, Ports ports)
-    : world_(world), store_(store), ports_(std::move(ports)), receiver_(self) {
+    : world_(world), store_(store), ports_(std::move(ports)), receiver_(self) {}
+
+void SnapshotInbox::start() {
+  if (std::exchange(running_, true)) return;
   world_.tasks.spawn("receive snapshots", [this](Yield& yield) { run(yield); });
 }
 
@@ -33,27 +36,24 @@ void SnapshotInbox::arrived(SnapshotChunk chunk) {
   }
   if (queue_.size() >= kQueueMax) return;
   queue_.push_back(std::move(chunk));
-  arrived_.set();
+  start();
 }
 
 void SnapshotInbox::partial_removed() {
   partial_removed_ = true;
-  arrived_.set();
+  start();
 }
 
 // Only here no call is under way on the file, which can then be closed.
 void SnapshotInbox::run(Yield& yield) {
   for (;;) {
-    arrived_.wait(yield);
-    arrived_.clear();
-    for (;;) {
-      if (std::exchange(partial_removed_, false) && file_ != nullptr) forget();
-      if (queue_.empty()) break;
-      const SnapshotChunk chunk = std::move(queue_.front());
-      queue_.pop_front();
-      take(yield, chunk);
-    }
+    if (std::exchange(partial_removed_, false) && file_ != nullptr) forget();
+    if (queue_.empty()) break;
+    const SnapshotChunk chunk = std::move(queue_.front());
+    queue_.pop_front();
+    take(yield, chunk);
   }
+  running_ = false;
 }
 
 void SnapshotInbox::answer(const SnapshotChunk& chunk, SnapshotVerdict verdict) {
@@ -100,6 +100,7 @@ Status SnapshotInbox::begin(Yield& yield, const SnapshotChunk& chunk) {
                         .configuration_index = message.hint,
                         .digest = chunk.content.digest,
                         .edition = chunk.content.edition};
+  if (Status ready = ports_.prepare ? ports_.prepare(yield) : Status(); !ready) return ready;
   auto file = store_.resume(yield, {.id = {chunk.content.index, chunk.content.term},
                                     .meta = encode(meta),
                                     .bytes = chunk.content.bytes});

@@ -13,7 +13,7 @@
 namespace plumbline::replica {
 
 // The snapshot that a replica is being sent: keeps its pieces in a file, and hands its message on
-// when all of it is checked and durable. One fiber.
+// when all of it is checked and durable. One fiber, while there is work.
 class SnapshotInbox {
  public:
   struct Ports {
@@ -29,6 +29,8 @@ class SnapshotInbox {
     UniqueFunction<void()> no_space;
     // The disk broke its contract.
     UniqueFunction<void(const Error&)> failed;
+    // Optional: called before a file is begun.
+    UniqueFunction<Status(Yield& yield)> prepare;
   };
 
   SnapshotInbox(World& world, log::SnapshotStore& store, ReplicaId self, Ports ports);
@@ -38,8 +40,12 @@ class SnapshotInbox {
   // Files of what is not whole were removed. The one that is open here takes its room of the disk
   // until it is closed, which happens soon: its sender then begins again. Never suspends.
   void partial_removed();
+  bool is_running() const { return running_; }
+  // Of the snapshot that is arriving, or has arrived last; zero if there is none.
+  LogIndex index() const { return receiver_.content() ? receiver_.content()->index : LogIndex(); }
 
  private:
+  void start();
   void run(Yield& yield);
   void take(Yield& yield, const SnapshotChunk& chunk);
   // Of take(): each is done when the disk has done it; an error is told by kRefused.
@@ -55,7 +61,7 @@ class SnapshotInbox {
   Ports ports_;
   SnapshotReceiver receiver_;
   std::deque<SnapshotChunk> queue_;
-  fiber::Event arrived_;
+  bool running_ = false;
   std::unique_ptr<log::SnapshotWriter> file_;
   Bytes pending_;  // not a whole chunk of the file yet
   // All of it is here, and being made durable and read back.

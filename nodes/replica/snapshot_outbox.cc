@@ -27,7 +27,11 @@ void SnapshotOutbox::start(const raft::Message& message) {
   auto& slot = transfers_[message.to];
   if (slot != nullptr) slot->changed.set();  // it finds itself replaced
   slot = transfer;
-  world_.tasks.spawn("send snapshot", [this, transfer](Yield& yield) { run(yield, transfer); });
+  ++fibers_;
+  world_.tasks.spawn("send snapshot", [this, transfer](Yield& yield) {
+    run(yield, transfer);
+    if (--fibers_ == 0 && ports_.idle) ports_.idle();
+  });
 }
 
 void SnapshotOutbox::acknowledged(const SnapshotAck& ack) {
@@ -71,17 +75,17 @@ void SnapshotOutbox::run(Yield& yield, const std::shared_ptr<Transfer>& transfer
 }
 
 bool SnapshotOutbox::open(Yield& yield, Transfer& transfer) {
-  const log::SnapshotId id{transfer.message.index, transfer.message.log_term};
-  auto source = ports_.open(yield, id);
+  auto source = ports_.open(yield, transfer.message);
+  const LogIndex index = transfer.message.index;
   if (!source) {
-    tell_unreadable(id.index, source.error());
+    tell_unreadable(index, source.error());
     return false;
   }
   transfer.source = std::move(*source);
   const std::uint64_t bytes = transfer.source.content.bytes;
   transfer.sender =
       std::make_unique<SnapshotSender>(options_, transfer.number, bytes, world_.clock.now());
-  world_.trace.emit(kStarted, transfer.message.to.value, id.index.value, bytes);
+  world_.trace.emit(kStarted, transfer.message.to.value, index.value, bytes);
   return true;
 }
 

@@ -22,7 +22,8 @@ struct SnapshotSource {
 class SnapshotOutbox {
  public:
   struct Ports {
-    UniqueFunction<Result<SnapshotSource>(Yield& yield, log::SnapshotId)> open;
+    // The state that the message stands for. It may change the message to that of a later state.
+    UniqueFunction<Result<SnapshotSource>(Yield& yield, raft::Message&)> open;
     UniqueFunction<void(const SnapshotChunk&)> send;
     // Whether this replica still leads the term.
     UniqueFunction<bool(Term)> leads;
@@ -31,6 +32,8 @@ class SnapshotOutbox {
     UniqueFunction<void(ReplicaId to)> ended;
     // The state cannot be read: another snapshot is needed.
     UniqueFunction<void(const Error& why)> unreadable;
+    // Optional: the last fiber ends.
+    UniqueFunction<void()> idle;
   };
   struct State {
     std::uint64_t sent = 0;
@@ -68,6 +71,7 @@ class SnapshotOutbox {
   Ports ports_;
   std::map<ReplicaId, std::shared_ptr<Transfer>> transfers_;
   std::uint64_t next_number_ = 1;
+  std::uint32_t fibers_ = 0;
 };
 
 }  // namespace plumbline::replica

@@ -272,9 +272,11 @@ void Group::leave_oldest_segment() {
   snapshots_.wanted.set();
 }
 
-void Group::start_transfers() {
+SnapshotOutbox::Ports Group::outbox_ports() {
   SnapshotOutbox::Ports out;
-  out.open = [this](Yield& yield, log::SnapshotId id) { return open_snapshot(yield, id); };
+  out.open = [this](Yield& yield, const raft::Message& message) {
+    return open_snapshot(yield, {message.index, message.log_term});
+  };
   out.send = [this](const SnapshotChunk& chunk) { send(chunk); };
   out.leads = [this](Term term) {
     return core_->role() == raft::Role::kLeader && core_->term() == term;
@@ -287,8 +289,10 @@ void Group::start_transfers() {
     snapshots_.renew = true;
     snapshots_.wanted.set();
   };
-  snapshots_.outbox =
-      std::make_unique<SnapshotOutbox>(world_, options_.snapshot_send, std::move(out));
+  return out;
+}
+
+SnapshotInbox::Ports Group::inbox_ports() {
   SnapshotInbox::Ports in;
   in.send = [this](const SnapshotAck& ack) { send(ack); };
   in.has = [this](LogIndex index) { return core_->commit() >= index; };
@@ -309,8 +313,7 @@ void Group::start_transfers() {
   in.failed = [this](const Error& error) {
     world_.tasks.halt("cannot write a snapshot: " + error.message());
   };
-  snapshots_.inbox =
-      std::make_unique<SnapshotInbox>(world_, snapshots_.store, options_.self, std::move(in));
+  return in;
 }
 
 }  // namespace plumbline::replica

@@ -99,7 +99,7 @@ void RaftInvariants::observe_matches(Mirror& mirror, const raft::Raft& core) {
 }
 
 void RaftInvariants::observe_applied(Mirror& mirror, const replica::Group& member) {
-  mirror.kept_state = member.state().durable();
+  mirror.kept_state = member.saved();
   const LogIndex applied = member.applied();
   if (applied == mirror.applied) return;
   // The files of a machine may hold more than a damaged log knows to be committed.

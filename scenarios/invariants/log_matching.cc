@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "nodes/replica/group_host.h"
 #include "scenarios/invariants/raft_invariants.h"
 
 namespace plumbline::scenarios {
@@ -21,6 +22,11 @@ void RaftInvariants::observe_start(Mirror& mirror, const replica::Group& member)
                     .replica = core.self(),
                     .damages_at_start = mirror.damages_at_start,
                     .life = mirror.life};
+  }
+  // The first entry of a hosted group is in no log: it is the base with which the group begins.
+  if (is_hosted_ && committed_.empty() && core.base().index == replica::kBirthIndex) {
+    const raft::Entry first = raft::Raft::bootstrap(core.base().configuration).entries.front();
+    committed_.push_back({logged(first), first.term, replica::kBirthIndex});
   }
   if (mirror.incarnation) check_restart(mirror, member);
   if (violation_) return;
@@ -46,7 +52,7 @@ void RaftInvariants::check_restart(Mirror& mirror, const replica::Group& member)
   Harm harm = harm_to(mirror);
   // A start reads the whole log, but not all files of a state machine. So the replica may find
   // damage from before that start later, and drop its state then.
-  const bool has_dropped_state = member.state().durable() < mirror.kept_state;
+  const bool has_dropped_state = member.saved() < mirror.kept_state;
   if (has_dropped_state && damages_(mirror.node) > 0) harm = std::max(harm, Harm::kOnce);
   raft::HardState promised = mirror.promised;
   // What is lost counts as committed no longer.

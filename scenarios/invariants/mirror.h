@@ -63,6 +63,7 @@ struct Mirror {
   std::uint64_t cursor = 0;  // of the log positions that are compared again, a few after each event
   LogIndex snapshot;         // the last one whose configuration was checked
   std::vector<std::pair<ReplicaId, LogIndex>> matches;  // of its followers, while it leads
+  std::uint64_t changes = 0;                            // HostedGroup::changes()
 
   // For the checks at rare moments.
   struct Position {

@@ -62,6 +62,8 @@ RaftInvariants::Image RaftInvariants::recover_image(const Mirror& mirror) const 
       // A leader's snapshot is newer than the machine's own files. Its state is not loaded: that
       // would take a second engine in the running node.
       const auto list = store.list(now);
+      const bool has_none = is_hosted_ && !list && list.error().code == Errc::kNotFound;
+      if (has_none) return replica::recover_group(log, found->damages, {});
       if (!list) return list.error();
       return replica::recover_group(log, found->damages, list->readable);
     }

@@ -69,8 +69,10 @@ class QuorumTrial {
     }
   }
 
-  // Writes in progress succeed. Messages and snapshots on their way are lost.
+  // Writes in progress succeed. Messages and snapshots on their way are lost. The silence of the
+  // other nodes ends a sleep.
   void end_pending_work(std::size_t i) {
+    if (cores_[i].is_asleep()) step(i, raft::Wake{});
     for (const raft::Raft& other : cores_) step(i, raft::SnapshotFailed{other.self()});
     step(i, raft::Synced{cores_[i].volatile_state().durability.issued()});
   }

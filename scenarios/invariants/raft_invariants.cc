@@ -5,6 +5,7 @@
 
 #include "nodes/base/hash.h"
 #include "nodes/replica/codec.h"
+#include "nodes/replica/hosted_groups.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -28,6 +29,17 @@ RaftInvariants::RaftInvariants(sim::Simulation& simulation, const std::vector<No
   }
 }
 
+RaftInvariants RaftInvariants::for_hosted(GroupId group) const {
+  RaftInvariants hosted(simulation_, {}, group, damages_);
+  hosted.is_hosted_ = true;
+  hosted.hosted_probe_counts_ = hosted_probe_counts_;
+  for (const Mirror& mirror : mirrors_) {
+    hosted.mirrors_.push_back(
+        {.node = mirror.node, .damages_at_start = mirror.damages_at_start, .life = mirror.life});
+  }
+  return hosted;
+}
+
 Mirror* RaftInvariants::find(NodeId node) {
   for (Mirror& mirror : mirrors_) {
     if (mirror.node == node) return &mirror;
@@ -46,7 +58,8 @@ Mirror* RaftInvariants::find(ReplicaId replica) {
 const replica::Group* RaftInvariants::member(NodeId node) const {
   if (!simulation_.has_own_disk(node)) return nullptr;
   const auto* const replica = static_cast<const replica::Replica*>(simulation_.node(node));
-  return replica == nullptr ? nullptr : replica->group(group_);
+  if (replica == nullptr) return nullptr;
+  return is_hosted_ ? replica->hosted()->running_or_ending(group_) : replica->group(group_);
 }
 
 // Since the life began that the mirror tells of, for its start has read what there was before.
@@ -68,20 +81,24 @@ void RaftInvariants::fail(const char* property, std::string sentence) {
   simulation_.abort_run(std::string("violation of ") + property);
 }
 
-void RaftInvariants::message_sent(NodeId from, std::string_view kind, BytesView payload) {
-  if (!simulation_.has_own_disk(from)) return;
+std::optional<replica::GroupMessage> RaftInvariants::decode(std::string_view kind,
+                                                            BytesView payload) {
   using enum raft::MessageKind;
   const auto is = [kind](raft::MessageKind one) { return kind == replica::name_of(one); };
-  if (!is(kAppendReply) && !is(kVoteReply) && !is(kVote) && !is(kTimeoutNow)) return;
-  std::optional<replica::GroupMessage> got = replica::decode_message(payload);
-  if (!got || got->group != group_ || got->message.reject) return;
-  switch (got->message.kind) {
-    case kTimeoutNow: successors_.emplace(got->message.term, got->message.to); return;
-    case kVote: return observe_vote_request(got->message);
-    case kVoteReply: observe_vote(got->message); break;
+  if (!is(kAppendReply) && !is(kVoteReply) && !is(kVote) && !is(kTimeoutNow)) return std::nullopt;
+  return replica::decode_message(payload);
+}
+
+void RaftInvariants::message_sent(NodeId from, raft::Message message) {
+  if (!simulation_.has_own_disk(from) || message.reject) return;
+  using enum raft::MessageKind;
+  switch (message.kind) {
+    case kTimeoutNow: successors_.emplace(message.term, message.to); return;
+    case kVote: return observe_vote_request(message);
+    case kVoteReply: observe_vote(message); break;
     default: break;
   }
-  promises_.push_back(std::move(got->message));
+  promises_.push_back(std::move(message));
 }
 
 void RaftInvariants::after_event(NodeId node) {
@@ -95,7 +112,12 @@ void RaftInvariants::after_event(NodeId node) {
   }
   if (member == nullptr || member->core() == nullptr) return;
   const raft::Raft& core = *member->core();
-  if (mirror->incarnation != simulation_.incarnation(node)) observe_start(*mirror, *member);
+  const bool starts = mirror->incarnation != mirror->life || mirror->replica != core.self();
+  if (starts) observe_start(*mirror, *member);
+  if (is_hosted_) {
+    const std::uint64_t changes = static_cast<const replica::HostedGroup*>(member)->changes();
+    if (std::exchange(mirror->changes, changes) == changes && !starts) return;
+  }
   if (const auto broken = raft::check(core)) return fail(broken->invariant, broken->detail);
   if (mirror->before) {
     const auto broken = raft::check_step(*mirror->before, core);

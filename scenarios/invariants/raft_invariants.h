@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -33,9 +34,13 @@ class RaftInvariants {
 
   RaftInvariants(sim::Simulation& simulation, const std::vector<NodeId>& nodes, GroupId group,
                  Damages damages);
+  // For a hosted group that has just begun on the nodes of this one.
+  RaftInvariants for_hosted(GroupId group) const;
 
-  // Of every message as it leaves.
-  void message_sent(NodeId from, std::string_view kind, BytesView payload);
+  // Nothing for a message that the checks do not need.
+  static std::optional<replica::GroupMessage> decode(std::string_view kind, BytesView payload);
+  // Of every such message of this group as it leaves.
+  void message_sent(NodeId from, raft::Message message);
   void after_event(NodeId node);
   // When the run is over: compares every log as a whole, and each disk with what its node believes
   // of it.
@@ -91,6 +96,7 @@ class RaftInvariants {
 
   sim::Simulation& simulation_;
   GroupId group_;
+  bool is_hosted_ = false;
   Damages damages_;
   std::vector<Mirror> mirrors_;
   std::optional<Violation> violation_;
@@ -117,8 +123,11 @@ class RaftInvariants {
   std::vector<raft::Message> promises_;  // sent in the event that is running
   std::uint64_t promises_seen_ = 0;
   std::uint64_t images_checked_ = 0;
-  std::vector<std::uint64_t> probe_counts_;  // after the last event
-  std::uint64_t overlapping_syncs_ = 0;      // that ended while later entries waited for theirs
+  // After the last event. Hosted groups share theirs, so that only one checks the disk.
+  using ProbeCounts = std::vector<std::uint64_t>;
+  ProbeCounts probe_counts_;
+  std::shared_ptr<ProbeCounts> hosted_probe_counts_ = std::make_shared<ProbeCounts>();
+  std::uint64_t overlapping_syncs_ = 0;  // that ended while later entries waited for theirs
 };
 
 }  // namespace plumbline::scenarios

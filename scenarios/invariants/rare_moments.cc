@@ -24,14 +24,15 @@ bool reaches_power_of_eight(std::uint64_t before, std::uint64_t now) {
 
 bool RaftInvariants::has_reached_rare_probe() {
   const std::vector<std::uint64_t>& counts = simulation_.trace().probe_counts();
-  if (counts == probe_counts_) return false;
-  probe_counts_.resize(counts.size());
+  ProbeCounts& seen = is_hosted_ ? *hosted_probe_counts_ : probe_counts_;
+  if (counts == seen) return false;
+  seen.resize(counts.size());
   bool rare = false;
   for (std::size_t i = 0; i < counts.size(); ++i) {
-    if (counts[i] == probe_counts_[i]) continue;
+    if (counts[i] == seen[i]) continue;
     rare |= trace::Probe::all()[i]->need() == trace::Probe::Need::kOptional &&
-            reaches_power_of_eight(probe_counts_[i], counts[i]);
-    probe_counts_[i] = counts[i];
+            reaches_power_of_eight(seen[i], counts[i]);
+    seen[i] = counts[i];
   }
   return rare;
 }

@@ -57,8 +57,8 @@ RaftFacts facts_of(const RaftReplica& replica) {
   facts.snapshot = small(replica.disk.snapshot.index.value);
   facts.next_id = small(core.configuration().next_id.value);
   facts.has_unsynced = !replica.unsynced.empty();
-  facts.may_campaign =
-      facts.role != raft::Role::kLeader && core.next_deadline() != Instant::never();
+  facts.may_campaign = facts.role != raft::Role::kLeader &&
+                       (core.is_asleep() || core.next_deadline() != Instant::never());
   begin(facts.log, core.base());
   for (LogIndex i = core.base().index.next(); i <= core.last_index(); i = i.next()) {
     append(facts.log, core.entry(i));

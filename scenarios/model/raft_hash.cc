@@ -73,6 +73,7 @@ std::uint64_t hash(const raft::Message& m) {
   fold.add(m.round);
   fold.add(m.hint);
   fold.add(m.hint_term);
+  if (m.sleep) fold.add(std::uint64_t{m.sleep});
   fold.add_entries(m.entries);
   return fold.value();
 }

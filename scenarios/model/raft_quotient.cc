@@ -164,6 +164,8 @@ void take_out_what_does_not_matter(RaftReplica& replica) {
   in_memory.forwarded = 0;
   const bool window_is_wide = replica.core.options().inflight_appends_max >= kWideWindow;
   std::visit([&](auto& role) { forget(role, window_is_wide); }, in_memory.role);
+  auto* const follower = std::get_if<raft::Follower>(&in_memory.role);
+  if (follower != nullptr && in_memory.asleep) follower->leader = replica.core.leader();
   replica.core = Raft(replica.core.options(), replica.core.persistent(), std::move(in_memory));
   for (raft::Outgoing& waiting : replica.held) take_out_what_does_not_matter(waiting.message);
   tidy(replica.held);

@@ -15,7 +15,7 @@ namespace plumbline::model {
 // - the last index of each append in flight: windows are wider than any log of a scope;
 // - how long a learner's catching up takes: it always counts as quick;
 // - who a follower takes for its leader: it only makes the follower ignore calls for votes, and an
-//   ignored message is a lost one;
+//   ignored message is a lost one. A sleeping follower keeps it, to wake the leader;
 // - the order in which votes came, and that one was refused, which only a probe asks.
 void take_out_what_does_not_matter(RaftReplica& replica);
 void take_out_what_does_not_matter(raft::Message& message);

@@ -151,10 +151,7 @@ void RaftStepper::happen(Call call, const Cause& cause) const {
   switch (cause.what) {
     case Happening::kDeliver: receive(call, *cause.message); break;
     case Happening::kTimeout:
-    case Happening::kHeartbeat:
-      call.now = std::max(call.now, replica.core.next_deadline());
-      give(call, raft::DeadlineReached{});
-      break;
+    case Happening::kHeartbeat: reach_deadline(call); break;
     case Happening::kRequest: give(call, request_by(replica.core.self())); break;
     case Happening::kSync: sync(call, 1); break;
     case Happening::kCrash: restart(call); break;
@@ -165,6 +162,28 @@ void RaftStepper::happen(Call call, const Cause& cause) const {
       break;
     case Happening::kSnapshot: take_snapshot(call); break;
   }
+}
+
+// A leader takes the nodes of followers for silent if these would keep it awake: those that lag,
+// and those that have not agreed to sleep when another one has.
+void RaftStepper::reach_deadline(Call& call) const {
+  const Raft& core = call.replica.core;
+  if (core.is_asleep()) {
+    const Duration timeout = core.options().election_timeout;
+    call.now = call.now + timeout;
+    give(call, raft::Wake{.leader_silent_for = timeout});
+    if (core.next_deadline() == Instant::never()) return;
+  }
+  call.now = std::max(call.now, core.next_deadline());
+  if (!scope_.sleep || core.leading() == nullptr) return give(call, raft::DeadlineReached{});
+  const auto& peers = core.leading()->peers;
+  const bool one_sleeps =
+      std::any_of(peers.begin(), peers.end(), [](const auto& peer) { return peer.asleep; });
+  raft::Sleep sleep;
+  for (const raft::Progress& peer : peers) {
+    if (one_sleeps ? !peer.asleep : peer.match < core.last_index()) sleep.absent.push_back(peer.id);
+  }
+  core.may_sleep(sleep.absent) ? give(call, sleep) : give(call, raft::DeadlineReached{});
 }
 
 void RaftStepper::receive(Call& call, const raft::Message& message) const {

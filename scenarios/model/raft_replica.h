@@ -74,6 +74,7 @@ class RaftStepper {
  private:
   struct Call;
   void happen(Call call, const Cause& cause) const;
+  void reach_deadline(Call& call) const;
   void receive(Call& call, const raft::Message& message) const;
   void give(Call& call, const raft::Event& event) const;
   void sync(Call& call, std::size_t batches) const;

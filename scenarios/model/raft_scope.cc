@@ -49,6 +49,8 @@ constexpr Flag kFlags[] = {
     {"no-op", &RaftScope::noop, "a new leader appends an empty entry"},
     {"pre-vote", &RaftScope::pre_vote,
      "a replica asks for pre-votes before it stands for election"},
+    {"sleep", &RaftScope::sleep,
+     "heartbeats let the group sleep when they may, and a timeout wakes a replica; implies exact"},
     {"syncs-apart", &RaftScope::syncs_apart,
      "each sync is a separate step; otherwise it is part of the step before, if nothing can happen "
      "in between"},

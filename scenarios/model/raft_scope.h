@@ -23,6 +23,8 @@ struct RaftScope {
   unsigned window = 32;       // appends on their way to one follower at most
   bool noop = false;          // a new leader appends an entry of its own
   bool pre_vote = false;
+  // Heartbeats offer sleep when they may. Each message wakes a replica, so none is dropped.
+  bool sleep = false;
   // Every sync is a step of its own; else a batch is synced within its step when nothing can leave
   // before it.
   bool syncs_apart = false;

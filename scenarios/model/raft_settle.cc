@@ -81,7 +81,7 @@ RaftSettler::Settled RaftSettler::settle(RaftState& state) {
   }
   add(space_.hashes_of_history(state.history));
   Settled settled;
-  if (space_.scope().exact) {
+  if (space_.scope().exact || space_.scope().sleep) {
     keep_all(state);
     settled.fingerprint = fingerprint(state);
     return settled;

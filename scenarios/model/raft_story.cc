@@ -101,7 +101,8 @@ bool RaftStory::step_core(const RaftStepWords& step, std::uint32_t argument) {
   const RaftStepper::Cause cause{step.what, delivers ? &message : nullptr, step.member};
   Instant& clock = clocks_[who];
   clock = clock + pause(space_.scope());
-  if (step.what == Happening::kTimeout || step.what == Happening::kHeartbeat) {
+  const bool is_deadline = step.what == Happening::kTimeout || step.what == Happening::kHeartbeat;
+  if (is_deadline && !replicas_[who].core.is_asleep()) {
     clock = std::max(clock, replicas_[who].core.next_deadline());
   }
   narrator_.speaker = raft::describe(step.who);

@@ -66,11 +66,10 @@ bool asks_for_members(const Scenario& scenario) {
 
 RaftCluster::RaftCluster(const System& system, const Scenario& scenario, sim::Options options,
                          MakeReplica make_replica, std::uint32_t groups)
-    : SimCluster(system, scenario, std::move(options)), make_replica_(std::move(make_replica)) {
-  for (std::uint32_t i = 1; i <= groups; ++i) {
-    invariants_.emplace_back(simulation(), nodes(), GroupId(i),
-                             [this](NodeId node) { return damages(node); });
-  }
+    : SimCluster(system, scenario, std::move(options)),
+      make_replica_(std::move(make_replica)),
+      fixed_groups_(groups),
+      invariants_(simulation(), nodes(), groups, [this](NodeId node) { return damages(node); }) {
   for (std::uint32_t i = 1; i <= static_cast<std::uint32_t>(scenario.cluster.nodes.low); ++i) {
     identities_[NodeId(i)] = {.replica = ReplicaId(i)};
     seats_[ReplicaId(i)] = NodeId(i);
@@ -184,13 +183,11 @@ bool RaftCluster::has_any(NodeId node, Structure where) const {
 }
 
 void RaftCluster::add_to(RunResult& result) const {
-  for (const RaftInvariants& group : invariants_) {
-    result.durable_images_checked += group.durable_images_checked();
-  }
+  result.durable_images_checked += invariants_.durable_images_checked();
 }
 
 void RaftCluster::after_event(NodeId node) {
-  for (RaftInvariants& group : invariants_) group.after_event(node);
+  invariants_.after_event(node);
   if (planned_cost_ && !excessive_cost_) check_planned_cost(node);
 }
 
@@ -207,18 +204,14 @@ void RaftCluster::check_planned_cost(NodeId node) {
 }
 
 void RaftCluster::message_sent(NodeId from, std::string_view kind, BytesView payload) {
-  for (RaftInvariants& group : invariants_) group.message_sent(from, kind, payload);
+  invariants_.message_sent(from, kind, payload);
 }
 
-void RaftCluster::at_end() {
-  for (RaftInvariants& group : invariants_) group.at_end();
-}
+void RaftCluster::at_end() { invariants_.at_end(); }
 
 std::optional<Violation> RaftCluster::violation() const {
-  for (const RaftInvariants& group : invariants_) {
-    if (group.violation()) return group.violation();
-  }
-  return excessive_cost_;
+  const std::optional<Violation> found = invariants_.violation();
+  return found ? found : excessive_cost_;
 }
 
 std::string RaftCluster::describe(NodeId node) const {

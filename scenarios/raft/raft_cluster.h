@@ -10,7 +10,7 @@
 #include "nodes/replica/replica.h"
 #include "scenarios/client/operator.h"
 #include "scenarios/cluster/group.h"
-#include "scenarios/invariants/raft_invariants.h"
+#include "scenarios/invariants/all_groups.h"
 #include "scenarios/raft/planned_cost.h"
 #include "scenarios/raft/replica_system.h"
 #include "scenarios/run/sim_cluster.h"
@@ -25,7 +25,7 @@ class RaftCluster : public SimCluster, public Group {
  public:
   static constexpr std::uint32_t kOperator = 100;
 
-  // The groups have the numbers from 1 on.
+  // The fixed groups have the numbers from 1 on. Hosted groups are found when they begin.
   RaftCluster(const System& system, const Scenario& scenario, sim::Options options,
               MakeReplica make_replica, std::uint32_t groups = 1);
 
@@ -104,6 +104,8 @@ class RaftCluster : public SimCluster, public Group {
   std::string not_recovered(GroupId group, const std::set<NodeId>& outside) const;
   bool is_in_doubt(NodeId node) const;
   std::vector<GroupId> groups() const;
+  const raft::Configuration* hosted_members(GroupId group) const;
+  bool is_member(NodeId node, GroupId group) const;
   bool has_refused_its_log(NodeId node) const;
   bool may_stay_down(NodeId node) const;
 
@@ -115,7 +117,8 @@ class RaftCluster : public SimCluster, public Group {
   std::map<std::uint64_t, PendingWish> pending_wishes_;
   std::map<NodeId, sim::DiskState> own_disks_;  // of nodes with the disk of another store
   std::uint64_t other_stores_ = 0;
-  std::deque<RaftInvariants> invariants_;    // of each group
+  std::uint32_t fixed_groups_;
+  AllGroups invariants_;
   std::optional<PlannedCost> planned_cost_;  // of the first group, where the limits apply
   std::optional<Violation> excessive_cost_;
   // The first leader after the last fault that must lead on, and the term that it led then.

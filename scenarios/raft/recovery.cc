@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "scenarios/invariants/majority.h"
 #include "scenarios/raft/raft_cluster.h"
 
 namespace plumbline::scenarios {
@@ -39,13 +40,38 @@ const replica::Group* RaftCluster::member_on(NodeId node, GroupId group) const {
 }
 
 std::vector<GroupId> RaftCluster::groups() const {
-  std::vector<GroupId> all;
-  for (std::size_t i = 1; i <= invariants_.size(); ++i) all.push_back(GroupId(i));
+  std::vector<GroupId> all = invariants_.groups();
+  std::erase_if(all, [this](GroupId group) {
+    return group.value > fixed_groups_ && hosted_members(group) == nullptr;
+  });
   return all;
 }
 
+// As the replica with the highest commit index knows them. Null unless a quorum of them runs: the
+// group may have ended, which only its store can judge.
+const raft::Configuration* RaftCluster::hosted_members(GroupId group) const {
+  const raft::Raft* best = nullptr;
+  raft::Voters running;
+  for (const NodeId node : nodes()) {
+    const replica::Group* const member = member_on(node, group);
+    if (member == nullptr) continue;
+    running.push_back(member->core()->self());
+    if (best == nullptr || member->core()->commit() > best->commit()) best = member->core();
+  }
+  return best != nullptr && may_decide(best->configuration(), running) ? &best->configuration()
+                                                                       : nullptr;
+}
+
+// REQUIRES: the group is one of groups().
+bool RaftCluster::is_member(NodeId node, GroupId group) const {
+  if (group.value <= fixed_groups_) return is_member(node);
+  const auto& seats = hosted_members(group)->seats;
+  return std::any_of(seats.begin(), seats.end(),
+                     [node](const raft::Seat& seat) { return seat.node == node; });
+}
+
 bool RaftCluster::is_in_doubt(NodeId node) const {
-  const std::vector<GroupId> all = groups();
+  const std::vector<GroupId> all = invariants_.groups();
   return std::any_of(all.begin(), all.end(), [&](GroupId group) {
     const replica::Group* const member = member_on(node, group);
     return member != nullptr && member->core()->hard_state().doubt;
@@ -62,6 +88,7 @@ bool RaftCluster::has_recovered(GroupId group, const std::set<NodeId>& outside) 
   // One that leads from outside may reach the others over a link that stays bad, and nobody can say
   // how soon that lets all of them catch up. But who leads must be able to commit.
   const std::optional<NodeId> leading = leader_of(group);
+  if (!leading && group.value > fixed_groups_) return false;
   const bool may_lag = leading && outside.count(*leading) != 0;
   if (may_lag) {
     const raft::Raft& core = *member_on(*leading, group)->core();
@@ -69,7 +96,7 @@ bool RaftCluster::has_recovered(GroupId group, const std::set<NodeId>& outside) 
   }
   std::optional<LogIndex> reached;
   for (const NodeId node : nodes()) {
-    if (outside.count(node) != 0 || !is_member(node)) continue;
+    if (outside.count(node) != 0 || !is_member(node, group)) continue;
     const replica::Group* const member = member_on(node, group);
     if (member == nullptr) {
       if (may_stay_down(node)) continue;
@@ -103,7 +130,7 @@ std::string RaftCluster::not_recovered(GroupId group, const std::set<NodeId>& ou
     if (member != nullptr) reached = std::max(reached, member->core()->commit());
   }
   for (const NodeId node : nodes()) {
-    if (outside.count(node) != 0 || !is_member(node)) continue;
+    if (outside.count(node) != 0 || !is_member(node, group)) continue;
     const std::string& name = simulation().name(node);
     const replica::Group* const member = member_on(node, group);
     if (member != nullptr && member->applied() < reached) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <cstdlib>
 #include <functional>
 #include <iterator>
 #include <map>
@@ -29,10 +30,14 @@ class CountingSink : public trace::NullSink {
   std::map<std::string, int> count;
 };
 
+// CMakeLists.txt runs the tests of crashes and damage a second time, with version 3 of the format.
+inline const bool kManyGroups = std::getenv("PLUMBLINE_LOG_MANY_GROUPS") != nullptr;
+
 inline Options small_options() {
   return {.segment_bytes = kDataAt + 4 * kSectorBytes,
           .record_bytes_max = 8192,
-          .identity = {7, NodeId(1)}};
+          .identity = {7, NodeId(1)},
+          .many_groups = kManyGroups};
 }
 
 inline Options one_segment() {
@@ -67,6 +72,8 @@ inline Record hard_state(std::uint64_t term, std::uint32_t voted_for, std::uint6
   record.term = Term(term);
   record.voted_for = ReplicaId(voted_for);
   record.commit = LogIndex(commit);
+  if (kManyGroups) record.replica = ReplicaId(group + voted_for);
+  record.ended = kManyGroups && term % 2 == 0;
   return record;
 }
 

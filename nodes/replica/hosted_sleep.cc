@@ -1,0 +1,103 @@
+// The shell's part of sleep (nodes/raft/sleep.cc): heartbeats between nodes take the place of those
+// of the group.
+
+#include <algorithm>
+#include <utility>
+
+#include "nodes/raft/membership.h"
+#include "nodes/raft/quorum.h"
+#include "nodes/replica/hosting.h"
+
+namespace plumbline::replica {
+
+raft::Voters HostedGroup::live_voters() const {
+  raft::Voters live;
+  for (const raft::Seat& seat : core_->configuration().seats) {
+    if (raft::is_voter(core_->configuration(), seat.id) && node_.neighbours.is_alive(seat.node)) {
+      live.push_back(seat.id);
+    }
+  }
+  return live;
+}
+
+bool HostedGroup::has_live_quorum() const {
+  return raft::is_quorum(core_->configuration(), live_voters());
+}
+
+void HostedGroup::set_deadline() {
+  if (core_->leader()) sleep_.parked = false;
+  if (!sleep_.parked) Group::set_deadline();
+}
+
+// A leader offers sleep with its first heartbeat after the work is done. Waking costs no message,
+// but thousands of groups that stay awake for a second would overload the node.
+void HostedGroup::on_deadline() {
+  for (const ReplicaId to : std::exchange(unsent_snapshots_, {})) drive(raft::SnapshotFailed{to});
+  if (sleep_.parked || world_.clock.now() < core_->next_deadline()) return set_deadline();
+  if (const raft::Leader* const leader = core_->leading()) {
+    raft::Sleep sleep;
+    for (const raft::Progress& peer : leader->peers) {
+      if (!node_.neighbours.is_alive(node_of(peer.id).value_or(NodeId())))
+        sleep.absent.push_back(peer.id);
+    }
+    if (core_->may_sleep(sleep.absent)) return drive(sleep);
+  }
+  sleep_.parked = !core_->leader() && !has_live_quorum();
+  if (!sleep_.parked) drive(raft::DeadlineReached{});
+}
+
+void HostedGroup::neighbour_changed(NodeId node) {
+  if (sleep_.parked) {
+    if (has_live_quorum()) queue_wake_up();
+  } else if (const raft::Leader* const leader = core_->leading()) {
+    const auto is_there = [&](const raft::Progress& peer) { return node_of(peer.id) == node; };
+    if (std::none_of(leader->peers.begin(), leader->peers.end(), is_there)) return;
+    if (node_.neighbours.is_alive(node) || !has_live_quorum()) queue_wake_up();
+  } else if (core_->is_asleep() && leader_node() == node) {
+    queue_wake_up();
+  }
+}
+
+void HostedGroup::queue_wake_up() {
+  if (!std::exchange(sleep_.queued, true)) node_.wake_ups.add(options_.group);
+}
+
+// All members choose the same one to campaign first, so that votes are rarely split.
+bool HostedGroup::wake_in_turn() {
+  if (!std::exchange(sleep_.queued, false)) return false;
+  const bool has_quorum = has_live_quorum();
+  if (sleep_.parked && !has_quorum) return false;
+  const raft::Voters live = live_voters();
+  const bool is_chosen = has_quorum && live[options_.group.value % live.size()] == options_.self;
+  wake(sleep_.campaigns.value_or(is_chosen));
+  sleep_.parked = !core_->leader() && !has_quorum;
+  return true;
+}
+
+// The core wakes up by itself, but does not know for how long the node of its leader is silent.
+void HostedGroup::wake_for(NodeId from, PeerMessage& message) {
+  auto* const m = std::get_if<raft::Message>(&message.message);
+  if (m == nullptr) return;
+  const bool campaigns =
+      m->kind == raft::MessageKind::kPreVote || m->kind == raft::MessageKind::kVote;
+  if (sleep_.queued || sleep_.parked || (campaigns && core_->is_asleep())) {
+    wake(/*first=*/false, /*leader_is_gone=*/campaigns && m->from == core_->leader());
+  }
+  if (!m->sleep || m->kind != raft::MessageKind::kAppend) return;
+  // Nothing would end a sleep under a leader whose node has failed before this offer arrived.
+  m->sleep = message.life != 0 && message.life == node_.neighbours.life_of(from);
+  sleep_.leader_life = message.life;
+}
+
+void HostedGroup::wake(bool first, bool leader_is_gone) {
+  raft::Wake wake{.leader_silent_for = options_.raft.election_timeout, .first = first};
+  const bool follows = core_->is_asleep() && core_->leading() == nullptr && !leader_is_gone;
+  if (follows && node_.neighbours.is_alive(leader_node()) &&
+      node_.neighbours.life_of(leader_node()) == sleep_.leader_life) {
+    wake.leader_silent_for = world_.clock.now() - node_.neighbours.heard_at(leader_node());
+  }
+  sleep_ = {.parked = false};
+  drive(wake);
+}
+
+}  // namespace plumbline::replica

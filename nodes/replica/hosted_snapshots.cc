@@ -1,0 +1,130 @@
+// The engine holds the state of a hosted group, so its log is cut without a snapshot. One is made
+// when a follower needs it, and is a file there until the engine has flushed it.
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "nodes/raft/membership.h"
+#include "nodes/replica/hosting.h"
+
+namespace plumbline::replica {
+namespace {
+
+// Groups of a node that send snapshots at a time.
+constexpr std::size_t kSendingMax = 8;
+
+}  // namespace
+
+void HostedGroup::note_saved(LogIndex index) {
+  saved_ = index;
+  ++changes_;
+}
+
+void HostedGroup::cut_log(bool keep_for_followers) {
+  // The state may be ahead of a damaged log.
+  LogIndex end = std::min({saved_, core_->commit(), core_->durable_index()});
+  if (keep_for_followers) end = needed_by_followers(end);
+  if (end <= core_->base().index) return;
+  drive(raft::SnapshotTaken{.meta = core_->meta_at(end), .keep_trailing = false});
+}
+
+// They need the entries after the result. A follower that answers may lag by any number of them:
+// otherwise a large state under steady writes would be sent again and again.
+LogIndex HostedGroup::needed_by_followers(LogIndex saved) const {
+  if (core_->leading() == nullptr) return saved;
+  const std::uint64_t lag_max =
+      std::max(options_.raft.trailing_entries, options_.raft.catch_up_entries);
+  LogIndex end = saved;
+  for (const raft::Progress& peer : core_->leading()->peers) {
+    const LogIndex has = std::max(peer.match, core_->base().index);
+    const bool answers =
+        !peer.silent && node_.neighbours.is_alive(node_of(peer.id).value_or(NodeId()));
+    if (!peer.departing && (answers || has.plus(lag_max) >= saved)) end = std::min(end, has);
+  }
+  return end;
+}
+
+void HostedGroup::send_snapshot(const raft::Message& message) {
+  if (node_.sending.size() >= kSendingMax && !node_.sending.contains(options_.group)) {
+    return unsent_snapshots_.push_back(message.to);
+  }
+  if (!snapshots_.outbox) {
+    SnapshotOutbox::Ports ports = outbox_ports();
+    ports.open = [this](Yield& yield, raft::Message& sent) { return capture(yield, sent); };
+    ports.leads = [this](Term term) { return !stopped_ && leading_ == term; };
+    ports.unreadable = [this](const Error& why) {
+      if (why.code == Errc::kCorrupt) machine_failed("cannot send the state: ", why, {});
+    };
+    ports.idle = [this] { node_.sending.erase(options_.group); };
+    snapshots_.outbox =
+        std::make_unique<SnapshotOutbox>(world_, options_.snapshot_send, std::move(ports));
+  }
+  node_.sending.insert(options_.group);
+  snapshots_.outbox->start(message);
+}
+
+// The core has asked for the state at the base of the log, and accepts a later one.
+Result<SnapshotSource> HostedGroup::capture(Yield& yield, raft::Message& message) {
+  { const fiber::Lock between_batches(applying_, yield); }
+  const bool is_in_log = applied_ >= core_->base().index && applied_ <= core_->commit();
+  if (stopped_ || leading_ != message.term || !is_in_log || in_engine_ != applied_)
+    return Errc::kNotFound;
+  const raft::SnapshotMeta meta = core_->meta_at(applied_);
+  // A new member applies no entry from before it was added: such an entry may need other groups
+  // that only the nodes of the earlier members have.
+  if (!raft::is_member(meta.configuration, message.to)) return Errc::kNotFound;
+  message.index = meta.index;
+  message.log_term = meta.term;
+  message.commit = core_->commit();
+  message.hint = meta.configuration_index;
+  message.entries = {{meta.term, raft::EntryKind::kConfiguration, encode(meta.configuration)}};
+  const Key edition = Key("replica.capture")
+                          .with(options_.group)
+                          .with(options_.self)
+                          .with(++snapshots_.checkpoints);
+  const auto taken = std::make_shared<Checkpoint>(Checkpoint{
+      .content = {.index = meta.index,
+                  .term = meta.term,
+                  .digest = machine_->digest(),
+                  .edition = static_cast<std::uint32_t>(world_.random.bits(edition)) | 1},
+      .machine = machine_});
+  auto state = taken->machine->capture(yield);
+  if (!state) return state.error();
+  taken->state = std::move(*state);
+  taken->content.bytes = taken->state->bytes();
+  return SnapshotSource{taken->content, {taken, taken->state.get()}};
+}
+
+// Each capture has bytes of its own, so no transfer continues an earlier one.
+void HostedGroup::open_inbox(const SnapshotChunk& chunk) {
+  const std::pair transfer(chunk.term, chunk.transfer);
+  if (files_ == Files::kBeingRemoved) return;
+  if (snapshots_.inbox && (transfer <= transfer_ || snapshots_.inbox->is_running())) return;
+  transfer_ = transfer;
+  files_ = Files::kSome;
+  node_.saver.include(options_.group);
+  SnapshotInbox::Ports ports = inbox_ports();
+  ports.prepare = [this](Yield& yield) {
+    const Status opened = snapshots_.store.open(yield);
+    return opened ? snapshots_.store.remove_partial(yield) : opened;
+  };
+  snapshots_.inbox =
+      std::make_unique<SnapshotInbox>(world_, snapshots_.store, options_.self, std::move(ports));
+}
+
+Status HostedGroup::remove_needless_files(Yield& yield) {
+  if (!has_files() || saved_ < core_->snapshot().index) return {};
+  auto& inbox = snapshots_.inbox;
+  if (inbox && (inbox->is_running() || inbox->index() > saved_)) return {};
+  inbox.reset();
+  snapshots_.incoming.reset();
+  files_ = Files::kBeingRemoved;
+  ++users_;
+  Status removed = node_.remove_files(yield, options_.group);
+  --users_;
+  files_ = removed ? Files::kNone : Files::kSome;
+  return removed;
+}
+
+}  // namespace plumbline::replica

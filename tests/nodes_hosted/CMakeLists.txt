@@ -1,0 +1,1 @@
+plumbline_tests(test_nodes_hosted DEPS nodes_replica scenarios_invariants sim)

@@ -50,6 +50,9 @@ class Node::Service {
     http1_.serve(std::move(stream), std::move(received), std::move(place));
   }
 
+  http1::Server& http() { return http1_; }
+  Store& store() { return store_; }
+
  private:
   http1::Server http1_;
   http2::Server http2_;
@@ -70,5 +73,8 @@ Node::Node(World& world, replica::ReplicaOptions replica, Options options,
                                          std::move(options))) {}
 
 Node::~Node() = default;
+
+http1::Server& Node::http() { return service_->http(); }
+Store& Node::store() { return service_->store(); }
 
 }  // namespace plumbline::controller

@@ -2,12 +2,14 @@
 
 #include <memory>
 
+#include "network/http1/server.h"
 #include "nodes/controller/options.h"
 #include "nodes/replica/replica.h"
 
 namespace plumbline::controller {
 
 class LiveState;
+class Store;
 
 // A member of the controller. Its port serves HTTP and gRPC.
 class Node final : public replica::Replica {
@@ -16,6 +18,10 @@ class Node final : public replica::Replica {
 
   Node(World& world, replica::ReplicaOptions replica, Options options = {});
   ~Node() override;
+
+  // For further routes.
+  http1::Server& http();
+  Store& store();
 
  private:
   class Service;

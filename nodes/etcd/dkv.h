@@ -22,6 +22,7 @@ class Dkv {
   void serve(std::unique_ptr<Stream> stream, Bytes received, http1::Server::Place place) {
     rest_.serve(std::move(stream), std::move(received), std::move(place));
   }
+  http1::Server& http() { return rest_; }
 
  private:
   template <class Request, class Reply>

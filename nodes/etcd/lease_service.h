@@ -18,6 +18,9 @@ class LeaseService {
   LeaseService(World& world, replica::Group& group, LiveState& live, Executor& executor,
                http2::Server& server);
 
+  // What the leader knows of the lease.
+  lease::Standing standing_of(Yield& yield, LeaseId lease) { return ask(yield, lease, false); }
+
  private:
   void follow_role();
   void revoke_expired(Yield& yield);

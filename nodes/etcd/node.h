@@ -23,6 +23,10 @@ class Node final : public replica::Replica {
       : Node(world, std::move(options), engine, std::make_shared<LiveState>(world.clock, watches)) {
   }
 
+  // For further routes.
+  http1::Server& http() { return service_.http(); }
+  Service& service() { return service_; }
+
  private:
   Node(World& world, replica::ReplicaOptions options,
        const std::optional<storage::EngineOptions>& engine, const std::shared_ptr<LiveState>& live);

@@ -27,6 +27,10 @@ class Service {
   // Serves a client that speaks HTTP/2 or HTTP/1. `received` are its first four bytes.
   void serve(std::unique_ptr<Stream> stream, Bytes received, Place place);
 
+  http1::Server& http() { return dkv_.http(); }
+  Executor& executor() { return executor_; }
+  LeaseService& leases() { return leases_; }
+
  private:
   http2::GrpcStatus answer(Yield& yield, http2::ServerCall& call, Method method);
   http2::GrpcStatus answer_status(Yield& yield, http2::ServerCall& call);

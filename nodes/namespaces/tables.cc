@@ -117,6 +117,24 @@ Page<Entry, std::string> Tables::list(const Listing& listing, PageSize size) con
   return page;
 }
 
+std::uint64_t Tables::count(std::string_view space, const KeyRange& keys) const {
+  std::uint64_t found = 0;
+  database_.run("SELECT count(*) FROM entries WHERE namespace=? AND key>=? AND key<?",
+                {SqlText{space}, SqlText{keys.key}, SqlText{keys.end}},
+                [&](const SqlRow& row) { found = unsigned_of(row.number(0)); });
+  return found;
+}
+
+std::vector<std::string> Tables::names(std::string_view space, const KeyRange& keys,
+                                       std::uint64_t skip, std::uint64_t limit) const {
+  std::vector<std::string> found;
+  database_.run(
+      "SELECT key FROM entries WHERE namespace=? AND key>=? AND key<? ORDER BY key LIMIT ?, ?",
+      {SqlText{space}, SqlText{keys.key}, SqlText{keys.end}, signed_of(skip), signed_of(limit)},
+      [&](const SqlRow& row) { found.emplace_back(row.bytes(0)); });
+  return found;
+}
+
 Page<Change, Revision> Tables::versions(const std::string& space, const std::string& key,
                                         Revision at, PageSize size) const {
   Page<Change, Revision> page;

@@ -95,6 +95,11 @@ class Tables {
   Past find_at(std::string_view space, std::string_view key, Revision at) const;
   // In the order of keys. REQUIRES: knows(listing.at).
   Page<Entry, std::string> list(const Listing& listing, PageSize size) const;
+  // Of the present keys from `keys.key` up to `keys.end`: their number; `limit` after the first
+  // `skip`.
+  std::uint64_t count(std::string_view space, const KeyRange& keys) const;
+  std::vector<std::string> names(std::string_view space, const KeyRange& keys, std::uint64_t skip,
+                                 std::uint64_t limit) const;
   // The versions of a key up to revision `at`, newest first.
   Page<Change, Revision> versions(const std::string& space, const std::string& key, Revision at,
                                   PageSize size) const;

@@ -7,6 +7,7 @@ option(PLUMBLINE_FUZZ "Build the fuzzers of tests/fuzz as well; needs clang" OFF
 option(PLUMBLINE_WERROR "End the build at a compiler's warning" OFF)
 option(PLUMBLINE_CHECKER_ONLY "Build only the checkers, without the libraries of the store" OFF)
 option(PLUMBLINE_CLIENT_ONLY "Build only plumkv, the C++ client of the controller" OFF)
+option(PLUMBLINE_CONSOLE "Build plumbd with the web console; needs npm" ${PROJECT_IS_TOP_LEVEL})
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

@@ -1,4 +1,6 @@
 add_subdirectory(asio)
+add_subdirectory(browse)
+add_subdirectory(console)
 add_subdirectory(command_line)
 add_subdirectory(embed)
 add_subdirectory(process)

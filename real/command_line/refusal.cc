@@ -16,13 +16,14 @@ void add_names(const CLI::App& app, std::vector<std::string>& names) {
   for (const CLI::App* command : app.get_subcommands({})) names.push_back(command->get_name());
   for (const CLI::Option* option : app.get_options()) {
     for (const std::string& name : option->get_lnames()) names.push_back("--" + name);
+    for (const std::string& name : option->get_snames()) names.push_back("-" + name);
   }
   for (const CLI::App* command : app.get_subcommands()) add_names(*command, names);
 }
 
 // A word like -5 is a value.
 bool looks_like_option(const std::string& word) {
-  return word.size() > 1 && word[0] == '-' && std::isdigit(word[1]) == 0 && word != "-h";
+  return word.size() > 1 && word[0] == '-' && std::isdigit(word[1]) == 0;
 }
 
 std::string unknown_option(const std::vector<std::string>& names, int argc, char** argv) {
@@ -60,6 +61,8 @@ std::string refusal(const CLI::App& app, const CLI::ParseError& error, int argc,
   add_names(app, names);
   std::string line = error.what();
   std::string word = unknown_option(names, argc, argv);
+  // A single letter is near to too many words.
+  std::erase_if(names, [](const std::string& name) { return name.size() == 2; });
   if (!word.empty()) {
     line = "there is no option " + word;
   } else if (app.get_subcommands().empty() && argc > 1) {

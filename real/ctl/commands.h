@@ -1,6 +1,8 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
+#include <cstdint>
+#include <optional>
 #include <string>
 
 #include "nodes/base/result.h"
@@ -15,9 +17,14 @@ struct CommonFlags {
   double timeout_seconds = 5;
   std::string format = "text";
   bool hex = false;
+  std::optional<std::string> space;  // a namespace of a controller
+  bool tries_controller = false;     // the default servers include that of `plumbd controller`
 };
 
 void add_common_flags(CLI::App& command, CommonFlags& flags);
+void add_namespace_flag(CLI::App& command, CommonFlags& flags);
+// Checks an option: a decimal number of 64 bits.
+CLI::Validator at_least(std::int64_t least);
 // Runs `command` with the servers and the time that the flags name. Reports a wrong list of servers
 // instead.
 Report with_session(const CommonFlags& flags, UniqueFunction<Report(Session&)> command);
@@ -28,6 +35,8 @@ Report list_members(Session& session);
 // Each adds its commands. The one that is called leaves its report in `report`. All arguments
 // outlive the parsing.
 void add_key_commands(CLI::App& app, CommonFlags& flags, Report& report);
+void add_line_commands(CLI::App& app, CommonFlags& flags, Report& report);
+void add_file_commands(CLI::App& app, CommonFlags& flags, Report& report);
 void add_status_command(CLI::App& app, CommonFlags& flags, Report& report);
 void add_member_commands(CLI::App& app, CommonFlags& flags, Report& report);
 

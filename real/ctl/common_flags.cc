@@ -1,6 +1,7 @@
 #include <cstdlib>
 #include <sstream>
 
+#include "nodes/base/parse_number.h"
 #include "real/asio/address.h"
 #include "real/ctl/commands.h"
 
@@ -10,6 +11,8 @@ namespace {
 constexpr const char* kVariable = "PLUMBCTL_SERVERS";
 // Those of `./dev cluster`.
 constexpr const char* kDefaultServers = "127.0.0.1:8001,127.0.0.1:8002,127.0.0.1:8003";
+// That of `plumbd controller`.
+constexpr const char* kDefaultController = ",127.0.0.1:8080";
 
 constexpr std::string_view kHttp = "http://";
 
@@ -42,7 +45,8 @@ Result<Servers> servers_of(const CommonFlags& flags) {
   if (!flags.servers.empty()) return parse_servers(flags.servers, "--servers");
   const char* const variable = std::getenv(kVariable);
   if (variable != nullptr) return parse_servers(variable, kVariable);
-  return parse_servers(kDefaultServers, "default");
+  return parse_servers(
+      std::string(kDefaultServers) + (flags.tries_controller ? kDefaultController : ""), "default");
 }
 
 }  // namespace
@@ -55,9 +59,27 @@ void add_common_flags(CLI::App& command, CommonFlags& flags) {
   command.add_option("--timeout", flags.timeout_seconds, "seconds until the command gives up")
       ->check(CLI::Range(0.001, 86400.0))
       ->capture_default_str();
-  command.add_option("--format", flags.format, "text, or json: one object, also for errors")
+  command
+      .add_option("--format", flags.format, "text, or json: one object in a line, also for errors")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
+}
+
+void add_namespace_flag(CLI::App& command, CommonFlags& flags) {
+  // An empty name, as from a variable that a script has not set, must not count as no flag.
+  command.add_option("-n,--namespace", flags.space, "a namespace of a controller")
+      ->check([](const std::string& name) { return name.empty() ? "the name is empty" : ""; });
+}
+
+// CLI11 would read 010 as 8, and take the largest number for one that is too large.
+CLI::Validator at_least(std::int64_t least) {
+  const auto check = [least](const std::string& text) -> std::string {
+    const auto number = parse_number<std::int64_t>(text);
+    if (number >= least && std::to_string(*number) == text) return {};
+    return "\"" + text + "\" is no whole number of 64 bits" +
+           (least >= 0 ? " from " + std::to_string(least) : "") + ", without leading zeros";
+  };
+  return {check, ""};
 }
 
 Report with_session(const CommonFlags& flags, UniqueFunction<Report(Session&)> command) {

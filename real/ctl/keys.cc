@@ -1,5 +1,7 @@
 #include "real/ctl/keys.h"
 
+#include <algorithm>
+
 #include "nodes/client/kv_client.h"
 #include "real/ctl/partitions.h"
 #include "real/ctl/ring.h"
@@ -58,6 +60,10 @@ Answer ask(Session& session, Kind kind, Call call, CallPartitions call_partition
       const Duration patience = kind == Kind::kRead ? kPatience : session.deadline() - Instant();
       PartitionedKeys store(session, yield, servers, patience);
       answer = call_partitions(store);
+      return;
+    }
+    if (std::ranges::any_of(servers, is_of_controller)) {
+      answer = {Outcome::kUsage, kNeedsNamespace};
       return;
     }
     // Sent at the end of its time, a write would have no known outcome.

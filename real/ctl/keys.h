@@ -15,6 +15,7 @@ struct Answer {
   std::string message;         // unless done: what failed, and what to do
   std::uint64_t revision = 0;  // of the write, or of the state that was read; zero: not known
   std::optional<Bytes> value;  // get: the value. cas, when refused: the value that was there
+  std::string type;            // of that value, in a controller
 };
 
 // `stale`: from what one server has, without a majority; the newest writes may be missing.

@@ -31,6 +31,8 @@ int main(int argc, char** argv) {
   Report report;
   add_common_flags(app, flags);
   add_key_commands(app, flags, report);
+  add_line_commands(app, flags, report);
+  add_file_commands(app, flags, report);
   add_status_command(app, flags, report);
   add_member_commands(app, flags, report);
   try {

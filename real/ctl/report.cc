@@ -34,6 +34,7 @@ int write_out(const std::string& text, Outcome outcome) {
 }  // namespace
 
 int print(const Report& report, bool json) {
+  if (report.is_printed) return exit_code(report.outcome);
   if (json) return write_out(json_of(report), report.outcome);
   if (report.outcome == Outcome::kDone) {
     const bool escape = report.is_value && ::isatty(STDOUT_FILENO) != 0;

@@ -18,6 +18,8 @@ struct Report {
   nlohmann::ordered_json fields = nlohmann::ordered_json::object();
   // The text is a stored value: on a terminal its control characters are escaped.
   bool is_value = false;
+  // The command has printed all of its output itself.
+  bool is_printed = false;
 };
 
 // Prints it; returns the exit code of the program.

@@ -120,6 +120,10 @@ std::vector<ServerStatus> Session::wait_for_leader(Yield& yield, Duration patien
 
 bool leads(const wire::Status& status) { return status.role() == "leader"; }
 
+bool is_of_controller(const ServerStatus& server) {
+  return server.status && server.status->store() == "controller";
+}
+
 bool has_leader(const std::vector<ServerStatus>& servers) {
   return std::any_of(servers.begin(), servers.end(), [](const ServerStatus& server) {
     return server.status && leads(*server.status);

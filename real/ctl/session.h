@@ -54,6 +54,7 @@ class Session {
 };
 
 bool leads(const wire::Status& status);
+bool is_of_controller(const ServerStatus& server);
 bool has_leader(const std::vector<ServerStatus>& servers);
 // The servers that answered, each with its node number, as clients need them.
 std::vector<client::Server> reachable(const std::vector<ServerStatus>& servers);

@@ -63,6 +63,23 @@ std::string printable(BytesView bytes) {
   return text;
 }
 
+Result<Bytes> decode(const std::string& text, bool hex, const char* what) {
+  if (!hex) return text;
+  const auto bytes = from_hex(text);
+  if (bytes) return *bytes;
+  return Error{Errc::kInvalid, std::string(what) +
+                                   " is not hexadecimal: write two digits for each"
+                                   " byte, or leave out --hex"};
+}
+
+std::string as_column(BytesView bytes) {
+  Bytes escaped;
+  for (const char c : bytes) {
+    escaped += c == '\\' || c == '\t' || c == '\n' ? "\\x" + to_hex({&c, 1}) : Bytes(1, c);
+  }
+  return printable(escaped);
+}
+
 void add_bytes(nlohmann::ordered_json& object, const std::string& name, BytesView bytes, bool hex) {
   if (hex || !is_utf8(bytes)) {
     object[name + "_hex"] = to_hex(bytes);

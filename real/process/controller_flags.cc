@@ -70,29 +70,9 @@ Result<std::string> read_token(const std::string& path) {
   return text;
 }
 
-// Returns the origin as a browser sends it.
-Result<std::string> parse_origin(const std::string& text) {
-  std::string origin = text;
-  for (char& c : origin) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  if (origin.ends_with('/')) origin.pop_back();
-  const std::size_t scheme = origin.find("://");
-  if (scheme == origin.npos || origin.find_first_of("/*?#@ ", scheme + 3) != origin.npos) {
-    return invalid("--allow-origin " + text + " is no origin; write it as https://HOST[:PORT]");
-  }
-  if (origin.ends_with(origin.starts_with("https:") ? ":443" : ":80")) {
-    origin.erase(origin.rfind(':'));
-  }
-  return origin;
-}
-
 Result<controller::Options> parse_controller_options(const ControllerFlags& flags) {
   controller::Options options{.history_age = seconds(flags.history_seconds),
                               .history_bytes = flags.history_mib << 20};
-  for (const std::string& text : flags.origins) {
-    const auto origin = parse_origin(text);
-    if (!origin) return origin.error();
-    options.origins.push_back(*origin);
-  }
   if (flags.admin_token_file) {
     const auto token = read_token(*flags.admin_token_file);
     if (!token) return token.error();
@@ -114,9 +94,6 @@ void add_flags(CLI::App& command, ControllerFlags& flags) {
   add_file(
       "--admin-token-file", flags.admin_token_file,
       "has the administrator's secret, the same for all members; each request then needs a token");
-  add("--allow-origin", flags.origins,
-      "https://HOST[:PORT],...: websites whose pages may use the store, besides those on loopback")
-      ->delimiter(',');
   add("--history-seconds", flags.history_seconds, "time for which a replaced version is kept")
       ->check(CLI::Range(0, 1 << 30))
       ->capture_default_str();

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "real/process/replica_flags.h"
 
@@ -14,7 +13,6 @@ namespace plumbline::process {
 struct ControllerFlags {
   ReplicaFlags replica;
   std::optional<std::string> admin_token_file;
-  std::vector<std::string> origins;
   std::int64_t history_seconds = controller::Options().history_age.ns / seconds(1).ns;
   std::uint64_t history_mib = controller::Options().history_bytes >> 20;
   std::optional<std::string> restore;

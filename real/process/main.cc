@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include "real/command_line/refusal.h"
+#include "real/process/console_flags.h"
 #include "real/process/controller_flags.h"
 #include "real/process/dkv_variables.h"
 #include "real/process/log_line.h"
@@ -53,6 +54,8 @@ int main(int argc, char** argv) {
   CLI::App* controller =
       app.add_subcommand("controller", "Run a store of typed values in namespaces, for HTTP");
   plumbline::process::add_flags(*controller, controller_flags);
+  plumbline::process::ConsoleFlags console{plumbline::console::page_files()};
+  for (CLI::App* const command : {replica, controller}) add_flags(*command, console);
   plumbline::process::PartitionFlags partition_flags;
   CLI::App* partition = app.add_subcommand(
       "partition", "Run a node of a store whose keys are divided into partitions");
@@ -71,6 +74,7 @@ int main(int argc, char** argv) {
   if (partition->parsed()) {
     return run(plumbline::process::understand(partition_flags), "plumbd");
   }
-  if (controller->parsed()) return run(plumbline::process::understand(controller_flags), "plumbd");
-  return run(plumbline::process::understand(flags), "plumbd");
+  if (controller->parsed())
+    return run(with_console(understand(controller_flags), console), "plumbd");
+  return run(with_console(understand(flags), console), "plumbd");
 }

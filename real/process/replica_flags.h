@@ -13,6 +13,7 @@
 #include "nodes/partition/range.h"
 #include "nodes/replica/replica.h"
 #include "nodes/world/streams.h"
+#include "real/console/options.h"
 
 namespace plumbline::process {
 
@@ -71,6 +72,7 @@ struct ReplicaSettings {
   replica::ReplicaOptions options;
   std::vector<partition::Range> partitions;  // of a store of this kind
   controller::Options controller;
+  console::Options console;
   std::shared_ptr<machine::Snapshot> backup;  // from which a new controller starts, if any
   // More groups of the same node; plumbd has one.
   std::vector<replica::ReplicaOptions> other_groups;

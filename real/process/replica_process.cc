@@ -9,13 +9,12 @@
 #include <optional>
 #include <vector>
 
-#include "nodes/controller/node.h"
 #include "nodes/controller/restore.h"
-#include "nodes/etcd/node.h"
 #include "nodes/partition/node.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
 #include "real/asio/loop.h"
+#include "real/console/nodes.h"
 #include "real/process/descriptors.h"
 #include "real/process/introductions.h"
 #include "real/process/log_line.h"
@@ -143,18 +142,18 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
   options.notice = [self = world.self](const Notice& notice) { log_notice(self, notice); };
   options.nodes = [this] { return nodes(); };
   if (settings_.store == "mvcc") {
-    return std::make_unique<etcd::Node>(*node_world_, std::move(options));
+    return console::make_mvcc(*node_world_, std::move(options), settings_.console);
   }
   if (settings_.store == "controller") {
-    return std::make_unique<controller::Node>(*node_world_, std::move(options),
-                                              settings_.controller);
+    return console::make_controller(*node_world_, std::move(options), settings_.controller,
+                                    settings_.console);
   }
   if (settings_.store == "partition") {
     return std::make_unique<partition::Node>(*node_world_, options, settings_.partitions);
   }
   std::vector<replica::ReplicaOptions> groups = settings_.other_groups;
   groups.insert(groups.begin(), std::move(options));
-  return std::make_unique<replica::Replica>(*node_world_, std::move(groups));
+  return console::make_map(*node_world_, std::move(groups), settings_.console);
 }
 
 void ReplicaProcess::listening(const Result<Address>& where) {

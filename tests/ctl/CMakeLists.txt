@@ -20,6 +20,12 @@ add_test(NAME ctl_ring
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 set_tests_properties(ctl_ring PROPERTIES TIMEOUT 300)
 
+add_test(NAME ctl_stores
+  COMMAND ${Python3_EXECUTABLE} -B stores_test.py $<TARGET_FILE_DIR:plumbctl>
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+set_tests_properties(ctl_stores PROPERTIES TIMEOUT 300)
+plumbline_release_only(ctl_stores)
+
 # In network namespaces, if this user may create them.
 add_library(failing_accept MODULE failing_accept.cc)
 target_link_libraries(failing_accept PRIVATE ${CMAKE_DL_LIBS})

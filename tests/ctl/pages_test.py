@@ -1,4 +1,4 @@
-"""Runs what the README and docs/operating.md show of a store: pages_test.py PROGRAMS.
+"""Runs what the README and the pages in docs show of a store: pages_test.py PROGRAMS.
 
 A fenced block marked `sh test cluster` holds commands (`$ ...`, with `\\` at the end when the next
 line goes on) and lines of their output. The blocks of a page run in one folder, in their order, as
@@ -115,6 +115,9 @@ class Pages(unittest.TestCase):
 
     def test_operating(self):
         self.check("docs/operating.md", least=12)
+
+    def test_plumbctl(self):
+        self.check("docs/plumbctl.md", least=5)
 
 
 class BadSamples(unittest.TestCase):

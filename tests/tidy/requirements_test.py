@@ -17,7 +17,7 @@ ROW = re.compile(r"^\| (?P<id>R-[a-z]+-\d+|I\d+) \| (?P<words>[^|]*) \|$")
 def proofs(tree_):
     """id -> files below tests/ and scenarios/ that name it."""
     found = {}
-    for path in tree_.paths(*tree.CPP, ".py", ".txt", below=["tests", "scenarios"]):
+    for path in tree_.paths(*tree.CPP, ".py", ".mjs", ".txt", below=["tests", "scenarios"]):
         if path.startswith(tree.HERE + "/"):
             continue
         for one in ID.findall(tree_.texts[path]):

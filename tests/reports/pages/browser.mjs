@@ -8,6 +8,8 @@ const FLAGS = [
   "--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run",
   "--disable-background-networking", "--disable-component-update", "--disable-sync",
   "--remote-debugging-pipe",
+  // Pages of the address bar, and processes in reserve, only take time here.
+  "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,SpareRendererForSitePerProcess",
 ];
 
 // What Chromium has to say about itself and its future, which changes with its version.
@@ -63,13 +65,15 @@ export class Browser {
 }
 
 // One page, opened with every request but that for itself refused, and everything it complains
-// about or asks for written down.
+// about or asks for written down. `allows` lets further requests pass.
 export class Tab {
-  static async open(browser, url, {width = 1280, height = 800, dark = false, script = true} = {}) {
+  static async open(browser, url,
+                    {width = 1280, height = 800, dark = false, script = true, allows} = {}) {
     const {targetId} = await browser.send("Target.createTarget", {url: "about:blank"});
     const {sessionId} =
         await browser.send("Target.attachToTarget", {targetId, flatten: true});
     const tab = new Tab(browser, targetId, sessionId, url);
+    tab.allows = allows;
     for (const domain of ["Page", "Runtime", "Log", "Network"]) await tab.send(`${domain}.enable`);
     await tab.send("Fetch.enable", {patterns: [{urlPattern: "*"}]});
     await tab.size(width, height);
@@ -90,7 +94,7 @@ export class Tab {
 
   #hear({method, params}) {
     if (method === "Fetch.requestPaused") {
-      const own = params.request.url === this.url;
+      const own = params.request.url === this.url || this.allows?.(params);
       this.send(own ? "Fetch.continueRequest" : "Fetch.failRequest",
                 {requestId: params.requestId, ...(own ? {} : {errorReason: "BlockedByClient"})})
           .catch(() => {});

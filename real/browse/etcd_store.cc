@@ -1,0 +1,166 @@
+#include <map>
+
+#include "network/etcd/messages.pb.h"
+#include "nodes/etcd/response.h"
+#include "real/browse/level.h"
+#include "real/browse/mvcc_view.h"
+#include "real/browse/stores.h"
+
+namespace plumbline::browse {
+namespace {
+
+namespace pb = etcdserverpb;
+
+// Clients give up after 5 s.
+constexpr Duration kLeaderWait = seconds(4);
+constexpr int kRankedChanges = 2000;
+// A request of etcd has 1.5 MiB, and a conditional put has its key twice.
+constexpr std::size_t kPutBytesMax = (3 << 19) - 64;
+
+Refusal no_leader() {
+  return {503, "this member reaches no leader; ask another one, or repeat the request"};
+}
+
+Refusal refusal_of(const http2::GrpcStatus& status) {
+  const auto is = [&](replica::Ended how) { return status == etcd::failure_of({.how = how}); };
+  if (is(replica::Ended::kUnknown)) {
+    return {504, "the outcome is unknown: a write may have taken effect, or may yet"};
+  }
+  if (is(replica::Ended::kNoSpace)) return {507, "the disk of the server is full"};
+  const bool passes =
+      status.code == http2::GrpcCode::kUnavailable || is(replica::Ended::kOverloaded);
+  return {passes ? 503 : 400, status.message};
+}
+
+void add_write(pb::TxnRequest& txn, const Write& write, std::int64_t lease) {
+  if (write.if_revision) {
+    pb::Compare& compare = *txn.add_compare();
+    compare.set_key(write.key);
+    compare.set_target(pb::Compare::MOD);
+    compare.set_mod_revision(mvcc::number_of(*write.if_revision));
+  }
+  if (!write.value) return txn.add_success()->mutable_request_delete_range()->set_key(write.key);
+  pb::PutRequest& put = *txn.add_success()->mutable_request_put();
+  put.set_key(write.key);
+  put.set_value(*write.value);
+  put.set_lease(lease);
+  put.set_ignore_lease(write.keeps_ttl);
+}
+
+class EtcdStore final : public Store {
+ public:
+  EtcdStore(Clock& clock, etcd::Node& node) : clock_(clock), node_(node) {}
+
+  bool has_namespaces() const override { return false; }
+  Revision revision() const override { return node_.state().revision(); }
+
+  std::optional<Refusal> admit(Yield& /*yield*/, const Access& access) override {
+    if (access.space.empty()) return std::nullopt;
+    return Refusal{400, "this store has no namespaces; leave the namespace out"};
+  }
+  // The store has no accounts.
+  bool allows(const Access& /*access*/) const override { return true; }
+  std::string rights_tag(const Bytes& /*caller*/) const override { return {}; }
+
+  std::optional<Refusal> read(Yield& yield, const Access& /*access*/,
+                              const std::function<void(const View&)>& look) override {
+    return show(yield, look);
+  }
+
+  Found find(Yield& yield, const Access& /*access*/, const Bytes& key) override {
+    Found found;
+    LeaseId attached;
+    found.refusal = show(yield, [&](const MvccView& view) {
+      found.version = view.find(key);
+      attached = view.lease_of(key);
+    });
+    if (found.refusal || !attached) return found;
+    const lease::Standing standing = node_.service().leases().standing_of(yield, attached);
+    if (standing.kind == lease::Standing::Kind::kNotLeading) return {no_leader()};
+    found.time_left = standing.left;
+    return found;
+  }
+
+  Spaces spaces(Yield& yield, const Access& /*access*/, const std::string& /*after*/) override {
+    Space all{.stored_bytes = node_.state().bytes()};
+    const auto refusal =
+        show(yield, [&](const View& view) { all.keys = view.count(keys_with("")); });
+    return {refusal, {all}};
+  }
+
+  Ranking ranking(Yield& yield) override {
+    Ranking found;
+    found.refusal = show(yield, [&](const MvccView& view) {
+      found.writes = view.count_writes(kRankedChanges).ranking();
+    });
+    return found;
+  }
+
+  std::optional<Refusal> prepare(Write& write) const override {
+    write.type.clear();
+    const std::size_t bytes = 2 * write.key.size() + (write.value ? write.value->size() : 0);
+    if (bytes <= kPutBytesMax) return std::nullopt;
+    return Refusal{413, "the write has " + std::to_string(bytes) + " bytes; the limit is " +
+                            std::to_string(kPutBytesMax)};
+  }
+
+  Written write(Yield& yield, const Access& /*access*/, const std::vector<Write>& writes) override {
+    pb::TxnRequest txn;
+    std::map<std::int64_t, std::int64_t> leases{{0, 0}};  // by TTL; one that stays unused expires
+    for (const Write& write : writes) {
+      if (!leases.contains(write.ttl)) {
+        if (auto refusal = grant(yield, write.ttl, leases[write.ttl])) return {refusal};
+      }
+      add_write(txn, write, leases[write.ttl]);
+    }
+    pb::TxnResponse response;
+    const Written written = execute(yield, etcd::Method::kTxn, txn, response);
+    if (written.refusal || response.succeeded()) return written;
+    return {Refusal{kConditionFailed, "a key has another revision"}};
+  }
+
+ private:
+  Instant deadline() const { return clock_.now() + kLeaderWait; }
+
+  std::optional<Refusal> show(Yield& yield, const std::function<void(const MvccView&)>& look) {
+    const replica::Reply reply = node_.service().executor().catch_up(yield, deadline());
+    if (reply.how != replica::Ended::kDone) return no_leader();
+    const auto& machine = static_cast<const etcd::Machine&>(node_.state());
+    const Status shown = machine.show(
+        yield, [&](const auto& store, const auto& backend) { look(MvccView(store, backend)); });
+    if (shown) return std::nullopt;
+    node_.group(node_.options().group)->report_damage(shown.error());
+    return Refusal{500, "the database cannot be read: " + shown.error().message()};
+  }
+
+  template <class Request, class Response>
+  Written execute(Yield& yield, etcd::Method method, const Request& request, Response& response) {
+    const auto answer =
+        node_.service().executor().answer(yield, {method, request.SerializeAsString()}, deadline());
+    if (!answer.status.ok()) return {refusal_of(answer.status)};
+    const bool parsed = response.ParseFromString(answer.response);
+    PLUMB_ASSERT(parsed, "the machine answers with the response of the method");
+    return {.revision = answer.revision};
+  }
+
+  std::optional<Refusal> grant(Yield& yield, std::int64_t ttl, std::int64_t& lease) {
+    pb::LeaseGrantRequest request;
+    request.set_ttl(ttl);
+    pb::LeaseGrantResponse response;
+    const auto refusal = execute(yield, etcd::Method::kLeaseGrant, request, response).refusal;
+    lease = response.id();
+    // Even if the lease exists, no key has changed.
+    return refusal && refusal->status == 504 ? no_leader() : refusal;
+  }
+
+  Clock& clock_;
+  etcd::Node& node_;
+};
+
+}  // namespace
+
+std::shared_ptr<Store> store_of(World& world, etcd::Node& node) {
+  return std::make_shared<EtcdStore>(world.clock, node);
+}
+
+}  // namespace plumbline::browse

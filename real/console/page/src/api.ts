@@ -1,0 +1,159 @@
+// The server's interface (docs/console.md), and the user's token.
+import { signal } from "@preact/signals";
+import type { Bytes } from "./bytes";
+import { remembered } from "./settings";
+import type { Type } from "./value";
+
+export interface Info {
+  store: string;
+  keys: boolean;
+  namespaces: boolean;
+  readOnly: boolean;
+  admitted: boolean;
+}
+export interface Space {
+  namespace: string;
+  keys: number;
+  bytes?: number;
+  storedBytes: number;
+  writable: boolean;
+}
+export interface KeyName {
+  namespace: string;
+  key: Bytes;
+}
+export interface Folder {
+  namespace: string;
+  prefix: Bytes;
+}
+/** An absent key is `deleted`. */
+export interface Version {
+  key: Bytes;
+  revision: number;
+  deleted?: true;
+  value?: Bytes;
+  type?: Type;
+  size?: number;
+  time?: number;
+  ttl?: number;
+  leftMs?: number;
+}
+export interface Write {
+  key: Bytes;
+  value?: Bytes;
+  delete?: true;
+  type?: string;
+  ttl?: number;
+  keepTtl?: true;
+  ifRevision?: number;
+}
+export interface Children {
+  revision: number;
+  before?: number;
+  total?: number;
+  items: { name: Bytes; folder?: true; keys?: number }[];
+}
+export interface Member {
+  node: number;
+  replica: number;
+  kind: "voter" | "learner" | "leaving";
+  address?: string;
+  role?: "leader" | "follower" | "candidate" | "pre-candidate";
+  term?: number;
+  logIndex?: number;
+  applied?: number;
+  logBytes?: number;
+  disk?: "ok" | "full" | "damaged";
+  damage?: string;
+  waitsFor?: string;
+  lag?: number;
+  pace?: string;
+  snapshotSent?: number;
+  snapshotTotal?: number;
+  silentMs?: number;
+}
+export type Change = Version & KeyName;
+export type Ranked = KeyName & { count: number };
+export type Effect = "add" | "change" | "leave";
+
+interface Reads {
+  info: Info;
+  cluster: { self: number; leader: number; term: number; revision: number; members: Member[] };
+  namespaces: { items: Space[]; next?: Bytes };
+  children: Children;
+  list: { items: Version[]; revision: number; next?: Bytes };
+  search: { items: { key: Bytes; inValue: boolean }[]; searched: number; next?: Bytes };
+  entry: Version;
+  history: { items: Version[]; next?: number };
+  changes: { items: Change[]; reset: boolean; more: boolean; revision: number; skip: number; rights: string };
+  ranking: { mostRead?: Ranked[]; mostWritten: Ranked[] };
+  compare: { items: { effect: Effect; revision: number }[] } | { invalid: number; message: string };
+}
+interface Changes {
+  write: { saved: boolean; revision: number };
+  "delete-prefix": { deleted: number; kept: number; next?: Bytes };
+}
+
+/** Only after "unknown" may the request have changed something. */
+export class Problem extends Error {
+  constructor(
+    readonly kind: "rights" | "server" | "leader" | "unknown" | "refused" | "input",
+    detail = "",
+  ) {
+    super(detail);
+  }
+}
+
+export const token = remembered("token", "", "sessionStorage");
+/** Undefined until the server has answered. */
+export const info = signal<Info>();
+
+const TIMEOUT_MS = 20_000;
+const BASE64 = new Set(["key", "value", "name", "prefix", "separator", "text", "after", "next"]);
+const converting = (convert: (text: string) => string) => (name: string, value: unknown) =>
+  BASE64.has(name) && typeof value === "string" ? convert(value) : value;
+
+async function post(name: string, body: object, ifSilent: Problem["kind"], stop?: AbortSignal) {
+  let status: number;
+  let text: string;
+  try {
+    const response = await fetch(`/kv-store/api/${name}`, {
+      method: "POST",
+      headers: token.peek() ? { authorization: `Bearer ${token.peek()}` } : {},
+      body: JSON.stringify(body, converting(btoa)),
+      signal: AbortSignal.any([AbortSignal.timeout(TIMEOUT_MS), ...(stop ? [stop] : [])]),
+    });
+    [status, text] = [response.status, await response.text()];
+    if (status === 200) return JSON.parse(text, converting(atob));
+  } catch {
+    throw new Problem(ifSilent);
+  }
+  if (status === 401 && info.value) info.value = { ...info.value, admitted: false };
+  if (status === 401 || status === 403) throw new Problem("rights", text);
+  if (status === 502 || status === 504) throw new Problem(ifSilent);
+  throw new Problem(status === 503 ? "leader" : "refused", text);
+}
+
+export const read = <Name extends keyof Reads>(
+  name: Name,
+  body: object = {},
+  stop?: AbortSignal,
+): Promise<Reads[Name]> => post(name, body, "server", stop);
+
+export async function change<Name extends keyof Changes>(name: Name, body: object): Promise<Changes[Name]> {
+  // A browser does not report whether a failed request was sent. So none goes to a server that is down.
+  await read("info");
+  return post(name, body, "unknown");
+}
+
+export async function readSpaces(): Promise<Space[]> {
+  const spaces: Space[] = [];
+  for (let after: Bytes | undefined = ""; after !== undefined;) {
+    const page: Reads["namespaces"] = await read("namespaces", { after });
+    spaces.push(...page.items);
+    after = page.next;
+  }
+  return spaces;
+}
+
+export const sleep = (ms: number) => new Promise((done) => setTimeout(done, ms));

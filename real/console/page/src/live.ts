@@ -1,0 +1,90 @@
+// Follows the changes of the store. The page keeps the position, so a restart of the server leaves no gap.
+import { computed, effect, signal } from "@preact/signals";
+import { type Change, type KeyName, type Problem, info, read, sleep } from "./api";
+
+export const LOG_MAX = 200;
+const WAIT_MS = 5000;
+const PAUSE_MS = 150;
+const RETRY_MS = 500;
+
+/** Views read only after the first answer, because otherwise a change could fall between. */
+export const hasStarted = signal(false);
+export const outage = signal<Problem>();
+/** Newest first. */
+export const log = signal<Change[]>([]);
+/** The history no longer had some changes. */
+export const hasGap = signal(false);
+/** What has arrived since the user paused. */
+export const paused = signal<{ count: number; log: Change[] }>();
+/** Changes with the user's rights. Then views drop all that they have read. */
+export const rights = signal("");
+
+type Listener = (isAffected: (matches: (name: KeyName) => boolean) => boolean) => void;
+const listeners = new Set<Listener>();
+
+export function onChanges(listener: Listener): () => void {
+  listeners.add(listener);
+  return () => listeners.delete(listener);
+}
+
+/** All views read again. */
+export const refresh = () => listeners.forEach((listener) => listener(() => true));
+
+export function togglePause() {
+  const held = paused.value;
+  paused.value = held ? undefined : { count: 0, log: log.value };
+  if (!held) return;
+  log.value = held.log;
+  refresh();
+}
+
+function take(changes: Change[]) {
+  const addTo = (older: Change[]) => [...changes.toReversed(), ...older].slice(0, LOG_MAX);
+  if (paused.value) {
+    paused.value = { count: paused.value.count + changes.length, log: addTo(paused.value.log) };
+  } else {
+    log.value = addTo(log.value);
+    listeners.forEach((listener) => listener((matches) => changes.some(matches)));
+  }
+}
+
+let position: { revision: number; skip: number } | undefined;
+
+async function follow(stop: AbortSignal) {
+  while (!stop.aborted) {
+    try {
+      const page = await read(
+        "changes",
+        { ...position, rights: rights.peek(), waitMs: outage.peek() ? 0 : WAIT_MS },
+        stop,
+      );
+      if (page.rights !== rights.value) {
+        rights.value = page.rights;
+        log.value = [];
+        paused.value &&= { ...paused.value, log: [] };
+      }
+      if (page.reset && position) hasGap.value = true;
+      if (page.reset || outage.value) refresh();
+      position = { revision: page.revision, skip: page.skip };
+      outage.value = undefined;
+      hasStarted.value = true;
+      if (page.items.length) take(page.items);
+      if (!page.more) await sleep(PAUSE_MS);
+    } catch (problem) {
+      if (stop.aborted) return;
+      outage.value = problem as Problem;
+      await sleep(RETRY_MS);
+    }
+  }
+}
+
+const isVisible = signal(!document.hidden);
+document.addEventListener("visibilitychange", () => (isVisible.value = !document.hidden));
+
+// A browser has six connections to one host, so a hidden tab holds none.
+const shouldFollow = computed(() => isVisible.value && info.value?.admitted && info.value.keys);
+effect(() => {
+  const stop = new AbortController();
+  if (shouldFollow.value) void follow(stop.signal);
+  return () => stop.abort();
+});

@@ -1,0 +1,171 @@
+// import and backup.
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+#include <cstring>
+#include <map>
+#include <memory>
+#include <span>
+
+#include "real/ctl/import_file.h"
+#include "real/ctl/text.h"
+
+namespace plumbline::ctl {
+namespace {
+
+// What each store takes in one request.
+constexpr std::size_t kBatchKeysMax = 128;
+constexpr std::size_t kBatchBytesMax = 1 << 20;
+
+struct FileFlags {
+  std::string path;
+  bool is_dry_run = false;
+};
+
+struct ImportPlan {
+  std::vector<std::vector<ImportLine>> batches;
+  std::map<std::string, std::uint64_t> effects{{"add", 0}, {"change", 0}, {"leave", 0}};
+};
+
+// Of as many lines as fit.
+Remote::Json batch_of(std::span<const ImportLine> lines) {
+  Remote::Json writes = Remote::Json::array();
+  std::size_t bytes = 0;
+  for (const ImportLine& line : lines) {
+    bytes += 2 * line.key.size() + line.value.size();
+    if (writes.size() == kBatchKeysMax || (!writes.empty() && bytes > kBatchBytesMax)) break;
+    writes.push_back(entries::to_json(line.key, line.value, line.options));
+  }
+  return {{"writes", std::move(writes)}};
+}
+
+// The server checks all lines before the first one is written.
+ImportPlan plan_import(Remote& remote, std::vector<ImportLine> lines) {
+  ImportPlan plan;
+  for (std::size_t next = 0; next < lines.size();) {
+    const Remote::Json answer = remote.read("compare", batch_of(std::span(lines).subspan(next)));
+    if (answer.contains("invalid")) {
+      const std::size_t number = lines.at(next + answer["invalid"].get<std::size_t>()).number;
+      throw Failure{Outcome::kRefused, "line " + std::to_string(number) + ": " +
+                                           printable(answer.value("message", "")) +
+                                           "; nothing was imported"};
+    }
+    std::vector<ImportLine> batch;
+    for (const Remote::Json& item : answer.at("items")) {
+      ImportLine& line = lines.at(next++);
+      line.options.if_revision = item.at("revision").get<std::int64_t>();
+      ++plan.effects[item.at("effect").get<std::string>()];
+      if (item["effect"] != "leave") batch.push_back(std::move(line));
+    }
+    if (!batch.empty()) plan.batches.push_back(std::move(batch));
+  }
+  return plan;
+}
+
+void carry_out(Remote& remote, const ImportPlan& plan) {
+  std::uint64_t written = 0;
+  try {
+    for (const std::vector<ImportLine>& batch : plan.batches) {
+      if (remote.change("write", batch_of(batch)).at("saved") != true) {
+        throw Failure{Outcome::kRefused, "another client has changed a key during the import"};
+      }
+      written += batch.size();
+    }
+  } catch (const Failure& failure) {
+    throw after_changes(failure, written);
+  }
+}
+
+Report run_import(Remote& remote, const FileFlags& asked) {
+  const ImportPlan plan = plan_import(remote, read_import_file(asked.path));
+  if (!asked.is_dry_run) carry_out(remote, plan);
+  const auto count = [&](const char* effect) { return std::to_string(plan.effects.at(effect)); };
+  return {.text = (asked.is_dry_run ? "would import: " : "imported: ") + count("add") + " new, " +
+                  count("change") + " changed, " + count("leave") + " unchanged\n",
+          .fields = {{"new", plan.effects.at("add")},
+                     {"changed", plan.effects.at("change")},
+                     {"unchanged", plan.effects.at("leave")}}};
+}
+
+// A file that gets its name when it is complete, so that a failure leaves an older one intact.
+class NewFile {
+ public:
+  explicit NewFile(const std::string& path) : path_(path), partial_(path + ".XXXXXX") {
+    struct stat status {};
+    if (::lstat(path.c_str(), &status) == 0 && !S_ISREG(status.st_mode)) {
+      throw Failure{Outcome::kUsage, path + " is no regular file; write - for standard output"};
+    }
+    descriptor_ = ::mkstemp(partial_.data());
+    check(descriptor_ >= 0);
+  }
+  ~NewFile() {
+    ::close(descriptor_);
+    ::unlink(partial_.c_str());
+  }
+  NewFile(const NewFile&) = delete;
+  NewFile& operator=(const NewFile&) = delete;
+
+  void append(BytesView bytes) {
+    while (!bytes.empty()) {
+      const ssize_t written = ::write(descriptor_, bytes.data(), bytes.size());
+      check(written > 0);
+      bytes.remove_prefix(static_cast<std::size_t>(written));
+    }
+  }
+  void finish() {
+    check(::fsync(descriptor_) == 0 && ::rename(partial_.c_str(), path_.c_str()) == 0);
+  }
+
+ private:
+  void check(bool is_done) const {
+    if (!is_done)
+      throw Failure{Outcome::kUsage, "cannot write " + path_ + ": " + std::strerror(errno)};
+  }
+
+  const std::string path_;
+  std::string partial_;
+  int descriptor_ = -1;
+};
+
+Report run_backup(Remote& remote, const FileFlags& asked) {
+  if (!remote.is_controller())
+    return {Outcome::kRefused, "only a controller has backups; use export"};
+  if (asked.path == "-") {
+    remote.download_backup(print_now);
+    return {.is_printed = true};
+  }
+  NewFile file(asked.path);
+  std::uint64_t bytes = 0;
+  remote.download_backup([&](BytesView piece) {
+    file.append(piece);
+    bytes += piece.size();
+  });
+  file.finish();
+  return {.text = "saved " + std::to_string(bytes) + " bytes\n", .fields = {{"bytes", bytes}}};
+}
+
+}  // namespace
+
+void add_file_commands(CLI::App& app, CommonFlags& flags, Report& report) {
+  const auto asked = std::make_shared<FileFlags>();
+  const auto add = [&](const char* name, const char* what, const char* file, auto run) {
+    CLI::App* const command = app.add_subcommand(name, what);
+    command->add_option("FILE", asked->path, file)->required();
+    add_common_flags(*command, flags);
+    command->callback([&flags, &report, asked, run] {
+      report = with_remote(flags, [&](Remote& remote) { return run(remote, *asked); });
+    });
+    return command;
+  };
+  CLI::App* const imports = add("import", "Store the keys of a file that export has written",
+                                "JSON lines; - reads standard input", run_import);
+  add_namespace_flag(*imports, flags);
+  imports->add_flag("--dry-run", asked->is_dry_run, "only count new, changed and unchanged keys");
+  add("backup", "Save a whole controller, for plumbd controller --restore",
+      "the file to write; - is standard output", run_backup);
+}
+
+}  // namespace plumbline::ctl

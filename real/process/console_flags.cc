@@ -1,0 +1,52 @@
+#include "real/process/console_flags.h"
+
+#include "real/process/node_flags.h"
+
+namespace plumbline::process {
+namespace {
+
+// Returns the origin as a browser sends it.
+Result<std::string> parse_origin(const std::string& text) {
+  std::string origin = text;
+  for (char& c : origin) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  if (origin.ends_with('/')) origin.pop_back();
+  const std::size_t scheme = origin.find("://");
+  if (scheme == origin.npos || origin.find_first_of("/*?#@ ", scheme + 3) != origin.npos) {
+    return invalid("--allow-origin " + text + " is no origin; write it as https://HOST[:PORT]");
+  }
+  if (origin.ends_with(origin.starts_with("https:") ? ":443" : ":80")) {
+    origin.erase(origin.rfind(':'));
+  }
+  return origin;
+}
+
+}  // namespace
+
+void add_flags(CLI::App& command, ConsoleFlags& flags) {
+  const auto add = adder(command);
+  add("--console", flags.mode, "the web console, at /kv-store on the address for clients")
+      ->check(CLI::IsMember({"off", "read-only", "on"}))
+      ->capture_default_str();
+  add("--allow-origin", flags.origins,
+      "https://HOST[:PORT],...: websites whose pages may use the store, besides those on loopback")
+      ->delimiter(',');
+}
+
+Result<ReplicaSettings> with_console(Result<ReplicaSettings> settings, const ConsoleFlags& flags) {
+  if (!settings) return settings;
+  for (const std::string& text : flags.origins) {
+    const auto origin = parse_origin(text);
+    if (!origin) return origin.error();
+    settings->controller.origins.push_back(*origin);
+  }
+  if (flags.mode == "off") return settings;
+  if (flags.files.empty()) {
+    return invalid("--console " + flags.mode +
+                   ": this program has no console; build it with -DPLUMBLINE_CONSOLE=ON");
+  }
+  settings->console = {flags.mode == "on" ? console::Mode::kOn : console::Mode::kReadOnly,
+                       flags.files, settings->controller.origins};
+  return settings;
+}
+
+}  // namespace plumbline::process

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <CLI/CLI.hpp>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "real/process/replica_flags.h"
+
+namespace plumbline::process {
+
+// What browsers may do.
+struct ConsoleFlags {
+  std::span<const console::PageFile> files;  // that the program contains
+  std::string mode = files.empty() ? "off" : "on";
+  std::vector<std::string> origins;
+};
+
+void add_flags(CLI::App& command, ConsoleFlags& flags);
+// Errors: that of `settings`; kInvalid, with one line for the operator.
+Result<ReplicaSettings> with_console(Result<ReplicaSettings> settings, const ConsoleFlags& flags);
+
+}  // namespace plumbline::process

@@ -1,0 +1,173 @@
+// The page's files and its interface, without a browser: node interface_test.mjs BUILD
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { copyFileSync } from "node:fs";
+import { afterEach, test } from "node:test";
+import { gunzipSync } from "node:zlib";
+import { below, oneOf, someOf } from "./random.mjs";
+import { BUILD, FOLDER, killAll, start, utf8 } from "./server.mjs";
+
+afterEach(killAll);
+
+/** The reference implementation of the request `children`. */
+function childrenOf(keys, prefix, separator) {
+  const children = [];
+  keys
+    .filter((key) => key.startsWith(prefix))
+    .forEach((key, before) => {
+      const end = separator ? key.indexOf(separator, prefix.length) : -1;
+      const name = key.slice(prefix.length, end < 0 ? undefined : end + separator.length);
+      if (children.at(-1)?.item.name === name) children.at(-1).item.keys++;
+      else children.push({ before, item: end < 0 ? { name } : { name, folder: true, keys: 1 } });
+    });
+  return children;
+}
+
+async function allPages(server, name, members) {
+  const pages = [];
+  do pages.push(await server.ask(name, { ...members, after: pages.at(-1)?.next }));
+  while (pages.at(-1).next !== undefined);
+  return pages;
+}
+
+for (const kind of ["controller", "mvcc"]) {
+  test(`${kind}: tree, list, search and changes have each key once`, async () => {
+    const server = await start(kind);
+    const pieces = [..."ab/0", ...(kind === "mvcc" ? "\0\xff" : ["\x7f", utf8("ÿ")])];
+    const written = [...new Set(Array.from({ length: 3500 }, () => someOf(pieces, 8)))];
+    let position = await server.ask("changes");
+    await server.putAll(written);
+    const changed = [];
+    do {
+      position = await server.ask("changes", { revision: position.revision, skip: position.skip });
+      changed.push(...position.items.map(({ key }) => key));
+    } while (position.more);
+    assert.deepEqual(changed.sort(), written.sort());
+
+    await server.put("b-late", "v");
+    await allPages(server, "delete-prefix", { prefix: "b", revision: position.revision });
+    const keys = [...written.filter((key) => key[0] !== "b"), "b-late"].sort();
+    const keysOf = async (...asked) =>
+      (await allPages(server, ...asked)).flatMap(({ items }) => items.map(({ key }) => key));
+    assert.deepEqual(await keysOf("list", { values: true }), keys);
+    assert.deepEqual(await keysOf("list", { revision: position.revision }), written);
+    assert.deepEqual(
+      await keysOf("search", { text: "A/" }),
+      keys.filter((key) => key.includes("a/")),
+    );
+    for (let i = 0; i < 60; i++) {
+      const [prefix, separator] = [oneOf(["", someOf(pieces, 2)]), oneOf(["", someOf(pieces, 1), someOf(pieces, 2)])];
+      const total = keys.filter((key) => key.startsWith(prefix)).length;
+      const skip = below(total + 2);
+      const all = childrenOf(keys, prefix, separator);
+      const rest = skip < total ? all.slice(all.findLastIndex(({ before }) => before <= skip)) : [];
+      const found = await server.ask("children", { prefix, separator, skip });
+      assert.deepEqual(
+        [found.total, found.before, found.items],
+        [total, rest[0]?.before ?? total, rest.slice(0, 200).map(({ item }) => item)],
+      );
+    }
+  });
+
+  test(`${kind}: long keys make short pages, and wrong requests change nothing`, async () => {
+    const server = await start(kind);
+    const { revision } = await server.ask("changes");
+    await server.putAll(Array.from({ length: 20 }, (_, i) => `${i}`.padEnd(4096, "x")));
+    for (const [name, members] of [["children"], ["list"], ["search"], ["changes", { revision }]]) {
+      const { length } = (await server.post(name, members)).body;
+      assert(length > 4096 && length <= 64 << 10, name);
+    }
+    const good = { key: "k", value: "v" };
+    for (const wrong of [
+      { ifRevison: 1 },
+      { ifRevision: -1 },
+      { key: "" },
+      { key: "k" },
+      { delete: true },
+      { ttl: 1e18 },
+      { keepTtl: true },
+    ]) {
+      assert.equal((await server.post("write", { writes: [good, { ...good, key: "other", ...wrong }] })).status, 400);
+    }
+    for (const body of ["", "[]", "{}", '{"writes": [1]}', "[".repeat(20_000) + "]".repeat(20_000)]) {
+      assert.equal((await server.http("POST", "/kv-store/api/write", body)).status, 400);
+    }
+    const foreign = { origin: "http://other.example" };
+    for (const headers of [foreign, { ...foreign, host: "other.example" }]) {
+      assert.equal((await server.post("write", { writes: [good] }, headers)).status, 403);
+    }
+    assert.equal((await server.ask("changes")).revision, revision + 1);
+  });
+
+  test(`${kind}: a read-only console refuses each change (R-plum-69)`, async () => {
+    const server = await start(kind, { flags: ["--console=read-only"] });
+    assert.equal((await server.post("write", { writes: [{ key: "k", value: "v" }] })).status, 403);
+    assert.equal((await server.post("delete-prefix", { revision: 9 })).status, 403);
+    assert.equal((await server.http("POST", "/plumbctl/v1/write", "{}", { origin: server.origin })).status, 403);
+    assert.equal((await server.ask("children")).total, 0);
+  });
+}
+
+test("the history of an etcd key ends at the compaction, and its lease stays", async () => {
+  const server = await start("mvcc");
+  for (const key of "kkok") await server.put(key, "v", { ttl: 500 });
+  await server.put("k", "w", { ifRevision: 5, keepTtl: true });
+  assert((await server.get("k")).leftMs > 0);
+  assert.deepEqual((await server.ask("ranking")).mostWritten[0], { namespace: "", key: "k", count: 4 });
+  execFileSync("etcdctl", ["--endpoints", server.origin, "compact", "4"]);
+  assert.deepEqual(
+    (await server.ask("history", { key: "k" })).items.map(({ revision }) => revision),
+    [6, 5, 3],
+  );
+  assert.equal((await server.ask("entry", { key: "k", revision: 3 })).value, "v");
+  assert.equal((await server.post("entry", { key: "k", revision: 2 })).status, 410);
+  assert((await server.ask("changes", { revision: 2 })).reset);
+});
+
+test("a token learns nothing of other namespaces (R-plum-64)", async () => {
+  const server = await start("controller", { tokens: true });
+  for (const namespace of ["app", "secret"]) await server.put("k", "v", { namespace });
+  const reader = { authorization: `Bearer ${await server.grant("reader", [{ namespace: "app", read: true }])}` };
+  const [key, writes] = ["k", [{ key: "k", value: "w" }]];
+  const changes = { write: { writes }, "delete-prefix": { revision: 9 } };
+  const reads = {
+    children: {},
+    list: {},
+    search: {},
+    entry: { key },
+    history: { key },
+    changes: {},
+    compare: { writes },
+  };
+  for (const [name, members] of Object.entries({ ...reads, ...changes })) {
+    assert.equal((await server.post(name, members, reader)).status, name in reads ? 200 : 403, name);
+    assert.equal((await server.post(name, { ...members, namespace: "secret" }, reader)).status, 403, name);
+    assert.equal((await server.post(name, members, { authorization: "" })).status, 401, name);
+  }
+  for (const [name, members] of [["namespaces"], ["ranking"], ["changes", { namespace: "", revision: 0 }]]) {
+    const { body } = await server.post(name, members, reader);
+    assert(body.includes("app") && !body.includes("secret"), name);
+  }
+  assert.equal((await server.post("cluster", {}, { authorization: "" })).status, 401);
+});
+
+test("the program alone serves the page, in at most 80 KiB", async (context) => {
+  copyFileSync(`${BUILD}/bin/plumbd`, `${FOLDER}/plumbd`);
+  const server = await start("map", { program: `${FOLDER}/plumbd` });
+  const page = await server.http("GET", "/kv-store");
+  assert.match(page.headers["content-security-policy"], /^default-src 'none'(; [a-z-]+ '(self|none|script)')+$/);
+  let bytes = page.body.length;
+  for (const [, path] of `${page.body}`.matchAll(/(?:href|src)="(.*?)"/g)) {
+    const { body } = await server.http("GET", path);
+    assert(gunzipSync(body).length > 0);
+    bytes += body.length;
+  }
+  context.diagnostic(`the files have ${bytes} bytes`);
+  assert(bytes > page.body.length && bytes <= 80 << 10);
+});
+
+test("--console off serves neither page nor interface", async () => {
+  const server = await start("controller", { flags: ["--console=off"] });
+  assert.equal((await server.http("GET", "/kv-store")).status, 404);
+  assert.equal((await server.post("children")).status, 404);
+});

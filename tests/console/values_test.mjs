@@ -1,0 +1,58 @@
+// The parts of the page that need no browser: node values_test.mjs BUILD
+import assert from "node:assert/strict";
+import { createRequire } from "node:module";
+import { test } from "node:test";
+import { someOf } from "./random.mjs";
+import { PACKAGES, utf8 } from "./server.mjs";
+
+const { outputFiles } = createRequire(PACKAGES)("esbuild").buildSync({
+  stdin: { contents: 'export * from "./value"; export * from "./diff";', resolveDir: `${PACKAGES}/../src` },
+  bundle: true,
+  format: "esm",
+  write: false,
+});
+const { PART_BYTES, TYPES, diff, fromBuffer, indentJson, toBuffer } = await import(
+  `data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`
+);
+
+const PIECES = [
+  ..."a\r\n\t\0\x80\xe2\xff",
+  "\r\n",
+  "\xed\xa0\x80",
+  ...["‹", "›", "0A", "‹41›", "\u202e", "\ufeff", "键", "😀"].map(utf8),
+];
+
+test("each format returns the bytes that it was given, and hides none", () => {
+  for (let i = 0; i < 2000; i++) {
+    const value = someOf(PIECES, 8);
+    for (const format of ["text", "hex"]) assert.equal(fromBuffer(toBuffer(value, format)), value);
+    assert.doesNotMatch(toBuffer(value, "text").text, /[\r\0\u202e\ufeff\ufffd]/);
+  }
+});
+
+test("the parts of a long value have each byte once", () => {
+  for (let i = 0; i < 100; i++) {
+    const value = "x".repeat(PART_BYTES - 2) + someOf(PIECES, 4) + "end";
+    const [first, second] = [0, 1].map((part) => toBuffer(value, "text", part));
+    assert(fromBuffer(first) === value && fromBuffer(second) === value && second.head + first.tail === value);
+  }
+});
+
+test("indenting keeps numbers, strings and repeated members", () => {
+  assert.equal(
+    indentJson('{"a":9007199254740993 ,"a":["\\", {",{}]}'),
+    '{\n  "a": 9007199254740993,\n  "a": [\n    "\\", {",\n    {}\n  ]\n}',
+  );
+});
+
+test("an int has 64 bits", () => {
+  const texts = ["-9223372036854775808", "007", "9223372036854775808", "+1", "1\n", ""];
+  assert.deepEqual(texts.filter(TYPES.int), texts.slice(0, 2));
+});
+
+test("differences show the changed lines, also at the end of a long one", () => {
+  const lines = (...values) => diff(...values, 10).lines.map(({ kind, text }) => `${kind} ${text.slice(-3)}`);
+  assert.deepEqual(lines("a\nb\nc", "b\nx\nc"), ["removed a", "same b", "added x", "same c"]);
+  assert.deepEqual(lines("x".repeat(9999) + "old", "x".repeat(9999) + "new"), ["removed old", "added new"]);
+  assert.deepEqual(lines("a", "a"), []);
+});

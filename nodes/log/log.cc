@@ -123,11 +123,17 @@ std::uint64_t longest_frame(const Bytes& frames) {
 
 GroupId group_at(const char* frame) { return GroupId(load<std::uint32_t>(frame + kFrameGroupAt)); }
 
-// Version 3: a segment grows with a long checkpoint, so that idle groups add little to each write.
-std::uint64_t segment_bytes_for(std::uint64_t checkpoint_bytes) {
-  constexpr std::uint64_t kShortCheckpoint = 16 << 10;
-  constexpr std::uint64_t kCheckpointsInSegment = 16;
-  return checkpoint_bytes <= kShortCheckpoint ? 0 : kCheckpointsInSegment * checkpoint_bytes;
+bool is_whole_log(const std::vector<Record>& entries, const GroupState& state) {
+  return entries.front().index == state.base.index.next() && entries.back().index == state.end &&
+         entries.back().term == state.end_term;
+}
+
+// Version 3: a segment has about 16 times the size of a long checkpoint, so that idle groups add
+// little to each write.
+std::uint64_t segment_bytes_for(std::uint64_t groups) {
+  constexpr std::uint64_t kFewGroups = 64;
+  constexpr std::uint64_t kSegmentBytesPerGroup = 4096;
+  return groups <= kFewGroups ? 0 : groups * kSegmentBytesPerGroup;
 }
 
 // Version 3: claims get about a third of a segment, and at least the space for the first two.
@@ -392,6 +398,12 @@ std::uint64_t Log::fitting(const char* frames, std::uint64_t bytes) const {
 Status Log::roll(Yield& yield, std::uint64_t first_frame_bytes) {
   std::vector<Record> checkpoint;
   for (const auto& [group, state] : groups_) append_checkpoint(checkpoint, state);
+  // Not in a batch: if that were torn, its first entry would remove the later ones.
+  for (const auto& [group, entries] : std::exchange(carried_, {})) {
+    const auto state = groups_.find(group);
+    if (state == groups_.end() || !is_whole_log(entries, state->second)) continue;
+    checkpoint.insert(checkpoint.end(), entries.begin(), entries.end());
+  }
   return begin_segment(yield, frames_of(checkpoint), first_frame_bytes, false);
 }
 
@@ -412,7 +424,7 @@ SegmentHeader Log::next_header(const Bytes& opening, std::uint64_t room, bool re
   const bool is_short = reserve_ == Reserve::kReleased;
   std::uint64_t usual = options_.segment_bytes;
   if (header.many_groups) {
-    if (!restarts && !is_short) usual = std::max(usual, segment_bytes_for(opening.size()));
+    if (!restarts && !is_short) usual = std::max(usual, segment_bytes_for(seen_.size()));
     header.claim_bytes = half_of_claims(seen_.size(), is_short ? usual / 4 : usual);
   }
   // However long the checkpoint, at least as much comes behind it. What restarts the log stands for

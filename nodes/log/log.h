@@ -1,10 +1,12 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "nodes/base/bytes.h"
@@ -72,6 +74,11 @@ class Log {
   // Removes leading segments all of whose entries lie below the durable bases or were replaced;
   // returns how many. No disk call when there are none. Possible while the log is full.
   Result<std::uint64_t> compact(Yield& yield);
+  // The next segment begins with these entries once more, so that they keep no earlier segment. A
+  // group is left out unless they are its whole log by then. Replaces those of an earlier call.
+  // REQUIRES: the entries of each group are consecutive, and there is at least one.
+  using Carried = std::map<GroupId, std::vector<Record>>;
+  void carry(Carried entries) { carried_ = std::move(entries); }
 
   // Keeps at least so many bytes of the disk, beside the segments; none when the log is opened. A
   // file that holds nothing. Errors: kNoSpace, which is not final; there is no reserve then.
@@ -148,6 +155,7 @@ class Log {
   // What all groups have come to; durable outside of a flush when no batch waits for space.
   Groups groups_;
   SegmentUses uses_;
+  Carried carried_;
 
   Bytes buffer_;  // frames, not sealed
   std::uint64_t records_buffered_ = 0;

@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "nodes/base/unique_function.h"
@@ -54,6 +55,7 @@ class NodeLog {
   // Buffers a record until sync() has been called and a flush is done.
   void append(const log::Record& record);
   void sync() { to_sync_.set(); }
+  void carry(log::Log::Carried entries) { log_->carry(std::move(entries)); }
   // No space was found for a snapshot: gives up the reserve for it.
   void want_space();
 

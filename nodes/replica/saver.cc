@@ -84,6 +84,7 @@ Status Saver::run_round(Yield& yield) {
   }
   for_space_ = false;
   enforce_limits();
+  carry_entries();
   node_.world.trace.emit(kSaved, noted.size(), node_.entry_bytes);
   for (UniqueFunction<void()>& done : waiting) done();
   return remove_files(yield);
@@ -117,6 +118,22 @@ void Saver::enforce_limits() {
   }
   std::sort(sizes.begin(), sizes.end());
   for (; !sizes.empty() && node_.entry_bytes > most / 2; sizes.pop_back()) cut(sizes.back().second);
+}
+
+// A quiet group may have entries that cannot be cut: it has no quorum, or keeps them for a
+// follower. They are written again when they are a small part of a long log.
+void Saver::carry_entries() {
+  log::Log::Carried carried;
+  const bool is_worth_it = node_.log.bytes() > 2 * bytes_per_round() + 8 * node_.entry_bytes;
+  for (const GroupId id : groups_) {
+    const HostedGroup* const group = is_worth_it ? node_.find(id) : nullptr;
+    if (group == nullptr) continue;
+    const raft::Raft& core = *group->core();
+    for (LogIndex i = core.base().index.next(); i <= core.last_index(); i = i.next()) {
+      carried[id].push_back(record_of(id, i, core.entry(i)));
+    }
+  }
+  node_.log.carry(std::move(carried));
 }
 
 // Also forgets the groups that need no further round.

@@ -35,6 +35,7 @@ class Saver {
   Status run_round(Yield& yield);
   Status flush_engine(Yield& yield);
   void enforce_limits();
+  void carry_entries();
   Status remove_files(Yield& yield);
   std::uint64_t bytes_per_round() const;
 

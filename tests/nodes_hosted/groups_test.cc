@@ -94,6 +94,19 @@ TEST(HostedGroups, QuietGroupsKeepNoSegmentAndHaveNoFile) {
   EXPECT_TRUE(stores.is_settled(GroupId(3)));
 }
 
+TEST(HostedGroups, GroupWithoutAQuorumKeepsItsEntriesAndNoSegment) {
+  Stores stores({.tune = [](ReplicaOptions& options) { options.snapshot_log_bytes = 16 << 10; }});
+  for (const NodeId node : {kN1, kN2})
+    stores.on(node, [](Store& store) { store.hosted()->end(kGroup); });
+  const LogIndex last = stores.member(kLeader, kGroup)->core()->last_index();
+  write_much(stores, {kGroup}, 2);
+  write_much(stores, {GroupId(3)}, 300);
+  EXPECT_LE(stores.store(kLeader)->log_bytes(), 160U << 10);
+  restart(stores, kLeader);
+  stores.simulation.run_for(milliseconds(100));
+  EXPECT_EQ(stores.member(kLeader, kGroup)->core()->last_index(), last.plus(2));
+}
+
 TEST(HostedGroups, EntriesForASilentFollowerStayWithinTheLimitOfTheNode) {
   constexpr std::uint64_t kLimit = 64 << 10;
   Stores stores({.tune = [](ReplicaOptions& options) { options.entry_bytes_max = kLimit; }});

@@ -220,6 +220,7 @@ class Group {
     if (!state_.voted_for) state_.voted_for = vote;
     state_.term = term_;
     state_.commit = commit_;
+    if (kManyGroups) state_.replica = vote.next();
     return state_;
   }
   Record base(Dice& dice) {
@@ -319,7 +320,7 @@ struct Twin {
   }
   // FORMAT.md, "What cannot be told": the last flush was too long for its claim.
   bool may_be_cut() const {
-    std::uint64_t claim = kClaimHeadBytes + 3 * kRowBytes;
+    std::uint64_t claim = kClaimHeadBytes + 3 * (kManyGroups ? kLongRowBytes : kRowBytes);
     for (std::size_t i = before_last; i < acknowledged; ++i) {
       const bool state = appended[i].kind == RecordKind::kHardState;
       claim += frame_bytes(state ? kStateBytes : appended[i].payload.size());
@@ -452,8 +453,17 @@ class Life {
   }
   Status compact() {
     tell("compact");
+    if (kManyGroups && dice_.chance(50)) carry();
     const Result<std::uint64_t> removed = log_->compact(now());
     return removed ? Status() : removed.error();
+  }
+  void carry() {
+    tell("carry");
+    Log::Carried carried;
+    for (const Record& record : outcome(twin_.appended)) {
+      if (record.kind == RecordKind::kEntry) carried[record.group].push_back(record);
+    }
+    log_->carry(std::move(carried));
   }
   Status settle() {
     tell("settle");

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <utility>
 
 #include "network/wire/frame.h"
@@ -127,7 +128,10 @@ void ClientPort::tell_protocol(Yield& yield, const ServeHttp& serve_http,
                                std::unique_ptr<Stream> stream, Connection::Place place) {
   Bytes received;
   {
-    const TimeLimit limit(world_.tasks, world_.clock.now() + kProtocolWait, *stream);
+    // Clients of the released map may connect long before their first request.
+    std::optional<TimeLimit> limit;
+    if (options_.store != "map")
+      limit.emplace(world_.tasks, world_.clock.now() + kProtocolWait, *stream);
     std::array<char, wire::kFrameHeaderBytes> chunk;
     while (received.size() < chunk.size()) {
       const auto got = stream->read(yield, {chunk.data(), chunk.size() - received.size()});

@@ -17,6 +17,8 @@ std::vector<std::string> standard_raft_scopes() {
       "E2 R0 C0 X1 window-1 no-op",
       "E2 R2 C1 S1 window-1",
       "E2 R2 C1 H1 window-1",
+      "E1 R1 C1 H2 window-1 sleep",
+      "E2 R0 C0 H2 sleep",
   };
 }
 
@@ -32,6 +34,7 @@ std::vector<std::string> small_raft_scopes() {
       "E1 R0 C0 X1 window-1 no-op",
       "N1 E2 R1 C1 X1 no-op",
       "E1 R1 C1 S1 window-1",
+      "E1 R0 C1 H2 sleep",
   };
 }
 

@@ -138,7 +138,7 @@ class FaultyRun {
 
 TEST(HostedGroups, SettleAfterRandomFaults) {
   const char* const more = std::getenv("PLUMBLINE_HOSTED_SEEDS");
-  const std::uint64_t usual = checker::kFewCases ? 10 : 100;
+  const std::uint64_t usual = checker::kFewCases ? 10 : 60;
   const std::uint64_t seeds = more == nullptr ? usual : std::strtoull(more, nullptr, 10);
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));

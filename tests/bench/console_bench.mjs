@@ -72,11 +72,9 @@ async function scrollAround(page) {
   console.log(`  reached ${PLACES + 2} chosen keys by scrolling; at most ${elements} elements (goal: 3000)`);
 }
 
-/** Stops a search, if it lasts long enough, and continues it to the last key. */
 async function searchAll(page) {
   await page.fill("Search keys", keyOf(size - 1, size));
   await page.click("Search");
-  if (size >= 500_000) for (const name of ["Stop", "Continue"]) await page.click(name);
   await page.sees(`1 found · searched ${size.toLocaleString("en")} of`);
 }
 

@@ -10,7 +10,8 @@ const findings = [];
 
 async function findViolations() {
   const runOnly = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"];
-  const { violations } = await axe.run({ runOnly, preload: false, resultTypes: ["violations"] });
+  const { violations, passes } = await axe.run({ runOnly, preload: false, resultTypes: ["violations"] });
+  if (!passes.some(({ id }) => id === "color-contrast")) return ["axe has measured no contrast"];
   return violations.flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html} ${node.failureSummary}`));
 }
 

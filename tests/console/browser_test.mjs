@@ -110,9 +110,13 @@ describe("the console", () => {
       assert.equal((await server.get("a/2")).value, "v");
       await page.click("Import 2 keys");
       await page.sees("Imported 2 keys.");
+      await page.lists(".heading p", [server.namespace ? "1 namespace · 4 keys" : "4 keys"]);
 
       await page.fill("Search keys", "needle");
-      await page.click("Search");
+      server.process.kill("SIGSTOP");
+      for (const name of ["Search", "Stop"]) await page.click(name);
+      server.process.kill("SIGCONT");
+      await page.click("Continue");
       await page.sees("0 found · searched 4 of 4 keys");
       await page.click("In values");
       await page.lists(".matches a > .name", ["a/2"]);

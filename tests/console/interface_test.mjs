@@ -4,24 +4,11 @@ import { execFileSync } from "node:child_process";
 import { copyFileSync } from "node:fs";
 import { afterEach, test } from "node:test";
 import { gunzipSync } from "node:zlib";
+import { pageOf } from "./children.mjs";
 import { below, oneOf, someOf } from "./random.mjs";
-import { BUILD, FOLDER, killAll, start, utf8 } from "./server.mjs";
+import { BUILD, FOLDER, killAll, start, startMembers, until, utf8 } from "./server.mjs";
 
 afterEach(killAll);
-
-/** The reference implementation of the request `children`. */
-function childrenOf(keys, prefix, separator) {
-  const children = [];
-  keys
-    .filter((key) => key.startsWith(prefix))
-    .forEach((key, before) => {
-      const end = separator ? key.indexOf(separator, prefix.length) : -1;
-      const name = key.slice(prefix.length, end < 0 ? undefined : end + separator.length);
-      if (children.at(-1)?.item.name === name) children.at(-1).item.keys++;
-      else children.push({ before, item: end < 0 ? { name } : { name, folder: true, keys: 1 } });
-    });
-  return children;
-}
 
 async function allPages(server, name, members) {
   const pages = [];
@@ -57,15 +44,9 @@ for (const kind of ["controller", "mvcc"]) {
     );
     for (let i = 0; i < 60; i++) {
       const [prefix, separator] = [oneOf(["", someOf(pieces, 2)]), oneOf(["", someOf(pieces, 1), someOf(pieces, 2)])];
-      const total = keys.filter((key) => key.startsWith(prefix)).length;
-      const skip = below(total + 2);
-      const all = childrenOf(keys, prefix, separator);
-      const rest = skip < total ? all.slice(all.findLastIndex(({ before }) => before <= skip)) : [];
-      const found = await server.ask("children", { prefix, separator, skip });
-      assert.deepEqual(
-        [found.total, found.before, found.items],
-        [total, rest[0]?.before ?? total, rest.slice(0, 200).map(({ item }) => item)],
-      );
+      const skip = below(pageOf(keys, { prefix, separator, skip: 0 }, 1).total + 2);
+      const { total, before, items } = await server.ask("children", { prefix, separator, skip });
+      assert.deepEqual({ total, before, items }, pageOf(keys, { prefix, separator, skip }, 200));
     }
   });
 
@@ -170,4 +151,21 @@ test("--console off serves neither page nor interface", async () => {
   const server = await start("controller", { flags: ["--console=off"] });
   assert.equal((await server.http("GET", "/kv-store")).status, 404);
   assert.equal((await server.post("children")).status, 404);
+});
+
+test("another member continues the changes, and the last one reports the cluster", async () => {
+  const [first, second, third] = await startMembers("controller", 3, { tokens: true });
+  const { revision } = await first.ask("changes");
+  const waiting = first.post("changes", { prefix: "other", revision, waitMs: 30_000 }).catch(() => {});
+  await until(async () => (await second.post("write", { writes: [{ key: "k", value: "v" }] })).status === 200);
+  assert.deepEqual(await first.kill("SIGTERM"), [0, null]);
+  await waiting;
+  assert.equal((await third.ask("changes", { revision })).items[0].key, "k");
+  await second.kill();
+  await until(async () => (await third.ask("cluster")).leader === 0);
+  assert((await third.ask("info")).admitted);
+  assert.deepEqual(
+    (await third.ask("cluster")).members.map((member) => "role" in member),
+    [false, false, true],
+  );
 });

@@ -14,7 +14,7 @@ export const BUILD = resolve(process.argv[2]);
 export const PACKAGES = join(BUILD, "real/console/page/node_modules");
 export const ADMIN = "the-administrators-secret";
 export const FOLDER = mkdtempSync(join(tmpdir(), "console-"));
-const PATIENCE_MS = Number(process.env.CONSOLE_PATIENCE_MS ?? 60_000);
+const PATIENCE_MS = 60_000;
 
 const running = new Set();
 export const killAll = () => Promise.all([...running].map((server) => server.kill()));
@@ -60,7 +60,7 @@ class Server {
 
   async start() {
     // Without a PATH, the program finds no Node.
-    this.process = spawn(this.command[0], this.command.slice(1), { cwd: FOLDER, env: { PATH: "" } });
+    this.process = spawn(this.command[0], this.command.slice(1), { cwd: FOLDER, env: { ...process.env, PATH: "" } });
     this.ended = once(this.process, "close");
     running.add(this);
     let log = "";

@@ -2,16 +2,20 @@
 import assert from "node:assert/strict";
 import { createRequire } from "node:module";
 import { test } from "node:test";
-import { someOf } from "./random.mjs";
+import { pageOf } from "./children.mjs";
+import { below, oneOf, someOf } from "./random.mjs";
 import { PACKAGES, utf8 } from "./server.mjs";
 
 const { outputFiles } = createRequire(PACKAGES)("esbuild").buildSync({
-  stdin: { contents: 'export * from "./value"; export * from "./diff";', resolveDir: `${PACKAGES}/../src` },
+  stdin: {
+    contents: 'export * from "./value"; export * from "./diff"; export * from "./level";',
+    resolveDir: `${PACKAGES}/../src`,
+  },
   bundle: true,
   format: "esm",
   write: false,
 });
-const { PART_BYTES, TYPES, diff, fromBuffer, indentJson, toBuffer } = await import(
+const { Level, PART_BYTES, TYPES, diff, fromBuffer, indentJson, toBuffer } = await import(
   `data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`
 );
 
@@ -55,4 +59,26 @@ test("differences show the changed lines, also at the end of a long one", () => 
   assert.deepEqual(lines("a\nb\nc", "b\nx\nc"), ["removed a", "same b", "added x", "same c"]);
   assert.deepEqual(lines("x".repeat(9999) + "old", "x".repeat(9999) + "new"), ["removed old", "added new"]);
   assert.deepEqual(lines("a", "a"), []);
+});
+
+test("a level shows names before counts, and is exact again after each change, in any order of pages", () => {
+  const level = new Level("", "");
+  level.add({ items: [{ name: "a/", folder: true }] }, 0);
+  assert.equal([...level.parts()][0].name, "a/");
+  let keys = [];
+  const read = (skip, most) => pageOf(keys, { prefix: "", separator: "/", skip }, most);
+  const missing = () => [...level.parts()].filter((part) => part.epoch !== level.epoch);
+  for (let round = 0; round < 300; round++) {
+    const deleted = oneOf(["", "a", "b", "c", "ab", "none"]);
+    const added = Array.from({ length: oneOf([0, 1, 40]) }, () => someOf("abc/", 4));
+    keys = [...new Set([...keys.filter((key) => !key.startsWith(deleted)), ...added])].sort();
+    level.invalidate();
+    for (let pages = 0; missing().length; pages++) {
+      assert(pages < 200, "the level keeps reading");
+      const part = oneOf(missing());
+      level.add(read(part.rank + (part.rows ? below(part.keys || 1) : 0), 4), level.epoch);
+    }
+    const described = (children) => children.map((child) => [child.name, child.keys ?? 1]);
+    assert.deepEqual(described([...level.parts()]), described(read(0, Infinity).items));
+  }
 });

@@ -69,8 +69,17 @@ Status DiskState::rename(std::string_view from, std::string_view to) {
   const auto found = names_.find(from);
   if (found == names_.end()) return Error{Errc::kNotFound, std::string(from)};
   if (const Status allowed = may_add(to); !allowed) return allowed;
-  if (found->second.is_directory() || is_directory(to)) {
-    return Error{Errc::kUnsupported, "renaming of directories"};
+  if (is_directory(to)) return Error{Errc::kUnsupported, "replacing a directory"};
+  if (found->second.is_directory()) {
+    const std::string inside = std::string(from) + "/";
+    const auto is_inside = [&](const NameChange& one) {
+      return one.added.starts_with(inside) || one.removed.starts_with(inside);
+    };
+    if (names_.contains(to) || to.starts_with(inside) ||
+        std::any_of(pending_.begin(), pending_.end(), is_inside)) {
+      return Error{Errc::kUnsupported,
+                   "renaming a directory that is not synced, or not to a new name outside of it"};
+    }
   }
   if (from != to) change({0, std::string(from), std::string(to), found->second});
   return {};
@@ -117,6 +126,12 @@ void DiskState::change(NameChange change) {
 void DiskState::apply(Names& names, const NameChange& change) {
   if (!change.removed.empty()) names.erase(change.removed);
   if (!change.added.empty()) names.insert_or_assign(change.added, change.meaning);
+  if (change.removed.empty() || change.added.empty() || !change.meaning.is_directory()) return;
+  const std::string inside = change.removed + "/";
+  for (auto at = names.lower_bound(inside); at != names.end() && at->first.starts_with(inside);
+       at = names.erase(at)) {
+    names.insert_or_assign(change.added + "/" + at->first.substr(inside.size()), at->second);
+  }
 }
 
 void DiskState::sync_directory(std::string_view path, std::uint64_t up_to) {

@@ -12,7 +12,7 @@
 namespace plumbline::sim {
 namespace {
 
-std::string quoted(std::string_view text) {
+std::string as_json(std::string_view text) {
   std::string result = "\"";
   for (const char c : text) {
     if (c == '"' || c == '\\') result.push_back('\\');
@@ -162,20 +162,20 @@ std::string TraceRecorder::header() const {
       ",\"first\":" + std::to_string(first_kept()) + ",\"total\":" + std::to_string(total_) +
       ",\"hash\":\"" + hex16(hash_) + "\",\"nodes\":";
   line += json_list(nodes_, [](const auto& node) {
-    return "{\"id\":" + std::to_string(node.first) + ",\"name\":" + quoted(node.second) + "}";
+    return "{\"id\":" + std::to_string(node.first) + ",\"name\":" + as_json(node.second) + "}";
   });
   line += ",\"kinds\":" + json_list(kinds_, [](const auto& kind) {
-            return "{\"id\":\"" + hex16(kind.first) + "\",\"name\":" + quoted(kind.second->name) +
-                   ",\"text\":" + quoted(kind.second->text) + "}";
+            return "{\"id\":\"" + hex16(kind.first) + "\",\"name\":" + as_json(kind.second->name) +
+                   ",\"text\":" + as_json(kind.second->text) + "}";
           });
   line += ",\"names\":" + json_list(names_, [](const auto& name) {
-            return "{\"id\":\"" + hex16(name.first) + "\",\"name\":" + quoted(name.second) + "}";
+            return "{\"id\":\"" + hex16(name.first) + "\",\"name\":" + as_json(name.second) + "}";
           });
   line +=
       ",\"probes\":" + json_list(probes, [this](const trace::Probe* probe) {
         const std::size_t index = probe->index();
         const std::uint64_t count = index < probes_.size() ? probes_[index] : 0;
-        return "{\"name\":" + quoted(probe->name()) + ",\"count\":" + std::to_string(count) + "}";
+        return "{\"name\":" + as_json(probe->name()) + ",\"count\":" + std::to_string(count) + "}";
       });
   return line + "}";
 }

@@ -1,2 +1,1 @@
-plumbline_room(nodes_partition
-  DEPS nodes_mvcc nodes_machine nodes_replica network_partition network_partition_log network_http2)
+plumbline_room(nodes_partition DEPS nodes_partition_host nodes_partition_client nodes_access)

@@ -1,62 +1,134 @@
 #include "nodes/partition/node.h"
 
-#include <algorithm>
-#include <memory>
+#include <cstdint>
+#include <optional>
 #include <utility>
+#include <vector>
 
-#include "nodes/partition/machine.h"
+#include "nodes/partition/driver.h"
+#include "nodes/partition/exporter.h"
+#include "nodes/partition/keeper.h"
+#include "nodes/partition/service.h"
+#include "nodes/partition/steps.h"
+#include "nodes/partition/transactions.h"
+#include "nodes/partition_host/machine.h"
+#include "nodes/partition_host/registry_machine.h"
 
 namespace plumbline::partition {
 namespace {
 
-GroupId group_of(std::size_t range) { return GroupId(range + 1); }
-
-// `server` returns the server when there is a client.
-template <class Server>
-replica::ReplicaOptions::ServeHttp serve_with(Server server) {
-  return [server](std::unique_ptr<Stream> stream, Bytes received, http2::Server::Place place) {
-    server().serve(std::move(stream), std::move(received), std::move(place));
-  };
-}
-
-template <class Data, class Control>
-std::vector<replica::ReplicaOptions> groups(const replica::ReplicaOptions& node,
-                                            const std::vector<Range>& ranges, Data data,
-                                            Control control) {
-  std::vector<replica::ReplicaOptions> all;
-  for (std::size_t i = 0; i < ranges.size(); ++i) {
-    replica::ReplicaOptions options = node;
-    options.group = group_of(i);
-    options.store = "partition";
-    // The first member leads first: another one for each partition.
-    const auto first = static_cast<std::ptrdiff_t>(i % options.members.size());
-    std::rotate(options.members.begin(), options.members.begin() + first, options.members.end());
-    options.make_machine = [range = ranges[i]] { return std::make_unique<Machine>(range); };
-    // Clients of the map do not know the partitions: the machine refuses these.
-    options.encode_command = [](const replica::Command&) { return Blob(); };
-    options.encode_read = [](const Bytes&) { return Bytes(); };
-    options.serve_http = serve_with(data);
-    options.serve_other_http = serve_with(control);
-    all.push_back(std::move(options));
+struct Components {
+  Components(World& world, replica::Replica& node, Options options)
+      : context{world, node, std::move(options)} {
+    const auto on_change = [this](const Part& part) {
+      directory.learn(part.shape());
+      transactions.watch(part);
+    };
+    const Options& own = context.options;
+    context.parts = std::make_shared<Parts>(world, node, own.make_store(world),
+                                            Parts::Ports{own.functions, own.on_apply, on_change});
   }
-  return all;
-}
 
-std::vector<Part> parts_of(replica::Replica& node, const std::vector<Range>& ranges) {
-  std::vector<Part> parts;
-  for (std::size_t i = 0; i < ranges.size(); ++i) {
-    parts.push_back({ranges[i], node.group(group_of(i))});
+  mkv::Reply execute(Yield& yield, GroupId group, const mkv::Call& call, Instant deadline) {
+    switch (call.kind()) {
+      case mkv::Call::EXECUTE: return writer.write(yield, group, call.command(), deadline);
+      case mkv::Call::REQUEST: return transactions.execute(yield, group, call, deadline);
+      case mkv::Call::SCAN:
+      case mkv::Call::BINLOG: return reads.read(yield, group, call, deadline);
+      case mkv::Call::EXPORT: return exporter.begin(yield, group, call.path(), deadline);
+      default: return answer_step(yield, context, writer, call, deadline);
+    }
   }
-  return parts;
-}
+
+  Context context;
+  http2::Server data_server{context.world};
+  http2::Server control_server{context.world};
+  Directory directory{context};
+  Router router{context, directory, data_server,
+                [this](Yield& yield, GroupId group, const mkv::Call& call, Instant deadline) {
+                  return execute(yield, group, call, deadline);
+                }};
+  Writer writer{context};
+  Reads reads{context, writer};
+  Transactions transactions{context, directory, router, writer, reads};
+  Exporter exporter{context, reads};
+  Keeper keeper{context, directory};
+  Driver driver{context, router};
+  std::unique_ptr<Service> data = make_data_service(context, directory, router, data_server);
+  std::unique_ptr<Service> control =
+      make_control_service(context, directory, router, control_server);
+};
 
 }  // namespace
 
-// Clients are served when the log is recovered, long after the constructor.
-Node::Node(World& world, const replica::ReplicaOptions& options, const std::vector<Range>& ranges)
-    : Replica(world, groups(
-                         options, ranges, [this]() -> http2::Server& { return service_.data(); },
-                         [this]() -> http2::Server& { return service_.control(); })),
-      service_(world, parts_of(*this, ranges)) {}
+// It exists before the Replica, which calls it only after the constructor has made the components.
+class Node::Host final : public replica::GroupHost {
+ public:
+  std::vector<replica::ReplicaOptions> registry_group(replica::ReplicaOptions options) {
+    options.group = kRegistryGroup;
+    options.store = "partition";
+    options.make_machine = [this] {
+      return std::make_unique<RegistryMachine>([this] {
+        all->context.registry_changed.notify();
+        all->keeper.note_registry_changed();
+      });
+    };
+    // Clients of the map do not know the partitions: the machine refuses these.
+    options.encode_command = [](const replica::Command&) { return Blob(); };
+    options.serve_http = serve_with(&Components::data_server);
+    options.serve_other_http = serve_with(&Components::control_server);
+    return {std::move(options)};
+  }
+
+  Status open(Yield& yield) override { return parts().open(yield); }
+  Status flush(Yield& yield) override { return parts().storage().flush(yield); }
+  std::uint64_t flush_bytes() const override { return parts().storage().flush_bytes(); }
+  std::unique_ptr<machine::Machine> make_machine(GroupId group) override {
+    return partition::make_machine(all->context.parts, group);
+  }
+  bool may_join(GroupId group, ReplicaId self) override {
+    return all->keeper.may_join(group, self);
+  }
+
+  void started() override {
+    Tasks& tasks = all->context.world.tasks;
+    tasks.spawn("keeper", [this](Yield& yield) { all->keeper.run(yield); });
+    tasks.spawn("driver", [this](Yield& yield) { all->driver.run(yield); });
+  }
+
+  void changed(replica::Group& group) override { all->keeper.note_changed(group); }
+
+  void ended(GroupId group) override {
+    parts().erase_ended(group);
+    if (!parts().has_group(group)) all->directory.set_state(group, mkv::PROXY);
+  }
+
+  Parts& parts() const { return *all->context.parts; }
+
+  std::optional<Components> all;
+
+ private:
+  replica::ReplicaOptions::ServeHttp serve_with(http2::Server Components::*server) {
+    return
+        [this, server](std::unique_ptr<Stream> stream, Bytes received, http2::Server::Place place) {
+          ((*all).*server).serve(std::move(stream), std::move(received), std::move(place));
+        };
+  }
+};
+
+Node::Node(World& world, replica::ReplicaOptions replica, Options options)
+    : Node(world, std::move(replica), std::move(options), std::make_unique<Host>()) {}
+
+Node::Node(World& world, replica::ReplicaOptions replica, Options options,
+           std::unique_ptr<Host> host)
+    : Replica(world, host->registry_group(std::move(replica)), host.get()), host_(std::move(host)) {
+  host_->all.emplace(world, *this, std::move(options));
+}
+
+Node::~Node() = default;
+
+const placement::Registry& Node::registry() const { return host_->all->context.registry(); }
+
+const Parts& Node::parts() const { return host_->parts(); }
 
 }  // namespace plumbline::partition

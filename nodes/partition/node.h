@@ -1,22 +1,31 @@
 #pragma once
 
-#include <vector>
+#include <memory>
 
-#include "nodes/partition/range.h"
-#include "nodes/partition/service.h"
+#include "nodes/partition/options.h"
+#include "nodes/placement/registry.h"
 #include "nodes/replica/replica.h"
 
 namespace plumbline::partition {
 
-// A node of a store whose keys are divided into partitions, each a Raft group of its own. It serves
-// keys at its client address, and the control service at the others.
+// A node of a store whose keys are divided into partitions. Its first group is the registry; the
+// groups of partitions begin and end while it runs. It serves keys at its client address, and the
+// control service at the others.
 class Node final : public replica::Replica {
  public:
-  // Partition n has range n, and group n, from 1. All nodes have the same ranges.
-  Node(World& world, const replica::ReplicaOptions& options, const std::vector<Range>& ranges);
+  // REQUIRES: `replica.nodes` is set.
+  Node(World& world, replica::ReplicaOptions replica, Options options);
+  ~Node() override;
+
+  const placement::Registry& registry() const;
+  const Parts& parts() const;
 
  private:
-  Service service_;
+  class Host;
+
+  Node(World& world, replica::ReplicaOptions replica, Options options, std::unique_ptr<Host> host);
+
+  std::unique_ptr<Host> host_;
 };
 
 }  // namespace plumbline::partition

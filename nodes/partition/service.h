@@ -1,58 +1,79 @@
 #pragma once
 
+#include <functional>
 #include <memory>
-#include <vector>
+#include <string>
+#include <utility>
 
-#include "network/http2/server.h"
-#include "network/partition/messages.pb.h"
-#include "nodes/partition/range.h"
-#include "nodes/replica/group.h"
-#include "nodes/world/world.h"
+#include "nodes/partition/router.h"
 
 namespace plumbline::partition {
 
-// A partition, and this node's member of its group, whose machine is partition::Machine.
-struct Part {
-  Range range;
-  replica::Group* group;
-};
-
-// The two gRPC services of a node (network/partition/messages.proto).
-//
-// Only the leader of a partition serves its keys. Any other node answers BAD_NODE, with what it
-// knows of the partition, and does nothing.
+// What the data service and the control service share: each has its own server, rate and time
+// limit, so that neither delays the other (R-mkv-9).
 class Service {
  public:
-  // REQUIRES: the ranges have all keys, in order. The groups live as long as the node, as this
-  // does.
-  Service(World& world, std::vector<Part> parts);
+  struct Rules {
+    std::string name;
+    http2::Rate rate;
+    Duration time_max;
+    bool needs_token = false;
+  };
+  // The encoded response, or an error.
+  struct Answer {
+    Answer(const google::protobuf::MessageLite& response) : message(response.SerializeAsString()) {}
+    Answer(http2::GrpcCode code, std::string why) : status{code, std::move(why)} {}
 
-  http2::Server& data() { return data_; }
-  http2::Server& control() { return control_; }
+    http2::GrpcStatus status;
+    Bytes message;
+  };
+
+  virtual ~Service() = default;
+
+ protected:
+  Service(Context& context, Directory& directory, Router& router, http2::Server& server,
+          Rules rules)
+      : context_(context),
+        directory_(directory),
+        router_(router),
+        server_(server),
+        rules_(std::move(rules)),
+        rate_(rules_.rate) {}
+
+  template <class Self, class Request>
+  void add(const char* method, Answer (Self::*run)(Yield&, Request&, Instant deadline)) {
+    add(method, [this, run](Yield& yield, const Bytes& message, Instant deadline) {
+      Request request;
+      if (!request.ParseFromString(message))
+        return invalid("the request is no message of its method");
+      return (static_cast<Self*>(this)->*run)(yield, request, deadline);
+    });
+  }
+
+  static Answer invalid(std::string why) {
+    return {http2::GrpcCode::kInvalidArgument, std::move(why)};
+  }
+  // For a reply that is not DONE.
+  static Answer failure_of(const mkv::Reply& reply);
+
+  Context& context_;
+  Directory& directory_;
+  Router& router_;
 
  private:
-  template <class Request>
-  using Run = http2::GrpcStatus (Service::*)(Yield&, http2::ServerCall&, Request&&);
+  using Method = std::function<Answer(Yield&, const Bytes& request, Instant deadline)>;
 
-  template <class Request>
-  void add(http2::Server& server, const char* method, Run<Request> run);
-  http2::GrpcStatus upsert(Yield& yield, http2::ServerCall& call, mkv::UpsertRequest&& request);
-  http2::GrpcStatus get(Yield& yield, http2::ServerCall& call, mkv::GetRequest&& request);
-  http2::GrpcStatus remove(Yield& yield, http2::ServerCall& call, mkv::RemoveRequest&& request);
-  http2::GrpcStatus list(Yield& yield, http2::ServerCall& call, mkv::ListPartRequest&& request);
+  void add(const char* method, Method run);
+  Answer admit(Yield& yield, http2::ServerCall& call, const Method& run);
 
-  const Part& part_of(BytesView key) const;
-  mkv::Partition describe(const Part& part) const;
-  // Sends the request to the partition by `start`, and answers the client. `known_term` is the
-  // client's.
-  template <class Start>
-  http2::GrpcStatus answer(Yield& yield, http2::ServerCall& call, const Part& part,
-                           std::uint64_t known_term, const Start& start);
-
-  World& world_;
-  std::vector<Part> parts_;
-  http2::Server data_;
-  http2::Server control_;
+  http2::Server& server_;
+  Rules rules_;
+  http2::RateLimit rate_;
 };
+
+std::unique_ptr<Service> make_data_service(Context& context, Directory& directory, Router& router,
+                                           http2::Server& server);
+std::unique_ptr<Service> make_control_service(Context& context, Directory& directory,
+                                              Router& router, http2::Server& server);
 
 }  // namespace plumbline::partition

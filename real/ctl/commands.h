@@ -37,6 +37,7 @@ Report list_members(Session& session);
 void add_key_commands(CLI::App& app, CommonFlags& flags, Report& report);
 void add_line_commands(CLI::App& app, CommonFlags& flags, Report& report);
 void add_file_commands(CLI::App& app, CommonFlags& flags, Report& report);
+void add_partition_commands(CLI::App& app, CommonFlags& flags, Report& report);
 void add_status_command(CLI::App& app, CommonFlags& flags, Report& report);
 void add_member_commands(CLI::App& app, CommonFlags& flags, Report& report);
 

@@ -1,9 +1,11 @@
 #include "real/ctl/partitions.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <string>
 #include <utility>
 
+#include "nodes/placement/policy.h"
 #include "real/ctl/table.h"
 #include "real/ctl/text.h"
 
@@ -11,6 +13,7 @@ namespace plumbline::ctl {
 namespace {
 
 constexpr Duration kListPatience = milliseconds(500);
+constexpr Duration kRequestPatience = seconds(3);
 
 partition::Client::Options partition_options(const std::vector<ServerStatus>& servers,
                                              Duration patience) {
@@ -21,6 +24,7 @@ partition::Client::Options partition_options(const std::vector<ServerStatus>& se
 
 Answer answer_of(const partition::Outcome& outcome) {
   using Fate = partition::Outcome::Fate;
+  if (outcome.is_invalid) return {Outcome::kRefused, outcome.detail};
   switch (outcome.fate) {
     case Fate::kFailed: return {Outcome::kUnreachable, "nothing was done: " + outcome.detail};
     case Fate::kUnknown:
@@ -63,13 +67,13 @@ Answer PartitionedKeys::put(const Bytes& key, const Bytes& value,
   item.set_key(key);
   item.set_value(value);
   if (etag) item.set_etag(*etag);
-  return answer_of(store_.upsert(yield_, std::move(request), deadline_));
+  return answer_of(store_.upsert(yield_, request, deadline_));
 }
 
 Answer PartitionedKeys::remove(const Bytes& key) {
   mkv::RemoveRequest request;
   request.set_key(key);
-  return answer_of(store_.remove(yield_, std::move(request), deadline_));
+  return answer_of(store_.remove(yield_, request, deadline_));
 }
 
 Answer PartitionedKeys::compare_and_swap(const Bytes& key, const std::optional<Bytes>& expected,
@@ -82,26 +86,68 @@ Answer PartitionedKeys::compare_and_swap(const Bytes& key, const std::optional<B
   return present;
 }
 
-void list_partitions(Session& session, Report& report) {
-  std::vector<std::vector<std::string>> rows{
-      {"partition", "first key", "leader", "term", "server"}};
-  report.fields["partitions"] = nlohmann::ordered_json::array();
+Report with_partitions(Session& session,
+                       const std::function<Report(Yield&, partition::Client&)>& command) {
+  const Report other{Outcome::kRefused, "only a store of plumbd partition has partitions"};
+  if (session.speaks_http()) return other;
+  Report report;
   session.run([&](Yield& yield) {
     const auto servers = session.ask_all(yield, kListPatience);
-    if (reachable(servers).empty()) return;
-    for (const mkv::Partition& one :
-         PartitionedKeys(session, yield, servers, kListPatience).list()) {
-      const Bytes server = partition::address_of_leader(one);
-      rows.push_back({std::to_string(one.id()), one.start().empty() ? "-" : printable(one.start()),
-                      one.leader() == 0 ? "-" : std::to_string(one.leader()),
-                      std::to_string(one.term()), server.empty() ? "-" : server});
-      nlohmann::ordered_json fields{
-          {"id", one.id()}, {"leader", one.leader()}, {"term", one.term()}};
-      add_bytes(fields, "first_key", one.start(), false);
-      report.fields["partitions"].push_back(std::move(fields));
+    if (!is_partitioned(servers)) {
+      report = reachable(servers).empty()
+                   ? Report{Outcome::kUnreachable,
+                            "no server can be reached: " + why_unreachable(servers)}
+                   : other;
+      return;
     }
+    partition::Client::Options options = partition_options(servers, kRequestPatience);
+    if (const char* const token = std::getenv("PLUMBCTL_TOKEN")) options.token = token;
+    std::erase_if(options.token, [](char c) { return c <= ' ' || c > '~'; });
+    partition::Client store(session.world(), std::move(options));
+    report = command(yield, store);
   });
-  report.text += "\n" + table(rows);
+  return report;
+}
+
+void show_partitions(const std::vector<mkv::Partition>& partitions, Report& report) {
+  const auto cell = [](const std::string& text) { return text.empty() ? "-" : printable(text); };
+  std::vector<std::vector<std::string>> rows{
+      {"partition", "start", "end", "policy", "nodes", "leader", "change"}};
+  report.fields["partitions"] = nlohmann::ordered_json::array();
+  for (const mkv::Partition& one : partitions) {
+    const char* const policy =
+        mkv::Policy_IsValid(one.policy()) ? placement::guarantee_of(one.policy()).name : "unknown";
+    std::vector<std::uint32_t> nodes;
+    std::string nodes_text;
+    for (const mkv::Node& node : one.nodes()) {
+      nodes_text += (nodes.empty() ? "" : ",") + std::to_string(node.number());
+      nodes.push_back(node.number());
+    }
+    rows.push_back({std::to_string(one.id()), cell(one.start()), cell(one.end()), policy,
+                    cell(nodes_text), one.leader() == 0 ? "-" : std::to_string(one.leader()),
+                    cell(one.change())});
+    nlohmann::ordered_json fields{{"id", one.id()}};
+    add_bytes(fields, "start", one.start(), false);
+    add_bytes(fields, "end", one.end(), false);
+    fields.update({{"policy", policy},
+                   {"stages", std::vector(one.stages().begin(), one.stages().end())},
+                   {"nodes", nodes},
+                   {"leader", one.leader()},
+                   {"term", one.term()},
+                   {"change", one.change()}});
+    report.fields["partitions"].push_back(std::move(fields));
+  }
+  report.text += table(rows);
+}
+
+void list_partitions(Session& session, Report& report) {
+  std::vector<mkv::Partition> partitions;
+  with_partitions(session, [&](Yield& yield, partition::Client& store) {
+    partitions = store.list(yield, session.deadline());
+    return Report();
+  });
+  report.text += "\n";
+  show_partitions(partitions, report);
 }
 
 }  // namespace plumbline::ctl

@@ -1,9 +1,10 @@
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <vector>
 
-#include "nodes/partition/client.h"
+#include "nodes/partition_client/client.h"
 #include "real/ctl/keys.h"
 #include "real/ctl/report.h"
 #include "real/ctl/session.h"
@@ -26,7 +27,6 @@ class PartitionedKeys {
   Answer remove(const Bytes& key);
   Answer compare_and_swap(const Bytes& key, const std::optional<Bytes>& expected,
                           const Bytes& value);
-  std::vector<mkv::Partition> list() { return store_.list(yield_, deadline_); }
 
  private:
   partition::Client store_;
@@ -34,7 +34,13 @@ class PartitionedKeys {
   Instant deadline_;
 };
 
-// Adds a table of the partitions to the report.
+// Runs the command on a fiber, with the token of PLUMBCTL_TOKEN. Reports another kind of store
+// instead.
+Report with_partitions(Session& session,
+                       const std::function<Report(Yield&, partition::Client&)>& command);
+
+// Both add a table of the partitions to the report.
+void show_partitions(const std::vector<mkv::Partition>& partitions, Report& report);
 void list_partitions(Session& session, Report& report);
 
 }  // namespace plumbline::ctl

@@ -32,6 +32,8 @@ class Session {
   bool pause(Duration length);
   // On the clock of world(). A call of a client ends by then.
   Instant deadline() const { return deadline_; }
+  // For a command that gives each of its requests the whole time.
+  Instant next_deadline() { return world().clock.now() + timeout_; }
 
   // Asks all servers of the list for their status, and then those that they know and the list
   // lacks. Servers that are silent for `patience` after the first answer count as not reachable, so

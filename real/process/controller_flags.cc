@@ -53,6 +53,19 @@ Status add_backup(ReplicaSettings& settings, const std::string& path) {
   return {};
 }
 
+Result<controller::Options> parse_controller_options(const ControllerFlags& flags) {
+  controller::Options options{.history_age = seconds(flags.history_seconds),
+                              .history_bytes = flags.history_mib << 20};
+  if (flags.admin_token_file) {
+    const auto token = read_token(*flags.admin_token_file);
+    if (!token) return token.error();
+    options.admin_token = *token;
+  }
+  return options;
+}
+
+}  // namespace
+
 Result<std::string> read_token(const std::string& path) {
   const std::string flag = "--admin-token-file " + path;
   std::ifstream file(path, std::ios::binary);
@@ -69,19 +82,6 @@ Result<std::string> read_token(const std::string& path) {
   if (const auto problem = access::problem_of_secret(text)) return invalid(flag + ": " + *problem);
   return text;
 }
-
-Result<controller::Options> parse_controller_options(const ControllerFlags& flags) {
-  controller::Options options{.history_age = seconds(flags.history_seconds),
-                              .history_bytes = flags.history_mib << 20};
-  if (flags.admin_token_file) {
-    const auto token = read_token(*flags.admin_token_file);
-    if (!token) return token.error();
-    options.admin_token = *token;
-  }
-  return options;
-}
-
-}  // namespace
 
 void add_flags(CLI::App& command, ControllerFlags& flags) {
   const auto add = adder(command);

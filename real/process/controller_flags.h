@@ -18,6 +18,9 @@ struct ControllerFlags {
   std::optional<std::string> restore;
 };
 
+// The secret in the file of --admin-token-file.
+Result<std::string> read_token(const std::string& path);
+
 void add_flags(CLI::App& command, ControllerFlags& flags);
 // Errors: kInvalid, with one line for the operator.
 Result<ReplicaSettings> understand(const ControllerFlags& flags);

@@ -1,42 +1,107 @@
 #include "real/process/partition_flags.h"
 
-#include <utility>
+#include <algorithm>
 
+#include "nodes/placement/policy.h"
+#include "nodes/placement/registry.h"
+#include "real/process/controller_flags.h"
 #include "real/process/node_flags.h"
 
 namespace plumbline::process {
+namespace {
+
+constexpr int kPartitionFlagMax = 10'000'000;
+
+Status check_first_partitions(const partition::Options& options) {
+  mkv::Job job = partition::founding_job(options);
+  job.add_replicas();
+  if (const auto problem = placement::problem_of(job))
+    return Error{Errc::kInvalid, "--split-at: " + *problem};
+  if (job.ByteSizeLong() > pipeline::kRequestBytesMax)
+    return Error{Errc::kInvalid,
+                 "--split-at: the keys have more than 1 MiB; split further with plumbctl"};
+  const auto stages = pipeline::make_stages(job.shape(), options.stage_kinds);
+  return stages ? Status() : Error{Errc::kInvalid, "--" + stages.error().detail};
+}
+
+Result<partition::Options> partition_options(const PartitionFlags& flags) {
+  partition::Options options = flags.options;
+  const auto policy = placement::parse_policy(flags.policy);
+  if (!policy) return Error{Errc::kInvalid, "--policy: " + policy.error().detail};
+  options.policy = *policy;
+  if (const Status valid = check_first_partitions(options); !valid) return valid.error();
+  if (flags.admin_token_file) {
+    const auto token = read_token(*flags.admin_token_file);
+    if (!token) return token.error();
+    options.token = *token;
+  }
+  options.data_rate.burst = options.data_rate.per_second;
+  options.patience =
+      std::max(options.patience, milliseconds(flags.replica.election_timeout_ms) * 4);
+  if (flags.state_store == "memory") options.make_store = state_store::make_memory_store;
+  if (flags.cache_mib == 0) return options;
+  options.make_store = [durable = options.make_store, bytes = flags.cache_mib << 20](World& world) {
+    return state_store::make_cached_store(world, durable(world), bytes);
+  };
+  return options;
+}
+
+}  // namespace
 
 void add_flags(CLI::App& command, PartitionFlags& flags) {
   flags.replica.store = "partition";
   flags.replica.listen = "127.0.0.1:6011";
   add_flags(command, flags.replica);
-  // The members are fixed so far, and there is one kind of store.
-  for (const char* name : {"--store", "--join", "--replica"}) {
-    command.remove_option(command.get_option(name));
-  }
+  command.remove_option(command.get_option("--store"));
   command.get_option("--listen")->required(false)->capture_default_str();
+  const auto add = [&](const char* name, auto& value, const char* help) {
+    return adder(command)(name, value, help)->capture_default_str();
+  };
+  partition::Options& options = flags.options;
+  add("--listen-control", flags.listen_control, "host:port where this node listens for operators");
+  adder(command)("--admin-token-file", flags.admin_token_file,
+                 "has the secret that the control service then needs, the same for all nodes");
   command
-      .add_option("--listen-control", flags.listen_control,
-                  "host:port where this node listens for operators")
-      ->envname("PLUMBLINE_LISTEN_CONTROL")
-      ->capture_default_str();
-  command
-      .add_option("--split-at", flags.split_at,
-                  "first key of another partition; repeat it in the order of the keys. All nodes"
-                  " have the same, and it stays as it was when the store was created")
+      .add_option(
+          "--split-at", options.split_at,
+          "for a new store: first key of another partition; repeat it in the order of the keys")
       ->allow_extra_args(false);
+  command
+      .add_option(
+          "--stage", options.stages,
+          "for a new store: a stage of its partitions, such as binlog; repeat it in their order")
+      ->allow_extra_args(false);
+  add("--policy", flags.policy, "for a new store: raft, two-phase, disk or memory");
+  add("--replicas", options.replicas, "of a new partition whose nodes are not named")
+      ->check(CLI::Range(1, placement::kReplicasMax));
+  command.add_flag("--gateway", options.gateway,
+                   "forward requests for keys that another node serves");
+  add("--state-store", flags.state_store, "where the keys are; a data directory keeps its kind")
+      ->check(CLI::IsMember({"rocksdb", "memory"}));
+  add("--cache-mib", flags.cache_mib,
+      "size of a write-through cache in DATA/store/cache, for a faster disk; 0: none")
+      ->check(CLI::Range(0, kPartitionFlagMax));
+  add("--entry-mib-max", flags.entry_mib_max, "log entries of all partitions in memory")
+      ->check(CLI::Range(4, kPartitionFlagMax));
+  add("--queue-max", options.queue_max, "open requests of one partition")
+      ->check(CLI::Range(2, kPartitionFlagMax));
+  add("--data-rate", options.data_rate.per_second, "calls a second of the data service")
+      ->check(CLI::Range(1, kPartitionFlagMax));
+  add("--control-rate", options.control_rate.per_second, "calls a second of the control service")
+      ->check(CLI::Range(1, kPartitionFlagMax));
 }
 
 Result<ReplicaSettings> understand(const PartitionFlags& flags) {
-  const auto ranges = partition::divide(flags.split_at);
-  if (!ranges) return Error{Errc::kInvalid, "--split-at: " + ranges.error().detail};
+  const auto options = partition_options(flags);
+  if (!options) return options.error();
   const auto control =
       parse_listen("--listen-control", flags.listen_control, flags.replica.insecure);
   if (!control) return control.error();
   Result<ReplicaSettings> settings = understand(flags.replica);
   if (!settings) return settings;
   settings->options.other_client_addresses.push_back(*control);
-  settings->partitions = *ranges;
+  settings->options.entry_bytes_max = flags.entry_mib_max << 20;
+  settings->partition = *options;
   return settings;
 }
 

@@ -1,7 +1,8 @@
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
-#include <vector>
 
 #include "real/process/replica_flags.h"
 
@@ -9,9 +10,14 @@ namespace plumbline::process {
 
 // The flags of `plumbd partition`, as they were typed.
 struct PartitionFlags {
-  ReplicaFlags replica;  // of each partition
+  ReplicaFlags replica;  // of the registry and of each partition
   std::string listen_control = "127.0.0.1:6001";
-  std::vector<std::string> split_at;
+  std::optional<std::string> admin_token_file;
+  std::string policy = "raft";
+  std::string state_store = "rocksdb";
+  std::uint64_t cache_mib = 0;
+  std::uint64_t entry_mib_max = 128;
+  partition::Options options;  // those that need no translation
 };
 
 void add_flags(CLI::App& command, PartitionFlags& flags);

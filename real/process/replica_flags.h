@@ -10,7 +10,7 @@
 #include "nodes/base/result.h"
 #include "nodes/controller/options.h"
 #include "nodes/machine/machine.h"
-#include "nodes/partition/range.h"
+#include "nodes/partition/options.h"
 #include "nodes/replica/replica.h"
 #include "nodes/world/streams.h"
 #include "real/console/options.h"
@@ -70,7 +70,7 @@ struct ReplicaSettings {
   bool allow_local_locks = false;
   bool trace = false;
   replica::ReplicaOptions options;
-  std::vector<partition::Range> partitions;  // of a store of this kind
+  partition::Options partition;
   controller::Options controller;
   console::Options console;
   std::shared_ptr<machine::Snapshot> backup;  // from which a new controller starts, if any

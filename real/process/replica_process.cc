@@ -149,7 +149,7 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
                                     settings_.console);
   }
   if (settings_.store == "partition") {
-    return std::make_unique<partition::Node>(*node_world_, options, settings_.partitions);
+    return std::make_unique<partition::Node>(*node_world_, std::move(options), settings_.partition);
   }
   std::vector<replica::ReplicaOptions> groups = settings_.other_groups;
   groups.insert(groups.begin(), std::move(options));

@@ -30,15 +30,14 @@ class BatchesClient : public ClientLoop {
     store_.read_in_transaction(yield, key);
   }
 
-  // The key, and some others of its partition.
+  // The key, and some others.
   std::vector<std::string> batch(const std::string& key, std::uint64_t n) const {
     std::vector<std::string> keys{key};
     const std::uint64_t count = 1 + context_.random.below(key_for("partition.batch", n), kBatchMax);
     const auto all = static_cast<std::uint64_t>(context_.slot.spec.keys.low);
     for (std::uint64_t number = 1; number <= all && keys.size() < count; ++number) {
-      const std::string other = key_name(number);
-      const bool fits = (other < kSplitAt) == (key < kSplitAt);
-      if (fits && other != key) keys.push_back(other);
+      const std::string other = key_name(1 + (n + number) % all);
+      if (other != key) keys.push_back(other);
     }
     return keys;
   }

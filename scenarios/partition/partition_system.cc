@@ -1,53 +1,76 @@
 #include "scenarios/partition/partition_system.h"
 
-#include <map>
 #include <memory>
+#include <string>
 #include <utility>
+#include <vector>
 
-#include "nodes/partition/node.h"
+#include "nodes/placement/policy.h"
 #include "nodes/world/address.h"
-#include "scenarios/cluster/cluster.h"
+#include "scenarios/partition/partition_cluster.h"
 #include "scenarios/partition/workloads.h"
-#include "scenarios/raft/replica_system.h"
 
 namespace plumbline::scenarios {
 namespace {
 
-constexpr std::uint16_t kControlPort = 6001;
-constexpr std::uint32_t kPartitions = 2;
-
-std::unique_ptr<replica::Replica> make_node(const Scenario& /*scenario*/, World& world,
-                                            replica::ReplicaOptions options) {
-  options.other_client_addresses = {{options.client_address.host, kControlPort}};
-  options.nodes = [members = options.members, port = options.client_address.port] {
-    std::map<NodeId, replica::NodeAddresses> nodes;
-    for (const replica::Member& member : members) {
-      nodes[member.node].for_clients = text_of(Address{name_of(member.node), port});
-    }
-    return nodes;
+// The control service has the port of the data service, which is free, on another loopback address.
+void add_partition_flags(const ProcessContext& process, std::vector<std::string>& arguments) {
+  const Scenario& scenario = process.scenario;
+  const auto add = [&](const char* name, const std::string& value) {
+    arguments.insert(arguments.end(), {name, value});
   };
-  const auto ranges = partition::divide({Bytes(kSplitAt)});
-  return std::make_unique<partition::Node>(world, options, *ranges);
+  arguments.front() = "partition";
+  add("--listen-control", text_of({"127.0.0.2", address_of(process.node, process.servers).port}));
+  for (const Bytes& key : first_splits(scenario)) add("--split-at", key);
+  for (const std::string& stage : stages_of(scenario)) add("--stage", stage);
+  add("--policy", placement::guarantee_of(policy_of(scenario)).name);
+  add("--replicas", std::to_string(scenario.option("replicas")));
+  add("--queue-max", std::to_string(scenario.option("queue")));
+  if (scenario.option("store") == 0) add("--state-store", "memory");
+  if (scenario.option("store") == 2) add("--cache-mib", "16");
+  if (scenario.option("gateway") != 0) arguments.emplace_back("--gateway");
 }
 
 }  // namespace
 
 System partition_system() {
-  System partition = replica_system(
-      "partition", make_node,
-      {"--split-at", std::string(kSplitAt), "--listen-control", "127.0.0.1:0"}, kPartitions);
-  // The same flags as those of a replica, and some more.
+  System partition = replica_system("partition", {});
+  partition.make_cluster = [](const System& self, const Scenario& scenario, sim::Options options) {
+    return std::make_unique<PartitionCluster>(self, scenario, std::move(options));
+  };
   partition.program->arguments = [replica =
                                       partition.program->arguments](const ProcessContext& process) {
     std::vector<std::string> arguments = replica(process);
-    arguments.front() = "partition";
+    add_partition_flags(process, arguments);
     return arguments;
   };
   partition.workloads = {
-      {"partition-keys", "reads, writes, removals and writes by etag of single keys",
+      {"partition-keys",
+       "writes, removals and writes by etag of single keys, which are read by Get, by Scan and "
+       "from the binlog",
        make_partition_keys_client},
       {"partition-batches", "atomic writes of several keys, some by etag, and reads of single keys",
        make_partition_batches_client},
+      {"partition-append", "transactions that read lists and append to them",
+       make_partition_append_client},
+      {"partition-bank", "transfers between accounts, and reads of all of them",
+       make_partition_bank_client},
+      {"partition-operator",
+       "splits, merges, moves, removes and adds the partitions of the first workload's keys",
+       make_partition_operator},
+      {"partition-exports", "asks for snapshots of partitions", make_partition_exporter},
+  };
+  partition.options = {
+      {"partitions", "how many the store has at first", 2, {1, 1000}},
+      {"replicas", "of each of these", 3, {1, placement::kReplicasMax}},
+      {"policy",
+       "0: raft; 1: two-phase; 2: disk; 3: memory, which loses writes if a node restarts",
+       0,
+       {0, 3}},
+      {"store", "0: memory; 1: RocksDB; 2: RocksDB with a write-through cache", 1, {0, 2}},
+      {"gateway", "1: nodes forward requests", 0},
+      {"queue", "open requests of a partition", 4096, {2, 1'000'000}},
+      {"binlog", "changes that a partition's binlog keeps", 0, {0, 1'000'000}},
   };
   return partition;
 }

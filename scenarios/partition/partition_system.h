@@ -4,7 +4,7 @@
 
 namespace plumbline::scenarios {
 
-// The partitioned store of `plumbd partition`, with two partitions.
+// The partitioned store of `plumbd partition`.
 System partition_system();
 
 }  // namespace plumbline::scenarios

@@ -2,6 +2,10 @@
 
 #include <utility>
 
+#include "nodes/pipeline/operations.h"
+#include "nodes/placement/range.h"
+#include "scenarios/partition/workloads.h"
+
 namespace plumbline::scenarios {
 namespace {
 
@@ -10,18 +14,7 @@ using checker::Value;
 using partition::Outcome;
 using Fate = Outcome::Fate;
 
-partition::Client::Options options_of(const ClientContext& context) {
-  partition::Client::Options options;
-  for (const Server& server : context.servers) options.servers.push_back(server.address);
-  options.attempt = milliseconds(context.slot.spec.attempt_ms.low);
-  return options;
-}
-
 Value to_value(std::optional<std::int64_t> number) { return number ? Value(*number) : Value(); }
-
-Value step(const char* what, const std::string& key, Value value) {
-  return Value(Value::List{Value(what), Value(key), std::move(value)});
-}
 
 bool is_done(const Outcome& outcome) {
   return outcome.fate == Fate::kAnswered && outcome.response.status() == mkv::SUCCESS;
@@ -33,9 +26,13 @@ bool is_conflict(const Outcome& outcome) {
 
 }  // namespace
 
+Value txn_step(const char* what, const std::string& key, Value value) {
+  return Value(Value::List{Value(what), Value(key), std::move(value)});
+}
+
 RecordedPartitions::RecordedPartitions(const ClientContext& context)
     : world_(context.world),
-      client_(context.world, options_of(context)),
+      client_(context.world, client_options(context)),
       recorder_(context.recorder),
       process_(context.slot.id),
       timeout_(milliseconds(context.slot.spec.timeout_ms)),
@@ -84,20 +81,84 @@ void RecordedPartitions::read(Yield& yield, const std::string& key) {
   record(index, outcome, {to_value(seen_[key].value)});
 }
 
+void RecordedPartitions::scan(Yield& yield, const std::string& key) {
+  const std::size_t index = recorder_.invoked(process_, Function::kRead, key, {});
+  mkv::ScanRequest request;
+  request.set_start(key);
+  request.set_max_count(2);
+  const Outcome outcome = client_.scan(yield, request, deadline());
+  const auto& rows = outcome.response.rows();
+  const bool found = !rows.empty() && rows[0].key() == key;
+  record(index, outcome, {to_value(found ? numbers_.decode(rows[0].value()) : std::nullopt)});
+}
+
+void RecordedPartitions::read_binlog(Yield& yield, const std::string& key) {
+  const std::size_t index = recorder_.invoked(process_, Function::kRead, key, {});
+  const Instant limit = deadline();
+  mkv::BinlogRequest request;
+  request.set_key(key);
+  for (const mkv::Partition& one : client_.list(yield, limit)) {
+    if (placement::range_of(one).contains(key)) request.set_partition(one.id());
+  }
+  Outcome outcome = client_.binlog(yield, request, limit);
+  const mkv::Row* last = nullptr;
+  std::uint64_t position = 0;
+  for (const mkv::Change& change : outcome.response.changes()) {
+    // Between a split and a merge, another partition may have had the key.
+    if (change.has_end()) last = nullptr;
+    for (const mkv::Row& row : change.rows()) last = row.key() == key ? &row : last;
+    position = change.position();
+  }
+  if (last == nullptr || position != outcome.response.position()) outcome.fate = Fate::kFailed;
+  record(index, outcome,
+         {to_value(last == nullptr || last->absent() ? std::nullopt
+                                                     : numbers_.decode(last->value()))});
+}
+
+void RecordedPartitions::transact(Yield& yield, Function function, std::vector<Value> arguments,
+                                  const mkv::TxnRequest& request, const Results& results) {
+  const std::size_t index = recorder_.invoked(process_, function, "", std::move(arguments));
+  Outcome outcome = client_.txn(yield, request, deadline());
+  if (is_conflict(outcome)) outcome.fate = Fate::kFailed;
+  record(index, outcome, results(outcome.response));
+}
+
 void RecordedPartitions::write(Yield& yield, const std::string& key, std::int64_t value) {
   const std::size_t index = recorder_.invoked(process_, Function::kWrite, key, {Value(value)});
   mkv::UpsertRequest request;
   *request.add_items() = item(key, value);
-  const Outcome outcome = client_.upsert(yield, std::move(request), deadline());
+  const Outcome outcome = client_.upsert(yield, request, deadline());
   if (is_done(outcome)) remember(key, value, outcome);
   record(index, outcome, {});
+}
+
+void RecordedPartitions::write_too_much(Yield& yield, const std::string& key, std::int64_t value) {
+  const std::size_t index = recorder_.invoked(process_, Function::kWrite, key, {Value(value)});
+  mkv::UpsertRequest request;
+  *request.add_items() = item(key, value);
+  mkv::Item& padding = *request.add_items();
+  padding.set_key(placement::key_after(key));
+  padding.mutable_value()->resize(pipeline::kRequestBytesMax);
+  padding.mutable_value()->resize(2 * pipeline::kRequestBytesMax + 1 - request.ByteSizeLong());
+  Outcome outcome = client_.upsert(yield, request, deadline());
+  outcome.fate = Fate::kFailed;
+  record(index, outcome, {});
+}
+
+void RecordedPartitions::wait_for_service(Yield& yield, const std::string& key) {
+  for (;;) {
+    const Outcome outcome = client_.get(yield, key, deadline());
+    if (outcome.fate == Fate::kAnswered ||
+        (outcome.response.has_partition() && outcome.response.partition().id() == 0))
+      return;
+  }
 }
 
 void RecordedPartitions::remove(Yield& yield, const std::string& key) {
   const std::size_t index = recorder_.invoked(process_, Function::kDelete, key, {});
   mkv::RemoveRequest request;
   request.set_key(key);
-  const Outcome outcome = client_.remove(yield, std::move(request), deadline());
+  const Outcome outcome = client_.remove(yield, request, deadline());
   record(index, outcome, {Value(is_done(outcome))});
 }
 
@@ -108,7 +169,7 @@ void RecordedPartitions::swap(Yield& yield, const std::string& key, std::int64_t
   mkv::UpsertRequest request;
   *request.add_items() = item(key, value);
   request.mutable_items(0)->set_etag(seen.etag);
-  const Outcome outcome = client_.upsert(yield, std::move(request), deadline());
+  const Outcome outcome = client_.upsert(yield, request, deadline());
   if (is_done(outcome)) remember(key, value, outcome);
   record(index, outcome, {Value(is_done(outcome))});
 }
@@ -116,9 +177,9 @@ void RecordedPartitions::swap(Yield& yield, const std::string& key, std::int64_t
 // The etag of a value is the revision that has made it, which gives the order of versions.
 void RecordedPartitions::read_in_transaction(Yield& yield, const std::string& key) {
   const std::size_t index =
-      recorder_.invoked(process_, Function::kTxn, "", {step("r", key, Value())});
+      recorder_.invoked(process_, Function::kTxn, "", {txn_step("r", key, Value())});
   const Outcome outcome = get(yield, key);
-  record(index, outcome, {step("r", key, to_value(seen_[key].value))}, outcome.response.etag());
+  record(index, outcome, {txn_step("r", key, to_value(seen_[key].value))}, outcome.response.etag());
 }
 
 void RecordedPartitions::write_batch(Yield& yield, const std::vector<std::string>& keys,
@@ -127,18 +188,18 @@ void RecordedPartitions::write_batch(Yield& yield, const std::vector<std::string
   std::vector<Value> steps;
   std::vector<Value> results;
   if (if_unchanged) {
-    steps.push_back(step("r", keys.front(), Value()));
-    results.push_back(step("r", keys.front(), to_value(seen.value)));
+    steps.push_back(txn_step("r", keys.front(), Value()));
+    results.push_back(txn_step("r", keys.front(), to_value(seen.value)));
   }
   mkv::UpsertRequest request;
   for (const std::string& key : keys) {
     *request.add_items() = item(key, value);
-    steps.push_back(step("w", key, Value(value)));
+    steps.push_back(txn_step("w", key, Value(value)));
     results.push_back(steps.back());
   }
   if (if_unchanged) request.mutable_items(0)->set_etag(seen.etag);
   const std::size_t index = recorder_.invoked(process_, Function::kTxn, "", std::move(steps));
-  Outcome outcome = client_.upsert(yield, std::move(request), deadline());
+  Outcome outcome = client_.upsert(yield, request, deadline());
   if (is_done(outcome)) {
     for (const std::string& key : keys) remember(key, value, outcome);
   }

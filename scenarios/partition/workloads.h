@@ -1,16 +1,29 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
-#include <string_view>
+#include <string>
+#include <vector>
 
+#include "nodes/partition_client/client.h"
 #include "scenarios/workload/workload.h"
 
 namespace plumbline::scenarios {
 
-// The first key of the second partition. The first workload has keys in both.
-inline constexpr std::string_view kSplitAt = "w1k4";
+// How a scenario's store begins.
+std::vector<Bytes> first_splits(const Scenario& scenario);
+mkv::Policy policy_of(const Scenario& scenario);
+std::vector<std::string> stages_of(const Scenario& scenario);
+// A key of the first workload, or one between two of them.
+Bytes boundary(const Scenario& scenario, std::uint64_t number);
+
+partition::Client::Options client_options(const ClientContext& context);
 
 std::unique_ptr<Node> make_partition_keys_client(ClientContext context);
 std::unique_ptr<Node> make_partition_batches_client(ClientContext context);
+std::unique_ptr<Node> make_partition_append_client(ClientContext context);
+std::unique_ptr<Node> make_partition_bank_client(ClientContext context);
+std::unique_ptr<Node> make_partition_operator(ClientContext context);
+std::unique_ptr<Node> make_partition_exporter(ClientContext context);
 
 }  // namespace plumbline::scenarios

@@ -1,13 +1,16 @@
 """A partitioned store on real processes: partitions_test.py PROGRAMS.
 
-Needs Debian's Python, with its python3-grpcio and python3-protobuf.
+Needs Debian's Python, with its python3-grpcio and python3-protobuf, and kcat.
 """
 
 import importlib
+import json
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 import grpc
@@ -16,7 +19,9 @@ import store
 
 PROGRAMS = ""  # set by main
 MEBIBYTE = 1 << 20
-SECONDS = 10  # for a call, and of the run with faults
+SECONDS = 30  # for a call
+FAULT_SECONDS = 10
+TOKEN = "the-secret-of-this-test"
 
 
 def compile_messages():
@@ -28,57 +33,186 @@ def compile_messages():
         return importlib.import_module("messages_pb2")
 
 
-class Calls(unittest.TestCase):
-    """Each call of both services."""
+m = compile_messages()
 
+
+def eventually(attempt):
+    """The first result that is true."""
+    end = time.monotonic() + SECONDS
+    while not (result := attempt()):
+        if time.monotonic() > end:
+            raise TimeoutError
+        time.sleep(0.02)
+    return result
+
+
+class OnAStore(unittest.TestCase):
     def setUp(self):
         self.store = store.Store(PROGRAMS)
         self.addCleanup(self.store.close)
+        (self.store.path / "token").write_text(TOKEN + "\r\n", encoding="utf-8-sig")
+        # No election without a fault, also on a busy machine.
+        self.store.environment.update(PLUMBLINE_ADMIN_TOKEN_FILE="token", PLUMBCTL_TOKEN=TOKEN,
+                                      PLUMBLINE_ELECTION_TIMEOUT_MS="1000")
         started = self.store.cluster("--store", "partition")
         self.assertEqual(started.returncode, 0, started.stderr)
-        self.messages = compile_messages()
+        eventually(lambda: len(self.store.json("partition", "list")[1].get("partitions", [])) == 2)
 
-    def call(self, server, method, request, response):
+    def ctl(self, *words, code=0):
+        result = self.store.ctl(*words, "--timeout", SECONDS)
+        self.assertEqual(result.returncode, code, result.stderr)
+        return (result.stderr if code else result.stdout).decode()
+
+    def call(self, server, method, request, response, token=TOKEN):
         with grpc.insecure_channel(server, [("grpc.enable_http_proxy", 0)]) as channel:
             answer = channel.unary_unary(f"/mkv.{method}")(
-                request.SerializeToString(), timeout=SECONDS, wait_for_ready=True)
+                request.SerializeToString(), timeout=SECONDS, wait_for_ready=True,
+                metadata=[("authorization", f"Bearer {token}")])
         return response.FromString(answer)
 
     def ask(self, method, request):
-        """The answer of the node that serves the key, which any node names."""
-        server = self.store.servers[0]
-        while True:
-            answer = self.call(server, f"DataPlane/{method}", request, self.messages.Response)
-            if answer.status != self.messages.BAD_NODE:
-                return answer
-            known = answer.partition
-            server = next((node.address for node in known.nodes if node.number == known.leader),
-                          self.store.servers[0])
+        """The answer of the node that serves the key."""
+        def attempt():
+            for server in self.store.servers:
+                answer = self.call(server, f"DataPlane/{method}", request, m.Response, "none")
+                if answer.status not in (m.BAD_NODE, m.TRY_AGAIN):
+                    return answer
+            return None
+        return eventually(attempt)
+
+    def put(self, values):
+        items = [m.Item(key=key, value=value) for key, value in values.items()]
+        return self.ask("Upsert", m.UpsertRequest(items=items))
+
+    def scan(self):
+        values, start = {}, b"\0"
+        while start:
+            page = self.ask("Scan", m.ScanRequest(start=start, max_count=100))
+            values.update((row.key, row.value) for row in page.rows)
+            start = page.next
+        return values
+
+    def assert_code(self, code, call, *arguments):
+        with self.assertRaises(grpc.RpcError) as caught:
+            call(*arguments)
+        self.assertEqual(caught.exception.code().name, code, caught.exception.details())
+
+
+class Calls(OnAStore):
+    """Each call of both services."""
+
+    def control(self, method, request, response=m.Partitions, token=TOKEN):
+        found = self.call(self.store.servers[0], "DataPlane/Locate", m.GetRequest(), m.Partitions)
+        return self.call(found.control, f"ControlPlane/{method}", request, response, token)
+
+    def ranges(self, method, request):
+        return [(one.id, one.start, one.end) for one in self.control(method, request).partitions]
 
     def test_data(self):
-        """R-mkv-1, R-mkv-2, R-mkv-15, R-mkv-30"""
-        m = self.messages
+        """R-mkv-1, R-mkv-2, R-mkv-30, R-mkv-32"""
+        stored = self.put({b"a": b"1", b"z": b"1"})
         for key in (b"a", b"z"):
-            stored = self.ask("Upsert", m.UpsertRequest(items=[m.Item(key=key, value=b"1")]))
-            self.assertEqual(stored.status, m.SUCCESS)
             found = self.ask("Get", m.GetRequest(key=key))
             self.assertEqual((found.value, found.etag), (b"1", stored.etag))
-            late = m.Item(key=key, value=b"2", etag=stored.etag - 1)
-            self.assertEqual(self.ask("Upsert", m.UpsertRequest(items=[late])).status, m.CONFLICT)
-            self.assertEqual(self.ask("Remove", m.RemoveRequest(key=key)).status, m.SUCCESS)
-            self.assertEqual(self.ask("Get", m.GetRequest(key=key)).status, m.NOT_FOUND)
-        with self.assertRaises(grpc.RpcError) as caught:
-            self.ask("Upsert", m.UpsertRequest(items=[m.Item(key=b"a", value=b"x" * MEBIBYTE)]))
-        self.assertEqual(caught.exception.code(), grpc.StatusCode.INVALID_ARGUMENT)
+        transfer = m.TxnRequest(operations=[
+            m.Operation(key=b"a", kind="CALL", function="add", value=b"-1", equals=b"1"),
+            m.Operation(key=b"z", kind="CALL", function="add", value=b"1")])
+        self.assertEqual([row.value for row in self.ask("Txn", transfer).rows], [b"0", b"2"])
+        self.assertEqual(self.ask("Txn", transfer).status, m.CONFLICT)
+        self.assertEqual(self.ask("Remove", m.RemoveRequest(key=b"a")).status, m.SUCCESS)
+        self.assertEqual(self.scan(), {b"z": b"2"})
+        changes = self.ask("Binlog", m.BinlogRequest(key=b"m", partition=2)).changes
+        self.assertEqual([one.rows[0].value for one in changes], [b"1", b"2"])
+        self.assert_code("INVALID_ARGUMENT", self.put, {b"a": b"x" * MEBIBYTE})
 
     def test_control(self):
-        """R-mkv-6"""
-        m = self.messages
-        control = f"127.0.0.1:{self.store.base - 2000 + 1}"
-        answer = self.call(control, "ControlPlane/ListPart", m.ListPartRequest(),
-                           m.ListPartResponse)
-        ranges = [(one.id, one.start, one.end) for one in answer.partitions]
-        self.assertEqual(ranges, [(1, b"", b"m"), (2, b"m", b"")])
+        """R-mkv-3, R-mkv-6, R-mkv-10, R-mkv-21"""
+        self.assert_code("UNAUTHENTICATED", self.control, "Merge", m.MergeRequest(id=1),
+                         m.Partitions, "wrong")
+        self.put({b"z": b"1"})
+        self.assertEqual(self.ranges("Split", m.SplitRequest(id=2, keys=[b"t"])),
+                         [(2, b"m", b"t"), (3, b"t", b"")])
+        self.assertEqual(self.ranges("Merge", m.MergeRequest(id=1)), [(1, b"", b"t")])
+        self.control("RmPart", m.RmPartRequest(id=3))
+        self.control("AddPartition", m.AddPartitionRequest(id=9, start=b"x", policy=m.TWO_PHASE))
+        self.control("Move", m.MoveRequest(id=9, nodes=[1, 3]))
+        self.assertEqual(self.ranges("ListPart", m.ListPartRequest()),
+                         [(1, b"", b"t"), (9, b"x", b"")])
+        taken = self.control("Snapshot", m.SnapshotRequest(id=9, path="one"), m.Position)
+        folder = self.store.path / f"out/cluster/n{taken.node}/store/exports/one"
+        eventually(folder.exists)
+        self.assertEqual(json.loads((folder / "rows.jsonl").read_bytes())["key"], "z")
+        last = self.put({b"z": b"2"})
+        self.store.run("kill", "-9", self.store.process_of(3))
+        self.store.servers.pop()
+        promoted = self.control("Promote", m.PromoteRequest(id=9, node=1), m.Position)
+        self.assertEqual(promoted.timestamp, last.etag)
+        self.assertEqual(self.ask("Get", m.GetRequest(key=b"z")).value, b"2")
+
+
+class Commands(OnAStore):
+    def start(self, *words, **options):
+        process = self.enterContext(subprocess.Popen([str(word) for word in words],
+                                                     env=self.store.environment, **options))
+        self.addCleanup(process.kill)
+        return process
+
+    def test_snapshot_and_binlog_restore_the_live_state(self):
+        """R-mkv-7, R-mkv-8, R-mkv-20"""
+        self.put({b"a%d" % i: bytes([i]) for i in range(256)})
+        node = json.loads(self.ctl("partition", "snapshot", 1, "one", "--format", "json"))["node"]
+        self.ctl("partition", "move", 1, "--nodes", "2,3")
+        self.put({b"a1": b"later", b"b\xff": b"", b"z": b"other"})
+        self.ask("Remove", m.RemoveRequest(key=b"a2"))
+        live = self.scan()
+        binlog = self.store.path / "binlog"
+        binlog.write_text(self.ctl("binlog", 1), encoding="utf-8-sig", newline="\r\n")
+        folder = self.store.path / f"out/cluster/n{node}/store/exports/one"
+        eventually(folder.exists)
+
+        self.ctl("partition", "remove", 1, "--purge")
+        self.assertIn("no partition has the key", self.ctl("partition", "restore", folder, code=1))
+        self.assertIn("overlaps", self.ctl("partition", "add", "--end", "n", code=1))
+        self.ctl("partition", "add", "--id", 5, "--end", "m", "--stage", "binlog")
+        self.ctl("partition", "split", 5, "a5")
+        rows = (folder / "rows.jsonl").read_bytes()
+        (folder / "rows.jsonl").write_bytes(rows.replace(b"a99", b"a98"))
+        self.assertIn("checksum", self.ctl("partition", "restore", folder, code=2))
+        self.assertEqual(self.scan(), {b"z": b"other"})
+        (folder / "rows.jsonl").write_bytes(rows)
+        self.ctl("partition", "restore", folder, "--binlog", binlog)
+        self.ctl("partition", "merge", 5)
+        self.assertEqual(self.scan(), live)
+
+    def test_kafka_receives_each_change_across_a_kill_of_the_reader(self):
+        """R-mkv-20"""
+        # The mock cluster replaces the list of brokers, and lives as long as this producer.
+        mock = self.start("kcat", "-P", "-b", self.store.servers[0], "-t", "log",
+                          "-X", "test.mock.num.brokers=1", stdin=subprocess.PIPE,
+                          stderr=subprocess.PIPE, text=True)
+        broker = re.search(r"replaced with (\S+)", mock.stderr.readline())[1]
+        topic = ["-b", broker, "-t", "log", "-p", "0"]
+
+        def received():
+            lines = self.store.run("kcat", "-C", *topic, "-e", "-q").stdout.splitlines()
+            return [json.loads(line) for line in lines]
+
+        def send(*words):
+            reader = self.start(self.store.programs / "plumbctl", "binlog", 2, *words,
+                                stdout=subprocess.PIPE)
+            return reader, self.start("kcat", "-P", *topic, "-X", "enable.idempotence=true",
+                                      stdin=reader.stdout)
+
+        reader, producer = send("--follow")
+        for i in range(40):
+            self.put({b"z": b"%0100d" % i})
+            if i == 25:
+                eventually(received)
+                reader.kill()
+        self.assertEqual(producer.wait(SECONDS), 0)
+        _, producer = send("--from", received()[-1]["position"] + 1)
+        self.assertEqual(producer.wait(SECONDS), 0)
+        self.assertEqual([int(one["rows"][0]["value"]) for one in received()], list(range(40)))
 
 
 class Faults(unittest.TestCase):
@@ -88,7 +222,7 @@ class Faults(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             run = subprocess.run(
                 [pathlib.Path(PROGRAMS) / "plumbline", "real", scenario, "--seed", "1",
-                 "--duration", str(SECONDS), "--out", folder, "--progress", "none"],
+                 "--duration", str(FAULT_SECONDS), "--out", folder, "--progress", "none"],
                 capture_output=True, text=True, check=False)
         self.assertEqual(run.returncode, 0, run.stdout + run.stderr)
 

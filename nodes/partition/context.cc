@@ -1,0 +1,90 @@
+#include "nodes/partition/context.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+
+#include "nodes/partition_host/registry_machine.h"
+#include "nodes/placement/policy.h"
+#include "nodes/replica/attempts.h"
+#include "nodes/replica/hosted_groups.h"
+
+namespace plumbline::partition {
+
+mkv::Job founding_job(const Options& options) {
+  mkv::Job job;
+  job.set_kind(mkv::Job::FOUND);
+  job.mutable_shape()->set_policy(options.policy);
+  for (const std::string& stage : options.stages) job.mutable_shape()->add_stages(stage);
+  for (const Bytes& key : options.split_at) job.add_keys(key);
+  return job;
+}
+
+const placement::Registry& Context::registry() const {
+  return static_cast<const RegistryMachine&>(node.state()).registry();
+}
+
+bool Context::pause(Yield& yield, Duration time, Instant deadline) const {
+  if (after(time * 2) >= deadline) return false;
+  world.tasks.sleep_until(yield, after(time));
+  return true;
+}
+
+std::uint64_t Context::time_of_day() const {
+  return std::max<std::int64_t>(0, world.clock.wall().ns / microseconds(1).ns);
+}
+
+void Context::warn(std::string text) const {
+  if (node.options().notice) node.options().notice({Notice::Level::kWarning, std::move(text)});
+}
+
+mkv::Reply Context::reply_with_position(const mkv::GroupState& state) const {
+  mkv::Reply reply = make_reply(mkv::Reply::DONE);
+  reply.mutable_position()->set_node(world.self.value);
+  reply.mutable_position()->set_position(state.position());
+  reply.mutable_position()->set_timestamp(state.timestamp());
+  return reply;
+}
+
+bool Context::catch_up(Yield& yield, GroupId group, Instant deadline) const {
+  replica::Group* const own = node.group(group);
+  const auto read = [own](replica::Done done) {
+    own->read({}, /*from_here=*/false, std::move(done));
+  };
+  return own != nullptr &&
+         replica::wait_for(yield, world, deadline, read).how == replica::Ended::kDone;
+}
+
+bool Context::save(Yield& yield, Instant deadline) const {
+  const auto saved = std::make_shared<fiber::Event>();
+  node.hosted()->save([saved] { saved->set(); });
+  if (deadline == Instant::never()) saved->wait(yield);
+  return saved->wait_until(yield, world.tasks, deadline);
+}
+
+// While a node with a new disk replaces its former member, it has two, and the later one counts.
+std::map<NodeId, mkv::Replica> Context::members() const {
+  std::map<NodeId, mkv::Replica> all;
+  for (const raft::Seat& member : node.core()->configuration().seats) {
+    all[member.node].set_node(member.node.value);
+    all[member.node].set_member(member.id.value);
+  }
+  return all;
+}
+
+void Context::choose_replicas(mkv::Job& job) const {
+  std::map<NodeId, std::size_t> counts;
+  for (const auto& [start, one] : registry().placements()) {
+    for (const mkv::Replica& replica : one.replicas())
+      counts[NodeId(replica.node())] += one.shape().id() == 0 ? 0 : 1;
+  }
+  std::map<std::pair<std::size_t, NodeId>, mkv::Replica> by_count;
+  for (const auto& [id, member] : members()) by_count[{counts[id], id}] = member;
+  const std::size_t wanted =
+      placement::guarantee_of(job.shape().policy()).replicated ? options.replicas : 1;
+  for (const auto& [count, member] : by_count) {
+    if (static_cast<std::size_t>(job.replicas_size()) < wanted) *job.add_replicas() = member;
+  }
+}
+
+}  // namespace plumbline::partition

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "nodes/partition/options.h"
+#include "nodes/placement/registry.h"
+#include "nodes/placement/shape.h"
+
+namespace plumbline::partition {
+
+using placement::kRegistryGroup;
+using placement::make_reply;
+using placement::range_of;
+
+// What the components of a node share. A Group or a registry may be gone after a suspension.
+struct Context {
+  World& world;
+  replica::Replica& node;
+  const Options options;
+  std::shared_ptr<Parts> parts = {};
+  Signal registry_changed = {};
+
+  // This node's copy, which may lag.
+  const placement::Registry& registry() const;
+  Instant after(Duration time) const { return world.clock.now() + time; }
+  // False if no time would be left after it.
+  bool pause(Yield& yield, Duration time, Instant deadline = Instant::never()) const;
+  // Microseconds since 1970.
+  std::uint64_t time_of_day() const;
+  void warn(std::string text) const;
+  mkv::Reply reply_with_position(const mkv::GroupState& state) const;
+
+  // True when this node's replica has applied all that was committed before the call.
+  bool catch_up(Yield& yield, GroupId group, Instant deadline) const;
+  // True when all that was applied before the call is durable in the state store.
+  bool save(Yield& yield, Instant deadline) const;
+  // A replica for each node that is a member of the registry's group, in the order of the nodes.
+  std::map<NodeId, mkv::Replica> members() const;
+  // Adds those of the nodes with the fewest replicas.
+  void choose_replicas(mkv::Job& job) const;
+};
+
+}  // namespace plumbline::partition

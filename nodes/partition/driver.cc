@@ -1,0 +1,80 @@
+#include "nodes/partition/driver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "nodes/placement/step_run.h"
+
+namespace plumbline::partition {
+namespace {
+
+const trace::Probe kGivenUp{"partition.step_given_up", trace::Probe::Need::kOptional};
+
+constexpr Duration kStepPause = milliseconds(2);
+constexpr Duration kStepPauseMax = milliseconds(100);
+constexpr Duration kStepTimeMax = seconds(3600);
+// In units of the patience.
+constexpr int kMergePatience = 2;
+constexpr int kMovePatience = 10;
+
+}  // namespace
+
+void Driver::run(Yield& yield) {
+  for (;;) {
+    // An election changes nothing in the registry, so the wait has an end.
+    const std::uint64_t seen = context_.registry().state().last_number();
+    if (context_.parts->leads(kRegistryGroup)) {
+      for (const mkv::Job& job : context_.registry().state().jobs()) {
+        if (!running_.insert(job.step().number()).second) continue;
+        context_.world.tasks.spawn("step", [this, step = job.step()](Yield& own) {
+          carry_out(own, step);
+          running_.erase(step.number());
+        });
+      }
+      if (seen == 0) found_store(yield);
+    }
+    context_.registry_changed.wait(
+        yield, context_.world, context_.after(context_.node.options().raft.election_timeout),
+        [&] { return context_.registry().state().last_number() != seen; });
+  }
+}
+
+void Driver::found_store(Yield& yield) {
+  const Instant deadline = context_.after(context_.options.patience);
+  if (!context_.catch_up(yield, kRegistryGroup, deadline) ||
+      !context_.registry().placements().empty())
+    return;
+  mkv::Command command;
+  command.set_kind(mkv::Command::BEGIN_JOB);
+  context_.choose_replicas(*command.mutable_job() = founding_job(context_.options));
+  const mkv::Reply reply = router_.send_to_registry(yield, std::move(command), deadline);
+  if (reply.ending().kind() == mkv::Ending::INVALID)
+    context_.world.tasks.halt("cannot create the store: " + reply.ending().detail());
+}
+
+void Driver::carry_out(Yield& yield, const mkv::Step& step) {
+  const Duration patience = context_.options.patience *
+                            (step.kind() == mkv::Step::MERGE ? kMergePatience : kMovePatience);
+  const Instant latest = context_.after(kStepTimeMax);
+  Instant give_up_at = context_.after(patience);
+  placement::StepRun run(step);
+  for (Duration pause = kStepPause; !run.ending();) {
+    if (!context_.parts->leads(kRegistryGroup) ||
+        context_.registry().find_step(step.number()) == nullptr)
+      return;
+    const auto phase = run.phase();
+    if (run.take(router_.send_all(yield, run.calls())))
+      give_up_at = std::min(latest, context_.after(patience));
+    if (context_.world.clock.now() >= give_up_at) run.give_up();
+    const bool is_waiting = run.phase() == phase && !run.ending();
+    if (is_waiting) context_.pause(yield, pause);
+    pause = is_waiting ? std::min(pause * 2, kStepPauseMax) : kStepPause;
+  }
+  if (run.ending()->kind() == mkv::Ending::GIVEN_UP) context_.world.trace.reached(kGivenUp);
+  mkv::Command command;
+  command.set_kind(mkv::Command::END_STEP);
+  *command.mutable_ending() = *run.ending();
+  router_.send_to_registry(yield, std::move(command), context_.after(context_.options.patience));
+}
+
+}  // namespace plumbline::partition

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "nodes/partition/reads.h"
+#include "nodes/partition_client/backup.h"
+
+namespace plumbline::partition {
+
+// Writes snapshots for operators, while the partitions go on serving (R-mkv-7). A snapshot is
+// written in another folder, synced, and then renamed into kExportsFolder.
+class Exporter {
+ public:
+  Exporter(Context& context, Reads& reads) : context_(context), reads_(reads) {}
+
+  // Returns when the content is fixed.
+  mkv::Reply begin(Yield& yield, GroupId group, const std::string& name, Instant deadline);
+
+ private:
+  Status write(Yield& yield, const Reading& at, const std::string& name);
+  Result<Manifest> write_rows(Yield& yield, const Reading& at, const std::string& path) const;
+
+  Context& context_;
+  Reads& reads_;
+  std::set<std::string> open_;
+  fiber::Mutex writing_;
+};
+
+}  // namespace plumbline::partition

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "network/http2/rate_limit.h"
+#include "nodes/partition_host/parts.h"
+#include "nodes/pipeline/stages.h"
+#include "nodes/state_store/stores.h"
+
+namespace plumbline::partition {
+
+struct Options {
+  // The partitions of a new store. The options of the registry's first leader count.
+  std::vector<Bytes> split_at;
+  mkv::Policy policy = mkv::RAFT;
+  std::vector<std::string> stages;
+  // Of a new partition whose nodes are not named.
+  std::size_t replicas = 3;
+
+  // Forwards requests for keys that another node serves, instead of answering BAD_NODE.
+  bool gateway = false;
+  // For the control service and between nodes, the same on all. Empty: none is needed.
+  std::string token;
+  std::size_t queue_max = 4096;  // open requests of one partition
+  http2::Rate data_rate{.burst = 200'000, .per_second = 200'000};
+  http2::Rate control_rate{.burst = 50, .per_second = 20};
+  // For a call to another node. A transaction or a merge that makes no progress is given up after
+  // about twice this time, and a move after ten times.
+  Duration patience = seconds(1);
+
+  // What an application supplies. All nodes need the same functions and stages.
+  pipeline::Functions functions = pipeline::standard_functions();
+  pipeline::StageKinds stage_kinds = pipeline::standard_stages();
+  state_store::MakeStateStore make_store = [](World& world) {
+    return state_store::make_engine_store(world);
+  };
+  OnApply on_apply;
+};
+
+// The job that creates the store, without its replicas.
+mkv::Job founding_job(const Options& options);
+
+}  // namespace plumbline::partition

@@ -1,0 +1,133 @@
+#include "nodes/partition/reads.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "nodes/partition_host/reader.h"
+#include "nodes/two_phase/ledger.h"
+
+namespace plumbline::partition {
+namespace {
+
+const trace::Probe kReadWaited{"partition.read_waited_for_decision", trace::Probe::Need::kOptional};
+
+// Returns whether the row is alive, and then lowers `first_expiry` to its end.
+bool note_expiry(const mkv::Row& row, const Reading& at, std::uint64_t& first_expiry) {
+  if (pipeline::has_expired(row, at.record->state().timestamp())) return false;
+  if (row.expires() != 0) first_expiry = std::min(first_expiry, row.expires());
+  return true;
+}
+
+Result<mkv::Reply> scan(Yield& yield, const Reading& at, const mkv::ScanRequest& request,
+                        std::uint64_t& first_expiry) {
+  auto rows = scan_rows(yield, *at.view, *at.record, range_of(request), request.max_count());
+  if (!rows) return rows.error();
+  mkv::Reply reply = make_reply(mkv::SUCCESS);
+  const Bytes next =
+      rows->empty() ? at.record->state().shape().end() : placement::key_after(rows->back().key());
+  if (range_of(request).contains(next)) reply.mutable_response()->set_next(next);
+  for (mkv::Row& row : *rows) {
+    if (note_expiry(row, at, first_expiry)) *reply.mutable_response()->add_rows() = std::move(row);
+  }
+  return reply;
+}
+
+Result<mkv::Reply> read_binlog(Yield& yield, const Reading& at, const mkv::BinlogRequest& request) {
+  const mkv::GroupState& state = at.record->state();
+  if (state.shape().id() != request.partition()) return make_reply(mkv::NOT_FOUND);
+  const std::string name = "partition " + std::to_string(request.partition());
+  if (pipeline::binlog_length(state.shape()) == 0)
+    return make_reply(mkv::Reply::INVALID, name + " was added without the stage binlog");
+  const std::uint64_t from = request.position() == 0 ? state.dropped() + 1 : request.position();
+  if (from <= state.dropped() || from > state.position() + 1) {
+    return make_reply(mkv::Reply::INVALID, "the binlog of " + name + " can be read from position " +
+                                               std::to_string(state.dropped() + 1) + " to " +
+                                               std::to_string(state.position() + 1) +
+                                               ", not from " + std::to_string(from) +
+                                               "; begin again with a snapshot");
+  }
+  mkv::Reply reply = make_reply(mkv::SUCCESS);
+  reply.mutable_response()->set_position(state.position());
+  if (const Status read =
+          read_changes(yield, *at.view, *at.record, from, *reply.mutable_response());
+      !read)
+    return read.error();
+  return reply;
+}
+
+bool meets_lock(const mkv::Ledger& ledger, const mkv::Call& call) {
+  if (call.kind() != mkv::Call::SCAN) return pipeline::is_blocked(ledger, call.command());
+  return std::any_of(ledger.prepared().begin(), ledger.prepared().end(),
+                     [&](const mkv::Transaction& txn) {
+                       return two_phase::writes_in(txn, range_of(call.scan()));
+                     });
+}
+
+}  // namespace
+
+std::optional<Reading> Reads::settle(Yield& yield, GroupId group, Instant deadline,
+                                     const MustWait& must_wait) {
+  if (!context_.catch_up(yield, group, deadline)) return std::nullopt;
+  const std::shared_ptr<Part> part = context_.parts->find(group);
+  const auto is_gone = [&] {
+    return part == nullptr || part->has_ended() || !placement::is_serving(part->shape());
+  };
+  const auto is_settled = [&] {
+    if (is_gone() || part->busy) return is_gone();
+    if (!must_wait(part->state().ledger())) return true;
+    context_.world.trace.reached(kReadWaited);
+    return false;
+  };
+  if (is_gone() || !part->changed.wait(yield, context_.world, deadline, is_settled) || is_gone())
+    return std::nullopt;
+  Reading reading{part->record, context_.parts->storage().view()};
+  if (writer_.is_saving(group) && !context_.save(yield, deadline)) return std::nullopt;
+  return reading;
+}
+
+Result<mkv::Reply> Reads::get(Yield& yield, const Reading& at, const mkv::Command& command,
+                              std::uint64_t& first_expiry) const {
+  auto rows = read_rows(yield, *at.view, *at.record, command);
+  if (!rows) return rows.error();
+  for (const auto& [key, row] : *rows) note_expiry(row, at, first_expiry);
+  mkv::Reply reply = make_reply(mkv::Reply::DONE);
+  *reply.mutable_response() =
+      pipeline::evaluate(command, std::move(*rows), at.record->state().timestamp(),
+                         context_.options.functions)
+          .response;
+  return reply;
+}
+
+// A row expires when the partition's timestamp passes it, so that no slower clock brings it back.
+// An empty write moves the timestamp.
+mkv::Reply Reads::read(Yield& yield, GroupId group, const mkv::Call& call, Instant deadline) {
+  const std::shared_ptr<Part> part = context_.parts->find(group);
+  const bool may_answer =
+      part != nullptr && (context_.parts->leads(group) || part->shape().policy() == mkv::TWO_PHASE);
+  if (!may_answer) return make_reply(mkv::Reply::ELSEWHERE);
+  const Writer::Place place(writer_, group);
+  if (auto full = place.refusal()) return *full;
+  const std::uint64_t now = context_.time_of_day();
+  for (bool has_written = false;; has_written = true) {
+    const auto at = settle(yield, group, deadline,
+                           [&](const mkv::Ledger& ledger) { return meets_lock(ledger, call); });
+    if (!at) break;
+    const mkv::Shape& shape = at->record->state().shape();
+    if (!range_of(shape).contains(call.key()) || !pipeline::serves(shape, call.command())) break;
+    std::uint64_t first_expiry = UINT64_MAX;
+    Result<mkv::Reply> reply =
+        call.kind() == mkv::Call::SCAN     ? scan(yield, *at, call.scan(), first_expiry)
+        : call.kind() == mkv::Call::BINLOG ? read_binlog(yield, *at, call.binlog())
+                                           : get(yield, *at, call.command(), first_expiry);
+    if (!reply) {
+      context_.parts->storage().halt(reply.error());
+      break;
+    }
+    if (first_expiry > now || has_written) return std::move(*reply);
+    if (writer_.write(yield, group, {}, deadline).fate() != mkv::Reply::DONE) break;
+  }
+  return make_reply(mkv::Reply::ELSEWHERE);
+}
+
+}  // namespace plumbline::partition

@@ -1,0 +1,165 @@
+#include "nodes/partition/router.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <optional>
+#include <utility>
+
+#include "nodes/access/rights.h"
+#include "nodes/base/hash.h"
+#include "nodes/world/address.h"
+
+namespace plumbline::partition {
+namespace {
+
+constexpr const char* kPeerMethod = "/mkv.Peer/Call";
+// Names the store and the node that is meant, because an address may be another server's by now.
+constexpr const char* kReceiverField = "plumbline-node";
+constexpr Duration kRoutePause = milliseconds(5);
+constexpr int kRoutePausesMax = 10;
+
+}  // namespace
+
+Instant limit_of(const Context& context, const http2::Call& call, Duration most) {
+  const Instant now = context.world.clock.now();
+  return call.deadline() > now + most ? now + most : now + (call.deadline() - now) * 9 / 10;
+}
+
+Router::Router(Context& context, Directory& directory, http2::Server& server, Execute execute)
+    : context_(context),
+      directory_(directory),
+      execute_(std::move(execute)),
+      connections_(context.world) {
+  server.add(kPeerMethod,
+             [this](Yield& yield, http2::ServerCall call) { return answer(yield, call); });
+}
+
+GroupId Router::group_of(const mkv::Call& call) const {
+  return call.group() != 0 ? GroupId(call.group()) : directory_.group_of(call.key());
+}
+
+mkv::Reply Router::try_here(Yield& yield, const mkv::Call& call, Instant deadline) {
+  const GroupId group = group_of(call);
+  if (!group) return make_reply(mkv::Reply::ELSEWHERE);
+  mkv::Reply reply = execute_(yield, group, call, deadline);
+  if (reply.fate() != mkv::Reply::ELSEWHERE) return reply;
+  mkv::Partition& known = *reply.mutable_response()->mutable_partition();
+  if (call.group() == 0) {
+    known = directory_.describe(call.key());
+  } else {
+    known.set_leader(directory_.leader_of(group).value);
+  }
+  return reply;
+}
+
+// Every fourth turn is for any node, because all that this node knows may be out of date.
+NodeId Router::next_node(GroupId group) {
+  std::vector<NodeId> nodes = directory_.nodes_of(group);
+  if (++turn_ % 4 == 0 || nodes.empty()) nodes = directory_.nodes_of(kRegistryGroup);
+  return nodes.empty() ? context_.world.self : nodes[mix(turn_) % nodes.size()];
+}
+
+// No partition has the keys, or no single one.
+bool Router::is_hopeless(const mkv::Call& call, const mkv::Reply& reply) const {
+  const mkv::Partition& found = reply.response().partition();
+  const auto& operations = call.command().operations();
+  const bool is_vacant = found.group() != 0 && found.id() == 0;
+  if (call.kind() != mkv::Call::EXECUTE) return is_vacant;
+  return std::any_of(operations.begin(), operations.end(), [&](const mkv::Operation& one) {
+    return is_vacant || directory_.group_of(one.key()) != group_of(call);
+  });
+}
+
+mkv::Reply Router::send(Yield& yield, const mkv::Call& call, Instant deadline) {
+  if (call.node() != 0) return ask(yield, NodeId(call.node()), call, deadline);
+  NodeId node = directory_.leader_of(group_of(call));
+  if (const auto known = leaders_.find(group_of(call)); !node && known != leaders_.end())
+    node = known->second;
+  for (int attempt = 0;; ++attempt) {
+    const GroupId group = group_of(call);
+    if (!node) node = next_node(group);
+    mkv::Reply reply = ask(yield, node, call, deadline);
+    leaders_.erase(group);
+    if (reply.fate() == mkv::Reply::DONE && !directory_.leader_of(group)) leaders_[group] = node;
+    if (reply.has_shape()) directory_.learn(reply.shape());
+    if (reply.fate() != mkv::Reply::ELSEWHERE) return reply;
+    const mkv::Partition& found = reply.response().partition();
+    if (found.group() != 0) directory_.learn(found);
+    node = NodeId(found.leader());
+    const Duration pause = kRoutePause * std::min(attempt, kRoutePausesMax);
+    if (is_hopeless(call, reply) || !context_.pause(yield, pause, deadline)) return reply;
+  }
+}
+
+std::vector<mkv::Reply> Router::send_all(Yield& yield, const std::vector<mkv::Call>& calls) {
+  constexpr std::size_t kFibersMax = 32;
+  std::vector<mkv::Reply> replies(calls.size());
+  std::size_t next = 0;
+  std::size_t running = std::min(calls.size(), kFibersMax);
+  fiber::Event ended;
+  const auto work = [&](Yield& own) {
+    for (std::size_t i = next++; i < calls.size(); i = next++)
+      replies[i] = send(own, calls[i], context_.after(context_.options.patience));
+    if (--running == 0) ended.set();
+  };
+  if (calls.empty()) return replies;
+  for (std::size_t i = 1; i < running; ++i) context_.world.tasks.spawn("call", work);
+  work(yield);
+  ended.wait(yield);
+  return replies;
+}
+
+mkv::Reply Router::send_to_registry(Yield& yield, mkv::Command command, Instant deadline) {
+  mkv::Call call;
+  call.set_group(kRegistryGroup.value);
+  *call.mutable_command() = std::move(command);
+  return send(yield, call, deadline);
+}
+
+std::string Router::name_of(NodeId node) const {
+  return std::to_string(context_.node.options().log.identity.cluster) + "." +
+         std::to_string(node.value);
+}
+
+mkv::Reply Router::ask(Yield& yield, NodeId node, const mkv::Call& call, Instant deadline) {
+  if (node == context_.world.self) return try_here(yield, call, deadline);
+  const Result<Address> address = parse_address(directory_.address_of(node));
+  if (!address) return make_reply(mkv::Reply::ELSEWHERE);
+  http2::CallOptions options{deadline, credentials_of(context_.options.token)};
+  options.metadata.emplace_back(kReceiverField, name_of(node));
+  const http2::Reply sent =
+      connections_.call(yield, *address, kPeerMethod, call.SerializeAsString(), options);
+  if (sent.unprocessed) return make_reply(mkv::Reply::ELSEWHERE);
+  if (sent.status.code == http2::GrpcCode::kUnauthenticated) {
+    return make_reply(mkv::Reply::INVALID, "node " + std::to_string(node.value) +
+                                               " has another token; give all nodes the same");
+  }
+  mkv::Reply reply;
+  return sent.status.ok() && reply.ParseFromString(sent.message) ? reply
+                                                                 : make_reply(mkv::Reply::UNKNOWN);
+}
+
+bool Router::has_token(const http2::Metadata& metadata) const {
+  if (context_.options.token.empty()) return true;
+  const auto [name, expected] = credentials_of(context_.options.token).front();
+  const std::string* const given = http2::find(metadata, name);
+  return given != nullptr && access::digest_of(*given) == access::digest_of(expected);
+}
+
+http2::GrpcStatus Router::answer(Yield& yield, http2::ServerCall& call) {
+  if (!has_token(call.metadata()))
+    return {http2::GrpcCode::kUnauthenticated, "only nodes of the store may call this method"};
+  const std::optional<Bytes> message = call.read(yield);
+  mkv::Call request;
+  if (!message || !request.ParseFromString(*message))
+    return {http2::GrpcCode::kInvalidArgument, "the request is no message of its method"};
+  const std::string* const meant = http2::find(call.metadata(), kReceiverField);
+  const bool is_meant = meant != nullptr && *meant == name_of(context_.world.self);
+  const mkv::Reply reply = is_meant
+                               ? try_here(yield, request, limit_of(context_, call, kDataTimeMax))
+                               : make_reply(mkv::Reply::ELSEWHERE);
+  call.write(yield, reply.SerializeAsString());
+  return {};
+}
+
+}  // namespace plumbline::partition

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "network/partition/messages.pb.h"
+#include "nodes/base/bytes.h"
+#include "nodes/base/result.h"
+
+namespace plumbline::partition {
+
+// Snapshots and binlogs as other programs read them (docs/partitions.md).
+
+inline constexpr const char* kExportsFolder = "exports";
+inline constexpr const char* kManifestFile = "manifest.json";
+inline constexpr const char* kRowsFile = "rows.jsonl";
+
+struct Manifest {
+  std::uint64_t partition = 0;
+  Bytes start;
+  Bytes end;
+  std::uint64_t position = 0;  // of the last change that the rows have
+  std::uint64_t timestamp = 0;
+  std::uint64_t bytes = 0;  // of the rows' file, as is the checksum
+  std::uint32_t crc32c = 0;
+};
+
+// Each makes one line of JSON, with its line feed.
+std::string to_line(const Manifest& manifest);
+std::string to_line(const mkv::Row& row);
+std::string to_line(std::uint64_t partition, const mkv::Change& change);
+
+// Errors: kInvalid; kCorrupt if the manifest's own checksum differs.
+Result<Manifest> parse_manifest(std::string_view line);
+Result<mkv::Row> parse_row(std::string_view line);
+
+// Moves `reached` over the next line of a binlog. Returns the change, or an empty one if `reached`
+// has it already. Errors: kInvalid, also after a gap or a merge, and for another partition.
+Result<mkv::Change> continue_with(Manifest& reached, std::string_view line);
+
+}  // namespace plumbline::partition

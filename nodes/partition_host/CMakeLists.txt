@@ -1,0 +1,1 @@
+plumbline_room(nodes_partition_host DEPS nodes_pipeline nodes_state_store nodes_replica)

@@ -1,0 +1,1 @@
+plumbline_room(nodes_placement DEPS nodes_base network_partition_log)

@@ -1,0 +1,1 @@
+plumbline_room(nodes_state_store DEPS nodes_world nodes_fiber nodes_storage)

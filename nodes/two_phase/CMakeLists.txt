@@ -1,0 +1,1 @@
+plumbline_room(nodes_two_phase DEPS nodes_placement)

@@ -1,0 +1,240 @@
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "nodes/placement/policy.h"
+#include "nodes/placement/range.h"
+#include "real/ctl/commands.h"
+#include "real/ctl/partition_files.h"
+#include "real/ctl/partitions.h"
+
+namespace plumbline::ctl {
+namespace {
+
+// A move may copy much data.
+constexpr double kControlSeconds = 3600;
+
+struct PartitionWords {
+  std::uint64_t id = 0;
+  std::optional<std::string> start;
+  std::string end;
+  std::vector<std::string> keys;
+  std::vector<std::uint32_t> nodes;
+  std::uint32_t node = 0;
+  std::string policy = "raft";
+  std::vector<std::string> stages;
+  bool purge = false;
+  std::string path;
+  std::optional<std::string> binlog;
+  std::uint64_t from = 0;
+  bool follow = false;
+};
+
+using RunOnPartitions = Report (*)(Session&, const PartitionWords&);
+
+Report control_failure(const http2::Reply& reply) {
+  using http2::GrpcCode;
+  const std::string& why = reply.status.message;
+  if (reply.unprocessed)
+    return {Outcome::kUnreachable, "no control service can be reached: " + why};
+  switch (reply.status.code) {
+    case GrpcCode::kUnauthenticated: return {Outcome::kRefused, why + " as PLUMBCTL_TOKEN"};
+    case GrpcCode::kInvalidArgument:
+    case GrpcCode::kNotFound:
+    case GrpcCode::kAlreadyExists:
+    case GrpcCode::kAborted: return {Outcome::kRefused, why};
+    case GrpcCode::kResourceExhausted:
+    case GrpcCode::kFailedPrecondition: return {Outcome::kUnreachable, why};
+    default: return {Outcome::kUnknown, why + "; see plumbctl partition list"};
+  }
+}
+
+template <class Response, class Show>
+Report call_control(Session& session, const char* method,
+                    const google::protobuf::MessageLite& request, Show show) {
+  return with_partitions(session, [&](Yield& yield, partition::Client& store) {
+    const http2::Reply reply =
+        store.control(yield, method, request.SerializeAsString(), session.deadline());
+    Response response;
+    if (!reply.status.ok() || !response.ParseFromString(reply.message))
+      return control_failure(reply);
+    Report report;
+    show(response, report);
+    return report;
+  });
+}
+
+Report change_partitions(Session& session, const char* method,
+                         const google::protobuf::MessageLite& request) {
+  return call_control<mkv::Partitions>(
+      session, method, request, [](const mkv::Partitions& found, Report& report) {
+        show_partitions({found.partitions().begin(), found.partitions().end()}, report);
+      });
+}
+
+// The text is "node N", `before`, the position, and `after`.
+Report ask_for_position(Session& session, const char* method,
+                        const google::protobuf::MessageLite& request, const std::string& before,
+                        const std::string& after) {
+  return call_control<mkv::Position>(
+      session, method, request, [&](const mkv::Position& at, Report& report) {
+        report.text = "node " + std::to_string(at.node()) + before + " up to position " +
+                      std::to_string(at.position()) + ", timestamp " +
+                      std::to_string(at.timestamp()) + after + "\n";
+        report.fields = {
+            {"node", at.node()}, {"position", at.position()}, {"timestamp", at.timestamp()}};
+      });
+}
+
+Report add_partition(Session& session, const PartitionWords& words) {
+  const auto policy = placement::parse_policy(words.policy);
+  if (!policy) return {Outcome::kUsage, "--policy: " + policy.error().detail};
+  mkv::AddPartitionRequest request;
+  request.set_id(words.id);
+  placement::set_range(request, {words.start.value_or(""), words.end});
+  request.set_policy(*policy);
+  for (const std::uint32_t node : words.nodes) request.add_nodes(node);
+  for (const std::string& stage : words.stages) request.add_stages(stage);
+  return change_partitions(session, "AddPartition", request);
+}
+
+Report remove_partition(Session& session, const PartitionWords& words) {
+  mkv::RmPartRequest request;
+  request.set_id(words.id);
+  if (words.start) request.set_start(*words.start);
+  request.set_end(words.end);
+  request.set_purge(words.purge);
+  return call_control<mkv::Partitions>(
+      session, "RmPart", request, [&](const mkv::Partitions&, Report& report) {
+        report.text = words.purge
+                          ? "removed, with the values\n"
+                          : "removed; the values stay for a partition that is added there\n";
+      });
+}
+
+Report split_partition(Session& session, const PartitionWords& words) {
+  mkv::SplitRequest request;
+  request.set_id(words.id);
+  for (const std::string& key : std::set(words.keys.begin(), words.keys.end()))
+    request.add_keys(key);
+  return change_partitions(session, "Split", request);
+}
+
+Report merge_partitions(Session& session, const PartitionWords& words) {
+  mkv::MergeRequest request;
+  request.set_id(words.id);
+  return change_partitions(session, "Merge", request);
+}
+
+Report move_partition(Session& session, const PartitionWords& words) {
+  mkv::MoveRequest request;
+  request.set_id(words.id);
+  for (const std::uint32_t node : words.nodes) request.add_nodes(node);
+  return change_partitions(session, "Move", request);
+}
+
+Report promote_replica(Session& session, const PartitionWords& words) {
+  mkv::PromoteRequest request;
+  request.set_id(words.id);
+  request.set_node(words.node);
+  return ask_for_position(session, "Promote", request,
+                          " has the only replica now, with the changes",
+                          "; any later ones are lost");
+}
+
+Report snapshot_partition(Session& session, const PartitionWords& words) {
+  mkv::SnapshotRequest request;
+  request.set_id(words.id);
+  request.set_path(words.path);
+  return ask_for_position(session, "Snapshot", request,
+                          " writes store/exports/" + words.path + ", with the changes", "");
+}
+
+Report list_registry(Session& session, const PartitionWords& /*words*/) {
+  return change_partitions(session, "ListPart", mkv::ListPartRequest());
+}
+
+Report restore_partition(Session& session, const PartitionWords& words) {
+  return restore_snapshot(session, words.path, words.binlog);
+}
+
+Report show_binlog(Session& session, const PartitionWords& words) {
+  return print_binlog(session, words.id, words.from, words.follow);
+}
+
+}  // namespace
+
+void add_partition_commands(CLI::App& app, CommonFlags& flags, Report& report) {
+  const auto words = std::make_shared<PartitionWords>();
+  const auto add = [&](CLI::App& parent, const char* name, const char* help, RunOnPartitions run,
+                       bool waits = false) {
+    CLI::App* const command = parent.add_subcommand(name, help);
+    add_common_flags(*command, flags);
+    if (waits) command->get_option("--timeout")->default_str("3600");
+    command->callback([&app, &flags, &report, command, words, run, waits] {
+      if (waits && command->count("--timeout") + app.count("--timeout") == 0)
+        flags.timeout_seconds = kControlSeconds;
+      report = with_session(flags, [&](Session& session) { return run(session, *words); });
+    });
+    return command;
+  };
+  const auto id = [&](CLI::App* command, const char* name = "id") {
+    return command->add_option(name, words->id, "of the partition")->check(at_least(1));
+  };
+  const auto named = [&](CLI::App* command) {
+    id(command)->required();
+    return command;
+  };
+  const auto ranged = [&](CLI::App* command) {
+    command->add_option("--start", words->start, "the first key of the range");
+    command->add_option("--end", words->end, "the first key after it (default: it has no end)");
+    return command;
+  };
+  const auto nodes = [&](CLI::App* command) {
+    return command->add_option("--nodes", words->nodes, "all that shall have a replica: N,N,...")
+        ->delimiter(',')
+        ->allow_extra_args(false);
+  };
+
+  CLI::App& all =
+      *app.add_subcommand("partition", "Show and change the partitions of a partitioned store")
+           ->require_subcommand(1);
+  add(all, "list", "Show all partitions", list_registry);
+  CLI::App* command =
+      ranged(add(all, "add", "Add a partition for keys that have none", add_partition, true));
+  id(command, "--id");
+  nodes(command);
+  command->add_option("--policy", words->policy, "raft, two-phase, disk or memory")
+      ->capture_default_str();
+  command->add_option("--stage", words->stages, "of the pipeline; repeat it in their order");
+  command =
+      ranged(add(all, "remove", "Remove a partition, or those of a range", remove_partition, true));
+  id(command);
+  command->add_flag("--purge", words->purge, "delete the values too");
+  named(add(all, "split", "Split a partition", split_partition, true))
+      ->add_option("keys", words->keys, "the first of each new partition")
+      ->required();
+  named(add(all, "merge", "Merge a partition with the next one", merge_partitions, true));
+  nodes(named(add(all, "move", "Move the replicas of a partition", move_partition, true)))
+      ->required();
+  named(
+      add(all, "promote", "Go on with one replica of a two-phase partition", promote_replica, true))
+      ->add_option("--node", words->node, "whose replica stays")
+      ->required();
+  named(add(all, "snapshot", "Let a node write a snapshot", snapshot_partition))
+      ->add_option("name", words->path, "of a new directory in DATA/store/exports")
+      ->required();
+  command = add(all, "restore", "Write the keys of a snapshot to the store", restore_partition);
+  command->add_option("directory", words->path, "of the snapshot")->required();
+  command->add_option("--binlog", words->binlog, "a file with the output of plumbctl binlog");
+  command =
+      named(add(app, "binlog", "Print the changes of a partition as JSON lines", show_binlog));
+  command->add_option("--from", words->from, "first position (default: the oldest)")
+      ->check(at_least(0));
+  command->add_flag("--follow", words->follow, "wait for further changes");
+}
+
+}  // namespace plumbline::ctl

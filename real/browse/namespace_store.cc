@@ -132,6 +132,10 @@ class NamespaceStore final : public Store, public namespaces::Follower {
   }
 
   Found find(Yield& yield, const Access& access, const Bytes& key) override {
+    // The statistics keep the names of keys that were read, also of absent ones.
+    if (const auto problem = namespaces::problem_of_name("key", key)) {
+      return {controller::refusal_of(*problem)};
+    }
     controller::Store::Found stored = store_.find(yield, access, key);
     if (stored.refusal || !stored.entry) return {stored.refusal};
     Found found;

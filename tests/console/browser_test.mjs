@@ -1,7 +1,7 @@
 // What users do with the console, in Chromium against real servers: node browser_test.mjs BUILD
 import assert from "node:assert/strict";
 import { execSync } from "node:child_process";
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { after, afterEach, describe, it } from "node:test";
 import { Browser, Tab } from "../reports/pages/browser.mjs";
 import { CONTROL, Page } from "./page.mjs";
@@ -21,6 +21,13 @@ async function edit(page, key, text, part) {
   await page.lists(".title h2", [key]);
   await page.click("Edit");
   await page.fill("Value", text, part);
+}
+
+async function chooseFile(page, path) {
+  await page.sees("File of JSON lines");
+  const { result } = await page.tab.send("Runtime.evaluate", { expression: "document.querySelector('[type=file]')" });
+  await page.tab.send("DOM.setFileInputFiles", { objectId: result.objectId, files: [path] });
+  await page.sees("Choose another file");
 }
 
 /** Waits until the page shows the new version. */
@@ -100,11 +107,7 @@ describe("the console", () => {
         `${FOLDER}/lines`,
         '\ufeff{"key":"a/1","value":"v"}\r\n{"key":"a/2","value":"Needle"}\r\n{"key":"a/3","value_hex":"ff"}\r\n',
       );
-      const { result } = await page.tab.send("Runtime.evaluate", {
-        expression: "document.querySelector('[type=file]')",
-      });
-      await page.tab.send("DOM.setFileInputFiles", { objectId: result.objectId, files: [`${FOLDER}/lines`] });
-      await page.sees("Choose another file");
+      await chooseFile(page, `${FOLDER}/lines`);
       await page.click("Preview");
       await page.lists(".columns .field", ["1 newa/3", "1 changeda/2", "1 unchangeda/1"]);
       assert.equal((await server.get("a/2")).value, "v");
@@ -206,11 +209,63 @@ describe("the console", () => {
     await page.click("Save");
     await page.lists(".conflict :is(del, ins)", ["origin", "theirs", "origin", "mine"]);
     assert.equal((await server.get("k")).value, "theirs");
-    await server.put("k", "third");
+    await server.put("k", "third", { ttl: 9000 });
     await page.click("Replace theirs with mine");
     await page.lists(".conflict ins", ["third", "mine"]);
+    await page.sees("Expires: in 2 h");
+    await page.lists(".conflict pre", ["third", "origin"]);
     assert.equal((await save(page, "k", "Replace theirs with mine")).value, "mine");
     await page.close();
+  });
+
+  it("sends no cancelled change, and reports a failure after the user has left its view", async () => {
+    const { server, page } = await open("mvcc");
+    const clickBeforeAnswer = async (...names) => {
+      server.process.kill("SIGSTOP");
+      for (const name of names) await page.click(name);
+      await page.lacks("Cancel");
+      await page.lacks("Preview");
+      server.process.kill("SIGCONT");
+    };
+    await server.put("k", "origin");
+    await page.click("Delete these keys");
+    await page.sees("Delete 1 key?");
+    await clickBeforeAnswer("Delete 1 key", "Cancel");
+    await page.sees("Deleted 0 keys.");
+    await page.go("key", "k");
+    await page.click("Delete");
+    await clickBeforeAnswer("Delete", "Cancel");
+
+    await edit(page, "k", "mine");
+    assert.equal(await server.put("k", "theirs"), 3);
+    await clickBeforeAnswer("Save", "Changes");
+    await page.sees("Not saved: the key has changed");
+    await page.click("Close");
+
+    const [file, line] = [`${FOLDER}/corrected`, '{"key": "k", "value": "imported"}'];
+    writeFileSync(file, `\ufeff${line}`, "utf16le");
+    utimesSync(file, 1e9, 1e9);
+    await page.go("import");
+    await chooseFile(page, file);
+    await page.click("Preview");
+    await page.sees("UTF-16");
+    writeFileSync(file, line);
+    await page.click("Preview");
+    await page.sees("Choose it again.");
+    await chooseFile(page, file);
+    await page.click("Preview");
+    await page.sees("Import 1 key");
+    await clickBeforeAnswer("Import 1 key", "Changes");
+    await page.sees("The import has stopped after 0 of 1 key.");
+    await page.click("Close");
+    assert.equal((await server.get("k")).value, "theirs");
+
+    await page.go("new", "other");
+    await page.fill("Value", "v");
+    await page.loseAnswers();
+    await clickBeforeAnswer("Save", "Changes");
+    await page.sees("The outcome is unknown.");
+    await page.close(/net::ERR_/);
   });
 
   it("hides a value when rights end, and keeps input through each failure", async () => {

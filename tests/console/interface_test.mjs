@@ -86,8 +86,17 @@ for (const kind of ["controller", "mvcc"]) {
     assert.equal((await server.post("delete-prefix", { revision: 9 })).status, 403);
     assert.equal((await server.http("POST", "/plumbctl/v1/write", "{}", { origin: server.origin })).status, 403);
     assert.equal((await server.ask("children")).total, 0);
+    const put = JSON.stringify({ namespace: server.namespace, writes: [{ key: btoa("k"), value: "" }] });
+    assert.equal((await server.http("POST", "/plumbctl/v1/write", put)).status, 200, "other clients still write");
   });
 }
+
+test("the statistics keep no name that a key cannot have", async () => {
+  const server = await start("controller");
+  assert.equal((await server.post("entry", { key: "x".repeat(4097) })).status, 413);
+  assert.equal((await server.post("entry", { key: "\xff" })).status, 400);
+  assert.deepEqual((await server.ask("ranking")).mostRead, []);
+});
 
 test("the history of an etcd key ends at the compaction, and its lease stays", async () => {
   const server = await start("mvcc");

@@ -61,6 +61,13 @@ test("differences show the changed lines, also at the end of a long one", () => 
   assert.deepEqual(lines("a", "a"), []);
 });
 
+test("differences report a change that a shortened line hides", () => {
+  const long = "x".repeat(999);
+  assert(!diff(`a${long}a`, `bb${long}a`, 10).isCut);
+  assert(diff(`a${long}a`, `b${long}b`, 10).isCut);
+  assert(diff(`${long}a\n${long}b`, `${long}c\n${long}d`, 10).isCut);
+});
+
 test("a level shows names before counts, and is exact again after each change, in any order of pages", () => {
   const level = new Level("", "");
   level.add({ items: [{ name: "a/", folder: true }] }, 0);

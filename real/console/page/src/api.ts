@@ -126,6 +126,7 @@ async function post(name: string, body: object, ifSilent: Problem["kind"], stop?
     [status, text] = [response.status, await response.text()];
     if (status === 200) return JSON.parse(text, converting(atob));
   } catch {
+    stop?.throwIfAborted();
     throw new Problem(ifSilent);
   }
   if (status === 401 && info.value) info.value = { ...info.value, admitted: false };
@@ -140,9 +141,14 @@ export const read = <Name extends keyof Reads>(
   stop?: AbortSignal,
 ): Promise<Reads[Name]> => post(name, body, "server", stop);
 
-export async function change<Name extends keyof Changes>(name: Name, body: object): Promise<Changes[Name]> {
+/** `stop` has no effect once the change is sent. */
+export async function change<Name extends keyof Changes>(
+  name: Name,
+  body: object,
+  stop?: AbortSignal,
+): Promise<Changes[Name]> {
   // A browser does not report whether a failed request was sent. So none goes to a server that is down.
-  await read("info");
+  await read("info", {}, stop);
   return post(name, body, "unknown");
 }
 

@@ -110,6 +110,8 @@ export const CHINESE = {
   "The key was deleted.": "该键已删除。",
   Differences: "差异",
   "The value is the same.": "值没有变化。",
+  "Their whole value": "对方的完整值",
+  "Your earlier action": "之前的操作",
   "Further differences are not shown.": "其余差异未显示。",
   "Not saved: the key has changed since you opened it.": "未保存：该键在您打开后已被修改。",
   "Not saved: this key exists already.": "未保存：该键已存在。",
@@ -169,6 +171,8 @@ export const CHINESE = {
   "{0} unchanged": "不变 {0} 个",
   "The file has another encoding, such as UTF-16. Save it as UTF-8.":
     "文件使用了其他编码（如 UTF-16）。请另存为 UTF-8。",
+  "The file has changed, or cannot be read. Choose it again.": "文件已更改或无法读取，请重新选择。",
+  "The import has stopped after {0} of {1} key{s}.": "导入已停止：共 {1} 个键，已导入 {0} 个。",
   "and {0} more": "另有 {0} 个",
   "A key has changed since the preview. Make a new preview.": "预览之后有键被修改，请重新预览。",
   "Imported {0} key{s}.": "已导入 {0} 个键。",

@@ -40,13 +40,15 @@ function align(a: Bytes[], b: Bytes[]): Line[] {
 }
 
 /** A long line that replaces another is shown from where the two differ. */
-function shorten(lines: Line[], at: number): Line {
+function shorten(lines: Line[], at: number): Line & { hidesChange: boolean } {
   const { kind, text } = lines[at];
   const other = lines[kind === "removed" ? at + 1 : at - 1];
   const isPair = kind !== "same" && other && other.kind !== "same" && other.kind !== kind;
   const equal = isPair ? countEqual(text, other.text) : 0;
   const from = equal > LINE_BYTES_MAX / 2 ? equal - 40 : 0;
-  return { kind, text: (from ? "…" : "") + toShortText(cut(text, from), LINE_BYTES_MAX, true) };
+  const rest = cut(cut(text, from), LINE_BYTES_MAX);
+  const hidesChange = kind !== "same" && rest !== "" && !(isPair && other.text.endsWith(rest));
+  return { kind, text: (from ? "…" : "") + toShortText(cut(text, from), LINE_BYTES_MAX, true), hidesChange };
 }
 
 /** At most `most` lines. An undefined value is that of an absent key. */
@@ -59,14 +61,16 @@ export function diff(before: Bytes | undefined, after: Bytes | undefined, most: 
     marked("same", a.slice(a.length - tail)),
   );
   const lines: Line[] = [];
-  let next = 0;
+  let [next, isCut] = [0, false];
   for (let at = 0; at < all.length; at++) {
     const near = all.slice(Math.max(0, at - CONTEXT_LINES), at + CONTEXT_LINES + 1);
     if (near.every((line) => line.kind === "same")) continue;
     if (lines.length >= most) return { lines, isCut: true };
     if (at > next) lines.push({ kind: "same", text: "…" });
-    lines.push(shorten(all, at));
+    const line = shorten(all, at);
+    lines.push(line);
+    isCut ||= line.hidesChange;
     next = at + 1;
   }
-  return { lines, isCut: false };
+  return { lines, isCut };
 }

@@ -1,4 +1,5 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import { signal } from "@preact/signals";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type KeyName, Problem, sleep } from "./api";
 import { onChanges } from "./live";
 
@@ -38,22 +39,32 @@ export function useRead<T>(load: () => Promise<T>, dependsOn: (name: KeyName) =>
   return state;
 }
 
+/** Of an action that has failed after its view had ended. */
+export const lateProblem = signal<Problem>();
+
 /** Runs one action of the user at a time, and keeps why it has failed. It is stopped when its view ends. */
 export function useAction() {
   const [state, setState] = useState<{ isBusy?: boolean; problem?: Problem }>({});
   const running = useRef<AbortController>();
   const stop = () => running.current?.abort();
-  useEffect(() => stop, []);
+  const hasEnded = useRef(false);
+  function end() {
+    hasEnded.current = true;
+    stop();
+  }
+  useLayoutEffect(() => end, []);
   async function run(action: (stopped: AbortSignal) => Promise<unknown>) {
     if (running.current) return;
-    const { signal } = (running.current = new AbortController());
+    const stopped = (running.current = new AbortController()).signal;
     setState({ isBusy: true });
     try {
-      await action(signal);
+      await action(stopped);
       setState({});
     } catch (error) {
       const problem = error instanceof Problem ? error : new Problem("input", String(error));
-      setState(signal.aborted && problem.kind === "server" ? {} : { problem });
+      if (error === stopped.reason) setState({});
+      else if (hasEnded.current) lateProblem.value = problem;
+      else setState({ problem });
     }
     running.current = undefined;
   }

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
 import { type Problem, info, read, token } from "../api";
-import { useAction } from "../hooks";
+import { lateProblem, useAction } from "../hooks";
 import { hasStarted, outage, paused, rights, togglePause } from "../live";
 import { linkTo, route } from "../route";
 import { hasShortcuts, language, theme } from "../settings";
@@ -124,6 +124,15 @@ const Outage = ({ problem }: { problem?: Problem }) =>
     <Failure problem={problem} />
   );
 
+const LateFailure = ({ onClose }: { onClose: () => void }) => (
+  <Dialog title={t("Your earlier action")} onClose={onClose}>
+    <Failure problem={lateProblem.value} />
+    <div class="actions">
+      <button onClick={onClose}>{t("Close")}</button>
+    </div>
+  </Dialog>
+);
+
 export function App() {
   const [showsSettings, showSettings] = useState(false);
   const start = useAction();
@@ -182,6 +191,7 @@ export function App() {
           section && <section.Content key={rights.value} />
         )}
         {showsSettings && <Settings onClose={() => showSettings(false)} />}
+        {lateProblem.value && <LateFailure onClose={() => (lateProblem.value = undefined)} />}
         <div class="notice" role="status">
           {notice.value && (
             <p>

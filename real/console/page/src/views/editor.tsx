@@ -1,18 +1,34 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { type Version, change, info, read } from "../api";
-import { toShortText } from "../bytes";
+import { Problem, type Version, change, info, read } from "../api";
+import type { Bytes } from "../bytes";
 import { commandFor } from "../commands";
 import { type Draft, checkDraft, drafts, setDraft, toWrite } from "../drafts";
 import { useAction } from "../hooks";
 import { refresh } from "../live";
 import { go, linkTo } from "../route";
-import { formatTime, t } from "../texts";
-import { TYPES, indentJson } from "../value";
+import { formatDuration, formatTime, t } from "../texts";
+import { TYPES, indentJson, toBuffer } from "../value";
 import { Alert, Command, Failure, Input, Select, notify, submitting } from "./parts";
 import { Diff, ValueFrame, ValueText } from "./value_view";
 
+const describeConflict = (base: Version) =>
+  t(base.revision ? "Not saved: the key has changed since you opened it." : "Not saved: this key exists already.");
+
+function WholeValue({ title, value }: { title: string; value: Bytes }) {
+  const [buffer, setBuffer] = useState(() => toBuffer(value));
+  return (
+    <details>
+      <summary>{title}</summary>
+      <ValueFrame buffer={buffer} set={setBuffer}>
+        <ValueText text={buffer.text} />
+      </ValueFrame>
+    </details>
+  );
+}
+
 function Conflict({ draft, theirs, onReplace }: { draft: Draft; theirs: Version; onReplace: () => void }) {
   const { base } = draft;
+  const expiry = theirs.leftMs === undefined ? t("Never") : t("in {0}", formatDuration(theirs.leftMs));
   const element = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     element.current!.focus();
@@ -20,12 +36,7 @@ function Conflict({ draft, theirs, onReplace }: { draft: Draft; theirs: Version;
   }, [theirs]);
   return (
     <div class="stack conflict" ref={element} tabIndex={-1}>
-      <Alert
-        tone="warn"
-        title={t(
-          base.revision ? "Not saved: the key has changed since you opened it." : "Not saved: this key exists already.",
-        )}
-      >
+      <Alert tone="warn" title={describeConflict(base)}>
         {t("Merge their change into your value below, and then replace theirs.")}
       </Alert>
       <div class="columns">
@@ -35,6 +46,7 @@ function Conflict({ draft, theirs, onReplace }: { draft: Draft; theirs: Version;
             <p class="muted">
               {t("Revision {0}", `${theirs.revision}`)}
               {theirs.time && ` · ${formatTime(theirs.time)}`}
+              {(theirs.leftMs ?? base.leftMs) !== undefined && ` · ${t("Expires")}: ${expiry}`}
             </p>
           )}
           <Diff before={base} after={theirs} />
@@ -45,11 +57,9 @@ function Conflict({ draft, theirs, onReplace }: { draft: Draft; theirs: Version;
           <Diff before={base} after={toWrite(draft)} />
         </div>
       </div>
+      {theirs.value && <WholeValue key={theirs.revision} title={t("Their whole value")} value={theirs.value} />}
       {base.value !== undefined && (
-        <details>
-          <summary>{t("Both began with revision {0}", `${base.revision}`)}</summary>
-          <ValueText text={toShortText(base.value, 4096, true)} />
-        </details>
+        <WholeValue title={t("Both began with revision {0}", `${base.revision}`)} value={base.value} />
       )}
       <div>
         <button type="button" class="danger" onClick={onReplace}>
@@ -101,7 +111,11 @@ export function Editor({
       if (!isValid) return setTimeout(() => focus("[aria-invalid=true]"));
       const write = toWrite(draft, over);
       const { saved, revision } = await change("write", { namespace, writes: [write] });
-      if (!saved) return setTheirs(await read("entry", { namespace, key: write.key }));
+      if (!saved) {
+        setTheirs(await read("entry", { namespace, key: write.key }));
+        if (left.aborted) throw new Problem("input", describeConflict(base));
+        return;
+      }
       const target = linkTo("key", namespace, write.key);
       const latest = drafts.value[link] ?? draft;
       setTheirs(undefined);
@@ -207,7 +221,9 @@ export function Editor({
         </button>
         <button
           type="button"
+          aria-disabled={action.isBusy}
           onClick={() => {
+            if (action.isBusy) return;
             setDraft(link);
             onCancel?.();
           }}

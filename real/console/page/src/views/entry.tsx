@@ -30,8 +30,8 @@ function Countdown({ end }: { end: number }) {
 
 function DeleteKey({ namespace, write, onClose }: { namespace: string; write: Write; onClose: () => void }) {
   const action = useAction();
-  async function remove() {
-    const { saved } = await change("write", { namespace, writes: [write] });
+  async function remove(stop: AbortSignal) {
+    const { saved } = await change("write", { namespace, writes: [write] }, stop);
     refresh();
     if (!saved) throw new Problem("input", t("The key has changed meanwhile. Look at it again."));
     onClose();

@@ -17,15 +17,20 @@ function DeleteFolder({ folder, onClose }: { folder: Folder; onClose: () => void
   const [counted, setCounted] = useState<Children>();
   const [progress, setProgress] = useState(0);
   const action = useAction();
-  useLayoutEffect(() => void action.run(async () => setCounted(await read("children", folder))), []);
+  useLayoutEffect(() => void action.run(async (stop) => setCounted(await read("children", folder, stop))), []);
 
   async function remove(stop: AbortSignal) {
     let [deleted, kept] = [progress, 0];
-    const deleteAfter = (after: Bytes) => change("delete-prefix", { ...folder, after, revision: counted!.revision });
-    for (let after: Bytes | undefined = ""; after !== undefined && !stop.aborted;) {
-      const step = await deleteAfter(after);
-      [deleted, kept, after] = [deleted + step.deleted, kept + step.kept, step.next];
-      setProgress(deleted);
+    const deleteAfter = (after: Bytes) =>
+      change("delete-prefix", { ...folder, after, revision: counted!.revision }, stop);
+    try {
+      for (let after: Bytes | undefined = ""; after !== undefined;) {
+        const step = await deleteAfter(after);
+        [deleted, kept, after] = [deleted + step.deleted, kept + step.kept, step.next];
+        setProgress(deleted);
+      }
+    } catch (error) {
+      if (error !== stop.reason) throw error;
     }
     refresh();
     onClose();

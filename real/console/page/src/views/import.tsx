@@ -22,7 +22,10 @@ const source = signal<string | File>("");
 
 async function readText(from: string | File): Promise<string> {
   if (typeof from === "string") return from;
-  const bytes = await from.arrayBuffer();
+  const bytes = await from.arrayBuffer().catch(() => {
+    source.value = "";
+    throw new Problem("input", t("The file has changed, or cannot be read. Choose it again."));
+  });
   try {
     return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
   } catch {
@@ -64,19 +67,22 @@ export function Import({ first }: { first: string }) {
   }
 
   async function apply(stop: AbortSignal) {
+    let done = 0;
     try {
       for (const writes of plan!.batches) {
-        const { saved } = await change("write", { namespace, writes });
+        const { saved } = await change("write", { namespace, writes }, stop);
         if (!saved) throw new Problem("input", t("A key has changed since the preview. Make a new preview."));
-        setWritten((before) => before + writes.length);
-        if (stop.aborted) return;
+        setWritten((done += writes.length));
       }
+    } catch (error) {
+      if (error !== stop.reason) throw error;
+      throw new Problem("input", t("The import has stopped after {0} of {1} key{s}.", done, count));
     } finally {
       setPlanned(undefined);
       refresh();
     }
     if (source.value === from) source.value = "";
-    go(linkTo("folder", namespace));
+    if (!stop.aborted) go(linkTo("folder", namespace));
     notify(t("Imported {0} key{s}.", count));
   }
 

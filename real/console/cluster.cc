@@ -16,6 +16,14 @@ constexpr Duration kStatusWait = seconds(1);
 
 bool leads(const wire::Status& status) { return status.role() == "leader"; }
 
+// A member that starts no election keeps reporting a leader that has stopped.
+bool knows_present_leader(const wire::Status& status) {
+  const auto is_self = [&](const wire::Member& one) { return one.replica() == status.replica(); };
+  const auto& voters = status.members().voters();
+  return leads(status) ||
+         (status.doubt_until() == 0 && std::any_of(voters.begin(), voters.end(), is_self));
+}
+
 // By node and replica.
 std::map<std::pair<std::uint32_t, std::uint32_t>, const char*> kinds_of(const wire::Members& all) {
   std::map<std::pair<std::uint32_t, std::uint32_t>, const char*> kinds;
@@ -100,7 +108,9 @@ browse::Object Cluster::describe(Yield& yield) {
   note_contacts(statuses);
   const wire::Status& best =
       std::ranges::max_element(statuses, {}, [](const auto& one) {
-        return std::tuple(leads(one.second), one.second.term(), one.second.members().index());
+        const wire::Status& status = one.second;
+        return std::tuple(leads(status), status.term(), status.members().index(),
+                          knows_present_leader(status));
       })->second;
   browse::List members;
   for (const auto& [numbers, kind] : kinds_of(best.members())) {
@@ -119,7 +129,7 @@ browse::Object Cluster::describe(Yield& yield) {
   }
   return browse::Object()
       .number("self", own.node())
-      .number("leader", best.leader())
+      .number("leader", knows_present_leader(best) ? best.leader() : 0)
       .number("term", best.term())
       .number("revision", best.revision())
       .json("members", members.finish());

@@ -6,7 +6,7 @@ import { afterEach, test } from "node:test";
 import { gunzipSync } from "node:zlib";
 import { pageOf } from "./children.mjs";
 import { below, oneOf, someOf } from "./random.mjs";
-import { BUILD, FOLDER, killAll, start, startMembers, until, utf8 } from "./server.mjs";
+import { BUILD, FOLDER, killAll, start, startLearner, startMembers, until, utf8 } from "./server.mjs";
 
 afterEach(killAll);
 
@@ -177,4 +177,15 @@ test("another member continues the changes, and the last one reports the cluster
     (await third.ask("cluster")).members.map((member) => "role" in member),
     [false, false, true],
   );
+});
+
+test("a learner reports no leader once that has stopped", async () => {
+  const leader = await start("map");
+  const learner = await startLearner(leader);
+  await until(async () => {
+    const cluster = await learner.ask("cluster");
+    return cluster.leader === 1 && cluster.members[1]?.applied > 0;
+  });
+  await leader.kill();
+  assert.equal((await learner.ask("cluster")).leader, 0);
 });

@@ -1,6 +1,6 @@
 // Real processes of plumbd. The first argument of the program is the build directory.
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -140,6 +140,20 @@ export async function startMembers(
     servers.push(new Server(kind, await freePort(), [...command, `--node=${node}`]));
   await Promise.all(servers.map((server) => server.start()));
   return servers;
+}
+
+/** Adds node 2 to a map with one member. */
+export async function startLearner(leader) {
+  const peer = `2=127.0.0.1:${await freePort()}`;
+  const servers = `--servers=${new URL(leader.origin).host}`;
+  execFileSync(join(BUILD, "bin/plumbctl"), ["members", "add", peer, "--learner", servers, "--timeout=60"]);
+  await leader.kill();
+  leader.command.push(`--peer=${peer}`);
+  await leader.start();
+  const shared = leader.command.filter((word) => !/^--(node|listen|data)=/.test(word));
+  const learner = new Server("map", await freePort(), [...shared, "--node=2", "--join", "--replica=2"]);
+  await learner.start();
+  return learner;
 }
 
 export const start = async (kind, options) => (await startMembers(kind, 1, options))[0];

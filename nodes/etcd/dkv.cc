@@ -20,11 +20,18 @@ int http_status_of(GrpcCode code) {
     case GrpcCode::kInvalidArgument:
     case GrpcCode::kFailedPrecondition:
     case GrpcCode::kOutOfRange: return 400;
+    case GrpcCode::kPermissionDenied: return 403;
     case GrpcCode::kNotFound: return 404;
     case GrpcCode::kResourceExhausted: return 429;
     case GrpcCode::kUnavailable: return 503;
     default: return 500;
   }
+}
+
+http1::Response response_to(const GrpcStatus& failure) {
+  return {.status = http_status_of(failure.code),
+          .content_type = "application/json",
+          .body = to_json(failure)};
 }
 
 }  // namespace
@@ -35,6 +42,11 @@ Dkv::Dkv(World& world, replica::Group& group, Executor& executor, http2::Server&
   add(grpc, "/dkv.v0.KVStore/Get", &Dkv::get);
   add(grpc, "/dkv.v0.ClusterService/Status", &Dkv::describe);
   rest_.add("POST", "/v0/kv", [this](Yield& yield, const http1::Request& request) {
+    // A browser lets any website send this request without asking the server first.
+    if (http2::find(request.headers, "origin") != nullptr) {
+      return response_to({GrpcCode::kPermissionDenied,
+                          "web pages may not write keys here; send no Origin header"});
+    }
     return answer(yield, put_from_json(request.body), &Dkv::put);
   });
   rest_.add("GET", "/v0/kv/key/*", [this](Yield& yield, const http1::Request& request) {
@@ -72,9 +84,8 @@ http1::Response Dkv::answer(Yield& yield, const std::optional<Request>& request,
       request ? (this->*run)(yield, *request, Instant::never(), reply)
               : GrpcStatus{GrpcCode::kInvalidArgument,
                            "send a JSON object; keys and values are Base64, as aGVsbG8= for hello"};
-  return {.status = status.ok() ? 200 : http_status_of(status.code),
-          .content_type = "application/json",
-          .body = status.ok() ? to_json(reply) : to_json(status)};
+  if (!status.ok()) return response_to(status);
+  return {.content_type = "application/json", .body = to_json(reply)};
 }
 
 GrpcStatus Dkv::put(Yield& yield, const v0::PutRequest& request, Instant deadline,

@@ -110,6 +110,10 @@ TEST_F(DkvService, RefusesBadRequests) {
   EXPECT_EQ(status_of("GET /v1/kv"), "404");
   const Bytes long_value = R"({"key":"aaaa","value":")" + Bytes(2 << 20, 'a') + "\"}";
   EXPECT_EQ(status_of("POST /v0/kv", long_value), "413");
+  const Bytes from_page =
+      "POST /v0/kv HTTP/1.1\r\nOrigin: https://other.example\r\nConnection: close\r\n"
+      "Content-Length: 14\r\n\r\n{\"key\":\"aaaa\"}";
+  EXPECT_EQ(cluster_.send(leader_, from_page).substr(0, 12), "HTTP/1.1 403");
   EXPECT_EQ(cluster_.send(leader_, "HELO mail\r\n\r\n").substr(0, 12), "HTTP/1.1 400");
   EXPECT_EQ(cluster_.last_index(leader_), last) << "nothing was logged";
 }

@@ -8,6 +8,8 @@
 
 #include "checker/data_only.h"
 #include "checker/explain/sub_history.h"
+#include "checker/guarantees/convergence.h"
+#include "checker/guarantees/no_resurrection.h"
 #include "checker/guarantees/still_possible.h"
 #include "checker/history/requests.h"
 #include "checker/linear/linear.h"
@@ -241,6 +243,22 @@ void add_namespaces(CheckResult& result, const History& history, CheckOptions op
   result.add(check_history(namespaces::base_history(model, history, bounds), options).reports);
 }
 
+// No model knows lists of copies. Failed reads take their places, so that all indices stay.
+void add_copies(CheckResult& result, const History& history, const CheckOptions& options) {
+  History of_clients = history;
+  for (Operation& op : of_clients.operations) {
+    if (!lists_copies(op)) continue;
+    op.function = Function::kRead;
+    op.outcome = Outcome::kFail;
+    op.results = {};
+  }
+  CheckResult rest = check_history(of_clients, options);
+  result.model = rest.model;
+  result.add(check_no_resurrection(history, {}));
+  result.add(std::move(rest.reports));
+  result.add(check_copies(history, {}));
+}
+
 }  // namespace
 
 CheckResult check_history(const History& history, const CheckOptions& options) {
@@ -256,6 +274,11 @@ CheckResult check_history(const History& history, const CheckOptions& options) {
         cannot_judge("judgeable", "not judged because no client operation was recorded");
     report.topic = "never-read";
     result.add(std::move(report));
+    return result;
+  }
+  const bool names_guarantee = guarantee_named(options.model) || guarantee_named(options.level);
+  if (!names_guarantee && std::ranges::any_of(history.operations, lists_copies)) {
+    add_copies(result, history, options);
     return result;
   }
   const Result<Subject> subject = subject_of(history, options);

@@ -68,7 +68,8 @@ constexpr GlossaryEntry kSingleKeyEntries[] = {
      "c1 on side A: put(x, 1), then get(x) = 1\n"
      "c2 on side B: put(x, 2), then get(x) = 2, then c1: get(x) = 1",
      "linearizable, sequential", "incompatible-order, long-fork, stale-read"},
-    {kAnomaly, "resurrected-value", "resurrection, zombie-value, reappearing-value",
+    {kAnomaly, "resurrected-value",
+     "resurrection, no-resurrection, zombie-value, reappearing-value",
      "a value that had been replaced or deleted returned, although no operation wrote it again",
      "A newer state was read or acknowledged, and afterwards the older one came back. Usual "
      "causes: a delayed message that was applied late, a retry that was executed twice, a replica "

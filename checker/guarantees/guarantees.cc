@@ -3,9 +3,11 @@
 #include <array>
 
 #include "checker/guarantees/bank.h"
+#include "checker/guarantees/convergence.h"
 #include "checker/guarantees/counter.h"
 #include "checker/guarantees/long_fork.h"
 #include "checker/guarantees/monotonic_revisions.h"
+#include "checker/guarantees/no_resurrection.h"
 #include "checker/guarantees/queue.h"
 #include "checker/guarantees/session_guarantees.h"
 #include "checker/guarantees/set.h"
@@ -44,6 +46,10 @@ constexpr std::array kGuarantees = {
     GuaranteeInfo{"counter", "every read is within the bounds that the additions allow",
                   any_of(Function::kAdd, Function::kRemove), any_of(Function::kRead),
                   check_counter},
+    GuaranteeInfo{"convergence", "in the end, exactly the owners of a key have equal copies", 0,
+                  any_of(Function::kState), check_copies},
+    GuaranteeInfo{"no-resurrection", "a deleted value does not return", kWrites, kReads,
+                  check_no_resurrection},
     GuaranteeInfo{"long-fork", "all readers see the writes in the same order", 0,
                   any_of(Function::kTxn), check_long_fork},
     GuaranteeInfo{"read-your-writes", "a session sees its own writes", kWrites, kReads,

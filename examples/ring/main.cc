@@ -44,7 +44,7 @@ void greet(embed::Client& client, int self) {
   insist([&] { return client.add_or_update("greeting-" + std::to_string(self), greeting); });
   for (int node = 1; node <= kNodes; ++node) {
     insist([&] {
-      const embed::GetResult found = client.get("greeting-" + std::to_string(node));
+      const embed::GetResult<> found = client.get("greeting-" + std::to_string(node));
       if (found.outcome == embed::Outcome::kDone) std::cout << found.pair.value << std::endl;
       return found.outcome;
     });

@@ -1,1 +1,1 @@
-plumbline_room(nodes_hash_ring DEPS nodes_base)
+plumbline_room(nodes_hash_ring DEPS nodes_base nodes_quorum)

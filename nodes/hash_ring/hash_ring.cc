@@ -1,6 +1,7 @@
 #include "nodes/hash_ring/hash_ring.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "nodes/base/assert.h"
 #include "nodes/base/little_endian.h"
@@ -14,12 +15,12 @@ Position position_of(BytesView text) {
 }
 
 HashRing::HashRing(const std::vector<Member>& members, std::uint32_t copies,
-                   std::uint32_t points_per_weight)
-    : owners_(std::min<std::size_t>(copies, members.size())) {
+                   std::uint32_t points_per_weight, HashFunc hash)
+    : hash_(std::move(hash)), owners_(std::min<std::size_t>(copies, members.size())) {
   for (const Member& member : members) {
     PLUMB_ASSERT(member.weight > 0, member.name + " has weight 0");
     for (std::uint64_t i = 0; i < std::uint64_t{member.weight} * points_per_weight; ++i) {
-      points_.push_back({position_of(member.name + "-" + std::to_string(i)), member.node});
+      points_.push_back({hash_(member.name + "-" + std::to_string(i)), member.node});
     }
   }
   std::sort(points_.begin(), points_.end());
@@ -30,13 +31,19 @@ std::vector<NodeId> HashRing::owners_of(const Position& position) const {
   auto point = std::upper_bound(
       points_.begin(), points_.end(), position,
       [](const Position& key, const Point& other) { return key < other.position; });
-  while (owners.size() < owners_) {
+  for (std::size_t seen = 0; seen < points_.size() && owners.size() < owners_; ++seen) {
     if (point == points_.end()) point = points_.begin();
     const bool is_new = std::find(owners.begin(), owners.end(), point->node) == owners.end();
     if (is_new) owners.push_back(point->node);
     ++point;
   }
   return owners;
+}
+
+std::vector<Position> HashRing::positions() const {
+  std::vector<Position> positions;
+  for (const Point& point : points_) positions.push_back(point.position);
+  return positions;
 }
 
 }  // namespace plumbline::hash_ring

@@ -2,6 +2,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -17,12 +18,17 @@ struct Position {
 
   auto operator<=>(const Position&) const = default;
 };
+// Places keys and members on the ring. It must give the same results in every process.
+using HashFunc = std::function<Position(BytesView text)>;
+// The default: MD5.
 Position position_of(BytesView text);
 
 struct Member {
   NodeId node;
   std::string name;  // decides where its points are
   std::uint32_t weight = 1;
+
+  friend bool operator==(const Member&, const Member&) = default;
 };
 
 // Which nodes keep the copies of a key. A value: rings with equal arguments name the same owners.
@@ -36,11 +42,13 @@ class HashRing {
 
   // REQUIRES: at least one member, none of weight 0, and no two of the same name.
   HashRing(const std::vector<Member>& members, std::uint32_t copies,
-           std::uint32_t points_per_weight = kPointsPerWeight);
+           std::uint32_t points_per_weight = kPointsPerWeight, HashFunc hash = position_of);
 
   // As many distinct nodes as there are copies, the key's holder first. With fewer members, all.
   std::vector<NodeId> owners_of(const Position& position) const;
-  std::vector<NodeId> owners_of(BytesView key) const { return owners_of(position_of(key)); }
+  std::vector<NodeId> owners_of(BytesView key) const { return owners_of(hash_(key)); }
+  // Of all points, in order. The owners change only there.
+  std::vector<Position> positions() const;
 
  private:
   struct Point {
@@ -49,6 +57,7 @@ class HashRing {
     auto operator<=>(const Point&) const = default;
   };
 
+  HashFunc hash_;
   std::vector<Point> points_;  // in order
   std::size_t owners_;         // of each key
 };

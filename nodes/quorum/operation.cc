@@ -3,68 +3,82 @@
 #include <algorithm>
 #include <utility>
 
-#include "nodes/base/assert.h"
-
 namespace plumbline::quorum {
+namespace {
 
-Operation::Operation(std::vector<NodeId> owners, Quorums quorums) : quorums_(quorums) {
-  PLUMB_ASSERT(quorums.overlap(static_cast<std::uint32_t>(owners.size())));
-  for (const NodeId node : owners) owners_.push_back({.node = node});
+bool is_among(NodeId node, const std::vector<NodeId>& nodes) {
+  return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
 }
 
-Operation::Operation(std::vector<NodeId> owners, Quorums quorums, std::optional<Bytes> value)
-    : Operation(std::move(owners), quorums) {
-  writes_ = true;
-  value_ = std::move(value);
+}  // namespace
+
+// A read begins again, because its copy may come from a disk that no longer counts.
+void Operation::follow(Plan plan) {
+  if (phase_ == Phase::kEnded) return;
+  plan_ = std::move(plan);
+  answered_.clear();
+  holders_.clear();
+  if (writes() && phase_ == Phase::kStore) return;
+  phase_ = Phase::kAsk;
+  copy_ = {};
 }
 
 std::vector<NodeId> Operation::silent() const {
-  std::vector<NodeId> silent;
-  for (const Owner& owner : owners_) {
-    const bool answered = phase_ == Phase::kAsk ? owner.answered.has_value() : owner.has_copy;
-    if (!answered) silent.push_back(owner.node);
+  const bool asks = phase_ == Phase::kAsk;
+  std::vector<NodeId> silent = plan_.readers.nodes;
+  for (const NodeId node : plan_.others.nodes) {
+    if (!asks && !plan_.readers.has(node)) silent.push_back(node);
   }
+  std::erase_if(silent, [&](NodeId node) { return is_among(node, asks ? answered_ : holders_); });
   return silent;
 }
 
-Operation::Owner* Operation::find(NodeId node) {
-  const auto found = std::find_if(owners_.begin(), owners_.end(),
-                                  [&](const Owner& owner) { return owner.node == node; });
-  return found == owners_.end() ? nullptr : &*found;
+void Operation::include(NodeId owner, const Copy& copy) {
+  if (writes()) {
+    copy_.version = std::max(copy_.version, copy.version);
+    copy_.removed = std::max(copy_.removed, copy.removed);
+    return;
+  }
+  Copy joined = join(key_, copy_, copy, *merger_);
+  if (joined != copy_) holders_.clear();
+  if (joined == copy) holders_.push_back(owner);
+  copy_ = std::move(joined);
 }
 
 void Operation::receive_copy(NodeId owner, const Copy& copy, HybridClock& clock, WallTime now) {
-  Owner* const from = find(owner);
-  if (phase_ != Phase::kAsk || from == nullptr) return;
-  from->answered = copy.version;
-  if (copy.version > copy_.version) copy_ = copy;
-  const auto answers = std::count_if(owners_.begin(), owners_.end(),
-                                     [](const Owner& one) { return one.answered.has_value(); });
-  if (answers < quorums_.read) return;
-  // A key that was never written needs no copies.
-  if (!writes_ && copy_.version == Version()) return end(Outcome::kDone);
+  if (phase_ != Phase::kAsk || !plan_.readers.has(owner) || is_among(owner, answered_)) return;
+  answered_.push_back(owner);
+  include(owner, copy);
+  if (answered_.size() < plan_.readers.quorums.read) return;
+  // The key was never written, or all owners have had its tombstone.
+  if (!writes() && !copy_.version.node) return end(Outcome::kDone);
   phase_ = Phase::kStore;
-  if (writes_) copy_ = {clock.next(now, copy_.version), std::move(value_)};
-  for (Owner& one : owners_) one.has_copy = one.answered == copy_.version;
+  if (writes()) {
+    copy_.version = clock.next(now, copy_.version);
+    copy_.value = std::move(value_);
+    if (!copy_.value) copy_.removed = copy_.version;
+  }
   end_if_stored();
 }
 
 void Operation::receive_stored(NodeId owner) {
-  Owner* const from = find(owner);
-  if (phase_ != Phase::kStore || from == nullptr) return;
-  from->has_copy = true;
-  end_if_stored();
+  if (phase_ == Phase::kAsk || is_among(owner, holders_)) return;
+  holders_.push_back(owner);
+  if (phase_ == Phase::kStore) end_if_stored();
 }
 
 void Operation::end_if_stored() {
-  const auto copies = std::count_if(owners_.begin(), owners_.end(),
-                                    [](const Owner& owner) { return owner.has_copy; });
-  if (copies >= quorums_.write) end(Outcome::kDone);
+  const auto has_quorum = [&](const Owners& owners) {
+    const std::size_t copies = owners.count([&](NodeId node) { return is_among(node, holders_); });
+    return copies >= owners.quorums.write;
+  };
+  if (has_quorum(plan_.readers) && has_quorum(plan_.others)) end(Outcome::kDone);
 }
 
 void Operation::give_up() {
   if (phase_ == Phase::kEnded) return;
-  end(writes_ && phase_ == Phase::kStore ? Outcome::kUnknown : Outcome::kFailed);
+  const bool may_be_stored = writes() && phase_ != Phase::kAsk;
+  end(may_be_stored ? Outcome::kUnknown : Outcome::kFailed);
 }
 
 void Operation::end(Outcome outcome) {

@@ -2,22 +2,14 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 #include <vector>
 
+#include "nodes/quorum/merger.h"
+#include "nodes/quorum/plan.h"
 #include "nodes/quorum/version.h"
 
 namespace plumbline::quorum {
-
-// How many owners of a key must answer.
-struct Quorums {
-  std::uint32_t read = 2;
-  std::uint32_t write = 2;
-
-  // Every read sees every write, and of two writes one sees the other.
-  bool overlap(std::uint32_t owners) const {
-    return read > 0 && write > 0 && read <= owners && write <= owners && read + write > owners;
-  }
-};
 
 enum class Outcome : std::uint8_t {
   kOpen,
@@ -29,26 +21,32 @@ enum class Outcome : std::uint8_t {
 // One read or one write of one key, as its coordinator decides it: a value without I/O.
 //
 // 1. It asks the owners for their copies until a read quorum has answered.
-// 2. A write makes a version greater than those; a read takes the newest. Both send it to the
+// 2. A write makes a version greater than those; a read joins them. Both send the result to the
 //    owners until a write quorum has it. A read skips that when these owners have it already.
 //
 // A write keeps its version for ever. With a second one, its value could return after it was
 // replaced. The same goes for what a read sends on.
 class Operation {
  public:
-  // REQUIRES: the quorums overlap.
-  Operation(std::vector<NodeId> owners, Quorums quorums);  // a read
-  // Without a value, the write deletes the key.
-  Operation(std::vector<NodeId> owners, Quorums quorums, std::optional<Bytes> value);
+  // A read. `key` and `merger` outlive it.
+  Operation(BytesView key, const Merger& merger) : key_(key), merger_(&merger) {}
+  // A write. Without a value, it deletes the key.
+  explicit Operation(std::optional<Bytes> value) : value_(std::move(value)) {}
+
+  // Called at first, and whenever the ring has changed: answers under an earlier ring no longer
+  // count, and the caller passes on no more of them.
+  void follow(Plan plan);
 
   enum class Phase : std::uint8_t { kAsk, kStore, kEnded };
   Phase phase() const { return phase_; }
   Outcome outcome() const { return outcome_; }
-  bool writes() const { return writes_; }
+  bool writes() const { return merger_ == nullptr; }
   // The owners whose answer is missing. Messages may be lost, so ask them again and again.
   std::vector<NodeId> silent() const;
   // kStore: what the owners must store. After a successful read: what it has found.
   const Copy& copy() const { return copy_; }
+  // The owners that are known to have copy().
+  const std::vector<NodeId>& holders() const { return holders_; }
 
   // An owner has this copy, durably; for a write it may lack the value. `now` and `clock` are the
   // coordinator's.
@@ -59,21 +57,17 @@ class Operation {
   void give_up();
 
  private:
-  struct Owner {
-    NodeId node;
-    std::optional<Version> answered;
-    bool has_copy = false;
-  };
-
-  Owner* find(NodeId node);
+  void include(NodeId owner, const Copy& copy);
   void end(Outcome outcome);
   void end_if_stored();
 
-  std::vector<Owner> owners_;
-  Quorums quorums_;
-  bool writes_ = false;
+  BytesView key_;
+  const Merger* merger_ = nullptr;
+  Plan plan_;
+  std::vector<NodeId> answered_;
+  std::vector<NodeId> holders_;
   std::optional<Bytes> value_;  // to write
-  Copy copy_;                   // the newest that was seen, and then the one to store
+  Copy copy_;                   // all answers joined, and then the one to store
   Phase phase_ = Phase::kAsk;
   Outcome outcome_ = Outcome::kOpen;
 };

@@ -21,12 +21,15 @@ struct Version {
   auto operator<=>(const Version&) const = default;
 };
 
-// What one owner has of a key. Without a value, the key was deleted; with version 0, it was never
-// written.
+// What one owner has of a key. Without a value, the key was deleted; with a version of node 0,
+// the owner has no record of it.
 struct Copy {
   Version version;
   std::optional<Bytes> value;
+  // The latest delete that this copy includes. A Merger never sees values from before it.
+  Version removed;
 
+  bool is_tombstone() const { return !value && version.node; }
   friend bool operator==(const Copy&, const Copy&) = default;
 };
 
@@ -38,6 +41,10 @@ class HybridClock {
 
   // Greater than `after`, and than all versions before. `now` may be wrong by any amount.
   Version next(WallTime now, const Version& after);
+  // All later versions have at least this time.
+  void advance_to(std::int64_t time) {
+    if (time > last_.time) last_.time = time;
+  }
 
  private:
   Version last_;

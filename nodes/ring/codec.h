@@ -1,28 +1,31 @@
 #pragma once
 
 #include <optional>
-#include <utility>
 
-#include "network/ring/messages.pb.h"
 #include "nodes/base/bytes.h"
-#include "nodes/quorum/version.h"
+#include "nodes/ring/message.h"
 
+// The formats of network/ring. A decoder returns nothing for bytes of another format.
 namespace plumbline::ring {
 
-inline constexpr std::uint32_t kFormat = 1;  // of messages and of records on disk
+Bytes encode(const Entry& entry);
+Bytes encode(const hash_ring::Record& record);
+Bytes encode(const State& state);
+Bytes encode(const Message& message);
+std::optional<Entry> decode_entry(BytesView bytes);
+std::optional<hash_ring::Record> decode_record(BytesView bytes);
+std::optional<State> decode_state(BytesView bytes);
+std::optional<Message> decode_message(BytesView bytes);
 
-void to_wire(quorum::Copy copy, wire::Copy& message);
-quorum::Copy from_wire(wire::Copy&& message);
+// The rows of a Storage. Copies are in the order of the ring, so that a range is one scan.
+inline constexpr const char* kCopiesBegin = "c";
+inline constexpr const char* kCopiesEnd = "d";
+inline constexpr const char* kHintsBegin = "h";
+inline constexpr const char* kHintsEnd = "i";
+inline constexpr const char* kStateRow = "s";
 
-// A row of the storage engine. Rows are in the order of the ring, so that a range of it is one
-// scan.
-Bytes row_of(BytesView key);
-Bytes encode(quorum::Copy copy);
-// Nothing for bytes of another format.
-std::optional<quorum::Copy> decode_copy(BytesView bytes);
-
-// An entry of the log.
-Bytes encode(const Bytes& key, quorum::Copy copy);
-std::optional<std::pair<Bytes, quorum::Copy>> decode_entry(BytesView bytes);
+Bytes row_of(const hash_ring::Position& position, BytesView key);
+// REQUIRES: row_of() has made the row.
+hash_ring::Position position_in(BytesView row);
 
 }  // namespace plumbline::ring

@@ -1,28 +1,123 @@
 #include "nodes/ring/node.h"
 
+#include <string>
 #include <utility>
 
-namespace plumbline::ring {
+#include "nodes/ring/codec.h"
 
-Node::Node(World& world, Options options)
-    : world_(world),
-      options_(std::move(options)),
-      store_(world, options_),
-      processor_(world, options_, store_),
-      controller_(world, options_, processor_) {
-  PLUMB_ASSERT(!problem_of(options_), *problem_of(options_));
-  world.tasks.spawn("ring", [this](Yield& yield) { run(yield); });
+namespace plumbline::ring {
+namespace {
+
+constexpr trace::Kind kForeignMessage{"ring.foreign_message",
+                                      "ignores a message of n{a}, which has another format"};
+
+std::string names_of(const std::vector<hash_ring::Member>& members) {
+  std::string names;
+  for (const hash_ring::Member& member : members) names += " " + member.name;
+  return names;
 }
 
-void Node::run(Yield& yield) {
-  if (const Status opened = store_.open(yield); !opened) {
-    const Error& error = opened.error();
-    return world_.tasks.halt(error.code == Errc::kInvalid ? error.detail
-                                                          : "cannot recover: " + error.message());
+}  // namespace
+
+Node::Node(World& world, Options options, Parts parts, std::function<void()> ready)
+    : world_(world),
+      options_(std::move(options)),
+      parts_(std::move(parts)),
+      local_(world, options_, *parts_.storage),
+      remote_(world, options_, local_, *parts_.carrier,
+              [this](NodeId from, Message message) { dispatch(from, std::move(message)); }),
+      owner_(world, options_, local_, remote_),
+      repair_(world, options_, local_, remote_),
+      hints_(world, options_, local_, remote_, repair_),
+      processor_(world, options_, local_, remote_, hints_),
+      membership_(world, options_, local_, remote_, repair_, parts_.discovery.get()) {
+  PLUMB_ASSERT(!problem_of(options_), *problem_of(options_));
+  local_.on_view([this] { announce_view(); });
+  world.tasks.spawn("ring", [this, ready = std::move(ready)](Yield& yield) {
+    if (const Status started = start(yield); !started) {
+      options_.refused(started.error());
+      return world_.tasks.halt(started.error().message());
+    }
+    ready();
+    hints_.run(yield);
+  });
+}
+
+Status Node::start(Yield& yield) {
+  Status done = local_.open(yield);
+  if (done) done = membership_.start(yield);
+  if (!done) return done;
+  repair_.start([this] { membership_.wake(); });
+  world_.transport.set_receiver([this](NodeId from, BytesView payload) { receive(from, payload); });
+  return parts_.controller ? parts_.controller->start(*this) : Status();
+}
+
+void Node::deregister(Yield& yield) {
+  const Status done = parts_.discovery ? parts_.discovery->deregister(yield) : Status();
+  if (!done) options_.notice({.text = "could not deregister: " + done.error().detail});
+}
+
+void Node::announce_view() {
+  const hash_ring::Record& record = local_.record();
+  if (std::exchange(announced_epoch_, record.epoch) == record.epoch) return;
+  std::map<NodeId, hash_ring::Addresses> book = options_.book;
+  book.insert(record.addresses.begin(), record.addresses.end());
+  book.erase(world_.self);
+  for (const auto& [node, addresses] : book) parts_.carrier->set_addresses(node, addresses);
+  if (parts_.discovery) {
+    std::string text = "has epoch " + std::to_string(record.epoch) + ":" + names_of(record.members);
+    if (!record.next.empty())
+      text += std::string(", ") + name_of(record.step) + " to" + names_of(record.next);
+    if (local_.state().joined && !record.nodes().contains(world_.self)) {
+      text += "; it has left the ring, and joins again only with an empty data directory";
+    }
+    options_.notice({Notice::Level::kInfo, text});
   }
-  world_.transport.set_receiver(
-      [this](NodeId from, BytesView payload) { processor_.receive(from, payload); });
-  controller_.serve(yield);
+  const std::string folder = local_.abandoned();
+  if (local_.state().whole || folder.empty()) return;
+  const std::string advice = "to go on without the data in its folder " + folder +
+                             ", remove that folder and start the node again";
+  if (local_.layout().ranges().front().plan.readers.quorums.write == 1) {
+    return world_.tasks.halt("its copies are damaged, and no other node need have them; " + advice);
+  }
+  options_.notice({.text = "counts in no quorum until it is refilled; if other nodes have lost"
+                           " their disks too, that cannot end: " +
+                           advice});
+}
+
+Metrics Node::metrics() const {
+  const Digests::Totals& totals = local_.digests().totals();
+  return {.controller = parts_.controller ? parts_.controller->metrics() : Counts(),
+          .processor = processor_.metrics(),
+          .local = local_.metrics(),
+          .remote = remote_.metrics(),
+          .pairs = totals.pairs,
+          .tombstones = totals.tombstones,
+          .size_bytes = totals.bytes,
+          .hint_bytes = hints_.bytes(),
+          .repaired = repair_.fetched(),
+          .epoch = local_.record().epoch};
+}
+
+void Node::receive(NodeId from, BytesView payload) {
+  std::optional<Message> message = decode_message(payload);
+  if (!message || from == world_.self) return world_.trace.emit(kForeignMessage, from.value);
+  if (local_.stamp() != 0) dispatch(from, std::move(*message));
+}
+
+void Node::dispatch(NodeId from, Message message) {
+  processor_.receive_mark(message.mark);
+  if (message.kind == Message::Kind::kView)
+    return membership_.receive_view(from, std::move(message));
+  if (message.is_answer()) {
+    if (message.kind == Message::Kind::kStored && !message.refused)
+      hints_.confirm(message.call, from);
+    return remote_.receive_answer(from, std::move(message));
+  }
+  // R-ring-30. If the sender's view is the newer one, it sends that in return.
+  if (message.stamp != local_.stamp()) return remote_.send_view(from);
+  if (message.kind == Message::Kind::kReport) return repair_.receive(from, message.report);
+  owner_.receive(from, std::move(message));
 }
 
 }  // namespace plumbline::ring

@@ -1,30 +1,58 @@
 #pragma once
 
-#include "nodes/ring/controller.h"
-#include "nodes/ring/copy_store.h"
+#include <cstdint>
+
+#include "nodes/ring/hints.h"
+#include "nodes/ring/local_repo.h"
+#include "nodes/ring/membership.h"
+#include "nodes/ring/metrics.h"
 #include "nodes/ring/options.h"
+#include "nodes/ring/owner.h"
+#include "nodes/ring/parts.h"
 #include "nodes/ring/processor.h"
+#include "nodes/ring/remote_repo.h"
+#include "nodes/ring/repair.h"
 #include "nodes/world/world.h"
 
 namespace plumbline::ring {
 
-// A node of a hash ring: keeps copies on its disk, and serves clients and other nodes.
+// A node of a hash ring: keeps copies, and serves clients and other nodes.
 class Node final : public plumbline::Node {
  public:
-  // REQUIRES: there is no problem_of() the options.
-  Node(World& world, Options options);
+  // `ready` is called when the node has recovered and its controller runs; from then on its parts
+  // may be used. REQUIRES: there is no problem_of() the options.
+  Node(
+      World& world, Options options, Parts parts, std::function<void()> ready = [] {});
 
-  // Ready once it has recovered, as it listens for clients from then on.
   Processor& processor() { return processor_; }
+  LocalKVRepo& local() { return local_; }
+  const LocalKVRepo& local() const { return local_; }
+  Membership& membership() { return membership_; }
+  const Repair& repair() const { return repair_; }
+  const Options& options() const { return options_; }
+  Metrics metrics() const;
+
+  // A message that a Carrier has brought.
+  void receive(NodeId from, BytesView payload);
+  // Before the node stops in good order.
+  void deregister(Yield& yield);
 
  private:
-  void run(Yield& yield);
+  Status start(Yield& yield);
+  void dispatch(NodeId from, Message message);
+  void announce_view();
 
   World& world_;
   const Options options_;
-  CopyStore store_;
+  Parts parts_;
+  LocalKVRepo local_;
+  RemoteKVRepo remote_;
+  Owner owner_;
+  Repair repair_;
+  Hints hints_;
   Processor processor_;
-  Controller controller_;
+  Membership membership_;
+  std::uint64_t announced_epoch_ = 0;
 };
 
 }  // namespace plumbline::ring

@@ -1,44 +1,35 @@
 #include "nodes/ring/options.h"
 
-#include <algorithm>
+#include "nodes/base/hash.h"
 
 namespace plumbline::ring {
 
 std::optional<std::string> problem_of(const Options& options) {
-  if (options.members.empty()) return "the ring has no members";
-  if (options.copies == 0) return "0 copies: each key needs at least one";
-  for (auto one = options.members.begin(); one != options.members.end(); ++one) {
-    if (one->weight == 0) return one->name + " has weight 0; use at least 1";
-    const bool repeated = std::any_of(
-        std::next(one), options.members.end(),
-        [&](const auto& other) { return other.name == one->name || other.node == one->node; });
-    if (repeated) return "member " + one->name + " is listed twice";
+  if (!options.hash || !options.merger) return "the ring needs a hash function and a merger";
+  if (options.timeout <= Duration()) return "the revert timeout must be longer than 0";
+  if (options.tombstone_ttl <= Duration()) return "the TTL of tombstones must be longer than 0";
+  if (auto problem = problem_of(hash_ring::first_record(0, settings_of(options), {options.self}))) {
+    return problem;
   }
-  const auto [read, write] = options.quorums;
-  if (options.quorums.overlap(options.copies)) return std::nullopt;
-  return "quorums of " + std::to_string(read) + " for reads and " + std::to_string(write) +
-         " for writes do not overlap; together they must exceed the " +
-         std::to_string(options.copies) + " copies, and neither may";
+  return problem_of(founding_record(options));
 }
 
-quorum::Quorums quorums_of(const Options& options) {
-  const auto members = static_cast<std::uint32_t>(options.members.size());
-  if (members >= options.copies) return options.quorums;
-  return {.read = members / 2 + 1, .write = members / 2 + 1};
+hash_ring::Settings settings_of(const Options& options) {
+  std::uint64_t hash = 0;
+  for (const char* text : {"a", "node-17", "a longer text, which a hash may treat differently"}) {
+    const hash_ring::Position position = options.hash(text);
+    hash = combine(hash, static_cast<std::uint64_t>(position.first));
+    hash = combine(hash, static_cast<std::uint64_t>(position.second));
+  }
+  return {options.copies, options.quorums, options.points, hash, options.merger->name()};
 }
 
-std::string agreement_of(const Options& options) {
-  std::vector<std::string> members;
-  for (const hash_ring::Member& member : options.members) {
-    members.push_back(std::to_string(member.node.value) + "=" + member.name + " weight " +
-                      std::to_string(member.weight));
-  }
-  std::sort(members.begin(), members.end());
-  std::string text = "copies " + std::to_string(options.copies) + ", read quorum " +
-                     std::to_string(options.quorums.read) + ", write quorum " +
-                     std::to_string(options.quorums.write);
-  for (const std::string& member : members) text += ", " + member;
-  return text;
+hash_ring::Record founding_record(const Options& options) {
+  hash_ring::Record record = hash_ring::first_record(
+      0, settings_of(options),
+      options.founders.empty() ? std::vector{options.self} : options.founders);
+  record.ring = hash_name(describe(record));
+  return record;
 }
 
 }  // namespace plumbline::ring

@@ -2,45 +2,55 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "nodes/hash_ring/hash_ring.h"
-#include "nodes/quorum/operation.h"
-#include "nodes/storage/engine.h"
+#include "nodes/base/result.h"
+#include "nodes/hash_ring/record.h"
+#include "nodes/quorum/merger.h"
 #include "nodes/world/notice.h"
-#include "nodes/world/streams.h"
 
 namespace plumbline::ring {
 
+inline constexpr std::size_t kKeyBytesMax = 4u << 10;
+inline constexpr std::size_t kValueBytesMax = 1u << 20;
+
 struct Options {
-  // All nodes of the ring, this one included. They stay the same for the life of the data.
-  std::vector<hash_ring::Member> members;
+  hash_ring::Member self;
+  hash_ring::Addresses addresses;  // that it publishes
+  // The members of the ring if the discovery has none yet. Empty: this node alone.
+  std::vector<hash_ring::Member> founders;
+  // Addresses that count instead of those that their nodes publish.
+  std::map<NodeId, hash_ring::Addresses> book;
+  NodeId replaces;  // leaves in the change in which this node joins
+
+  // Equal on all nodes.
   std::uint32_t copies = 3;
-  quorum::Quorums quorums;  // while there are as many members as copies
-  Address listen;           // for clients
-  std::string api_key;      // which clients must send; empty: none
-  // After this time without a quorum, a request fails.
-  Duration timeout = seconds(10);
-  std::uint64_t clients_max = 0;  // connections at a time; 0: no limit
-  std::uint64_t cluster = 0;      // written into the log, so that no other cluster reads it
-  storage::EngineOptions engine;
-  TakeNotice notice;  // may be absent
-  // Called when the node has recovered and accepts clients.
-  std::function<void(const Listener&)> ready;
-  // Called instead when the address for clients is refused, before the node halts.
-  std::function<void(const Error&)> cannot_listen;
+  quorum::Quorums quorums;
+  std::uint32_t points = hash_ring::HashRing::kPointsPerWeight;
+  hash_ring::HashFunc hash = hash_ring::position_of;
+  std::shared_ptr<const quorum::Merger> merger = std::make_shared<quorum::LastTsMerger>();
+
+  Duration timeout = seconds(10);  // of a request without a quorum
+  Duration tombstone_ttl = seconds(24 * 3600);
+  Duration interval = milliseconds(500);  // between two reports to each other node
+  std::size_t page_bytes = 512u << 10;    // of one scan, and of one message of a repair
+  // Open at a time, as coordinator and as owner each. Further ones fail.
+  std::size_t requests_max = 4096;
+  std::uint64_t hint_bytes_max = 64u << 20;  // further writes get no hint
+
+  TakeNotice notice = [](const Notice&) {};
+  // Called before the node halts because of its configuration.
+  std::function<void(const Error&)> refused = [](const Error&) {};
 };
 
-// A line for the operator when no ring can have these options.
+// A line for the operator when no node can have these options.
 std::optional<std::string> problem_of(const Options& options);
-
-// Those that count: each node has a copy when there are fewer nodes than copies, and then a
-// majority is a quorum.
-quorum::Quorums quorums_of(const Options& options);
-
-// All on which the nodes of a ring must agree, in one line.
-std::string agreement_of(const Options& options);
+hash_ring::Settings settings_of(const Options& options);
+// The ring of the founders. Nodes with equal founders and settings get equal records.
+hash_ring::Record founding_record(const Options& options);
 
 }  // namespace plumbline::ring

@@ -2,16 +2,12 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
-#include <string>
 
-#include "network/ring/messages.pb.h"
 #include "nodes/fiber/sync.h"
-#include "nodes/hash_ring/hash_ring.h"
 #include "nodes/quorum/operation.h"
-#include "nodes/ring/copy_store.h"
-#include "nodes/ring/options.h"
-#include "nodes/world/world.h"
+#include "nodes/ring/hints.h"
+#include "nodes/ring/local_repo.h"
+#include "nodes/ring/remote_repo.h"
 
 namespace plumbline::ring {
 
@@ -20,41 +16,37 @@ struct Answer {
   quorum::Copy copy;                                    // when done: what was read or written
 };
 
-// Reads and writes keys for clients on the nodes that have their copies, and answers other nodes
-// about its own copies. Each node can do it for each key (R-ring-11).
+// Reads and writes keys for clients on the nodes that have their copies. Each node can do it for
+// each key (R-ring-11).
 class Processor {
  public:
   // All of them outlive this.
-  Processor(World& world, const Options& options, CopyStore& store);
+  Processor(World& world, const Options& options, LocalKVRepo& local, RemoteKVRepo& remote,
+            Hints& hints);
 
+  // REQUIRES: key and value are within kKeyBytesMax and kValueBytesMax.
   Answer get(Yield& yield, const Bytes& key);
   Answer add_or_update(Yield& yield, const Bytes& key, Bytes value);
   Answer remove(Yield& yield, const Bytes& key);
+  const Counts& metrics() const { return counts_; }
 
-  // For Transport.
-  void receive(NodeId from, BytesView payload);
+  // See quorum::Horizon.
+  void receive_mark(std::int64_t mark) { clock_.advance_to(mark); }
 
  private:
-  struct Call {
-    quorum::Operation operation;
-    fiber::Event changed = {};
-  };
-
   Answer run(Yield& yield, const Bytes& key, quorum::Operation operation);
-  void ask_silent(const Bytes& key, std::uint64_t number, const quorum::Operation& operation);
-  void send(NodeId to, wire::PeerMessage message);
-  void receive(NodeId from, wire::PeerMessage message);
-  void receive_answer(NodeId from, wire::PeerMessage message);
-  void answer(Yield& yield, NodeId from, wire::PeerMessage& request);
+  void coordinate(Yield& yield, const Bytes& key, quorum::Operation& operation);
+  void ask_silent(RemoteKVRepo::Call& call, const Bytes& key, const quorum::Operation& operation);
 
   World& world_;
   const Options& options_;
-  CopyStore& store_;
-  const hash_ring::HashRing ring_;
-  const std::uint64_t agreement_;
+  LocalKVRepo& local_;
+  RemoteKVRepo& remote_;
+  Hints& hints_;
   quorum::HybridClock clock_;
-  std::uint64_t last_call_;
-  std::map<std::uint64_t, Call> calls_;
+  // For each open operation, by its call: set when its phase or the view has changed.
+  std::map<std::uint64_t, fiber::Event> open_;
+  Counts counts_;
 };
 
 }  // namespace plumbline::ring

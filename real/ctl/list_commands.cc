@@ -117,6 +117,7 @@ Report run_status(Session& session) {
 }  // namespace
 
 Report list_members(Session& session) {
+  if (session.speaks_http()) return ring::list_members(session);
   const Seen seen = look(session);
   Report report{seen.outcome, seen.message};
   if (seen.outcome != Outcome::kDone) return report;

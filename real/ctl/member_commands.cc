@@ -5,6 +5,7 @@
 #include "real/asio/address.h"
 #include "real/ctl/commands.h"
 #include "real/ctl/members.h"
+#include "real/ctl/ring.h"
 
 namespace plumbline::ctl {
 namespace {
@@ -173,6 +174,7 @@ Report run_change(Session& session, const MemberFlags& asked, client::MemberChan
 }
 
 Report run_remove(Session& session, const MemberFlags& asked) {
+  if (session.speaks_http()) return ring::remove_member(session, asked.node);
   return run_change(session, asked, client::MemberChange::Kind::kRemove,
                     "is no longer a member. Stop its process and delete its data directory.");
 }

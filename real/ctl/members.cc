@@ -131,17 +131,18 @@ std::string address_of(const Cluster& cluster, NodeId node) {
   return found == cluster.addresses.end() ? "-" : found->second;
 }
 
-constexpr const char* kFixedMembers = "the members of a hash ring are fixed; use status";
+constexpr const char* kNotForRings =
+    "a hash ring has no leader, and a node joins it by `plumbd ring --discovery`";
 
 Seen look(Session& session) {
-  if (session.speaks_http()) return {Outcome::kUsage, kFixedMembers, {}};
+  if (session.speaks_http()) return {Outcome::kUsage, kNotForRings, {}};
   Seen seen;
   session.run([&](Yield& yield) { seen = seen_by(session.ask_all(yield, kLookPatience)); });
   return seen;
 }
 
 Seen look_for_leader(Session& session) {
-  if (session.speaks_http()) return {Outcome::kUsage, kFixedMembers, {}};
+  if (session.speaks_http()) return {Outcome::kUsage, kNotForRings, {}};
   Seen seen;
   session.run([&](Yield& yield) { seen = seen_by(session.wait_for_leader(yield, kLookPatience)); });
   if (seen.outcome == Outcome::kDone && !seen.cluster.leader) {

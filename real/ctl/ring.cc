@@ -113,7 +113,8 @@ Answer remove(Session& session, const Bytes& key) {
 }
 
 Report status(Session& session) {
-  std::vector<std::vector<std::string>> rows{{"node", "members", "copies", "quorums", "server"}};
+  std::vector<std::vector<std::string>> rows{
+      {"node", "epoch", "step", "disk", "pairs", "members", "copies", "quorums", "server"}};
   std::string silent;
   Json servers = Json::array();
   session.run([&](Yield& yield) {
@@ -131,7 +132,9 @@ Report status(Session& session) {
       }
       Json object = Json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
       const std::size_t members = object.is_object() ? object["members"].size() : 0;
-      rows.push_back({text_in(object, "node"), std::to_string(members), text_in(object, "copies"),
+      rows.push_back({text_in(object, "node"), text_in(object, "epoch"), text_in(object, "step"),
+                      text_in(object, "disk"), text_in(object, "pairs"), std::to_string(members),
+                      text_in(object, "copies"),
                       text_in(object, "read_quorum") + " to read, " +
                           text_in(object, "write_quorum") + " to write",
                       address});
@@ -143,6 +146,33 @@ Report status(Session& session) {
                 any ? table(rows) + silent : "no server can be reached"};
   report.fields["servers"] = std::move(servers);
   return report;
+}
+
+Report list_members(Session& session) {
+  const http1::Request request{.method = "GET", .path = "/status"};
+  const http1::Reply reply = ask_one(session, request);
+  const Answer answer = answer_to(request, reply);
+  if (answer.outcome != Outcome::kDone) return {answer.outcome, answer.message};
+  const Json object = Json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
+  if (!object.contains("members")) return {Outcome::kRefused, "the server is no node of a ring"};
+  const std::vector<std::string> columns = {"node", "name", "weight", "state", "reachable"};
+  std::vector<std::vector<std::string>> rows{columns};
+  for (const Json& member : object["members"]) {
+    rows.emplace_back();
+    for (const std::string& name : columns) rows.back().push_back(text_in(member, name.c_str()));
+  }
+  Report report{Outcome::kDone, table(rows)};
+  report.fields["members"] = object["members"];
+  return report;
+}
+
+Report remove_member(Session& session, std::uint32_t node) {
+  const std::string number = std::to_string(node);
+  const Answer answer = ask(session, {.method = "DELETE", .path = "/members/" + number});
+  if (answer.outcome == Outcome::kAbsent) return {Outcome::kRefused, answer.message};
+  if (answer.outcome != Outcome::kDone) return {answer.outcome, answer.message};
+  return {Outcome::kDone,
+          "Node " + number + " leaves. Stop it when `plumbctl members` no longer lists it.\n"};
 }
 
 }  // namespace plumbline::ctl::ring

@@ -15,5 +15,8 @@ Answer remove(Session& session, const Bytes& key);
 
 // One row for each server of the list.
 Report status(Session& session);
+// As the first server that answers knows them.
+Report list_members(Session& session);
+Report remove_member(Session& session, std::uint32_t node);
 
 }  // namespace plumbline::ctl::ring

@@ -1,22 +1,22 @@
 #include "real/embed/client.h"
 
-#include <algorithm>
 #include <condition_variable>
 #include <future>
-#include <map>
 #include <mutex>
 #include <utility>
 
 #include "nodes/ring/node.h"
 #include "real/asio/address.h"
-#include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
 #include "real/asio/loop.h"
+#include "real/embed/setup.h"
 
 namespace plumbline::embed {
 namespace {
 
-Error invalid(std::string line) { return {Errc::kInvalid, std::move(line)}; }
+constexpr Duration kDeregisterPatience = seconds(3);
+// A disk that damages all that is written must not be filled with abandoned folders.
+constexpr int kRestartsMax = 3;
 
 Outcome outcome_of(quorum::Outcome outcome) {
   switch (outcome) {
@@ -26,147 +26,172 @@ Outcome outcome_of(quorum::Outcome outcome) {
   }
 }
 
+bool is_key(const std::string& key) { return !key.empty() && key.size() <= ring::kKeyBytesMax; }
+
 }  // namespace
 
-struct Client::Parts {
-  enum class State : std::uint8_t { kNew, kReady, kEnded };
+const char* name_of(Outcome outcome) {
+  switch (outcome) {
+    case Outcome::kDone: return "done";
+    case Outcome::kKeyNotFound: return "not found";
+    case Outcome::kNoQuorum: return "no quorum";
+    case Outcome::kUnknown: return "unknown";
+    case Outcome::kStopped: return "stopped";
+    case Outcome::kInvalid: break;
+  }
+  return "invalid";
+}
 
-  Result<real::AsioWorldOptions> understand(ring::Options& ring) const;
+struct Client::Parts {
+  enum class State : std::uint8_t { kStarting, kReady, kEnded };
+
   Status run();
+  Status run_once();
+  real::AsioWorldOptions world_options(const real::DataDirectory& directory);
+  void become_ready(const real::DataDirectory& directory);
+  void wind_down();
   void set(State next) {
     const std::lock_guard lock(mutex);
     state = next;
     changed.notify_all();
   }
-  // Lets calls end that the node has not begun.
-  void end_calls();
-  // Calls `ask` on the node, and waits for its answer. Nothing when the node does not run.
-  using Ask = UniqueFunction<ring::Answer(Yield&, ring::Processor&)>;
-  std::optional<ring::Answer> call(Ask ask);
+  // Calls `ask` on the node, and waits for it. kUnknown: the node has ended during the call.
+  Outcome call(const std::function<Outcome(Yield&, ring::Node&)>& ask);
 
-  Options options;
+  const Options options;
+  Result<Setup> setup = understand(options);
+
+  // Of the node's thread.
   real::EventLoop loop;
   trace::NullSink silent;
-  std::unique_ptr<real::DataDirectory> directory;
   std::unique_ptr<real::AsioWorld> world;
+  ring::Node* node = nullptr;  // while it is ready
+  std::string address;         // for clients
   std::optional<Error> halted;
+  bool restarts = false;
+  bool stops = false;
+  bool was_ready = false;
 
   std::mutex mutex;
   std::condition_variable changed;
-  State state = State::kNew;
+  State state = setup ? State::kStarting : State::kEnded;
 };
 
-Result<real::AsioWorldOptions> Client::Parts::understand(ring::Options& ring) const {
-  real::AsioWorldOptions result;
-  result.self = NodeId(options.node);
-  result.cluster = options.cluster;
-  result.notice = options.notice;
-  for (const Member& member : options.members) {
-    const auto address = real::parse_address(member.address);
-    if (!address) return invalid("member " + member.name + ": " + address.error().detail);
-    result.book[NodeId(member.node)] = *address;
-    ring.members.push_back(
-        {.node = NodeId(member.node), .name = member.name, .weight = member.weight});
-  }
-  const auto own = result.book.find(result.self);
-  if (own == result.book.end()) {
-    return invalid("node " + std::to_string(options.node) + " is not among the members");
-  }
-  result.listen = own->second;
-  if (!options.listen_peers.empty()) {
-    const auto peers = real::parse_address(options.listen_peers);
-    if (!peers) return peers.error();
-    result.listen = *peers;
-  }
-  const auto listen = real::parse_address(options.listen);
-  if (!listen) return listen.error();
-  ring.listen = *listen;
-  ring.api_key = options.api_key;
-  ring.copies = options.copies;
-  ring.quorums = {.read = options.read_quorum, .write = options.write_quorum};
-  ring.cluster = options.cluster;
-  ring.clients_max = options.clients_max;
-  ring.notice = options.notice;
-  if (const auto problem = ring::problem_of(ring)) return invalid(*problem);
-  return result;
-}
-
 Status Client::Parts::run() {
-  ring::Options ring;
-  auto world_options = understand(ring);
-  if (!world_options) return world_options.error();
-  auto opened = real::DataDirectory::open(options.data,
-                                          {.node = world_options->self,
-                                           .replica = ReplicaId(options.node),
-                                           .cluster = options.cluster,
-                                           .store = "ring"},
-                                          {.allow_local_locks = options.allow_local_locks});
-  if (!opened) return opened.error();
-  directory = std::move(*opened);
-  world_options->incarnation = directory->incarnation();
-  world_options->directory = directory->store();
-  world_options->on_halt = [this](const std::string& reason) {
-    if (!halted) halted = Error{Errc::kCrashed, reason};
-    loop.stop();
-  };
-  trace::Sink& trace = options.trace == nullptr ? silent : *options.trace;
-  auto made = real::AsioWorld::open(loop, std::move(*world_options), trace);
-  if (!made) return made.error();
-  world = std::move(*made);
-  ring.cannot_listen = [this](const Error& error) { halted = error; };
-  ring.ready = [this](const Listener& listener) {
-    set(State::kReady);
-    if (options.ready) options.ready(real::text_of(real::local_address(listener)));
-    if (options.notice && !directory->warning().empty()) {
-      options.notice({Notice::Level::kWarning, directory->warning()});
-    }
+  if (!setup) return setup.error();
+  setup->ring.refused = [this](const Error& error) { halted = error; };
+  setup->http.listening = [this](const Listener& listener) {
+    setup->http.listen.port = real::local_address(listener).port;  // also after a restart
+    address = real::text_of(real::local_address(listener));
   };
   if (!options.stop_signals.empty()) {
     loop.on_signals(options.stop_signals, [this](int signal) {
-      if (options.stopping) options.stopping(signal);
-      loop.stop();
+      if (options.stopping && !stops) options.stopping(signal);
+      wind_down();
     });
   }
-  world->start([&](World& ports) { return std::make_unique<ring::Node>(ports, std::move(ring)); });
+  for (int count = 0;; ++count) {
+    Status ended = run_once();
+    if (!std::exchange(restarts, false) || stops || count == kRestartsMax) return ended;
+    setup->ring.notice({.text = "starts again: " + std::exchange(halted, std::nullopt)->detail});
+  }
+}
+
+real::AsioWorldOptions Client::Parts::world_options(const real::DataDirectory& directory) {
+  real::AsioWorldOptions result;
+  result.self = NodeId(options.node);
+  result.incarnation = directory.incarnation();
+  result.cluster = options.cluster;
+  result.directory = directory.store();
+  result.notice = options.notice;
+  if (!options.peers_by_http && !options.make_carrier) result.listen = setup->listen_peers;
+  const auto end = [this](const std::string& reason) {
+    if (!halted) halted = Error{Errc::kCrashed, reason};
+    loop.stop();
+  };
+  result.on_halt = end;
+  result.on_restart = [this, end](const std::string& reason) {
+    restarts = true;
+    end(reason);
+  };
+  return result;
+}
+
+Status Client::Parts::run_once() {
+  const auto directory =
+      real::DataDirectory::open(options.data,
+                                {.node = NodeId(options.node),
+                                 .replica = ReplicaId(options.node),
+                                 .cluster = options.cluster,
+                                 .store = "ring"},
+                                {.allow_local_locks = options.allow_local_locks});
+  if (!directory) return directory.error();
+  trace::Sink& trace = options.trace == nullptr ? silent : *options.trace;
+  auto made = real::AsioWorld::open(loop, world_options(**directory), trace);
+  if (!made) return made.error();
+  world = std::move(*made);
+  world->start([&](World& ports) {
+    return std::make_unique<ring::Node>(ports, setup->ring, make_parts(options, *setup, *world),
+                                        [&] { become_ready(**directory); });
+  });
   loop.run();
-  set(State::kEnded);
+  set(State::kStarting);
+  node = nullptr;
   world->stop();
-  end_calls();
+  // Lets the calls end that the node has not begun.
+  bool drained = false;
+  loop.post([&drained] { drained = true; });
+  while (!loop.run_until([&drained] { return drained; }, seconds(1))) continue;
+  world.reset();
   return halted ? Status(*halted) : Status();
 }
 
-std::optional<ring::Answer> Client::Parts::call(Ask ask) {
-  std::future<ring::Answer> answer;
+void Client::Parts::become_ready(const real::DataDirectory& directory) {
+  if (world->halted()) return;
+  node = static_cast<ring::Node*>(world->node());
+  set(State::kReady);
+  if (std::exchange(was_ready, true)) return;
+  if (options.ready) options.ready(address);
+  if (!directory.warning().empty()) setup->ring.notice({.text = directory.warning()});
+}
+
+void Client::Parts::wind_down() {
+  if (std::exchange(stops, true)) return;
+  if (node == nullptr) return loop.stop();
+  loop.after(kDeregisterPatience, [this] { loop.stop(); });
+  world->world().tasks.spawn("ring.stop", [this](Yield& yield) {
+    node->deregister(yield);
+    loop.stop();
+  });
+}
+
+Outcome Client::Parts::call(const std::function<Outcome(Yield&, ring::Node&)>& ask) {
+  std::promise<Outcome> promise;
+  std::future<Outcome> outcome = promise.get_future();
   {
     std::unique_lock lock(mutex);
-    changed.wait(lock, [this] { return state != State::kNew; });
-    if (state == State::kEnded) return std::nullopt;
-    std::promise<ring::Answer> promise;
-    answer = promise.get_future();
-    loop.post([this, ask = std::move(ask), promise = std::move(promise)]() mutable {
-      if (world->node() == nullptr) return;
-      auto run = [this, ask = std::move(ask), promise = std::move(promise)](Yield& yield) mutable {
-        promise.set_value(ask(yield, static_cast<ring::Node*>(world->node())->processor()));
-      };
-      world->world().tasks.spawn("embedded", std::move(run));
+    changed.wait(lock, [this] { return state != State::kStarting; });
+    if (state == State::kEnded) return Outcome::kStopped;
+    loop.post([this, &ask, promise = std::move(promise)]() mutable {
+      if (node == nullptr) return;
+      world->world().tasks.spawn("embedded",
+                                 [this, &ask, promise = std::move(promise)](Yield& yield) mutable {
+                                   promise.set_value(ask(yield, *node));
+                                 });
     });
   }
   try {
-    return answer.get();
+    return outcome.get();
   } catch (const std::future_error&) {
-    return ring::Answer{};  // the node has ended meanwhile
+    return Outcome::kUnknown;
   }
-}
-
-void Client::Parts::end_calls() {
-  bool ended = false;
-  loop.post([&ended] { ended = true; });
-  while (!loop.run_until([&ended] { return ended; }, seconds(1))) continue;
 }
 
 Client::Client(Options options) : parts_(new Parts{.options = std::move(options)}) {}
 
 Client::~Client() = default;
+
+Status Client::status() const { return parts_->setup ? Status() : parts_->setup.error(); }
 
 Status Client::start() {
   const Status ended = parts_->run();
@@ -176,31 +201,52 @@ Status Client::start() {
 
 // Also when start() has not come so far yet.
 void Client::stop() {
-  parts_->loop.post([this] { parts_->loop.stop(); });
+  parts_->loop.post([this] { parts_->wind_down(); });
 }
 
-GetResult Client::get(const std::string& key) {
-  auto answer = parts_->call(
-      [&](Yield& yield, ring::Processor& processor) { return processor.get(yield, key); });
-  if (!answer) return {};
-  GetResult result{.outcome = outcome_of(answer->outcome)};
-  if (result.outcome != Outcome::kDone) return result;
-  if (!answer->copy.value) return {.outcome = Outcome::kKeyNotFound};
-  result.pair = {key, std::move(*answer->copy.value), answer->copy.version.time};
+GetResult<> Client::get(const std::string& key) {
+  if (!is_key(key)) return {Outcome::kInvalid};
+  GetResult<> result;
+  result.outcome = parts_->call([&](Yield& yield, ring::Node& node) {
+    ring::Answer answer = node.processor().get(yield, key);
+    if (answer.outcome != quorum::Outcome::kDone) return outcome_of(answer.outcome);
+    if (!answer.copy.value) return Outcome::kKeyNotFound;
+    result.pair = {key, std::move(*answer.copy.value), answer.copy.version.time};
+    return Outcome::kDone;
+  });
   return result;
 }
 
 Outcome Client::add_or_update(const std::string& key, const std::string& value) {
-  const auto answer = parts_->call([&](Yield& yield, ring::Processor& processor) {
-    return processor.add_or_update(yield, key, value);
+  if (!is_key(key) || value.size() > ring::kValueBytesMax) return Outcome::kInvalid;
+  return parts_->call([&](Yield& yield, ring::Node& node) {
+    return outcome_of(node.processor().add_or_update(yield, key, value).outcome);
   });
-  return answer ? outcome_of(answer->outcome) : Outcome::kStopped;
 }
 
 Outcome Client::remove(const std::string& key) {
-  const auto answer = parts_->call(
-      [&](Yield& yield, ring::Processor& processor) { return processor.remove(yield, key); });
-  return answer ? outcome_of(answer->outcome) : Outcome::kStopped;
+  if (!is_key(key)) return Outcome::kInvalid;
+  return parts_->call([&](Yield& yield, ring::Node& node) {
+    return outcome_of(node.processor().remove(yield, key).outcome);
+  });
+}
+
+Metrics Client::metrics() {
+  Metrics metrics;
+  parts_->call([&](Yield&, ring::Node& node) {
+    metrics = node.metrics();
+    return Outcome::kDone;
+  });
+  return metrics;
+}
+
+Status Client::remove_member(std::uint32_t member) {
+  Status begun = Error{Errc::kCrashed, "the client has stopped"};
+  parts_->call([&](Yield& yield, ring::Node& node) {
+    begun = node.membership().remove(yield, NodeId(member), std::nullopt);
+    return Outcome::kDone;
+  });
+  return begun;
 }
 
 }  // namespace plumbline::embed

@@ -68,7 +68,9 @@ Status ProcessCluster::add_nodes() {
   }
   if (!servers_.empty()) return {};
   const std::string program = options_.program.empty() ? this_program() : options_.program;
-  for (std::int64_t i = 1; i <= scenario_.cluster.nodes.low; ++i) {
+  // The members of Raft groups do not change here.
+  const std::int64_t spares = options_.system->has_raft_settings ? 0 : scenario_.cluster.spares.low;
+  for (std::int64_t i = 1; i <= scenario_.cluster.nodes.low + spares; ++i) {
     const NodeId node(static_cast<std::uint32_t>(i));
     const std::string name = scenarios::name_of(node);
     if (std::filesystem::exists(directory_of(name))) {
@@ -127,13 +129,15 @@ Status ProcessCluster::set_arguments() {
 }
 
 Status ProcessCluster::start_nodes(Duration limit) {
-  for (const NodeId node : nodes_) {
+  std::vector<NodeId> first = nodes_;
+  std::erase_if(first, [this](NodeId node) { return node.value > scenario_.cluster.nodes.low; });
+  for (const NodeId node : first) {
     if (const Status started = process(node).start(); !started) return started;
   }
   const TrueTime until = now() + limit;
   for (;;) {
     if (const auto death = unexpected_death()) return Error{Errc::kInvalid, death->sentence};
-    const bool ready = std::all_of(nodes_.begin(), nodes_.end(),
+    const bool ready = std::all_of(first.begin(), first.end(),
                                    [this](NodeId node) { return process(node).is_ready(); });
     if (ready) return observe();
     if (now() >= until) {
@@ -154,6 +158,8 @@ Status ProcessCluster::observe() {
   if (!world) return world.error();
   observer_ = std::move(*world);
   observer_->start([&](World& ports) { return program->make_observer(ports, servers_); });
+  group_ = dynamic_cast<scenarios::GroupObserver*>(observer_->node());
+  if (group_ != nullptr) group_->attach(*this, scenario_);
   return {};
 }
 
@@ -231,7 +237,7 @@ std::optional<ProcessCluster::Death> ProcessCluster::unexpected_death() {
 
 bool ProcessCluster::can(FaultKind kind) const {
   switch (kind) {
-    case FaultKind::kLeaderHunt: return observer() != nullptr;
+    case FaultKind::kLeaderHunt: return observer() != nullptr && group_ == nullptr;
     case FaultKind::kDelay:
     case FaultKind::kPartition:
     case FaultKind::kOneWayPartition:
@@ -270,21 +276,30 @@ bool ProcessCluster::can(FaultKind kind) const {
     case FaultKind::kMisdirectedWrite:
     case FaultKind::kStaleRead:
     case FaultKind::kWipe:
-    case FaultKind::kDiskLies:
+    case FaultKind::kDiskLies: return false;
     case FaultKind::kAddMember:
     case FaultKind::kRemoveMember:
     case FaultKind::kReplaceMember:
     case FaultKind::kPromoteMember:
     case FaultKind::kTransferLeadership:
     case FaultKind::kWipeAndRejoin:
-    case FaultKind::kOtherDisk: return false;
+    case FaultKind::kOtherDisk: return group_ != nullptr && group_->can(kind);
   }
   return false;
 }
 
 bool ProcessCluster::is_up(NodeId node) const { return processes_.at(node)->is_up(); }
 
+void ProcessCluster::wipe(NodeId node) {
+  process(node).await_end();
+  std::error_code failed;
+  std::filesystem::remove_all(directory_of(scenarios::name_of(node)), failed);
+  PLUMB_ASSERT(!failed, failed.message());
+  if (group_ != nullptr) group_->note_wiped(node);
+}
+
 void ProcessCluster::start(NodeId node) {
+  if (group_ != nullptr && !group_->is_in_service(node)) return;
   const Status started = process(node).start();
   PLUMB_ASSERT(started.ok(), started.error().message());
 }

@@ -16,6 +16,7 @@
 #include "scenarios/client/recorder.h"
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/run/run_result.h"
+#include "scenarios/system/group_observer.h"
 #include "scenarios/system/system.h"
 
 namespace plumbline::harness {
@@ -106,7 +107,8 @@ class ProcessCluster : public scenarios::Cluster {
   void damage_next_call(NodeId, FaultKind, scenarios::Structure, const Key&) override {}
   void spare(NodeId, const Key&) override {}
   bool was_damaged(const Key&) const override { return false; }
-  void wipe(NodeId) override {}
+  void wipe(NodeId node) override;
+  scenarios::Group* group() override { return group_; }
   void restart_client(std::uint32_t client) override;
   void fault_started(const Fault& fault) override;
   void fault_ended(const Fault& fault, bool struck) override;
@@ -146,6 +148,7 @@ class ProcessCluster : public scenarios::Cluster {
   std::vector<scenarios::ClientSlot> slots_;
   std::map<std::uint32_t, ClientNode> client_nodes_;
   std::unique_ptr<real::AsioWorld> observer_;
+  scenarios::GroupObserver* group_ = nullptr;  // the observer, if it changes members
   bool faults_over_ = false;
   std::vector<scenarios::FaultPeriod> periods_;
 };

@@ -35,6 +35,10 @@ class StoreProcess {
   void kill();
   // Asks its process to end in good order. Until that has ended, start() kills it first.
   void terminate();
+  // REQUIRES: it is not up.
+  void await_end() {
+    if (child_) child_->wait();
+  }
   void signal(int number);
   bool is_up();
   // Whether its last process is gone, and no longer on its way.

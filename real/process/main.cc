@@ -5,6 +5,7 @@
 #include "real/command_line/refusal.h"
 #include "real/process/console_flags.h"
 #include "real/process/controller_flags.h"
+#include "real/process/discovery_flags.h"
 #include "real/process/dkv_variables.h"
 #include "real/process/log_line.h"
 #include "real/process/partition_flags.h"
@@ -50,6 +51,10 @@ int main(int argc, char** argv) {
   plumbline::process::RingFlags ring_flags;
   CLI::App* ring = app.add_subcommand("ring", "Run a node of a hash ring, which has no leader");
   plumbline::process::add_flags(*ring, ring_flags);
+  plumbline::process::DiscoveryFlags discovery_flags;
+  CLI::App* discovery =
+      app.add_subcommand("discovery", "Run the service that keeps the members of hash rings");
+  plumbline::process::add_flags(*discovery, discovery_flags);
   plumbline::process::ControllerFlags controller_flags;
   CLI::App* controller =
       app.add_subcommand("controller", "Run a store of typed values in namespaces, for HTTP");
@@ -71,6 +76,7 @@ int main(int argc, char** argv) {
     plumbline::process::log_line("warning", line);
   }
   if (ring->parsed()) return static_cast<int>(plumbline::process::run_ring(ring_flags));
+  if (discovery->parsed()) return run(plumbline::process::understand(discovery_flags), "plumbd");
   if (partition->parsed()) {
     return run(plumbline::process::understand(partition_flags), "plumbd");
   }

@@ -74,6 +74,7 @@ struct ReplicaSettings {
   controller::Options controller;
   console::Options console;
   std::shared_ptr<machine::Snapshot> backup;  // from which a new controller starts, if any
+  std::string discovery_api_key;
   // More groups of the same node; plumbd has one.
   std::vector<replica::ReplicaOptions> other_groups;
 };

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "nodes/controller/restore.h"
+#include "nodes/discovery/node.h"
 #include "nodes/partition/node.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
@@ -147,6 +148,9 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
   if (settings_.store == "controller") {
     return console::make_controller(*node_world_, std::move(options), settings_.controller,
                                     settings_.console);
+  }
+  if (settings_.store == "discovery") {
+    return discovery::make_node(*node_world_, std::move(options), settings_.discovery_api_key);
   }
   if (settings_.store == "partition") {
     return std::make_unique<partition::Node>(*node_world_, std::move(options), settings_.partition);

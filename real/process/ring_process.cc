@@ -20,64 +20,107 @@ namespace {
 // Each client takes memory, however many descriptors the system allows.
 constexpr std::uint64_t kRingClientsMax = 10'000;
 
-// Errors: kInvalid, with one line for the operator.
-Result<embed::Options> understand_ring(const RingFlags& flags) {
-  const NodeId self(flags.node);
+Result<std::vector<embed::Member>> ring_members(const RingFlags& flags) {
+  if (!flags.members_file.empty()) return embed::read_members(flags.members_file);
+  const NodeId self(flags.options.node);
   const auto peers = parse_peers(flags.peers, self);
   if (!peers) return peers.error();
-  const auto listen_peers = parse_listen_peers(flags.listen_peers, *peers, self, flags.insecure);
+  std::vector<embed::Member> members;
+  for (const auto& [node, address] : *peers) {
+    members.push_back({node.value, "n" + std::to_string(node.value), text_of(address),
+                       node == self ? flags.weight : 1});
+  }
+  return members;
+}
+
+// Errors: kInvalid, with one line for the operator.
+Result<embed::Options> understand_ring(const RingFlags& flags) {
+  embed::Options options = flags.options;
+  const NodeId self(options.node);
+  const auto members = ring_members(flags);
+  if (!members) return members.error();
+  std::map<NodeId, Address> peers;
+  for (const embed::Member& member : *members)
+    peers[NodeId(member.node)] = *parse_address(member.address);
+  if (!peers.contains(self)) {
+    return invalid("--node " + std::to_string(self.value) + " has no line in " +
+                   flags.members_file);
+  }
+  const auto listen_peers = parse_listen_peers(options.listen_peers, peers, self, flags.insecure);
   if (!listen_peers) return listen_peers.error();
-  const auto listen = parse_listen("--listen", flags.listen, flags.insecure);
+  const auto listen = parse_listen("--listen", options.listen, flags.insecure);
   if (!listen) return listen.error();
   if (const Status selected = select_plant(flags.plant); !selected) return selected.error();
-  warn_of_hidden_names(*peers, self, {*listen_peers, *listen});
-  embed::Options options{.node = flags.node,
-                         .data = flags.data,
-                         .listen_peers = text_of(*listen_peers),
-                         .listen = flags.listen,
-                         .api_key = flags.api_key,
-                         .copies = flags.copies,
-                         .read_quorum = flags.read_quorum,
-                         .write_quorum = flags.write_quorum,
-                         .cluster = flags.cluster,
-                         .allow_local_locks = flags.allow_local_locks,
-                         .stop_signals = {SIGTERM, SIGINT}};
-  for (const auto& [member, address] : *peers) {
-    const std::string number = std::to_string(member.value);
-    options.members.push_back({member.value, "n" + number, text_of(address)});
-  }
+  warn_of_hidden_names(peers, self, {*listen_peers, *listen});
+  options.members = *members;
+  if (options.discovery_api_key.empty()) options.discovery_api_key = options.api_key;
+  if (flags.merger == "counter") options.merger = std::make_shared<embed::CounterMerger>();
+  options.revert_timeout = milliseconds(flags.timeout_ms);
+  options.tombstone_ttl = milliseconds(flags.tombstone_ttl_ms);
+  options.stop_signals = {SIGTERM, SIGINT};
   return options;
+}
+
+void add_ring_member_flags(CLI::App& command, RingFlags& flags) {
+  const auto add = adder(command);
+  embed::Options& options = flags.options;
+  add("--peer", flags.peers,
+      "N=host:port,...: where nodes reach each other. With --discovery this node is enough; "
+      "without,"
+      " name all members, which stay the same for the life of the data")
+      ->delimiter(',');
+  add("--members-file", flags.members_file, "the same as lines N=host:port [NAME [WEIGHT]]")
+      ->excludes("--peer");
+  add("--discovery", options.discovery, "host:port,...: the members of `plumbd discovery`")
+      ->delimiter(',');
+  add("--service", options.service, "name of the ring at the discovery")->capture_default_str();
+  add("--discovery-api-key", options.discovery_api_key, "of the discovery (default: --api-key)");
+  add("--members", options.founders, "nodes with which a new ring begins (default: all peers)")
+      ->delimiter(',');
+  add("--weight", flags.weight, "this node's share of the keys; another weight moves keys")
+      ->needs("--discovery")
+      ->excludes("--members-file")
+      ->capture_default_str();
+  add("--replaces", options.replaces, "a member that leaves when this node joins");
+}
+
+void add_ring_setting_flags(CLI::App& command, RingFlags& flags) {
+  const auto add = [&](const char* name, auto& value, const CLI::Validator& check,
+                       const char* what) {
+    adder(command)(name, value, what)->check(check)->capture_default_str();
+  };
+  const CLI::Range copies(1, 100);
+  const CLI::Range time(std::int64_t{1}, std::int64_t{1'000'000'000'000});
+  embed::Options& options = flags.options;
+  add("--copies", options.copies, copies, "nodes that keep each key");
+  add("--read-quorum", options.read_quorum, copies, "copies that a request asks for");
+  add("--write-quorum", options.write_quorum, copies, "copies on disk before a write is confirmed");
+  add("--points", options.points, CLI::Range(1, 4096), "on the ring for each unit of weight");
+  add("--merger", flags.merger, CLI::IsMember({"last-ts", "counter"}), "joins two values of a key");
+  add("--timeout-ms", flags.timeout_ms, time, "until a request without a quorum ends");
+  add("--tombstone-ttl-ms", flags.tombstone_ttl_ms, time, "least time for which a delete is kept");
 }
 
 }  // namespace
 
 void add_flags(CLI::App& command, RingFlags& flags) {
   const auto add = adder(command);
-  const CLI::Range copies(1, 100);
-  add("--node", flags.node, "number of this node, from 1")->required();
-  add("--data", flags.data, "data directory of this node; created if missing")->required();
-  add("--cluster-id", flags.cluster, "number of the cluster; nodes of other clusters are refused")
+  add("--node", flags.options.node, "number of this node, from 1")->required();
+  add("--data", flags.options.data, "data directory of this node; created if missing")->required();
+  add("--cluster-id", flags.options.cluster,
+      "number of the cluster; nodes of other clusters are refused")
       ->capture_default_str();
-  add("--peer", flags.peers,
-      "N=host:port,...: all members of the ring, and where nodes reach them; this stays the "
-      "same for the life of the data")
-      ->required()
-      ->delimiter(',');
-  add("--listen-peers", flags.listen_peers,
+  add_ring_member_flags(command, flags);
+  add("--listen-peers", flags.options.listen_peers,
       "host:port where this node listens for other nodes (default: its --peer)");
-  add("--listen", flags.listen, "host:port where this node listens for clients")
+  add("--listen", flags.options.listen, "host:port where this node listens for clients")
       ->capture_default_str();
-  add("--api-key", flags.api_key, "clients must send it in the header X-Api-Key (default: none)");
-  add("--copies", flags.copies, "nodes that keep each key")->check(copies)->capture_default_str();
-  add("--read-quorum", flags.read_quorum, "copies that a request asks for")
-      ->check(copies)
-      ->capture_default_str();
-  add("--write-quorum", flags.write_quorum, "copies on disk before a write is confirmed")
-      ->check(copies)
-      ->capture_default_str();
+  add("--api-key", flags.options.api_key,
+      "clients must send it in the header X-Api-Key (default: none)");
+  add_ring_setting_flags(command, flags);
   command.add_flag("--insecure", flags.insecure,
                    "listen on addresses that other machines can reach, without any protection");
-  add_local_locks(command, flags.allow_local_locks);
+  add_local_locks(command, flags.options.allow_local_locks);
   command.add_flag("--trace", flags.trace, "print every event on standard error");
   add("--plant", flags.plant,
       "switch a plant on, a bug compiled in on purpose (plants build only)");
@@ -91,7 +134,7 @@ Exit run_ring(const RingFlags& flags) {
   }
   TraceLog trace;
   if (flags.trace) options->trace = &trace;
-  const NodeId self(flags.node);
+  const NodeId self(flags.options.node);
   options->clients_max = std::min(kRingClientsMax, descriptors_for_clients());
   options->ready = [self](const std::string& address) {
     std::printf("ready: node %u serves clients on %s\n", self.value, address.c_str());
@@ -107,7 +150,7 @@ Exit run_ring(const RingFlags& flags) {
   if (ended) return Exit::kStopped;
   const Error& error = ended.error();
   if (error.code == Errc::kCrashed) {
-    log_line("error", "node " + std::to_string(flags.node) + " halts: " + error.detail);
+    log_line("error", "node " + std::to_string(flags.options.node) + " halts: " + error.detail);
     return Exit::kHalted;
   }
   log_line("error", error.detail.empty() ? error.message() : error.detail);

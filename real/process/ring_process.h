@@ -5,24 +5,21 @@
 #include <string>
 #include <vector>
 
+#include "real/embed/options.h"
 #include "real/process/exit_code.h"
 
 namespace plumbline::process {
 
 // The flags of `plumbd ring`, as they were typed.
 struct RingFlags {
-  std::uint32_t node = 0;
-  std::string data;
-  std::uint64_t cluster = 1;
-  std::vector<std::string> peers;  // "N=host:port", all members
-  std::string listen_peers;
-  std::string listen = "127.0.0.1:7000";
-  std::string api_key;
-  std::uint32_t copies = 3;
-  std::uint32_t read_quorum = 2;
-  std::uint32_t write_quorum = 2;
+  embed::Options options;          // those that a flag sets as they are
+  std::vector<std::string> peers;  // "N=host:port"
+  std::string members_file;
+  std::uint32_t weight = 1;
+  std::string merger = "last-ts";
+  std::int64_t timeout_ms = options.revert_timeout.ns / milliseconds(1).ns;
+  std::int64_t tombstone_ttl_ms = options.tombstone_ttl.ns / milliseconds(1).ns;
   bool insecure = false;
-  bool allow_local_locks = false;
   bool trace = false;
   std::string plant;
 };

@@ -2,6 +2,7 @@
 
 #include "scenarios/model/raft_model.h"
 #include "scenarios/model/raft_story.h"
+#include "scenarios/model/ring_model.h"
 #include "scenarios/model/value_model.h"
 
 namespace plumbline::model {
@@ -32,7 +33,8 @@ Core raft_core() {
 }  // namespace
 
 const std::vector<Core>& cores() {
-  static const std::vector<Core> all = {raft_core(), two_phase_core(), partition_core()};
+  static const std::vector<Core> all = {raft_core(), two_phase_core(), partition_core(),
+                                        ring_core()};
   return all;
 }
 

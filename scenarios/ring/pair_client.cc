@@ -1,5 +1,3 @@
-#include "scenarios/ring/pair_client.h"
-
 #include <algorithm>
 #include <charconv>
 #include <nlohmann/json.hpp>
@@ -11,7 +9,10 @@
 #include "network/http1/client.h"
 #include "network/http1/path.h"
 #include "nodes/base/base64.h"
+#include "nodes/quorum/merger.h"
 #include "scenarios/cluster/cluster.h"
+#include "scenarios/ring/node_status.h"
+#include "scenarios/ring/workloads.h"
 #include "scenarios/workload/client_loop.h"
 
 namespace plumbline::scenarios {
@@ -23,34 +24,105 @@ using checker::Value;
 using nlohmann::json;
 using Fate = http1::Reply::Fate;
 
-// C2, C3, C4, C5 of a hash ring: each key is a linearizable register, with unique values. A delete
-// is recorded as a write of no value.
-class PairClient : public ClientLoop {
- public:
-  explicit PairClient(ClientContext context) : ClientLoop(context) {}
+// A client that sends each operation to another node of the ring.
+class RingClient : public ClientLoop {
+ protected:
+  // `reads_at` is the path before the key.
+  RingClient(ClientContext context, const char* reads_at)
+      : ClientLoop(context),
+        servers_(ring_servers(context.scenario, context.servers)),
+        reads_at_(reads_at) {}
+
+  virtual void change(Yield& yield, const std::string& key, std::uint64_t n) = 0;
+  // The result of a read for the history.
+  virtual Value result_of(const std::optional<Bytes>& value) const = 0;
+
+  // Without a value, it deletes the key.
+  Outcome write(Yield& yield, Function function, const std::string& key, const Value& argument,
+                const std::optional<Bytes>& value) {
+    const std::size_t index =
+        context_.recorder.invoked(context_.slot.id, function, key, {argument});
+    http1::Request request{.method = "DELETE", .path = "/kv/" + http1::encode_percent(key)};
+    if (value) {
+      const json object = {{"key", key}, {"value", encode_base64(*value)}};
+      request = {.method = "POST", .path = "/kv", .body = object.dump()};
+    }
+    return record(index, ask(yield, request), {});
+  }
 
  private:
   void operate(Yield& yield, std::uint64_t n) override {
     const std::string key = pick_key(n);
-    server_ = context_.random.below(key_for("workload.server", n), context_.servers.size());
-    const std::uint64_t kind = context_.random.below(key_for("workload.kind", n), 1'000'000);
+    server_ = context_.random.below(key_for("workload.server", n), servers_.size());
     const auto reads = static_cast<std::uint64_t>(context_.slot.spec.read_ppm);
-    if (kind < reads) {
-      read(yield, key);
-    } else if (kind % 4 == 0) {
-      const http1::Request request{.method = "DELETE", .path = path_of(key)};
-      write(yield, key, request, Value());
-    } else {
-      const std::int64_t value = unique_value(n);
-      const json object = {{"key", key}, {"value", encode_base64(text_of(value))}};
-      const http1::Request request{.method = "POST", .path = "/kv", .body = object.dump()};
-      write(yield, key, request, Value(value));
-    }
+    if (context_.random.chance(key_for("workload.kind", n), reads)) return read_back(yield, key);
+    change(yield, key, n);
   }
 
-  void read_back(Yield& yield, const std::string& key) override { read(yield, key); }
+  void read_back(Yield& yield, const std::string& key) override {
+    const std::size_t index = context_.recorder.invoked(context_.slot.id, Function::kRead, key, {});
+    const http1::Reply reply =
+        ask(yield, {.method = "GET", .path = reads_at_ + http1::encode_percent(key)});
+    std::optional<Bytes> value;
+    if (reply.status == 200) {
+      const json object = json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
+      value = decode_base64(object.is_object() ? object.value("value", "") : "").value_or("");
+    }
+    record(index, reply, {result_of(value)});
+  }
 
-  static std::string path_of(const std::string& key) { return "/kv/" + http1::encode_percent(key); }
+  // Asks one node after the other until one may have received it and done something.
+  http1::Reply ask(Yield& yield, const http1::Request& request) {
+    const WorkloadSpec& spec = context_.slot.spec;
+    const Instant end = context_.world.clock.now() + milliseconds(spec.timeout_ms);
+    http1::Reply reply;
+    for (std::size_t tries = 0; tries < servers_.size(); ++tries) {
+      const Instant limit =
+          std::min(end, context_.world.clock.now() + milliseconds(spec.attempt_ms.low));
+      const Server& server = servers_[server_];
+      reply = http1::ask(yield, context_.world, server.address, request, limit);
+      asked_ = server.node;
+      const bool repeatable = request.method == "GET" && reply.fate == Fate::kSilent;
+      const bool failed = reply.fate == Fate::kNotSent || reply.status == 503;
+      if (!failed && !repeatable) break;
+      server_ = (server_ + 1) % servers_.size();
+    }
+    return reply;
+  }
+
+  Outcome record(std::size_t index, const http1::Reply& reply, const std::vector<Value>& results) {
+    checker::Operation answer;
+    const bool failed =
+        reply.fate == Fate::kNotSent || (reply.fate == Fate::kAnswered && reply.status == 503);
+    const bool done = reply.fate == Fate::kAnswered && (reply.status == 200 || reply.status == 404);
+    answer.outcome = failed ? Outcome::kFail : done ? Outcome::kOk : Outcome::kUnknown;
+    if (done) answer.results = results;
+    answer.set_server(name_of(asked_));
+    if (!done) answer.set_note(reply.body);
+    context_.recorder.answered(index, answer);
+    return answer.outcome;
+  }
+
+  const std::span<const Server> servers_;
+  const std::string reads_at_;
+  std::size_t server_ = 0;  // position of the one to ask next
+  NodeId asked_;            // last
+};
+
+// Each key is a linearizable register, with unique values. A delete is recorded as a write of no
+// value.
+class PairClient final : public RingClient {
+ public:
+  PairClient(ClientContext context, const char* reads_at) : RingClient(context, reads_at) {}
+
+ private:
+  void change(Yield& yield, const std::string& key, std::uint64_t n) override {
+    if (context_.random.below(key_for("workload.deletes", n), 3) == 0) {
+      write(yield, Function::kWrite, key, Value(), std::nullopt);
+    } else {
+      write(yield, Function::kWrite, key, unique_value(n), text_of(unique_value(n)));
+    }
+  }
 
   // With padding, so that copies differ in size; the same number always alike.
   std::string text_of(std::int64_t number) const {
@@ -60,68 +132,44 @@ class PairClient : public ClientLoop {
   }
 
   // What text_of() never made becomes a value that nobody has written, so that the checker sees it.
-  Value value_in(const Bytes& answer) const {
+  Value result_of(const std::optional<Bytes>& text) const override {
     constexpr std::int64_t kNobodysValue = INT64_MIN;
-    const json object = json::parse(answer, nullptr, /*allow_exceptions=*/false);
-    const auto text = decode_base64(object.is_object() ? object.value("value", "") : "");
+    if (!text) return {};
     std::int64_t number = 0;
-    if (text) std::from_chars(text->data(), text->data() + text->size(), number);
-    return text && *text == text_of(number) ? Value(number) : Value(kNobodysValue);
+    std::from_chars(text->data(), text->data() + text->size(), number);
+    return *text == text_of(number) ? number : kNobodysValue;
+  }
+};
+
+// Needs the option "counter". A later write of the client's total includes an unknown one.
+class RingCounterClient final : public RingClient {
+ public:
+  explicit RingCounterClient(ClientContext context) : RingClient(context, "/kv/") {}
+
+ private:
+  void change(Yield& yield, const std::string& key, std::uint64_t /*n*/) override {
+    std::int64_t& total = context_.slot.last_seen[key];
+    const Bytes part = "c" + std::to_string(context_.slot.id) + "=" + std::to_string(++total);
+    if (write(yield, Function::kAdd, key, 1, part) == Outcome::kFail) --total;
   }
 
-  void read(Yield& yield, const std::string& key) {
-    const std::size_t index = context_.recorder.invoked(context_.slot.id, Function::kRead, key, {});
-    const http1::Reply reply = ask(yield, {.method = "GET", .path = path_of(key)});
-    const bool absent = reply.status == 404;
-    record(index, reply, {absent ? Value() : value_in(reply.body)});
+  Value result_of(const std::optional<Bytes>& value) const override {
+    return static_cast<std::int64_t>(quorum::CounterMerger::total_of(value.value_or("")));
   }
-
-  void write(Yield& yield, const std::string& key, const http1::Request& request,
-             const Value& value) {
-    const std::size_t index =
-        context_.recorder.invoked(context_.slot.id, Function::kWrite, key, {value});
-    record(index, ask(yield, request), {});
-  }
-
-  // Asks one node after the other until one may have received it and done something.
-  http1::Reply ask(Yield& yield, const http1::Request& request) {
-    const WorkloadSpec& spec = context_.slot.spec;
-    const Instant end = context_.world.clock.now() + milliseconds(spec.timeout_ms);
-    http1::Reply reply;
-    for (std::size_t tries = 0; tries < context_.servers.size(); ++tries) {
-      const Instant limit =
-          std::min(end, context_.world.clock.now() + milliseconds(spec.attempt_ms.low));
-      const Server& server = context_.servers[server_];
-      reply = http1::ask(yield, context_.world, server.address, request, limit);
-      asked_ = server.node;
-      const bool repeatable = request.method == "GET" && reply.fate == Fate::kSilent;
-      const bool failed = reply.fate == Fate::kNotSent || reply.status == 503;
-      if (!failed && !repeatable) break;
-      server_ = (server_ + 1) % context_.servers.size();
-    }
-    return reply;
-  }
-
-  void record(std::size_t index, const http1::Reply& reply, const std::vector<Value>& results) {
-    checker::Operation answer;
-    const bool failed =
-        reply.fate == Fate::kNotSent || (reply.fate == Fate::kAnswered && reply.status == 503);
-    const bool done = reply.fate == Fate::kAnswered && (reply.status == 200 || reply.status == 404);
-    answer.outcome = failed ? Outcome::kFail : done ? Outcome::kOk : Outcome::kUnknown;
-    if (done) answer.results = results;
-    answer.set_server(name_of(asked_));
-    if (!done) answer.set_note(reply.body);
-    context_.recorder.answered(index, std::move(answer));
-  }
-
-  std::size_t server_ = 0;  // position of the one to ask next
-  NodeId asked_;            // last
 };
 
 }  // namespace
 
 std::unique_ptr<Node> make_pair_client(ClientContext context) {
-  return std::make_unique<PairClient>(context);
+  return std::make_unique<PairClient>(context, "/kv/");
+}
+
+std::unique_ptr<Node> make_one_copy_client(ClientContext context) {
+  return std::make_unique<PairClient>(context, "/copies/");
+}
+
+std::unique_ptr<Node> make_ring_counter_client(ClientContext context) {
+  return std::make_unique<RingCounterClient>(context);
 }
 
 }  // namespace plumbline::scenarios

@@ -5,55 +5,120 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/discovery/node.h"
 #include "nodes/ring/node.h"
+#include "nodes/ring_http/http.h"
 #include "nodes/world/address.h"
-#include "scenarios/cluster/cluster.h"
-#include "scenarios/ring/pair_client.h"
+#include "scenarios/ring/node_status.h"
+#include "scenarios/ring/ring_cluster.h"
+#include "scenarios/ring/ring_operator.h"
+#include "scenarios/ring/workloads.h"
 
 namespace plumbline::scenarios {
 namespace {
 
-// Flushes, compactions and reads from tables occur in short runs too.
+// Flushes, compactions, reads from tables and repairs of several pages occur in short runs too.
 constexpr storage::EngineOptions kSmallEngine{
-    .flush_bytes = 4 << 10, .cache_bytes = 16 << 10, .table_bytes = 4 << 10};
+    .flush_bytes = 8 << 10, .cache_bytes = 16 << 10, .table_bytes = 4 << 10};
+constexpr std::size_t kSmallPage = 600;
 
-std::unique_ptr<Node> make_ring_node(NodeContext context) {
+std::unique_ptr<Node> make_discovery_node(const NodeContext& context) {
+  replica::ReplicaOptions options;
+  options.self = ReplicaId(context.world.self.value);
+  for (const Server& server : discovery_servers(context.scenario, context.servers)) {
+    options.members.push_back({ReplicaId(server.node.value), server.node});
+  }
+  options.client_address = context.address();
+  options.empty_disk_is_new = true;
+  options.raft.election_timeout = milliseconds(400);
+  options.raft.heartbeat_interval = milliseconds(100);
+  options.snapshot_log_entries = 32;
+  options.log.segment_bytes = 64 << 10;
+  options.log.identity.node = context.world.self;
+  return discovery::make_node(context.world, std::move(options), "");
+}
+
+// With 32 positions, points collide and keys fall on points.
+hash_ring::Position coarse_position(BytesView text) {
+  return {hash_ring::position_of(text).first >> 59};
+}
+
+ring::Options ring_options(const NodeContext& context) {
   const auto option = [&](const char* name) {
     return static_cast<std::uint32_t>(context.scenario.option(name));
   };
+  const auto member = [&](NodeId node, std::uint32_t restarts) {
+    return hash_ring::Member{node, name_of(node), 1 + (node.value + restarts) % option("weights")};
+  };
   ring::Options options;
-  for (const Server& server : context.servers) {
-    options.members.push_back({.node = server.node, .name = name_of(server.node)});
+  options.self = member(context.world.self, context.world.incarnation.value - 1);
+  if (option("http") != 0) options.addresses.http = text_of(context.address());
+  for (const Server& server : ring_servers(context.scenario, context.servers)) {
+    if (server.node.value > context.scenario.cluster.nodes.low) continue;
+    options.founders.push_back(member(server.node, 0));
+    options.book[server.node].http = text_of(server.address);
   }
   options.copies = option("copies");
   options.quorums = {.read = option("read_quorum"), .write = option("write_quorum")};
-  options.listen = context.address();
+  options.points = option("points");
+  if (option("coarse_hash") != 0) options.hash = coarse_position;
+  if (option("counter") != 0) options.merger = std::make_shared<quorum::CounterMerger>();
   options.timeout = seconds(3);
-  options.engine = kSmallEngine;
-  return std::make_unique<ring::Node>(context.world, std::move(options));
+  options.tombstone_ttl = milliseconds(option("tombstone_ttl_ms"));
+  options.interval = milliseconds(option("interval_ms"));
+  options.page_bytes = kSmallPage;
+  options.hint_bytes_max = option("hints") * (16U << 10);
+  return options;
+}
+
+std::unique_ptr<Node> make_ring_node(NodeContext context) {
+  World& world = context.world;
+  std::vector<Address> discovery;
+  for (const Server& server : discovery_servers(context.scenario, context.servers)) {
+    if (server.node == world.self) return make_discovery_node(context);
+    discovery.push_back(server.address);
+  }
+  const bool by_http = context.scenario.option("http") == 2;
+  ring::Parts parts{
+      ring::make_disk_storage(world, kSmallEngine),
+      by_http ? ring::make_http_carrier(world, "")
+              : std::make_unique<ring::MessageCarrier>(world.transport),
+      ring::make_http_controller(world, {.listen = context.address(), .serves_peers = by_http}),
+      discovery.empty() ? nullptr : ring::make_http_discovery(world, discovery, "ring", "")};
+  return std::make_unique<ring::Node>(world, ring_options(context), std::move(parts));
 }
 
 // The settings of the scenario, as flags of plumbd.
 std::vector<std::string> plumbd_ring_arguments(const ProcessContext& process) {
-  std::vector<std::string> arguments = {"ring"};
+  const Scenario& scenario = process.scenario;
+  const auto discovery = discovery_servers(scenario, process.servers);
+  const bool is_discovery = process.node.value <= discovery.size();
+  const auto peers = is_discovery ? discovery : ring_servers(scenario, process.servers);
+  std::vector<std::string> arguments = {is_discovery ? "discovery" : "ring"};
   const auto add = [&](const char* name, const std::string& value) {
     arguments.insert(arguments.end(), {name, value});
   };
-  const std::string self = std::to_string(process.node.value);
-  add("--node", self);
+  add("--node", std::to_string(process.node.value));
   add("--data", process.data);
   add("--cluster-id", std::to_string(process.cluster));
-  add("--listen-peers", text_of(process.peers));
   add("--listen", text_of(address_of(process.node, process.servers)));
-  add("--peer", self + "=" + text_of(process.peers));
-  for (const auto& [peer, address] : process.book) {
-    add("--peer", std::to_string(peer.value) + "=" + text_of(address));
+  for (const Server& peer : peers) {
+    const std::string number = std::to_string(peer.node.value);
+    add("--peer",
+        number + "=" +
+            text_of(peer.node == process.node ? process.peers : process.book.at(peer.node)));
+    if (peer.node.value <= scenario.cluster.nodes.low) add("--members", number);
   }
-  add("--copies", std::to_string(process.scenario.option("copies")));
-  add("--read-quorum", std::to_string(process.scenario.option("read_quorum")));
-  add("--write-quorum", std::to_string(process.scenario.option("write_quorum")));
   if (!process.plant.empty()) add("--plant", process.plant);
   if (process.trace) arguments.emplace_back("--trace");
+  if (is_discovery) return arguments;
+  for (const Server& server : discovery) add("--discovery", text_of(server.address));
+  add("--copies", std::to_string(scenario.option("copies")));
+  add("--read-quorum", std::to_string(scenario.option("read_quorum")));
+  add("--write-quorum", std::to_string(scenario.option("write_quorum")));
+  add("--points", std::to_string(scenario.option("points")));
+  add("--tombstone-ttl-ms", std::to_string(scenario.option("tombstone_ttl_ms")));
+  if (scenario.option("counter") != 0) add("--merger", "counter");
   return arguments;
 }
 
@@ -61,13 +126,45 @@ std::vector<std::string> plumbd_ring_arguments(const ProcessContext& process) {
 
 System ring_system() {
   System ring{.name = "ring", .make_node = make_ring_node};
-  ring.workloads = {{"pairs",
-                     "reads, writes and deletes of unique values on a few keys, each at any node",
-                     make_pair_client}};
-  ring.options = {{"copies", "nodes that keep each key", 3, {1, 9}},
-                  {"read_quorum", "copies that a read or write asks for", 2, {1, 9}},
-                  {"write_quorum", "copies that a write makes before it is confirmed", 2, {1, 9}}};
-  ring.program = {.name = "plumbd", .arguments = plumbd_ring_arguments};
+  ring.workloads = {
+      {"pairs", "reads, writes and deletes of unique values on a few keys, each at any node",
+       make_pair_client},
+      {"one-copy", "the same, but a read returns the copy of one node: a control",
+       make_one_copy_client},
+      {"counter", "each client raises its part of a counter, and reads the sum",
+       make_ring_counter_client},
+      {"copies", "one client that compares the copies of all nodes after the last fault",
+       make_copies_client}};
+  ring.options = {
+      {"copies", "nodes that keep each key", 3, {1, 9}},
+      {"read_quorum", "copies that a read or write asks for", 2, {1, 9}},
+      {"write_quorum", "copies that a write makes before it is confirmed", 2, {1, 9}},
+      {"points", "on the ring for each unit of weight", 256, {1, 256}},
+      {"discovery", "how many of the first nodes are the discovery; 0: fixed members", 0, {0, 5}},
+      {"tombstone_ttl_ms",
+       "least time for which a delete is remembered",
+       86'400'000,
+       {1, 86'400'000}},
+      {"counter", "1: values are merged as counters", 0},
+      {"weights",
+       "in the simulator, the greatest weight; a restart changes a node's weight",
+       1,
+       {1, 9}},
+      {"coarse_hash", "in the simulator, 1: the hash has 32 values", 0},
+      {"hints", "in the simulator, 0: only repair completes the copies", 1},
+      {"interval_ms",
+       "in the simulator, the time between two reports of a node",
+       500,
+       {10, 10'000}},
+      {"http",
+       "in the simulator, 1: nodes register for pushes; 2: they also talk by HTTP",
+       0,
+       {0, 2}}};
+  ring.program = {
+      .name = "plumbd", .arguments = plumbd_ring_arguments, .make_observer = make_ring_operator};
+  ring.make_cluster = [](const System& self, const Scenario& scenario, sim::Options options) {
+    return std::make_unique<RingCluster>(self, scenario, std::move(options));
+  };
   return ring;
 }
 

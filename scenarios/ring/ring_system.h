@@ -4,7 +4,7 @@
 
 namespace plumbline::scenarios {
 
-// The hash ring of `plumbd ring`, whose members are fixed.
+// The hash ring of `plumbd ring`, with fixed members or with `plumbd discovery`.
 System ring_system();
 
 }  // namespace plumbline::scenarios

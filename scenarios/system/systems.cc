@@ -60,7 +60,8 @@ Problem check_raft_settings(const System& system, Scenario scenario) {
   std::map<std::string, Range> defaults;
   Scenario unchanged;
   for_each_range(unchanged, [&](const std::string& path, Range& range, Drawn) {
-    if (path != "cluster/nodes") defaults[path] = range;
+    const bool has_spares = path == "cluster/spares" && system.make_cluster;
+    if (path != "cluster/nodes" && !has_spares) defaults[path] = range;
   });
   Problem problem;
   for_each_range(scenario, [&](const std::string& path, Range& range, Drawn) {

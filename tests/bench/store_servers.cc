@@ -48,15 +48,15 @@ std::vector<std::string> StoreServers::flags_of_etcd(std::size_t node) const {
 
 std::vector<std::string> StoreServers::flags_of_plumbd(std::size_t node) const {
   const Node& self = *nodes_[node];
-  std::vector<std::string> flags = {"replica",
-                                    "--store",
-                                    product_ == Product::kController ? "controller" : "mvcc",
+  std::vector<std::string> flags = {product_ == Product::kRing ? "ring" : "replica",
                                     "--node",
                                     std::to_string(node + 1),
                                     "--data",
                                     self.directory,
                                     "--listen",
                                     text_of(self.clients.address())};
+  if (product_ == Product::kController) flags.emplace_back("--store=controller");
+  if (product_ == Product::kPlumbd) flags.emplace_back("--store=mvcc");
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     flags.push_back("--peer");
     flags.push_back(std::to_string(i + 1) + "=" + text_of(nodes_[i]->peers.address()));
@@ -67,24 +67,41 @@ std::vector<std::string> StoreServers::flags_of_plumbd(std::size_t node) const {
 std::vector<std::string> StoreServers::flags_of_redis(std::size_t node) const {
   const Address address = nodes_[node]->clients.address();
   const std::string directory = std::filesystem::path(nodes_[node]->directory).parent_path();
-  return {"--bind",        address.host, "--port",       std::to_string(address.port),
-          "--dir",         directory,    "--appendonly", "yes",
-          "--appendfsync", "always",     "--save",       ""};
+  std::vector<std::string> flags = {
+      "--bind",        address.host, "--port",       std::to_string(address.port),
+      "--dir",         directory,    "--appendonly", "yes",
+      "--appendfsync", "always",     "--save",       ""};
+  if (product_ != Product::kRedisCluster) return flags;
+  std::filesystem::create_directory(nodes_[node]->directory);
+  flags.insert(flags.end(),
+               {"--dir", nodes_[node]->directory, "--cluster-enabled", "yes", "--cluster-port",
+                std::to_string(peers_address(node).port), "--repl-diskless-sync-delay", "0"});
+  return flags;
 }
 
 harness::ChildOptions StoreServers::command_of(std::size_t node) const {
   const std::string output = nodes_[node]->directory + ".log";
   if (product_ == Product::kEtcd) return {kEtcd, flags_of_etcd(node), output};
-  if (product_ == Product::kRedis) return {kRedis, flags_of_redis(node), output};
+  if (product_ == Product::kRedis || product_ == Product::kRedisCluster) {
+    return {kRedis, flags_of_redis(node), output};
+  }
   return {PLUMBD, flags_of_plumbd(node), output};
 }
 
 void StoreServers::start() {
-  for (std::size_t i = 0; i < nodes_.size(); ++i) {
-    auto process = harness::ChildProcess::start(command_of(i));
-    if (!process) give_up(process.error().message());
-    nodes_[i]->process = std::move(*process);
-  }
+  for (std::size_t i = 0; i < nodes_.size(); ++i) start(i);
+}
+
+void StoreServers::start(std::size_t node) {
+  auto process = harness::ChildProcess::start(command_of(node));
+  if (!process) give_up(process.error().message());
+  nodes_[node]->process = std::move(*process);
+}
+
+void StoreServers::start_empty(std::size_t node) {
+  nodes_[node]->process.reset();
+  std::filesystem::remove_all(nodes_[node]->directory);
+  start(node);
 }
 
 void StoreServers::stop() {

@@ -12,7 +12,7 @@
 
 namespace plumbline::bench {
 
-enum class Product { kEtcd, kPlumbd, kRedis, kController };
+enum class Product { kEtcd, kPlumbd, kRedis, kController, kMap, kRing, kRedisCluster };
 
 // A store of one or more processes of this machine, each with its default settings. Redis has one
 // process, and is set to sync each write as the others do.
@@ -25,9 +25,13 @@ class StoreServers {
   void start();
   // Ends all processes as an operator would, and waits until they have ended.
   void stop();
+  void signal(std::size_t node, int number) { nodes_[node]->process->signal(number); }
+  // Kills one process, and starts it without its data.
+  void start_empty(std::size_t node);
 
   // Where clients reach each server.
   std::vector<Address> addresses() const;
+  Address peers_address(std::size_t node) const { return nodes_[node]->peers.address(); }
   // Of all processes since their start.
   double processor_seconds() const;
   // Memory of all processes. Pages of files do not count: the kernel can drop them.
@@ -42,6 +46,7 @@ class StoreServers {
     std::unique_ptr<harness::ChildProcess> process;
   };
 
+  void start(std::size_t node);
   harness::ChildOptions command_of(std::size_t node) const;
   std::vector<std::string> flags_of_redis(std::size_t node) const;
   std::vector<std::string> flags_of_etcd(std::size_t node) const;

@@ -18,7 +18,11 @@ endforeach()
 add_test(NAME ctl_ring
   COMMAND ${Python3_EXECUTABLE} -B ring_test.py $<TARGET_FILE_DIR:plumbctl> $<TARGET_FILE:ring>
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-set_tests_properties(ctl_ring PROPERTIES TIMEOUT 300)
+add_test(NAME ctl_discovery
+  COMMAND ${Python3_EXECUTABLE} -B discovery_test.py
+    $<TARGET_FILE_DIR:plumbctl> $<TARGET_FILE:ring-monkey>
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+set_tests_properties(ctl_ring ctl_discovery PROPERTIES TIMEOUT 300)
 
 add_test(NAME ctl_stores
   COMMAND ${Python3_EXECUTABLE} -B stores_test.py $<TARGET_FILE_DIR:plumbctl>

@@ -3,12 +3,11 @@ ring_test.py PROGRAMS EXAMPLE."""
 
 import base64
 import json
+import re
 import subprocess
 import sys
 import time
 import unittest
-import urllib.error
-import urllib.request
 
 import store
 
@@ -32,19 +31,53 @@ class Ring(unittest.TestCase):
         assert started.returncode == 0, started.stderr
         cls.addClassCleanup(cls.store.cluster, "stop")
 
-    def ask(self, method, path, body=None, key=KEY, server=0):
-        """(status, body) of a request to one node."""
+    def ask(self, method, path, body=None, key=KEY, server=0, visited=""):
+        """(status, body) of a request to one node, by curl."""
         if isinstance(body, dict):
             body = json.dumps(body)
-        request = urllib.request.Request(
-            f"http://{self.store.servers[server]}{path}", method=method,
-            data=None if body is None else body.encode(), headers={"X-Api-Key": key})
-        try:
-            with urllib.request.urlopen(request, timeout=store.SECONDS_MAX) as answer:
-                return answer.status, answer.read().decode()
-        except urllib.error.HTTPError as answer:
-            with answer:
-                return answer.code, answer.read().decode()
+        answer = self.store.run(
+            "curl", "-s", "--noproxy", "*", "-X", method, "-w", "%{http_code}",
+            "-H", f"X-Api-Key: {key}", "-H", f"X-Processed-On: {visited}",
+            *([] if body is None else ["--data-binary", "@-"]),
+            f"http://{self.store.servers[server]}{path}", input=body, text=True).stdout
+        return int(answer[-3:]), answer[:-3]
+
+    def test_a_request_that_returns_ends(self):  # R-ring-29
+        self.assertEqual(self.ask("POST", "/kv", {"key": "loop", "value": ""})[0], 200)
+        self.assertEqual(self.ask("DELETE", "/kv/loop", visited="n2, n1")[0], 508)
+        self.assertEqual(self.ask("GET", "/kv/loop")[0], 200)
+        self.assertEqual(self.ask("DELETE", "/kv/loop", visited="n2,n11")[0], 200)
+
+    def counts(self, part):
+        """Requests, hits, misses, writes and errors, each summed over the nodes."""
+        text = "".join(self.ask("GET", "/metrics", server=server)[1] for server in range(3))
+        for line in text.splitlines():
+            self.assertRegex(line, r'^(# (HELP|TYPE) \w+ .+|\w+(\{part="\w+"\})? [\d.]+)$')
+        return [sum(map(int, re.findall(rf'ring_{name}_total{{part="{part}"}} (\d+)', text)))
+                for name in ("requests", "hits", "misses", "writes", "errors")]
+
+    def test_metrics_add_up(self):  # R-ring-27
+        before = {part: self.counts(part)
+                  for part in ("controller", "processor", "local", "remote")}
+
+        def added(part):
+            return [now - then for now, then in zip(self.counts(part), before[part])]
+
+        self.ask("POST", "/kv", {"key": "counted", "value": ""})
+        for method in ("GET", "GET", "DELETE", "GET"):
+            self.ask(method, "/kv/counted")
+        self.ask("POST", "/kv", "{")
+        self.assertEqual(added("controller"), [6, 2, 1, 2, 1])
+        self.assertEqual(added("processor"), [5, 2, 1, 2, 0])
+        # Seven rounds go to three owners, of which two are remote. The third may answer late.
+        end = time.monotonic() + store.SECONDS_MAX
+        while True:
+            local, remote = self.counts("local"), added("remote")
+            if local[0] == sum(local[1:]) and added("local")[0] >= 21 and sum(remote[1:]) >= 14:
+                break
+            self.assertLess(time.monotonic(), end, (local, remote))
+        remote = self.counts("remote")
+        self.assertGreaterEqual(remote[0], sum(remote[1:]))
 
     def test_each_node_serves_each_key(self):  # R-ring-3, R-ring-11, R-ring-16
         value = encoded(b"\0any bytes\xff")
@@ -60,6 +93,9 @@ class Ring(unittest.TestCase):
 
     def test_bad_requests_are_refused(self):  # R-ring-16
         self.assertEqual(self.ask("GET", "/kv/x", key="wrong")[0], 403)
+        self.assertEqual(self.ask("GET", "/kv/x", key="")[0], 403)
+        self.assertEqual(self.ask("GET", "/kv/%zz")[0], 400)
+        self.assertEqual(self.ask("DELETE", "/members/2")[0], 409)
         self.assertEqual(self.ask("PUT", "/kv/x", "")[0], 501)
         self.assertEqual(self.ask("GET", "/other")[0], 501)
         for body in ("", "[]", "{", '{"key": "x"}', '{"key": 1, "value": ""}',

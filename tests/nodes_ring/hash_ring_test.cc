@@ -79,6 +79,25 @@ TEST(HashRing, GivesEachMemberACopyWhenThereAreFewerThanCopies) {
   for (int i = 0; i < 100; ++i) EXPECT_EQ(ring.owners_of(key(i)).size(), 2U);
 }
 
+// R-ring-19. A member's load is its share of all positions, which many keys approach.
+TEST(HashRing, TenMembersAreBalancedForNearlyAllNames) {
+  int balanced = 0;
+  for (int set = 0; set < 100; ++set) {
+    std::vector<Member> members = members_of(10);
+    for (Member& member : members) member.name += ".site" + std::to_string(set);
+    const HashRing ring(members, 1);
+    std::array<std::uint64_t, 11> shares = {};
+    Position before = ring.positions().back();
+    for (const Position& point : ring.positions()) {
+      shares[ring.owners_of(before).front().value] +=
+          static_cast<std::uint64_t>(point.first) - static_cast<std::uint64_t>(before.first);
+      before = point;
+    }
+    balanced += std::ranges::max(shares) < UINT64_MAX / 1000 * 125 ? 1 : 0;
+  }
+  EXPECT_GE(balanced, 99);
+}
+
 // R-ring-19, R-ring-22
 TEST(HashRing, IsBalancedAndMovesKeysOnlyToANewMember) {
   constexpr int kKeys = 100'000;

@@ -6,6 +6,7 @@
 #include <random>
 
 #include "checker/check.h"
+#include "nodes/quorum/horizon.h"
 
 namespace plumbline::quorum {
 namespace {
@@ -14,6 +15,7 @@ constexpr NodeId kA{1};
 constexpr NodeId kB{2};
 constexpr NodeId kC{3};
 constexpr Quorums kTwoOfThree{.read = 2, .write = 2};
+const LastTsMerger kLastTs;
 
 Copy copy_at(std::int64_t time, const char* value) {
   return {{.time = time, .node = kA, .incarnation = Incarnation(1)}, value};
@@ -21,6 +23,9 @@ Copy copy_at(std::int64_t time, const char* value) {
 
 class OneOperation : public testing::Test {
  protected:
+  void begin(Operation operation) {
+    operation_.emplace(std::move(operation)).follow({{{kA, kB, kC}, kTwoOfThree}});
+  }
   void receive(NodeId owner, const Copy& copy) {
     operation_->receive_copy(owner, copy, clock_, WallTime{100});
   }
@@ -30,7 +35,7 @@ class OneOperation : public testing::Test {
 };
 
 TEST_F(OneOperation, ReadOfEqualCopiesIsDoneAtOnce) {
-  operation_.emplace(std::vector{kA, kB, kC}, kTwoOfThree);
+  begin(Operation("k", kLastTs));
   receive(kA, copy_at(5, "x"));
   EXPECT_EQ(operation_->outcome(), Outcome::kOpen);
   receive(kC, copy_at(5, "x"));
@@ -39,7 +44,7 @@ TEST_F(OneOperation, ReadOfEqualCopiesIsDoneAtOnce) {
 }
 
 TEST_F(OneOperation, ReadOfDifferentCopiesSendsTheNewestOnUnderItsOwnVersion) {
-  operation_.emplace(std::vector{kA, kB, kC}, kTwoOfThree);
+  begin(Operation("k", kLastTs));
   receive(kA, copy_at(5, "old"));
   receive(kB, copy_at(6, "new"));
   EXPECT_EQ(operation_->phase(), Operation::Phase::kStore);
@@ -51,7 +56,7 @@ TEST_F(OneOperation, ReadOfDifferentCopiesSendsTheNewestOnUnderItsOwnVersion) {
 
 // R-ring-26: the clock shows 100.
 TEST_F(OneOperation, WriteGetsALaterVersionThanAllThatItSees) {
-  operation_.emplace(std::vector{kA, kB, kC}, kTwoOfThree, "mine");
+  begin(Operation("mine"));
   receive(kB, copy_at(2'000, "from a clock that is ahead"));
   receive(kC, copy_at(1, "old"));
   EXPECT_GT(operation_->copy().version, copy_at(2'000, "").version);
@@ -61,7 +66,7 @@ TEST_F(OneOperation, WriteGetsALaterVersionThanAllThatItSees) {
 
 // R-ring-14
 TEST_F(OneOperation, WriteWithoutAQuorumFailsBeforeAnyOwnerStoresIt) {
-  operation_.emplace(std::vector{kA, kB, kC}, kTwoOfThree, "mine");
+  begin(Operation("mine"));
   receive(kB, {});
   EXPECT_EQ(operation_->phase(), Operation::Phase::kAsk);
   operation_->give_up();
@@ -69,13 +74,37 @@ TEST_F(OneOperation, WriteWithoutAQuorumFailsBeforeAnyOwnerStoresIt) {
 }
 
 TEST_F(OneOperation, WriteThatTooFewOwnersHaveStoredIsUnknown) {
-  operation_.emplace(std::vector{kA, kB, kC}, kTwoOfThree, "mine");
+  begin(Operation("mine"));
   receive(kA, {});
   receive(kB, {});
   operation_->receive_stored(kA);
   operation_->receive_stored(kA);  // a repeated message
   operation_->give_up();
   EXPECT_EQ(operation_->outcome(), Outcome::kUnknown);
+}
+
+// R-ring-23
+TEST_F(OneOperation, WriteKeepsItsVersionUnderANewRingAndNeedsBothQuorums) {
+  begin(Operation("mine"));
+  receive(kA, {});
+  receive(kB, {});
+  operation_->receive_stored(kA);
+  const Copy copy = operation_->copy();
+  operation_->follow({{{kA, kB, kC}, kTwoOfThree}, {{kA, kB, NodeId(4)}, kTwoOfThree}});
+  operation_->receive_stored(kB);
+  operation_->receive_stored(kC);
+  EXPECT_EQ(operation_->outcome(), Outcome::kOpen);
+  operation_->receive_stored(NodeId(4));
+  EXPECT_EQ(operation_->outcome(), Outcome::kDone);
+  EXPECT_EQ(operation_->copy(), copy);
+}
+
+TEST_F(OneOperation, RemovedTombstoneOutweighsAnEarlierAnswerWithTheDeletedValue) {
+  begin(Operation("k", kLastTs));
+  receive(kA, copy_at(5, "deleted"));
+  receive(kB, Horizon{.floor = 9}.absent());
+  EXPECT_EQ(operation_->outcome(), Outcome::kDone);
+  EXPECT_EQ(operation_->copy().value, std::nullopt);
 }
 
 // Clients, coordinators and owners of one key. Messages are lost, repeated and overtaken,
@@ -136,12 +165,13 @@ class Crowd {
     record.invoked_at = time_;
     if (below(2) == 0) {
       record.function = checker::Function::kRead;
-      client.operation.emplace(owners(), quorums_);
+      client.operation.emplace("k", kLastTs);
     } else {
       record.function = checker::Function::kWrite;
       record.arguments = {checker::Value(time_)};
-      client.operation.emplace(owners(), quorums_, std::to_string(time_));
+      client.operation.emplace(std::to_string(time_));
     }
+    client.operation->follow({{owners(), quorums_}});
     ++client.call;
     client.index = history_.operations.size();
     history_.operations.push_back(std::move(record));

@@ -1,0 +1,14 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "nodes/replica/replica.h"
+
+namespace plumbline::discovery {
+
+// A member of a replicated discovery service. Clients must send `api_key`, unless it is empty.
+std::unique_ptr<replica::Replica> make_node(World& world, replica::ReplicaOptions options,
+                                            std::string api_key);
+
+}  // namespace plumbline::discovery

@@ -1,0 +1,87 @@
+#include "nodes/ring/hints.h"
+
+#include "nodes/base/hex.h"
+#include "nodes/base/little_endian.h"
+#include "nodes/ring/codec.h"
+
+namespace plumbline::ring {
+namespace {
+
+const trace::Probe kHintDelivered{"ring.hint_delivered", trace::Probe::Need::kOptional};
+
+// The number of the call follows, in hexadecimal digits.
+Bytes hint_prefix(NodeId owner) {
+  Bytes prefix = kHintsBegin;
+  append_number(prefix, owner.value);
+  return prefix;
+}
+
+}  // namespace
+
+void Hints::expect(std::uint64_t call, const std::vector<NodeId>& owners, const Entry& entry) {
+  for (const NodeId owner : owners) {
+    if (owner == world_.self) continue;
+    Bytes encoded = encode(entry);
+    if (bytes_ + encoded.size() > options_.hint_bytes_max) return;
+    bytes_ += encoded.size();
+    expected_[{call, owner}] = {world_.clock.now() + options_.interval, std::move(encoded)};
+  }
+}
+
+void Hints::confirm(std::uint64_t call, NodeId owner) {
+  if (const auto found = expected_.extract({call, owner})) bytes_ -= found.mapped().entry.size();
+}
+
+void Hints::run(Yield& yield) {
+  count_stored(yield);
+  for (;;) {
+    world_.tasks.sleep_until(yield, world_.clock.now() + options_.interval);
+    store_overdue(yield);
+    std::erase_if(owners_, [&](NodeId owner) { return deliver(yield, owner); });
+  }
+}
+
+void Hints::count_stored(Yield& yield) {
+  for (Bytes from = kHintsBegin; from != kHintsEnd;) {
+    const Page page = local_.scan(yield, from, kHintsEnd);
+    for (const Row& row : page.rows) {
+      owners_.insert(NodeId(number_at<std::uint32_t>(row.name, 1)));
+      bytes_ += row.value->size();
+    }
+    from = page.until;
+  }
+}
+
+void Hints::store_overdue(Yield& yield) {
+  const Instant now = world_.clock.now();
+  std::vector<Row> rows;
+  while (!expected_.empty() && expected_.begin()->second.due <= now) {
+    const auto first = expected_.extract(expected_.begin());
+    const auto [call, owner] = first.key();
+    rows.push_back({hint_prefix(owner) + hex16(call), std::move(first.mapped().entry)});
+    owners_.insert(owner);
+  }
+  local_.write(yield, rows);
+}
+
+// A hint that its owner refuses is too old, or its key has moved. It is removed as well.
+bool Hints::deliver(Yield& yield, NodeId owner) {
+  const bool is_member = local_.record().nodes().contains(owner);
+  const Bytes end = hint_prefix(owner) + '~';
+  for (Bytes from = hint_prefix(owner); from != end;) {
+    if (is_member && !repair_.is_serving(owner)) return false;
+    Page page = local_.scan(yield, from, end);
+    if (is_member) {
+      Message request{.kind = Message::Kind::kWrite};
+      for (const Row& row : page.rows) request.entries.push_back(local_.decode(yield, *row.value));
+      if (!remote_.ask(yield, owner, request)) return false;
+      world_.trace.reached(kHintDelivered);
+    }
+    for (Row& row : page.rows) bytes_ -= std::exchange(row.value, std::nullopt)->size();
+    local_.write(yield, page.rows);
+    from = page.until;
+  }
+  return true;
+}
+
+}  // namespace plumbline::ring

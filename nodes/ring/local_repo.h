@@ -1,0 +1,116 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "nodes/fiber/sync.h"
+#include "nodes/hash_ring/layout.h"
+#include "nodes/ring/digests.h"
+#include "nodes/ring/message.h"
+#include "nodes/ring/metrics.h"
+#include "nodes/ring/options.h"
+#include "nodes/ring/storage.h"
+
+namespace plumbline::ring {
+
+// This node's copies, and the State that decides which it may store (R-ring-4).
+//
+// One fiber makes all changes, in the order of their calls, and each shows only when it is durable.
+// So once a new view or fence shows, no copy is stored under the old one any more. If the storage
+// fails, the node ends, and calls do not return.
+class LocalKVRepo {
+ public:
+  using Done = UniqueFunction<void(bool stored)>;
+  using Change = UniqueFunction<void(State&)>;
+
+  // All of them outlive this.
+  LocalKVRepo(World& world, const Options& options, Storage& storage);
+  // Comes first. Errors: kInvalid, with a line for the operator.
+  Status open(Yield& yield);
+
+  quorum::Copy get(Yield& yield, const Bytes& key);
+  // A value is replaced by an empty one.
+  quorum::Copy get_no_value(Yield& yield, const Bytes& key);
+  // The version of the delete, while the node remembers it.
+  std::optional<quorum::Version> check_tombstone(Yield& yield, const Bytes& key);
+  // Calls `take` for each pair and tombstone, in the order of the ring, until it returns false.
+  // Equal digests mean equal copies.
+  void get_all_no_value(Yield& yield,
+                        const std::function<bool(const Entry&, std::uint64_t digest)>& take);
+  // Joins each entry with the own copy (R-ring-12); a tombstone removes its key. `stored` is false
+  // if the view is no longer that of `stamp`, an entry was refused, or too many wait.
+  void add_or_update(std::uint64_t stamp, quorum::Origin origin, std::vector<Entry> entries,
+                     Done done);
+  const Counts& metrics() const { return counts_; }
+
+  const State& state() const { return state_; }
+  const hash_ring::Record& record() const { return state_.view.record; }
+  // Equal for equal views; 0 until the node has one.
+  std::uint64_t stamp() const { return stamp_; }
+  const hash_ring::Layout& layout() const { return layout_; }
+  // REQUIRES: stamp() != 0.
+  const quorum::Plan& plan_of(BytesView key) const { return layout_.plan_of(options_.hash(key)); }
+  const Digests& digests() const { return digests_; }
+  void update(Yield& yield, Change change);
+  // `listener` is called when the stamp has changed, or when the digests have become complete.
+  void on_view(std::function<void()> listener) { view_listeners_.push_back(std::move(listener)); }
+  void on_counted(std::function<void()> listener) { counted_ = std::move(listener); }
+
+  // Rows as they are stored. Rows of copies must not be written this way.
+  Page scan(Yield& yield, const Bytes& from, const Bytes& until);
+  void write(Yield& yield, const std::vector<Row>& rows);
+  Entry decode(Yield& yield, BytesView stored);
+  // Starts the node again without its rows. `reason` follows "it".
+  [[noreturn]] void abandon(Yield& yield, const std::string& reason);
+  std::string abandoned() const { return storage_.abandoned(); }
+
+ private:
+  // Entries to store, or a function that runs between two batches of them.
+  struct Job {
+    std::uint64_t stamp = 0;
+    quorum::Origin origin = quorum::Origin::kWriter;
+    std::vector<Entry> entries;
+    Done done;
+    Instant called;
+    std::function<void(Yield&)> alone;
+  };
+  // What a batch does to one row.
+  struct Edit {
+    std::size_t range = 0;
+    std::optional<Bytes> stored;
+    quorum::Copy before;
+    Entry after;
+  };
+
+  void run(Yield& yield);
+  void run_alone(Yield& yield, const std::function<void(Yield&)>& call);
+  void store(Yield& yield, std::vector<Job> jobs);
+  bool admit(Yield& yield, const Entry& entry, quorum::Origin origin, std::map<Bytes, Edit>& edits);
+  void commit(Yield& yield, const std::map<Bytes, Edit>& edits);
+  void install(State state);
+  void count_rows(Yield& yield);
+  void count_page(Yield& yield);
+  std::optional<Bytes> read(Yield& yield, const Bytes& row);
+  void write_now(Yield& yield, const std::vector<Row>& rows);
+  [[noreturn]] void fail(Yield& yield, const Error& error);
+
+  World& world_;
+  const Options& options_;
+  Storage& storage_;
+  State state_;
+  std::uint64_t stamp_ = 0;
+  hash_ring::Layout layout_;
+  Digests digests_;
+  fiber::Channel<Job> jobs_;
+  std::size_t waiting_bytes_ = 0;
+  fiber::Event must_count_;
+  std::vector<std::function<void()>> view_listeners_;
+  std::function<void()> counted_ = [] {};
+  Counts counts_;
+};
+
+}  // namespace plumbline::ring

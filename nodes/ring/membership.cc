@@ -1,0 +1,231 @@
+#include "nodes/ring/membership.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace plumbline::ring {
+namespace {
+
+using hash_ring::Member;
+using hash_ring::Record;
+
+const trace::Probe kChangeAmended{"ring.changes_at_once", trace::Probe::Need::kOptional};
+const trace::Probe kDiscoveryFailed{"ring.discovery_failed", trace::Probe::Need::kOptional};
+
+// Pushes and other nodes bring a new record sooner.
+constexpr int kIntervalsPerFetch = 10;
+
+std::vector<Member> without(std::vector<Member> members, NodeId node) {
+  std::erase_if(members, [&](const Member& member) { return member.node == node; });
+  return members;
+}
+
+}  // namespace
+
+Membership::Membership(World& world, const Options& options, LocalKVRepo& local,
+                       RemoteKVRepo& remote, const Repair& repair, Discovery* discovery)
+    : world_(world),
+      options_(options),
+      local_(local),
+      remote_(remote),
+      repair_(repair),
+      discovery_(discovery),
+      new_disk_(world.random.bits(Key("ring.disk"))),
+      next_fetch_(world.clock.now()) {}
+
+Status Membership::start(Yield& yield) {
+  world_.tasks.spawn("ring.views", [this](Yield& own) { follow_peers(own); });
+  if (discovery_ != nullptr) {
+    world_.tasks.spawn("ring.register", [this](Yield& own) { register_node(own); });
+    world_.tasks.spawn("ring.discovery", [this](Yield& own) { follow_discovery(own); });
+    return {};
+  }
+  const Record fixed = founding_record(options_);
+  if (local_.stamp() == 0) adopt(yield, {fixed});
+  if (local_.record().ring == fixed.ring) return {};
+  return Error{Errc::kInvalid, "the data belongs to another ring (" + describe(local_.record()) +
+                                   "), not to " + describe(fixed) +
+                                   "; start the node with the same members or discovery"};
+}
+
+void Membership::refuse(const Error& error) {
+  options_.refused(error);
+  world_.tasks.halt(error.detail);
+}
+
+// ---- the discovery ----
+
+void Membership::refresh() {
+  next_fetch_ = world_.clock.now();
+  wake();
+}
+
+void Membership::register_node(Yield& yield) {
+  // A node that the ring refuses must not replace the registration of another one.
+  while (!has_entered_ || !discovery_->register_node(yield, options_.self, options_.addresses,
+                                                     [this] { refresh(); })) {
+    world_.tasks.sleep_until(yield, world_.clock.now() + options_.interval);
+  }
+}
+
+void Membership::follow_discovery(Yield& yield) {
+  for (bool has_warned = false;;) {
+    woken_ = {};
+    Status done = world_.clock.now() >= next_fetch_ ? fetch(yield) : Status();
+    if (done) {
+      const auto next = next_record();
+      if (!next) return refuse(next.error());
+      if (*next) done = propose(yield, **next);
+    }
+    if (done) {
+      has_warned = false;
+      woken_.wait_until(yield, world_.tasks, next_fetch_);
+      continue;
+    }
+    next_fetch_ = world_.clock.now();
+    if (done.error().code == Errc::kExists) continue;  // another node was faster
+    if (done.error().code == Errc::kInvalid && local_.stamp() == 0) return refuse(done.error());
+    world_.trace.reached(kDiscoveryFailed);
+    if (!std::exchange(has_warned, true)) {
+      options_.notice({.text = "cannot join or change members for now: " + done.error().detail});
+    }
+    world_.tasks.sleep_until(yield, world_.clock.now() + options_.interval);
+  }
+}
+
+// An empty disk gets its first view only here. So that view is at least as new as any under which
+// an earlier disk of this node has answered.
+Status Membership::fetch(Yield& yield) {
+  next_fetch_ = world_.clock.now() + options_.interval * kIntervalsPerFetch;
+  const std::uint64_t known = local_.record().epoch;
+  const Result<Record> found = discovery_->get_nodes(yield);
+  if (!found) return found.error();
+  if (known != 0 && (found->ring != local_.record().ring || found->epoch < known)) {
+    return Error{Errc::kRefused, "the discovery does not have epoch " + std::to_string(known) +
+                                     " of this ring; correct its address, or restore the record"};
+  }
+  if (found->epoch == 0) {
+    Record first = founding_record(options_);
+    first.ring = new_disk_;
+    return propose(yield, first);
+  }
+  if (found->settings != settings_of(options_)) {
+    return Error{Errc::kInvalid, "the ring has " + describe(found->settings) +
+                                     ", but this node has " + describe(settings_of(options_)) +
+                                     "; start it with the same settings"};
+  }
+  const Member* const listed = find_member(found->wanted, world_.self);
+  if (known == 0 && listed != nullptr && listed->name != options_.self.name) {
+    return Error{Errc::kInvalid, "node " + std::to_string(world_.self.value) + " of the ring is " +
+                                     listed->name + ", not " + options_.self.name +
+                                     "; use another number"};
+  }
+  adopt(yield, {*found});
+  return {};
+}
+
+Status Membership::propose(Yield& yield, const Record& next) {
+  if (local_.record().step != hash_ring::Step::kStable && next.wanted != local_.record().wanted) {
+    world_.trace.reached(kChangeAmended);
+  }
+  Status stored = discovery_->propose(yield, next);
+  if (!stored) return stored;
+  adopt(yield, {next});
+  for (const NodeId node : next.nodes()) {
+    if (node != world_.self) remote_.send_view(node);
+  }
+  return {};
+}
+
+Result<std::optional<Record>> Membership::next_record() {
+  const State& state = local_.state();
+  const Record& record = state.view.record;
+  const Member* const listed = find_member(record.wanted, world_.self);
+  // It joins when it can confirm writes, and has no copies of ranges that are not its own.
+  const bool joins = !state.joined && state.whole && local_.digests().is_complete();
+  if (joins || (!has_entered_ && record.nodes().contains(world_.self))) {
+    std::vector<Member> wanted = without(record.wanted, world_.self);
+    if (joins) wanted = without(wanted, options_.replaces);
+    if (joins || listed != nullptr) wanted.push_back(options_.self);
+    Record next = with_wanted(record, wanted);
+    if (options_.addresses != hash_ring::Addresses())
+      next.addresses[world_.self] = options_.addresses;
+    if (const auto problem = problem_of(next)) return Error{Errc::kInvalid, *problem};
+    has_entered_ = next.wanted == record.wanted && next.addresses == record.addresses;
+    if (!has_entered_) return std::optional(std::move(next));
+  }
+  return repair_.is_step_done() ? std::optional(with_next_step(record)) : std::nullopt;
+}
+
+Status Membership::remove(Yield& yield, NodeId node, std::optional<std::uint64_t> epoch) {
+  if (discovery_ == nullptr) {
+    return Error{Errc::kInvalid, "the members of this ring are fixed; changes need a discovery"};
+  }
+  if (local_.stamp() == 0) return Error{Errc::kRefused, "this node does not know the ring yet"};
+  for (;;) {
+    if (Status fetched = fetch(yield); !fetched)
+      return Error{Errc::kRefused, fetched.error().detail};
+    const Record& record = local_.record();
+    if (epoch && *epoch != record.epoch) {
+      return Error{Errc::kExists, "the ring has epoch " + std::to_string(record.epoch) + " by now"};
+    }
+    if (!record.nodes().contains(node)) {
+      return Error{Errc::kNotFound, "node " + std::to_string(node.value) + " is no member"};
+    }
+    if (find_member(record.wanted, node) == nullptr) return {};
+    const Record next = with_wanted(record, without(record.wanted, node));
+    if (const auto problem = problem_of(next)) return Error{Errc::kInvalid, *problem};
+    Status stored = propose(yield, next);
+    if (stored || stored.error().code != Errc::kExists) return stored;
+  }
+}
+
+// ---- other nodes ----
+
+void Membership::receive_view(NodeId from, Message message) {
+  const Record& theirs = message.view->record;
+  if (theirs.ring == local_.record().ring) {
+    if (message.stamp == local_.stamp()) return;
+    views_.insert_or_assign(from, std::move(message));
+    return has_views_.set();
+  }
+  if (!local_.record().nodes().contains(from)) return;
+  const std::string line = "node " + std::to_string(from.value) + " has another ring (" +
+                           describe(theirs) + ") than this one (" + describe(local_.record()) +
+                           "); start all nodes with the same members and settings";
+  if (message.report.whole && !local_.state().whole) return refuse({Errc::kInvalid, line});
+  if (strangers_.insert(from).second) options_.notice({.text = "ignores a member: " + line});
+}
+
+void Membership::follow_peers(Yield& yield) {
+  for (;;) {
+    has_views_.wait(yield);
+    has_views_.clear();
+    for (const auto& [from, message] : std::exchange(views_, {})) {
+      adopt(yield, *message.view);
+      if (message.stamp != local_.stamp()) remote_.send_view(from);
+    }
+  }
+}
+
+void Membership::adopt(Yield& yield, const View& view) {
+  bool is_replaced = false;
+  local_.update(yield, [&](State& state) {
+    View& own = state.view;
+    // The node has run on another disk meanwhile, and this one lacks what that has acknowledged.
+    is_replaced =
+        state.whole && std::any_of(view.disks.begin(), view.disks.end(), [&](const auto& disk) {
+          return disk.second == world_.self && !own.disks.contains(disk.first);
+        });
+    if (is_replaced) return;
+    if (own.disks.empty()) own.disks[new_disk_] = world_.self;
+    own.disks.insert(view.disks.begin(), view.disks.end());
+    if (view.record.epoch > own.record.epoch) own.record = view.record;
+    state.joined = state.joined || find_member(own.record.wanted, world_.self) != nullptr;
+  });
+  if (is_replaced)
+    local_.abandon(yield, "has run with another data directory since it used this one");
+}
+
+}  // namespace plumbline::ring

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "nodes/ring/local_repo.h"
+#include "nodes/ring/parts.h"
+#include "nodes/ring/remote_repo.h"
+#include "nodes/ring/repair.h"
+
+namespace plumbline::ring {
+
+// Keeps this node's view up to date, from the discovery and from other nodes, and proposes the next
+// record: its own entry, or the next step of a change. Any node may propose; the discovery decides.
+class Membership {
+ public:
+  // All of them outlive this. Without a discovery, the members are fixed.
+  Membership(World& world, const Options& options, LocalKVRepo& local, RemoteKVRepo& remote,
+             const Repair& repair, Discovery* discovery);
+  // Errors: kInvalid, when the data belongs to other fixed members.
+  Status start(Yield& yield);
+
+  void receive_view(NodeId from, Message message);
+  // The discovery may have a new record.
+  void refresh();
+  // There may be something to propose.
+  void wake() { woken_.set(); }
+  // Begins the change in which a member leaves; if `epoch` is given, only from that epoch. Errors:
+  // kNotFound, kInvalid, and those of Discovery::propose(); each detail is a line for the operator.
+  Status remove(Yield& yield, NodeId node, std::optional<std::uint64_t> epoch);
+
+ private:
+  void register_node(Yield& yield);
+  void follow_discovery(Yield& yield);
+  Status fetch(Yield& yield);
+  Status propose(Yield& yield, const hash_ring::Record& next);
+  Result<std::optional<hash_ring::Record>> next_record();
+  void follow_peers(Yield& yield);
+  void adopt(Yield& yield, const View& view);
+  void refuse(const Error& error);
+
+  World& world_;
+  const Options& options_;
+  LocalKVRepo& local_;
+  RemoteKVRepo& remote_;
+  const Repair& repair_;
+  Discovery* const discovery_;
+  const std::uint64_t new_disk_;  // the number of this disk if it is empty, and of a new ring
+  fiber::Event woken_;
+  Instant next_fetch_;
+  bool has_entered_ = false;         // since its start, the record has had this node's options
+  std::map<NodeId, Message> views_;  // received and not yet adopted
+  fiber::Event has_views_;
+  std::set<NodeId> strangers_;  // of other rings, which the operator knows of
+};
+
+}  // namespace plumbline::ring

@@ -1,0 +1,75 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "nodes/hash_ring/progress.h"
+#include "nodes/hash_ring/record.h"
+#include "nodes/quorum/horizon.h"
+#include "nodes/quorum/version.h"
+
+namespace plumbline::ring {
+
+struct Entry {
+  Bytes key;
+  quorum::Copy copy;
+};
+
+// The ring as one node knows it. Nodes work together only while their views are equal.
+struct View {
+  hash_ring::Record record;
+  // A random number for each empty disk with which a node has ever begun. A new disk changes the
+  // view, so that no coordinator can still count an acknowledgment of the disk before it.
+  std::map<std::uint64_t, NodeId> disks;
+
+  friend bool operator==(const View&, const View&) = default;
+};
+
+// What a node keeps on its disk beside copies and hints.
+struct State {
+  View view;
+  bool whole = false;   // it was refilled since its disk was empty, and counts in quorums
+  bool joined = false;  // it has been a wanted member; once removed, it does not join again
+  // The last epoch in which it has taken over the fence of a member, while it was joining.
+  std::uint64_t informed = 0;
+  quorum::Horizon horizon;
+
+  friend bool operator==(const State&, const State&) = default;
+};
+
+using hash_ring::Report;
+
+struct Message {
+  // The numbers are sent.
+  enum class Kind : std::uint8_t {
+    kView = 1,    // also the refusal of a request under another view
+    kReport,      // has no answer
+    kGet,         // the copy of one key
+    kGetNoValue,  // the same without its value
+    kWrite,       // store entries of quorum::Origin::kWriter
+    kWriteBack,   // store entries of quorum::Origin::kOwner
+    kCompare,     // the digest of each range that the sender copies from the receiver
+    kPull,        // the entries in the rows [from, until) whose digests are not listed
+    kCopy,        // answers kGet and kGetNoValue
+    kStored,      // answers kWrite and kWriteBack
+    kPage,        // answers kCompare and kPull; the next pull begins at `until`
+  };
+
+  Kind kind = Kind::kReport;
+  std::uint64_t stamp = 0;  // names the sender's view; an answer has that of its request
+  std::uint64_t call = 0;   // an answer has that of its request
+  std::int64_t mark = 0;    // of the sender's quorum::Horizon
+  bool refused = false;
+  std::vector<Entry> entries;
+  Bytes from;
+  Bytes until;
+  std::vector<std::uint64_t> digests;
+  std::optional<View> view;
+  Report report;
+
+  bool is_answer() const { return kind >= Kind::kCopy; }
+};
+
+}  // namespace plumbline::ring

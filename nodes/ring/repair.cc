@@ -1,0 +1,164 @@
+#include "nodes/ring/repair.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace plumbline::ring {
+namespace {
+
+const trace::Probe kRefilled{"ring.refilled", trace::Probe::Need::kOptional};
+
+constexpr int kIntervalsUntilUnreachable = 4;
+// The age of a mark is stored in such steps, so that it outlives restarts.
+constexpr int kAgeStepsPerTtl = 16;
+constexpr Duration kAgeStepMax = seconds(60);
+// A node that lacks nothing for certain rests longer than it has pulled, within a limit.
+constexpr int kRestPerPull = 4;
+constexpr int kRestIntervalsMax = 8;
+
+}  // namespace
+
+Repair::Repair(World& world, const Options& options, LocalKVRepo& local, RemoteKVRepo& remote)
+    : world_(world),
+      options_(options),
+      local_(local),
+      remote_(remote),
+      puller_(world, local, remote),
+      aged_(world.clock.now()),
+      progress_(world.self) {
+  local.on_view([this] { begin_view(); });
+  local.on_counted([this] {
+    next_report_ = world_.clock.now();
+    news_.set();
+    differs_.set();
+  });
+}
+
+void Repair::start(std::function<void()> progressed) {
+  progressed_ = std::move(progressed);
+  world_.tasks.spawn("ring.report", [this](Yield& yield) { report_for_ever(yield); });
+  world_.tasks.spawn("ring.pull", [this](Yield& yield) { pull_for_ever(yield); });
+}
+
+void Repair::begin_view() {
+  progress_ = hash_ring::Progress(world_.self);
+  own_ = {};
+  heard_.clear();
+  differing_.clear();
+  next_report_ = world_.clock.now();
+  news_.set();
+  new_view_.set();
+}
+
+void Repair::receive(NodeId from, const Report& report) {
+  // The sender may have refused earlier reports, under its view before.
+  if (heard_.insert_or_assign(from, world_.clock.now()).second) send_report(from);
+  progress_.receive(from, report);
+  differing_.erase(from);
+  if (report.digest && report.digest == local_.digests().of_shared(from, world_.self)) {
+    progress_.note_pulled(from, report);
+  } else if (report.digest && (report.whole || !local_.state().whole)) {
+    differing_.insert(from);
+    differs_.set();
+  }
+  // Otherwise the next interval is soon enough.
+  if (!own_.copied || local_.record().step != hash_ring::Step::kStable) news_.set();
+}
+
+bool Repair::is_reachable(NodeId node) const {
+  const auto heard = heard_.find(node);
+  return heard != heard_.end() &&
+         world_.clock.now() - heard->second < options_.interval * kIntervalsUntilUnreachable;
+}
+
+bool Repair::is_serving(NodeId node) const {
+  return is_reachable(node) && progress_.reports().at(node).whole;
+}
+
+void Repair::report_for_ever(Yield& yield) {
+  news_.wait(yield);  // for the first view
+  for (;;) {
+    news_ = {};
+    const bool had_copied = own_.copied;
+    conclude(yield);
+    if (own_.copied != had_copied || world_.clock.now() >= next_report_) {
+      next_report_ = world_.clock.now() + options_.interval;
+      for (const NodeId node : local_.record().nodes()) send_report(node);
+    }
+    progressed_();
+    news_.wait_until(yield, world_.tasks, next_report_);
+  }
+}
+
+void Repair::conclude(Yield& yield) {
+  Duration elapsed = world_.clock.now() - aged_;
+  if (elapsed < std::min(options_.tombstone_ttl / kAgeStepsPerTtl, kAgeStepMax)) elapsed = {};
+  aged_ = aged_ + elapsed;
+  const bool was_whole = local_.state().whole;
+  local_.update(yield, [&](State& state) { advance(state, elapsed); });
+  const State& state = local_.state();
+  if (!state.whole) return;
+  if (!was_whole && fetched() > 0) {
+    world_.trace.reached(kRefilled);
+    const std::string folder = local_.abandoned();
+    options_.notice({Notice::Level::kInfo,
+                     "is refilled, and counts in quorums" +
+                         (folder.empty() ? "" : "; its folder " + folder + " may be removed")});
+  }
+  // A report may have arrived while the state was written.
+  if (state.horizon.fence < progress_.highest_fence()) return news_.set();
+  own_.copied = own_.copied || progress_.has_copied(local_.layout());
+  // Until its pass is complete, the node may hold copies of ranges that no repair covers.
+  if (local_.digests().is_complete())
+    own_.synced = progress_.synced(local_.record(), state.horizon.fence);
+}
+
+void Repair::advance(State& state, Duration elapsed) const {
+  const hash_ring::Record& record = state.view.record;
+  quorum::Horizon& horizon = state.horizon;
+  horizon.raise_fence(progress_.highest_fence());
+  if (elapsed > Duration()) {
+    horizon.pass_time(elapsed, local_.digests().totals().newest_tombstone, options_.tombstone_ttl);
+  }
+  horizon.floor = std::max(horizon.floor, progress_.floor(record, own_.synced));
+  if (find_member(record.members, world_.self) == nullptr && progress_.knows_fence(record)) {
+    state.informed = record.epoch;
+  }
+  // An abandoned folder may have the only copy of a write. The operator decides by removing it.
+  state.whole = state.whole || progress_.is_refilled(local_.layout(), local_.abandoned().empty());
+}
+
+void Repair::send_report(NodeId to) {
+  if (to == world_.self) return;
+  Report report = own_;
+  report.whole = local_.state().whole;
+  report.fence = local_.state().horizon.fence;
+  report.digest = local_.digests().of_shared(world_.self, to);
+  remote_.send(to, {.kind = Message::Kind::kReport, .report = report});
+}
+
+// One source at a time: after the first, the others have little to send.
+void Repair::pull_for_ever(Yield& yield) {
+  for (NodeId source;;) {
+    while (differing_.empty() || !local_.digests().is_complete()) {
+      differs_.clear();
+      differs_.wait(yield);
+    }
+    const auto next = differing_.upper_bound(source);
+    source = next == differing_.end() ? *differing_.begin() : *next;
+    differing_.erase(source);
+    const Report report = progress_.reports().at(source);
+    const Instant begin = world_.clock.now();
+    if (!is_reachable(source) || !puller_.pull(yield, source)) continue;
+    progress_.note_pulled(source, report);
+    news_.set();
+    if (!own_.copied) continue;
+    const Instant now = world_.clock.now();
+    new_view_ = {};
+    new_view_.wait_until(
+        yield, world_.tasks,
+        now + std::min((now - begin) * kRestPerPull, options_.interval * kRestIntervalsMax));
+  }
+}
+
+}  // namespace plumbline::ring

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "nodes/base/bytes.h"
+#include "nodes/base/result.h"
+#include "nodes/storage/engine.h"
+#include "nodes/world/world.h"
+
+namespace plumbline::ring {
+
+struct Row {
+  Bytes name;
+  std::optional<Bytes> value;  // none: write() removes the row
+};
+
+struct Page {
+  std::vector<Row> rows;
+  Bytes until;  // the scan has covered all names before this one
+};
+
+// Where a LocalKVRepo keeps its rows: an ordered map of bytes. One write() runs at a time, while
+// reads go on. Reads show only what is durable.
+//
+// Errors: kCorrupt means that durable rows are lost. The node then calls abandon(), starts again
+// and is refilled. Any other error halts it.
+class Storage {
+ public:
+  virtual ~Storage() = default;
+  virtual Status open(Yield& yield) = 0;
+  virtual Result<std::optional<Bytes>> read(Yield& yield, const Bytes& name) = 0;
+  // The rows in [from, until), in order. The page ends early once it has `bytes` bytes of values.
+  virtual Result<Page> scan(Yield& yield, const Bytes& from, const Bytes& until,
+                            std::size_t bytes) = 0;
+  // Durable on return. After a crash during the call, each row is the old or the new one.
+  virtual Status write(Yield& yield, const std::vector<Row>& rows) = 0;
+  // The next open() finds no rows.
+  virtual Status abandon(Yield& yield) = 0;
+  // Where abandoned rows are still kept, for the operator. Empty: there are none.
+  virtual std::string abandoned() const { return {}; }
+};
+
+// RocksDB, with nodes/log as its write-ahead log (R-ring-5).
+std::unique_ptr<Storage> make_disk_storage(World& world, const storage::EngineOptions& engine = {});
+// Each start is that of a node that has lost its disk.
+std::unique_ptr<Storage> make_memory_storage();
+
+}  // namespace plumbline::ring

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "network/http1/client.h"
+#include "network/http1/message.h"
+
+// What the HTTP of nodes and of the discovery has in common.
+namespace plumbline::ring {
+
+http1::Response answer_json(std::string text, int status = 200);
+// {"message": ...}
+http1::Response refuse(int status, const std::string& message);
+// That message, or why there is none.
+std::string message_in(const http1::Reply& reply);
+// Empty if it is missing. The name of a header is in lower case.
+std::string header_of(const http1::Request& request, BytesView name);
+std::optional<std::string> parameter_of(const http1::Request& request, BytesView name);
+// 403, unless `api_key` is empty or the request has it.
+std::optional<http1::Response> check_api_key(const http1::Request& request,
+                                             const std::string& api_key);
+
+}  // namespace plumbline::ring

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <vector>
+
+#include "nodes/ring/options.h"
+#include "nodes/ring_http/http.h"
+#include "real/asio/asio_world.h"
+#include "real/embed/options.h"
+
+namespace plumbline::embed {
+
+// Options, understood and checked.
+struct Setup {
+  ring::Options ring;
+  ring::HttpOptions http;
+  Address listen_peers;
+  std::vector<Address> discovery;
+};
+
+// Errors: kInvalid, with a line for the operator.
+Result<Setup> understand(const Options& options);
+
+// The application's parts, and defaults for the others.
+ring::Parts make_parts(const Options& options, const Setup& setup, real::AsioWorld& asio);
+
+}  // namespace plumbline::embed

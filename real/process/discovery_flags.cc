@@ -1,0 +1,28 @@
+#include "real/process/discovery_flags.h"
+
+#include "real/process/node_flags.h"
+
+namespace plumbline::process {
+
+void add_flags(CLI::App& command, DiscoveryFlags& flags) {
+  adder(command)("--api-key", flags.api_key,
+                 "clients must send it in the header X-Api-Key (default: none)");
+  flags.replica = {.node = 1,
+                   .data = "plumbd-discovery",
+                   .store = "discovery",
+                   .peers = {"1=127.0.0.1:0"},
+                   .listen = "127.0.0.1:6500"};
+  add_flags(command, flags.replica);
+  command.remove_option(command.get_option("--store"));
+  for (const char* name : {"--node", "--data", "--listen", "--peer"}) {
+    command.get_option(name)->required(false)->capture_default_str();
+  }
+}
+
+Result<ReplicaSettings> understand(const DiscoveryFlags& flags) {
+  Result<ReplicaSettings> settings = understand(flags.replica);
+  if (settings) settings->discovery_api_key = flags.api_key;
+  return settings;
+}
+
+}  // namespace plumbline::process

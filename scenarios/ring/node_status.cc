@@ -1,0 +1,34 @@
+#include "scenarios/ring/node_status.h"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+namespace plumbline::scenarios {
+
+// The ring has at least one founder, whatever the scenario says.
+std::span<const Server> discovery_servers(const Scenario& scenario,
+                                          const std::vector<Server>& all) {
+  const std::int64_t most = std::min<std::int64_t>(scenario.cluster.nodes.low, std::ssize(all)) - 1;
+  return std::span(all).first(
+      static_cast<std::size_t>(std::min(scenario.option("discovery"), most)));
+}
+
+std::span<const Server> ring_servers(const Scenario& scenario, const std::vector<Server>& all) {
+  return std::span(all).subspan(discovery_servers(scenario, all).size());
+}
+
+std::optional<RingStatus> ask_ring_status(Yield& yield, World& world, http1::Client& client) {
+  const http1::Reply reply =
+      client.call(yield, {.method = "GET", .path = "/status"}, world.clock.now() + seconds(1));
+  if (reply.status != 200) return std::nullopt;
+  const auto object = nlohmann::json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
+  if (!object.contains("members")) return std::nullopt;
+  RingStatus status{object.value("epoch", std::uint64_t{0}), object.value("step", "") == "stable",
+                    object.value("disk", "") == "ok", object.value("joined", false)};
+  for (const auto& member : object["members"]) {
+    status.members[NodeId(member.value("node", 0U))] = member.value("state", "");
+  }
+  return status;
+}
+
+}  // namespace plumbline::scenarios

@@ -1,0 +1,128 @@
+#include "scenarios/ring/ring_cluster.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "scenarios/ring/ring_operator.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+constexpr NodeId kRingOperator{100};
+constexpr int kProbesPerCheck = 4;
+
+// The reference implementation: the members in the order of their first points after `position`.
+std::vector<NodeId> owners_by_definition(const hash_ring::Record& record,
+                                         const hash_ring::HashFunc& hash,
+                                         const hash_ring::Position& position) {
+  using Distance = std::pair<bool, hash_ring::Position>;  // true: only after the end of the ring
+  std::set<std::pair<Distance, NodeId>> order;
+  for (const auto& member :
+       record.step == hash_ring::Step::kSwitched ? record.next : record.members) {
+    Distance nearest{true, {INT64_MAX, INT64_MAX}};
+    for (std::uint32_t i = 0; i < member.weight * record.settings.points; ++i) {
+      const hash_ring::Position point = hash(member.name + "-" + std::to_string(i));
+      nearest = std::min(nearest, Distance{point <= position, point});
+    }
+    order.insert({nearest, member.node});
+  }
+  std::vector<NodeId> owners;
+  for (const auto& [distance, node] : order) {
+    if (owners.size() < record.settings.copies) owners.push_back(node);
+  }
+  return owners;
+}
+
+// Each node is asked for other keys in each epoch.
+std::optional<std::string> find_misplaced_key(const ring::Node& node) {
+  const ring::Options& options = node.options();
+  const hash_ring::Record& record = node.local().record();
+  for (int i = 0; i < kProbesPerCheck; ++i) {
+    const std::string key =
+        options.self.name + "/" + std::to_string(record.epoch * kProbesPerCheck + i);
+    const auto owners = owners_by_definition(record, options.hash, options.hash(key));
+    if (node.local().plan_of(key).readers.nodes == owners) continue;
+    return "names other owners for the key " + key + " than its members and weights give";
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+RingCluster::RingCluster(const System& system, const Scenario& scenario, sim::Options options)
+    : SimCluster(system, scenario, std::move(options)) {
+  const auto changes = [&](const Fault& fault) { return changes_ring(fault.kind, scenario); };
+  if (std::none_of(scenario.faults.begin(), scenario.faults.end(), changes)) return;
+  simulation().add_node(kRingOperator, "operator", [this](World& world) {
+    std::unique_ptr<GroupObserver> made = make_ring_operator(world, servers());
+    made->attach(*this, this->scenario());
+    operator_ = made.get();
+    return made;
+  });
+}
+
+bool RingCluster::can(FaultKind kind) const {
+  return SimCluster::can(kind) || changes_ring(kind, scenario());
+}
+
+void RingCluster::wipe(NodeId node) {
+  empty_disk(node);
+  if (operator_ != nullptr) operator_->note_wiped(node);
+}
+
+bool RingCluster::may_start(NodeId node) const {
+  if (operator_ != nullptr) return operator_->is_in_service(node);
+  return node.value <= scenario().cluster.nodes.low;
+}
+
+const ring::Node* RingCluster::ring_node(NodeId node) const {
+  if (node.value > nodes().size()) return nullptr;
+  return dynamic_cast<const ring::Node*>(simulation().node(node));
+}
+
+void RingCluster::after_event(NodeId node) {
+  const ring::Node* const running = ring_node(node);
+  if (running == nullptr || violation_) return;
+  const hash_ring::Record& record = running->local().record();
+  if (std::exchange(checked_epochs_[node], record.epoch) == record.epoch || record.epoch == 0)
+    return;
+  const hash_ring::Record& first = records_.try_emplace(record.epoch, record).first->second;
+  const std::optional<std::string> wrong =
+      first == record ? find_misplaced_key(*running) : "has another record than other nodes";
+  if (!wrong) return;
+  violation_ = Violation{
+      .property = "same-owners",
+      .sentence = "in epoch " + std::to_string(record.epoch) + ", " + name_of(node) + " " + *wrong,
+      .at = now(),
+      .event = simulation().events()};
+  simulation().abort_run("violation of same-owners");
+}
+
+std::string RingCluster::describe(NodeId node) const {
+  const ring::Node* const running = ring_node(node);
+  if (running == nullptr) return "discovery";
+  const ring::State& state = running->local().state();
+  const ring::Metrics metrics = running->metrics();
+  return "epoch " + std::to_string(metrics.epoch) + ", " + name_of(state.view.record.step) + ", " +
+         std::to_string(state.view.record.nodes().size()) + " members, " +
+         (state.whole ? "" : "filling, ") + std::to_string(metrics.pairs) + " pairs, " +
+         std::to_string(metrics.tombstones) + " tombstones";
+}
+
+std::set<NodeId> RingCluster::with_spares(std::set<NodeId> outside) const {
+  for (const NodeId node : nodes()) {
+    if (!may_start(node)) outside.insert(node);
+  }
+  return outside;
+}
+
+bool RingCluster::has_recovered(const std::set<NodeId>& outside) const {
+  return SimCluster::has_recovered(with_spares(outside));
+}
+
+std::string RingCluster::not_recovered(const std::set<NodeId>& outside) const {
+  return SimCluster::not_recovered(with_spares(outside));
+}
+
+}  // namespace plumbline::scenarios

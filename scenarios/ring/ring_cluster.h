@@ -1,0 +1,46 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "nodes/ring/node.h"
+#include "scenarios/run/sim_cluster.h"
+#include "scenarios/system/group_observer.h"
+
+namespace plumbline::scenarios {
+
+// A simulated ring with its discovery, its spares, and the invariant "same-owners": nodes of one
+// epoch have the same record, and name the owners that the definition of the ring gives.
+class RingCluster final : public SimCluster {
+ public:
+  RingCluster(const System& system, const Scenario& scenario, sim::Options options);
+
+  bool can(FaultKind kind) const override;
+  Group* group() override { return operator_; }
+  void wipe(NodeId node) override;
+
+  void after_event(NodeId node) override;
+  std::optional<Violation> violation() const override { return violation_; }
+  std::string describe(NodeId node) const override;
+  // Damage is no reason to halt: the other nodes repair it.
+  bool may_halt(NodeId node, const std::string& /*reason*/) const override {
+    return disk_was_tormented(node);
+  }
+  bool has_recovered(const std::set<NodeId>& outside) const override;
+  std::string not_recovered(const std::set<NodeId>& outside) const override;
+
+ private:
+  bool may_start(NodeId node) const override;
+  std::set<NodeId> with_spares(std::set<NodeId> outside) const;
+  // Null for any other node, and for one that is down.
+  const ring::Node* ring_node(NodeId node) const;
+
+  GroupObserver* operator_ = nullptr;
+  std::map<NodeId, std::uint64_t> checked_epochs_;
+  std::map<std::uint64_t, hash_ring::Record> records_;  // by epoch
+  std::optional<Violation> violation_;
+};
+
+}  // namespace plumbline::scenarios

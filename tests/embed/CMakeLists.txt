@@ -1,0 +1,1 @@
+plumbline_tests(test_embed DEPS real_embed)

@@ -59,7 +59,15 @@ bool HostedGroup::open_found(Yield& yield, const GroupLog& found,
   }
   identity_.origin = found.origin();
   if (identity()) identity_.stage = Identity::Stage::kDurable;
-  return continue_from(yield, found, damages);
+  const std::shared_ptr<machine::Machine> own = machine_;
+  if (!continue_from(yield, found, damages)) return false;
+  if (machine_ == own) return true;
+  // A snapshot was loaded. It replaces the state like one that has just arrived.
+  const raft::SnapshotMeta& loaded = recovered_->snapshot;
+  snapshots_.incoming.emplace(log::SnapshotId{loaded.index, loaded.term},
+                              std::exchange(machine_, own));
+  applied_ = saved_;
+  return true;
 }
 
 // The log begins after the first entry, so that a later member receives the state as a snapshot.
@@ -198,7 +206,6 @@ bool HostedGroup::log_is_long() const {
 // begins after it.
 bool HostedGroup::can_apply() const {
   if (stopped_) return false;
-  if (in_engine_ < applied_) return true;
   return applied_ < last_to_apply() && core_->base().index <= last_to_apply();
 }
 
@@ -223,16 +230,18 @@ void HostedGroup::apply_next(Yield& yield) {
 }
 
 Status HostedGroup::apply_or_replace(Yield& yield) {
-  if (in_engine_ == applied_ && applied_ >= core_->base().index) {
+  if (applied_ >= core_->base().index) {
     Status applied = apply_batch(yield);
     node_.saver.note_applied(applied_.value - in_engine_.value,
                              std::exchange(snapshots_.applied_bytes, 0));
     return applied;
   }
   const fiber::Lock lock(applying_, yield);
-  // A snapshot that was loaded at the start has replaced the machine already.
-  if (in_engine_ == applied_ && !replace_machine(yield)) return Errc::kInvalid;
-  Status ended = end_batch(yield, applied_);
+  if (!replace_machine(yield)) return Errc::kInvalid;
+  // Reads of later entries wait until the engine has the new state.
+  const LogIndex loaded = std::exchange(applied_, in_engine_);
+  Status ended = end_batch(yield, loaded);
+  applied_ = loaded;
   node_.saver.save();
   return ended;
 }

@@ -43,7 +43,10 @@ void HostedGroup::on_deadline() {
     if (core_->may_sleep(sleep.absent)) return drive(sleep);
   }
   sleep_.parked = !core_->leader() && !has_live_quorum();
-  if (!sleep_.parked) drive(raft::DeadlineReached{});
+  if (sleep_.parked) return;
+  const bool has_timed_out =
+      core_->leading() == nullptr && world_.clock.now() >= core_->volatile_state().election_at;
+  if (!has_timed_out || node_.wake_ups.may_campaign(options_.group)) drive(raft::DeadlineReached{});
 }
 
 void HostedGroup::neighbour_changed(NodeId node) {

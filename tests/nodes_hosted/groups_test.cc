@@ -168,6 +168,16 @@ TEST(SleepingGroups, ElectLeadersOnceWhenANodeFails) {
   EXPECT_LE(stores.sent["vote"], 2 * 330);
 }
 
+// Each event takes half a millisecond, so all elections at once would outlast many time-outs.
+TEST(SleepingGroups, ElectLeadersOnSlowNodes) {
+  Stores stores({.groups = 900, .checks_invariants = false});
+  for (const NodeId node : {kN1, kN2, kLeader}) {
+    restart(stores, node);
+    stores.simulation.set_processor(node, 4);
+  }
+  EXPECT_TRUE(stores.settle(seconds(15))) << stores.describe();
+}
+
 TEST(SleepingGroups, NoticeALeaderThatRestartsAtOnceAndCannotCampaign) {
   Stores stores({});
   stores.on(kLeader, [](Store& store) { store.hosted()->end(kGroup); });

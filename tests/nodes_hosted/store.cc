@@ -55,7 +55,10 @@ class Store::Tally final : public machine::Machine {
     for (const GroupId child : std::exchange(children_, {})) store_.create(child);
     return {};
   }
-  void read(BytesView /*request*/, Answered done) override { done(Answer{.revision = revision()}); }
+  void read(BytesView /*request*/, Answered done) override {
+    const auto stored = store_.rows.find(id_);
+    done(Answer{.revision = Revision(stored == store_.rows.end() ? 0 : stored->second.count)});
+  }
   Revision revision() const override { return Revision(row_.count); }
   std::uint64_t digest() const override { return row_.digest; }
   Result<std::shared_ptr<machine::Capture>> capture(Yield& yield) override {

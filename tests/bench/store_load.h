@@ -23,6 +23,7 @@ class StoreClients {
   http2::Reply call(const Address& server, const std::string& method, Bytes request);
   // Runs the clients of loads.
   void pass(double seconds);
+  World& world() { return world_->world(); }
 
  private:
   friend class Load;

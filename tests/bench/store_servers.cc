@@ -57,6 +57,10 @@ std::vector<std::string> StoreServers::flags_of_plumbd(std::size_t node) const {
                                     text_of(self.clients.address())};
   if (product_ == Product::kController) flags.emplace_back("--store=controller");
   if (product_ == Product::kPlumbd) flags.emplace_back("--store=mvcc");
+  if (product_ == Product::kPartitions) {
+    flags.front() = "partition";
+    flags.emplace_back("--listen-control=127.0.0.1:0");
+  }
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     flags.push_back("--peer");
     flags.push_back(std::to_string(i + 1) + "=" + text_of(nodes_[i]->peers.address()));
@@ -88,12 +92,16 @@ harness::ChildOptions StoreServers::command_of(std::size_t node) const {
   return {PLUMBD, flags_of_plumbd(node), output};
 }
 
-void StoreServers::start() {
-  for (std::size_t i = 0; i < nodes_.size(); ++i) start(i);
+void StoreServers::start(const std::vector<std::string>& more_flags) {
+  for (std::size_t i = 0; i < nodes_.size(); ++i) {
+    if (!nodes_[i]->process || nodes_[i]->process->ended()) start(i, more_flags);
+  }
 }
 
-void StoreServers::start(std::size_t node) {
-  auto process = harness::ChildProcess::start(command_of(node));
+void StoreServers::start(std::size_t node, const std::vector<std::string>& more_flags) {
+  harness::ChildOptions command = command_of(node);
+  command.arguments.insert(command.arguments.end(), more_flags.begin(), more_flags.end());
+  auto process = harness::ChildProcess::start(command);
   if (!process) give_up(process.error().message());
   nodes_[node]->process = std::move(*process);
 }
@@ -132,6 +140,16 @@ double StoreServers::processor_seconds() const {
 double StoreServers::memory_mib() const {
   double sum = 0;
   for (const auto& node : nodes_) sum += bench::memory_mib(node->process->id(), "RssAnon");
+  return sum;
+}
+
+double StoreServers::io_bytes(const std::string& line_name) const {
+  double sum = 0;
+  for (const auto& node : nodes_) {
+    std::ifstream io("/proc/" + std::to_string(node->process->id()) + "/io");
+    double bytes = 0;
+    for (std::string name; io >> name >> bytes;) sum += name == line_name + ":" ? bytes : 0;
+  }
   return sum;
 }
 

@@ -12,7 +12,7 @@
 
 namespace plumbline::bench {
 
-enum class Product { kEtcd, kPlumbd, kRedis, kController, kMap, kRing, kRedisCluster };
+enum class Product { kEtcd, kPlumbd, kRedis, kController, kMap, kRing, kRedisCluster, kPartitions };
 
 // A store of one or more processes of this machine, each with its default settings. Redis has one
 // process, and is set to sync each write as the others do.
@@ -21,8 +21,8 @@ class StoreServers {
   // The processes keep their data and their messages in `directory`, which must exist.
   StoreServers(Product product, const std::string& directory, std::uint32_t nodes);
 
-  // A server may need some time until it answers.
-  void start();
+  // Starts those that do not run. A server may need some time until it answers.
+  void start(const std::vector<std::string>& more_flags = {});
   // Ends all processes as an operator would, and waits until they have ended.
   void stop();
   void signal(std::size_t node, int number) { nodes_[node]->process->signal(number); }
@@ -37,6 +37,8 @@ class StoreServers {
   // Memory of all processes. Pages of files do not count: the kernel can drop them.
   double memory_mib() const;
   double disk_mib() const;
+  // The sum of a line of /proc/PROCESS/io, such as "wchar".
+  double io_bytes(const std::string& line_name) const;
 
  private:
   struct Node {
@@ -46,7 +48,7 @@ class StoreServers {
     std::unique_ptr<harness::ChildProcess> process;
   };
 
-  void start(std::size_t node);
+  void start(std::size_t node, const std::vector<std::string>& more_flags = {});
   harness::ChildOptions command_of(std::size_t node) const;
   std::vector<std::string> flags_of_redis(std::size_t node) const;
   std::vector<std::string> flags_of_etcd(std::size_t node) const;

@@ -117,9 +117,9 @@ Callers::Call PartitionedStore::control_flood() {
     flooded->emplace_back(clients.world(), *control);
   }
   return [this, flooded](Yield& yield, std::uint64_t i) {
-    (*flooded)[i % flooded->size()].call(yield, "/mkv.ControlPlane/ListPart", {},
-                                         {.deadline = in(kOperationMax)});
-    return true;
+    const http2::Reply reply = (*flooded)[i % flooded->size()].call(
+        yield, "/mkv.ControlPlane/ListPart", {}, {.deadline = in(kOperationMax)});
+    return reply.status.ok() || reply.status.code == http2::GrpcCode::kResourceExhausted;
   };
 }
 

@@ -60,7 +60,7 @@ class PartitionedStore {
            std::size_t value_bytes);
   bool get(Yield& yield, std::uint64_t number, const Bytes& key);
   Callers::Call random_puts(std::size_t value_bytes);
-  // Calls of ListPart at all nodes in turn, whatever they answer.
+  // Calls of ListPart at all nodes in turn. Those that are refused for their rate count too.
   Callers::Call control_flood();
   // Returns its milliseconds.
   double control(const std::string& method, const Bytes& request);

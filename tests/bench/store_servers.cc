@@ -59,7 +59,7 @@ std::vector<std::string> StoreServers::flags_of_plumbd(std::size_t node) const {
   if (product_ == Product::kPlumbd) flags.emplace_back("--store=mvcc");
   if (product_ == Product::kPartitions) {
     flags.front() = "partition";
-    flags.emplace_back("--listen-control=127.0.0.1:0");
+    flags.push_back("--listen-control=" + text_of(self.control.address()));
   }
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     flags.push_back("--peer");

@@ -44,6 +44,7 @@ class StoreServers {
   struct Node {
     real::ReservedPort peers;
     real::ReservedPort clients;
+    real::ReservedPort control;
     std::string directory;
     std::unique_ptr<harness::ChildProcess> process;
   };

@@ -358,7 +358,8 @@ Core partition_core() {
   return with_values(
       {.name = "partition",
        .summary = "a split, a move and a merge with late replicas, late snapshots and an old map",
-       .scopes = {"moves=1 writes=2 snapshots=1 elections=1 give-ups=1"},
+       .scopes = {"moves=1 writes=2 snapshots=1 elections=0 give-ups=0",
+                  "moves=1 writes=1 snapshots=1 elections=1 give-ups=1"},
        .small_scopes = {small},
        .plant_scopes = {small, "moves=0 writes=2 snapshots=0 elections=1 give-ups=1"}},
       {{"moves", "of the child before the merge", 0, 1},

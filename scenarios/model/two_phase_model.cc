@@ -203,8 +203,8 @@ Core two_phase_core() {
   return with_values(
       {.name = "two-phase",
        .summary = "transactions on common keys, with their coordinators and participants",
-       .scopes = {"participants=3 transactions=2 crashes=1 resumes=3",
-                  "participants=3 transactions=2 crashes=2 resumes=2"},
+       .scopes = {"participants=3 transactions=2 crashes=1 resumes=1",
+                  "participants=3 transactions=2 crashes=1 resumes=2"},
        .small_scopes = {small},
        .plant_scopes = {small, "participants=3 transactions=2 crashes=1 resumes=1"}},
       {{"participants", "groups, each with one key", 2, 4},

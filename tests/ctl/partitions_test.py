@@ -7,6 +7,7 @@ import importlib
 import json
 import pathlib
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -183,6 +184,24 @@ class Commands(OnAStore):
         self.ctl("partition", "restore", folder, "--binlog", binlog)
         self.ctl("partition", "merge", 5)
         self.assertEqual(self.scan(), live)
+
+    def test_a_node_with_a_new_disk_receives_its_partitions_again(self):
+        """R-mkv-27"""
+        self.put({b"a": b"1", b"z": b"2"})
+        self.store.run("kill", "-9", self.store.process_of(3))
+        self.store.run("flock", "out/cluster/n3/LOCK", "true")
+        shutil.rmtree(self.store.path / "out/cluster/n3")
+        added = json.loads(self.ctl("members", "replace", 3, "--format", "json"))
+        self.assertIn("plumbd partition ", added["command"])
+        peers = ",".join(f"{n}=127.0.0.1:{self.store.base - 1000 + n}" for n in (1, 2, 3))
+        self.start(self.store.programs / "plumbd", "partition", "--node", 3, "--join", "--replica",
+                   added["replica"], "--data", "out/cluster/n3", "--peer", peers,
+                   "--listen", self.store.servers[2],
+                   "--listen-control", f"127.0.0.1:{self.store.base - 2000 + 3}",
+                   cwd=self.store.path, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.ctl("partition", "move", 1, "--nodes", 3)
+        self.ctl("partition", "merge", 1)
+        self.assertEqual(self.scan(), {b"a": b"1", b"z": b"2"})
 
     def test_kafka_receives_each_change_across_a_kill_of_the_reader(self):
         """R-mkv-20"""

@@ -149,6 +149,19 @@ TEST(DiskDurability, ARenameIsAtomic) {
   EXPECT_EQ(seen, (std::set<std::string>{"old new", "new (none)"}));
 }
 
+TEST(DiskDurability, ARenamedDirectoryKeepsItsFilesUnderOneName) {
+  for (std::uint64_t seed = 1; seed <= kDisks; ++seed) {
+    OneDisk one(seed);
+    ASSERT_TRUE(one.disk().make_directory(one.never(), "a").ok());
+    one.put("a/f", "x");
+    ASSERT_TRUE(one.disk().sync_directory(one.never(), "a").ok());
+    ASSERT_TRUE(one.disk().rename(one.never(), "a", "b").ok());
+    EXPECT_EQ(one.content("b/f"), "x");
+    one.power_cycle();
+    EXPECT_NE(one.content("a/f") == "x", one.content("b/f") == "x");
+  }
+}
+
 TEST(DiskDurability, ARenameBetweenDirectoriesNeverLeavesTwoNames) {
   for (std::uint64_t seed = 1; seed <= kDisks; ++seed) {
     OneDisk one(seed);

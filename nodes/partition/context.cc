@@ -62,6 +62,17 @@ bool Context::save(Yield& yield, Instant deadline) const {
   return saved->wait_until(yield, world.tasks, deadline);
 }
 
+bool Context::save_once(Yield& yield, const mkv::Command& command, mkv::Call::Kind kind,
+                        Instant deadline) {
+  constexpr std::size_t kSavesKept = 1024;
+  if (saves.size() > kSavesKept) saves.erase(saves.begin());
+  const auto [place, is_first] = saves.try_emplace({command.step().number(), kind, command.kind()},
+                                                   std::make_shared<fiber::Event>());
+  const std::shared_ptr<fiber::Event> saved = place->second;
+  if (is_first) node.hosted()->save([saved] { saved->set(); });
+  return saved->wait_until(yield, world.tasks, deadline);
+}
+
 // While a node with a new disk replaces its former member, it has two, and the later one counts.
 std::map<NodeId, mkv::Replica> Context::members() const {
   std::map<NodeId, mkv::Replica> all;

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <tuple>
 
 #include "nodes/partition/options.h"
 #include "nodes/placement/registry.h"
@@ -22,6 +23,7 @@ struct Context {
   const Options options;
   std::shared_ptr<Parts> parts = {};
   Signal registry_changed = {};
+  std::map<std::tuple<std::uint64_t, int, int>, std::shared_ptr<fiber::Event>> saves = {};
 
   // This node's copy, which may lag.
   const placement::Registry& registry() const;
@@ -37,6 +39,9 @@ struct Context {
   bool catch_up(Yield& yield, GroupId group, Instant deadline) const;
   // True when all that was applied before the call is durable in the state store.
   bool save(Yield& yield, Instant deadline) const;
+  // The same for a call about a step. Its repetitions wait for the first save, which may take
+  // longer than any of them.
+  bool save_once(Yield& yield, const mkv::Command& command, mkv::Call::Kind kind, Instant deadline);
   // A replica for each node that is a member of the registry's group, in the order of the nodes.
   std::map<NodeId, mkv::Replica> members() const;
   // Adds those of the nodes with the fewest replicas.

@@ -139,6 +139,27 @@ class ControlService final : public Service {
     return std::nullopt;
   }
 
+  // A job cannot end without the majority of its group, and would be in the way of a promotion.
+  bool needs_promotion(Yield& yield, const mkv::Job& job, Instant deadline) {
+    const placement::Registry& registry = context_.registry();
+    std::vector<const mkv::Placement*> groups;
+    if (job.kind() == mkv::Job::REMOVE && job.shape().id() == 0)
+      groups = registry.overlapping(range_of(job.shape()));
+    if (const mkv::Placement* const named = registry.find_partition(job.shape().id())) {
+      groups = {named};
+      if (job.kind() == mkv::Job::MERGE) groups.push_back(registry.find(named->shape().end()));
+    }
+    std::vector<mkv::Call> pings;
+    for (const mkv::Placement* one : groups) {
+      if (one->shape().policy() != mkv::TWO_PHASE) continue;
+      pings.emplace_back().set_kind(mkv::Call::PING);
+      pings.back().set_group(one->shape().group());
+    }
+    return std::any_of(pings.begin(), pings.end(), [&](const mkv::Call& ping) {
+      return router_.send(yield, ping, soon(deadline)).fate() != mkv::Reply::DONE;
+    });
+  }
+
   static Answer no_member(std::uint32_t node) {
     return invalid("node " + std::to_string(node) +
                    " is no member of the store; plumbctl members lists them");
@@ -152,6 +173,10 @@ class ControlService final : public Service {
       *job.add_replicas() = members.at(NodeId(node));
     }
     if (auto problem = placement::problem_of(job)) return invalid(*problem);
+    if (job.kind() != mkv::Job::PROMOTE && needs_promotion(yield, job, deadline)) {
+      return {GrpcCode::kFailedPrecondition,
+              "a partition has no majority; start its nodes, or promote a replica"};
+    }
     mkv::Command command;
     command.set_kind(mkv::Command::BEGIN_JOB);
     *command.mutable_job() = std::move(job);

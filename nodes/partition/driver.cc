@@ -12,7 +12,8 @@ const trace::Probe kGivenUp{"partition.step_given_up", trace::Probe::Need::kOpti
 
 constexpr Duration kStepPause = milliseconds(2);
 constexpr Duration kStepPauseMax = milliseconds(100);
-constexpr Duration kStepTimeMax = seconds(3600);
+constexpr Duration kMergeTimeMax = seconds(30);
+constexpr Duration kMoveTimeMax = seconds(3600);
 // In units of the patience.
 constexpr int kMergePatience = 2;
 constexpr int kMovePatience = 10;
@@ -53,9 +54,9 @@ void Driver::found_store(Yield& yield) {
 }
 
 void Driver::carry_out(Yield& yield, const mkv::Step& step) {
-  const Duration patience = context_.options.patience *
-                            (step.kind() == mkv::Step::MERGE ? kMergePatience : kMovePatience);
-  const Instant latest = context_.after(kStepTimeMax);
+  const bool merges = step.kind() == mkv::Step::MERGE;
+  const Duration patience = context_.options.patience * (merges ? kMergePatience : kMovePatience);
+  const Instant latest = context_.after(merges ? kMergeTimeMax : kMoveTimeMax);
   Instant give_up_at = context_.after(patience);
   placement::StepRun run(step);
   for (Duration pause = kStepPause; !run.ending();) {

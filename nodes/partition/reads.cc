@@ -21,11 +21,17 @@ bool note_expiry(const mkv::Row& row, const Reading& at, std::uint64_t& first_ex
 
 Result<mkv::Reply> scan(Yield& yield, const Reading& at, const mkv::ScanRequest& request,
                         std::uint64_t& first_expiry) {
-  auto rows = scan_rows(yield, *at.view, *at.record, range_of(request), request.max_count());
+  // The page ends before the first key that awaits a decision: there may never be an instant
+  // without any.
+  placement::Range free = range_of(request).within(range_of(at.record->state().shape()));
+  for (const mkv::Transaction& txn : at.record->state().ledger().prepared()) {
+    for (const mkv::Row& row : txn.writes())
+      free.end = free.contains(row.key()) ? row.key() : free.end;
+  }
+  auto rows = scan_rows(yield, *at.view, *at.record, free, request.max_count());
   if (!rows) return rows.error();
   mkv::Reply reply = make_reply(mkv::SUCCESS);
-  const Bytes next =
-      rows->empty() ? at.record->state().shape().end() : placement::key_after(rows->back().key());
+  const Bytes next = rows->empty() ? Bytes(free.end) : placement::key_after(rows->back().key());
   if (range_of(request).contains(next)) reply.mutable_response()->set_next(next);
   for (mkv::Row& row : *rows) {
     if (note_expiry(row, at, first_expiry)) *reply.mutable_response()->add_rows() = std::move(row);
@@ -58,10 +64,10 @@ Result<mkv::Reply> read_binlog(Yield& yield, const Reading& at, const mkv::Binlo
 
 bool meets_lock(const mkv::Ledger& ledger, const mkv::Call& call) {
   if (call.kind() != mkv::Call::SCAN) return pipeline::is_blocked(ledger, call.command());
-  return std::any_of(ledger.prepared().begin(), ledger.prepared().end(),
-                     [&](const mkv::Transaction& txn) {
-                       return two_phase::writes_in(txn, range_of(call.scan()));
-                     });
+  return std::any_of(
+      ledger.prepared().begin(), ledger.prepared().end(), [&](const mkv::Transaction& txn) {
+        return two_phase::writes_in(txn, {call.key(), placement::key_after(call.key())});
+      });
 }
 
 }  // namespace
@@ -91,12 +97,9 @@ Result<mkv::Reply> Reads::get(Yield& yield, const Reading& at, const mkv::Comman
   auto rows = read_rows(yield, *at.view, *at.record, command);
   if (!rows) return rows.error();
   for (const auto& [key, row] : *rows) note_expiry(row, at, first_expiry);
-  mkv::Reply reply = make_reply(mkv::Reply::DONE);
-  *reply.mutable_response() =
-      pipeline::evaluate(command, std::move(*rows), at.record->state().timestamp(),
-                         context_.options.functions)
-          .response;
-  return reply;
+  return pipeline::evaluate(command, std::move(*rows), at.record->state().timestamp(),
+                            context_.options.functions)
+      .reply;
 }
 
 // A row expires when the partition's timestamp passes it, so that no slower clock brings it back.
@@ -110,8 +113,8 @@ mkv::Reply Reads::read(Yield& yield, GroupId group, const mkv::Call& call, Insta
   if (auto full = place.refusal()) return *full;
   const std::uint64_t now = context_.time_of_day();
   for (bool has_written = false;; has_written = true) {
-    const auto at = settle(yield, group, deadline,
-                           [&](const mkv::Ledger& ledger) { return meets_lock(ledger, call); });
+    auto at = settle(yield, group, deadline,
+                     [&](const mkv::Ledger& ledger) { return meets_lock(ledger, call); });
     if (!at) break;
     const mkv::Shape& shape = at->record->state().shape();
     if (!range_of(shape).contains(call.key()) || !pipeline::serves(shape, call.command())) break;
@@ -125,6 +128,7 @@ mkv::Reply Reads::read(Yield& yield, GroupId group, const mkv::Call& call, Insta
       break;
     }
     if (first_expiry > now || has_written) return std::move(*reply);
+    at.reset();  // a store in memory copies itself for a commit while it has a view
     if (writer_.write(yield, group, {}, deadline).fate() != mkv::Reply::DONE) break;
   }
   return make_reply(mkv::Reply::ELSEWHERE);

@@ -69,7 +69,10 @@ mkv::Reply check_merge(Yield& yield, Context& context, const mkv::Call& call, In
   if (step.others().empty()) return make_reply(mkv::Reply::INVALID, "the merge has no source");
   const mkv::Reply reply =
       placement::answer_merge(call, shape_of(step.shape()), shape_of(step.others(0)));
-  return reply.fate() != mkv::Reply::DONE || context.save(yield, deadline) ? reply : in_progress();
+  if (reply.fate() != mkv::Reply::DONE ||
+      context.save_once(yield, call.command(), call.kind(), deadline))
+    return reply;
+  return context.node.is_full() ? make_reply(mkv::Reply::ELSEWHERE) : in_progress();
 }
 
 mkv::Reply check_promotion(Yield& yield, Context& context, const mkv::Shape& shape,
@@ -105,7 +108,8 @@ Status apply_rest_of_log(Yield& yield, const raft::Raft& core, Batch& batch) {
   return {};
 }
 
-mkv::Reply promote(Yield& yield, Context& context, const mkv::Step& step, Instant deadline) {
+mkv::Reply promote(Yield& yield, Context& context, const mkv::Call& call, Instant deadline) {
+  const mkv::Step& step = call.command().step();
   if (step.others().empty())
     return make_reply(mkv::Reply::INVALID, "the promotion has no new group");
   const GroupId former(step.shape().group());
@@ -121,7 +125,7 @@ mkv::Reply promote(Yield& yield, Context& context, const mkv::Step& step, Instan
   const std::shared_ptr<Part> promoted = context.parts->find(GroupId(step.others(0).group()));
   if (promoted == nullptr) return in_progress();
   const mkv::Reply reply = context.reply_with_position(promoted->state());
-  return context.save(yield, deadline) ? reply : in_progress();
+  return context.save_once(yield, call.command(), call.kind(), deadline) ? reply : in_progress();
 }
 
 }  // namespace
@@ -133,6 +137,10 @@ mkv::Reply answer_step(Yield& yield, Context& context, Writer& writer, const mkv
     case mkv::Call::MOVE:
     case mkv::Call::CANCEL_MOVE: return advance_move(yield, context, writer, call, deadline);
     case mkv::Call::PING: {
+      if (call.node() == 0) {
+        const bool has_majority = context.catch_up(yield, GroupId(call.group()), deadline);
+        return make_reply(has_majority ? mkv::Reply::DONE : mkv::Reply::ELSEWHERE);
+      }
       const bool can_receive =
           step.add().member() == context.node.options().self.value && !context.node.is_full();
       return can_receive ? make_reply(mkv::Reply::DONE) : in_progress();
@@ -140,7 +148,7 @@ mkv::Reply answer_step(Yield& yield, Context& context, Writer& writer, const mkv
     case mkv::Call::IS_READY:
     case mkv::Call::IS_FROZEN: return check_merge(yield, context, call, deadline);
     case mkv::Call::MAY_PROMOTE: return check_promotion(yield, context, step.shape(), deadline);
-    case mkv::Call::PROMOTE: return promote(yield, context, step, deadline);
+    case mkv::Call::PROMOTE: return promote(yield, context, call, deadline);
     default: return make_reply(mkv::Reply::INVALID, "unknown call; update this node");
   }
 }

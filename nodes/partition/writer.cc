@@ -92,9 +92,12 @@ mkv::Reply Writer::write(Yield& yield, GroupId group, mkv::Command command, Inst
   if (reply.fate() == mkv::Reply::DONE) {
     if (command.has_step() || group == kRegistryGroup) announce_commit(group);
     if (shape.policy() == mkv::TWO_PHASE) is_safe = wait_for_votes(yield, group, index, deadline);
-    // Applied again after a crash, the step would meet other rows.
-    if (!placement::guarantee_of(reply.shape().policy()).replicated)
-      is_safe = context_.save(yield, deadline);
+    // Without a log, a step that is applied again after a crash would meet other rows. After a
+    // split, the parent may end before it applies anything again.
+    const bool must_save =
+        command.kind() == mkv::Command::SPLIT ||
+        (command.has_step() && !placement::guarantee_of(reply.shape().policy()).replicated);
+    if (must_save) is_safe = context_.save_once(yield, command, mkv::Call::EXECUTE, deadline);
   }
   --queue.writes;
   return is_safe ? reply : make_reply(mkv::Reply::UNKNOWN);

@@ -57,10 +57,9 @@ Effects apply_operations(mkv::GroupState& state, const mkv::Command& command, Ro
 
   const std::uint64_t now = stamp(state, command.time());
   Evaluation result = evaluate(command, std::move(rows), now, functions);
-  if (result.response.status() != mkv::SUCCESS) return {make_reply(result.response.status())};
-  Effects effects{make_reply(mkv::Reply::DONE)};
-  result.response.set_etag(now);
-  *effects.reply.mutable_response() = std::move(result.response);
+  Effects effects{std::move(result.reply)};
+  if (effects.reply.response().status() != mkv::SUCCESS) return effects;
+  effects.reply.mutable_response()->set_etag(now);
   if (prepares) {
     if (!vote(state, command, std::move(result.writes))) effects.reply = make_reply(mkv::TRY_AGAIN);
   } else if (!result.writes.empty()) {

@@ -4,7 +4,8 @@
 #include <set>
 #include <utility>
 
-#include "nodes/placement/range.h"
+#include "nodes/placement/shape.h"
+#include "nodes/two_phase/coordinator.h"
 
 namespace plumbline::pipeline {
 namespace {
@@ -41,11 +42,7 @@ bool write_row(const mkv::Operation& write, mkv::Row& row, const Functions& func
   return true;
 }
 
-Evaluation conflict() {
-  Evaluation refused;
-  refused.response.set_status(mkv::CONFLICT);
-  return refused;
-}
+Evaluation conflict() { return {placement::make_reply(mkv::CONFLICT)}; }
 
 }  // namespace
 
@@ -94,8 +91,12 @@ Evaluation evaluate(const mkv::Command& command, Rows rows, std::uint64_t timest
   for (const mkv::Operation& operation : command.operations()) {
     if (!holds(operation, rows)) return conflict();
   }
-  Evaluation result;
-  result.response.set_status(mkv::SUCCESS);
+  Evaluation result{placement::make_reply(mkv::SUCCESS)};
+  std::size_t bytes = 0;
+  const auto report = [&](const mkv::Row& row) {
+    bytes += row.ByteSizeLong();
+    if (bytes <= two_phase::kAnswerBytesMax) *result.reply.mutable_response()->add_rows() = row;
+  };
   std::set<BytesView> written;
   for (const mkv::Operation& operation : command.operations()) {
     const auto [place, is_new] = rows.try_emplace(operation.key());
@@ -106,13 +107,14 @@ Evaluation evaluate(const mkv::Command& command, Rows rows, std::uint64_t timest
     }
     const bool removes = operation.kind() == mkv::Operation::REMOVE;
     if (removes) row.clear_value();
-    if (removes || operation.kind() == mkv::Operation::GET) *result.response.add_rows() = row;
+    if (removes || operation.kind() == mkv::Operation::GET) report(row);
     if (operation.kind() == mkv::Operation::GET || (removes && row.absent())) continue;
     if (!write_row(operation, row, functions)) return conflict();
     row.set_expires(removes ? 0 : expiry_of(operation, timestamp));
-    if (operation.kind() == mkv::Operation::CALL) *result.response.add_rows() = row;
+    if (operation.kind() == mkv::Operation::CALL) report(row);
     written.insert(operation.key());
   }
+  if (bytes > two_phase::kAnswerBytesMax) return {two_phase::refuse_long_answer()};
   for (const BytesView key : written) result.writes.push_back(std::move(rows.find(key)->second));
   return result;
 }

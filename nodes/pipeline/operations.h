@@ -25,7 +25,7 @@ std::map<BytesView, bool> keys_to_read(const mkv::Command& command);
 bool has_expired(const mkv::Row& row, std::uint64_t timestamp);
 
 struct Evaluation {
-  mkv::Response response;        // SUCCESS or CONFLICT, and the results
+  mkv::Reply reply;              // with the results if its status is SUCCESS
   std::vector<mkv::Row> writes;  // sorted by key, without etags
 };
 

@@ -82,7 +82,14 @@ bool StepRun::take_merge(const std::vector<mkv::Reply>& replies) {
     phase_ = Phase::kThaw;
     return true;
   }
-  if (!std::all_of(replies.begin(), replies.end(), is_done)) return false;
+  if (!std::all_of(replies.begin(), replies.end(), is_done)) {
+    // A replica that is still saving its state makes progress.
+    const auto is_there = [](const mkv::Reply& one) {
+      return is_done(one) || one.fate() == mkv::Reply::EXHAUSTED;
+    };
+    return (phase_ == Phase::kCheck || phase_ == Phase::kConfirm) &&
+           std::all_of(replies.begin(), replies.end(), is_there);
+  }
   switch (phase_) {
     case Phase::kCheck: phase_ = Phase::kFreeze; break;
     case Phase::kFreeze: phase_ = Phase::kConfirm; break;

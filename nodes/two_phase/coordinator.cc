@@ -11,6 +11,12 @@ namespace plumbline::two_phase {
 
 using placement::make_reply;
 
+mkv::Reply refuse_long_answer() {
+  return make_reply(
+      mkv::Reply::INVALID,
+      "the results have more than " + std::to_string(kAnswerBytesMax) + " bytes; use fewer keys");
+}
+
 Coordinator::Coordinator(Bytes id, std::uint64_t round, mkv::Command request)
     : request_(std::move(request)) {
   txn_.set_id(std::move(id));
@@ -103,6 +109,7 @@ void Coordinator::count_votes(const std::vector<mkv::Reply>& votes) {
       answer_ = make_reply(mkv::TRY_AGAIN);
     }
   }
+  if (results_.ByteSizeLong() > kAnswerBytesMax) answer_ = refuse_long_answer();
   txn_.set_etag(answer_ ? 0 : etag);
   results_.mutable_response()->set_etag(etag);
   phase_ = answer_ ? Phase::kFinish : Phase::kDecide;

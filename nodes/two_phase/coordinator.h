@@ -13,6 +13,11 @@
 
 namespace plumbline::two_phase {
 
+// Of the rows in an answer. Clients of gRPC refuse more than 4 MiB, with a status that would mean
+// that nothing was done.
+inline constexpr std::size_t kAnswerBytesMax = 3 << 20;
+mkv::Reply refuse_long_answer();
+
 // Takes one transaction through two-phase commit, in rounds of calls. Votes and decision are in the
 // logs of the groups, so a coordinator may vanish at any time: participants then resume its work.
 //

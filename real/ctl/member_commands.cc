@@ -77,7 +77,7 @@ std::string peers_line(const NewMember& added) {
 }
 
 std::string program_of(const std::string& store) {
-  if (store == "controller") return "plumbd controller";
+  if (store == "controller" || store == "partition") return "plumbd " + store;
   return store.empty() || store == "map" ? "plumbd replica" : "plumbd replica --store " + store;
 }
 

@@ -152,9 +152,6 @@ Seen look_for_leader(Session& session) {
 }
 
 Changed change_members(Session& session, const Cluster& seen, const client::MemberChange& change) {
-  if (seen.is_partitioned()) {
-    return {Outcome::kRefused, "the members of a partitioned store cannot be changed"};
-  }
   return ask_leader(session, seen, [&](client::Admin& admin, Yield& yield) {
     client::MemberChanges changes{.changes = {change}, .if_configuration = seen.configuration};
     return admin.change_members(yield, changes, session.deadline());

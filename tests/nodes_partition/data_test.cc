@@ -109,6 +109,43 @@ TEST_F(Partitions, ABatchIsStoredAsAWholeOrRefused) {
   EXPECT_EQ(get("a"), "1");
 }
 
+TEST_F(Partitions, ATransactionWithTooLongResultsHasNoEffect) {
+  start();
+  put({{"b", Bytes(900'000, 'x')}});
+  put({{"z", Bytes(900'000, 'x')}});
+  for (const Bytes keys : {"bbbb", "bbzz"}) {
+    mkv::TxnRequest request = call_of("add", "a", "1");
+    for (const char key : keys) {
+      mkv::Operation& read = *request.add_operations();
+      read.set_kind(mkv::Operation::GET);
+      read.set_key(Bytes(1, key));
+    }
+    EXPECT_TRUE(send(&Client::txn, request).is_invalid) << keys;
+  }
+  EXPECT_EQ(get("a"), "NOT_FOUND");
+}
+
+TEST_F(Partitions, AScanStopsBeforeALockAndThenWaitsForIt) {
+  start();
+  put({{"a", "1"}, {"b", "1"}, {"c", "1"}});
+  ASSERT_EQ(move(2, {4}), GrpcCode::kOk);
+  const NodeId leader = leader_of("a");
+  cluster_.simulation.pause(NodeId(4));
+  begin_call(leader, "DataPlane/Upsert", items({{"b", "2"}, {"z", "2"}}));
+  wait(milliseconds(50));
+  mkv::ScanRequest request;
+  request.set_max_count(9);
+  EXPECT_EQ(ask(leader, "DataPlane/Scan", request).rows_size(), 1);
+  request.set_start("b");
+  const auto waiting = begin_call(leader, "DataPlane/Scan", request);
+  wait(milliseconds(50));
+  cluster_.simulation.resume(NodeId(4));
+  mkv::Response page;
+  ASSERT_TRUE(page.ParseFromString(end_call(waiting).message));
+  ASSERT_EQ(page.rows_size(), 2);
+  EXPECT_EQ(page.rows(0).value(), "2");
+}
+
 // R-mkv-32
 TEST_F(Partitions, PagesOfAScanContinueInTheNextPartition) {
   start();

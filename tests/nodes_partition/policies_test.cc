@@ -30,6 +30,7 @@ TEST_F(Partitions, AnyReplicaOfTwoPhaseReadsAndCanBePromoted) {
   const std::uint64_t etag = put({{"a", "last"}});
   cluster_.simulation.power_loss(leader);
   wait(seconds(1));
+  EXPECT_EQ(move(1, {1}), GrpcCode::kFailedPrecondition);
   EXPECT_EQ(ask<mkv::Position>(NodeId(1), "ControlPlane/Promote", promote).timestamp(), etag);
   EXPECT_EQ(get("a"), "last");
   put({{"a", "next"}});
@@ -78,11 +79,14 @@ TEST_F(Partitions, CountersInMemoryReturnToTheirLastBackup) {
   EXPECT_GT(put({{"a", "new"}}), lost);
 }
 
-// A store of an application: it counts the reads of another one.
+// A store of an application: it counts the reads of another one, and may flush slowly.
 class CountingStore final : public state_store::StateStore {
  public:
-  CountingStore(World& world, int& reads)
-      : store_(state_store::make_engine_store(world)), reads_(reads) {}
+  CountingStore(World& world, int& reads, Duration flush_time = {})
+      : world_(world),
+        flush_time_(flush_time),
+        store_(state_store::make_engine_store(world)),
+        reads_(reads) {}
 
   Status open(Yield& yield) override { return store_->open(yield); }
   std::shared_ptr<state_store::View> view() override {
@@ -91,7 +95,10 @@ class CountingStore final : public state_store::StateStore {
   Status commit(Yield& yield, const state_store::Writes& writes) override {
     return store_->commit(yield, writes);
   }
-  Status flush(Yield& yield) override { return store_->flush(yield); }
+  Status flush(Yield& yield) override {
+    world_.tasks.sleep_until(yield, world_.clock.now() + flush_time_);
+    return store_->flush(yield);
+  }
   std::uint64_t flush_bytes() const override { return 0; }
 
  private:
@@ -111,6 +118,8 @@ class CountingStore final : public state_store::StateStore {
     int& reads;
   };
 
+  World& world_;
+  Duration flush_time_;
   std::unique_ptr<StateStore> store_;
   int& reads_;
 };
@@ -145,6 +154,22 @@ TEST_F(Partitions, ACacheServesReadsOnlyWhileItsVersionAgrees) {
   cluster_.simulation.wipe_disk(NodeId(1), state_store::kCacheFolder);
   start();
   EXPECT_EQ(slow_reads_for("2"), 1);
+}
+
+TEST_F(Partitions, WithSlowFlushesASplitEndsWhenItIsDurable) {
+  int reads = 0;
+  options_.replicas = 1;
+  options_.make_store = [&reads](World& world) {
+    return std::make_unique<CountingStore>(world, reads, seconds(world.self == NodeId(1) ? 2 : 0));
+  };
+  start();
+  wait(seconds(10));
+  put({{"n", "1"}, {"z", "2"}});
+  EXPECT_EQ(split(2, "t"), GrpcCode::kOk);
+  EXPECT_EQ(move(2, {2}), GrpcCode::kOk);
+  lose_power();
+  EXPECT_EQ(merge(1), GrpcCode::kOk);
+  EXPECT_EQ(get("n") + get("z"), "12");
 }
 
 TEST_F(Partitions, ANodeRefusesTheStateOfAnotherKindOfStore) {

@@ -67,6 +67,8 @@ class Node::Host final : public replica::GroupHost {
   std::vector<replica::ReplicaOptions> registry_group(replica::ReplicaOptions options) {
     options.group = kRegistryGroup;
     options.store = "partition";
+    // No snapshot may replace the source of a merge during the batch that absorbs it.
+    options.appliers = 1;
     options.make_machine = [this] {
       return std::make_unique<RegistryMachine>([this] {
         all->context.registry_changed.notify();

@@ -44,7 +44,7 @@ Service::Service(World& world, Table& table, std::string api_key)
 
 void Service::add(const char* method, const char* path, Route route) {
   http_.add(method, path, [this, route](Yield& yield, const Request& request) {
-    if (auto refusal = ring::check_api_key(request, api_key_)) return *refusal;
+    if (auto refusal = ring::check_access(request, api_key_)) return *refusal;
     const Result<Response> answer = (this->*route)(yield, request);
     if (answer) return *answer;
     const Errc code = answer.error().code;
@@ -106,9 +106,11 @@ Result<Response> Service::put_record(Yield& yield, const Request& request) {
   const Result<Table::Row> row = table_.get(yield, kRingRows + request.arguments[0]);
   if (!row) return row.error();
   const auto last = ring::decode_record(row->value);
-  const bool is_first = next->epoch == 1 || ring::parameter_of(request, "restore") == "true";
+  const bool restores = ring::parameter_of(request, "restore") == "true";
   const bool follows = last && last->ring == next->ring && last->epoch + 1 == next->epoch;
-  if (!(row->revision == 0 ? is_first : follows)) {
+  // An empty node may have founded another ring since the record was lost.
+  const bool displaces = restores && last && last->ring != next->ring;
+  if (!(row->revision == 0 ? restores || next->epoch == 1 : follows || displaces)) {
     return Error{Errc::kExists, "the record does not follow epoch " +
                                     std::to_string(last ? last->epoch : 0) + " of the stored ring"};
   }

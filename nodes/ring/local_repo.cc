@@ -16,6 +16,9 @@ const trace::Probe kCopyHandedOver{"ring.copy_handed_over", trace::Probe::Need::
 const trace::Probe kAbandoned{"ring.disk_abandoned", trace::Probe::Need::kOptional};
 
 constexpr std::size_t kWaitingBytesMax = 64u << 20;
+// Three owners may each have accepted other writes up to the limit, and repair must join them. A
+// row must still fit into one record of the log.
+constexpr std::size_t kJoinedBytesMax = 3 * kValueBytesMax + kValueBytesMax / 4;
 constexpr Duration kBetweenPages = microseconds(100);
 
 std::uint64_t stamp_of(const View& view) {
@@ -183,7 +186,8 @@ bool LocalKVRepo::admit(Yield& yield, const Entry& entry, quorum::Origin origin,
   const bool is_gained = entry.copy.value && !plan.readers.has(world_.self);
   const bool is_held = entry.copy.version == own.version;
   if (state_.horizon.is_obsolete(entry.copy) && !is_gained && !is_held) return true;
-  if (joined.value && joined.value->size() > kValueBytesMax) return false;
+  const std::size_t limit = origin == quorum::Origin::kWriter ? kValueBytesMax : kJoinedBytesMax;
+  if (joined.value && joined.value->size() > limit) return false;
   own = std::move(joined);
   return true;
 }

@@ -213,16 +213,19 @@ void Membership::adopt(Yield& yield, const View& view) {
   bool is_replaced = false;
   local_.update(yield, [&](State& state) {
     View& own = state.view;
+    // A node may join under a number that has left. It learns of those earlier disks only now.
+    const bool is_new = own.disks.contains(new_disk_) && state.informed == 0 &&
+                        find_member(own.record.members, world_.self) == nullptr;
     // The node has run on another disk meanwhile, and this one lacks what that has acknowledged.
-    is_replaced =
-        state.whole && std::any_of(view.disks.begin(), view.disks.end(), [&](const auto& disk) {
-          return disk.second == world_.self && !own.disks.contains(disk.first);
-        });
+    is_replaced = state.whole && !is_new &&
+                  std::any_of(view.disks.begin(), view.disks.end(), [&](const auto& disk) {
+                    return disk.second == world_.self && !own.disks.contains(disk.first);
+                  });
     if (is_replaced) return;
     if (own.disks.empty()) own.disks[new_disk_] = world_.self;
     own.disks.insert(view.disks.begin(), view.disks.end());
     if (view.record.epoch > own.record.epoch) own.record = view.record;
-    state.joined = state.joined || find_member(own.record.wanted, world_.self) != nullptr;
+    state.joined = state.joined || own.record.nodes().contains(world_.self);
   });
   if (is_replaced)
     local_.abandon(yield, "has run with another data directory since it used this one");

@@ -31,7 +31,7 @@ struct View {
 struct State {
   View view;
   bool whole = false;   // it was refilled since its disk was empty, and counts in quorums
-  bool joined = false;  // it has been a wanted member; once removed, it does not join again
+  bool joined = false;  // a record has listed it; once removed, it does not join again
   // The last epoch in which it has taken over the fence of a member, while it was joining.
   std::uint64_t informed = 0;
   quorum::Horizon horizon;

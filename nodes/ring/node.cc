@@ -77,7 +77,10 @@ void Node::announce_view() {
   if (local_.state().whole || folder.empty()) return;
   const std::string advice = "to go on without the data in its folder " + folder +
                              ", remove that folder and start the node again";
-  if (local_.layout().ranges().front().plan.readers.quorums.write == 1) {
+  // Until the switch, the old owners have all that a joining node had.
+  const bool serves = find_member(record.members, world_.self) != nullptr ||
+                      record.step == hash_ring::Step::kSwitched;
+  if (serves && local_.layout().ranges().front().plan.readers.quorums.write == 1) {
     return world_.tasks.halt("its copies are damaged, and no other node need have them; " + advice);
   }
   options_.notice({.text = "counts in no quorum until it is refilled; if other nodes have lost"

@@ -1,6 +1,7 @@
 #include "nodes/ring/repair.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace plumbline::ring {
@@ -123,6 +124,11 @@ void Repair::advance(State& state, Duration elapsed) const {
   horizon.floor = std::max(horizon.floor, progress_.floor(record, own_.synced));
   if (find_member(record.members, world_.self) == nullptr && progress_.knows_fence(record)) {
     state.informed = record.epoch;
+  }
+  // Even an only owner must first learn of its earlier disks, or it would take them for later ones.
+  if (!state.whole && progress_.reports().empty()) {
+    const std::set<NodeId> nodes = record.nodes();
+    if (nodes.size() > 1 && nodes.contains(world_.self)) return;
   }
   // An abandoned folder may have the only copy of a write. The operator decides by removing it.
   state.whole = state.whole || progress_.is_refilled(local_.layout(), local_.abandoned().empty());

@@ -40,8 +40,12 @@ std::optional<std::string> parameter_of(const http1::Request& request, BytesView
   return std::nullopt;
 }
 
-std::optional<http1::Response> check_api_key(const http1::Request& request,
-                                             const std::string& api_key) {
+std::optional<http1::Response> check_access(const http1::Request& request,
+                                            const std::string& api_key) {
+  // Any website can make its visitor's browser send a POST here. Browsers add this header to it.
+  if (!header_of(request, "origin").empty()) {
+    return refuse(403, "requests of web pages are refused; send it without the header Origin");
+  }
   if (api_key.empty()) return std::nullopt;
   // The time of the comparison must not show how much of a guess is right.
   const std::string sent = header_of(request, "x-api-key");

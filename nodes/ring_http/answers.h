@@ -17,8 +17,8 @@ std::string message_in(const http1::Reply& reply);
 // Empty if it is missing. The name of a header is in lower case.
 std::string header_of(const http1::Request& request, BytesView name);
 std::optional<std::string> parameter_of(const http1::Request& request, BytesView name);
-// 403, unless `api_key` is empty or the request has it.
-std::optional<http1::Response> check_api_key(const http1::Request& request,
-                                             const std::string& api_key);
+// 403 for a request of a web page, and for one without `api_key` unless that is empty.
+std::optional<http1::Response> check_access(const http1::Request& request,
+                                            const std::string& api_key);
 
 }  // namespace plumbline::ring

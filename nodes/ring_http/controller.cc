@@ -8,10 +8,19 @@
 namespace plumbline::ring {
 namespace {
 
+// A page of a repair may end with a value that several owners' copies were merged into.
+constexpr std::size_t kPeerBodyBytesMax = 4u << 20;
+
+http1::Limits http_limits(const HttpOptions& options) {
+  http1::Limits limits;
+  if (options.serves_peers) limits.body_bytes = kPeerBodyBytesMax;
+  return limits;
+}
+
 class HttpController final : public Controller {
  public:
   HttpController(World& world, HttpOptions options)
-      : world_(world), options_(std::move(options)), http_(world) {}
+      : world_(world), options_(std::move(options)), http_(world, http_limits(options_)) {}
 
   Status start(Node& node) override {
     auto listener = world_.streams.listen(options_.listen);
@@ -42,7 +51,8 @@ class HttpController final : public Controller {
     if (options_.serves_peers) add("POST", "/peer/*", routes::take_messages);
     // A discovery calls these two without a key. So a push only makes the node ask it.
     http_.add("GET", "/health", [](Yield&, const http1::Request&) { return http1::Response(); });
-    http_.add("POST", "/updateMe", [this](Yield&, const http1::Request&) {
+    http_.add("POST", "/updateMe", [this](Yield&, const http1::Request& request) {
+      if (auto refusal = check_access(request, "")) return *refusal;
       node_->membership().refresh();
       return http1::Response();
     });
@@ -50,7 +60,7 @@ class HttpController final : public Controller {
   }
 
   http1::Response run(Yield& yield, Route route, const http1::Request& request) {
-    if (auto refusal = check_api_key(request, options_.api_key)) return *refusal;
+    if (auto refusal = check_access(request, options_.api_key)) return *refusal;
     return route(yield, *node_, request);
   }
 

@@ -14,6 +14,7 @@ namespace {
 using nlohmann::json;
 
 constexpr Duration kDiscoveryPatience = seconds(2);  // for each server
+constexpr int kDeregisterAttempts = 3;
 
 class HttpDiscovery final : public Discovery {
  public:
@@ -35,19 +36,15 @@ class HttpDiscovery final : public Discovery {
     object["HealthEndpoint"] = "http://" + addresses.http + "/health";
     object["UpdEndpoint"] = "http://" + addresses.http + "/updateMe";
     object["Meta"]["weight"] = std::to_string(self.weight);
-    const http1::Reply reply =
-        ask(yield, "POST", "/node", object.dump(-1, ' ', false, json::error_handler_t::replace));
-    const json answer = json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
-    const auto id = answer.find("ID");
-    if (reply.status != 200 || id == answer.end() || !id->is_string()) return error_of(reply);
-    id_ = id->get<std::string>();
-    return {};
+    registration_ = object.dump(-1, ' ', false, json::error_handler_t::replace);
+    return post_registration(yield);
   }
 
   Status deregister(Yield& yield) override {
-    if (id_.empty()) return {};
-    const http1::Reply reply = ask(yield, "DELETE", "/node/" + http1::encode_percent(id_));
-    return reply.status == 200 ? Status() : error_of(reply);
+    if (registration_.empty()) return {};
+    Status done = delete_registration(yield);
+    for (int i = 1; i < kDeregisterAttempts && !done; ++i) done = delete_registration(yield);
+    return done;
   }
 
   Result<hash_ring::Record> get_nodes(Yield& yield) override {
@@ -66,6 +63,22 @@ class HttpDiscovery final : public Discovery {
   }
 
  private:
+  Status post_registration(Yield& yield) {
+    const http1::Reply reply = ask(yield, "POST", "/node", registration_);
+    const json answer = json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
+    const auto id = answer.find("ID");
+    if (reply.status != 200 || id == answer.end() || !id->is_string()) return error_of(reply);
+    id_ = id->get<std::string>();
+    return {};
+  }
+
+  Status delete_registration(Yield& yield) {
+    // It may be stored although no answer has brought its id.
+    if (Status known = id_.empty() ? post_registration(yield) : Status(); !known) return known;
+    const http1::Reply reply = ask(yield, "DELETE", "/node/" + http1::encode_percent(id_));
+    return reply.status == 200 ? Status() : error_of(reply);
+  }
+
   // Each request may be repeated, so the servers are asked in turn.
   http1::Reply ask(Yield& yield, const char* method, const std::string& path, Bytes body = {}) {
     const http1::Request request{.method = method,
@@ -73,12 +86,18 @@ class HttpDiscovery final : public Discovery {
                                  .headers = {{"x-api-key", api_key_}},
                                  .body = std::move(body)};
     http1::Reply reply;
+    bool may_be_done = false;
     const std::size_t first = server_;
     for (std::size_t i = 0; i < servers_.size(); ++i) {
       server_ = (first + i) % servers_.size();
       reply = http1::ask(yield, world_, servers_[server_], request,
                          world_.clock.now() + kDiscoveryPatience);
+      if (reply.status == 409 && may_be_done) {
+        return {.fate = http1::Reply::Fate::kSilent,
+                .problem = "an earlier attempt at another server may have made the change"};
+      }
       if (reply.status != 0 && reply.status < 500) break;
+      may_be_done = may_be_done || reply.fate != http1::Reply::Fate::kNotSent;
     }
     return reply;
   }
@@ -95,6 +114,7 @@ class HttpDiscovery final : public Discovery {
   const std::string service_;
   const std::string api_key_;
   std::size_t server_ = 0;  // that was asked last
+  Bytes registration_;      // empty until it was sent
   std::string id_;          // of the registration
 };
 

@@ -56,12 +56,13 @@ class Processes(unittest.TestCase):
         self.running[node].terminate()
         self.assertEqual(self.running[node].wait(store.SECONDS_MAX), 0)
 
-    def curl(self, node, method, path, body=None, key=KEY):
+    def curl(self, node, method, path, body=None, key=KEY, origin=""):
         """(status, body); status 0 without an answer."""
         if isinstance(body, dict):
             body = json.dumps(body).encode()
         answer = self.store.run("curl", "-s", "--noproxy", "*", "-X", method, "-w", "%{http_code}",
                                 "-H", f"X-Api-Key: {key}", f"http://{self.http(node)}{path}",
+                                "-H", f"Origin:{origin}",
                                 *([] if body is None else ["--data-binary", "@-"]), input=body)
         return int(answer.stdout[-3:]), answer.stdout[:-3]
 
@@ -101,6 +102,13 @@ class Processes(unittest.TestCase):
 
 
 class Routes(Processes):
+    def serve(self, handler):
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), handler)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        return f"127.0.0.1:{server.server_port}"
+
     def listen_for_pushes(self):
         pushes = queue.Queue()
 
@@ -115,11 +123,56 @@ class Routes(Processes):
                 pushes.put((self.path, node["Hostname"], node["State"]))
                 self.do_GET()
 
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
-        return f"http://127.0.0.1:{server.server_port}", pushes
+        return f"http://{self.serve(Handler)}", pushes
+
+    def test_web_pages_are_refused(self):
+        self.plumbd("discovery", 7, [7])
+        self.plumbd("ring", 1, [1])
+        self.insist(7, "GET", "/node")
+        self.insist(1, "POST", "/kv", {"key": "k", "value": ""})
+        for node, path in ((7, "/node"), (1, "/kv"), (1, "/updateMe")):
+            for origin in ("https://example.com", "null"):
+                answer = self.curl(node, "POST", path, {"key": "k", "value": "eA=="}, origin=origin)
+                self.assertEqual(answer[0], 403, path)
+        self.assertEqual(json.loads(self.insist(1, "GET", "/kv/k"))["value"], "")
+
+    def test_answers_of_the_discovery_are_lost(self):
+        records, deletes, registered = [b""], [], threading.Event()
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def answer(self, status, body=b""):
+                self.send_response_only(status)
+                self.send_header("Content-Length", str(len(body)))
+                self.end_headers()
+                if body:
+                    self.wfile.write(body)
+
+            def do_GET(self):
+                self.answer(200 if records[-1] else 204, records[-1])
+
+            def do_PUT(self):
+                record = self.rfile.read(int(self.headers["Content-Length"]))
+                is_new = record not in records
+                if is_new:
+                    records.append(record)
+                self.answer(504 if is_new else 409)
+
+            def do_POST(self):
+                self.rfile.read(int(self.headers["Content-Length"]))
+                registered.set()
+                self.answer(200, b'{"ID": "one"}')
+
+            def do_DELETE(self):
+                deletes.append(self.path)
+                self.answer(409 if len(deletes) == 1 else 200)
+
+        self.plumbd("ring", 1, [1, 2], "--points", 4,
+                    "--discovery", f"{self.serve(Handler)},{self.serve(Handler)}")
+        self.until(registered.is_set)
+        epoch = json.loads(self.insist(1, "GET", "/status"))["epoch"]
+        self.assertEqual(self.curl(1, "DELETE", f"/members/2?epoch={epoch}")[0], 504)
+        self.stop(1)
+        self.assertEqual(deletes[:2], ["/node/one"] * 2)
 
     def test_nodes_register_and_get_pushes(self):  # R-ring-9
         url, pushes = self.listen_for_pushes()
@@ -174,7 +227,12 @@ class Members(Processes):
         self.plumbd("discovery", 7, [7], "--api-key", KEY)
         record = self.insist(1, "GET", "/ring")
         self.until(lambda: self.curl(7, "PUT", "/ring/ring", record)[0] == 409)
-        self.until(lambda: self.curl(7, "PUT", "/ring/ring?restore=true", record)[0] == 409)
+        self.ring(6)  # founds a second ring
+        self.insist(7, "GET", "/ring/ring")
+        self.kill(6)
+        for path in ("/ring/ring", "/ring/unused"):
+            self.until(lambda to=path: self.curl(7, "PUT", to + "?restore=true", record)[0] == 409)
+            self.assertEqual(self.insist(7, "GET", path), record)
         self.until(lambda: self.store.ctl("members", "remove", 2).returncode in (0, 1))
         self.assertEqual(self.settle((1, 3, 4)), set("abcdefghi"))
         self.assertEqual(self.store.ctl("members", "remove", 2).returncode, 1)
@@ -206,15 +264,20 @@ class Monkey(Processes):
         return [line.split(" ", 2) for node in (1, 2, 3)
                 for line in (self.store.path / f"{node}.out").read_text().splitlines()]
 
+    def deregisters(self):
+        self.insist(3, "GET", "/status")
+        self.until(lambda: self.insist(7, "GET", "/node").count(b'"Hostname"') == 3)
+        self.stop(3)
+        is_gone = b"monkey3" not in self.insist(7, "GET", "/node")
+        self.monkey(3)
+        return is_gone
+
     def test_processes_stop_and_start(self):  # R-ring-2, R-ring-28
         self.plumbd("discovery", 7, [7])
         for node in (1, 2, 3):
             self.monkey(node)
         self.until(lambda: self.is_stable(1, (1, 2, 3)))
-        self.until(lambda: self.insist(7, "GET", "/node").count(b'"Hostname"') == 3)
-        self.stop(3)
-        self.until(lambda: b"monkey3" not in self.insist(7, "GET", "/node"))
-        self.monkey(3)
+        self.until(self.deregisters)  # a node that stops does not wait for a slow discovery
         dice = random.Random(1)
         end = time.monotonic() + int(os.environ.get("MONKEY_SECONDS", "4"))
         while time.monotonic() < end:

@@ -17,6 +17,11 @@ class RingNodes : public SmallRing {
     for (std::size_t i = 0; i < kKeys; ++i) ASSERT_EQ(put(1, std::to_string(i), "v"), kDone);
     pass(1);
   }
+  void remove(std::uint32_t n) {
+    on(1,
+       [&](Yield& yield) { EXPECT_TRUE(node(1).membership().remove(yield, NodeId(n), {}).ok()); });
+    pass(3);
+  }
   void drop(Kind kind) {
     drops_ = [kind](auto, auto, const Message& message) { return message.kind == kind; };
   }
@@ -224,6 +229,71 @@ TEST_F(RingNodes, RingGrowsFromOneNodeAndShrinksToOne) {
   pass(3);
   expect_copies_on_owners({1, 2, 3});
   EXPECT_EQ(record_.members, std::vector{member(3)});
+}
+
+TEST_F(RingNodes, NumberThatHasLeftJoinsAgainWithAnEmptyDisk) {
+  options_.founders = {};
+  start({1});
+  fill();
+  start({2});
+  remove(2);
+  ASSERT_EQ(record_.members, std::vector{member(1)});
+  wipe(2);
+  start({2});
+  ASSERT_EQ(record_.members.size(), 2U);
+  EXPECT_EQ(node(2).local().abandoned(), "");
+  expect_copies_on_owners({1, 2});
+
+  // After a restart it cannot tell earlier disks from later ones, and begins anew.
+  remove(2);
+  wipe(2);
+  drop(Kind::kView);
+  start({2});
+  kill(2);
+  drops_ = nullptr;
+  start({2});
+  pass(10);
+  ASSERT_EQ(record_.members.size(), 2U);
+  expect_copies_on_owners({1, 2});
+}
+
+TEST_F(RingNodes, DiskOfAnOnlyOwnerIsReplaced) {
+  options_.copies = 1;
+  options_.quorums = {1, 1};
+  start();
+  wipe(2);
+  drop(Kind::kView);
+  start({2});
+  ASSERT_FALSE(node(2).local().state().whole);
+  drops_ = nullptr;
+  pass(3);
+  fill();
+  EXPECT_GT(node(2).metrics().pairs, 0U);
+}
+
+TEST_F(RingNodes, LeavingNodeWithAnEmptyDiskStillLeaves) {
+  start({1, 2});
+  remove(3);
+  ASSERT_EQ(record_.step, hash_ring::Step::kCopying);
+  start({3});
+  EXPECT_EQ(record_.nodes(), (std::set{NodeId(1), NodeId(2)}));
+}
+
+TEST_F(RingNodes, RepairJoinsCopiesBeyondTheLimitOfWrites) {
+  options_.merger = std::make_shared<quorum::CounterMerger>();
+  options_.hint_bytes_max = 0;
+  start();
+  drops_ = [](auto, auto, const Message& message) {
+    return message.kind == Kind::kWrite || message.kind == Kind::kCompare;
+  };
+  for (const std::uint32_t n : {1, 2, 3})
+    EXPECT_EQ(put(n, "k", Bytes(kValueBytesMax - 3, 'x') + std::to_string(n) + "=1"), kUnknown);
+  drops_ = nullptr;
+  pass(5);
+  EXPECT_EQ(put(1, "k", "more=1"), kUnknown);
+  for (const std::uint32_t n : {1, 2, 3})
+    EXPECT_EQ(quorum::CounterMerger::total_of(copy_on(n, "k").value.value()), 3U);
+  EXPECT_EQ(put(1, "k", std::nullopt), kDone);
 }
 
 // R-ring-9

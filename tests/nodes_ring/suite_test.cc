@@ -57,11 +57,13 @@ TEST(RingSuite, MembersChangeDuringFaults) {
 
 TEST(RingSuite, ReadsOfOneCopyAreNotLinearizable) {
   std::set<std::string> violated;
+  std::set<std::string> valid;
   for (const checker::Report& report : run_seed("control/ring-one-copy", 1).checked.reports) {
     if (report.verdict == checker::Verdict::kInvalid) violated.insert(report.property);
+    if (report.verdict == checker::Verdict::kValid) valid.insert(report.property);
   }
   EXPECT_TRUE(violated.contains("linearizability"));
-  EXPECT_FALSE(violated.contains("convergence"));
+  EXPECT_TRUE(valid.contains("convergence"));
 }
 
 TEST(RingModel, SmallScopesHaveNoViolation) {

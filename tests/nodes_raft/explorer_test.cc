@@ -41,6 +41,7 @@ class Walk {
     snapshot_ = chance(50) ? 1 + below(6) : 0;
     transfer_ = chance(40) ? 1 + below(2) : 0;
     may_damage_ = chance(40);
+    may_sleep_ = seed % 8 == 0;
   }
 
   void run(int steps) {
@@ -58,6 +59,9 @@ class Walk {
     }
     for (int round = 0; round < 400 && !cluster_.safety().violation(); ++round) {
       exchange();
+      for (const ReplicaId id : cluster_.ids()) {
+        if (cluster_.at(id).core->is_asleep()) wake(id);
+      }
       collect_reads();
       if (has_settled()) return true;
       fire_earliest();
@@ -130,6 +134,8 @@ class Walk {
       // Where nothing else crashes, so that its leader is likely to lead on.
       if (may_damage_ && crash_ == 0 && chance(10)) forget_acknowledged(id);
     } else if (is(deadline_)) {
+      if (cluster_.at(id).core->is_asleep()) return wake(id);
+      if (may_sleep_ && chance(30)) return offer_sleep(id);
       // Most of the time those who lead are heard before those who wait lose their patience.
       const bool leads = cluster_.at(id).core->role() == Role::kLeader;
       if (leads || chance(patience_)) cluster_.fire_deadline(id);
@@ -144,6 +150,21 @@ class Walk {
     } else {
       read(id);
     }
+  }
+
+  // A leader sleeps at its second offer, if all answers to the first have arrived.
+  void offer_sleep(ReplicaId id) {
+    for (int offer = 0; offer < 2 && cluster_.at(id).core->leading() != nullptr; ++offer) {
+      if (chance(70)) exchange();
+      cluster_.at(id).now = cluster_.at(id).now + Options().heartbeat_interval;
+      cluster_.step(id, Sleep{});
+    }
+  }
+  // As the shell does when a node falls silent or returns.
+  void wake(ReplicaId id) {
+    const Duration silent = chance(50) ? Options().election_timeout : Duration();
+    cluster_.at(id).now = cluster_.at(id).now + silent;
+    cluster_.step(id, Wake{.leader_silent_for = silent, .first = chance(50)});
   }
 
   std::size_t any_message() {
@@ -212,6 +233,7 @@ class Walk {
     damage(id, known);
     cluster_.restart(id);
     if (chance(50)) return;
+    if (cluster_.at(leader).core->is_asleep()) wake(leader);
     cluster_.fire_deadline(leader);
     // Two questions and their answers: the first may be about what was only on its way.
     for (int i = 0; i < 4; ++i) deliver_newest_between(leader, id);
@@ -346,6 +368,7 @@ class Walk {
   std::uint64_t change_, snapshot_, transfer_;
   bool in_order_;
   bool may_damage_;
+  bool may_sleep_;
   ReplicaId damaged_;
   std::map<ReplicaId, bool> cut_off_;
   std::map<ReplicaId, std::map<std::uint64_t, LogIndex>> floors_;

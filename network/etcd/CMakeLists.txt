@@ -1,3 +1,9 @@
 plumbline_messages(network_etcd messages)
 plumbline_messages(network_etcd_forward forward)
 plumbline_messages(network_dkv dkv)
+
+plumbline_messages(network_etcd_admin admin)
+target_link_libraries(network_etcd_admin PUBLIC network_etcd)
+
+plumbline_messages(network_etcd_auth auth)
+target_link_libraries(network_etcd_auth PUBLIC network_etcd)

@@ -33,15 +33,14 @@ replica::ReplicaOptions with_store(replica::ReplicaOptions options,
 }  // namespace
 
 // Clients are served when the log is recovered, long after the constructor.
-Node::Node(World& world, replica::ReplicaOptions options,
-           const std::optional<storage::EngineOptions>& engine,
+Node::Node(World& world, replica::ReplicaOptions replica, const Options& options,
            const std::shared_ptr<LiveState>& live)
     : Replica(
           world,
-          with_store(std::move(options), machines(world, engine, live),
+          with_store(std::move(replica), machines(world, options.engine, live),
                      [this](std::unique_ptr<Stream> stream, Bytes received, Service::Place place) {
                        service_.serve(std::move(stream), std::move(received), std::move(place));
                      })),
-      service_(world, *group(this->options().group), live) {}
+      service_(world, *group(this->options().group), live, options) {}
 
 }  // namespace plumbline::etcd

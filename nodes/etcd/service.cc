@@ -22,8 +22,10 @@ constexpr char kEtcdVersion[] = "3.4.23";
 
 }  // namespace
 
-Service::Service(World& world, replica::Group& group, const std::shared_ptr<LiveState>& live)
-    : group_(group),
+Service::Service(World& world, replica::Group& group, const std::shared_ptr<LiveState>& live,
+                 Options options)
+    : options_(std::move(options)),
+      group_(group),
       server_(world),
       live_(live),
       executor_(world, group, server_),

@@ -8,6 +8,7 @@
 #include "nodes/etcd/executor.h"
 #include "nodes/etcd/lease_service.h"
 #include "nodes/etcd/live_state.h"
+#include "nodes/etcd/options.h"
 #include "nodes/etcd/requests.h"
 #include "nodes/etcd/watch_service.h"
 #include "nodes/replica/group.h"
@@ -22,7 +23,8 @@ class Service {
   using Place = http2::Server::Place;
 
   // REQUIRES: the group lives as long as the node, as this does.
-  Service(World& world, replica::Group& group, const std::shared_ptr<LiveState>& live);
+  Service(World& world, replica::Group& group, const std::shared_ptr<LiveState>& live,
+          Options options);
 
   // Serves a client that speaks HTTP/2 or HTTP/1. `received` are its first four bytes.
   void serve(std::unique_ptr<Stream> stream, Bytes received, Place place);
@@ -36,6 +38,7 @@ class Service {
   http2::GrpcStatus answer_status(Yield& yield, http2::ServerCall& call);
   http2::GrpcStatus answer_hash(Yield& yield, http2::ServerCall& call);
 
+  const Options options_;
   replica::Group& group_;
   http2::Server server_;
   std::shared_ptr<LiveState> live_;

@@ -27,8 +27,9 @@ std::unique_ptr<Node> make_controller(World& world, replica::ReplicaOptions repl
 }
 
 std::unique_ptr<Node> make_mvcc(World& world, replica::ReplicaOptions replica,
-                                const Options& options) {
-  return with_routes(world, std::make_unique<etcd::Node>(world, std::move(replica)), options);
+                                const etcd::Options& store, const Options& options) {
+  auto node = std::make_unique<etcd::Node>(world, std::move(replica), store);
+  return with_routes(world, std::move(node), options);
 }
 
 std::unique_ptr<Node> make_map(World& world, std::vector<replica::ReplicaOptions> groups,

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "nodes/controller/options.h"
+#include "nodes/etcd/options.h"
 #include "nodes/replica/replica.h"
 #include "real/console/options.h"
 
@@ -13,7 +14,7 @@ namespace plumbline::console {
 std::unique_ptr<Node> make_controller(World& world, replica::ReplicaOptions replica,
                                       controller::Options controller, const Options& options);
 std::unique_ptr<Node> make_mvcc(World& world, replica::ReplicaOptions replica,
-                                const Options& options);
+                                const etcd::Options& store, const Options& options);
 // The console shows only the cluster.
 std::unique_ptr<Node> make_map(World& world, std::vector<replica::ReplicaOptions> groups,
                                const Options& options);

@@ -9,6 +9,7 @@
 
 #include "nodes/base/result.h"
 #include "nodes/controller/options.h"
+#include "nodes/etcd/options.h"
 #include "nodes/machine/machine.h"
 #include "nodes/partition/options.h"
 #include "nodes/replica/replica.h"
@@ -70,6 +71,7 @@ struct ReplicaSettings {
   bool allow_local_locks = false;
   bool trace = false;
   replica::ReplicaOptions options;
+  etcd::Options mvcc;
   partition::Options partition;
   controller::Options controller;
   console::Options console;

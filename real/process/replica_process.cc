@@ -143,7 +143,7 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
   options.notice = [self = world.self](const Notice& notice) { log_notice(self, notice); };
   options.nodes = [this] { return nodes(); };
   if (settings_.store == "mvcc") {
-    return console::make_mvcc(*node_world_, std::move(options), settings_.console);
+    return console::make_mvcc(*node_world_, std::move(options), settings_.mvcc, settings_.console);
   }
   if (settings_.store == "controller") {
     return console::make_controller(*node_world_, std::move(options), settings_.controller,

@@ -26,7 +26,8 @@ System mvcc_system() {
       [](const Scenario& scenario, World& world, replica::ReplicaOptions options) {
         std::optional<storage::EngineOptions> engine;
         if (scenario.option("engine") != 0) engine = kSmallEngine;
-        return std::make_unique<etcd::Node>(world, std::move(options), engine, kSmallWatches);
+        return std::make_unique<etcd::Node>(
+            world, std::move(options), etcd::Options{.engine = engine, .watches = kSmallWatches});
       },
       {"--store", "mvcc"});
   mvcc.workloads = {

@@ -33,7 +33,8 @@ class EtcdCrashes : public ::testing::TestWithParam<storage::Crash> {
 
   static storage::CrashingNode node() {
     const auto make = [](World& world, std::vector<replica::ReplicaOptions> groups) {
-      return std::make_unique<Node>(world, std::move(groups.front()), kTinyEngine);
+      return std::make_unique<Node>(world, std::move(groups.front()),
+                                    Options{.engine = kTinyEngine});
     };
     return {.make = make,
             .use = append_all,

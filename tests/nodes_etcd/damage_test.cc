@@ -41,7 +41,8 @@ class EtcdDamage : public ::testing::Test {
                 },
             .make =
                 [](World& world, std::vector<replica::ReplicaOptions> groups) {
-                  return std::make_unique<Node>(world, std::move(groups.front()), kUncachedEngine);
+                  return std::make_unique<Node>(world, std::move(groups.front()),
+                                                Options{.engine = kUncachedEngine});
                 }};
   }
   static Bytes key(int i) { return "key" + std::to_string(i); }

@@ -42,7 +42,8 @@ class DkvService : public ::testing::Test {
 
   replica::test::Cluster cluster_{
       {.make = [](World& world, std::vector<replica::ReplicaOptions> groups) {
-        return std::make_unique<Node>(world, std::move(groups.front()), std::nullopt);
+        return std::make_unique<Node>(world, std::move(groups.front()),
+                                      Options{.engine = std::nullopt});
       }}};
   NodeId leader_ = test::elect(cluster_);
 };

@@ -23,7 +23,8 @@ TEST(EtcdFullDisk, StopsWritesUntilItHasSpace) {
        .tune = [](replica::ReplicaOptions& options) { options.snapshot_log_entries = 10; },
        .make =
            [=](World& world, std::vector<replica::ReplicaOptions> groups) {
-             return std::make_unique<Node>(world, std::move(groups.front()), kFlushesOften);
+             return std::make_unique<Node>(world, std::move(groups.front()),
+                                           Options{.engine = kFlushesOften});
            }});
   const NodeId node = cluster.elect();
   int stored = 0;

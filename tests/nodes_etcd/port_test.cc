@@ -43,7 +43,8 @@ class Port : public ::testing::Test {
 
   replica::test::Cluster cluster_{
       {.nodes = 1, .make = [](World& world, std::vector<replica::ReplicaOptions> groups) {
-         return std::make_unique<Node>(world, std::move(groups.front()), std::nullopt);
+         return std::make_unique<Node>(world, std::move(groups.front()),
+                                       Options{.engine = std::nullopt});
        }}};
   const NodeId node_ = cluster_.elect();
   const Address address_ = cluster_.server(node_).address;

@@ -82,7 +82,8 @@ class EtcdService : public ::testing::TestWithParam<std::optional<storage::Engin
            },
        .make =
            [engine = GetParam()](World& world, std::vector<replica::ReplicaOptions> groups) {
-             return std::make_unique<Node>(world, std::move(groups.front()), engine);
+             return std::make_unique<Node>(world, std::move(groups.front()),
+                                           Options{.engine = engine});
            }}};
   NodeId leader_ = test::elect(cluster_);
   Duration time_limit_ = seconds(10);  // of each call

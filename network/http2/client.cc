@@ -71,7 +71,8 @@ ClientCall Client::begin(Yield& yield, const std::string& method, const CallOpti
   const std::shared_ptr<Connection> connection = connect(yield, options.deadline, problem);
   if (connection != nullptr && connection->session().accepts_calls()) {
     return ClientCall(connection->begin(method, server_.host + ":" + std::to_string(server_.port),
-                                        options.metadata, options.deadline));
+                                        options.metadata.empty() ? credentials_ : options.metadata,
+                                        options.deadline));
   }
   return ClientCall(GrpcStatus{GrpcCode::kUnavailable, std::move(problem)});
 }

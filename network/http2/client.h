@@ -55,6 +55,9 @@ class Client {
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
+  // Metadata for all later calls that have none of their own.
+  void set_credentials(Metadata credentials) { credentials_ = std::move(credentials); }
+
   // Suspends until the connection is open. Without one the call is over, with UNAVAILABLE.
   ClientCall begin(Yield& yield, const std::string& method, const CallOptions& options = {});
   Reply call(Yield& yield, const std::string& method, Bytes request,
@@ -74,6 +77,7 @@ class Client {
   World& world_;
   Address server_;
   ClientOptions options_;
+  Metadata credentials_;
   std::shared_ptr<Connection> connection_;
   std::shared_ptr<Attempt> attempt_;
   TaskId connecting_;

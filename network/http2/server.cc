@@ -11,6 +11,13 @@ void ServerCall::respond_with(const Metadata& metadata) {
   connection_->session().respond(state_->id, metadata);
 }
 
+void ServerCall::set_metadata(const std::string& name, std::string value) {
+  std::erase_if(state_->metadata, [&](const auto& one) { return one.first == name; });
+  if (!value.empty()) state_->metadata.emplace_back(name, std::move(value));
+}
+
+const Stream& ServerCall::stream() const { return connection_->stream(); }
+
 Server::Server(World& world, ServerOptions options) : world_(world), options_(options) {}
 
 void Server::add(std::string method, Method run) {
@@ -38,7 +45,7 @@ void Server::run(Yield& yield, ServerCall call) {
   call.connection_->update();
 }
 
-GrpcStatus Server::answer(Yield& yield, const ServerCall& call) {
+GrpcStatus Server::answer(Yield& yield, ServerCall& call) {
   const auto method = methods_.find(call.method());
   if (method == methods_.end()) {
     return {GrpcCode::kUnimplemented, "unknown method " + call.method()};
@@ -49,7 +56,14 @@ GrpcStatus Server::answer(Yield& yield, const ServerCall& call) {
             "the client has not read the answers to its earlier calls on this connection"};
   }
   // A request that nobody waits for any more need not take effect.
-  return call.over() ? GrpcStatus{} : method->second(yield, call);
+  return call.over() ? GrpcStatus{} : run_wrapped(yield, call, method->second, wrappers_.size());
+}
+
+GrpcStatus Server::run_wrapped(Yield& yield, ServerCall& call, Method& method,
+                               std::size_t wrappers) {
+  if (wrappers == 0) return method(yield, call);
+  const auto next = [&] { return run_wrapped(yield, call, method, wrappers - 1); };
+  return wrappers_[wrappers - 1](yield, call, std::cref(next));
 }
 
 void Server::shut_down() {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -16,6 +17,10 @@ class ServerCall : public Call {
  public:
   // Metadata for the client. Only before the first message.
   void respond_with(const Metadata& metadata);
+  // Replaces what the client has sent under this name. An empty value removes it.
+  void set_metadata(const std::string& name, std::string value);
+  // The client's end of the connection: see nodes/world/certified_stream.h.
+  const Stream& stream() const;
 
  private:
   friend class Server;
@@ -45,6 +50,9 @@ class Server {
   //     return {};
   //   });
   using Method = UniqueFunction<GrpcStatus(Yield&, ServerCall)>;
+  // Runs in place of each method, which it calls by `next` or leaves out.
+  using Wrapper =
+      UniqueFunction<GrpcStatus(Yield&, ServerCall&, const std::function<GrpcStatus()>& next)>;
   // Null: the connection does not count.
   using Place = std::unique_ptr<ClientPlace>;
 
@@ -52,6 +60,8 @@ class Server {
 
   // Calls of other methods get UNIMPLEMENTED.
   void add(std::string method, Method run);
+  // The last one that is added runs first.
+  void wrap(Wrapper wrapper) { wrappers_.push_back(std::move(wrapper)); }
   // Serves a new connection in fibers of its own. `received` are the bytes that the caller has read
   // from it already, to find out its protocol.
   void serve(std::unique_ptr<Stream> stream, Bytes received = {}, Place place = {});
@@ -64,11 +74,14 @@ class Server {
 
  private:
   void run(Yield& yield, ServerCall call);
-  GrpcStatus answer(Yield& yield, const ServerCall& call);
+  GrpcStatus answer(Yield& yield, ServerCall& call);
+  // Runs the method within the first `wrappers` wrappers.
+  GrpcStatus run_wrapped(Yield& yield, ServerCall& call, Method& method, std::size_t wrappers);
 
   World& world_;
   ServerOptions options_;
   std::map<std::string, Method, std::less<>> methods_;
+  std::vector<Wrapper> wrappers_;
   std::vector<std::weak_ptr<Connection>> connections_;
   bool stopping_ = false;
 };

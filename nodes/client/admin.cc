@@ -50,6 +50,7 @@ wire::ClientRequest Admin::request() {
   wire::ClientRequest request;
   request.set_version(1);
   request.set_group(options_.group.value);
+  request.set_token(options_.token);
   request.set_id(next_request_++);
   return request;
 }

@@ -36,6 +36,8 @@ Outcome final_outcome(const wire::ClientReply& reply, NodeId server) {
   return outcome;
 }
 
+constexpr char kNoSession[] = "no session was opened before the deadline";
+
 wire::Command command_of(wire::Command::Kind kind, const Bytes& key, const Bytes& value) {
   wire::Command command;
   command.set_version(1);
@@ -86,8 +88,7 @@ Outcome KvClient::compare_and_swap(Yield& yield, const Bytes& key,
 
 Outcome KvClient::mutate(Yield& yield, wire::Command command, Instant deadline) {
   if (options_.session) {
-    if (!ensure_session(yield, deadline))
-      return failed("no session was opened before the deadline");
+    if (std::optional<Outcome> failure = ensure_session(yield, deadline)) return *failure;
     command.set_session(session_.id.value);
     command.set_sequence(session_.next.value);
     // One operation at a time: everything before this one is finished, as far as this client will
@@ -102,19 +103,26 @@ Outcome KvClient::mutate(Yield& yield, wire::Command command, Instant deadline) 
 
 // Numbers are reserved on disk before they are used: after a restart no number is used twice, for a
 // number used twice would be answered with the first command's answer (thesis 6.3).
-bool KvClient::ensure_session(Yield& yield, Instant deadline) {
-  if (!session_loaded_) session_ = session_file_.load(yield);
+std::optional<Outcome> KvClient::ensure_session(Yield& yield, Instant deadline) {
+  if (!session_loaded_ && !options_.forgets_session) session_ = session_file_.load(yield);
   session_loaded_ = true;
   if (!session_.id) {
     wire::ClientRequest request;
     *request.mutable_command() = command_of(wire::Command::OPEN_SESSION, {}, {});
     // Repeating it is harmless: a session that nobody uses is dropped one day.
-    attempt_until(yield, std::move(request), /*may_repeat=*/true, deadline);
-    if (!opened_) return false;
+    Outcome opening = attempt_until(yield, std::move(request), /*may_repeat=*/true, deadline);
+    if (opening.result == wire::ClientReply::INVALID) return opening;
+    if (!opened_) {
+      Outcome failure = failed(kNoSession);
+      failure.result = opening.result;
+      return failure;
+    }
     session_ = {.id = opened_, .next = Sequence(1), .reserved_to = Sequence(1)};
     opened_ = {};
   }
-  return session_.next < session_.reserved_to || session_file_.reserve(yield, session_);
+  const bool has_number = options_.forgets_session || session_.next < session_.reserved_to ||
+                          session_file_.reserve(yield, session_);
+  return has_number ? std::nullopt : std::optional(failed(kNoSession));
 }
 
 void KvClient::forget_session() {
@@ -137,6 +145,7 @@ Outcome KvClient::attempt_until(Yield& yield, wire::ClientRequest request, bool 
                                 Instant deadline) {
   request.set_version(1);
   request.set_group(options_.group.value);
+  request.set_token(options_.token);
   const std::size_t bytes = request.ByteSizeLong() + kRequestIdBytes;
   if (bytes > wire::kFrameBytesMax) {
     Outcome outcome = failed("the request has " + std::to_string(bytes) + " bytes; the limit is " +

@@ -54,6 +54,10 @@ struct Options {
   // The client stores its session on the world's disk under this name, and continues it after a
   // restart. REQUIRES: no two clients of one world have the same name.
   std::string name;
+  // The session ends with this client, which then needs no disk.
+  bool forgets_session = false;
+  // For stores with accounts or tokens.
+  std::string token;
 };
 
 // A client of a replicated store. It handles one operation at a time. Each operation ends by its
@@ -74,7 +78,8 @@ class KvClient {
 
  private:
   Outcome mutate(Yield& yield, wire::Command command, Instant deadline);
-  bool ensure_session(Yield& yield, Instant deadline);
+  // Why there is no session, if there is none.
+  std::optional<Outcome> ensure_session(Yield& yield, Instant deadline);
   // Tries servers until one gives a final answer or the deadline passes. `may_repeat`: the request
   // may be sent twice.
   Outcome attempt_until(Yield& yield, wire::ClientRequest request, bool may_repeat,

@@ -76,7 +76,7 @@ forward::Options Store::forwarding() {
   return {.time_max = kTimeMax,
           .address_of = address_of,
           .prepare = [this](BytesView command) { return timekeeper_.prepare(command); },
-          .credentials = guard_.member_credentials(),
+          .credentials = [this] { return guard_.member_credentials(); },
           .is_member = [this](const http2::Metadata& sent) { return guard_.is_member(sent); }};
 }
 

@@ -161,11 +161,18 @@ std::vector<replica::Reply> Executor::call_leader(Yield& yield, ReplicaId leader
   };
   const std::shared_ptr<http2::Client> client = client_of(leader);
   if (client == nullptr) return all(replica::Ended::kNotLeader);
-  const http2::Reply sent = client->call(
-      yield, kMethod, message.SerializeAsString(),
-      {.deadline = world_.clock.now() + options_.time_max, .metadata = options_.credentials});
+  const Instant deadline = world_.clock.now() + options_.time_max;
+  const http2::Metadata credentials =
+      options_.credentials ? options_.credentials() : http2::Metadata();
+  const http2::Reply sent =
+      client->call(yield, kMethod, message.SerializeAsString(), {deadline, credentials});
   if (sent.unprocessed) return all(replica::Ended::kNotLeader);
-  if (sent.status.code == http2::GrpcCode::kUnauthenticated) return all(replica::Ended::kNotReady);
+  if (sent.status.code == http2::GrpcCode::kUnauthenticated) {
+    // An entry that this member has not applied yet may have changed the credentials.
+    const bool is_stuck = catch_up(yield, deadline).how == replica::Ended::kDone &&
+                          (!options_.credentials || options_.credentials() == credentials);
+    return all(is_stuck ? replica::Ended::kNotReady : replica::Ended::kNotLeader);
+  }
   Replies answer;
   if (!sent.status.ok() || !answer.ParseFromString(sent.message) ||
       answer.replies_size() != message.commands_size()) {
@@ -189,6 +196,7 @@ std::shared_ptr<http2::Client> Executor::client_of(ReplicaId leader) {
     leader_ = *address;
     client_ = std::make_shared<http2::Client>(world_, leader_);
   }
+  if (options_.credentials) client_->set_credentials(options_.credentials());
   return client_;
 }
 

@@ -28,7 +28,7 @@ struct Options {
   std::function<std::optional<Blob>(BytesView command)> prepare;
   // Members share their port with clients. A member sends `credentials`, and the leader checks
   // them; refused commands end with kNotReady. Absent: the leader takes commands from all callers.
-  http2::Metadata credentials;
+  std::function<http2::Metadata()> credentials;
   std::function<bool(const http2::Metadata&)> is_member;
 };
 
@@ -58,7 +58,8 @@ class Executor {
   bool leads() const;
   // What this member must publish, so that others find it.
   replica::NodeAddresses own_addresses() const;
-  // A client of the member. nullptr when its address is not known.
+  // A client of the member, with the credentials of this one. nullptr when its address is not
+  // known.
   std::shared_ptr<http2::Client> client_of(ReplicaId leader);
 
  private:

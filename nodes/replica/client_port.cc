@@ -175,13 +175,24 @@ void ClientPort::handle(const std::shared_ptr<Connection>& client, BytesView byt
   if (found == groups_.end()) return refuse(unknown_group(GroupId(request.group())));
   Group* const group = found->second.get();
   if (request.has_status()) return handle_status(*client, request.id(), *group);
-  Done done = [client, id = request.id()](Reply reply) {
+  Result<Bytes> caller = Bytes();
+  if (options_.authorize) {
+    const bool is_about_members = request.has_change() || request.has_transfer();
+    caller = options_.authorize(client->stream(), request.token(),
+                                is_about_members ? Subject::kMembers : Subject::kKeys);
+    if (!caller) return refuse(caller.error().detail);
+  }
+  Done done = [client, group, id = request.id()](Reply reply) {
+    if (reply.answer.outcome == machine::Outcome::kInvalid && group->options().reason_of) {
+      reply.detail = group->options().reason_of(reply.answer);
+      reply.answer.value.reset();
+    }
     client->reply(to_wire(id, std::move(reply)));
   };
   if (request.has_get()) {
     const bool from_here = request.get().serializable();
     Bytes read = group->options().encode_read(std::move(*request.mutable_get()->mutable_key()));
-    return group->read(std::move(read), from_here, std::move(done));
+    return group->read(*caller + std::move(read), from_here, std::move(done));
   }
   if (request.has_change()) {
     const auto change = from_wire(request.change());
@@ -202,7 +213,9 @@ void ClientPort::handle(const std::shared_ptr<Connection>& client, BytesView byt
   // The bound stands in the log, so no replica's own setting can differ from another's.
   command->idle_entries =
       command->kind == CommandKind::kOpenSession ? group->options().session_idle_entries : 0;
-  group->propose(group->options().encode_command(std::move(*command)), std::move(done));
+  Blob encoded = group->options().encode_command(std::move(*command));
+  if (!caller->empty()) encoded = Blob(std::move(caller->append(encoded.view())));
+  group->propose(std::move(encoded), std::move(done));
 }
 
 void ClientPort::handle_status(Connection& client, std::uint64_t request, const Group& group) {

@@ -32,6 +32,7 @@ class Connection {
                     Bytes received = {});
   // Queues a reply; nothing when the client has gone.
   void reply(wire::ClientReply reply);
+  const Stream& stream() const { return *stream_; }
 
  private:
   static void read_requests(Yield& yield, const std::shared_ptr<Connection>& self, Handler& handler,

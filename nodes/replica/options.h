@@ -30,6 +30,9 @@ struct NodeAddresses {
   std::string for_clients;
 };
 
+// What a request in a frame is about.
+enum class Subject { kKeys, kMembers };
+
 // One member of one group. Options marked "Node" belong to the whole node: when it holds several
 // groups, those of the first count.
 struct ReplicaOptions {
@@ -98,6 +101,11 @@ struct ReplicaOptions {
     return encode(std::move(command));
   };
   std::function<Bytes(Bytes key)> encode_read = [](Bytes key) { return key; };
+  // Node: decides on each request in a frame, except for the status. An error refuses the request
+  // with its detail. Otherwise the bytes, which may name the caller, precede the command or read.
+  std::function<Result<Bytes>(const Stream& client, BytesView token, Subject)> authorize;
+  // Why the machine has answered such a command or read with Outcome::kInvalid, for the client.
+  std::function<std::string(const machine::Answer&)> reason_of;
   // Node: serves a client that speaks HTTP. `received` are the first four bytes of its connection,
   // which counts as open until `place` is gone. Absent: the node closes such connections.
   using ServeHttp =

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <cstdlib>
 #include <sstream>
 
@@ -49,6 +50,15 @@ Result<Servers> servers_of(const CommonFlags& flags) {
       std::string(kDefaultServers) + (flags.tries_controller ? kDefaultController : ""), "default");
 }
 
+Result<std::string> token_of_variable() {
+  const char* const variable = std::getenv(kTokenVariable);
+  std::string token = variable == nullptr ? "" : variable;
+  token.erase(token.find_last_not_of(" \t\r\n") + 1);
+  if (std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; })) return token;
+  return Error{Errc::kInvalid,
+               kTokenVariable + std::string(" has other characters than visible ASCII")};
+}
+
 }  // namespace
 
 void add_common_flags(CLI::App& command, CommonFlags& flags) {
@@ -85,9 +95,12 @@ CLI::Validator at_least(std::int64_t least) {
 Report with_session(const CommonFlags& flags, UniqueFunction<Report(Session&)> command) {
   auto servers = servers_of(flags);
   if (!servers) return {Outcome::kUsage, servers.error().detail};
+  auto token = token_of_variable();
+  if (!token) return {Outcome::kUsage, token.error().detail};
   Session session(std::move(servers->addresses),
                   microseconds(static_cast<std::int64_t>(flags.timeout_seconds * 1e6)),
                   servers->http);
+  session.set_token(std::move(*token));
   return command(session);
 }
 

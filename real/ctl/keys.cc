@@ -51,6 +51,7 @@ Answer ask(Session& session, Kind kind, Call call, CallPartitions call_partition
     const auto servers = kind == Kind::kRead ? session.ask_all(yield, kPatience)
                                              : session.wait_for_leader(yield, kPatience);
     client::Options options;
+    options.token = session.token();
     options.servers = reachable(servers);
     if (options.servers.empty()) {
       answer = {Outcome::kUnreachable, "no server can be reached: " + why_unreachable(servers)};

@@ -109,6 +109,7 @@ Changed ask_leader(Session& session, const Cluster& seen,
   Changed result;
   session.run([&](Yield& yield) {
     client::Options options;
+    options.token = session.token();
     for (const Member& member : seen.members) {
       if (!member.status) continue;
       const auto address = real::parse_address(member.server);

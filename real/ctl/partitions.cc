@@ -1,7 +1,6 @@
 #include "real/ctl/partitions.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <string>
 #include <utility>
 
@@ -101,7 +100,7 @@ Report with_partitions(Session& session,
       return;
     }
     partition::Client::Options options = partition_options(servers, kRequestPatience);
-    if (const char* const token = std::getenv("PLUMBCTL_TOKEN")) options.token = token;
+    options.token = session.token();
     std::erase_if(options.token, [](char c) { return c <= ' ' || c > '~'; });
     partition::Client store(session.world(), std::move(options));
     report = command(yield, store);

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
-#include <cstdlib>
 #include <cstring>
 #include <utility>
 
@@ -18,24 +17,12 @@ namespace {
 constexpr Duration kMemberPatience = milliseconds(200);
 constexpr Duration kPauseBetweenMembers = milliseconds(50);
 constexpr http1::SizeLimits kAnswerSize{.body_bytes = 16 << 20};
-constexpr const char* kTokenVariable = "PLUMBCTL_TOKEN";
 
 [[noreturn]] void refuse_kind(const std::string& store) {
   throw Failure{
       Outcome::kRefused,
       "only stores of the kinds controller and mvcc can do this; this one is of the kind " +
           (store.empty() ? "map" : store)};
-}
-
-void add_token(http1::Request& request) {
-  const char* const variable = std::getenv(kTokenVariable);
-  std::string token = variable == nullptr ? "" : variable;
-  token.erase(token.find_last_not_of(" \t\r\n") + 1);
-  if (std::ranges::any_of(token, [](char c) { return c <= ' ' || c > '~'; })) {
-    throw Failure{Outcome::kUsage,
-                  kTokenVariable + std::string(" has other characters than visible ASCII")};
-  }
-  if (!token.empty()) request.headers.emplace_back("authorization", "Bearer " + token);
 }
 
 Failure failure_of(const http1::Reply& reply, bool changes) {
@@ -97,7 +84,9 @@ http1::Request Remote::request_for(const std::string& name, Json arguments) cons
 }
 
 http1::Reply Remote::send(http1::Request request, Kind kind, Duration wait) {
-  add_token(request);
+  if (!session_.token().empty()) {
+    request.headers.emplace_back("authorization", "Bearer " + session_.token());
+  }
   const Instant end = now() + timeout_ + wait;
   // A change needs time for its answer. A read leaves time for a second member.
   const Instant last_attempt = kind == Kind::kChange ? end - timeout_ / 2 : end;

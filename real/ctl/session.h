@@ -11,6 +11,8 @@
 
 namespace plumbline::ctl {
 
+inline constexpr const char* kTokenVariable = "PLUMBCTL_TOKEN";
+
 // A server of the list, and the status that it gave.
 struct ServerStatus {
   Address address;
@@ -28,6 +30,9 @@ class Session {
   World& world() { return world_->world(); }
   const std::vector<Address>& servers() const { return servers_; }
   bool speaks_http() const { return http_; }
+  // For stores with accounts or tokens. Empty: none.
+  const std::string& token() const { return token_; }
+  void set_token(std::string token) { token_ = std::move(token); }
   // False if that would take longer than the command may.
   bool pause(Duration length);
   // On the clock of world(). A call of a client ends by then.
@@ -53,6 +58,7 @@ class Session {
   Duration timeout_;
   bool http_;
   Instant deadline_;
+  std::string token_;
 };
 
 bool leads(const wire::Status& status);

@@ -14,8 +14,8 @@ class DiscoveryNode final : public replica::Replica {
   DiscoveryNode(World& world, replica::ReplicaOptions options, std::string api_key)
       : Replica(world, with_store(world, std::move(options), this)),
         grpc_(world),
-        executor_(world, *group(this->options().group), grpc_),
-        cluster_(world, *group(this->options().group), executor_, grpc_),
+        executor_(world, *group(this->options().group), grpc_, {}),
+        cluster_(world, *group(this->options().group), executor_, grpc_, members_),
         table_(world, executor_),
         service_(world, table_, std::move(api_key)) {}
 
@@ -41,6 +41,7 @@ class DiscoveryNode final : public replica::Replica {
   }
 
   http2::Server grpc_;  // for commands that other members forward
+  const etcd::MemberOptions members_ = {};
   etcd::Executor executor_;
   etcd::Cluster cluster_;
   Table table_;

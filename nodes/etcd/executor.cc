@@ -7,8 +7,6 @@
 namespace plumbline::etcd {
 namespace {
 
-constexpr std::size_t kCommandBytesMax = 3 << 19;  // 1.5 MiB, as in etcd
-
 forward::Options forwarding_of(replica::Group& group) {
   return {.time_max = seconds(7),  // as in etcd, with its defaults
           .empty_read = encode({Method::kMapRead, {}}),
@@ -19,13 +17,13 @@ forward::Options forwarding_of(replica::Group& group) {
 
 }  // namespace
 
-Executor::Executor(World& world, replica::Group& group, http2::Server& server)
-    : forward::Executor(world, group, server, forwarding_of(group)) {}
+Executor::Executor(World& world, replica::Group& group, http2::Server& server, RequestLimits limits)
+    : forward::Executor(world, group, server, forwarding_of(group)), limits_(limits) {}
 
 Executor::Answer Executor::answer(Yield& yield, const Request& request, Instant deadline) {
-  const Review reviewed = review(request);
+  const Review reviewed = review(request, limits_.txn_operations);
   if (reviewed.refusal) return {.status = *reviewed.refusal};
-  if (!reviewed.read_only && request.message.size() > kCommandBytesMax) {
+  if (!reviewed.read_only && request.message.size() > limits_.bytes) {
     return {.status = {http2::GrpcCode::kInvalidArgument, "etcdserver: request is too large"}};
   }
   replica::Reply reply = reviewed.read_only

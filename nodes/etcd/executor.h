@@ -1,6 +1,7 @@
 #pragma once
 
 #include "nodes/etcd/machine.h"
+#include "nodes/etcd/member_options.h"
 #include "nodes/etcd/requests.h"
 #include "nodes/forward/executor.h"
 
@@ -11,7 +12,7 @@ class Executor : public forward::Executor {
  public:
   // Serves other members by a method of `server`. REQUIRES: the group has an etcd::Machine. Group
   // and server live as long as the node, as this does.
-  Executor(World& world, replica::Group& group, http2::Server& server);
+  Executor(World& world, replica::Group& group, http2::Server& server, RequestLimits limits);
 
   struct Answer {
     http2::GrpcStatus status;
@@ -20,6 +21,9 @@ class Executor : public forward::Executor {
   };
   // Executes the request of a client, or refuses it as etcd does.
   Answer answer(Yield& yield, const Request& request, Instant deadline);
+
+ private:
+  const RequestLimits limits_;
 };
 
 }  // namespace plumbline::etcd

@@ -42,7 +42,7 @@ std::optional<std::string> Machine::refusal(BytesView command) const {
   const std::optional<Request> request = decode(command);
   if (!request) return kForeignCommand.detail;
   if (request->method == Method::kMapCommand) return replica::refusal_of_command(request->message);
-  if (request->method == Method::kPublish) {
+  if (Members::is_changed_by(request->method)) {
     return Members::decode(request->message) ? std::nullopt : std::optional(kForeignCommand.detail);
   }
   const Review reviewed = review(*request);
@@ -55,8 +55,8 @@ Result<machine::Answer> Machine::apply(Yield& yield, LogIndex index, BytesView c
   const Revision before = revision();
   sessions().expire(index);
   Result<machine::Answer> answer = kForeignCommand;
-  if (request->method == Method::kPublish) {
-    if (auto published = publish(request->message)) answer = std::move(*published);
+  if (Members::is_changed_by(request->method)) {
+    if (auto published = publish(*request)) answer = std::move(*published);
   } else if (request->method != Method::kMapCommand) {
     const Status done = change(yield, [&](mvcc::Store& store) {
       auto executed = etcd::execute(store, *request);
@@ -113,11 +113,11 @@ machine::Answer Machine::answer_read(mvcc::Store& store, BytesView request) {
   return std::move(*answer);
 }
 
-std::optional<machine::Answer> Machine::publish(BytesView message) {
-  auto member = Members::decode(message);
+std::optional<machine::Answer> Machine::publish(const Request& request) {
+  auto member = Members::decode(request.message);
   if (!member) return std::nullopt;
-  members_.publish(std::move(*member), backend());
-  return machine::Answer{.revision = revision(), .value = Bytes(message)};
+  members_.publish(request.method, std::move(*member), backend());
+  return machine::Answer{.revision = revision(), .value = Bytes(request.message)};
 }
 
 }  // namespace plumbline::etcd

@@ -60,7 +60,7 @@ class Machine : public machine::Machine {
 
  private:
   Result<machine::Answer> execute(Yield& yield, LogIndex index, const replica::Command& command);
-  std::optional<machine::Answer> publish(BytesView message);
+  std::optional<machine::Answer> publish(const Request& request);
 
   Members members_;
   std::vector<std::pair<LeaseId, std::int64_t>> leases_;  // for begin()

@@ -3,12 +3,13 @@
 #include <limits>
 #include <utility>
 
+#include "nodes/etcd/url.h"
+
 namespace plumbline::etcd {
 namespace {
 
 // No record of nodes/mvcc begins like this.
 constexpr BytesView kRecords = "m";
-constexpr BytesView kScheme = "http://";
 
 Bytes key_of(ReplicaId member) { return Bytes(kRecords) + std::to_string(member.value); }
 
@@ -31,8 +32,15 @@ std::optional<etcdserverpb::Member> Members::decode(BytesView bytes) {
   return valid ? std::move(member) : std::nullopt;
 }
 
-void Members::publish(etcdserverpb::Member member, mvcc::Backend& backend) {
+void Members::publish(Method method, etcdserverpb::Member member, mvcc::Backend& backend) {
   const ReplicaId id(static_cast<std::uint32_t>(member.id()));
+  const etcdserverpb::Member* const known = find(id);
+  if (known != nullptr && method == Method::kIntroduceMember) return;
+  if (known != nullptr && method == Method::kUpdateMember) {
+    if (member.name().empty()) member.set_name(known->name());
+    if (member.peerurls().empty()) *member.mutable_peerurls() = known->peerurls();
+    if (member.clienturls().empty()) *member.mutable_clienturls() = known->clienturls();
+  }
   backend.put(key_of(id), member.SerializeAsString());
   all_[id] = std::move(member);
 }
@@ -44,11 +52,21 @@ const etcdserverpb::Member* Members::find(ReplicaId member) const {
 
 std::optional<Address> Members::client_address_of(ReplicaId member) const {
   const etcdserverpb::Member* const known = find(member);
-  if (known == nullptr || known->clienturls().empty()) return std::nullopt;
-  const BytesView url = known->clienturls(0);
-  if (!url.starts_with(kScheme)) return std::nullopt;
-  const Result<Address> address = parse_address(url.substr(kScheme.size()));
-  return address ? std::optional(*address) : std::nullopt;
+  if (known == nullptr) return std::nullopt;
+  // Members call each other by TLS where they can, and may be on different machines.
+  const auto rank = [](const Url& url) {
+    return std::pair(url.is_https, !is_local_host(url.address.host));
+  };
+  std::optional<Url> best;
+  for (const std::string& text : known->clienturls()) {
+    std::optional<Url> url = parse_url(text);
+    if (url && (!best || rank(*url) > rank(*best))) best = std::move(url);
+  }
+  if (!best) return std::nullopt;
+  if (is_any_host(best->address.host) && !known->peerurls().empty()) {
+    if (const auto peer = parse_url(known->peerurls(0))) best->address.host = peer->address.host;
+  }
+  return best->address;
 }
 
 }  // namespace plumbline::etcd

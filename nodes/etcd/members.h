@@ -6,6 +6,7 @@
 
 #include "network/etcd/messages.pb.h"
 #include "nodes/base/ids.h"
+#include "nodes/etcd/requests.h"
 #include "nodes/mvcc/backend.h"
 #include "nodes/world/address.h"
 
@@ -21,11 +22,15 @@ class Members {
 
   // Nothing when the bytes are no Member with a number.
   static std::optional<etcdserverpb::Member> decode(BytesView bytes);
-  void publish(etcdserverpb::Member member, mvcc::Backend& backend);
+  static bool is_changed_by(Method method) {
+    return method == Method::kPublish || method == Method::kUpdateMember ||
+           method == Method::kIntroduceMember;
+  }
+  void publish(Method method, etcdserverpb::Member member, mvcc::Backend& backend);
 
   // nullptr when it has published nothing.
   const etcdserverpb::Member* find(ReplicaId member) const;
-  // Nothing when it is not known.
+  // Where other members reach its port for clients. Nothing when that is not known.
   std::optional<Address> client_address_of(ReplicaId member) const;
 
  private:

@@ -2,6 +2,8 @@
 
 #include <optional>
 
+#include "network/http2/session.h"
+#include "nodes/etcd/member_options.h"
 #include "nodes/storage/engine.h"
 #include "nodes/watch/watches.h"
 
@@ -14,6 +16,10 @@ struct Options {
   watch::Watches::Options watches;
 
   // Members, and the limits of requests.
+  MemberOptions members;
+  RequestLimits requests;
+  http2::Limits connections;
+  Duration progress_interval = seconds(600);  // for watchers that ask for reports, as in etcd
 
   // Maintenance.
 

@@ -18,6 +18,7 @@ constexpr char kVersion = 1;
 constexpr std::size_t kHeadBytes = 3;
 
 struct Parsed {
+  std::size_t txn_operations_max = SIZE_MAX;
   Review review;
   std::int64_t compaction = 0;  // of Method::kCompact: the revision
   mvcc::Operation operation;    // of all others
@@ -50,7 +51,7 @@ bool parse_operation(BytesView bytes, Parsed& parsed) {
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return false;
   set_level(message, parsed.review);
   parsed.operation = {etcd::from_wire(std::move(message))};
-  if (const auto refusal = mvcc::validate(parsed.operation)) {
+  if (const auto refusal = mvcc::validate(parsed.operation, parsed.txn_operations_max)) {
     parsed.review.refusal = grpc_status(*refusal);
   }
   return true;
@@ -76,8 +77,9 @@ bool parse(const Request& request, Parsed& parsed) {
   return false;
 }
 
-Parsed parse(const Request& request) {
+Parsed parse(const Request& request, std::size_t txn_operations_max = SIZE_MAX) {
   Parsed parsed;
+  parsed.txn_operations_max = txn_operations_max;
   if (!parse(request, parsed)) {
     parsed.review.refusal = {http2::GrpcCode::kInternal, "the request is no message of its method"};
   }
@@ -133,8 +135,9 @@ std::optional<Request> decode(BytesView bytes) {
   return Request{static_cast<Method>(bytes[2]), bytes.substr(kHeadBytes)};
 }
 
-Review review(const Request& request) {
-  return is_about_leases(request.method) ? review_lease_request(request) : parse(request).review;
+Review review(const Request& request, std::size_t txn_operations_max) {
+  return is_about_leases(request.method) ? review_lease_request(request)
+                                         : parse(request, txn_operations_max).review;
 }
 
 std::optional<machine::Answer> execute(mvcc::Store& store, const Request& request) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 
@@ -27,6 +28,10 @@ enum class Method : std::uint8_t {
   kLeaseTimeToLive = 11,
   kLeaseLeases = 12,
   kLeaseExpire = 13,  // not of etcd: the leader revokes leases that have expired
+  // Not of etcd, each with a Member: its fields that are not empty replace those of the record; it
+  // becomes the record if there is none.
+  kUpdateMember = 14,
+  kIntroduceMember = 15,
 };
 
 // What a client has sent. It stands in the log as it is, because etcd only adds to its messages.
@@ -46,7 +51,8 @@ struct Review {
   bool read_only = false;     // it needs no place in the log
   bool serializable = false;  // any member may answer it from what it has
 };
-Review review(const Request& request);
+// The limit is that of the member which a client has asked. A request in the log has none.
+Review review(const Request& request, std::size_t txn_operations_max = SIZE_MAX);
 
 // The value of the answer is the response without its header. The revision is that of the header.
 // With the outcome kInvalid, the present state allows no such request; status_of() says why.

@@ -26,11 +26,11 @@ Service::Service(World& world, replica::Group& group, const std::shared_ptr<Live
                  Options options)
     : options_(std::move(options)),
       group_(group),
-      server_(world),
+      server_(world, {.limits = options_.connections}),
       live_(live),
-      executor_(world, group, server_),
-      cluster_(world, group, executor_, server_),
-      watches_(world, group, *live, executor_, server_),
+      executor_(world, group, server_, options_.requests),
+      cluster_(world, group, executor_, server_, options_.members),
+      watches_(world, group, *live, executor_, server_, options_.progress_interval),
       leases_(world, group, *live, executor_, server_),
       dkv_(world, group, executor_, server_) {
   const auto add = [&](const char* name, Method method) {

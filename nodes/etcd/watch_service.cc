@@ -11,7 +11,6 @@ namespace {
 
 namespace pb = etcdserverpb;
 
-constexpr Duration kProgressEvery = seconds(600);  // as in etcd
 // Three times without a leader end a stream, as in etcd.
 constexpr Duration kLeaderCheckEvery = seconds(1);
 constexpr int kChecksWithoutLeader = 3;
@@ -61,12 +60,14 @@ const char* text_of(watch::Response::Refusal refusal) {
 }  // namespace
 
 WatchService::WatchService(World& world, replica::Group& group, LiveState& live, Executor& executor,
-                           http2::Server& server)
+                           http2::Server& server, Duration progress_interval)
     : world_(world), group_(group), live_(live), executor_(executor) {
   server.add("/etcdserverpb.Watch/Watch",
              [this](Yield& yield, http2::ServerCall call) { return serve(yield, call); });
   world_.tasks.spawn("watch.wake", [this](Yield& yield) { wake_streams(yield); });
-  world_.tasks.spawn("watch.progress", [this](Yield& yield) { report_progress(yield); });
+  world_.tasks.spawn("watch.progress", [this, progress_interval](Yield& yield) {
+    report_progress(yield, progress_interval);
+  });
   world_.tasks.spawn("watch.leader", [this](Yield& yield) { end_without_leader(yield); });
 }
 
@@ -81,9 +82,9 @@ void WatchService::wake_streams(Yield& yield) {
   }
 }
 
-void WatchService::report_progress(Yield& yield) {
+void WatchService::report_progress(Yield& yield, Duration interval) {
   for (;;) {
-    world_.tasks.sleep_until(yield, world_.clock.now() + kProgressEvery);
+    world_.tasks.sleep_until(yield, world_.clock.now() + interval);
     live_.watches.report_progress();
     live_.watches_woken.set();
   }

@@ -21,7 +21,7 @@ class WatchService {
  public:
   // REQUIRES: all of them live as long as the node, as this does. The group has an etcd::Machine.
   WatchService(World& world, replica::Group& group, LiveState& live, Executor& executor,
-               http2::Server& server);
+               http2::Server& server, Duration progress_interval);
 
  private:
   struct Stream {
@@ -42,7 +42,7 @@ class WatchService {
   http2::GrpcStatus serve(Yield& yield, http2::ServerCall& call);
   void read_requests(Yield& yield, http2::ServerCall& call, Stream& stream);
   void wake_streams(Yield& yield);
-  void report_progress(Yield& yield);
+  void report_progress(Yield& yield, Duration interval);
   void end_without_leader(Yield& yield);
   std::optional<watch::Response> read_history(Yield& yield, Stream& stream,
                                               const watch::Reading& reading);

@@ -135,6 +135,7 @@ Address AsioWorld::transport_address() const { return parts_->transport->address
 void AsioWorld::set_peer(NodeId peer, const Address& address) {
   parts_->transport->set_peer(peer, address);
 }
+void AsioWorld::remove_peer(NodeId peer) { parts_->transport->remove_peer(peer); }
 bool AsioWorld::connected(NodeId peer) const { return parts_->transport->connected(peer); }
 
 }  // namespace plumbline::real

@@ -70,6 +70,7 @@ class AsioWorld {
   Address transport_address() const;
   // Adds a peer to the book, or says that it moved.
   void set_peer(NodeId peer, const Address& address);
+  void remove_peer(NodeId peer);
   // Whether messages to `peer` now have a connection to leave by.
   bool connected(NodeId peer) const;
 

@@ -94,6 +94,10 @@ void TransportCore::set_peer(NodeId peer, const Address& address) {
   link->dial();
 }
 
+void TransportCore::remove_peer(NodeId peer) {
+  if (const auto link = links_.extract(peer)) link.mapped()->close();
+}
+
 bool TransportCore::connected(NodeId peer) const {
   const auto found = links_.find(peer);
   return found != links_.end() && found->second->connected();
@@ -145,6 +149,7 @@ Address AsioTransport::address() const { return core_->address(); }
 void AsioTransport::set_peer(NodeId peer, const Address& address) {
   core_->set_peer(peer, address);
 }
+void AsioTransport::remove_peer(NodeId peer) { core_->remove_peer(peer); }
 bool AsioTransport::connected(NodeId peer) const { return core_->connected(peer); }
 void AsioTransport::close() { core_->close(); }
 

@@ -50,6 +50,8 @@ class AsioTransport : public Transport {
   Address address() const;
   // Adds a peer or moves it to another address.
   void set_peer(NodeId peer, const Address& address);
+  // Closes the connection to a peer, and dials it no more.
+  void remove_peer(NodeId peer);
   bool connected(NodeId peer) const;
   // Breaks all connections and delivers nothing more. Called when the node ends.
   void close();

@@ -24,6 +24,7 @@ class TransportCore : public std::enable_shared_from_this<TransportCore> {
   void send(NodeId to, BytesView payload);
   void set_receiver(Transport::Receiver receiver) { receiver_ = std::move(receiver); }
   void set_peer(NodeId peer, const Address& address);
+  void remove_peer(NodeId peer);
   bool connected(NodeId peer) const;
   Address address() const;
   void close();

@@ -3,10 +3,19 @@
 #include <chrono>
 #include <cstdio>
 #include <ctime>
+#include <set>
 
 namespace plumbline::process {
+namespace {
+
+std::set<std::string> hidden_levels;
+
+}  // namespace
+
+void hide_log_lines(const char* level) { hidden_levels.insert(level); }
 
 void log_line(const char* level, const std::string& text) {
+  if (hidden_levels.contains(level)) return;
   using std::chrono::milliseconds;
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   const auto whole = std::chrono::duration_cast<milliseconds>(now).count();

@@ -11,6 +11,8 @@ namespace plumbline::process {
 //
 //   2026-01-31T12:00:00.123Z info plumbd: node 1 leads in term 3
 void log_line(const char* level, const std::string& text);
+// From now on no line of this level is printed. REQUIRES: no other thread runs yet.
+void hide_log_lines(const char* level);
 void log_notice(NodeId self, const Notice& notice);
 
 }  // namespace plumbline::process

@@ -7,6 +7,8 @@
 #include "real/process/controller_flags.h"
 #include "real/process/discovery_flags.h"
 #include "real/process/dkv_variables.h"
+#include "real/process/etcd_flags.h"
+#include "real/process/go_flags.h"
 #include "real/process/log_line.h"
 #include "real/process/partition_flags.h"
 #include "real/process/replica_process.h"
@@ -48,6 +50,8 @@ int main(int argc, char** argv) {
   plumbline::process::ReplicaFlags flags;
   CLI::App* replica = app.add_subcommand("replica", "Run a member of a replicated key-value store");
   plumbline::process::add_flags(*replica, flags);
+  plumbline::process::EtcdFlags etcd_flags;
+  plumbline::process::add_flags(*replica, etcd_flags);
   plumbline::process::RingFlags ring_flags;
   CLI::App* ring = app.add_subcommand("ring", "Run a node of a hash ring, which has no leader");
   plumbline::process::add_flags(*ring, ring_flags);
@@ -65,11 +69,13 @@ int main(int argc, char** argv) {
   CLI::App* partition = app.add_subcommand(
       "partition", "Run a node of a store whose keys are divided into partitions");
   plumbline::process::add_flags(*partition, partition_flags);
+  plumbline::process::GoArguments words(*replica, argc, argv);
   try {
-    app.parse(argc, argv);
+    app.parse(words.argc(), words.argv());
   } catch (const CLI::ParseError& error) {
     if (error.get_exit_code() == 0) return app.exit(error);  // --help, --version
-    std::fprintf(stderr, "plumbd: %s\n", plumbline::refusal(app, error, argc, argv).c_str());
+    const std::string line = plumbline::refusal(app, error, words.argc(), words.argv());
+    std::fprintf(stderr, "plumbd: %s\n", line.c_str());
     return static_cast<int>(Exit::kUsage);
   }
   for (const std::string& line : plumbline::unknown_variables(app, "PLUMBLINE_")) {
@@ -82,5 +88,10 @@ int main(int argc, char** argv) {
   }
   if (controller->parsed())
     return run(with_console(understand(controller_flags), console), "plumbd");
-  return run(with_console(understand(flags), console), "plumbd");
+  if (plumbline::process::has_etcd_option(*replica)) {
+    for (const std::string& line : plumbline::unknown_variables(app, "ETCD_")) {
+      plumbline::process::log_line("warning", line);
+    }
+  }
+  return run(with_console(understand(*replica, flags, etcd_flags), console), "plumbd");
 }

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "nodes/replica/replica.h"
 #include "nodes/world/streams.h"
 #include "real/console/options.h"
+#include "real/process/named_member.h"
 
 namespace plumbline::process {
 
@@ -77,6 +79,8 @@ struct ReplicaSettings {
   console::Options console;
   std::shared_ptr<machine::Snapshot> backup;  // from which a new controller starts, if any
   std::string discovery_api_key;
+  std::optional<Naming> naming;             // of a member that etcd's flags describe
+  std::vector<std::string> without_effect;  // flags that were given
   // More groups of the same node; plumbd has one.
   std::vector<replica::ReplicaOptions> other_groups;
 };

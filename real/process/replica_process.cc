@@ -11,6 +11,7 @@
 
 #include "nodes/controller/restore.h"
 #include "nodes/discovery/node.h"
+#include "nodes/etcd/sole_member.h"
 #include "nodes/partition/node.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
@@ -19,8 +20,10 @@
 #include "real/process/descriptors.h"
 #include "real/process/introductions.h"
 #include "real/process/log_line.h"
+#include "real/process/membership_file.h"
 #include "real/process/node_flags.h"
 #include "real/process/noting_streams.h"
+#include "real/process/rosters.h"
 #include "real/process/signals.h"
 #include "real/process/trace_log.h"
 
@@ -30,6 +33,8 @@ namespace {
 // In the store; see nodes/log/FORMAT.md.
 constexpr const char* kLogReserve = "log/reserve";
 constexpr Duration kIntroduceEvery = milliseconds(500);
+// A removed member still answers the request that has removed it.
+constexpr Duration kEndRemovedAfter = seconds(1);
 
 // At once: nothing of the process may go on once its node could not.
 [[noreturn]] void leave(Exit exit, const std::string& line) {
@@ -55,12 +60,16 @@ class ReplicaProcess {
 
   Status open();
   Status restore();
+  Status force_new_cluster();
   // Returns whether the node wants to start again.
   bool run();
 
  private:
   std::unique_ptr<Node> make_node(World& world);
   void listening(const Result<Address>& where);
+  Status open_rosters();
+  void update_rosters();
+  void report_removal();
   void wind_down(int signal);
   void read_peers_again();
   std::map<NodeId, replica::NodeAddresses> nodes() const;
@@ -75,6 +84,7 @@ class ReplicaProcess {
   real::EventLoop loop_;
   // Before the world, whose node uses them to its end.
   std::unique_ptr<NotingStreams> streams_;
+  std::unique_ptr<Rosters> rosters_;  // of an MVCC store
   std::unique_ptr<Introductions> introductions_;
   std::optional<World> node_world_;
   std::unique_ptr<real::AsioWorld> world_;
@@ -116,6 +126,55 @@ Status ReplicaProcess::open() {
   auto world = real::AsioWorld::open(loop_, std::move(options), trace);
   if (!world) return world.error();
   world_ = std::move(*world);
+  return settings_.store == "mvcc" ? open_rosters() : Status();
+}
+
+Status ReplicaProcess::open_rosters() {
+  Result<membership::Membership> stored = read_membership(settings_.data);
+  if (!stored && stored.error().code != Errc::kNotFound) return stored.error();
+  if (!stored && settings_.naming) {
+    const Status written = write_membership(settings_.data, settings_.naming->membership);
+    if (!written) return written;
+  }
+  if (!stored) stored = settings_.naming ? settings_.naming->membership : membership::Membership();
+  Rosters::Ports ports;
+  ports.move_peer = [this](NodeId node, const std::optional<Address>& address) {
+    address ? world_->set_peer(node, *address) : world_->remove_peer(node);
+    book_.erase(node);
+    if (address) book_[node] = *address;
+  };
+  ports.removed = [this] { report_removal(); };
+  ports.has_lost_data = [this] {
+    leave(Exit::kUsage, lost_data_line(settings_.options.name, settings_.options.self.value));
+  };
+  if (!settings_.naming) ports.has_lost_data = [] {};
+  rosters_ = std::make_unique<Rosters>(world_->world(), settings_.data, std::move(*stored),
+                                       std::move(ports));
+  if (settings_.naming) return {};
+  for (const auto& [node, address] : book_) rosters_->pin(node, address);
+  return {};
+}
+
+void ReplicaProcess::update_rosters() {
+  rosters_->update();
+  loop_.after(Rosters::kUpdateEvery, [this] { update_rosters(); });
+}
+
+// As in etcd, a member with its flags ends. Any other waits for its operator, as in all stores.
+void ReplicaProcess::report_removal() {
+  tell(world_->world().self, "has been permanently removed from the cluster; delete its data",
+       Notice::Level::kWarning);
+  if (!settings_.naming) return;
+  loop_.after(kEndRemovedAfter, [this] { loop_.stop(); });
+}
+
+Status ReplicaProcess::force_new_cluster() {
+  if (!settings_.naming || !settings_.naming->forces_new_cluster) return {};
+  const Result<bool> changed = etcd::become_sole_member(world_->world(), settings_.options);
+  if (!changed) return changed.error();
+  if (!*changed) return {};
+  tell(world_->world().self, "has removed all other members; start it without --force-new-cluster "
+       "from now on", Notice::Level::kWarning);
   return {};
 }
 
@@ -134,7 +193,8 @@ Status ReplicaProcess::restore() {
 std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
   streams_ = std::make_unique<NotingStreams>(
       world.streams, [this](const Result<Address>& where) { listening(where); });
-  introductions_ = std::make_unique<Introductions>(world.transport, world.self);
+  Transport& transport = rosters_ ? *rosters_ : world.transport;
+  introductions_ = std::make_unique<Introductions>(transport, world.self);
   node_world_.emplace(World{world.self, world.incarnation, world.clock, world.tasks,
                             *introductions_, *streams_, world.disk, world.random, world.workers,
                             world.trace});
@@ -143,7 +203,9 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
   options.notice = [self = world.self](const Notice& notice) { log_notice(self, notice); };
   options.nodes = [this] { return nodes(); };
   if (settings_.store == "mvcc") {
-    return console::make_mvcc(*node_world_, std::move(options), settings_.mvcc, settings_.console);
+    etcd::Options mvcc = settings_.mvcc;
+    mvcc.members.changed = [this] { rosters_->update(); };
+    return console::make_mvcc(*node_world_, std::move(options), mvcc, settings_.console);
   }
   if (settings_.store == "controller") {
     return console::make_controller(*node_world_, std::move(options), settings_.controller,
@@ -172,8 +234,14 @@ void ReplicaProcess::listening(const Result<Address>& where) {
   if (!directory_->warning().empty()) {
     tell(world_->world().self, directory_->warning(), Notice::Level::kWarning);
   }
+  std::string ignored;
+  for (const std::string& flag : settings_.without_effect) ignored += " " + flag;
+  if (!ignored.empty()) {
+    tell(world_->world().self, "accepts without effect:" + ignored, Notice::Level::kWarning);
+  }
   introductions_->set_own(addresses_.front());
   introduce();
+  if (rosters_) update_rosters();
 }
 
 void ReplicaProcess::wind_down(int signal) {
@@ -194,6 +262,7 @@ void ReplicaProcess::read_peers_again() {
   for (const auto& [node, address] : *peers) {
     world_->set_peer(node, address);
     book_[node] = address;
+    if (rosters_) rosters_->pin(node, address);
   }
   tell(self, "has read " + settings_.peers_file + " again");
 }
@@ -221,6 +290,7 @@ bool ReplicaProcess::run() {
       signals, [this](int signal) { signal == SIGHUP ? read_peers_again() : wind_down(signal); });
   let_hang_up();
   world_->start([this](World& world) { return make_node(world); });
+  if (rosters_) rosters_->follow(*replica()->group(settings_.options.group));
   loop_.run();
   world_->stop();
   return starts_again_;
@@ -228,11 +298,16 @@ bool ReplicaProcess::run() {
 
 }  // namespace
 
-Exit run_replica(const ReplicaSettings& settings) {
+Exit run_replica(ReplicaSettings settings) {
+  if (const Status seated = await_seat(settings); !seated) {
+    log_line("error", line_of(seated.error()));
+    return exit_of(seated.error());
+  }
   for (bool is_first = true;; is_first = false) {
     ReplicaProcess process(settings);
     Status opened = process.open();
     if (opened && is_first && settings.backup) opened = process.restore();
+    if (opened && is_first) opened = process.force_new_cluster();
     if (!opened) {
       log_line("error", line_of(opened.error()));
       return exit_of(opened.error());

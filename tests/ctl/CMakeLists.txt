@@ -1,6 +1,6 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-foreach(check ctl clients controller dkv identity etcdctl history pages)
+foreach(check ctl clients controller dkv identity etcdctl history members pages)
   add_test(NAME ctl_${check}
     COMMAND ${Python3_EXECUTABLE} -B ${check}_test.py $<TARGET_FILE_DIR:plumbctl>
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
@@ -40,4 +40,4 @@ add_test(NAME ctl_network
 set_tests_properties(ctl_network PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
 
 plumbline_release_only(ctl_clients ctl_dkv ctl_etcd3 ctl_history ctl_identity ctl_messages
-  ctl_network ctl_pages)
+  ctl_members ctl_network ctl_pages)

@@ -1,9 +1,13 @@
-"""Debian's etcd-server: three members for a test, on free ports and in a folder of their own."""
+"""Members that are started by the flags of etcd, on free ports and in a folder of their own: those
+of Debian's etcd-server, or of plumbd."""
 
 import json
+import os
 import pathlib
+import re
 import subprocess
 import tempfile
+import time
 from concurrent import futures
 
 import store
@@ -11,38 +15,83 @@ import store
 NODES = (1, 2, 3)
 
 
-class Etcd:
-    """Has the ports of a store.Store, and member 1 leads."""
+def until(condition):
+    """Returns the first result of `condition` that is true."""
+    end = time.monotonic() + store.SECONDS_MAX
+    while not (result := condition()):
+        assert time.monotonic() < end, "the condition has not come true"
+        time.sleep(0.02)
+    return result
 
-    def __init__(self):
+
+class Etcd:
+    """Has the ports of a store.Store, and member 1 leads. With `programs`, the folder of plumbd,
+    the members are ours. `flags` are added to those of each member."""
+
+    def __init__(self, programs=None, nodes=NODES, flags=()):
+        self.command = ([pathlib.Path(programs).resolve() / "plumbd", "replica"] if programs
+                        else ["/usr/bin/etcd"])
+        self.flags = list(flags)
+        self.nodes = nodes
         self.base = store.free_base()
-        self.servers = [f"127.0.0.1:{self.base + n}" for n in NODES]
-        self.peers = [f"127.0.0.1:{self.base - 1000 + n}" for n in NODES]
+        self.servers = [self.server(n) for n in nodes]
+        self.peers = [self.peer(n) for n in nodes]
         self.folder = tempfile.TemporaryDirectory()
-        self.processes = []
+        self.path = pathlib.Path(self.folder.name)
+        self.processes = {}
         try:
-            for node in NODES:
+            for node in nodes:
                 self.start(node)
-            self.make_first_member_lead()
+            if nodes:
+                self.make_first_member_lead()
         except BaseException:
             self.close()
             raise
 
-    def start(self, node):
-        path = pathlib.Path(self.folder.name) / f"n{node}"
-        client, peer = (f"http://{ports[node - 1]}" for ports in (self.servers, self.peers))
+    def server(self, node):
+        return f"127.0.0.1:{self.base + node}"
+
+    def peer(self, node):
+        return f"127.0.0.1:{self.base - 1000 + node}"
+
+    def start(self, node, *flags, added=""):
+        """`added` is what `etcdctl member add` has printed; otherwise it is a first member."""
+        client, peer = f"http://{self.server(node)}", f"http://{self.peer(node)}"
         options = {
-            "name": f"n{node}",
-            "data-dir": path,
+            "data-dir": self.path / f"n{node}",
             "listen-client-urls": client,
             "advertise-client-urls": client,
-            "listen-peer-urls": peer,
-            "initial-advertise-peer-urls": peer,
-            "initial-cluster": ",".join(f"n{n}=http://{self.peers[n - 1]}" for n in NODES)}
-        with open(f"{path}.log", "wb") as log:
-            self.processes.append(subprocess.Popen(
-                ["/usr/bin/etcd"] + [f"--{name}={value}" for name, value in options.items()],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log))
+            "listen-peer-urls": peer}
+        if not added:
+            options |= {
+                "name": f"n{node}",
+                "initial-advertise-peer-urls": peer,
+                "initial-cluster": ",".join(f"n{n}=http://{self.peer(n)}" for n in self.nodes)}
+        variables = dict(re.findall(r'^(ETCD_\w+)="(.*)"$', added, flags=re.MULTILINE))
+        words = [f"--{name}={value}" for name, value in options.items()] + self.flags + list(flags)
+        return self.run(node, words, variables)
+
+    def run(self, node, words, variables):
+        self.kill(node)
+        with open(self.path / f"n{node}.log", "wb") as log:
+            self.processes[node] = subprocess.Popen(
+                self.command + words, cwd=self.path, env=os.environ | variables,
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        return self.processes[node]
+
+    def kill(self, node):
+        if process := self.processes.pop(node, None):
+            process.kill()
+            process.wait()
+
+    def log(self, node):
+        """Of its last process."""
+        return (self.path / f"n{node}.log").read_text(encoding="utf-8")
+
+    def await_start(self, node):
+        """As scripts do."""
+        until(lambda: "published" in self.log(node) or self.processes[node].poll() is not None)
+        assert self.processes[node].poll() is None, self.log(node)
 
     def etcdctl(self, *words):
         return subprocess.run(
@@ -51,16 +100,27 @@ class Etcd:
             capture_output=True, check=True, timeout=store.SECONDS_MAX).stdout
 
     def make_first_member_lead(self):
-        self.etcdctl("get", "x")  # waits until there is a leader
+        for node in self.nodes:
+            self.await_start(node)
         first = json.loads(self.etcdctl("endpoint", "status", "-w", "json"))[0]["Status"]
-        if first["leader"] != first["header"]["member_id"]:
+        if first.get("leader") != first["header"]["member_id"]:
             self.etcdctl("move-leader", f"{first['header']['member_id']:x}")
 
     def close(self):
-        for process in self.processes:
-            process.kill()
-            process.wait()
+        for node in list(self.processes):
+            self.kill(node)
         self.folder.cleanup()
+
+
+def both_by_flags(test, programs, flags=()):
+    """Three members of etcd-server and of plumbd with the same flags, until the test ends."""
+    def start(whose):
+        members = Etcd(whose, flags=flags)
+        test.addCleanup(members.close)
+        return members
+
+    with futures.ThreadPoolExecutor() as together:
+        return tuple(together.map(start, (None, programs)))
 
 
 def both_stores(test, programs):

@@ -5,6 +5,7 @@ import pathlib
 import random
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import unittest
@@ -19,8 +20,11 @@ SCRIPT = pathlib.Path(__file__).with_name("etcdctl.txt")
 # What differs between two stores with the same contents.
 VARYING = [
     (r'("(cluster_id|member_id|raft_term|ClusterID|MemberID|RaftTerm|Lease)" ?: ?)\d+', r"\1N"),
+    (r"^Member +\w+ (\w+ \w+) cluster +\w+", r"Member ID \1 cluster ID"),
+    (r"transferred from \w+ to \w+", "transferred from ID to ID"),
+    (r'(?<=ETCD_INITIAL_CLUSTER=")[^"]*', lambda found: ",".join(sorted(found[0].split(",")))),
     (r"[0-9a-f]{13,16}", "ID"),
-    (r"^\w+, started", "ID, started"),
+    (r"^\w+, (\w*started)", r"ID, \1"),
     (r"^(\S+), \w+, ([\d.]+), [^,]+, (\w+, \w+), \d+, \d+, \d+",
      r"\1, ID, \2, SIZE, \3, TERM, INDEX, INDEX"),
     (r"remaining\(\d+s\)", "remaining(TIME)"),
@@ -31,13 +35,13 @@ VARYING = [
 class Session:
     """Sends commands to one server of a store, and writes down what etcdctl prints."""
 
-    def __init__(self, servers, server):
-        self.addresses = [(address, f"server{n}") for n, address in enumerate(servers, 1)]
-        # Other members reach each of them 1,000 ports below.
-        self.addresses += [(f"127.0.0.1:{int(address.split(':')[1]) - 1000}", f"peer{n}")
-                           for n, address in enumerate(servers, 1)]
-        self.etcdctl = ["etcdctl", "--endpoints", server]
+    def __init__(self, members, node):
+        self.members = members
+        self.addresses = [(members.server(n), f"server{n}") for n in range(1, 7)]
+        self.addresses += [(members.peer(n), f"peer{n}") for n in range(1, 7)]
+        self.etcdctl = ["etcdctl", "--endpoints", members.server(node)]
         self.lease = ""
+        self.added = ""  # what the last `member add` has printed
         self.start = json.loads(self.run(["get", "x", "-w", "json"], b"")[1])["header"]["revision"]
 
     def run(self, words, given):
@@ -55,10 +59,38 @@ class Session:
                     return 0, output, ""
             return process.wait(), output, process.stderr.read().decode()
 
+    def find_member(self, node):
+        listed = json.loads(self.run(["member", "list", "-w", "json"], b"")[1])["members"]
+        url = f"http://{self.members.peer(node)}"
+        return next(member for member in listed if url in member["peerURLs"])
+
+    def act(self, action, node):
+        """Does what an operator does between commands."""
+        if action == "start":
+            self.members.start(node, added=self.added)
+            self.members.await_start(node)
+            etcd.until(lambda: self.find_member(node).get("clientURLs"))
+            return ""
+        status = self.members.processes[node].wait(store.SECONDS_MAX)
+        shutil.rmtree(self.members.path / f"n{node}")
+        return f"exit code {status}"
+
     def transcript(self, line, given):
+        if line.startswith("!"):
+            return self.act(line.split()[1], int(line.split()[2]))
         line = re.sub(r"@(\d+)", lambda found: str(self.start + int(found[1])), line)
-        words = shlex.split(line.replace("@lease", self.lease))
-        status, output, error = self.run(words, given.encode())
+        command = line.replace("@lease", self.lease).replace("@all", ",".join(self.members.servers))
+        command = re.sub(r"@peer(\d)", lambda found: self.members.peer(int(found[1])), command)
+        command = re.sub(r"@n(\d)", lambda found: f"{self.find_member(int(found[1]))['ID']:x}",
+                         command)
+        words = shlex.split(command.removeprefix("?"))
+        if line.startswith("?"):
+            status, output, error = etcd.until(
+                lambda: (result := self.run(words, b""))[0] == 0 and result)
+        else:
+            status, output, error = self.run(words, given.encode())
+        if "ETCD_NAME" in output:
+            self.added = output
         if granted := re.match(r"lease (\w+) granted with TTL\(\d+s\)$", output):
             self.lease = granted[1]
         # Its log is left out.
@@ -73,16 +105,22 @@ class Session:
         return f"$ etcdctl {line}\n{output}{error}\nexit code {status}\n"
 
 
-def script():
+def parse(text):
     """[command, input]"""
     commands = []
-    for line in SCRIPT.read_text(encoding="ascii").splitlines():
+    for line in text.splitlines():
         if line.startswith("|"):
             commands[-1][1] += line[2:] + "\n"
         elif line and not line.startswith("#"):
             commands.append([line, ""])
+    return commands
+
+
+def script():
+    """(commands for each member, commands that change the members)"""
+    for_each, changes = map(parse, SCRIPT.read_text(encoding="ascii").split("\n---\n"))
     puts = "".join(f"put {n} x\n" for n in range(129))
-    return commands + [["txn", f"\n{puts}\n\n"], ["put large", "x" * 1_600_000]]
+    return for_each + [["txn", f"\n{puts}\n\n"], ["put large", "x" * 1_600_000]], changes
 
 
 class AgainstEtcd(unittest.TestCase):
@@ -91,16 +129,20 @@ class AgainstEtcd(unittest.TestCase):
     def test_etcdctl_prints_the_same(self):
         """R-etcd-2, R-etcd-3, R-etcd-5, R-etcd-7, R-etcd-11, R-etcd-14, R-etcd-16, R-etcd-18,
         R-etcd-19, R-etcd-20"""
-        stores = etcd.both_stores(self, PROGRAMS)
-        for node in (0, 1):  # the leader, then another member
-            sessions = [Session(one.servers, one.servers[node]) for one in stores]
-            with futures.ThreadPoolExecutor() as together:
-                transcripts = together.map(
-                    lambda session: [session.transcript(*command) for command in script()],
-                    sessions)
-            for (line, _), expected, printed in zip(script(), *transcripts, strict=True):
-                with self.subTest(server=node + 1, command=line):
-                    self.assertEqual(printed, expected)
+        # The output names the leader, which a busy machine must not change.
+        stores = etcd.both_by_flags(self, PROGRAMS, ["--election-timeout=1000"])
+        for_each, changes = script()
+        self.compare(stores, 1, for_each)  # the leader
+        self.compare(stores, 2, for_each + changes)
+
+    def compare(self, stores, node, commands):
+        sessions = [Session(members, node) for members in stores]
+        with futures.ThreadPoolExecutor() as together:
+            transcripts = together.map(
+                lambda session: [session.transcript(*command) for command in commands], sessions)
+        for (line, _), expected, printed in zip(commands, *transcripts, strict=True):
+            with self.subTest(server=node, command=line):
+                self.assertEqual(printed, expected)
 
 
 class WithMvccStore(unittest.TestCase):

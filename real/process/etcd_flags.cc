@@ -1,0 +1,244 @@
+#include "real/process/etcd_flags.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+#include <vector>
+
+#include "real/process/etcd_member_flags.h"
+#include "real/process/etcd_option.h"
+#include "real/process/go_flags.h"
+#include "real/process/log_line.h"
+#include "real/process/node_flags.h"
+
+namespace plumbline::process {
+namespace {
+
+constexpr std::array kRequiredWithNumbers = {"--node", "--data", "--peer", "--listen"};
+// A member has either numbers, by the first of these, or a name, by the second.
+constexpr std::array kFlagsOfNumbers = {"--node",       "--peer",         "--listen",
+                                        "--members",    "--listen-peers", "--join",
+                                        "--peers-file", "--replica",      "--cluster-id"};
+constexpr std::array kFlagsOfNames = {"--data-dir",
+                                      "--listen-client-urls",
+                                      "--listen-peer-urls",
+                                      "--initial-advertise-peer-urls",
+                                      "--initial-cluster",
+                                      "--initial-cluster-state",
+                                      "--initial-cluster-token",
+                                      "--force-new-cluster"};
+
+// They tune parts that only etcd has, or ask for what is always so here.
+constexpr std::array kIgnoredValues = {"--wal-dir",
+                                       "--max-wals",
+                                       "--max-snapshots",
+                                       "--backend-batch-interval",
+                                       "--backend-batch-limit",
+                                       "--grpc-keepalive-min-time",
+                                       "--metrics",
+                                       "--logger",
+                                       "--log-outputs",
+                                       "--log-package-levels",
+                                       "--experimental-backend-bbolt-freelist-type",
+                                       "--experimental-compaction-batch-limit",
+                                       "--experimental-warning-apply-duration"};
+constexpr std::array kIgnoredSwitches = {"--enable-v2",
+                                         "--enable-grpc-gateway",
+                                         "--enable-pprof",
+                                         "--pre-vote",
+                                         "--debug",
+                                         "--initial-election-tick-advance",
+                                         "--experimental-enable-lease-checkpoint"};
+
+constexpr std::size_t kEtcdRequestBytesMax = 32 << 20;
+constexpr std::size_t kBytesAroundRequest = 512 << 10;  // as in etcd
+constexpr std::uint32_t kEtcdStreamsMax = 1 << 20;
+constexpr Duration kNoKeepAlive = seconds(365LL * 24 * 3600);
+
+template <class Names>
+const char* first_given(const CLI::App& command, const Names& names) {
+  const auto found = std::find_if(names.begin(), names.end(),
+                                  [&](const char* name) { return command.count(name) != 0; });
+  return found == names.end() ? nullptr : *found;
+}
+
+auto etcd_adder(CLI::App& command) {
+  return [&command](const char* name, auto& value, const char* what) {
+    return as_in_etcd(command.add_option(name, value, what));
+  };
+}
+
+void add_etcd_member_flags(CLI::App& command, EtcdFlags& flags) {
+  const auto add = etcd_adder(command);
+  add("--name", flags.name, "name of this member")->capture_default_str();
+  add("--data-dir", flags.data_dir, "data directory (default: NAME.etcd)")->excludes("--data");
+  add("--listen-client-urls", flags.listen_client_urls, "URL,...: where it listens for clients")
+      ->capture_default_str();
+  add("--advertise-client-urls", flags.advertise_client_urls,
+      "URL,...: where clients reach it (default: --listen-client-urls)");
+  add("--listen-peer-urls", flags.listen_peer_urls, "where it listens for other members")
+      ->capture_default_str();
+  add("--initial-advertise-peer-urls", flags.initial_advertise_peer_urls,
+      "where other members reach it (default: as in --initial-cluster, or --listen-peer-urls)");
+  add("--initial-cluster", flags.initial_cluster,
+      "NAME=URL,...: the members at the first start (default: only this one)");
+  add("--initial-cluster-state", flags.initial_cluster_state,
+      "existing: `etcdctl member add` has added this member")
+      ->check(CLI::IsMember({"new", "existing"}))
+      ->capture_default_str();
+  add("--initial-cluster-token", flags.initial_cluster_token,
+      "distinguishes clusters with the same members")
+      ->capture_default_str();
+  as_in_etcd(command.add_flag("--force-new-cluster", flags.force_new_cluster,
+                              "remove all other members, after the majority was lost"));
+  as_in_etcd(command.add_flag("--strict-reconfig-check", flags.strict_reconfig_check,
+                              "refuse changes of members that endanger the quorum; on by default"));
+}
+
+void add_etcd_limit_flags(CLI::App& command, EtcdFlags& flags) {
+  const auto add = etcd_adder(command);
+  const CLI::Range positive(1, 1 << 30);
+  add("--heartbeat-interval", flags.heartbeat_interval, "the same as --heartbeat-ms")
+      ->check(positive)
+      ->excludes("--heartbeat-ms");
+  add("--election-timeout", flags.election_timeout, "the same as --election-timeout-ms")
+      ->check(positive)
+      ->excludes("--election-timeout-ms");
+  add("--snapshot-count", flags.snapshot_count, "the same as --snapshot-log-entries")
+      ->check(CLI::Range(0, 1 << 30))
+      ->excludes("--snapshot-log-entries");
+  add("--max-txn-ops", flags.max_txn_ops, "maximum number of operations in a transaction")
+      ->check(positive)
+      ->capture_default_str();
+  add("--max-request-bytes", flags.max_request_bytes, "maximum size of a request")
+      ->check(CLI::Range(std::size_t{1}, kEtcdRequestBytesMax))
+      ->capture_default_str();
+  add("--max-concurrent-streams", flags.max_concurrent_streams,
+      "maximum number of open calls on one connection")
+      ->check(CLI::Range(std::int64_t{1}, std::int64_t{UINT32_MAX}))
+      ->capture_default_str();
+  const auto add_duration = [&](const char* name, std::string& value, const char* what) {
+    add(name, value, what)->capture_default_str()->check([](const std::string& text) {
+      return parse_go_duration(text) ? "" : text + " is no duration; write it as 90s or 1h30m";
+    });
+  };
+  add_duration("--grpc-keepalive-interval", flags.grpc_keepalive_interval,
+               "silence of a client after which it gets a ping; 0: never");
+  add_duration("--grpc-keepalive-timeout", flags.grpc_keepalive_timeout,
+               "time for its answer; 0: no pings");
+  add_duration("--experimental-watch-progress-notify-interval", flags.watch_progress_interval,
+               "time between progress reports to watchers that ask for them");
+}
+
+// Without either flag the timing is that of plumbd, whose pre-votes allow short timeouts.
+void set_etcd_timing(const CLI::App& command, const EtcdFlags& etcd, ReplicaFlags& flags) {
+  constexpr std::int64_t kEtcdHeartbeatMs = 100;
+  constexpr std::int64_t kEtcdElectionMs = 1000;
+  constexpr std::int64_t kHeartbeatsPerElection = 5;
+  flags.snapshot_log_entries = etcd.snapshot_count.value_or(flags.snapshot_log_entries);
+  if (!etcd.heartbeat_interval && !etcd.election_timeout) return;
+  if (command.count("--election-timeout-ms") == 0) {
+    flags.election_timeout_ms = etcd.election_timeout.value_or(kEtcdElectionMs);
+  }
+  if (command.count("--heartbeat-ms") == 0) {
+    flags.heartbeat_ms = etcd.heartbeat_interval.value_or(std::clamp<std::int64_t>(
+        flags.election_timeout_ms / kHeartbeatsPerElection, 1, kEtcdHeartbeatMs));
+  }
+}
+
+void set_etcd_limits(const EtcdFlags& etcd, ReplicaSettings& settings) {
+  const auto duration = [](const std::string& text) {
+    return parse_go_duration(text).value_or(Duration{});
+  };
+  etcd::Options& options = settings.mvcc;
+  options.members.is_strict = etcd.strict_reconfig_check;
+  options.requests = {.txn_operations = etcd.max_txn_ops, .bytes = etcd.max_request_bytes};
+  http2::Limits& limits = options.connections;
+  limits.calls = std::min(etcd.max_concurrent_streams, kEtcdStreamsMax);
+  limits.message_bytes = etcd.max_request_bytes + kBytesAroundRequest;
+  limits.silence = duration(etcd.grpc_keepalive_interval);
+  limits.ping_wait = duration(etcd.grpc_keepalive_timeout);
+  if (limits.silence == Duration{} || limits.ping_wait == Duration{}) limits.silence = kNoKeepAlive;
+  if (const Duration interval = duration(etcd.watch_progress_interval); interval != Duration{}) {
+    options.progress_interval = std::max(interval, milliseconds(100));  // as in etcd
+  }
+  // A member stores what its leader has accepted, whatever its own limit is.
+  settings.options.log.record_bytes_max = kEtcdRequestBytesMax + kBytesAroundRequest;
+}
+
+Result<ReplicaSettings> understand_numbered(const CLI::App& command, const ReplicaFlags& flags,
+                                            const EtcdFlags& etcd) {
+  const char* const numbered = first_given(command, kFlagsOfNumbers);
+  if (const char* const named = first_given(command, kFlagsOfNames)) {
+    return invalid(std::string(named) + " cannot be used with " + numbered +
+                   "; describe the members either by the flags of etcd or by those of plumbd");
+  }
+  for (const char* name : kRequiredWithNumbers) {
+    if (command.count(name) == 0) return invalid(std::string(name) + " is required");
+  }
+  Result<ReplicaSettings> settings = understand(flags);
+  if (!settings) return settings;
+  if (command.count("--name") != 0) settings->options.name = etcd.name;
+  const Status advertised = set_client_urls(etcd.advertise_client_urls, *settings);
+  return advertised ? settings : advertised.error();
+}
+
+}  // namespace
+
+void add_flags(CLI::App& command, EtcdFlags& flags) {
+  for (const char* name : kRequiredWithNumbers) command.get_option(name)->required(false);
+  add_etcd_member_flags(command, flags);
+  add_etcd_limit_flags(command, flags);
+  etcd_adder(command)("--log-level", flags.log_level, "the least important lines to print")
+      ->check(CLI::IsMember({"debug", "info", "warn", "error", "panic", "fatal"}))
+      ->capture_default_str();
+  const std::string ignored = "accepted without effect";
+  for (const char* name : kIgnoredValues) as_in_etcd(command.add_option(name, ignored));
+  for (const char* name : kIgnoredSwitches) as_in_etcd(command.add_flag(name, ignored));
+}
+
+bool has_etcd_option(const CLI::App& command) {
+  const auto is_given = [](const CLI::Option* option) {
+    return option->get_group() == kEtcdOptions && option->count() != 0;
+  };
+  return !command.get_options(is_given).empty();
+}
+
+Result<ReplicaSettings> understand(const CLI::App& command, ReplicaFlags flags,
+                                   const EtcdFlags& etcd) {
+  const bool is_etcd = has_etcd_option(command);
+  if (is_etcd && command.count("--store") != 0 && flags.store != "mvcc") {
+    return invalid("--store " + flags.store + " cannot be used with the flags of etcd or its " +
+                   "variables ETCD_...; remove them, or pass --store mvcc");
+  }
+  if (is_etcd) flags.store = "mvcc";
+  const auto is_in_name = [](char c) { return c >= ' ' && c <= '~' && c != ',' && c != '='; };
+  if (etcd.name.empty() || !std::all_of(etcd.name.begin(), etcd.name.end(), is_in_name)) {
+    return invalid("--name \"" + etcd.name + "\" is no name; use ASCII without , and =");
+  }
+  set_etcd_timing(command, etcd, flags);
+  if (flags.heartbeat_ms >= flags.election_timeout_ms && etcd.heartbeat_interval) {
+    return invalid("--heartbeat-interval " + std::to_string(flags.heartbeat_ms) +
+                   " is not less than --election-timeout " +
+                   std::to_string(flags.election_timeout_ms));
+  }
+  const bool is_named = is_etcd && first_given(command, kFlagsOfNumbers) == nullptr;
+  Result<ReplicaSettings> settings = is_named ? understand_named(command, std::move(flags), etcd)
+                                              : understand_numbered(command, flags, etcd);
+  if (!settings || settings->store != "mvcc") return settings;
+  set_etcd_limits(etcd, *settings);
+  const auto note_ignored = [&](const auto& names) {
+    for (const char* name : names) {
+      if (command.count(name) != 0) settings->without_effect.emplace_back(name);
+    }
+  };
+  note_ignored(kIgnoredValues);
+  note_ignored(kIgnoredSwitches);
+  if (etcd.log_level != "debug" && etcd.log_level != "info") hide_log_lines("info");
+  if (etcd.log_level == "error" || etcd.log_level == "panic" || etcd.log_level == "fatal") {
+    hide_log_lines("warning");
+  }
+  return settings;
+}
+
+}  // namespace plumbline::process

@@ -1,0 +1,230 @@
+#include "real/process/etcd_member_flags.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "nodes/etcd/url.h"
+#include "nodes/raft/membership.h"
+#include "real/process/membership_file.h"
+#include "real/process/named_member.h"
+#include "real/process/node_flags.h"
+
+namespace plumbline::process {
+namespace {
+
+constexpr std::size_t kUrlsOfFlagMax = 16;
+
+struct GivenUrls {
+  std::vector<std::string> texts;
+  std::vector<etcd::Url> urls;
+};
+
+std::vector<std::string> split_at_commas(const std::string& list) {
+  std::vector<std::string> items;
+  for (std::size_t begin = 0; begin < list.size();) {
+    const std::size_t end = std::min(list.find(',', begin), list.size());
+    std::string item = list.substr(begin, end - begin);
+    item.erase(0, item.find_first_not_of(' '));
+    item.erase(item.find_last_not_of(' ') + 1);
+    if (!item.empty()) items.push_back(std::move(item));
+    begin = end + 1;
+  }
+  return items;
+}
+
+Error no_url(const std::string& flag, const std::string& text) {
+  return invalid(flag + " " + text +
+                 " is no URL; write it as http://HOST:PORT or https://HOST:PORT");
+}
+
+Result<GivenUrls> parse_given_urls(const std::string& flag, const std::string& list) {
+  GivenUrls given{split_at_commas(list), {}};
+  if (given.texts.empty() || given.texts.size() > kUrlsOfFlagMax) {
+    return invalid(flag + " has " + std::to_string(given.texts.size()) + " URLs; give 1 to " +
+                   std::to_string(kUrlsOfFlagMax));
+  }
+  for (const std::string& text : given.texts) {
+    const std::optional<etcd::Url> url = etcd::parse_url(text);
+    if (!url) return no_url(flag, text);
+    given.urls.push_back(*url);
+  }
+  return given;
+}
+
+// A name that appears several times has several URLs. `etcdctl member add` prints no name for other
+// members that have not started.
+Result<std::vector<membership::Seat>> parse_initial_cluster(const std::string& list) {
+  std::vector<membership::Seat> seats;
+  std::set<std::string> addresses;
+  for (const std::string& item : split_at_commas(list)) {
+    const std::size_t equals = item.find('=');
+    const std::string name = item.substr(0, equals);
+    const bool is_ascii =
+        std::all_of(name.begin(), name.end(), [](char c) { return c >= ' ' && c <= '~'; });
+    if (equals == std::string::npos || !is_ascii) {
+      return invalid("--initial-cluster " + item + ": write it as NAME=http://HOST:PORT, in ASCII");
+    }
+    const std::string text = item.substr(equals + 1);
+    const std::optional<etcd::Url> url = etcd::parse_url(text);
+    if (!url) return no_url("--initial-cluster", text);
+    if (!addresses.insert(text_of(url->address)).second) {
+      return invalid("--initial-cluster has the address of " + text +
+                     " twice; correct one of them");
+    }
+    const auto known = std::find_if(seats.begin(), seats.end(),
+                                    [&](const auto& seat) { return seat.name() == name; });
+    membership::Seat& seat = known == seats.end() ? seats.emplace_back() : *known;
+    seat.set_name(name);
+    seat.add_peer_urls(text);
+  }
+  if (seats.size() <= raft::kMembersMax) return seats;
+  return invalid("--initial-cluster has " + std::to_string(seats.size()) +
+                 " members; the limit is " + std::to_string(raft::kMembersMax));
+}
+
+// Of a member whose data directory is empty.
+Result<Naming> name_new_member(const EtcdFlags& etcd) {
+  const bool is_advertised = !etcd.initial_advertise_peer_urls.empty();
+  const auto own =
+      parse_given_urls("--initial-advertise-peer-urls",
+                       is_advertised ? etcd.initial_advertise_peer_urls : etcd.listen_peer_urls);
+  if (!own) return own.error();
+  std::string alone;
+  for (const std::string& url : own->texts) alone += etcd.name + "=" + url + ",";
+  const auto seats =
+      parse_initial_cluster(etcd.initial_cluster.empty() ? alone : etcd.initial_cluster);
+  if (!seats) return seats.error();
+  Naming naming;
+  const membership::Seat* self = nullptr;
+  for (const membership::Seat& seat : *seats) {
+    if (seat.name() == etcd.name) {
+      self = &seat;
+    } else {
+      naming.other_urls.insert(naming.other_urls.end(), seat.peer_urls().begin(),
+                               seat.peer_urls().end());
+    }
+  }
+  if (self == nullptr) {
+    return invalid("--name " + etcd.name + " is not in --initial-cluster; correct one of them");
+  }
+  if (is_advertised && !etcd::share_an_address(self->peer_urls(), own->texts)) {
+    return invalid("--initial-advertise-peer-urls has " + own->texts.front() +
+                   ", but --initial-cluster has " + etcd.name + "=" + self->peer_urls(0) +
+                   "; correct one of them");
+  }
+  if (etcd.initial_cluster_state == "new") {
+    naming.membership = found_cluster(etcd.name, *seats, etcd.initial_cluster_token);
+  } else if (naming.other_urls.empty()) {
+    return invalid(
+        "--initial-cluster-state existing needs the other members in --initial-cluster; use the "
+        "variables that `etcdctl member add` has printed");
+  }
+  naming.membership.set_name(etcd.name);
+  return naming;
+}
+
+Status check_restart(const CLI::App& command, const EtcdFlags& etcd, const std::string& data,
+                     const membership::Membership& stored) {
+  const std::string belongs = "data directory " + data + " belongs to ";
+  if (stored.name() != etcd.name) {
+    return invalid(belongs + "member " + stored.name() + ", not to " + etcd.name +
+                   "; correct --name or --data-dir");
+  }
+  if (command.count("--initial-cluster-token") != 0 && stored.founders() != 0 &&
+      stored.token() != etcd.initial_cluster_token) {
+    return invalid(belongs + "the cluster with the token " + stored.token() + ", not " +
+                   etcd.initial_cluster_token +
+                   "; correct --initial-cluster-token, or name an empty directory");
+  }
+  return {};
+}
+
+Result<Naming> name_member(const CLI::App& command, const EtcdFlags& etcd,
+                           const std::string& data) {
+  const Result<membership::Membership> stored = read_membership(data);
+  if (!stored && stored.error().code != Errc::kNotFound) return stored.error();
+  if (stored && !stored->name().empty()) {
+    if (const Status same = check_restart(command, etcd, data, *stored); !same) return same.error();
+    return Naming{.membership = *stored, .other_urls = {}};
+  }
+  std::error_code ignored;
+  if (std::filesystem::exists(data + "/member", ignored)) {
+    return invalid("data directory " + data +
+                   " has the files of etcd itself; name an empty directory, and copy the keys "
+                   "with `etcdctl make-mirror`");
+  }
+  if (std::filesystem::exists(data + "/store/log", ignored)) {
+    return invalid("data directory " + data +
+                   " has a store that was started with --node; start it with its former flags");
+  }
+  return name_new_member(etcd);
+}
+
+// The transport has one address. It is the one that other machines reach, at the advertised port.
+const etcd::Url& choose_peer_url(const std::vector<etcd::Url>& urls, const EtcdFlags& etcd) {
+  const std::vector<std::string> advertised = split_at_commas(etcd.initial_advertise_peer_urls);
+  const auto first = advertised.empty() ? std::nullopt : etcd::parse_url(advertised.front());
+  const auto rank = [&](const etcd::Url& url) {
+    return std::tuple(first && url.address == first->address,
+                      first && url.address.port == first->address.port,
+                      !etcd::is_local_host(url.address.host));
+  };
+  return *std::max_element(urls.begin(), urls.end(),
+                           [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
+}
+
+}  // namespace
+
+Status set_client_urls(const std::string& list, ReplicaSettings& settings) {
+  if (list.empty()) return {};
+  const auto given = parse_given_urls("--advertise-client-urls", list);
+  if (!given) return given.error();
+  settings.mvcc.members.client_urls = given->texts;
+  return {};
+}
+
+Result<ReplicaSettings> understand_named(const CLI::App& command, ReplicaFlags flags,
+                                         const EtcdFlags& etcd) {
+  const auto clients = parse_given_urls("--listen-client-urls", etcd.listen_client_urls);
+  if (!clients) return clients.error();
+  const auto peers = parse_given_urls("--listen-peer-urls", etcd.listen_peer_urls);
+  if (!peers) return peers.error();
+  const etcd::Url& peer = choose_peer_url(peers->urls, etcd);
+  const auto listens = parse_listen("--listen-peer-urls", text_of(peer.address), flags.insecure);
+  if (!listens) return listens.error();
+  for (const etcd::Url& url : clients->urls) {
+    const auto address = parse_listen("--listen-client-urls", text_of(url.address), flags.insecure);
+    if (!address) return address.error();
+  }
+  if (flags.data.empty()) flags.data = etcd.data_dir.empty() ? etcd.name + ".etcd" : etcd.data_dir;
+  Result<Naming> naming = name_member(command, etcd, flags.data);
+  if (!naming) return naming.error();
+  naming->forces_new_cluster = etcd.force_new_cluster;
+
+  // As the only member of a store, until it takes its seat.
+  flags.node = 1;
+  flags.peers = {"1=" + text_of(peer.address)};
+  flags.listen = text_of(clients->urls.front().address);
+  Result<ReplicaSettings> settings = understand(flags);
+  if (!settings) return settings;
+  if (naming->membership.number() != 0) take_seat(naming->membership, *settings);
+  settings->naming = std::move(*naming);
+  settings->options.name = etcd.name;
+  for (std::size_t i = 1; i < clients->urls.size(); ++i) {
+    settings->options.other_client_addresses.push_back(clients->urls[i].address);
+  }
+  for (std::size_t i = 0; i < peers->urls.size(); ++i) {
+    if (&peers->urls[i] == &peer) continue;
+    settings->without_effect.push_back("--listen-peer-urls " + peers->texts[i]);
+  }
+  const bool has_fixed_port = clients->urls.front().address.port != 0;
+  if (has_fixed_port) settings->mvcc.members.client_urls = clients->texts;
+  const Status advertised = set_client_urls(etcd.advertise_client_urls, *settings);
+  return advertised ? settings : advertised.error();
+}
+
+}  // namespace plumbline::process

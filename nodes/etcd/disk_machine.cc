@@ -170,7 +170,7 @@ Result<machine::Answer> DiskMachine::read_from(const storage::Snapshot& snapshot
   return answer;
 }
 
-void DiskMachine::read(BytesView request, Answered done) {
+void DiskMachine::read_store(BytesView request, Answered done) {
   Pages pages{pages_};
   const auto snapshot = engine_->snapshot(storage::ReadFrom::kMemory);
   auto answer = read_from(*snapshot, request, pages);

@@ -36,7 +36,6 @@ class DiskMachine final : public Machine {
   Status load(Yield& yield, LogIndex index, machine::Snapshot& from) override;
   std::optional<LogIndex> durable() const override { return durable_; }
   Status show(Yield& yield, const View& view) const override;
-  void read(BytesView request, Answered done) override;
   std::uint64_t digest() const override { return digest_; }
   void expect(Yield& yield, const std::vector<Blob>& commands) override;
   Result<std::shared_ptr<machine::Capture>> capture(Yield& yield) override;
@@ -53,6 +52,7 @@ class DiskMachine final : public Machine {
   Status attempt(Yield& yield, const std::function<void()>& call) override {
     return engine_->attempt(yield, call);
   }
+  void read_store(BytesView request, Answered done) override;
   Status save_batch(Yield& yield, LogIndex applied) override;
 
   struct Pages;

@@ -2,16 +2,23 @@
 
 #include <utility>
 
+#include "nodes/etcd/guard.h"
 #include "nodes/etcd/response.h"
 
 namespace plumbline::etcd {
 namespace {
 
 forward::Options forwarding_of(replica::Group& group) {
-  return {.time_max = seconds(7),  // as in etcd, with its defaults
-          .empty_read = encode({Method::kMapRead, {}}),
-          .address_of = [&group](ReplicaId member) {
+  return {
+      .time_max = seconds(7),  // as in etcd, with its defaults
+      .empty_read = encode({Method::kMapRead, {}}),
+      .address_of =
+          [&group](ReplicaId member) {
             return static_cast<const Machine&>(group.state()).members().client_address_of(member);
+          },
+      .credentials =
+          [&group] {
+            return member_credentials(static_cast<const Machine&>(group.state()).accounts());
           }};
 }
 

@@ -5,6 +5,7 @@
 #include "network/etcd/forward.pb.h"
 #include "network/etcd/messages.pb.h"
 #include "nodes/etcd/lease_requests.h"
+#include "nodes/etcd/origin.h"
 #include "nodes/etcd/response.h"
 #include "nodes/replica/attempts.h"
 
@@ -184,6 +185,15 @@ GrpcStatus LeaseService::look_up(Yield& yield, http2::ServerCall& call) {
                            call.deadline());
   if (known.how != replica::Ended::kDone) return failure_of(known);
   pb::LeaseTimeToLiveResponse response;
+  const access::Accounts& accounts = static_cast<const Machine&>(group_.state()).accounts();
+  if (accounts.enabled() && response.ParseFromString(*known.answer.value)) {
+    const access::Caller caller = decode_origin(origin_in(call.metadata())).caller;
+    for (const Bytes& key : response.keys()) {
+      const access::Denied denial = accounts.check(caller, access::Right::kRead, {key, {}});
+      if (denial) return grpc_status(*denial);
+    }
+    response.Clear();
+  }
   response.set_ttl(standing.kind == Standing::Kind::kAlive ? seconds_of(standing.left) : -1);
   call.write(yield, header_at(group_, known.answer.revision) + *known.answer.value +
                         response.SerializeAsString());

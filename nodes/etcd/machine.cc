@@ -3,8 +3,13 @@
 #include <utility>
 
 #include "nodes/base/hash.h"
+#include "nodes/base/little_endian.h"
+#include "nodes/etcd/account_records.h"
+#include "nodes/etcd/account_requests.h"
 #include "nodes/etcd/lease_requests.h"
 #include "nodes/etcd/map_commands.h"
+#include "nodes/etcd/origin.h"
+#include "nodes/etcd/permissions.h"
 #include "nodes/etcd/requests.h"
 #include "nodes/replica/codec.h"
 #include "nodes/replica/map_machine.h"
@@ -21,6 +26,11 @@ std::uint64_t hash_of(const machine::Answer& answer) {
   return answer.value ? combine(hash, hash_bytes(*answer.value)) : hash;
 }
 
+// Zero without a user.
+SessionId fingerprint_of(const std::string& user) {
+  return SessionId(user.empty() ? 0 : number_at<std::uint64_t>(access::digest_of(user), 0));
+}
+
 }  // namespace
 
 Status Machine::end_batch(Yield& yield, LogIndex applied) {
@@ -35,6 +45,7 @@ void Machine::begin() {
 
 void Machine::restore_caches() {
   members_ = Members(backend());
+  accounts_ = load_accounts(backend());
   leases_ = store().leases();
 }
 
@@ -54,18 +65,7 @@ Result<machine::Answer> Machine::apply(Yield& yield, LogIndex index, BytesView c
   if (!request) return kForeignCommand;
   const Revision before = revision();
   sessions().expire(index);
-  Result<machine::Answer> answer = kForeignCommand;
-  if (Members::is_changed_by(request->method)) {
-    if (auto published = publish(*request)) answer = std::move(*published);
-  } else if (request->method != Method::kMapCommand) {
-    const Status done = change(yield, [&](mvcc::Store& store) {
-      auto executed = etcd::execute(store, *request);
-      if (executed) answer = std::move(*executed);
-    });
-    if (!done) return done.error();
-  } else if (const auto decoded = replica::decode_command(request->message)) {
-    answer = execute(yield, index, *decoded);
-  }
+  Result<machine::Answer> answer = execute_once(yield, index, *request);
   if (!answer) return answer;
   set_digest(combine(combine(combine(digest(), index.value), store().digest()), hash_of(*answer)));
   if (live_ == nullptr) return answer;
@@ -80,28 +80,74 @@ Result<machine::Answer> Machine::apply(Yield& yield, LogIndex index, BytesView c
   return answer;
 }
 
-Result<machine::Answer> Machine::execute(Yield& yield, LogIndex index,
-                                         const replica::Command& command) {
-  if (command.kind == replica::CommandKind::kOpenSession) {
-    return machine::Answer{.revision = revision(),
-                           .session = sessions().open(index, command.idle_entries)};
+// R-raft-25, R-etcd-23. Anyone can guess the number of a session, so a kept answer is given again
+// only to the user that it was for.
+Result<machine::Answer> Machine::execute_once(Yield& yield, LogIndex index,
+                                              const Request& request) {
+  Origin origin = decode_origin(request.origin);
+  std::optional<replica::Command> command;
+  if (request.method == Method::kMapCommand) {
+    command = replica::decode_command(request.message);
+    if (!command) return kForeignCommand;
+    origin.attempt = {};
+    if (command->kind != replica::CommandKind::kOpenSession) {
+      origin.attempt = {command->session, command->sequence, command->first_unfinished};
+    }
   }
+  if (!origin.attempt.session) return execute(yield, index, origin.caller, request, command);
+  const SessionId owner = fingerprint_of(origin.caller.user);
   Status done;
-  const auto mutate = [&] {
-    machine::Answer answer;
-    done = change(yield, [&](mvcc::Store& store) { answer = etcd::execute(store, command); });
-    return answer;
-  };
-  std::optional<machine::Answer> answer;
-  if (command.session) {
-    const machine::Attempt attempt{command.session, command.sequence, command.first_unfinished};
-    answer = sessions().answer_once(index, attempt, mutate);
-  } else {
-    answer = mutate();
-  }
+  std::optional<machine::Answer> answer = sessions().answer_once(index, origin.attempt, [&] {
+    Result<machine::Answer> first = execute(yield, index, origin.caller, request, command);
+    if (!first) done = first.error();
+    machine::Answer kept = first ? std::move(*first) : machine::Answer();
+    kept.session = owner;
+    return kept;
+  });
   if (!done) return done.error();
-  if (answer) return std::move(*answer);
+  if (answer && std::exchange(answer->session, {}) == owner) return std::move(*answer);
   return machine::Answer{.outcome = machine::Outcome::kSessionUnknown, .revision = revision()};
+}
+
+Result<machine::Answer> Machine::execute(Yield& yield, LogIndex index, const access::Caller& caller,
+                                         const Request& request,
+                                         const std::optional<replica::Command>& command) {
+  access::Denied denial;
+  if (accounts_.enabled()) {
+    const Status read =
+        attempt(yield, [&] { denial = check_permissions(accounts_, caller, request, &store()); });
+    if (!read) return read.error();
+    if (denial) return denied(revision(), *denial);
+  }
+  std::optional<machine::Answer> answer;
+  if (request.method == Method::kAccounts) {
+    denial = change_accounts(accounts_, caller, request.message);
+    if (denial) return denied(revision(), *denial);
+    save_accounts(accounts_, backend());
+    answer = {.revision = revision(), .value = Bytes()};
+  } else if (Members::is_changed_by(request.method)) {
+    answer = publish(request);
+  } else if (command && command->kind == replica::CommandKind::kOpenSession) {
+    answer = {.revision = revision(), .session = sessions().open(index, command->idle_entries)};
+  } else {
+    const Status done = change(yield, [&](mvcc::Store& store) {
+      answer = command ? etcd::execute(store, *command) : etcd::execute(store, request);
+    });
+    if (!done) return done.error();
+  }
+  if (!answer) return kForeignCommand;
+  return std::move(*answer);
+}
+
+void Machine::read(BytesView request, Answered done) {
+  const std::optional<Request> read = decode(request);
+  PLUMB_ASSERT(read);
+  const access::Caller caller = decode_origin(read->origin).caller;
+  if (read->method == Method::kAccounts) {
+    return done(read_accounts(accounts_, caller, read->message, revision()));
+  }
+  const access::Denied denial = check_permissions(accounts_, caller, *read, nullptr);
+  denial ? done(denied(revision(), *denial)) : read_store(request, std::move(done));
 }
 
 machine::Answer Machine::answer_read(mvcc::Store& store, BytesView request) {

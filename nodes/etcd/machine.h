@@ -8,8 +8,10 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/access/accounts.h"
 #include "nodes/etcd/live_state.h"
 #include "nodes/etcd/members.h"
+#include "nodes/etcd/requests.h"
 #include "nodes/machine/machine.h"
 #include "nodes/machine/sessions.h"
 #include "nodes/mvcc/store.h"
@@ -28,10 +30,12 @@ class Machine : public machine::Machine {
   void begin() override;
   std::optional<std::string> refusal(BytesView command) const override;
   Result<machine::Answer> apply(Yield& yield, LogIndex index, BytesView command) override;
+  void read(BytesView request, Answered done) final;
   Revision revision() const override { return store().revision(); }
   // Those that override it write in save_batch().
   Status end_batch(Yield& yield, LogIndex applied) final;
   const Members& members() const { return members_; }
+  const access::Accounts& accounts() const { return accounts_; }
 
   using View = std::function<void(const mvcc::Store&, const mvcc::Backend&)>;
   // Shows the state after the last batch, without blocking the event loop. `view` may run more than
@@ -50,6 +54,8 @@ class Machine : public machine::Machine {
   virtual Status change(Yield& yield, const Call& call) = 0;
   // The same for a call that only reads.
   virtual Status attempt(Yield& yield, const std::function<void()>& call) = 0;
+  // As read(), for a request about keys or leases that is permitted.
+  virtual void read_store(BytesView request, Answered done) = 0;
   // As end_batch().
   virtual Status save_batch(Yield& /*yield*/, LogIndex /*applied*/) { return {}; }
 
@@ -59,10 +65,15 @@ class Machine : public machine::Machine {
   static machine::Answer answer_read(mvcc::Store& store, BytesView request);
 
  private:
-  Result<machine::Answer> execute(Yield& yield, LogIndex index, const replica::Command& command);
+  Result<machine::Answer> execute_once(Yield& yield, LogIndex index, const Request& request);
+  // `command` is the decoded message of a request with Method::kMapCommand.
+  Result<machine::Answer> execute(Yield& yield, LogIndex index, const access::Caller& caller,
+                                  const Request& request,
+                                  const std::optional<replica::Command>& command);
   std::optional<machine::Answer> publish(const Request& request);
 
   Members members_;
+  access::Accounts accounts_;
   std::vector<std::pair<LeaseId, std::int64_t>> leases_;  // for begin()
   std::shared_ptr<LiveState> live_;
   std::vector<LiveState::Change> changes_;  // by the commands of this batch

@@ -17,7 +17,6 @@ class MemoryMachine final : public Machine {
   }
 
   Status load(Yield& yield, LogIndex index, machine::Snapshot& from) override;
-  void read(BytesView request, Answered done) override { done(answer_read(*store_, request)); }
   Status show(Yield& /*yield*/, const View& view) const override {
     view(*store_, state_);
     return {};
@@ -44,6 +43,9 @@ class MemoryMachine final : public Machine {
   Status change(Yield& /*yield*/, const Call& call) override {
     call(*store_);
     return {};
+  }
+  void read_store(BytesView request, Answered done) override {
+    done(answer_read(*store_, request));
   }
   Status attempt(Yield& /*yield*/, const std::function<void()>& call) override {
     call();

@@ -17,16 +17,25 @@ replica::MakeMachine machines(World& world, const std::optional<storage::EngineO
   };
 }
 
-template <class Serve>
+// `service` does not exist yet.
 replica::ReplicaOptions with_store(replica::ReplicaOptions options,
-                                   replica::MakeMachine make_machine, Serve serve_http) {
+                                   replica::MakeMachine make_machine, Service* service) {
   options.store = "mvcc";
   options.make_machine = std::move(make_machine);
   options.encode_command = [](replica::Command command) {
     return Blob(encode({Method::kMapCommand, replica::encode(std::move(command)).view()}));
   };
   options.encode_read = [](const Bytes& key) { return encode({Method::kMapRead, key}); };
-  options.serve_http = serve_http;
+  options.authorize = [service](const Stream& client, BytesView token, replica::Subject subject) {
+    return service->guard().authorize(client, token, subject);
+  };
+  options.reason_of = [](const machine::Answer& answer) {
+    return answer.value && !answer.value->empty() ? status_of(answer).message : std::string();
+  };
+  options.serve_http = [service](std::unique_ptr<Stream> stream, Bytes received,
+                                 Service::Place place) {
+    service->serve(std::move(stream), std::move(received), std::move(place));
+  };
   return options;
 }
 
@@ -35,12 +44,8 @@ replica::ReplicaOptions with_store(replica::ReplicaOptions options,
 // Clients are served when the log is recovered, long after the constructor.
 Node::Node(World& world, replica::ReplicaOptions replica, const Options& options,
            const std::shared_ptr<LiveState>& live)
-    : Replica(
-          world,
-          with_store(std::move(replica), machines(world, options.engine, live),
-                     [this](std::unique_ptr<Stream> stream, Bytes received, Service::Place place) {
-                       service_.serve(std::move(stream), std::move(received), std::move(place));
-                     })),
+    : Replica(world,
+              with_store(std::move(replica), machines(world, options.engine, live), &service_)),
       service_(world, *group(this->options().group), live, options) {}
 
 }  // namespace plumbline::etcd

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "network/http2/session.h"
+#include "nodes/etcd/account_options.h"
 #include "nodes/etcd/member_options.h"
 #include "nodes/storage/engine.h"
 #include "nodes/watch/watches.h"
@@ -25,7 +26,7 @@ struct Options {
 
   // HTTP.
 
-  // Accounts.
+  AccountOptions accounts;
 };
 
 }  // namespace plumbline::etcd

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/etcd/account_requests.h"
 #include "nodes/etcd/convert.h"
 #include "nodes/etcd/lease_requests.h"
+#include "nodes/etcd/origin.h"
 #include "nodes/mvcc/validate.h"
 
 namespace plumbline::etcd {
@@ -123,7 +125,8 @@ machine::Answer answer(const mvcc::Store& store, mvcc::Answer<Response>&& result
 
 Bytes encode(const Request& request) {
   Bytes bytes;
-  bytes.reserve(kHeadBytes + request.message.size());
+  bytes.reserve(request.origin.size() + kHeadBytes + request.message.size());
+  bytes += request.origin;
   bytes += kMark;
   bytes += kVersion;
   bytes += static_cast<char>(request.method);
@@ -131,11 +134,14 @@ Bytes encode(const Request& request) {
 }
 
 std::optional<Request> decode(BytesView bytes) {
+  const BytesView origin = bytes.substr(0, origin_bytes(bytes));
+  bytes.remove_prefix(origin.size());
   if (bytes.size() < kHeadBytes || bytes[0] != kMark || bytes[1] != kVersion) return std::nullopt;
-  return Request{static_cast<Method>(bytes[2]), bytes.substr(kHeadBytes)};
+  return Request{static_cast<Method>(bytes[2]), bytes.substr(kHeadBytes), origin};
 }
 
 Review review(const Request& request, std::size_t txn_operations_max) {
+  if (request.method == Method::kAccounts) return review_account_request(request.message);
   return is_about_leases(request.method) ? review_lease_request(request)
                                          : parse(request, txn_operations_max).review;
 }
@@ -172,6 +178,12 @@ http2::GrpcStatus grpc_status(mvcc::Refusal refusal) {
 
 http2::GrpcStatus status_of(const machine::Answer& answer) {
   if (answer.outcome == machine::Outcome::kOk) return {};
+  if (const access::Denied denial = denial_in(answer)) return grpc_status(*denial);
+  if (answer.outcome == machine::Outcome::kSessionUnknown) {
+    return {http2::GrpcCode::kAborted,
+            "the store no longer knows this client-id, or the answer to this client-sequence; an "
+            "earlier attempt may have taken effect"};
+  }
   return grpc_status(static_cast<mvcc::Refusal>(answer.value->front()));
 }
 

@@ -32,12 +32,16 @@ enum class Method : std::uint8_t {
   // becomes the record if there is none.
   kUpdateMember = 14,
   kIntroduceMember = 15,
+
+  // 30 begins an origin (origin.h).
+  kAccounts = 31,  // account_requests.h
 };
 
 // What a client has sent. It stands in the log as it is, because etcd only adds to its messages.
 struct Request {
   Method method = Method::kRange;
   BytesView message;
+  BytesView origin = {};  // encoded (origin.h); empty: the request is anonymous, or a member's
 };
 
 // As a command or a read of a state machine.

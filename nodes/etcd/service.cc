@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "network/etcd/auth.pb.h"
 #include "network/etcd/messages.pb.h"
 #include "nodes/etcd/response.h"
 #include "nodes/mvcc/history_hash.h"
@@ -29,6 +30,8 @@ Service::Service(World& world, replica::Group& group, const std::shared_ptr<Live
       server_(world, {.limits = options_.connections}),
       live_(live),
       executor_(world, group, server_, options_.requests),
+      guard_(world, group, executor_, server_, options_.accounts),
+      auth_(world, group, executor_, guard_, server_, options_.accounts),
       cluster_(world, group, executor_, server_, options_.members),
       watches_(world, group, *live, executor_, server_, options_.progress_interval),
       leases_(world, group, *live, executor_, server_),
@@ -38,6 +41,8 @@ Service::Service(World& world, replica::Group& group, const std::shared_ptr<Live
       return answer(yield, call, method);
     });
   };
+  server_.add("/plumbline.Retries/OpenClient",
+              [this](Yield& yield, http2::ServerCall call) { return open_client(yield, call); });
   add("/etcdserverpb.KV/Range", Method::kRange);
   add("/etcdserverpb.KV/Put", Method::kPut);
   add("/etcdserverpb.KV/DeleteRange", Method::kDeleteRange);
@@ -60,11 +65,28 @@ void Service::serve(std::unique_ptr<Stream> stream, Bytes received, Place place)
   }
 }
 
+// R-etcd-23. A client is a session, whose number is the index of the entry that opens it.
+GrpcStatus Service::open_client(Yield& yield, http2::ServerCall& call) {
+  const Blob open =
+      replica::encode(replica::Command{.kind = replica::CommandKind::kOpenSession,
+                                       .idle_entries = group_.options().session_idle_entries});
+  const Blob command(encode({Method::kMapCommand, open.view(), origin_in(call.metadata())}));
+  const replica::Reply reply = executor_.execute(yield, command, call.deadline());
+  if (reply.how != replica::Ended::kDone) return failure_of(reply);
+  GrpcStatus status = status_of(reply.answer);
+  pb::OpenClientResponse response;
+  response.set_client_id(reply.index.value);
+  if (status.ok())
+    call.write(yield, header_at(group_, reply.answer.revision) + response.SerializeAsString());
+  return status;
+}
+
 GrpcStatus Service::answer(Yield& yield, http2::ServerCall& call, Method method) {
   if (lacks_leader(group_, call.metadata())) return failure_of({.how = replica::Ended::kNotLeader});
   const std::optional<Bytes> message = call.read(yield);
   if (!message) return {GrpcCode::kInternal, "the call has no request"};
-  const Executor::Answer answer = executor_.answer(yield, {method, *message}, call.deadline());
+  const Executor::Answer answer =
+      executor_.answer(yield, {method, *message, origin_in(call.metadata())}, call.deadline());
   if (answer.status.ok()) call.write(yield, header_at(group_, answer.revision) + answer.response);
   return answer.status;
 }

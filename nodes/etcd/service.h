@@ -3,9 +3,11 @@
 #include <memory>
 
 #include "network/http2/server.h"
+#include "nodes/etcd/auth_service.h"
 #include "nodes/etcd/cluster.h"
 #include "nodes/etcd/dkv.h"
 #include "nodes/etcd/executor.h"
+#include "nodes/etcd/guard.h"
 #include "nodes/etcd/lease_service.h"
 #include "nodes/etcd/live_state.h"
 #include "nodes/etcd/options.h"
@@ -31,10 +33,12 @@ class Service {
 
   http1::Server& http() { return dkv_.http(); }
   Executor& executor() { return executor_; }
+  Guard& guard() { return guard_; }
   LeaseService& leases() { return leases_; }
 
  private:
   http2::GrpcStatus answer(Yield& yield, http2::ServerCall& call, Method method);
+  http2::GrpcStatus open_client(Yield& yield, http2::ServerCall& call);
   http2::GrpcStatus answer_status(Yield& yield, http2::ServerCall& call);
   http2::GrpcStatus answer_hash(Yield& yield, http2::ServerCall& call);
 
@@ -43,6 +47,8 @@ class Service {
   http2::Server server_;
   std::shared_ptr<LiveState> live_;
   Executor executor_;
+  Guard guard_;
+  AuthService auth_;
   Cluster cluster_;
   WatchService watches_;
   LeaseService leases_;

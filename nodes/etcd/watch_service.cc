@@ -4,6 +4,7 @@
 
 #include "nodes/etcd/events.h"
 #include "nodes/etcd/machine.h"
+#include "nodes/etcd/origin.h"
 #include "nodes/etcd/response.h"
 
 namespace plumbline::etcd {
@@ -36,16 +37,6 @@ watch::Request from_wire(pb::WatchCreateRequest&& message) {
   return request;
 }
 
-void handle(watch::Watches& watches, watch::StreamId stream, pb::WatchRequest&& request) {
-  if (request.has_create_request()) {
-    watches.create(stream, from_wire(std::move(*request.mutable_create_request())));
-  } else if (request.has_cancel_request()) {
-    watches.cancel(stream, watch::WatcherId(request.cancel_request().watch_id()));
-  } else if (request.has_progress_request()) {
-    watches.request_progress(stream);
-  }
-}
-
 const char* text_of(watch::Response::Refusal refusal) {
   switch (refusal) {
     case watch::Response::Refusal::kNone: break;
@@ -53,6 +44,8 @@ const char* text_of(watch::Response::Refusal refusal) {
     case watch::Response::Refusal::kDuplicateId:
       return "mvcc: duplicate watch ID provided on the WatchStream";
     case watch::Response::Refusal::kTooManyWatchers: return "too many watchers on this stream";
+    case watch::Response::Refusal::kNotPermitted:
+      return "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
   }
   return "";
 }
@@ -72,9 +65,13 @@ WatchService::WatchService(World& world, replica::Group& group, LiveState& live,
 }
 
 void WatchService::wake_streams(Yield& yield) {
-  for (;;) {
+  for (std::uint64_t accounts_revision = 0;;) {
     live_.watches_woken.wait(yield);
     live_.watches_woken.clear();
+    if (!streams_.empty() && accounts_revision != accounts().state().revision) {
+      accounts_revision = accounts().state().revision;
+      for (const auto& [id, stream] : streams_) follow_accounts(*stream);
+    }
     for (const watch::StreamId id : live_.watches.woken()) {
       const auto stream = streams_.find(id);
       if (stream != streams_.end()) stream->second->to_send.set();
@@ -112,11 +109,13 @@ http2::GrpcStatus WatchService::serve(Yield& yield, http2::ServerCall& call) {
   const auto stream = std::make_shared<Stream>();
   stream->id = live_.watches.open();
   stream->metadata = call.metadata();
+  stream->caller = decode_origin(origin_in(call.metadata())).caller;
   streams_.emplace(stream->id, stream);
   world_.tasks.spawn("watch.read", [this, call, stream](Yield& reader) mutable {
     read_requests(reader, call, *stream);
   });
   while (!stream->status) {
+    follow_accounts(*stream);
     watch::Watches::Next next = live_.watches.next(stream->id);
     std::optional<watch::Response> response;
     if (auto* answer = std::get_if<watch::Response>(&next)) {
@@ -142,7 +141,13 @@ void WatchService::read_requests(Yield& yield, http2::ServerCall& call, Stream& 
     if (!request.ParseFromString(*message)) {
       return stream.end({http2::GrpcCode::kInternal, "the request is no message of its method"});
     }
-    handle(live_.watches, stream.id, std::move(request));
+    if (request.has_create_request()) {
+      create(yield, stream, from_wire(std::move(*request.mutable_create_request())));
+    } else if (request.has_cancel_request()) {
+      live_.watches.cancel(stream.id, watch::WatcherId(request.cancel_request().watch_id()));
+    } else if (request.has_progress_request()) {
+      live_.watches.request_progress(stream.id);
+    }
     live_.watches_woken.set();
     while (!stream.status && !live_.watches.takes_requests(stream.id)) {
       stream.sent.clear();
@@ -151,6 +156,28 @@ void WatchService::read_requests(Yield& yield, http2::ServerCall& call, Stream& 
   }
   call.wait_until_over(yield);  // a client that has sent its last request still gets events
   stream.end();
+}
+
+void WatchService::create(Yield& yield, Stream& stream, watch::Request request) {
+  // A member that lags may not know of a permission yet.
+  if (!may_read(stream, request.selection.keys)) executor_.catch_up(yield, Instant::never());
+  request.permitted = may_read(stream, request.selection.keys);
+  if (!stream.status) live_.watches.create(stream.id, std::move(request));
+}
+
+const access::Accounts& WatchService::accounts() const {
+  return static_cast<const Machine&>(group_.state()).accounts();
+}
+
+bool WatchService::may_read(const Stream& stream, const KeyRange& keys) const {
+  return !accounts().check(stream.caller, access::Right::kRead, keys);
+}
+
+// Before each response, so that none has an event from after a revocation.
+void WatchService::follow_accounts(Stream& stream) {
+  const std::uint64_t revision = accounts().state().revision;
+  if (std::exchange(stream.accounts_revision, revision) == revision) return;
+  live_.watches.revoke(stream.id, [&](const KeyRange& keys) { return may_read(stream, keys); });
 }
 
 std::optional<watch::Response> WatchService::read_history(Yield& yield, Stream& stream,
@@ -173,6 +200,7 @@ std::optional<watch::Response> WatchService::read_history(Yield& yield, Stream& 
     live_.watches.compacted(Revision(static_cast<std::uint64_t>(compacted)));
     return std::nullopt;
   }
+  follow_accounts(stream);
   auto response = live_.watches.finish(stream.id, std::move(page));
   if (!response) world_.tasks.sleep_until(yield, world_.clock.now());  // others have their turn
   return response;

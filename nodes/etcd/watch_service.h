@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -34,13 +35,19 @@ class WatchService {
 
     watch::StreamId id;
     http2::Metadata metadata;  // of the call
-    fiber::Event to_send;      // the core may have something to send, or the stream ends
-    fiber::Event sent;         // the core may take further requests, or the stream ends
+    access::Caller caller;
+    std::uint64_t accounts_revision = 0;  // by which its watchers were checked
+    fiber::Event to_send;                 // the core may have something to send, or the stream ends
+    fiber::Event sent;                    // the core may take further requests, or the stream ends
     std::optional<http2::GrpcStatus> status;
   };
 
   http2::GrpcStatus serve(Yield& yield, http2::ServerCall& call);
   void read_requests(Yield& yield, http2::ServerCall& call, Stream& stream);
+  void create(Yield& yield, Stream& stream, watch::Request request);
+  const access::Accounts& accounts() const;
+  bool may_read(const Stream& stream, const KeyRange& keys) const;
+  void follow_accounts(Stream& stream);
   void wake_streams(Yield& yield);
   void report_progress(Yield& yield, Duration interval);
   void end_without_leader(Yield& yield);

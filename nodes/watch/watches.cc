@@ -74,6 +74,7 @@ bool Watches::takes_requests(StreamId stream) const {
 }
 
 Response::Refusal Watches::refusal_of(const Stream& stream, const Request& request) const {
+  if (!request.permitted) return Response::Refusal::kNotPermitted;
   const KeyRange& keys = request.selection.keys;
   if (!keys.single() && !keys.endless() && keys.end <= keys.key) {
     return Response::Refusal::kEmptyRange;
@@ -131,6 +132,18 @@ void Watches::cancel(StreamId stream_id, WatcherId id) {
   stream.answers.push_back(
       {.kind = Response::Kind::kCanceled, .watcher = id, .revision = recent_.last()});
   wake(stream_id, stream);
+}
+
+void Watches::revoke(StreamId id, const std::function<bool(const KeyRange&)>& is_permitted) {
+  Stream& stream = streams_.at(id);
+  std::vector<WatcherId> revoked;
+  for (const auto& [watcher, number] : stream.watchers) {
+    if (!is_permitted(watchers_.at(number).selection.keys)) revoked.push_back(watcher);
+  }
+  for (const WatcherId watcher : revoked) {
+    cancel(id, watcher);
+    stream.answers.back().refusal = Response::Refusal::kNotPermitted;
+  }
 }
 
 void Watches::remove(Stream& stream, Number number) {

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -28,18 +29,19 @@ struct Request {
   bool splits_revisions = false;  // responses may have a part of a revision
   bool progress = false;          // see Watches::report_progress()
   WatcherId id;                   // zero: the stream's next free number, from 0
+  bool permitted = true;          // otherwise it is refused, in its turn
 };
 
 struct Response {
   enum class Kind {
     kCreated,
     kRefused,    // by the reason in `refusal`; there is no such watcher
-    kCanceled,   // by its client
+    kCanceled,   // by its client, or by the reason in `refusal`
     kCompacted,  // canceled, because the history before `compacted` is gone
     kEvents,
     kProgress,
   };
-  enum class Refusal { kNone, kEmptyRange, kDuplicateId, kTooManyWatchers };
+  enum class Refusal { kNone, kEmptyRange, kDuplicateId, kTooManyWatchers, kNotPermitted };
 
   Kind kind = Kind::kEvents;
   std::optional<WatcherId> watcher;  // none: all watchers of the stream
@@ -89,6 +91,8 @@ class Watches {
   bool takes_requests(StreamId stream) const;
   void create(StreamId stream, Request request);
   void cancel(StreamId stream, WatcherId watcher);
+  // Cancels the watchers of the stream whose keys are no longer permitted.
+  void revoke(StreamId stream, const std::function<bool(const KeyRange&)>& is_permitted);
   // Answered when all watchers of the stream are up to date.
   void request_progress(StreamId stream);
   // To be called at intervals: each watcher that wants it, is up to date and had no response since

@@ -27,6 +27,7 @@ Refusal refusal_of(const http2::GrpcStatus& status) {
     return {504, "the outcome is unknown: a write may have taken effect, or may yet"};
   }
   if (is(replica::Ended::kNoSpace)) return {507, "the disk of the server is full"};
+  if (status.code == http2::GrpcCode::kPermissionDenied) return {403, status.message};
   const bool passes =
       status.code == http2::GrpcCode::kUnavailable || is(replica::Ended::kOverloaded);
   return {passes ? 503 : 400, status.message};
@@ -54,23 +55,31 @@ class EtcdStore final : public Store {
   bool has_namespaces() const override { return false; }
   Revision revision() const override { return node_.state().revision(); }
 
-  std::optional<Refusal> admit(Yield& /*yield*/, const Access& access) override {
-    if (access.space.empty()) return std::nullopt;
-    return Refusal{400, "this store has no namespaces; leave the namespace out"};
-  }
-  // The store has no accounts.
-  bool allows(const Access& /*access*/) const override { return true; }
-  std::string rights_tag(const Bytes& /*caller*/) const override { return {}; }
+  Bytes caller_in(const http2::Metadata& headers) const override { return etcd::token_in(headers); }
 
-  std::optional<Refusal> read(Yield& yield, const Access& /*access*/,
+  std::optional<Refusal> admit(Yield& yield, const Access& access) override {
+    if (!access.space.empty())
+      return Refusal{400, "this store has no namespaces; leave the namespace out"};
+    etcd::Guard::Identity identity;
+    if (!guard().identify(yield, access.caller, {}, deadline(), identity).ok()) return no_leader();
+    return check(access);
+  }
+  bool allows(const Access& access) const override { return !check(access); }
+  std::string rights_tag(const Bytes& caller) const override {
+    if (!guard().accounts().enabled()) return {};
+    return std::string(allows({caller, Needs::kRead}) ? "r" : "-") +
+           (allows({caller, Needs::kWrite}) ? "w" : "-");
+  }
+
+  std::optional<Refusal> read(Yield& yield, const Access& access,
                               const std::function<void(const View&)>& look) override {
-    return show(yield, look);
+    return show(yield, access.caller, look);
   }
 
-  Found find(Yield& yield, const Access& /*access*/, const Bytes& key) override {
+  Found find(Yield& yield, const Access& access, const Bytes& key) override {
     Found found;
     LeaseId attached;
-    found.refusal = show(yield, [&](const MvccView& view) {
+    found.refusal = show(yield, access.caller, [&](const MvccView& view) {
       found.version = view.find(key);
       attached = view.lease_of(key);
     });
@@ -81,16 +90,16 @@ class EtcdStore final : public Store {
     return found;
   }
 
-  Spaces spaces(Yield& yield, const Access& /*access*/, const std::string& /*after*/) override {
+  Spaces spaces(Yield& yield, const Access& access, const std::string& /*after*/) override {
     Space all{.stored_bytes = node_.state().bytes()};
     const auto refusal =
-        show(yield, [&](const View& view) { all.keys = view.count(keys_with("")); });
+        show(yield, access.caller, [&](const View& view) { all.keys = view.count(keys_with("")); });
     return {refusal, {all}};
   }
 
   Ranking ranking(Yield& yield) override {
     Ranking found;
-    found.refusal = show(yield, [&](const MvccView& view) {
+    found.refusal = show(yield, std::nullopt, [&](const MvccView& view) {
       found.writes = view.count_writes(kRankedChanges).ranking();
     });
     return found;
@@ -104,7 +113,9 @@ class EtcdStore final : public Store {
                             std::to_string(kPutBytesMax)};
   }
 
-  Written write(Yield& yield, const Access& /*access*/, const std::vector<Write>& writes) override {
+  Written write(Yield& yield, const Access& access, const std::vector<Write>& writes) override {
+    const Bytes origin =
+        etcd::encode(etcd::Origin{.caller = guard().identify(access.caller).caller});
     pb::TxnRequest txn;
     std::map<std::int64_t, std::int64_t> leases{{0, 0}};  // by TTL; one that stays unused expires
     for (const Write& write : writes) {
@@ -114,7 +125,7 @@ class EtcdStore final : public Store {
       add_write(txn, write, leases[write.ttl]);
     }
     pb::TxnResponse response;
-    const Written written = execute(yield, etcd::Method::kTxn, txn, response);
+    const Written written = execute(yield, etcd::Method::kTxn, txn, response, origin);
     if (written.refusal || response.succeeded()) return written;
     return {Refusal{kConditionFailed, "a key has another revision"}};
   }
@@ -122,9 +133,28 @@ class EtcdStore final : public Store {
  private:
   Instant deadline() const { return clock_.now() + kLeaderWait; }
 
-  std::optional<Refusal> show(Yield& yield, const std::function<void(const MvccView&)>& look) {
+  etcd::Guard& guard() const { return node_.service().guard(); }
+
+  // The routes count and search all keys, so a permission for some is not enough.
+  std::optional<Refusal> check(const Access& wanted) const {
+    const etcd::Guard::Identity identity = guard().identify(wanted.caller);
+    if (identity.denied) return Refusal{401, "the store has accounts; send the token of a user"};
+    const auto may = [&](access::Right right) {
+      return !guard().accounts().check(identity.caller, right, {Bytes(1, '\0'), Bytes(1, '\0')});
+    };
+    const bool writes = wanted.needs == Needs::kWrite;
+    if (may(access::Right::kRead) && (!writes || may(access::Right::kWrite))) return std::nullopt;
+    return Refusal{403, "this request needs the permission to " +
+                            std::string(writes ? "read and write" : "read") +
+                            " all keys, which user " + identity.caller.user + " lacks"};
+  }
+
+  // Without `caller`, the route checks afterwards what its caller may see.
+  std::optional<Refusal> show(Yield& yield, const std::optional<Bytes>& caller,
+                              const std::function<void(const MvccView&)>& look) {
     const replica::Reply reply = node_.service().executor().catch_up(yield, deadline());
     if (reply.how != replica::Ended::kDone) return no_leader();
+    if (auto refusal = caller ? check({*caller, Needs::kRead}) : std::nullopt) return refusal;
     const auto& machine = static_cast<const etcd::Machine&>(node_.state());
     const Status shown = machine.show(
         yield, [&](const auto& store, const auto& backend) { look(MvccView(store, backend)); });
@@ -134,9 +164,10 @@ class EtcdStore final : public Store {
   }
 
   template <class Request, class Response>
-  Written execute(Yield& yield, etcd::Method method, const Request& request, Response& response) {
-    const auto answer =
-        node_.service().executor().answer(yield, {method, request.SerializeAsString()}, deadline());
+  Written execute(Yield& yield, etcd::Method method, const Request& request, Response& response,
+                  BytesView origin = {}) {
+    const auto answer = node_.service().executor().answer(
+        yield, {method, request.SerializeAsString(), origin}, deadline());
     if (!answer.status.ok()) return {refusal_of(answer.status)};
     const bool parsed = response.ParseFromString(answer.response);
     PLUMB_ASSERT(parsed, "the machine answers with the response of the method");

@@ -35,7 +35,7 @@ Answer run_route(const Route& route, Yield& yield, World& world, Store& store,
                  const http1::Request& request) {
   Result<Arguments> arguments = parse_arguments(request.body, route.members);
   if (!arguments) return Refusal{400, arguments.error().detail};
-  Access access{controller::caller_in(request.headers), route.needs, arguments->space};
+  Access access{store.caller_in(request.headers), route.needs, arguments->space};
   if (access.needs == Needs::kToken && !access.space.empty()) access.needs = Needs::kRead;
   if (const auto refusal = store.admit(yield, access)) return *refusal;
   Call call{std::move(*arguments), yield, world, store, std::move(access)};

@@ -124,6 +124,10 @@ class Store {
   // Of what this member has applied.
   virtual Revision revision() const = 0;
 
+  // Access::caller, from the headers of a request.
+  virtual Bytes caller_in(const http2::Metadata& headers) const {
+    return controller::caller_in(headers);
+  }
   // The first step of each request. It needs a leader only to refuse a token.
   virtual std::optional<Refusal> admit(Yield& yield, const Access& access) = 0;
   virtual bool allows(const Access& access) const = 0;

@@ -72,8 +72,8 @@ void add_console(http1::Server& server, World& world, const replica::Replica& no
   if (store) browse::add_routes(mount, world, store);
 
   const auto admit = [store](Yield& yield, const http1::Request& request) {
-    const browse::Access access{controller::caller_in(request.headers), browse::Needs::kToken};
-    return store ? store->admit(yield, access) : std::nullopt;
+    return store ? store->admit(yield, {store->caller_in(request.headers), browse::Needs::kToken})
+                 : std::nullopt;
   };
   const browse::Object info = browse::Object()
                                   .text("store", node.options().store)

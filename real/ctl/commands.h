@@ -14,6 +14,7 @@ namespace plumbline::ctl {
 // Options of every command.
 struct CommonFlags {
   std::string servers;
+  std::string user;
   double timeout_seconds = 5;
   std::string format = "text";
   bool hex = false;
@@ -38,6 +39,7 @@ void add_key_commands(CLI::App& app, CommonFlags& flags, Report& report);
 void add_line_commands(CLI::App& app, CommonFlags& flags, Report& report);
 void add_file_commands(CLI::App& app, CommonFlags& flags, Report& report);
 void add_partition_commands(CLI::App& app, CommonFlags& flags, Report& report);
+void add_token_command(CLI::App& app, CommonFlags& flags, Report& report);
 void add_status_command(CLI::App& app, CommonFlags& flags, Report& report);
 void add_member_commands(CLI::App& app, CommonFlags& flags, Report& report);
 

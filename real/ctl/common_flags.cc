@@ -5,6 +5,7 @@
 #include "nodes/base/parse_number.h"
 #include "real/asio/address.h"
 #include "real/ctl/commands.h"
+#include "real/ctl/sign_in.h"
 
 namespace plumbline::ctl {
 namespace {
@@ -66,6 +67,10 @@ void add_common_flags(CLI::App& command, CommonFlags& flags) {
                      std::string("client addresses of the members, HOST:PORT,..., or"
                                  " http://HOST:PORT,... for a hash ring (default: ") +
                          kVariable + ", or those of ./dev cluster)");
+  command
+      .add_option("--user", flags.user,
+                  "NAME:PASSWORD of a user of an MVCC store, or NAME with PLUMBCTL_PASSWORD")
+      ->envname("PLUMBCTL_USER");
   command.add_option("--timeout", flags.timeout_seconds, "seconds until the command gives up")
       ->check(CLI::Range(0.001, 86400.0))
       ->capture_default_str();
@@ -92,16 +97,35 @@ CLI::Validator at_least(std::int64_t least) {
   return {check, ""};
 }
 
+void add_token_command(CLI::App& app, CommonFlags& flags, Report& report) {
+  CLI::App* command =
+      app.add_subcommand("token", "Print the token of --user, for the console or curl");
+  add_common_flags(*command, flags);
+  command->callback([&flags, &report] {
+    report = with_session(flags, [&flags](Session& session) -> Report {
+      if (flags.user.empty()) return {Outcome::kUsage, "name the user with --user"};
+      if (session.token().empty())
+        return {Outcome::kRefused, "the accounts of this store are not enabled"};
+      return {.text = session.token() + "\n", .fields = {{"token", session.token()}}};
+    });
+  });
+}
+
 Report with_session(const CommonFlags& flags, UniqueFunction<Report(Session&)> command) {
   auto servers = servers_of(flags);
   if (!servers) return {Outcome::kUsage, servers.error().detail};
   auto token = token_of_variable();
   if (!token) return {Outcome::kUsage, token.error().detail};
+  // The time of the command begins after the password is typed.
+  const auto user =
+      flags.user.empty() ? Result<Credentials>(Credentials()) : credentials_of(flags.user);
+  if (!user) return {Outcome::kUsage, user.error().detail};
   Session session(std::move(servers->addresses),
                   microseconds(static_cast<std::int64_t>(flags.timeout_seconds * 1e6)),
                   servers->http);
   session.set_token(std::move(*token));
-  return command(session);
+  Report signed_in = flags.user.empty() ? Report() : sign_in(session, *user);
+  return signed_in.outcome == Outcome::kDone ? command(session) : signed_in;
 }
 
 }  // namespace plumbline::ctl

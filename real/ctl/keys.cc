@@ -11,6 +11,7 @@ namespace {
 
 // A server that is down refuses at once; one that hangs delays a command by this.
 constexpr Duration kPatience = milliseconds(200);
+constexpr Duration kWritePatience = seconds(2);
 
 // Why the store could not do it in time, by the last answer that a server gave.
 Answer not_served(const client::Outcome& outcome) {
@@ -72,9 +73,15 @@ Answer ask(Session& session, Kind kind, Call call, CallPartitions call_partition
       answer = {Outcome::kUnreachable, kNoLeader};
       return;
     }
-    // A read is repeated at another server when the first one is silent. A write is not repeated,
-    // so it waits for its answer as long as it may.
-    if (kind == Kind::kWrite) options.attempt_timeout = session.deadline() - Instant();
+    // A read is repeated at another server when the first one is silent. So is a write to an MVCC
+    // store, in a session (R-etcd-23). Other writes wait for their answer as long as they may.
+    options.session = options.forgets_session =
+        std::ranges::any_of(servers, [](const ServerStatus& server) {
+          return server.status && server.status->store() == "mvcc";
+        });
+    if (kind == Kind::kWrite) {
+      options.attempt_timeout = options.session ? kWritePatience : session.deadline() - Instant();
+    }
     client::KvClient store(session.world(), std::move(options));
     answer = answer_of(call(store, yield));
   });

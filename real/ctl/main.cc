@@ -35,6 +35,7 @@ int main(int argc, char** argv) {
   add_file_commands(app, flags, report);
   add_status_command(app, flags, report);
   add_member_commands(app, flags, report);
+  add_token_command(app, flags, report);
   add_partition_commands(app, flags, report);
   try {
     app.parse(argc, argv);

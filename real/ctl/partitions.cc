@@ -101,7 +101,6 @@ Report with_partitions(Session& session,
     }
     partition::Client::Options options = partition_options(servers, kRequestPatience);
     options.token = session.token();
-    std::erase_if(options.token, [](char c) { return c <= ' ' || c > '~'; });
     partition::Client store(session.world(), std::move(options));
     report = command(yield, store);
   });

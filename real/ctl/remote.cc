@@ -36,7 +36,8 @@ Failure failure_of(const http1::Reply& reply, bool changes) {
   }
   if (reply.status == 0) return {Outcome::kUnreachable, reply.problem};
   if (reply.status >= 502 && reply.status <= 504) return {Outcome::kUnreachable, why};
-  if (reply.status == 401) why = std::string("the store needs a valid token in ") + kTokenVariable;
+  if (reply.status == 401)
+    why = std::string("the store needs a valid token in ") + kTokenVariable + ", or --user";
   return {Outcome::kRefused, why};
 }
 

@@ -7,6 +7,8 @@ add_library(real_process STATIC ${sources})
 target_link_libraries(real_process PUBLIC
   plumbline_flags nodes_replica nodes_etcd nodes_controller nodes_partition real_embed
   nodes_discovery real_asio real_command_line real_console)
+find_package(OpenSSL 3 REQUIRED)
+target_link_libraries(real_process PRIVATE OpenSSL::Crypto)
 add_executable(plumbd ${main})
 target_link_libraries(plumbd PRIVATE real_process real_console_page)
 # The allocator of glibc takes a sixth of a put's processor time. Sanitizers bring their own.

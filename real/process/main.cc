@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include "real/command_line/refusal.h"
+#include "real/process/account_flags.h"
 #include "real/process/console_flags.h"
 #include "real/process/controller_flags.h"
 #include "real/process/discovery_flags.h"
@@ -52,6 +53,8 @@ int main(int argc, char** argv) {
   plumbline::process::add_flags(*replica, flags);
   plumbline::process::EtcdFlags etcd_flags;
   plumbline::process::add_flags(*replica, etcd_flags);
+  plumbline::process::AccountFlags account_flags;
+  add_flags(*replica, account_flags);
   plumbline::process::RingFlags ring_flags;
   CLI::App* ring = app.add_subcommand("ring", "Run a node of a hash ring, which has no leader");
   plumbline::process::add_flags(*ring, ring_flags);
@@ -93,5 +96,5 @@ int main(int argc, char** argv) {
       plumbline::process::log_line("warning", line);
     }
   }
-  return run(with_console(understand(*replica, flags, etcd_flags), console), "plumbd");
+  return run(with_console(with_accounts(understand(*replica, flags, etcd_flags), account_flags), console), "plumbd");
 }

@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "nodes/access/secrets.h"
+#include "nodes/base/little_endian.h"
 #include "nodes/etcd/node.h"
 #include "scenarios/mvcc/workloads.h"
 #include "scenarios/raft/operator_workload.h"
@@ -18,6 +20,16 @@ constexpr storage::EngineOptions kSmallEngine{
 // Slow watchers need the history, and a response ends before many events are in it.
 constexpr watch::Watches::Options kSmallWatches{.shared_bytes = 8 << 10, .response_bytes = 4 << 10};
 
+etcd::AccountOptions simulated_accounts(World& world) {
+  const auto draw_secret = [&world, drawn = std::make_shared<std::uint64_t>(0)](std::size_t bytes) {
+    Bytes secret;
+    while (secret.size() < bytes)
+      append_number(secret, world.random.bits(Key("accounts.secret").with(++*drawn)));
+    return secret.substr(0, bytes);
+  };
+  return {.draw_secret = draw_secret, .bcrypt_cost = access::kCostMin};
+}
+
 }  // namespace
 
 System mvcc_system() {
@@ -27,7 +39,9 @@ System mvcc_system() {
         std::optional<storage::EngineOptions> engine;
         if (scenario.option("engine") != 0) engine = kSmallEngine;
         return std::make_unique<etcd::Node>(
-            world, std::move(options), etcd::Options{.engine = engine, .watches = kSmallWatches});
+            world, std::move(options),
+            etcd::Options{
+                .engine = engine, .watches = kSmallWatches, .accounts = simulated_accounts(world)});
       },
       {"--store", "mvcc"});
   mvcc.workloads = {
@@ -35,6 +49,8 @@ System mvcc_system() {
        "puts, deletes, ranges, pages and transactions over several keys, at present and past "
        "revisions, and compactions",
        make_mvcc_client},
+      {"auth", "users whose permissions are revoked while they read, write and watch",
+       make_auth_client},
       {"watch",
        "each client watches many ranges on one stream, reads slowly and changes servers, while all "
        "write",
@@ -46,6 +62,10 @@ System mvcc_system() {
   mvcc.options = {
       {.name = "engine",
        .description = "in the simulator, 1: records are in the storage engine; 0: in memory",
+       .value = 0},
+      {.name = "retries",
+       .description = "1: clients repeat writes whose outcome is unknown, with an id and a "
+                      "sequence number. etcd does not have these",
        .value = 0},
       {.name = "progress",
        .description = "1: clients ask how far their watches are; 2: they also ask after each new "

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "network/etcd/auth.pb.h"
 #include "nodes/base/assert.h"
 
 namespace plumbline::scenarios {
@@ -16,7 +17,8 @@ constexpr Duration kAgainAfter = milliseconds(20);
 // Errors that do not depend on the server that is asked.
 bool is_refusal(const http2::GrpcStatus& status) {
   return status.code == GrpcCode::kInvalidArgument || status.code == GrpcCode::kOutOfRange ||
-         status.code == GrpcCode::kNotFound || status.code == GrpcCode::kFailedPrecondition;
+         status.code == GrpcCode::kNotFound || status.code == GrpcCode::kFailedPrecondition ||
+         status.code == GrpcCode::kPermissionDenied || status.code == GrpcCode::kUnauthenticated;
 }
 
 // Servers of etcd's API promise that these errors have changed nothing.
@@ -42,21 +44,42 @@ StoreClient::StoreClient(World& world, Options options)
 
 CallResult StoreClient::attempt(Yield& yield, const client::Server& server,
                                 const std::string& method, const std::string& request,
-                                Instant deadline) {
+                                Instant deadline, http2::Metadata metadata) {
+  if (!token_.empty()) metadata.emplace_back("token", token_);
   http2::Client& client = clients_.try_emplace(server.node, world_, server.address).first->second;
-  http2::Reply reply = client.call(yield, method, request, {.deadline = deadline});
+  http2::Reply reply = client.call(yield, method, request, {deadline, std::move(metadata)});
   return {fate_of(reply), std::move(reply.message), std::move(reply.status.message), server.node};
+}
+
+// R-etcd-23
+http2::Metadata StoreClient::number_call(Yield& yield, const std::string& method) {
+  if (!options_.repeats_writes || !method.starts_with("/etcdserverpb.KV/") ||
+      method.ends_with("Compact"))
+    return {};
+  if (client_id_ == 0) {
+    etcdserverpb::OpenClientResponse opened;
+    opened.ParseFromString(call(yield, "/plumbline.Retries/OpenClient", {}, true).message);
+    client_id_ = opened.client_id();
+    if (client_id_ == 0) return {};
+  }
+  const std::string sequence = std::to_string(++sequence_);
+  return {{"client-id", std::to_string(client_id_)},
+          {"client-sequence", sequence},
+          {"client-first-unfinished", sequence}};
 }
 
 CallResult StoreClient::call(Yield& yield, const std::string& method, const std::string& request,
                              bool only_reads) {
+  const http2::Metadata number = only_reads ? http2::Metadata() : number_call(yield, method);
   const Instant deadline = world_.clock.now() + options_.timeout;
-  for (;;) {
+  for (bool may_have_happened = false;;) {
     const Instant limit = std::min(deadline, world_.clock.now() + options_.attempt);
-    CallResult result = attempt(yield, server(), method, request, limit);
+    CallResult result = attempt(yield, server(), method, request, limit, number);
     if (result.fate == Fate::kOk || result.fate == Fate::kRefused) return result;
     move_to(at_ + 1);
-    const bool may_repeat = result.fate == Fate::kFailed || only_reads;
+    const bool may_repeat = result.fate == Fate::kFailed || only_reads || !number.empty();
+    may_have_happened |= result.fate == Fate::kUnknown && !only_reads;
+    if (may_have_happened) result.fate = Fate::kUnknown;
     const Instant again_at = world_.clock.now() + kAgainAfter;
     if (!may_repeat || again_at >= deadline) return result;
     world_.tasks.sleep_until(yield, again_at);

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "network/http2/client.h"
@@ -33,6 +34,8 @@ class StoreClient {
     std::vector<client::Server> servers;
     Duration timeout;  // of a call
     Duration attempt;  // of that, the patience with one server
+    // Writes have an id and a sequence number, and are repeated also if their outcome is unknown.
+    bool repeats_writes = false;
   };
   // REQUIRES: there is a server.
   StoreClient(World& world, Options options);
@@ -49,13 +52,22 @@ class StoreClient {
   // From now on asks the server with this position first.
   void move_to(std::size_t position) { at_ = position % options_.servers.size(); }
 
+  // Of a user, for all later calls. Empty: none.
+  const std::string& token() const { return token_; }
+  void set_token(std::string token) { token_ = std::move(token); }
+
  private:
   CallResult attempt(Yield& yield, const client::Server& server, const std::string& method,
-                     const std::string& request, Instant deadline);
+                     const std::string& request, Instant deadline, http2::Metadata metadata = {});
+  // Empty if the call cannot be repeated.
+  http2::Metadata number_call(Yield& yield, const std::string& method);
 
   World& world_;
   Options options_;
   std::size_t at_ = 0;
+  std::string token_;
+  std::uint64_t client_id_ = 0;
+  std::uint64_t sequence_ = 0;
   std::map<NodeId, http2::Client> clients_;
 };
 

@@ -7,6 +7,12 @@ foreach(check ctl clients controller dkv identity etcdctl history members pages)
   set_tests_properties(ctl_${check} PROPERTIES TIMEOUT 300)
 endforeach()
 
+add_test(NAME ctl_accounts
+  COMMAND ${Python3_EXECUTABLE} -B accounts_test.py $<TARGET_FILE_DIR:plumbctl>
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+set_tests_properties(ctl_accounts PROPERTIES TIMEOUT 300)
+plumbline_release_only(ctl_accounts)
+
 # They need packages of Debian's own Python: gRPC, Protobuf and a client of etcd.
 foreach(check messages partitions etcd3)
   add_test(NAME ctl_${check}

@@ -1,5 +1,5 @@
 // Whatever requests etcd's clients send, review() refuses those that no state can execute, and
-// reads change nothing.
+// reads change nothing. No bytes are a valid token, and no signed claims crash their reader.
 
 #include <array>
 #include <cstddef>
@@ -7,7 +7,10 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "nodes/access/secrets.h"
+#include "nodes/base/base64.h"
 #include "nodes/etcd/requests.h"
+#include "nodes/etcd/tokens.h"
 #include "nodes/mvcc/memory_backend.h"
 
 namespace plumbline::etcd {
@@ -43,6 +46,21 @@ void check(mvcc::Store& store, const Request& request) {
           "a request makes at most one revision");
 }
 
+struct StoppedClock : Clock {
+  Instant now() const override { return {}; }
+  WallTime wall() const override { return {}; }
+};
+
+void check_token(const Bytes& input) {
+  const StoppedClock clock;
+  const AccountOptions options;
+  const Bytes key = "key";
+  Tokens tokens(clock, options);
+  require(!tokens.verify(key, input), "a token needs the key");
+  const Bytes text = "e30." + encode_base64(input);
+  tokens.verify(key, text + "." + encode_base64(access::sign(key, text)));
+}
+
 }  // namespace
 }  // namespace plumbline::etcd
 
@@ -50,6 +68,7 @@ void check(mvcc::Store& store, const Request& request) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace plumbline;
   BytesView input(reinterpret_cast<const char*>(data), size);
+  etcd::check_token(Bytes(input));
   mvcc::MemoryBackend state;
   mvcc::Store store(state);
   while (!input.empty()) {

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <string>
+
+#include "network/http2/server.h"
+#include "nodes/etcd/account_options.h"
+#include "nodes/etcd/executor.h"
+#include "nodes/etcd/origin.h"
+#include "nodes/etcd/tokens.h"
+#include "nodes/replica/group.h"
+#include "nodes/world/world.h"
+
+namespace plumbline::etcd {
+
+// Stands before every gRPC method and every request in a frame. It finds out who calls, refuses
+// methods that are not for this caller, and leaves the origin of the call in its metadata. Which
+// keys the caller may use is decided by the machine.
+class Guard {
+ public:
+  // REQUIRES: all of them live as long as the node, as this does.
+  Guard(World& world, const replica::Group& group, Executor& executor, http2::Server& server,
+        const AccountOptions& options);
+
+  struct Identity {
+    access::Caller caller;
+    access::Denied denied;  // none: the caller is a user, or the accounts are not enabled
+  };
+  // By the accounts that this member has now. `certified` is the name in the client's certificate,
+  // and counts if there is no token.
+  Identity identify(const std::string& token, const std::string& certified = {});
+  // Also those that it has not applied yet. An error: it reaches no leader.
+  http2::GrpcStatus identify(Yield& yield, const std::string& token, const std::string& certified,
+                             Instant deadline, Identity& identity);
+
+  // See ReplicaOptions::authorize.
+  Result<Bytes> authorize(const Stream& client, BytesView token, replica::Subject subject);
+
+  const access::Accounts& accounts() const;
+  const Tokens& tokens() const { return tokens_; }
+
+ private:
+  http2::GrpcStatus admit(Yield& yield, http2::ServerCall& call);
+  bool is_member(Yield& yield, const std::string& token, Instant deadline);
+
+  World& world_;
+  const replica::Group& group_;
+  Executor& executor_;
+  Tokens tokens_;
+};
+
+// From the metadata of gRPC or the headers of HTTP. Empty: there is none.
+std::string token_in(const http2::Metadata& metadata);
+// With which members prove to each other that they have the key of the accounts.
+http2::Metadata member_credentials(const access::Accounts& accounts);
+
+}  // namespace plumbline::etcd

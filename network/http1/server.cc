@@ -4,6 +4,7 @@
 #include <array>
 #include <optional>
 
+#include "network/http1/departure.h"
 #include "network/http1/path.h"
 #include "nodes/base/hex.h"
 #include "nodes/world/time_limit.h"
@@ -73,18 +74,19 @@ void Server::answer_all(Yield& yield, Client& client, BytesView received) {
   reader.receive(received);
   std::optional<Instant> head_end;
   for (bool last = false; !last;) {
-    if (std::optional<Request> request = reader.next()) {
-      Response response = answer(yield, *request);
-      if (response.chunks && !request->takes_chunks) {
+    if (std::optional<Request> next = reader.next()) {
+      ServedRequest request{std::move(*next), stream, reader};
+      Response response = answer(yield, request);
+      if (response.chunks && !request.takes_chunks) {
         response.stream = std::exchange(response.chunks, {});
       }
       head_end.reset();
-      last = !request->keep_alive || response.stream;
-      if (!write(yield, client, encode(response, request->method, last))) return;
-      if (response.stream && request->method != "HEAD") {
+      last = !request.keep_alive || response.stream;
+      if (!write(yield, client, encode(response, request.method, last))) return;
+      if (response.stream && request.method != "HEAD") {
         response.stream(yield, [&](BytesView bytes) { return write(yield, client, bytes); });
       }
-      if (response.chunks && request->method != "HEAD") {
+      if (response.chunks && request.method != "HEAD") {
         last = !write_chunks(yield, client, response) || last;
       }
     } else if (reader.error() != 0) {

@@ -16,7 +16,8 @@ namespace plumbline::etcd {
 class Dkv {
  public:
   // REQUIRES: all of them live as long as the node, as this does.
-  Dkv(World& world, replica::Group& group, Executor& executor, http2::Server& grpc);
+  Dkv(World& world, replica::Group& group, Executor& executor, http2::Server& grpc,
+      const RequestLimits& limits);
 
   // See http1::Server.
   void serve(std::unique_ptr<Stream> stream, Bytes received, http1::Server::Place place) {

@@ -1,10 +1,12 @@
 #pragma once
 
+#include <functional>
 #include <optional>
 
 #include "network/http2/session.h"
 #include "nodes/etcd/account_options.h"
 #include "nodes/etcd/member_options.h"
+#include "nodes/etcd/metrics_text.h"
 #include "nodes/storage/engine.h"
 #include "nodes/watch/watches.h"
 
@@ -25,6 +27,8 @@ struct Options {
   // Maintenance.
 
   // HTTP.
+  // Adds to /metrics what only the environment knows. May be absent.
+  std::function<void(MetricsText&)> report_process = {};
 
   AccountOptions accounts;
 };

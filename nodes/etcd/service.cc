@@ -7,6 +7,9 @@
 #include "network/etcd/auth.pb.h"
 #include "network/etcd/messages.pb.h"
 #include "nodes/etcd/response.h"
+#include "nodes/etcd/version.h"
+#include "nodes/gateway/gateway.h"
+#include "nodes/locks/services.h"
 #include "nodes/mvcc/history_hash.h"
 #include "nodes/raft/membership.h"
 
@@ -17,9 +20,6 @@ namespace pb = etcdserverpb;
 using http2::GrpcCode;
 using http2::GrpcStatus;
 using mvcc::Refusal;
-
-// Clients find out by the version what a server can do.
-constexpr char kEtcdVersion[] = "3.4.23";
 
 }  // namespace
 
@@ -35,7 +35,12 @@ Service::Service(World& world, replica::Group& group, const std::shared_ptr<Live
       cluster_(world, group, executor_, server_, options_.members),
       watches_(world, group, *live, executor_, server_, options_.progress_interval),
       leases_(world, group, *live, executor_, server_),
-      dkv_(world, group, executor_, server_) {
+      dkv_(world, group, executor_, server_, options_.requests),
+      own_client_(world, server_),
+      monitor_(world, group, executor_, watches_, server_, options_) {
+  locks::add_services(world, server_, own_client_);
+  gateway::add_routes(world, http(), own_client_);
+  monitor_.add_routes(http());
   const auto add = [&](const char* name, Method method) {
     server_.add(name, [this, method](Yield& yield, http2::ServerCall call) {
       return answer(yield, call, method);
@@ -58,6 +63,7 @@ Service::Service(World& world, replica::Group& group, const std::shared_ptr<Live
 }
 
 void Service::serve(std::unique_ptr<Stream> stream, Bytes received, Place place) {
+  stream = monitor_.traffic().count(std::move(stream), received.size());
   if (received == "PRI ") {
     server_.serve(std::move(stream), std::move(received), std::move(place));
   } else {

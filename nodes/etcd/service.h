@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "network/http2/local_client.h"
 #include "network/http2/server.h"
 #include "nodes/etcd/auth_service.h"
 #include "nodes/etcd/cluster.h"
@@ -10,6 +11,7 @@
 #include "nodes/etcd/guard.h"
 #include "nodes/etcd/lease_service.h"
 #include "nodes/etcd/live_state.h"
+#include "nodes/etcd/monitor.h"
 #include "nodes/etcd/options.h"
 #include "nodes/etcd/requests.h"
 #include "nodes/etcd/watch_service.h"
@@ -35,6 +37,7 @@ class Service {
   Executor& executor() { return executor_; }
   Guard& guard() { return guard_; }
   LeaseService& leases() { return leases_; }
+  Monitor& monitor() { return monitor_; }
 
  private:
   http2::GrpcStatus answer(Yield& yield, http2::ServerCall& call, Method method);
@@ -53,6 +56,8 @@ class Service {
   WatchService watches_;
   LeaseService leases_;
   Dkv dkv_;
+  http2::LocalClient own_client_;
+  Monitor monitor_;  // the last, so that it also counts calls that others refuse
 };
 
 }  // namespace plumbline::etcd

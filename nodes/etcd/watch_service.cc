@@ -126,6 +126,7 @@ http2::GrpcStatus WatchService::serve(Yield& yield, http2::ServerCall& call) {
       stream->to_send.clear();
       stream->to_send.wait(yield);
     }
+    if (response) count(*stream, *response);
     if (response && !call.write(yield, encode(*std::move(response)))) stream->end();
     stream->sent.set();
   }
@@ -204,6 +205,19 @@ std::optional<watch::Response> WatchService::read_history(Yield& yield, Stream& 
   auto response = live_.watches.finish(stream.id, std::move(page));
   if (!response) world_.tasks.sleep_until(yield, world_.clock.now());  // others have their turn
   return response;
+}
+
+void WatchService::count(Stream& stream, const watch::Response& response) {
+  using Kind = watch::Response::Kind;
+  if (response.kind == Kind::kCreated) ++stream.watchers;
+  if (response.kind == Kind::kCanceled || response.kind == Kind::kCompacted) --stream.watchers;
+  events_ += response.events.size();
+}
+
+WatchService::Counts WatchService::counts() const {
+  Counts counts{.streams = streams_.size(), .events = events_};
+  for (const auto& [id, stream] : streams_) counts.watchers += stream->watchers;
+  return counts;
 }
 
 Bytes WatchService::encode(watch::Response&& response) const {

@@ -24,6 +24,13 @@ class WatchService {
   WatchService(World& world, replica::Group& group, LiveState& live, Executor& executor,
                http2::Server& server, Duration progress_interval);
 
+  struct Counts {
+    std::uint64_t streams = 0;
+    std::uint64_t watchers = 0;
+    std::uint64_t events = 0;  // sent since the start
+  };
+  Counts counts() const;
+
  private:
   struct Stream {
     // The stream ends with this status.
@@ -40,6 +47,7 @@ class WatchService {
     fiber::Event to_send;                 // the core may have something to send, or the stream ends
     fiber::Event sent;                    // the core may take further requests, or the stream ends
     std::optional<http2::GrpcStatus> status;
+    std::uint64_t watchers = 0;  // whose creation was sent, and whose end was not
   };
 
   http2::GrpcStatus serve(Yield& yield, http2::ServerCall& call);
@@ -53,6 +61,7 @@ class WatchService {
   void end_without_leader(Yield& yield);
   std::optional<watch::Response> read_history(Yield& yield, Stream& stream,
                                               const watch::Reading& reading);
+  void count(Stream& stream, const watch::Response& response);
   Bytes encode(watch::Response&& response) const;
 
   World& world_;
@@ -60,6 +69,7 @@ class WatchService {
   LiveState& live_;
   Executor& executor_;
   std::map<watch::StreamId, std::shared_ptr<Stream>> streams_;
+  std::uint64_t events_ = 0;
 };
 
 }  // namespace plumbline::etcd

@@ -1,6 +1,7 @@
 #include <cstdio>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "real/command_line/refusal.h"
 #include "real/process/account_flags.h"
@@ -11,6 +12,7 @@
 #include "real/process/etcd_flags.h"
 #include "real/process/go_flags.h"
 #include "real/process/log_line.h"
+#include "real/process/metrics_flags.h"
 #include "real/process/partition_flags.h"
 #include "real/process/replica_process.h"
 #include "real/process/ring_process.h"
@@ -68,6 +70,8 @@ int main(int argc, char** argv) {
   plumbline::process::add_flags(*controller, controller_flags);
   plumbline::process::ConsoleFlags console{plumbline::console::page_files()};
   for (CLI::App* const command : {replica, controller}) add_flags(*command, console);
+  plumbline::process::MetricsFlags metrics;
+  add_flags(*replica, metrics);
   plumbline::process::PartitionFlags partition_flags;
   CLI::App* partition = app.add_subcommand(
       "partition", "Run a node of a store whose keys are divided into partitions");
@@ -96,5 +100,7 @@ int main(int argc, char** argv) {
       plumbline::process::log_line("warning", line);
     }
   }
-  return run(with_console(with_accounts(understand(*replica, flags, etcd_flags), account_flags), console), "plumbd");
+  auto settings = with_accounts(understand(*replica, flags, etcd_flags), account_flags);
+  settings = with_metrics(std::move(settings), metrics, flags.insecure);
+  return run(with_console(std::move(settings), console), "plumbd");
 }

@@ -74,6 +74,7 @@ struct ReplicaSettings {
   bool trace = false;
   replica::ReplicaOptions options;
   etcd::Options mvcc;
+  std::vector<Address> metrics_addresses;
   partition::Options partition;
   controller::Options controller;
   console::Options console;

@@ -11,6 +11,7 @@
 
 #include "nodes/controller/restore.h"
 #include "nodes/discovery/node.h"
+#include "nodes/etcd/node.h"
 #include "nodes/etcd/sole_member.h"
 #include "nodes/partition/node.h"
 #include "real/asio/asio_world.h"
@@ -21,6 +22,7 @@
 #include "real/process/introductions.h"
 #include "real/process/log_line.h"
 #include "real/process/membership_file.h"
+#include "real/process/meters.h"
 #include "real/process/node_flags.h"
 #include "real/process/noting_streams.h"
 #include "real/process/rosters.h"
@@ -70,6 +72,7 @@ class ReplicaProcess {
   Status open_rosters();
   void update_rosters();
   void report_removal();
+  void serve_metrics();
   void wind_down(int signal);
   void read_peers_again();
   std::map<NodeId, replica::NodeAddresses> nodes() const;
@@ -87,6 +90,7 @@ class ReplicaProcess {
   std::unique_ptr<Rosters> rosters_;  // of an MVCC store
   std::unique_ptr<Introductions> introductions_;
   std::optional<World> node_world_;
+  std::optional<Meters> meters_;
   std::unique_ptr<real::AsioWorld> world_;
   std::vector<Address> addresses_;  // where the node listens for clients
   bool stopping_ = false;
@@ -205,7 +209,9 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
   if (settings_.store == "mvcc") {
     etcd::Options mvcc = settings_.mvcc;
     mvcc.members.changed = [this] { rosters_->update(); };
-    return console::make_mvcc(*node_world_, std::move(options), mvcc, settings_.console);
+    meters_.emplace(*node_world_);
+    mvcc.report_process = [this](etcd::MetricsText& text) { meters_->report(text); };
+    return console::make_mvcc(meters_->world(), std::move(options), mvcc, settings_.console);
   }
   if (settings_.store == "controller") {
     return console::make_controller(*node_world_, std::move(options), settings_.controller,
@@ -226,6 +232,7 @@ void ReplicaProcess::listening(const Result<Address>& where) {
   if (!where) leave(exit_of(where.error()), line_of(where.error()));
   addresses_.push_back(*where);
   if (addresses_.size() <= settings_.options.other_client_addresses.size()) return;
+  serve_metrics();
   std::string text;
   for (const Address& one : addresses_) text += (text.empty() ? "" : " and ") + text_of(one);
   std::printf("ready: node %u serves clients on %s\n", world_->world().self.value, text.c_str());
@@ -242,6 +249,14 @@ void ReplicaProcess::listening(const Result<Address>& where) {
   introductions_->set_own(addresses_.front());
   introduce();
   if (rosters_) update_rosters();
+}
+
+void ReplicaProcess::serve_metrics() {
+  for (const Address& address : settings_.metrics_addresses) {
+    auto listener = world_->world().streams.listen(address);
+    if (!listener) leave(exit_of(listener.error()), line_of(listener.error()));
+    static_cast<etcd::Node*>(replica())->service().monitor().serve_at(std::move(*listener));
+  }
 }
 
 void ReplicaProcess::wind_down(int signal) {

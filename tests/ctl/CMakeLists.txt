@@ -36,6 +36,20 @@ add_test(NAME ctl_stores
 set_tests_properties(ctl_stores PROPERTIES TIMEOUT 300)
 plumbline_release_only(ctl_stores)
 
+add_test(NAME ctl_gateway
+  COMMAND ${Python3_EXECUTABLE} -B gateway_test.py $<TARGET_FILE_DIR:plumbctl>
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+set_tests_properties(ctl_gateway PROPERTIES TIMEOUT 300)
+
+# It needs npm, as the console does.
+if(PLUMBLINE_CONSOLE)
+  add_test(NAME ctl_npm
+    COMMAND ${Python3_EXECUTABLE} -B npm_test.py $<TARGET_FILE_DIR:plumbctl>
+    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(ctl_npm PROPERTIES TIMEOUT 300)
+  plumbline_release_only(ctl_npm)
+endif()
+
 # In network namespaces, if this user may create them.
 add_library(failing_accept MODULE failing_accept.cc)
 target_link_libraries(failing_accept PRIVATE ${CMAKE_DL_LIBS})

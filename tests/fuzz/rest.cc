@@ -7,9 +7,32 @@
 
 #include "nodes/base/base64.h"
 #include "nodes/etcd/dkv_json.h"
+#include "nodes/gateway/from_json.h"
+#include "nodes/gateway/to_json.h"
+
+namespace {
+
+void convert_as_gateway(const char* message, plumbline::BytesView body) {
+  using namespace plumbline;
+  const gateway::Type& type = gateway::type_named(message);
+  const auto requests = gateway::messages_from_json(type, body);
+  if (!requests) return;
+  for (const Bytes& request : *requests) {
+    Bytes json;
+    if (gateway::append_json(json, type, request) && gateway::messages_from_json(type, json))
+      continue;
+    std::fprintf(stderr, "this is not read again: %s\n", json.c_str());
+    std::abort();
+  }
+}
+
+}  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace plumbline;
+  for (const char* const message : {"etcdserverpb.TxnRequest", "etcdserverpb.WatchRequest"}) {
+    convert_as_gateway(message, {reinterpret_cast<const char*>(data), size});
+  }
   const auto put = etcd::put_from_json({reinterpret_cast<const char*>(data), size});
   if (!put) return 0;
   dkv::v0::GetReply reply;

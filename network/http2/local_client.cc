@@ -1,0 +1,113 @@
+#include "network/http2/local_client.h"
+
+#include <cstdint>
+#include <utility>
+
+#include "nodes/fiber/sync.h"
+
+namespace plumbline::http2 {
+namespace {
+
+// The calls of a connection share its limit for unread answers. A reply is read at once, but the
+// reader of a stream may be slow.
+constexpr std::size_t kRepliesPerConnection = 256;
+constexpr std::size_t kStreamsPerConnection = 8;
+
+// One direction of a connection. The flow control of HTTP/2 limits its size.
+struct Pipe {
+  Bytes bytes;
+  std::size_t taken = 0;
+  bool finished = false;
+  bool broken = false;
+  fiber::Event changed;
+};
+
+class PipeEnd final : public Stream {
+ public:
+  PipeEnd(std::shared_ptr<Pipe> in, std::shared_ptr<Pipe> out)
+      : in_(std::move(in)), out_(std::move(out)) {}
+  ~PipeEnd() override {
+    if (!in_->finished || !out_->finished) reset();
+  }
+
+  Result<std::size_t> read(Yield& yield, std::span<char> into) override {
+    while (in_->bytes.empty() && !in_->finished && !in_->broken) {
+      in_->changed.clear();
+      in_->changed.wait(yield);
+    }
+    if (in_->broken) return Errc::kReset;
+    const std::size_t size = in_->bytes.copy(into.data(), into.size(), in_->taken);
+    in_->taken += size;
+    if (in_->taken == in_->bytes.size()) {
+      Bytes().swap(in_->bytes);
+      in_->taken = 0;
+    }
+    return size;
+  }
+  Status write(Yield& /*yield*/, BytesView bytes) override {
+    if (out_->broken) return Errc::kReset;
+    out_->bytes.append(bytes);
+    out_->changed.set();
+    return {};
+  }
+  void finish_writing() override {
+    out_->finished = true;
+    out_->changed.set();
+  }
+  void reset() override {
+    in_->broken = out_->broken = true;
+    in_->changed.set();
+    out_->changed.set();
+  }
+
+ private:
+  std::shared_ptr<Pipe> in_;
+  std::shared_ptr<Pipe> out_;
+};
+
+}  // namespace
+
+LocalClient::LocalClient(World& world, Server& server)
+    : world_{world.self, world.incarnation, world.clock,  world.tasks,   world.transport,
+             *this,      world.disk,        world.random, world.workers, world.trace},
+      server_(server) {}
+
+Reply LocalClient::call(Yield& yield, const std::string& method, Bytes request,
+                        const CallOptions& options) {
+  const std::shared_ptr<Client> client = take_from(for_replies_, kRepliesPerConnection);
+  return client->call(yield, method, std::move(request), options);
+}
+
+std::shared_ptr<ClientCall> LocalClient::begin(Yield& yield, const std::string& method,
+                                               const CallOptions& options) {
+  const std::shared_ptr<Client> client = take_from(for_streams_, kStreamsPerConnection);
+  using Open = std::pair<std::shared_ptr<Client>, ClientCall>;
+  const auto open = std::make_shared<Open>(client, client->begin(yield, method, options));
+  return {open, &open->second};
+}
+
+std::shared_ptr<Client> LocalClient::take_from(Pool& pool, std::size_t calls_max) {
+  const auto calls_of = [](const std::shared_ptr<Client>& client) {
+    return static_cast<std::size_t>(client.use_count() - 1);
+  };
+  while (pool.size() > 1 && calls_of(pool.back()) == 0) pool.pop_back();
+  for (const std::shared_ptr<Client>& client : pool) {
+    if (calls_of(client) < calls_max) return client;
+  }
+  ClientOptions options;
+  options.limits.long_message_bytes = SIZE_MAX;  // so that no call waits for the reader of another
+  return pool.emplace_back(std::make_shared<Client>(world_, Address{"localhost", 0}, options));
+}
+
+Result<std::unique_ptr<Listener>> LocalClient::listen(const Address& /*address*/) {
+  return Errc::kUnsupported;
+}
+
+Result<std::unique_ptr<Stream>> LocalClient::connect(Yield& /*yield*/, const Address& /*address*/) {
+  const auto requests = std::make_shared<Pipe>();
+  const auto responses = std::make_shared<Pipe>();
+  server_.serve(std::make_unique<PipeEnd>(requests, responses));
+  return std::unique_ptr<Stream>(std::make_unique<PipeEnd>(responses, requests));
+}
+
+}  // namespace plumbline::http2

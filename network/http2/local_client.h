@@ -1,0 +1,38 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "network/http2/client.h"
+#include "network/http2/server.h"
+
+namespace plumbline::http2 {
+
+// Calls a server of the same node over connections in memory. The server treats these calls as it
+// treats those of any client without a certificate.
+class LocalClient : private Streams {
+ public:
+  // REQUIRES: the server lives as long as the node, as this does.
+  LocalClient(World& world, Server& server);
+
+  // As those of Client. Any number of calls may be open.
+  Reply call(Yield& yield, const std::string& method, Bytes request, const CallOptions& options);
+  std::shared_ptr<ClientCall> begin(Yield& yield, const std::string& method,
+                                    const CallOptions& options);
+
+ private:
+  // Each open call shares the ownership of its client.
+  using Pool = std::vector<std::shared_ptr<Client>>;
+
+  Result<std::unique_ptr<Listener>> listen(const Address& address) override;
+  Result<std::unique_ptr<Stream>> connect(Yield& yield, const Address& address) override;
+  std::shared_ptr<Client> take_from(Pool& pool, std::size_t calls_max);
+
+  World world_;  // with these streams
+  Server& server_;
+  Pool for_replies_;
+  Pool for_streams_;
+};
+
+}  // namespace plumbline::http2

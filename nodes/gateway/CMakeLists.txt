@@ -1,0 +1,3 @@
+plumbline_room(nodes_gateway
+  DEPS network_http1 network_http2 network_etcd_descriptors
+  LIBS nlohmann_json::nlohmann_json)

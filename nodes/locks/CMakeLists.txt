@@ -1,0 +1,1 @@
+plumbline_room(nodes_locks DEPS network_http2 network_etcd_lock network_etcd_election)

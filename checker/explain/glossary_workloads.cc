@@ -189,6 +189,16 @@ constexpr GlossaryEntry kCheckers[] = {
      "The next token is granted only after the lock was released or its time has passed. The "
      "resource that the lock protects accepts no token after a higher one.",
      "c1 takes the lock for 800 ms at 1.0 s    c2 takes it at 1.2 s", "", "lease, mutex"},
+    {kChecker, "leased-lock", "lock-ownership",
+     "a lock that lasts as long as a lease, with a fencing token",
+     "A lock is granted only to the client whose key is the oldest, and to no other before that "
+     "client releases it or its lease may have ended. The resource accepts no older token.",
+     "c1's lease ends while it waits    c1: acquire(l) ok", "", "fenced-lock, believed-lock"},
+    {kChecker, "believed-lock", "",
+     "a control: no two clients believe at the same time that they hold a lock",
+     "A correct store fails this check, because a holder may stall until its lease has ended. The "
+     "failure shows that a run has such holders.",
+     "c1: acquire(l) ok, then stalls for 5 s    c2: acquire(l) ok", "", "leased-lock, lease"},
     {kChecker, "guarded-key-value", "rights",
      "a store whose clients need a token with the right to read or write",
      "No read or write succeeds without its right, or after the revocation of its token. A cache "

@@ -1,6 +1,7 @@
 #include <array>
 
 #include "checker/namespaces/checks.h"
+#include "checker/namespaces/leased_locks.h"
 #include "checker/namespaces/operations.h"
 
 namespace plumbline::checker::namespaces {
@@ -15,6 +16,8 @@ constexpr std::array kModels = {
     Model{"expiring-key-value", check_expiry, "cas-register", is_cached_or_absent},
     Model{"fenced-lock", check_locks},
     Model{"guarded-key-value", check_rights},
+    Model{"leased-lock", check_leased_locks},
+    Model{"believed-lock", check_believed_locks},
 };
 
 }  // namespace

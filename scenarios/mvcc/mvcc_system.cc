@@ -57,6 +57,10 @@ System mvcc_system() {
        make_watch_client},
       {"lease", "keys that are attached to leases, which clients keep alive, revoke and forget",
        make_lease_client},
+      {"lock", "locks whose fencing tokens protect resources from holders that stall",
+       make_lock_client},
+      {"believed-lock", "the same, judged as if no two clients could believe that they hold a lock",
+       make_believed_lock_client},
       operator_workload(),
   };
   mvcc.options = {

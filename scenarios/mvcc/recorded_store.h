@@ -31,12 +31,11 @@ class RecordedStore {
   void read_states(Yield& yield);
 
   StoreClient& client() { return client_; }
-
- private:
-  // True when the answer has results.
+  // Ends an operation of the recorder. True when the answer has results.
   bool record(std::size_t index, const CallResult& result,
               const std::vector<checker::Value>& results, std::optional<std::int64_t> revision);
 
+ private:
   StoreClient client_;
   Recorder& recorder_;
   std::int64_t process_;

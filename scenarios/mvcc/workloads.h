@@ -10,5 +10,7 @@ std::unique_ptr<Node> make_auth_client(ClientContext context);
 std::unique_ptr<Node> make_mvcc_client(ClientContext context);
 std::unique_ptr<Node> make_watch_client(ClientContext context);
 std::unique_ptr<Node> make_lease_client(ClientContext context);
+std::unique_ptr<Node> make_lock_client(ClientContext context);
+std::unique_ptr<Node> make_believed_lock_client(ClientContext context);
 
 }  // namespace plumbline::scenarios

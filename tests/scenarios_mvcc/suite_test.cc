@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <string>
 #include <vector>
 
 #include "scenarios/explore/seed_job.h"
@@ -45,6 +46,28 @@ TEST(MvccSuite, ClientsSeeOneOrderOfAllChanges) {
       EXPECT_EQ(result.checked.model, "mvcc");
     }
   }
+}
+
+RunResult run_file(const std::string& name, std::uint64_t seed) {
+  const Systems systems("plumbline", {mvcc_system()});
+  Scenario scenario = *load_scenario("../../scenarios/suites/" + name + ".json");
+  EXPECT_TRUE(systems.complete(scenario, scenario.name).ok());
+  return run(draw_request(systems, scenario, seed));
+}
+
+// R-etcd-22
+TEST(MvccSuite, LocksHaveOneOwnerAndFenceTheirResource) {
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    const RunResult result = run_file("mvcc-lock/mvcc-lock", seed);
+    EXPECT_EQ(result.verdict, RunVerdict::kPass) << seed << ": " << result.sentence;
+    EXPECT_EQ(result.checked.model, "leased-lock");
+  }
+}
+
+TEST(MvccSuite, TwoClientsBelieveThatTheyHoldALock) {
+  const RunResult result = run_file("control/believed-lock", 1);
+  EXPECT_EQ(result.verdict, RunVerdict::kViolation);
+  EXPECT_EQ(result.property, "belief-of-exclusion");
 }
 
 }  // namespace

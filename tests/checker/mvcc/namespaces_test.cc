@@ -17,7 +17,7 @@ using List = Value::List;
 constexpr std::int64_t kNsPerMs = 1'000'000;
 const Value kNil;
 
-// An operation of 5 ms, by a process of its own.
+// An operation of 5 ms, by a process of its own unless it names one.
 struct Step {
   std::int64_t ms;
   Function function;
@@ -26,6 +26,7 @@ struct Step {
   std::int64_t revision = 0;
   const char* server = "n1";
   Outcome outcome = Outcome::kOk;
+  std::int64_t process = ms;
 };
 
 // The properties that do not hold. There are no faults, and caches may lag by 1 s.
@@ -33,9 +34,9 @@ std::string broken(const char* model, const std::vector<Step>& steps) {
   History history;
   for (const Step& step : steps) {
     Operation& op = history.operations.emplace_back();
-    op.process = step.ms;
+    op.process = step.process;
     op.function = step.function;
-    op.key = step.function == kTxn ? "" : "x";
+    op.key = step.function >= kTxn ? "" : "x";
     op.arguments = step.arguments;
     op.results = step.results;
     op.invoked_at = step.ms * kNsPerMs;
@@ -121,6 +122,29 @@ TEST(Namespaces, ALockHasOneHolderWithinItsTtl) {
   EXPECT_EQ(broken("fenced-lock", {take(10, 1), release, take(30, 3), take(130, 5)}), "");
   EXPECT_EQ(broken("fenced-lock", {take(10, 1), take(30, 3)}), "lock-exclusion");
   EXPECT_EQ(broken("fenced-lock", {take(10, 3), take(500, 1)}), "lock-exclusion");
+}
+
+// R-etcd-22
+TEST(Namespaces, ALeasedLockHasOneOwnerWithinItsLease) {
+  const auto by = [](std::int64_t process, Step step) {
+    step.process = process;
+    return step;
+  };
+  const Step grant = by(1, {10, kLeaseGrant, {7, 2}, {7, 2}});
+  const Step first = by(1, {20, kAcquire, {}, {}, 5});
+  const auto owner = [&](const Value& token) { return by(1, {30, kGet, {}, {token}}); };
+  const auto second = [](std::int64_t ms) { return Step{ms, kAcquire, {}, {}, 6}; };
+  const Step release = by(1, {40, kRelease, {}, {}});
+  const Step renewal = by(1, {1'000, kLeaseKeepAlive, {7}, {2}});
+  const char* const model = "leased-lock";
+  EXPECT_EQ(broken(model, {grant, first, owner(5), release, second(50)}), "");
+  EXPECT_EQ(broken(model, {grant, first, second(2'100)}), "");
+  EXPECT_EQ(broken(model, {grant, first, second(50)}), "lock-exclusion");
+  EXPECT_EQ(broken(model, {grant, first, renewal, second(2'100)}), "lock-exclusion");
+  EXPECT_EQ(broken(model, {grant, first, owner(kNil)}), "lock-ownership");
+  EXPECT_EQ(broken(model, {grant, first, owner(6)}), "lock-ownership");
+  EXPECT_EQ(broken("believed-lock", {grant, first, release, second(50)}), "");
+  EXPECT_EQ(broken("believed-lock", {grant, first, second(2'100)}), "belief-of-exclusion");
 }
 
 TEST(Namespaces, RightsEndWithTheirRevocation) {

@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <vector>
 
 #include "nodes/storage/env.h"
 #include "nodes/storage/status.h"
@@ -71,6 +72,11 @@ std::shared_ptr<rocksdb::TableFactory> make_tables(const EngineOptions& options)
   // Of groups only.
   tables.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kFilterBitsPerGroup));
   tables.whole_key_filtering = false;
+  if (options.caches_indexes) {
+    tables.cache_index_and_filter_blocks = true;
+    // In small parts, so that a miss does not read the whole index of a table.
+    tables.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+  }
   return std::shared_ptr<rocksdb::TableFactory>(rocksdb::NewBlockBasedTableFactory(tables));
 }
 
@@ -164,6 +170,28 @@ Result<std::shared_ptr<Database>> open_database(World& world, std::string path,
     if (!tables.empty()) error.detail += "; damaged files:" + tables;
   }
   return error;
+}
+
+Result<std::optional<Bytes>> rewrite_next_table(const Database& database, const Bytes& from) {
+  rocksdb::DB& rocks = *database.rocks;
+  rocksdb::Status done = from.empty() ? rocks.Flush({}) : rocksdb::Status::OK();
+  std::vector<rocksdb::LiveFileMetaData> tables;
+  rocks.GetLiveFilesMetaData(&tables);
+  std::optional<Bytes> last;
+  for (const rocksdb::LiveFileMetaData& table : tables) {
+    if (table.largestkey >= from && (!last || table.largestkey < *last)) last = table.largestkey;
+  }
+  if (done.ok() && last) {
+    rocksdb::CompactRangeOptions options;
+    options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
+    options.allow_write_stall = true;  // otherwise it waits for a pause of the writers
+    const rocksdb::Slice begin(from);
+    const rocksdb::Slice end(*last);
+    done = rocks.CompactRange(options, &begin, &end);
+    last->push_back('\0');
+  }
+  if (!done.ok()) return status_of(done, database.path).error();
+  return last;
 }
 
 }  // namespace plumbline::storage

@@ -4,6 +4,7 @@
 #include <rocksdb/perf_level.h>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <type_traits>
 
@@ -40,6 +41,9 @@ struct Database {
 // Opens the database in `path`, or makes it. Blocks the thread.
 Result<std::shared_ptr<Database>> open_database(World& world, std::string path,
                                                 const EngineOptions& options);
+
+// See Engine::rewrite_tables(). With an empty `from` it flushes first. Blocks the thread.
+Result<std::optional<Bytes>> rewrite_next_table(const Database& database, const Bytes& from);
 
 // An image of all commits so far, whose tables get second names in the folder `links`. Blocks the
 // thread.

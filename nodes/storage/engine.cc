@@ -137,10 +137,18 @@ std::unique_ptr<Cursor> Engine::cursor_in_group() const {
   return make_cursor(parts_->reads, Within::kGroup, parts_->wrote() ? &parts_->writes : nullptr);
 }
 
+std::unique_ptr<Cursor> Engine::cursor_before(BytesView end) const {
+  return make_cursor(parts_->reads, Within::kAll, parts_->wrote() ? &parts_->writes : nullptr, end);
+}
+
 Status Engine::status() const { return parts_->reads->failure; }
 
 std::unique_ptr<Snapshot> Engine::snapshot(ReadFrom from) const {
   return make_snapshot(parts_->database(), from);
+}
+
+std::unique_ptr<Snapshot> Engine::snapshot_with_writes() const {
+  return make_snapshot(parts_->database(), parts_->writes);
 }
 
 std::uint64_t Engine::bytes() const {
@@ -229,12 +237,20 @@ Result<std::shared_ptr<machine::Capture>> Engine::checkpoint(Yield& yield) {
   const std::string links =
       state_path(parts_->root, parts_->state) + "." + std::to_string(++parts_->checkpoints);
   Result<std::shared_ptr<machine::Capture>> image = Errc::kCrashed;
-  const rocksdb::Status done = parts_->write(yield, [&] {
-    image = make_checkpoint(parts_->database(), links);
-    return rocksdb::Status::OK();
+  const std::shared_ptr<Database> database = parts_->database();
+  database->world.workers.run(yield, [&] {
+    const Status resumed = status_of(database->rocks->Resume(), database->path);
+    image = resumed ? make_checkpoint(database, links) : resumed.error();
   });
-  if (!done.ok()) return status_of(done, parts_->database()->path).error();
   return image;
+}
+
+Result<std::optional<Bytes>> Engine::rewrite_tables(Yield& yield, const Bytes& from) {
+  const std::shared_ptr<Database> database = parts_->database();
+  if (from.empty()) parts_->unflushed_bytes = 0;
+  Result<std::optional<Bytes>> next = Errc::kCrashed;
+  database->world.workers.run(yield, [&] { next = rewrite_next_table(*database, from); });
+  return next;
 }
 
 }  // namespace plumbline::storage

@@ -38,6 +38,8 @@ class Reader {
   // After seek(), it may find only keys of the same group as the target (EngineOptions::group_of).
   // This needs fewer reads from the disk.
   virtual std::unique_ptr<Cursor> cursor_in_group() const = 0;
+  // It may find only keys that are less than `end`, and so need not pass erased keys after that.
+  virtual std::unique_ptr<Cursor> cursor_before(BytesView end) const = 0;
   virtual Status status() const = 0;
 };
 
@@ -61,6 +63,9 @@ struct EngineOptions {
   std::uint64_t flush_bytes = 16 << 20;
   std::uint64_t cache_bytes = 64 << 20;  // of blocks that were read from tables
   std::uint64_t table_bytes = 32 << 20;  // of one file, about
+  // The indexes and filters of tables count as blocks of the cache. Otherwise all of them stay in
+  // memory, which takes about a hundredth of the data.
+  bool caches_indexes = false;
   // The first part of a key, if others that begin with it are read together with this one.
   // Otherwise empty. Tables store which groups they have, so this never changes for a directory.
   BytesView (*group_of)(BytesView key) = [](BytesView) { return BytesView(); };
@@ -104,8 +109,12 @@ class Engine final : public Reader {
   // Must not be used after a later write.
   std::unique_ptr<Cursor> cursor() const override;
   std::unique_ptr<Cursor> cursor_in_group() const override;
+  std::unique_ptr<Cursor> cursor_before(BytesView end) const override;
   Status status() const override;
   std::unique_ptr<Snapshot> snapshot(ReadFrom from) const;
+  // Also shows the writes since the last commit. For one long read on a worker, which does not
+  // displace other blocks from the cache.
+  std::unique_ptr<Snapshot> snapshot_with_writes() const;
   // The size of its tables and of what waits to be written to them.
   std::uint64_t bytes() const;
 
@@ -121,8 +130,14 @@ class Engine final : public Reader {
   Status commit(Yield& yield);
   // Makes all commits durable.
   Status flush(Yield& yield);
+
+  // While one of the next two calls is suspended, others may run, and the engine may be destroyed.
+  //
   // A durable image of the committed state. It shares its tables with the engine by hard links.
   Result<std::shared_ptr<machine::Capture>> checkpoint(Yield& yield);
+  // Writes about one table again without what is erased or replaced, beginning with the key `from`.
+  // Returns where to continue, or nothing after the last table.
+  Result<std::optional<Bytes>> rewrite_tables(Yield& yield, const Bytes& from);
 
  private:
   struct Parts;

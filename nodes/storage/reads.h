@@ -37,9 +37,13 @@ struct Reads {
 
 enum class Within { kAll, kGroup };
 
-// With `writes`, if given, in front of what the database holds.
+// With `writes`, if given, in front of what the database holds. An empty `end` is no bound.
 std::unique_ptr<Cursor> make_cursor(std::shared_ptr<Reads> reads, Within within,
-                                    rocksdb::WriteBatchWithIndex* writes = nullptr);
+                                    rocksdb::WriteBatchWithIndex* writes = nullptr,
+                                    BytesView end = {});
 std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database, ReadFrom from);
+// See Engine::snapshot_with_writes().
+std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database,
+                                        rocksdb::WriteBatchWithIndex& writes);
 
 }  // namespace plumbline::storage

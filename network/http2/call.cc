@@ -15,11 +15,15 @@ std::optional<Bytes> Call::read(Yield& yield) {
   return message;
 }
 
-bool Call::write(Yield& yield, Bytes message) {
+void Call::wait_until_writable(Yield& yield) {
   while (!state_->over && connection_->session().is_full(state_->id)) {
     state_->writable.clear();
     state_->writable.wait(yield);
   }
+}
+
+bool Call::write(Yield& yield, Bytes message) {
+  wait_until_writable(yield);
   if (state_->over) return false;
   connection_->session().send(state_->id, std::move(message));
   connection_->update();

@@ -29,6 +29,8 @@ class Call {
   // Suspends while the peer has not read Limits::unread_bytes of earlier messages. False when the
   // call is over.
   bool write(Yield& yield, Bytes message);
+  // Suspends for as long as the next write() would.
+  void wait_until_writable(Yield& yield);
 
   bool over() const { return state_->over; }
   // Suspends until the call is over.

@@ -21,7 +21,35 @@ constexpr std::uint32_t kReadsAhead = 100;
 
 Bytes session_key(SessionId id) { return kSessions + hex16(id.value); }
 
+bool is_known_position(BytesView position) {
+  return position.size() == kPositionBytes &&
+         number_at<std::uint32_t>(position, 0) == kPositionVersion;
+}
+
+class FrozenEngine final : public FrozenRecords {
+ public:
+  explicit FrozenEngine(const storage::Engine& engine)
+      : snapshot_(engine.snapshot_with_writes()), backend_(*snapshot_) {}
+  const mvcc::Backend& backend() const override { return backend_; }
+  Status status() const override { return snapshot_->status(); }
+
+ private:
+  std::unique_ptr<storage::Snapshot> snapshot_;
+  EngineBackend backend_;
+};
+
 }  // namespace
+
+std::optional<LogIndex> DiskMachine::applied_in(storage::Engine& engine) {
+  const Bytes position = engine.get(kPositionKey).value_or(Bytes());
+  const bool is_known =
+      is_known_position(position) && mvcc::Store::is_saved_in(EngineBackend(engine));
+  return is_known ? std::optional(LogIndex(number_at<std::uint64_t>(position, 4))) : std::nullopt;
+}
+
+std::unique_ptr<FrozenRecords> DiskMachine::freeze() const {
+  return std::make_unique<FrozenEngine>(*engine_);
+}
 
 Status DiskMachine::open(Yield& yield) {
   auto engine = storage::Engine::open(yield, world_, root_, options_);
@@ -58,8 +86,7 @@ Status DiskMachine::restore() {
   applied_ = {};
   digest_ = 0;
   if (const std::optional<Bytes> position = engine_->get(kPositionKey)) {
-    if (position->size() != kPositionBytes ||
-        number_at<std::uint32_t>(*position, 0) != kPositionVersion) {
+    if (!is_known_position(*position)) {
       return Error{Errc::kInvalid, root_ + " was written by a later version of this program"};
     }
     applied_ = LogIndex(number_at<std::uint64_t>(*position, 4));

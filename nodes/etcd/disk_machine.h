@@ -42,6 +42,10 @@ class DiskMachine final : public Machine {
   // A capture writes only what is not in tables yet.
   std::uint64_t capture_bytes() const override { return 2 * options_.flush_bytes; }
   std::uint64_t bytes() const override { return engine_->bytes(); }
+  storage::Engine* engine() const override { return engine_.get(); }
+  // The last entry whose effects the records have. Nothing: they are not of a store that this
+  // version can continue with.
+  static std::optional<LogIndex> applied_in(storage::Engine& engine);
 
  private:
   mvcc::Backend& backend() override { return *backend_; }
@@ -53,6 +57,7 @@ class DiskMachine final : public Machine {
     return engine_->attempt(yield, call);
   }
   void read_store(BytesView request, Answered done) override;
+  std::unique_ptr<FrozenRecords> freeze() const override;
   Status save_batch(Yield& yield, LogIndex applied) override;
 
   struct Pages;

@@ -22,6 +22,9 @@ class EngineBackend : public mvcc::Backend {
   std::unique_ptr<mvcc::Cursor> cursor_in_group() const override {
     return std::make_unique<EngineCursor>(reader_.cursor_in_group());
   }
+  std::unique_ptr<mvcc::Cursor> cursor_before(BytesView end) const override {
+    return std::make_unique<EngineCursor>(reader_.cursor_before(end));
+  }
   // REQUIRES: made of an engine, as for erase().
   void put(BytesView key, BytesView value) override { engine_->put(key, value); }
   void erase(BytesView key) override { engine_->erase(key); }

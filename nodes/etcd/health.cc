@@ -111,6 +111,9 @@ std::vector<std::string> Health::alarms() const {
   wire::Status status;
   group_.describe(status);
   if (status.disk_full()) names.emplace_back("NOSPACE");
+  for (const Alarm& alarm : static_cast<const Machine&>(group_.state()).alarms().all()) {
+    names.push_back(etcdserverpb::AlarmType_Name(alarm.type));
+  }
   return names;
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/etcd/frozen_state.h"
 #include "nodes/fiber/sync.h"
 #include "nodes/lease/leases.h"
 #include "nodes/mvcc/backend.h"
@@ -43,7 +44,8 @@ class LiveState {
 
   watch::Watches watches;
   lease::Leases leases;
-  fiber::Event watches_woken;  // see Watches::woken()
+  fiber::Event watches_woken;           // see Watches::woken()
+  fiber::Channel<FrozenState> to_hash;  // for Comparison
 
  private:
   Clock& clock_;

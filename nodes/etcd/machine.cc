@@ -7,6 +7,7 @@
 #include "nodes/etcd/account_records.h"
 #include "nodes/etcd/account_requests.h"
 #include "nodes/etcd/lease_requests.h"
+#include "nodes/etcd/maintenance_requests.h"
 #include "nodes/etcd/map_commands.h"
 #include "nodes/etcd/origin.h"
 #include "nodes/etcd/permissions.h"
@@ -46,6 +47,7 @@ void Machine::begin() {
 void Machine::restore_caches() {
   members_ = Members(backend());
   accounts_ = load_accounts(backend());
+  alarms_ = Alarms(backend());
   leases_ = store().leases();
 }
 
@@ -129,6 +131,11 @@ Result<machine::Answer> Machine::execute(Yield& yield, LogIndex index, const acc
     answer = publish(request);
   } else if (command && command->kind == replica::CommandKind::kOpenSession) {
     answer = {.revision = revision(), .session = sessions().open(index, command->idle_entries)};
+  } else if (is_about_maintenance(request.method)) {
+    return maintain(yield, index, request);
+  } else if (const auto alarm =
+                 command ? alarms_.refusal_of(*command) : alarms_.refusal_of(request)) {
+    answer = refused(store(), *alarm);
   } else {
     const Status done = change(yield, [&](mvcc::Store& store) {
       answer = command ? etcd::execute(store, *command) : etcd::execute(store, request);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "nodes/access/accounts.h"
+#include "nodes/etcd/alarms.h"
 #include "nodes/etcd/live_state.h"
 #include "nodes/etcd/members.h"
 #include "nodes/etcd/requests.h"
@@ -16,6 +17,7 @@
 #include "nodes/machine/sessions.h"
 #include "nodes/mvcc/store.h"
 #include "nodes/replica/command.h"
+#include "nodes/storage/engine.h"
 
 namespace plumbline::etcd {
 
@@ -36,6 +38,11 @@ class Machine : public machine::Machine {
   Status end_batch(Yield& yield, LogIndex applied) final;
   const Members& members() const { return members_; }
   const access::Accounts& accounts() const { return accounts_; }
+  const Alarms& alarms() const { return alarms_; }
+  // As mvcc::Store::compacted().
+  std::int64_t compacted() const { return store().compacted(); }
+  // For the calls that may run beside commands. nullptr: the records are in memory.
+  virtual storage::Engine* engine() const { return nullptr; }
 
   using View = std::function<void(const mvcc::Store&, const mvcc::Backend&)>;
   // Shows the state after the last batch, without blocking the event loop. `view` may run more than
@@ -56,6 +63,8 @@ class Machine : public machine::Machine {
   virtual Status attempt(Yield& yield, const std::function<void()>& call) = 0;
   // As read(), for a request about keys or leases that is permitted.
   virtual void read_store(BytesView request, Answered done) = 0;
+  // With the changes of this batch so far.
+  virtual std::unique_ptr<FrozenRecords> freeze() const = 0;
   // As end_batch().
   virtual Status save_batch(Yield& /*yield*/, LogIndex /*applied*/) { return {}; }
 
@@ -71,9 +80,12 @@ class Machine : public machine::Machine {
                                   const Request& request,
                                   const std::optional<replica::Command>& command);
   std::optional<machine::Answer> publish(const Request& request);
+  // In maintenance_requests.cc.
+  Result<machine::Answer> maintain(Yield& yield, LogIndex index, const Request& request);
 
   Members members_;
   access::Accounts accounts_;
+  Alarms alarms_;
   std::vector<std::pair<LeaseId, std::int64_t>> leases_;  // for begin()
   std::shared_ptr<LiveState> live_;
   std::vector<LiveState::Change> changes_;  // by the commands of this batch

@@ -6,6 +6,24 @@
 #include "nodes/mvcc/layout.h"
 
 namespace plumbline::etcd {
+namespace {
+
+class CopiedRecords final : public FrozenRecords {
+ public:
+  explicit CopiedRecords(const machine::MemoryState& state) {
+    for (const auto& [key, value] : state.values()) copy_.put(key, value);
+  }
+  const mvcc::Backend& backend() const override { return copy_; }
+
+ private:
+  mvcc::MemoryBackend copy_;
+};
+
+}  // namespace
+
+std::unique_ptr<FrozenRecords> MemoryMachine::freeze() const {
+  return std::make_unique<CopiedRecords>(state_);
+}
 
 Status MemoryMachine::load(Yield& yield, LogIndex /*index*/, machine::Snapshot& from) {
   Result<machine::MemoryState> state = machine::load_state(yield, from);

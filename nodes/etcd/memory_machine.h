@@ -51,6 +51,7 @@ class MemoryMachine final : public Machine {
     call();
     return {};
   }
+  std::unique_ptr<FrozenRecords> freeze() const override;
 
   State state_;
   std::optional<mvcc::Store> store_;  // on state_

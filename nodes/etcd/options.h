@@ -5,6 +5,7 @@
 
 #include "network/http2/session.h"
 #include "nodes/etcd/account_options.h"
+#include "nodes/etcd/maintenance_options.h"
 #include "nodes/etcd/member_options.h"
 #include "nodes/etcd/metrics_text.h"
 #include "nodes/storage/engine.h"
@@ -25,6 +26,7 @@ struct Options {
   Duration progress_interval = seconds(600);  // for watchers that ask for reports, as in etcd
 
   // Maintenance.
+  MaintenanceOptions maintenance = {};
 
   // HTTP.
   // Adds to /metrics what only the environment knows. May be absent.

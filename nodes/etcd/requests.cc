@@ -6,7 +6,9 @@
 #include "nodes/etcd/account_requests.h"
 #include "nodes/etcd/convert.h"
 #include "nodes/etcd/lease_requests.h"
+#include "nodes/etcd/maintenance_requests.h"
 #include "nodes/etcd/origin.h"
+#include "nodes/etcd/range_response.h"
 #include "nodes/mvcc/validate.h"
 
 namespace plumbline::etcd {
@@ -24,6 +26,7 @@ struct Parsed {
   Review review;
   std::int64_t compaction = 0;  // of Method::kCompact: the revision
   mvcc::Operation operation;    // of all others
+  mvcc::Reading reading;        // if it only reads
 };
 
 void set_level(const pb::RangeRequest& range, Review& review) {
@@ -52,6 +55,7 @@ bool parse_operation(BytesView bytes, Parsed& parsed) {
   Message message;
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return false;
   set_level(message, parsed.review);
+  if (parsed.review.read_only) parsed.reading = reading_of(bytes);
   parsed.operation = {etcd::from_wire(std::move(message))};
   if (const auto refusal = mvcc::validate(parsed.operation, parsed.txn_operations_max)) {
     parsed.review.refusal = grpc_status(*refusal);
@@ -142,6 +146,7 @@ std::optional<Request> decode(BytesView bytes) {
 
 Review review(const Request& request, std::size_t txn_operations_max) {
   if (request.method == Method::kAccounts) return review_account_request(request.message);
+  if (is_about_maintenance(request.method)) return review_maintenance_request(request);
   return is_about_leases(request.method) ? review_lease_request(request)
                                          : parse(request, txn_operations_max).review;
 }
@@ -153,6 +158,10 @@ std::optional<machine::Answer> execute(mvcc::Store& store, const Request& reques
   }
   const Parsed parsed = parse(request);
   if (parsed.review.refusal) return std::nullopt;
+  if (request.method == Method::kRange && is_written_directly(parsed.operation)) {
+    return answer_range(store, parsed.operation, parsed.reading);
+  }
+  if (parsed.review.read_only) return answer(store, store.read(parsed.operation, parsed.reading));
   return request.method == Method::kCompact ? answer(store, store.compact(parsed.compaction))
                                             : answer(store, store.apply(parsed.operation));
 }

@@ -32,6 +32,11 @@ enum class Method : std::uint8_t {
   // becomes the record if there is none.
   kUpdateMember = 14,
   kIntroduceMember = 15,
+  kAlarm = 20,
+  // Not of etcd: see maintenance_requests.h.
+  kSweep = 21,
+  kCompare = 22,
+  kRestored = 23,
 
   // 30 begins an origin (origin.h).
   kAccounts = 31,  // account_requests.h

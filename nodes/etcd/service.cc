@@ -1,25 +1,22 @@
 #include "nodes/etcd/service.h"
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "network/etcd/auth.pb.h"
-#include "network/etcd/messages.pb.h"
 #include "nodes/etcd/response.h"
-#include "nodes/etcd/version.h"
 #include "nodes/gateway/gateway.h"
 #include "nodes/locks/services.h"
-#include "nodes/mvcc/history_hash.h"
-#include "nodes/raft/membership.h"
 
 namespace plumbline::etcd {
 namespace {
 
-namespace pb = etcdserverpb;
 using http2::GrpcCode;
 using http2::GrpcStatus;
-using mvcc::Refusal;
+
+constexpr char kRangeStream[] = "/etcdserverpb.KV/RangeStream";
 
 }  // namespace
 
@@ -35,6 +32,8 @@ Service::Service(World& world, replica::Group& group, const std::shared_ptr<Live
       cluster_(world, group, executor_, server_, options_.members),
       watches_(world, group, *live, executor_, server_, options_.progress_interval),
       leases_(world, group, *live, executor_, server_),
+      maintenance_(world, group, *live, executor_, server_, options_.maintenance),
+      responder_(world, group, options_.maintenance.response_bytes),
       dkv_(world, group, executor_, server_, options_.requests),
       own_client_(world, server_),
       monitor_(world, group, executor_, watches_, server_, options_) {
@@ -49,6 +48,7 @@ Service::Service(World& world, replica::Group& group, const std::shared_ptr<Live
   server_.add("/plumbline.Retries/OpenClient",
               [this](Yield& yield, http2::ServerCall call) { return open_client(yield, call); });
   add("/etcdserverpb.KV/Range", Method::kRange);
+  add(kRangeStream, Method::kRange);
   add("/etcdserverpb.KV/Put", Method::kPut);
   add("/etcdserverpb.KV/DeleteRange", Method::kDeleteRange);
   add("/etcdserverpb.KV/Txn", Method::kTxn);
@@ -56,10 +56,6 @@ Service::Service(World& world, replica::Group& group, const std::shared_ptr<Live
   add("/etcdserverpb.Lease/LeaseGrant", Method::kLeaseGrant);
   add("/etcdserverpb.Lease/LeaseRevoke", Method::kLeaseRevoke);
   add("/etcdserverpb.Lease/LeaseLeases", Method::kLeaseLeases);
-  server_.add("/etcdserverpb.Maintenance/Status",
-              [this](Yield& yield, http2::ServerCall call) { return answer_status(yield, call); });
-  server_.add("/etcdserverpb.Maintenance/HashKV",
-              [this](Yield& yield, http2::ServerCall call) { return answer_hash(yield, call); });
 }
 
 void Service::serve(std::unique_ptr<Stream> stream, Bytes received, Place place) {
@@ -80,7 +76,7 @@ GrpcStatus Service::open_client(Yield& yield, http2::ServerCall& call) {
   const replica::Reply reply = executor_.execute(yield, command, call.deadline());
   if (reply.how != replica::Ended::kDone) return failure_of(reply);
   GrpcStatus status = status_of(reply.answer);
-  pb::OpenClientResponse response;
+  etcdserverpb::OpenClientResponse response;
   response.set_client_id(reply.index.value);
   if (status.ok())
     call.write(yield, header_at(group_, reply.answer.revision) + response.SerializeAsString());
@@ -91,57 +87,14 @@ GrpcStatus Service::answer(Yield& yield, http2::ServerCall& call, Method method)
   if (lacks_leader(group_, call.metadata())) return failure_of({.how = replica::Ended::kNotLeader});
   const std::optional<Bytes> message = call.read(yield);
   if (!message) return {GrpcCode::kInternal, "the call has no request"};
-  const Executor::Answer answer =
-      executor_.answer(yield, {method, *message, origin_in(call.metadata())}, call.deadline());
-  if (answer.status.ok()) call.write(yield, header_at(group_, answer.revision) + answer.response);
-  return answer.status;
-}
-
-GrpcStatus Service::answer_status(Yield& yield, http2::ServerCall& call) {
-  const raft::Raft& core = *group_.core();
-  pb::StatusResponse status;
-  status.set_version(kEtcdVersion);
-  const auto bytes = static_cast<std::int64_t>(group_.state().bytes());
-  status.set_dbsize(bytes);
-  status.set_dbsizeinuse(bytes);
-  status.set_leader(core.leader().value);
-  status.set_raftindex(core.commit().value);
-  status.set_raftterm(core.term().value);
-  status.set_raftappliedindex(group_.applied().value);
-  status.set_islearner(raft::find_learner(core.configuration(), group_.options().self) != nullptr);
-  call.write(yield, header_at(group_, group_.state().revision()) + status.SerializeAsString());
-  return {};
-}
-
-// Of what this member has.
-GrpcStatus Service::answer_hash(Yield& yield, http2::ServerCall& call) {
-  const std::optional<Bytes> message = call.read(yield);
-  pb::HashKVRequest request;
-  if (!message || !request.ParseFromString(*message)) {
-    return {GrpcCode::kInternal, "the request is no message of its method"};
-  }
-  const auto& machine = static_cast<const Machine&>(group_.state());
-  std::optional<Refusal> refusal;
-  Revision last;
-  pb::HashKVResponse response;
-  const auto hash = [&](const mvcc::Store& store, const mvcc::Backend& backend) {
-    last = store.revision();
-    const std::int64_t wanted = request.revision() > 0 ? request.revision() : mvcc::number_of(last);
-    refusal.reset();
-    if (request.revision() > 0 && wanted <= store.compacted()) refusal = Refusal::kCompacted;
-    if (wanted > mvcc::number_of(last)) refusal = Refusal::kFutureRevision;
-    if (refusal) return;
-    response.set_hash(mvcc::hash_of_history(backend, store.compacted(),
-                                            Revision(static_cast<std::uint64_t>(wanted))));
-    response.set_compact_revision(store.compacted());
+  const auto ask = [&](BytesView request) {
+    return executor_.answer(yield, {method, request, origin_in(call.metadata())}, call.deadline());
   };
-  if (const Status read = machine.show(yield, hash); !read) {
-    group_.report_damage(read.error());
-    return {GrpcCode::kUnavailable, "the history cannot be read"};
+  if (call.method() == kRangeStream) {
+    return responder_.stream(yield, call, *message, std::cref(ask));
   }
-  if (refusal) return grpc_status(*refusal);
-  call.write(yield, header_at(group_, last) + response.SerializeAsString());
-  return {};
+  maintenance_.quota().check(yield, {method, *message}, call.deadline());
+  return responder_.respond(yield, call, {method, *message}, std::cref(ask));
 }
 
 }  // namespace plumbline::etcd

@@ -11,9 +11,11 @@
 #include "nodes/etcd/guard.h"
 #include "nodes/etcd/lease_service.h"
 #include "nodes/etcd/live_state.h"
+#include "nodes/etcd/maintenance.h"
 #include "nodes/etcd/monitor.h"
 #include "nodes/etcd/options.h"
 #include "nodes/etcd/requests.h"
+#include "nodes/etcd/responder.h"
 #include "nodes/etcd/watch_service.h"
 #include "nodes/replica/group.h"
 #include "nodes/world/world.h"
@@ -42,8 +44,6 @@ class Service {
  private:
   http2::GrpcStatus answer(Yield& yield, http2::ServerCall& call, Method method);
   http2::GrpcStatus open_client(Yield& yield, http2::ServerCall& call);
-  http2::GrpcStatus answer_status(Yield& yield, http2::ServerCall& call);
-  http2::GrpcStatus answer_hash(Yield& yield, http2::ServerCall& call);
 
   const Options options_;
   replica::Group& group_;
@@ -55,6 +55,8 @@ class Service {
   Cluster cluster_;
   WatchService watches_;
   LeaseService leases_;
+  Maintenance maintenance_;
+  Responder responder_;
   Dkv dkv_;
   http2::LocalClient own_client_;
   Monitor monitor_;  // the last, so that it also counts calls that others refuse

@@ -47,8 +47,8 @@ struct Revocation {
 //     keep_alive() costs a search by id.
 class Leases {
  public:
-  // Of one revocation.
-  static constexpr std::size_t kRevokedMax = 1000;
+  // Of one revocation. Other commands wait while it is applied.
+  static constexpr std::size_t kRevokedMax = 100;
 
   // The log has granted a lease, or this member has found it in its state at a start. Does nothing
   // if it is there already.

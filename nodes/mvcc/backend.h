@@ -37,6 +37,8 @@ class Backend {
   // For a caller that needs one client's key. REQUIRES: the target of each seek() is the key of a
   // version. The cursor may find only versions of the same client's key.
   virtual std::unique_ptr<Cursor> cursor_in_group() const { return cursor(); }
+  // The cursor may find only keys that are less than `end`.
+  virtual std::unique_ptr<Cursor> cursor_before(BytesView /*end*/) const { return cursor(); }
   virtual void put(BytesView key, BytesView value) = 0;
   virtual void erase(BytesView key) = 0;
 };

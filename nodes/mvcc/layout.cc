@@ -6,9 +6,9 @@
 namespace plumbline::mvcc {
 namespace {
 
-constexpr char kVersions = 'v';
+constexpr char kVersions = kVersionRecords.front();
 constexpr char kAfterVersions = 'w';
-constexpr char kAttachments = 'a';
+constexpr char kAttachments = kAttachmentRecords.front();
 constexpr std::size_t kVersionHeadBytes = 24;
 constexpr std::size_t kChangeHeadBytes = kPositionBytes + 1;
 

@@ -34,6 +34,7 @@ struct Span {
 };
 
 // Versions: one record for each change of a key, the newest of a key first.
+inline constexpr BytesView kVersionRecords = "v";
 inline constexpr std::size_t kPositionBytes = 12;
 Bytes first_version_key(BytesView key);  // less than or equal to the keys of all its versions
 Bytes version_key(BytesView key, Position at);
@@ -67,6 +68,7 @@ inline constexpr BytesView kLeases = "l";
 Bytes lease_key(LeaseId lease);
 LeaseId lease_of(BytesView lease_key);
 // The keys that are attached to a lease, in their order. The records are empty.
+inline constexpr BytesView kAttachmentRecords = "a";
 Bytes attachments_of(LeaseId lease);  // the beginning of them all
 Bytes attachment_key(LeaseId lease, BytesView key);
 

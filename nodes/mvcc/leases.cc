@@ -8,7 +8,10 @@ namespace {
 
 template <class Visit>
 void for_each_with(const Backend& backend, BytesView prefix, const Visit& visit) {
-  const std::unique_ptr<Cursor> cursor = backend.cursor();
+  // Without this bound, the cursor would pass the erased records of all leases that have ended.
+  Bytes end(prefix.substr(0, prefix.find_last_not_of('\xff') + 1));
+  end.back() = static_cast<char>(end.back() + 1);
+  const std::unique_ptr<Cursor> cursor = backend.cursor_before(end);
   for (cursor->seek(prefix); cursor->valid() && cursor->key().starts_with(prefix); cursor->next()) {
     visit(*cursor);
   }

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <compare>
 #include <limits>
+#include <utility>
 
 #include "nodes/mvcc/key_scan.h"
 #include "nodes/mvcc/store.h"
@@ -39,7 +40,25 @@ void sort(const RangeRequest& request, std::vector<KeyValue>& kvs) {
   });
 }
 
+std::size_t limit_of(const RangeRequest& request) {
+  return request.limit > 0 ? request.limit : std::numeric_limits<std::int64_t>::max();
+}
+
+// A key that is returned in a response is copied once more into a message.
+std::uint64_t memory_of(const KeyValue& kv) { return 2 * (kv.key.size() + kv.value.size()) + 256; }
+// The numbers of a key in a message, at most.
+constexpr std::uint64_t kTakenKeyBytes = 64;
+
 }  // namespace
+
+Answer<OperationResponse> Store::read(const Operation& operation, const Reading& reading) {
+  reading_ = &reading;
+  read_bytes_ = 0;
+  Answer<OperationResponse> answer = apply(operation);
+  if (is_over_limit()) answer = Refusal::kResponseTooLarge;
+  reading_ = nullptr;
+  return answer;
+}
 
 std::optional<Refusal> Store::refusal_of(const RangeRequest& range) const {
   if (range.revision > number_of(revision_)) return Refusal::kFutureRevision;
@@ -54,32 +73,71 @@ RangeResponse Store::execute(const RangeRequest& request) {
   const Revision at = request.revision > 0 ? Revision(request.revision) : present();
   if (request.count_only) {
     response.count = count(request.keys, at);
-    return response;
+  } else if (request.in_order_of_keys()) {
+    read_in_order(request, at, response);
+  } else {
+    read_sorted(request, at, response);
   }
-  const bool sorted = request.target != SortTarget::kKey || request.order == SortOrder::kDescend;
-  const bool by_value = request.target == SortTarget::kValue;
-  const std::size_t limit =
-      request.limit > 0 ? request.limit : std::numeric_limits<std::int64_t>::max();
-  std::vector<KeyValue>& kvs = response.kvs;
+  return response;
+}
+
+void Store::read_in_order(const RangeRequest& request, Revision at, RangeResponse& response) {
+  const bool is_taken = reading_ != nullptr && reading_->take;
+  std::size_t returned = 0;
+  Bytes last;                // that was returned
+  std::uint64_t passed = 0;  // keys up to that one
   for (KeyScan scan(backend_, request.keys, at); scan.next();) {
     ++response.count;
     if (!passes(request, scan)) continue;
-    if (!sorted && kvs.size() == limit) {
-      response.more = true;
-      break;
+    response.more = returned == limit_of(request);
+    if (response.more) break;
+    if (is_taken) {
+      Bytes key = scan.key();
+      const std::uint64_t bytes =
+          kTakenKeyBytes + key.size() + (request.keys_only ? 0 : scan.version().value.size());
+      read_bytes_ += bytes;
+      if (is_over_limit() && !reading_->ends_early) return;
+      response.more = is_over_limit() && returned > 0;
+      if (response.more) break;
+      reading_->take(key, scan);
+      last = std::move(key);
+    } else {
+      response.kvs.push_back(scan.key_value(!request.keys_only));
+      read_bytes_ += memory_of(response.kvs.back());
+      if (is_over_limit()) return;
     }
+    ++returned;
+    passed = response.count;
+  }
+  if (is_taken) read_bytes_ = 0;  // what was taken has fitted
+  if (!response.more) return;
+  response.count = count_page(request.keys, at, is_taken ? last : response.kvs.back().key, passed);
+}
+
+// With a limit, it holds at most twice as many keys.
+void Store::read_sorted(const RangeRequest& request, Revision at, RangeResponse& response) {
+  const bool by_value = request.target == SortTarget::kValue;
+  const std::size_t limit = limit_of(request);
+  std::vector<KeyValue>& kvs = response.kvs;
+  const auto keep_first = [&] {
+    sort(request, kvs);
+    for (; kvs.size() > limit; kvs.pop_back()) {
+      read_bytes_ -= memory_of(kvs.back());
+      response.more = true;
+    }
+  };
+  for (KeyScan scan(backend_, request.keys, at); scan.next();) {
+    ++response.count;
+    if (!passes(request, scan)) continue;
     kvs.push_back(scan.key_value(!request.keys_only || by_value));
+    read_bytes_ += memory_of(kvs.back());
+    if (is_over_limit()) return;
+    if (kvs.size() / 2 >= limit) keep_first();
   }
-  if (response.more) response.count = count_page(request, response, at);
-  if (sorted) sort(request, kvs);
-  if (kvs.size() > limit) {
-    kvs.resize(limit);
-    response.more = true;
-  }
+  keep_first();
   if (request.keys_only && by_value) {
     for (KeyValue& kv : kvs) kv.value.clear();
   }
-  return response;
 }
 
 std::uint64_t Store::count(const KeyRange& keys, Revision at) const {
@@ -89,16 +147,11 @@ std::uint64_t Store::count(const KeyRange& keys, Revision at) const {
   return KeyScan(backend_, keys, at).count();
 }
 
-// `page` has the first keys of the range, and its count is that of the keys that were visited.
-std::uint64_t Store::count_page(const RangeRequest& request, const RangeResponse& page,
-                                Revision at) {
-  const std::uint64_t all = count(request.keys, at);
-  const bool filtered = page.count != page.kvs.size() + 1;
-  if (!filtered) {
-    // The usual next request.
-    KeyRange rest{page.kvs.back().key + '\0', request.keys.end};
-    pages_.remember(std::move(rest), at, all - page.kvs.size());
-  }
+// A page ends with the key `last`. Up to there, the range has `passed` keys.
+std::uint64_t Store::count_page(const KeyRange& keys, Revision at, BytesView last,
+                                std::uint64_t passed) {
+  const std::uint64_t all = count(keys, at);
+  pages_.remember({Bytes(last) + '\0', keys.end}, at, all - passed);  // the usual next request
   return all;
 }
 

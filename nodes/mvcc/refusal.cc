@@ -7,8 +7,10 @@ namespace {
 
 constexpr int kInvalidArgument = 3;
 constexpr int kNotFound = 5;
+constexpr int kResourceExhausted = 8;
 constexpr int kFailedPrecondition = 9;
 constexpr int kOutOfRange = 11;
+constexpr int kDataLoss = 15;
 
 }  // namespace
 
@@ -30,6 +32,11 @@ RefusalStatus status_of(Refusal refusal) {
     case Refusal::kLeaseNotFound: return {kNotFound, "etcdserver: requested lease not found"};
     case Refusal::kLeaseExists: return {kFailedPrecondition, "etcdserver: lease already exists"};
     case Refusal::kLeaseTooLong: return {kOutOfRange, "etcdserver: too large lease TTL"};
+    case Refusal::kNoSpace:
+      return {kResourceExhausted, "etcdserver: mvcc: database space exceeded"};
+    case Refusal::kCorrupt: return {kDataLoss, "etcdserver: corrupt cluster"};
+    case Refusal::kResponseTooLarge:
+      return {kResourceExhausted, "etcdserver: response is too large"};
   }
   assert_failed("refusal", __FILE__, __LINE__);
 }

@@ -17,6 +17,9 @@ enum class Refusal : std::uint8_t {
   kLeaseNotFound,
   kLeaseExists,
   kLeaseTooLong,
+  kNoSpace,
+  kCorrupt,
+  kResponseTooLarge,
 };
 
 // What etcd answers. Its clients recognise an error by these two.

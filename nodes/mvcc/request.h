@@ -35,6 +35,10 @@ struct RangeRequest {
   std::int64_t max_mod_revision = 0;
   std::int64_t min_create_revision = 0;
   std::int64_t max_create_revision = 0;
+
+  bool in_order_of_keys() const {
+    return target == SortTarget::kKey && order != SortOrder::kDescend;
+  }
 };
 
 struct PutRequest {

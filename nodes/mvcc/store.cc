@@ -1,5 +1,6 @@
 #include "nodes/mvcc/store.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "nodes/base/assert.h"
@@ -18,18 +19,25 @@ constexpr std::size_t kStateBytes = 40;
 // makes itself, so that this does not pile up, and for few enough to not delay it.
 constexpr std::uint64_t kDropsPerChange = 4;
 
+bool is_known_state(BytesView state) {
+  return state.size() == kStateBytes && number_at<std::uint32_t>(state, 0) == kStateVersion;
+}
+
 }  // namespace
 
 Store::Store(Backend& backend, const PageCounts* known)
     : backend_(backend), counts_(backend), known_(known) {
   const std::optional<Bytes> state = backend.get(kStateKey);
   if (!state) return;
-  PLUMB_ASSERT(state->size() == kStateBytes && number_at<std::uint32_t>(*state, 0) == kStateVersion,
-               "the store was written by a later version of this program");
+  PLUMB_ASSERT(is_known_state(*state), "the store was written by a later version of this program");
   revision_ = Revision(number_at<std::uint64_t>(*state, 4));
   compacted_ = number_at<std::int64_t>(*state, 12);
   digest_ = number_at<std::uint64_t>(*state, 20);
   dropped_ = {Revision(number_at<std::uint64_t>(*state, 28)), number_at<std::uint32_t>(*state, 36)};
+}
+
+bool Store::is_saved_in(const Backend& backend) {
+  return is_known_state(backend.get(kStateKey).value_or(Bytes()));
 }
 
 void Store::save() {
@@ -63,6 +71,39 @@ Answer<Revision> Store::compact(std::int64_t revision) {
   compacted_ = revision;
   digest_ = combine(digest_, static_cast<std::uint64_t>(revision));
   return revision_;
+}
+
+void Store::skip_to(Revision revision) {
+  revision_ = std::max(revision_.next(), revision);
+  (void)compact(number_of(revision_));
+}
+
+// The changes of the compacted revision stay, for watchers. The versions that they have replaced
+// can go, and these are all the data if that revision has deleted all keys.
+std::optional<Position> Store::sweep(Position from, std::uint64_t changes_max) {
+  if (number_of(dropped_.revision) < compacted_) {
+    drop_unreadable(changes_max);
+    return Position();
+  }
+  if (compacted_ <= 0) return std::nullopt;
+  const Revision kept(static_cast<std::uint64_t>(compacted_));
+  const Bytes end = change_key({kept.next(), 0});
+  std::vector<Bytes> replaced;
+  std::optional<Position> next;
+  const std::unique_ptr<Cursor> cursor = backend_.cursor();
+  cursor->seek(change_key({kept, from.revision == kept ? from.sub : 0}));
+  for (std::uint64_t seen = 0; cursor->valid() && cursor->key() < end; cursor->next()) {
+    if (seen++ == changes_max) {
+      next = position_of_change(cursor->key());
+      break;
+    }
+    const Change change = decode_change(cursor->value());
+    if (change.before && change.before.revision < kept) {
+      replaced.push_back(version_key(change.key, change.before));
+    }
+  }
+  for (const Bytes& record : replaced) backend_.erase(record);
+  return next;
 }
 
 std::optional<Refusal> Store::refusal_of(const PutRequest& put) const {
@@ -145,15 +186,15 @@ void Store::finish_request() {
 }
 
 // Removes the first changes before the compacted revision, and what each of them has made
-// unreadable: the version before it, and its own if it has deleted the key. The changes of this
-// request are not compacted, so they end the loop at the latest. No request sees whether this has
-// happened yet.
+// unreadable: the version before it, and its own if it has deleted the key. No request sees whether
+// this has happened yet.
 void Store::drop_unreadable(std::uint64_t changes_max) {
   if (number_of(dropped_.revision) >= compacted_) return;
   std::vector<Bytes> unreadable;
   const std::unique_ptr<Cursor> cursor = backend_.cursor();
-  for (cursor->seek(change_key(dropped_)); cursor->valid(); cursor->next()) {
-    dropped_ = position_of_change(cursor->key());
+  for (cursor->seek(change_key(dropped_));; cursor->next()) {
+    const bool is_change = cursor->valid() && cursor->key().starts_with(kChanges);
+    dropped_ = is_change ? position_of_change(cursor->key()) : Position{revision_.next(), 0};
     if (changes_max-- == 0 || number_of(dropped_.revision) >= compacted_) break;
     const Change change = decode_change(cursor->value());
     unreadable.emplace_back(cursor->key());

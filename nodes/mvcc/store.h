@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <limits>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -14,6 +16,20 @@
 #include "nodes/mvcc/response.h"
 
 namespace plumbline::mvcc {
+
+class KeyScan;
+
+// How an operation that only reads returns its keys.
+struct Reading {
+  static constexpr std::uint64_t kUnlimited = std::numeric_limits<std::uint64_t>::max();
+
+  // Receives the keys of ranges that are in the order of keys, which then are not in the response.
+  std::function<void(BytesView key, const KeyScan& scan)> take = nullptr;
+  // The memory for keys and values. An operation that needs more is refused.
+  std::uint64_t bytes_max = kUnlimited;
+  // Instead, the keys for `take` end there as they would at a limit, but not before the first.
+  bool ends_early = false;
+};
 
 // A flat space of binary keys with its history, as etcd 3.4 to 3.7 have it (R-etcd-1, R-etcd-2).
 //
@@ -29,10 +45,19 @@ class Store {
   // Continues with what the backend holds. `known` has page counts of earlier stores, if given.
   // REQUIRES: the backend and `known` outlive it.
   explicit Store(Backend& backend, const PageCounts* known = nullptr);
+  // Whether the backend holds a store that this version can continue with.
+  static bool is_saved_in(const Backend& backend);
 
   Answer<OperationResponse> apply(const Operation& operation);
+  // REQUIRES: the operation only reads.
+  Answer<OperationResponse> read(const Operation& operation, const Reading& reading);
   // No revision before this one can be read any more. Returns the present revision.
   Answer<Revision> compact(std::int64_t revision);
+  // Removes what up to `changes_max` compacted changes have made unreadable, without waiting for
+  // later writes to do that. Returns `from` of the next call, or nothing when all is removed.
+  std::optional<Position> sweep(Position from, std::uint64_t changes_max);
+  // Makes a revision without changes, at least this one, and compacts all before it.
+  void skip_to(Revision revision);
 
   // A lease has a time to live of `ttl` seconds, which somebody else counts (nodes/lease). Puts
   // attach keys to it.
@@ -73,7 +98,10 @@ class Store {
   OperationResponse execute(const Operation& operation, Branches::const_iterator& branch);
 
   std::uint64_t count(const KeyRange& keys, Revision at) const;
-  std::uint64_t count_page(const RangeRequest& request, const RangeResponse& page, Revision at);
+  void read_in_order(const RangeRequest& request, Revision at, RangeResponse& response);
+  void read_sorted(const RangeRequest& request, Revision at, RangeResponse& response);
+  bool is_over_limit() const { return reading_ != nullptr && read_bytes_ > reading_->bytes_max; }
+  std::uint64_t count_page(const KeyRange& keys, Revision at, BytesView last, std::uint64_t passed);
   // What a request sees that has made changes already: their revision.
   Revision present() const { return changes_ == 0 ? revision_ : revision_.next(); }
   void change(BytesView key, Position before, const Bytes& record);
@@ -89,7 +117,9 @@ class Store {
   std::int64_t compacted_ = -1;
   Position dropped_;  // what the changes before it have made unreadable is removed
   std::uint64_t digest_ = 0;
-  std::uint32_t changes_ = 0;  // of the request that is being executed
+  std::uint32_t changes_ = 0;         // of the request that is being executed
+  const Reading* reading_ = nullptr;  // during read()
+  std::uint64_t read_bytes_ = 0;
 };
 
 }  // namespace plumbline::mvcc

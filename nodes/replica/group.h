@@ -75,6 +75,11 @@ class Group {
   void report_damage(const Error& error) {
     machine_failed("cannot read from the state machine: ", error, core_->configuration());
   }
+  // Takes a snapshot soon, because the last checkpoint keeps files that the machine has replaced.
+  void renew_snapshot() {
+    snapshots_.renew = true;
+    snapshots_.wanted.set();
+  }
   LogIndex applied() const { return applied_; }
   // The last entry that the files of the machine hold durably. None: the state is in memory.
   virtual std::optional<LogIndex> saved() const { return machine_->durable(); }

@@ -13,6 +13,7 @@
 #include "real/process/go_flags.h"
 #include "real/process/log_line.h"
 #include "real/process/metrics_flags.h"
+#include "real/process/maintenance_flags.h"
 #include "real/process/partition_flags.h"
 #include "real/process/replica_process.h"
 #include "real/process/ring_process.h"
@@ -57,6 +58,8 @@ int main(int argc, char** argv) {
   plumbline::process::add_flags(*replica, etcd_flags);
   plumbline::process::AccountFlags account_flags;
   add_flags(*replica, account_flags);
+  plumbline::process::MaintenanceFlags maintenance;
+  plumbline::process::add_flags(*replica, maintenance);
   plumbline::process::RingFlags ring_flags;
   CLI::App* ring = app.add_subcommand("ring", "Run a node of a hash ring, which has no leader");
   plumbline::process::add_flags(*ring, ring_flags);
@@ -101,6 +104,7 @@ int main(int argc, char** argv) {
     }
   }
   auto settings = with_accounts(understand(*replica, flags, etcd_flags), account_flags);
+  settings = with_maintenance(std::move(settings), maintenance);
   settings = with_metrics(std::move(settings), metrics, flags.insecure);
   return run(with_console(std::move(settings), console), "plumbd");
 }

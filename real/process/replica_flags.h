@@ -78,7 +78,7 @@ struct ReplicaSettings {
   partition::Options partition;
   controller::Options controller;
   console::Options console;
-  std::shared_ptr<machine::Snapshot> backup;  // from which a new controller starts, if any
+  std::shared_ptr<machine::Snapshot> backup;  // from which a new store starts, if any
   std::string discovery_api_key;
   std::optional<Naming> naming;             // of a member that etcd's flags describe
   std::vector<std::string> without_effect;  // flags that were given

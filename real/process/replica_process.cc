@@ -11,6 +11,7 @@
 
 #include "nodes/controller/restore.h"
 #include "nodes/discovery/node.h"
+#include "nodes/etcd/backup.h"
 #include "nodes/etcd/node.h"
 #include "nodes/etcd/sole_member.h"
 #include "nodes/partition/node.h"
@@ -184,13 +185,17 @@ Status ReplicaProcess::force_new_cluster() {
 
 Status ReplicaProcess::restore() {
   World& world = world_->world();
-  const auto revision = controller::restore_store(world, settings_.options, *settings_.backup);
+  const bool is_mvcc = settings_.store == "mvcc";
+  const auto revision =
+      is_mvcc ? etcd::restore_store(world, settings_.options, settings_.mvcc, *settings_.backup)
+              : controller::restore_store(world, settings_.options, *settings_.backup);
   if (!revision) {
     const Error& why = revision.error();
     return Error{why.code, "cannot restore the backup to " + settings_.data + ": " + why.detail,
                  why.by_system};
   }
-  tell(world.self, "has restored the backup as revision " + std::to_string(revision->value));
+  const std::string which = is_mvcc ? "of revision " : "as revision ";
+  tell(world.self, "has restored the backup " + which + std::to_string(revision->value));
   return {};
 }
 

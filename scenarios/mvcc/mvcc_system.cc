@@ -1,12 +1,13 @@
 #include "scenarios/mvcc/mvcc_system.h"
 
+#include <functional>
 #include <memory>
-#include <optional>
 #include <utility>
 
 #include "nodes/access/secrets.h"
 #include "nodes/base/little_endian.h"
 #include "nodes/etcd/node.h"
+#include "scenarios/mvcc/compared_cluster.h"
 #include "scenarios/mvcc/workloads.h"
 #include "scenarios/raft/operator_workload.h"
 #include "scenarios/raft/replica_system.h"
@@ -30,20 +31,23 @@ etcd::AccountOptions simulated_accounts(World& world) {
   return {.draw_secret = draw_secret, .bcrypt_cost = access::kCostMin};
 }
 
+std::unique_ptr<replica::Replica> make_mvcc_member(const Scenario& scenario, World& world,
+                                                   replica::ReplicaOptions replica) {
+  etcd::Options options{.engine = kSmallEngine, .watches = kSmallWatches};
+  if (scenario.option("engine") == 0) options.engine.reset();
+  options.maintenance = maintenance_of(scenario);
+  options.accounts = simulated_accounts(world);
+  return std::make_unique<etcd::Node>(world, std::move(replica), options);
+}
+
 }  // namespace
 
 System mvcc_system() {
-  System mvcc = replica_system(
-      "mvcc",
-      [](const Scenario& scenario, World& world, replica::ReplicaOptions options) {
-        std::optional<storage::EngineOptions> engine;
-        if (scenario.option("engine") != 0) engine = kSmallEngine;
-        return std::make_unique<etcd::Node>(
-            world, std::move(options),
-            etcd::Options{
-                .engine = engine, .watches = kSmallWatches, .accounts = simulated_accounts(world)});
-      },
-      {"--store", "mvcc"});
+  System mvcc = replica_system("mvcc", {}, {"--store", "mvcc"});
+  mvcc.make_cluster = [](const System& self, const Scenario& scenario, sim::Options options) {
+    return std::make_unique<ComparedCluster>(
+        self, scenario, std::move(options), std::bind_front(make_mvcc_member, std::cref(scenario)));
+  };
   mvcc.workloads = {
       {"mvcc",
        "puts, deletes, ranges, pages and transactions over several keys, at present and past "
@@ -76,6 +80,15 @@ System mvcc_system() {
                       "watch, and wait for the answer. etcd before 3.4.25 reports too much",
        .value = 1,
        .allowed = {0, 2}},
+      {.name = "maintenance",
+       .description = "1: clients defragment, and simulated members compare their states after "
+                      "each start; 2: also every two seconds",
+       .value = 0,
+       .allowed = {0, 2}},
+      {.name = "forgery",
+       .description = "in the simulator, 1: the records in the storage engine of node 1 are "
+                      "changed before its first start in the second half of the run",
+       .value = 0},
       {.name = "past_writes",
        .description = "1: transactions that write may also read an old revision. If that is "
                       "compacted, etcd's members no longer agree (etcd issue 18667)",

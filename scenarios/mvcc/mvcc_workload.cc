@@ -100,7 +100,7 @@ class MvccClient : public StoreLoop {
   void write(Yield& yield) {
     KvRequest request = put(chosen());
     switch (draw("mvcc.write", 12)) {
-      case 0: return store_.compact(yield, past_);
+      case 0: return compact(yield, past_);
       case 1:
         request.kind = RequestKind::kDelete;
         request.keys = {key(chosen()), all_keys().end};

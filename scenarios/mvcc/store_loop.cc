@@ -60,6 +60,13 @@ checker::mvcc::KvResponse StoreLoop::ask(Yield& yield, const KvRequest& request)
   return checker::mvcc::parse_response(last_.response);
 }
 
+void StoreLoop::compact(Yield& yield, std::int64_t revision) {
+  store_.compact(yield, revision);
+  if (context_.scenario.option("maintenance") == 0) return;
+  StoreClient& client = store_.client();
+  client.call_at(yield, client.server(), "/etcdserverpb.Maintenance/Defragment", "");
+}
+
 void StoreLoop::read_back(Yield& yield, const std::string& key) { ask(yield, {.keys = {key, {}}}); }
 
 }  // namespace plumbline::scenarios

@@ -53,6 +53,8 @@ class StoreLoop : public ClientLoop {
   }
   // Nothing but an empty response if there was no answer.
   checker::mvcc::KvResponse ask(Yield& yield, const KvRequest& request);
+  // With the option `maintenance` it also defragments, which must change no answer.
+  void compact(Yield& yield, std::int64_t revision);
 
   void end(Yield& yield) override { store_.read_states(yield); }
 

@@ -47,7 +47,7 @@ class WatchClient : public StoreLoop {
     const std::uint64_t a = chosen();
     KvRequest request = put(a);
     switch (draw("watch.write", 10)) {
-      case 0: return store_.compact(yield, past_);
+      case 0: return compact(yield, past_);
       case 1: request.kind = RequestKind::kDelete; break;
       // Many events of one revision.
       case 2: request = {.kind = RequestKind::kDelete, .keys = all_keys()}; break;

@@ -30,6 +30,12 @@ add_test(NAME ctl_discovery
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 set_tests_properties(ctl_ring ctl_discovery PROPERTIES TIMEOUT 300)
 
+add_test(NAME ctl_maintenance
+  COMMAND ${Python3_EXECUTABLE} -B maintenance_test.py $<TARGET_FILE_DIR:plumbctl>
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+set_tests_properties(ctl_maintenance PROPERTIES TIMEOUT 300)
+plumbline_release_only(ctl_maintenance)
+
 add_test(NAME ctl_stores
   COMMAND ${Python3_EXECUTABLE} -B stores_test.py $<TARGET_FILE_DIR:plumbctl>
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})

@@ -37,6 +37,10 @@ if(TARGET network_http2)
   plumbline_fuzzer(port DEPS nodes_etcd nodes_replica network_http1 network_http2
     SOURCES port.cc ../nodes_replica/cluster.cc)
   target_link_libraries(fuzz_port PRIVATE nodes_client sim GTest::gtest)
+  plumbline_fuzzer(snapshot DEPS nodes_etcd nodes_storage
+    SOURCES snapshot.cc ../nodes_replica/cluster.cc)
+  target_link_libraries(fuzz_snapshot PRIVATE nodes_client sim sim_rocksdb GTest::gtest)
+  set_target_properties(fuzz_snapshot PROPERTIES ENABLE_EXPORTS ON)
   foreach(target controller backup)
     plumbline_fuzzer(${target} DEPS nodes_controller nodes_namespaces
       SOURCES ${target}.cc ../nodes_replica/cluster.cc)

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <cstdint>
+
+#include "nodes/base/time.h"
+
+namespace plumbline::etcd {
+
+// What a member does by itself to stay healthy. Zero switches each of these off.
+struct MaintenanceOptions {
+  // The size of this member's records at which it raises the alarm NOSPACE.
+  std::uint64_t quota_bytes = 0;
+  // As the leader it compacts the history that is older, or has more revisions.
+  Duration history_age = {};
+  std::int64_t history_revisions = 0;
+  // The members compare their states after this one has started, and this often while it leads.
+  bool compares_at_start = false;
+  Duration compare_every = {};
+  // The memory for all long responses to reads. One of them may take half of it.
+  std::uint64_t response_bytes = 0;
+};
+
+}  // namespace plumbline::etcd

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "network/http2/server.h"
+#include "nodes/etcd/executor.h"
+#include "nodes/replica/group.h"
+#include "nodes/world/world.h"
+
+namespace plumbline::etcd {
+
+// Sends the responses to requests about keys. Long responses to reads share a limited memory, from
+// before they are read until their client has taken them.
+class Responder {
+ public:
+  // Executes a request of the call's method for its client.
+  using Ask = std::function<Executor::Answer(BytesView message)>;
+
+  // `bytes`: see MaintenanceOptions::response_bytes.
+  Responder(World& world, const replica::Group& group, std::uint64_t bytes);
+
+  http2::GrpcStatus respond(Yield& yield, http2::ServerCall& call, const Request& request,
+                            const Ask& ask);
+  // KV.RangeStream: the response to a RangeRequest in parts, all of one revision.
+  http2::GrpcStatus stream(Yield& yield, http2::ServerCall& call, BytesView message,
+                           const Ask& ask);
+
+ private:
+  class Share;
+
+  // Asks with a small limit first, and with larger ones as needed.
+  Executor::Answer read_whole(Yield& yield, Share& share, BytesView message, const Ask& ask);
+  Executor::Answer read_page(Yield& yield, Share& share, BytesView message, const Ask& ask);
+
+  World& world_;
+  const replica::Group& group_;
+  const std::uint64_t bytes_;
+  std::shared_ptr<std::uint64_t> used_ = std::make_shared<std::uint64_t>(0);  // by all shares
+};
+
+}  // namespace plumbline::etcd

@@ -1,0 +1,92 @@
+#include "nodes/replica/first_log.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "nodes/fiber/fiber.h"
+#include "nodes/log/log.h"
+#include "nodes/replica/recovery.h"
+#include "nodes/replica/replica.h"
+
+namespace plumbline::replica {
+namespace {
+
+constexpr const char* kUnfinishedLog = "log-restoring";
+
+Status remove_unfinished_log(Yield& yield, Disk& disk) {
+  const auto names = disk.list(yield, kUnfinishedLog);
+  if (!names) return names.error().code == Errc::kNotFound ? Status() : names.error();
+  for (const std::string& name : *names) {
+    if (Status done = disk.remove(yield, kUnfinishedLog + ("/" + name)); !done) return done;
+  }
+  return disk.remove(yield, kUnfinishedLog);
+}
+
+raft::Configuration configuration_of(std::vector<Member> members) {
+  std::sort(members.begin(), members.end(),
+            [](const Member& a, const Member& b) { return a.replica < b.replica; });
+  raft::Configuration configuration;
+  for (const Member& member : members) {
+    configuration.voters.push_back(member.replica);
+    configuration.seats.push_back({member.replica, member.node});
+    configuration.next_id = member.replica.next();
+  }
+  return configuration;
+}
+
+// The log looks as if each member had led a term of its own, and had stored its command without
+// sending it. So entries with equal terms are equal, and the first election chooses one of them.
+Status write_unfinished_log(Yield& yield, World& world, const ReplicaOptions& options,
+                            const FirstLog& first) {
+  const auto opened = log::Log::open(yield, world.disk, world.trace, kUnfinishedLog, options.log,
+                                     [](const log::Record&) {});
+  if (!opened) return opened.error();
+  const raft::SnapshotMeta base{first.applied, Term(1), configuration_of(options.members),
+                                first.applied};
+  const Term last_term(1 + (first.command ? options.members.size() : 0));
+  log::Log& log = *opened->log;
+  log.append(record_of(options.group, raft::HardState{.term = last_term, .commit = base.index}));
+  log.append(record_of(options.group, base, /*keep_tail=*/false, {.identity = first.identity}));
+  if (first.command) {
+    const raft::Voters& voters = base.configuration.voters;
+    const auto rank = std::find(voters.begin(), voters.end(), options.self) - voters.begin();
+    const Term own(last_term.value - static_cast<std::uint64_t>(rank));
+    log.append(record_of(options.group, base.index.next(),
+                         raft::Entry{own, raft::EntryKind::kCommand, *first.command}));
+  }
+  return log.flush(yield);
+}
+
+// The log has one file, so the store comes into being in one step.
+Status move_unfinished_log(Yield& yield, Disk& disk) {
+  const auto names = disk.list(yield, kUnfinishedLog);
+  if (!names) return names.error();
+  PLUMB_ASSERT(names->size() == 1);
+  const std::string name = "/" + names->front();
+  Status done = disk.make_directory(yield, Replica::kLogDirectory);
+  if (done || done.error().code == Errc::kExists) done = disk.sync_directory(yield, "");
+  if (done) done = disk.rename(yield, kUnfinishedLog + name, Replica::kLogDirectory + name);
+  if (done) done = disk.sync_directory(yield, Replica::kLogDirectory);
+  return done ? disk.remove(yield, kUnfinishedLog) : done;
+}
+
+}  // namespace
+
+Status check_has_no_log(Disk& disk) {
+  const auto found = disk.list(Yield::never(), Replica::kLogDirectory);
+  if (!found) return found.error().code == Errc::kNotFound ? Status() : found.error();
+  if (found->empty()) return {};
+  return Error{Errc::kInvalid,
+               "the data directory has a store already; name a new one with --data, or start "
+               "without --restore"};
+}
+
+Status write_first_log(World& world, const ReplicaOptions& options, const FirstLog& first) {
+  Yield& yield = Yield::never();
+  Status done = remove_unfinished_log(yield, world.disk);
+  if (done) done = write_unfinished_log(yield, world, options, first);
+  return done ? move_unfinished_log(yield, world.disk) : done;
+}
+
+}  // namespace plumbline::replica

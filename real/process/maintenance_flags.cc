@@ -1,0 +1,103 @@
+#include "real/process/maintenance_flags.h"
+
+#include <algorithm>
+
+#include "nodes/base/parse_number.h"
+#include "nodes/etcd/memory_limit.h"
+#include "real/process/backup_file.h"
+#include "real/process/etcd_option.h"
+#include "real/process/go_flags.h"
+#include "real/process/node_flags.h"
+
+namespace plumbline::process {
+namespace {
+
+Status set_retention(const MaintenanceFlags& flags, etcd::MaintenanceOptions& options) {
+  const std::string text =
+      flags.auto_compaction_retention.empty() ? "0" : flags.auto_compaction_retention;
+  const std::optional<std::int64_t> number = parse_number<std::int64_t>(text);
+  const std::string flag = "--auto-compaction-retention " + text;
+  if (flags.auto_compaction_mode == "revision") {
+    if (!number || *number < 0) return invalid(flag + " is no number of revisions");
+    options.history_revisions = *number;
+    return {};
+  }
+  const std::optional<Duration> age = parse_go_duration(number ? text + "h" : text);
+  if (!age) return invalid(flag + " is no time; write a number of hours, or as 90s or 1h30m");
+  options.history_age = *age;
+  return {};
+}
+
+Status set_memory(std::uint64_t mib, ReplicaSettings& settings) {
+  if (mib == 0) return {};
+  if (mib < etcd::kMemoryMibMin) {
+    return invalid("--memory-mib-max " + std::to_string(mib) + " is too little; pass at least " +
+                   std::to_string(etcd::kMemoryMibMin));
+  }
+  etcd::limit_memory(mib, settings.mvcc, settings.options);
+  return {};
+}
+
+Status set_snapshot(const std::string& path, ReplicaSettings& settings) {
+  if (settings.options.join) {
+    return invalid(
+        "--restore starts a first member of a new cluster; a member that joins receives its data "
+        "from the leader, so leave the flag out");
+  }
+  const auto backup = open_backup(path, "a snapshot");
+  if (!backup) return backup.error();
+  settings.backup = *backup;
+  return {};
+}
+
+}  // namespace
+
+void add_flags(CLI::App& command, MaintenanceFlags& flags) {
+  const auto add = [&](const char* name, auto& value, const char* what) {
+    return as_in_etcd(command.add_option(name, value, what))->capture_default_str();
+  };
+  add("--quota-backend-bytes", flags.quota_backend_bytes,
+      "size of the data at which this member raises the alarm NOSPACE; 0: no limit");
+  add("--auto-compaction-mode", flags.auto_compaction_mode, "the unit of the retention")
+      ->check(CLI::IsMember({"periodic", "revision", ""}));
+  add("--auto-compaction-retention", flags.auto_compaction_retention,
+      "history to keep: hours or a time like 30m if periodic, otherwise revisions; 0: all");
+  as_in_etcd(command.add_flag("--experimental-initial-corrupt-check", flags.initial_corrupt_check,
+                              "compare the states of all members after the start"));
+  add("--experimental-corrupt-check-time", flags.corrupt_check_time,
+      "time between two comparisons of the states of all members; 0s: never");
+  // etcd does not have these two, but they imply its store too.
+  adder(command)("--memory-mib-max", flags.memory_mib_max,
+                 "memory for caches, write buffers, the log and responses together; 0: no limit")
+      ->check(CLI::Range(0, 1 << 30))
+      ->group(kEtcdOptions);
+  adder(command)("--restore", flags.restore,
+                 "start a new cluster with this file of `etcdctl snapshot save`; only for the "
+                 "first start of each member")
+      ->type_name("FILE")
+      ->check([](const std::string& text) {
+        return text.empty() ? "a file without a name cannot be read" : "";
+      })
+      ->group(kEtcdOptions);
+}
+
+Result<ReplicaSettings> with_maintenance(Result<ReplicaSettings> settings,
+                                         const MaintenanceFlags& flags) {
+  if (!settings) return settings;
+  etcd::MaintenanceOptions& options = settings->mvcc.maintenance;
+  const std::optional<Duration> every = parse_go_duration(flags.corrupt_check_time);
+  if (!every) {
+    return invalid("--experimental-corrupt-check-time " + flags.corrupt_check_time +
+                   " is no time; write it as 90s or 1h30m");
+  }
+  options.compare_every = *every;
+  options.compares_at_start = flags.initial_corrupt_check;
+  options.quota_bytes =
+      static_cast<std::uint64_t>(std::max<std::int64_t>(flags.quota_backend_bytes, 0));
+  Status done = set_retention(flags, options);
+  if (done) done = set_memory(flags.memory_mib_max, *settings);
+  if (done && flags.restore) done = set_snapshot(*flags.restore, *settings);
+  return done ? settings : done.error();
+}
+
+}  // namespace plumbline::process

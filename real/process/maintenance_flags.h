@@ -1,0 +1,28 @@
+#pragma once
+
+#include <CLI/CLI.hpp>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "real/process/replica_flags.h"
+
+namespace plumbline::process {
+
+// What `plumbd replica` is told about the maintenance of an MVCC store: docs/etcd-maintenance.md.
+struct MaintenanceFlags {
+  std::int64_t quota_backend_bytes = 0;
+  std::string auto_compaction_mode = "periodic";
+  std::string auto_compaction_retention = "0";
+  bool initial_corrupt_check = false;
+  std::string corrupt_check_time = "0s";
+  std::uint64_t memory_mib_max = 0;
+  std::optional<std::string> restore;
+};
+
+void add_flags(CLI::App& command, MaintenanceFlags& flags);
+// Errors: that of `settings`; kInvalid, with one line for the operator.
+Result<ReplicaSettings> with_maintenance(Result<ReplicaSettings> settings,
+                                         const MaintenanceFlags& flags);
+
+}  // namespace plumbline::process

@@ -1,0 +1,78 @@
+#include "scenarios/mvcc/compared_cluster.h"
+
+#include "nodes/etcd/engine_backend.h"
+#include "nodes/etcd/machine.h"
+#include "nodes/etcd/node.h"
+#include "scenarios/raft/replica_of.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+constexpr NodeId kForgedNode{1};
+const trace::Probe kForged{"mvcc.state_forged", trace::Probe::Need::kOptional};
+
+// Adds a lease that no command has granted. It does not expire within a run.
+void forge_lease(World& world) {
+  world.workers.run(Yield::never(), [&] {
+    const auto engine = storage::Engine::open(Yield::never(), world, etcd::Node::kDirectory,
+                                              {.group_of = mvcc::group_in});
+    PLUMB_ASSERT(engine, "the option `forgery` needs disks without faults");
+    etcd::EngineBackend records(**engine);
+    (void)mvcc::Store(records).grant(LeaseId(-1), 1'000'000);
+    PLUMB_ASSERT((*engine)->commit(Yield::never()) && (*engine)->flush(Yield::never()));
+  });
+  world.trace.reached(kForged);
+}
+
+}  // namespace
+
+etcd::MaintenanceOptions maintenance_of(const Scenario& scenario) {
+  const std::int64_t level = scenario.option("maintenance");
+  return {.compares_at_start = level >= 1, .compare_every = seconds(level >= 2 ? 2 : 0)};
+}
+
+std::unique_ptr<Node> ComparedCluster::make_node(World& world) {
+  const bool is_late = now() >= TrueTime() + milliseconds(scenario().duration_ms / 2);
+  const bool may_forge = scenario().option("forgery") != 0 && scenario().option("engine") != 0;
+  if (may_forge && is_late && world.self == kForgedNode && !is_forged_) {
+    forge_lease(world);
+    is_forged_ = true;
+  }
+  return RaftCluster::make_node(world);
+}
+
+void ComparedCluster::after_event(NodeId node) {
+  RaftCluster::after_event(node);
+  if (!node || node.value > nodes().size() || violation()) return;
+  const replica::Replica* const member = replica_of(simulation(), node);
+  if (member == nullptr) return;
+  for (const auto& alarm : static_cast<const etcd::Machine&>(member->state()).alarms().all()) {
+    if (alarm.type != etcdserverpb::CORRUPT) continue;
+    is_found_ = true;
+    if (is_forged_ && (alarm.member == 0 || alarm.member == kForgedNode.value)) continue;
+    const std::string named = "the alarm CORRUPT names member " + std::to_string(alarm.member);
+    false_alarm_ =
+        Violation{.property = "corruption-alarm",
+                  .sentence = named + ", but " +
+                              (is_forged_ ? "only the state of n1" : "no state") + " was changed",
+                  .at = now(),
+                  .event = simulation().events()};
+    return simulation().abort_run("violation of " + false_alarm_->property);
+  }
+}
+
+std::optional<Violation> ComparedCluster::violation() const {
+  return false_alarm_ ? false_alarm_ : RaftCluster::violation();
+}
+
+bool ComparedCluster::has_recovered(const std::set<NodeId>& outside) const {
+  return is_forged_ == is_found_ && RaftCluster::has_recovered(outside);
+}
+
+std::string ComparedCluster::not_recovered(const std::set<NodeId>& outside) const {
+  const bool is_missed = is_forged_ && !is_found_;
+  return (is_missed ? "; the state of n1 was changed, but no member has raised CORRUPT" : "") +
+         RaftCluster::not_recovered(outside);
+}
+
+}  // namespace plumbline::scenarios

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "nodes/etcd/maintenance_options.h"
+#include "scenarios/raft/raft_cluster.h"
+
+namespace plumbline::scenarios {
+
+// What the option `maintenance` asks of the members.
+etcd::MaintenanceOptions maintenance_of(const Scenario& scenario);
+
+// A simulated MVCC store whose members may compare their states (R-etcd-24).
+//
+// With the option `forgery`, the state of node 1 is changed while that node is down, once in the
+// second half of the run. The files have valid checksums, and no client can see the change.
+//
+//  1. CORRUPT is raised only after a change, and names no other member than the changed one.
+//  2. After a change, the cluster has not recovered until it has raised CORRUPT.
+class ComparedCluster final : public RaftCluster {
+ public:
+  using RaftCluster::RaftCluster;
+
+  void after_event(NodeId node) override;
+  std::optional<Violation> violation() const override;
+  bool has_recovered(const std::set<NodeId>& outside) const override;
+  std::string not_recovered(const std::set<NodeId>& outside) const override;
+
+ private:
+  std::unique_ptr<Node> make_node(World& world) override;
+
+  bool is_forged_ = false;
+  bool is_found_ = false;
+  std::optional<Violation> false_alarm_;
+};
+
+}  // namespace plumbline::scenarios

@@ -1,4 +1,5 @@
 add_subdirectory(asio)
+add_subdirectory(tls)
 add_subdirectory(browse)
 add_subdirectory(console)
 add_subdirectory(command_line)

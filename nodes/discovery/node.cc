@@ -11,13 +11,14 @@ namespace {
 
 class DiscoveryNode final : public replica::Replica {
  public:
-  DiscoveryNode(World& world, replica::ReplicaOptions options, std::string api_key)
+  DiscoveryNode(World& world, replica::ReplicaOptions options, std::string api_key,
+                World& tls_world)
       : Replica(world, with_store(world, std::move(options), this)),
         grpc_(world),
         executor_(world, *group(this->options().group), grpc_, {}),
         cluster_(world, *group(this->options().group), executor_, grpc_, members_),
         table_(world, executor_),
-        service_(world, table_, std::move(api_key)) {}
+        service_(world, tls_world, table_, std::move(api_key)) {}
 
  private:
   // Clients are served when the log is recovered, long after the constructor. The machine refuses
@@ -51,8 +52,9 @@ class DiscoveryNode final : public replica::Replica {
 }  // namespace
 
 std::unique_ptr<replica::Replica> make_node(World& world, replica::ReplicaOptions options,
-                                            std::string api_key) {
-  return std::make_unique<DiscoveryNode>(world, std::move(options), std::move(api_key));
+                                            std::string api_key, World* tls_world) {
+  return std::make_unique<DiscoveryNode>(world, std::move(options), std::move(api_key),
+                                         tls_world == nullptr ? world : *tls_world);
 }
 
 }  // namespace plumbline::discovery

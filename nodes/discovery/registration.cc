@@ -41,7 +41,7 @@ Result<Registration> decode_registration(BytesView text) {
       !parse_url(result.update_url)) {
     return Error{Errc::kInvalid,
                  "send a JSON object with Hostname, ServiceName, HealthEndpoint and"
-                 " UpdEndpoint, the last two as http://HOST[:PORT]/PATH"};
+                 " UpdEndpoint, the last two as http[s]://HOST[:PORT]/PATH"};
   }
   const auto meta = object.find("Meta");
   if (meta == object.end() || meta->is_null()) return result;
@@ -54,16 +54,18 @@ Result<Registration> decode_registration(BytesView text) {
 }
 
 std::optional<Url> parse_url(BytesView text) {
-  constexpr BytesView kScheme = "http://";
+  const bool has_tls = text.starts_with("https://");
+  const BytesView scheme = has_tls ? "https://" : "http://";
   const bool is_plain =
       std::all_of(text.begin(), text.end(), [](char c) { return c > ' ' && c <= '~'; });
-  if (!is_plain || !text.starts_with(kScheme)) return std::nullopt;
-  text.remove_prefix(kScheme.size());
+  if (!is_plain || !text.starts_with(scheme)) return std::nullopt;
+  text.remove_prefix(scheme.size());
   const std::string host(text.substr(0, text.find('/')));
   const bool has_port = host.find(':') != std::string::npos && !host.ends_with(']');
-  const Result<Address> server = parse_address(has_port ? host : host + ":80");
+  const Result<Address> server = parse_address(has_port ? host : host + (has_tls ? ":443" : ":80"));
   if (!server) return std::nullopt;
-  return Url{*server, text.size() == host.size() ? "/" : std::string(text.substr(host.size()))};
+  return Url{*server, text.size() == host.size() ? "/" : std::string(text.substr(host.size())),
+             has_tls};
 }
 
 }  // namespace plumbline::discovery

@@ -31,8 +31,9 @@ Result<Registration> decode_registration(BytesView text);
 struct Url {
   Address server;
   std::string path;  // with the query
+  bool has_tls = false;
 };
-// http://HOST[:PORT][/PATH]
+// http[s]://HOST[:PORT][/PATH]
 std::optional<Url> parse_url(BytesView text);
 
 }  // namespace plumbline::discovery

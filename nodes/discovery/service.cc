@@ -18,8 +18,10 @@ constexpr Duration kHealthInterval = seconds(5);
 constexpr Duration kCallPatience = seconds(2);
 
 // REQUIRES: decode_registration() has accepted the URL.
-bool call_url(Yield& yield, World& world, const char* method, const std::string& text, Bytes body) {
+bool call_url(Yield& yield, World& plain, World& tls, const char* method, const std::string& text,
+              Bytes body) {
   const Url url = *parse_url(text);
+  World& world = url.has_tls ? tls : plain;
   const Request request{.method = method,
                         .path = url.path,
                         .headers = {{"content-type", "application/json"}},
@@ -30,8 +32,12 @@ bool call_url(Yield& yield, World& world, const char* method, const std::string&
 
 }  // namespace
 
-Service::Service(World& world, Table& table, std::string api_key)
-    : world_(world), table_(table), api_key_(std::move(api_key)), http_(world) {
+Service::Service(World& world, World& tls_world, Table& table, std::string api_key)
+    : world_(world),
+      tls_world_(tls_world),
+      table_(table),
+      api_key_(std::move(api_key)),
+      http_(world) {
   add("POST", "/node", &Service::register_node);
   add("GET", "/node", &Service::list_nodes);
   add("GET", "/node/*", &Service::list_nodes);
@@ -137,7 +143,7 @@ void Service::push(Yield& yield, const Registration& changed) {
     if (node.service != changed.service || node.hostname == changed.hostname || !node.is_up)
       continue;
     call_out([this, url = node.update_url, body](Yield& own) {
-      call_url(own, world_, "POST", url, body);
+      call_url(own, world_, tls_world_, "POST", url, body);
     });
   }
 }
@@ -158,7 +164,7 @@ void Service::watch_health(Yield& yield) {
 
 void Service::check_health(Yield& yield, Registered node) {
   auto& [row, registration] = node;
-  const bool is_up = call_url(yield, world_, "GET", registration.health_url, "");
+  const bool is_up = call_url(yield, world_, tls_world_, "GET", registration.health_url, "");
   if (std::exchange(registration.is_up, is_up) == is_up) return;
   if (table_.replace(yield, row, encode(registration))) push(yield, registration);
 }

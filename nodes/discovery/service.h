@@ -15,7 +15,8 @@ namespace plumbline::discovery {
 // record of each ring. A process that is down is still a member of its ring.
 class Service {
  public:
-  Service(World& world, Table& table, std::string api_key);
+  // `tls_world` connects to https:// addresses.
+  Service(World& world, World& tls_world, Table& table, std::string api_key);
   http1::Server& http() { return http_; }
 
  private:
@@ -38,6 +39,7 @@ class Service {
   void call_out(UniqueFunction<void(Yield&)> call);
 
   World& world_;
+  World& tls_world_;
   Table& table_;
   const std::string api_key_;
   http1::Server http_;

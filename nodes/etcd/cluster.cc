@@ -136,10 +136,11 @@ pb::Member Cluster::describe_self() const {
   pb::Member self;
   self.set_id(options.self.value);
   self.set_name(options.name.empty() ? "n" + std::to_string(world_.self.value) : options.name);
-  if (!addresses.for_nodes.empty()) self.add_peerurls("http://" + addresses.for_nodes);
+  if (!addresses.for_nodes.empty()) self.add_peerurls(options_.peer_scheme + addresses.for_nodes);
   if (addresses.for_clients.empty()) return self;
   for (const std::string& url : options_.client_urls) self.add_clienturls(url);
-  if (options_.client_urls.empty()) self.add_clienturls("http://" + addresses.for_clients);
+  if (options_.client_urls.empty())
+    self.add_clienturls(options_.client_scheme + addresses.for_clients);
   return self;
 }
 

@@ -26,6 +26,9 @@ struct NamedMember {
 struct MemberOptions {
   // What this member publishes. Empty: the address at which it listens.
   std::vector<std::string> client_urls;
+  // They precede the addresses for which it has no URL.
+  std::string client_scheme = "http://";
+  std::string peer_scheme = "http://";
   // The members as etcd's flags name them, this one included. They count until the log has a
   // record of a member. Empty: each start publishes the address that this node has for its peers.
   std::vector<NamedMember> named;

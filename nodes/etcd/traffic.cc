@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "nodes/world/certified_stream.h"
+#include "nodes/world/stream_origin.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -34,7 +35,7 @@ std::string labels_of_method(const std::string& method) {
 
 }  // namespace
 
-class Traffic::CountedStream final : public CertifiedStream {
+class Traffic::CountedStream final : public CertifiedStream, public KnowsOrigin {
  public:
   CountedStream(std::unique_ptr<Stream> inner, std::shared_ptr<Connections> counts)
       : inner_(std::move(inner)), counts_(std::move(counts)) {
@@ -54,6 +55,7 @@ class Traffic::CountedStream final : public CertifiedStream {
   void finish_writing() override { inner_->finish_writing(); }
   void reset() override { inner_->reset(); }
   std::string peer_name() const override { return peer_name_of(*inner_); }
+  StreamOrigin origin() const override { return origin_of(*inner_); }
 
  private:
   std::unique_ptr<Stream> inner_;

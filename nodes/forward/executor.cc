@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "nodes/fiber/sync.h"
+#include "nodes/raft/membership.h"
 #include "nodes/replica/attempts.h"
 #include "nodes/world/address.h"
+#include "nodes/world/node_streams.h"
 
 namespace plumbline::forward {
 namespace {
@@ -190,7 +192,10 @@ replica::NodeAddresses Executor::own_addresses() const {
 }
 
 std::shared_ptr<http2::Client> Executor::client_of(ReplicaId leader) {
-  const std::optional<Address> address = options_.address_of(leader);
+  const NodeId node =
+      group_.core() == nullptr ? NodeId() : raft::node_of(group_.core()->configuration(), leader);
+  std::optional<Address> address = node ? route_to(world_.streams, node) : std::nullopt;
+  if (!address) address = options_.address_of(leader);
   if (!address) return nullptr;
   if (client_ == nullptr || leader_ != *address) {
     leader_ = *address;

@@ -8,6 +8,7 @@
 #include "nodes/access/rights.h"
 #include "nodes/base/hash.h"
 #include "nodes/world/address.h"
+#include "nodes/world/node_streams.h"
 
 namespace plumbline::partition {
 namespace {
@@ -123,7 +124,8 @@ std::string Router::name_of(NodeId node) const {
 
 mkv::Reply Router::ask(Yield& yield, NodeId node, const mkv::Call& call, Instant deadline) {
   if (node == context_.world.self) return try_here(yield, call, deadline);
-  const Result<Address> address = parse_address(directory_.address_of(node));
+  const std::optional<Address> route = route_to(context_.world.streams, node);
+  const Result<Address> address = route ? *route : parse_address(directory_.address_of(node));
   if (!address) return make_reply(mkv::Reply::ELSEWHERE);
   http2::CallOptions options{deadline, credentials_of(context_.options.token)};
   options.metadata.emplace_back(kReceiverField, name_of(node));

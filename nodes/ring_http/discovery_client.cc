@@ -19,11 +19,12 @@ constexpr int kDeregisterAttempts = 3;
 class HttpDiscovery final : public Discovery {
  public:
   HttpDiscovery(World& world, std::vector<Address> servers, std::string service,
-                std::string api_key)
+                std::string api_key, bool has_tls)
       : world_(world),
         servers_(std::move(servers)),
         service_(std::move(service)),
-        api_key_(std::move(api_key)) {}
+        api_key_(std::move(api_key)),
+        scheme_(has_tls ? "https://" : "http://") {}
 
   // Pushes arrive at the node's controller, which needs no callback.
   Status register_node(Yield& yield, const hash_ring::Member& self,
@@ -33,8 +34,8 @@ class HttpDiscovery final : public Discovery {
     json object;
     object["Hostname"] = self.name;
     object["ServiceName"] = service_;
-    object["HealthEndpoint"] = "http://" + addresses.http + "/health";
-    object["UpdEndpoint"] = "http://" + addresses.http + "/updateMe";
+    object["HealthEndpoint"] = scheme_ + addresses.http + "/health";
+    object["UpdEndpoint"] = scheme_ + addresses.http + "/updateMe";
     object["Meta"]["weight"] = std::to_string(self.weight);
     registration_ = object.dump(-1, ' ', false, json::error_handler_t::replace);
     return post_registration(yield);
@@ -113,6 +114,7 @@ class HttpDiscovery final : public Discovery {
   const std::vector<Address> servers_;
   const std::string service_;
   const std::string api_key_;
+  const std::string scheme_;
   std::size_t server_ = 0;  // that was asked last
   Bytes registration_;      // empty until it was sent
   std::string id_;          // of the registration
@@ -121,9 +123,10 @@ class HttpDiscovery final : public Discovery {
 }  // namespace
 
 std::unique_ptr<Discovery> make_http_discovery(World& world, std::vector<Address> servers,
-                                               std::string service, std::string api_key) {
+                                               std::string service, std::string api_key,
+                                               bool has_tls) {
   return std::make_unique<HttpDiscovery>(world, std::move(servers), std::move(service),
-                                         std::move(api_key));
+                                         std::move(api_key), has_tls);
 }
 
 }  // namespace plumbline::ring

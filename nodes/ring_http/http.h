@@ -27,8 +27,9 @@ std::unique_ptr<Controller> make_http_controller(World& world, HttpOptions optio
 std::unique_ptr<Carrier> make_http_carrier(World& world, std::string api_key);
 
 // A client of `plumbd discovery`, which keeps one ring for each name of a service.
-// REQUIRES: at least one server.
+// `has_tls`: the discovery must use TLS to call this node. REQUIRES: at least one server.
 std::unique_ptr<Discovery> make_http_discovery(World& world, std::vector<Address> servers,
-                                               std::string service, std::string api_key);
+                                               std::string service, std::string api_key,
+                                               bool has_tls = false);
 
 }  // namespace plumbline::ring

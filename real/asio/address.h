@@ -1,5 +1,6 @@
 #pragma once
 
+#include "nodes/base/ids.h"
 #include "nodes/world/address.h"
 
 namespace plumbline::real {
@@ -13,5 +14,8 @@ bool has_name(const Address& address);
 Result<bool> is_loopback(const Address& address);
 // Where a listener of an AsioWorld really listens: tells the port that the kernel chose for port 0.
 Address local_address(const Listener& listener);
+// An address for the Streams of an AsioWorld. It leads through the Transport's port of another node
+// to that node's first listener; see AsioWorldOptions::serves_nodes.
+Address route_through_peer_port(NodeId node);
 
 }  // namespace plumbline::real

@@ -45,12 +45,14 @@ struct AsioWorld::Parts {
   AsioClock clock;
   AsioTasks tasks;
   AsioStreams streams;
+  TlsConnector tls_streams{streams};
   AsioRandom random;
   std::unique_ptr<AsioTransport> transport;
   std::unique_ptr<Disk> disk;
   AsioWorkers workers;  // ends first: its threads use the others
   std::unique_ptr<fiber::StackPool> own_stacks;
   std::optional<World> world;
+  std::optional<World> tls_world;
   std::unique_ptr<Node> node;
 
   Status open_ports(trace::Sink& trace);
@@ -62,11 +64,13 @@ AsioWorld::Parts::Parts(EventLoop& loop, AsioWorldOptions given, fiber::StackPoo
       life(std::make_shared<Life>(loop.context(), stacks)),
       tasks(life, clock,
             [this](AsioTasks::End how, const std::string& reason) { ended(how, reason); }),
-      streams(life),
+      streams(life, tasks, clock, options.encryption),
       random(seed_of(options)),
       workers(life) {}
 
 Status AsioWorld::Parts::open_ports(trace::Sink& trace) {
+  const auto takes_streams = [this] { return options.serves_nodes && streams.has_listener(); };
+  const auto take_stream = [this](PeerSocket& socket) { streams.take_in(socket); };
   auto opened = AsioTransport::open({.self = options.self,
                                      .incarnation = options.incarnation,
                                      .cluster = options.cluster,
@@ -74,10 +78,14 @@ Status AsioWorld::Parts::open_ports(trace::Sink& trace) {
                                      .book = options.book,
                                      .queue_bytes_max = options.queue_bytes_max,
                                      .seed = random.bits(Key("asio.transport")),
-                                     .notice = options.notice},
+                                     .notice = options.notice,
+                                     .ciphers = options.encryption.peers,
+                                     .takes_streams = takes_streams,
+                                     .take_stream = take_stream},
                                     life, trace);
   if (!opened) return opened.error();
   transport = std::move(*opened);
+  streams.set_transport(*transport);
   if (options.directory.empty()) {
     disk = std::make_unique<NoDisk>();
   } else {
@@ -87,6 +95,8 @@ Status AsioWorld::Parts::open_ports(trace::Sink& trace) {
   }
   world.emplace(World{options.self, options.incarnation, clock, tasks, *transport, streams, *disk,
                       random, workers, trace});
+  tls_world.emplace(World{options.self, options.incarnation, clock, tasks, *transport, tls_streams,
+                          *disk, random, workers, trace});
   return {};
 }
 
@@ -114,6 +124,11 @@ Result<std::unique_ptr<AsioWorld>> AsioWorld::open(EventLoop& loop, AsioWorldOpt
 AsioWorld::~AsioWorld() { stop(); }
 
 World& AsioWorld::world() { return *parts_->world; }
+World& AsioWorld::tls_world() { return *parts_->tls_world; }
+
+Result<std::unique_ptr<Listener>> AsioWorld::listen_aside(const Address& address, bool has_tls) {
+  return parts_->streams.listen_aside(address, has_tls);
+}
 
 void AsioWorld::start(Factory factory) {
   PLUMB_ASSERT(parts_->node == nullptr);

@@ -8,6 +8,7 @@
 
 #include "nodes/world/notice.h"
 #include "nodes/world/world.h"
+#include "real/asio/cipher.h"
 
 namespace plumbline {
 namespace fiber {
@@ -38,6 +39,9 @@ struct AsioWorldOptions {
   UniqueFunction<void(const std::string& reason)> on_halt;
   // The same for a node that asks for a restart. When absent, it is as if it had halted.
   UniqueFunction<void(const std::string& reason)> on_restart;
+  Encryption encryption;
+  // Its first listener also accepts the connections of route_through_peer_port().
+  bool serves_nodes = false;
 };
 
 // One node on real sockets, files and clocks. A process may hold several, also on one loop; each is
@@ -60,6 +64,11 @@ class AsioWorld {
   AsioWorld& operator=(const AsioWorld&) = delete;
 
   World& world();
+  // The same ports, but its Streams connect with TLS.
+  World& tls_world();
+  // A listener that is not for clients, and never gets the connections of other nodes. With
+  // `has_tls` it is encrypted as those for clients are.
+  Result<std::unique_ptr<Listener>> listen_aside(const Address& address, bool has_tls);
   void start(Factory factory);
   // The node that start() made; none before, nor after stop().
   Node* node();

@@ -147,6 +147,16 @@ Address address_of(const Tcp::endpoint& endpoint) {
   return {endpoint.address().to_string(), endpoint.port()};
 }
 
+// A listener on [::] sees a client of IPv4 as ::ffff:127.0.0.1.
+Tcp::endpoint peer_of(const Tcp::socket& socket) {
+  error_code ignored;
+  Tcp::endpoint peer = socket.remote_endpoint(ignored);
+  if (peer.address().is_v6() && peer.address().to_v6().is_v4_mapped()) {
+    peer.address(asio::ip::make_address_v4(asio::ip::v4_mapped, peer.address().to_v6()));
+  }
+  return peer;
+}
+
 bool self_connected(const Tcp::socket& socket) {
   error_code failed;
   const auto here = socket.local_endpoint(failed);

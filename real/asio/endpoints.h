@@ -25,6 +25,8 @@ void resolve_later(boost::asio::io_context& loop, const Address& address,
 // address is not this machine's.
 Result<Tcp::acceptor> listen_at(boost::asio::io_context& loop, const Tcp::endpoint& endpoint);
 Address address_of(const Tcp::endpoint& endpoint);
+// The other end of a connection; 0.0.0.0:0 if that has broken.
+Tcp::endpoint peer_of(const Tcp::socket& socket);
 // Whether the kernel joined the socket to itself, which happens when a port of its ephemeral range
 // is dialled while nobody listens there: it must pass for "refused".
 bool self_connected(const Tcp::socket& socket);

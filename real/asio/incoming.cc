@@ -1,14 +1,9 @@
 #include "real/asio/incoming.h"
 
-#include <boost/asio/buffer.hpp>
-#include <boost/asio/read.hpp>
-#include <boost/asio/write.hpp>
-
 #include "real/asio/transport_core.h"
 
 namespace plumbline::real {
 
-namespace asio = boost::asio;
 using boost::system::error_code;
 
 namespace {
@@ -35,24 +30,31 @@ std::string describe_refusal(const Hello& hello, const TransportOptions& options
 }  // namespace
 
 Incoming::Incoming(TransportCore& core, Tcp::socket socket)
-    : core_(core), socket_(std::move(socket)), limit_(core.life().loop()) {}
+    : core_(core),
+      peer_(address_of(peer_of(socket))),
+      socket_(std::make_shared<PeerSocket>(
+          std::move(socket), core.options().ciphers ? core.options().ciphers->accept() : nullptr)),
+      limit_(core.life().loop()) {}
 
 void Incoming::start() {
-  prepare(socket_);
+  prepare(socket_->tcp());
   limit_.expires_after(kHelloLimit);
   limit_.async_wait([self = shared_from_this()](error_code cancelled) {
-    if (!cancelled && !self->closed_) self->end();
+    if (!cancelled && !self->closed_) self->fail(kHandshakeStalls);
   });
-  await_hello();
+  socket_->shake_hands([self = shared_from_this()](const Status& shaken) {
+    if (self->closed_) return;
+    if (!shaken) return self->fail(shaken.error().detail);
+    self->await_hello();
+  });
 }
 
 void Incoming::await_hello() {
-  asio::async_read(socket_, asio::buffer(hello_bytes_),
-                   [self = shared_from_this()](error_code failed, std::size_t) {
-                     if (self->closed_) return;
-                     if (failed) return self->end();
-                     self->greeted(BytesView(self->hello_bytes_.data(), self->hello_bytes_.size()));
-                   });
+  socket_->read_all(hello_bytes_, [self = shared_from_this()](const Status& got) {
+    if (self->closed_) return;
+    if (!got) return self->fail(got.error().detail);
+    self->greeted(BytesView(self->hello_bytes_.data(), self->hello_bytes_.size()));
+  });
 }
 
 void Incoming::greeted(BytesView bytes) {
@@ -63,36 +65,42 @@ void Incoming::greeted(BytesView bytes) {
                         hello->from != options.self;
   if (!accepted) core_.trace().emit(kRefusedHello);
   if (!hello) return end();
-  if (accepted) {
+  if (accepted && hello->opens_stream) {
+    if (!options.takes_streams || !options.takes_streams()) return end();
+  } else if (accepted) {
     from_ = hello->from;
     core_.heard_of(from_, shared_from_this());
   } else if (hello->from != options.self || hello->to == options.self) {
     // Otherwise this node has connected to itself, and reports what was answered.
     core_.tell_refusal(describe_refusal(*hello, options));
   }
-  answer(hello->from, accepted);
+  answer(*hello, accepted);
 }
 
 // Also a refused peer learns whom it has reached, so that its operator can correct that.
-void Incoming::answer(NodeId to, bool accepted) {
+void Incoming::answer(const Hello& hello, bool accepted) {
   const TransportOptions& options = core_.options();
-  answer_ = encode_hello({options.cluster, options.self, options.incarnation, to});
-  asio::async_write(socket_, asio::buffer(answer_),
-                    [self = shared_from_this(), accepted](error_code failed, std::size_t) {
-                      if (self->closed_) return;
-                      if (failed || !accepted) return self->end();
-                      self->read();
-                    });
+  socket_->write(
+      encode_hello(
+          {options.cluster, options.self, options.incarnation, hello.from, hello.opens_stream}),
+      [self = shared_from_this(), accepted, opens_stream = hello.opens_stream](const Status& sent) {
+        if (self->closed_) return;
+        if (!sent || !accepted) return self->end();
+        opens_stream ? self->hand_over() : self->read();
+      });
+}
+
+void Incoming::hand_over() {
+  core_.options().take_stream(*socket_);
+  end();
 }
 
 void Incoming::read() {
-  const auto room = frames_.room();
-  socket_.async_read_some(asio::buffer(room.data(), room.size()),
-                          [self = shared_from_this()](error_code failed, std::size_t bytes) {
-                            if (self->closed_) return;
-                            if (failed) return self->end();
-                            self->arrived(bytes);
-                          });
+  socket_->read_some(frames_.room(), [self = shared_from_this()](const Result<std::size_t>& bytes) {
+    if (self->closed_) return;
+    if (!bytes) return self->fail(bytes.error().detail);
+    self->arrived(*bytes);
+  });
 }
 
 // A receiver may end the node while it is called: then this connection is closed when it returns.
@@ -109,6 +117,13 @@ void Incoming::arrived(std::size_t bytes) {
   }
 }
 
+// Without a reason the peer has only closed the connection.
+void Incoming::fail(const std::string& reason) {
+  const std::shared_ptr<Ciphers>& ciphers = core_.options().ciphers;
+  if (ciphers && !reason.empty()) ciphers->report(Ciphers::Side::kAccepting, peer_, reason);
+  end();
+}
+
 void Incoming::end() {
   const auto self = shared_from_this();
   close();
@@ -118,8 +133,7 @@ void Incoming::end() {
 void Incoming::close() {
   closed_ = true;
   limit_.cancel();
-  error_code ignored;
-  socket_.close(ignored);
+  socket_->close();
 }
 
 }  // namespace plumbline::real

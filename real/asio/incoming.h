@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "real/asio/endpoints.h"
+#include "real/asio/peer_socket.h"
 #include "real/asio/transport_format.h"
 
 namespace plumbline::real {
@@ -24,16 +25,18 @@ class Incoming : public std::enable_shared_from_this<Incoming> {
  private:
   void await_hello();
   void greeted(BytesView bytes);
-  void answer(NodeId to, bool accepted);
+  void answer(const Hello& hello, bool accepted);
+  void hand_over();
   void read();
   void arrived(std::size_t bytes);
+  void fail(const std::string& reason);
   void end();
 
   TransportCore& core_;
-  Tcp::socket socket_;
+  const Address peer_;
+  const std::shared_ptr<PeerSocket> socket_;
   boost::asio::steady_timer limit_;
   std::array<char, kHelloBytes> hello_bytes_{};
-  Bytes answer_;
   NodeId from_;
   FrameReader frames_;
   bool closed_ = false;

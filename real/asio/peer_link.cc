@@ -2,10 +2,7 @@
 
 #include <algorithm>
 #include <array>
-#include <boost/asio/buffer.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/read.hpp>
-#include <boost/asio/write.hpp>
 
 #include "real/asio/address.h"
 
@@ -77,15 +74,17 @@ void PeerLink::connect() {
                     [self = shared_from_this()](const error_code& failed, Tcp::socket socket) {
                       self->dialler_.reset();
                       if (failed) return self->lost(self->describe(failed));
-                      self->use(std::make_shared<Tcp::socket>(std::move(socket)));
+                      self->use(std::move(socket));
                     });
 }
 
-void PeerLink::use(Socket socket) {
-  socket_ = std::move(socket);
+void PeerLink::use(Tcp::socket connected) {
+  prepare(connected);
+  socket_ = std::make_shared<PeerSocket>(
+      std::move(connected), options_.ciphers ? options_.ciphers->connect(address_.host) : nullptr);
   error_code ignored;
   const auto used =
-      std::find(endpoints_.begin(), endpoints_.end(), socket_->remote_endpoint(ignored));
+      std::find(endpoints_.begin(), endpoints_.end(), socket_->tcp().remote_endpoint(ignored));
   if (used != endpoints_.end()) std::rotate(endpoints_.begin(), used, std::next(used));
   timer_.expires_after(kAnswerLimit);
   timer_.async_wait([self = shared_from_this(), socket = socket_](error_code cancelled) {
@@ -93,33 +92,32 @@ void PeerLink::use(Socket socket) {
       self->lost(self->describe(asio::error::timed_out));
     }
   });
-  greet(socket_);
+  socket_->shake_hands([self = shared_from_this(), socket = socket_](const Status& shaken) {
+    if (!self->current(socket)) return;
+    if (!shaken) return self->lost(self->describe(shaken.error()));
+    self->greet(socket);
+  });
 }
 
 void PeerLink::greet(const Socket& socket) {
-  prepare(*socket);
-  auto hello = std::make_unique<Bytes>(
-      encode_hello({options_.cluster, options_.self, options_.incarnation, peer_}));
-  const auto bytes = asio::buffer(*hello);
-  asio::async_write(*socket, bytes,
-                    [self = shared_from_this(), socket, hello = std::move(hello)](error_code failed,
-                                                                                  std::size_t) {
-                      if (!self->current(socket)) return;
-                      if (failed) return self->lost();
-                      self->await_answer(socket);
-                    });
+  socket->write(encode_hello({options_.cluster, options_.self, options_.incarnation, peer_}),
+                [self = shared_from_this(), socket](const Status& sent) {
+                  if (!self->current(socket)) return;
+                  // A peer that has refused our certificate has sent its reason before it left.
+                  if (!sent && !self->options_.ciphers) return self->lost();
+                  self->await_answer(socket);
+                });
 }
 
 void PeerLink::await_answer(const Socket& socket) {
   auto answer = std::make_unique<std::array<char, kHelloBytes>>();
-  const auto bytes = asio::buffer(*answer);
-  asio::async_read(*socket, bytes,
-                   [self = shared_from_this(), socket, answer = std::move(answer)](
-                       error_code failed, std::size_t) {
-                     if (!self->current(socket)) return;
-                     if (failed) return self->lost();
-                     self->answered(socket, BytesView(answer->data(), answer->size()));
-                   });
+  const std::span<char> bytes = *answer;
+  socket->read_all(
+      bytes, [self = shared_from_this(), socket, answer = std::move(answer)](const Status& got) {
+        if (!self->current(socket)) return;
+        if (!got) return self->lost(self->describe(got.error()));
+        self->answered(socket, BytesView(answer->data(), answer->size()));
+      });
 }
 
 void PeerLink::answered(const Socket& socket, BytesView bytes) {
@@ -143,6 +141,10 @@ std::string PeerLink::describe(const error_code& failed) const {
   return "connect to " + text_of(address_) + ": " + failed.message();
 }
 
+std::string PeerLink::describe(const Error& failed) const {
+  return failed.detail.empty() ? "" : "TLS with " + text_of(address_) + ": " + failed.detail;
+}
+
 std::string PeerLink::describe_wrong_peer(const Hello& hello) const {
   const std::string there =
       "cannot reach node " + std::to_string(peer_.value) + ": at " + text_of(address_) + " is ";
@@ -156,7 +158,7 @@ std::string PeerLink::describe_wrong_peer(const Hello& hello) const {
 
 // After its hello a peer says nothing here, so whatever arrives is the end of the connection.
 void PeerLink::watch_for_end(const Socket& socket) {
-  socket->async_wait(Tcp::socket::wait_read, [self = shared_from_this(), socket](error_code) {
+  socket->tcp().async_wait(Tcp::socket::wait_read, [self = shared_from_this(), socket](error_code) {
     if (self->current(socket)) self->lost();
   });
 }
@@ -178,25 +180,19 @@ void PeerLink::send(BytesView payload) {
 void PeerLink::flush() {
   if (state_ != State::kConnected || writing_ || queue_.empty()) return;
   writing_ = true;
-  auto batch = std::make_unique<Bytes>(std::exchange(queue_, {}));
-  const auto bytes = asio::buffer(*batch);
-  asio::async_write(*socket_, bytes,
-                    [self = shared_from_this(), socket = socket_, batch = std::move(batch)](
-                        error_code failed, std::size_t) {
-                      if (!self->current(socket)) return;
-                      self->writing_ = false;
-                      if (failed) return self->lost();
-                      self->flush();
-                    });
+  socket_->write(std::exchange(queue_, {}),
+                 [self = shared_from_this(), socket = socket_](const Status& sent) {
+                   if (!self->current(socket)) return;
+                   self->writing_ = false;
+                   if (!sent) return self->lost();
+                   self->flush();
+                 });
 }
 
 void PeerLink::drop_socket() {
   if (dialler_) dialler_->cancel();
   dialler_.reset();
-  if (socket_) {
-    error_code ignored;
-    socket_->close(ignored);
-  }
+  if (socket_) socket_->close();
   socket_.reset();
   writing_ = false;
   queue_.clear();

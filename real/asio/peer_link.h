@@ -5,6 +5,7 @@
 
 #include "nodes/trace/trace.h"
 #include "real/asio/dialler.h"
+#include "real/asio/peer_socket.h"
 #include "real/asio/random.h"
 #include "real/asio/transport.h"
 #include "real/asio/transport_format.h"
@@ -28,21 +29,23 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void move_to(const Address& address);
   void send(BytesView payload);
   bool connected() const { return state_ == State::kConnected; }
+  const Address& address() const { return address_; }
   void close();
 
  private:
   enum class State { kPausing, kDialling, kConnected, kClosed };
-  using Socket = std::shared_ptr<Tcp::socket>;
+  using Socket = std::shared_ptr<PeerSocket>;
 
   bool current(const Socket& socket) const { return socket == socket_; }
   void look_up();
   void looked_up(Result<Endpoints> found);
   void connect();
-  void use(Socket socket);
+  void use(Tcp::socket connected);
   void greet(const Socket& socket);
   void await_answer(const Socket& socket);
   void answered(const Socket& socket, BytesView bytes);
   std::string describe(const boost::system::error_code& failed) const;
+  std::string describe(const Error& failed) const;
   std::string describe_wrong_peer(const Hello& hello) const;
   void tell_wrong_peer(const std::string& what);
   void tell(Notice::Level level, std::string text);

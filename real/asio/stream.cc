@@ -85,6 +85,19 @@ void AsioStream::finish_writing() {
   socket_.shutdown(Tcp::socket::shutdown_send, ignored);
 }
 
+void AsioStream::finish_writing_with(BytesView last) {
+  if (broken_ || finished_writing_ || !life_->alive()) return;
+  error_code ignored;
+  socket_.write_some(asio::buffer(last.data(), last.size()), ignored);
+  finish_writing();
+}
+
+void AsioStream::close() {
+  broken_ = true;
+  error_code ignored;
+  socket_.close(ignored);
+}
+
 // Closing with a linger time of zero sends a reset instead of what the kernel still holds.
 void AsioStream::reset() {
   broken_ = true;

@@ -103,6 +103,11 @@ bool TransportCore::connected(NodeId peer) const {
   return found != links_.end() && found->second->connected();
 }
 
+std::optional<Address> TransportCore::address_of(NodeId peer) const {
+  const auto found = links_.find(peer);
+  return found == links_.end() ? std::nullopt : std::optional(found->second->address());
+}
+
 Address TransportCore::address() const {
   PLUMB_ASSERT(acceptors_ != nullptr);
   return acceptors_->address();
@@ -151,6 +156,10 @@ void AsioTransport::set_peer(NodeId peer, const Address& address) {
 }
 void AsioTransport::remove_peer(NodeId peer) { core_->remove_peer(peer); }
 bool AsioTransport::connected(NodeId peer) const { return core_->connected(peer); }
+std::optional<Address> AsioTransport::address_of(NodeId peer) const {
+  return core_->address_of(peer);
+}
+const TransportOptions& AsioTransport::options() const { return core_->options(); }
 void AsioTransport::close() { core_->close(); }
 
 }  // namespace plumbline::real

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -9,10 +10,12 @@
 #include "nodes/world/notice.h"
 #include "nodes/world/streams.h"
 #include "nodes/world/transport.h"
+#include "real/asio/cipher.h"
 #include "real/asio/life.h"
 
 namespace plumbline::real {
 
+class PeerSocket;
 class TransportCore;
 
 struct TransportOptions {
@@ -26,6 +29,10 @@ struct TransportOptions {
   // Called when a connection to a peer is made or lost, when there is none for some seconds, and
   // once for each node that has a wrong number, address or cluster. May be absent.
   TakeNotice notice;
+  std::shared_ptr<Ciphers> ciphers;  // null: connections are plain
+  // Take the connections on which other nodes act as clients. Absent or false: they are refused.
+  std::function<bool()> takes_streams;
+  std::function<void(PeerSocket& socket)> take_stream;
 };
 
 // Messages between nodes over TCP, one connection for each direction of each pair.
@@ -53,6 +60,9 @@ class AsioTransport : public Transport {
   // Closes the connection to a peer, and dials it no more.
   void remove_peer(NodeId peer);
   bool connected(NodeId peer) const;
+  // Nothing if it is not in the book.
+  std::optional<Address> address_of(NodeId peer) const;
+  const TransportOptions& options() const;
   // Breaks all connections and delivers nothing more. Called when the node ends.
   void close();
 

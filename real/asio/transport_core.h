@@ -26,6 +26,7 @@ class TransportCore : public std::enable_shared_from_this<TransportCore> {
   void set_peer(NodeId peer, const Address& address);
   void remove_peer(NodeId peer);
   bool connected(NodeId peer) const;
+  std::optional<Address> address_of(NodeId peer) const;
   Address address() const;
   void close();
 

@@ -22,7 +22,7 @@ Number take(BytesView& bytes) {
 
 Bytes encode_hello(const Hello& hello) {
   Bytes out;
-  append_number(out, kHelloMagic);
+  append_number(out, hello.opens_stream ? kStreamMagic : kHelloMagic);
   append_number(out, kTransportVersion);
   append_number(out, hello.cluster);
   append_number(out, hello.from.value);
@@ -36,9 +36,11 @@ Bytes encode_hello(const Hello& hello) {
 std::optional<Hello> decode_hello(BytesView bytes) {
   PLUMB_ASSERT(bytes.size() == kHelloBytes);
   const std::uint32_t sum = crc32c(bytes.substr(0, kHelloBytes - sizeof(std::uint32_t)));
-  if (take<std::uint32_t>(bytes) != kHelloMagic) return std::nullopt;
+  const auto magic = take<std::uint32_t>(bytes);
+  if (magic != kHelloMagic && magic != kStreamMagic) return std::nullopt;
   if (take<std::uint32_t>(bytes) != kTransportVersion) return std::nullopt;
   Hello hello;
+  hello.opens_stream = magic == kStreamMagic;
   hello.cluster = take<std::uint64_t>(bytes);
   hello.from = take<NodeId>(bytes);
   hello.incarnation = take<Incarnation>(bytes);

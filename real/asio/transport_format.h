@@ -17,7 +17,11 @@ namespace plumbline::real {
 // Who dials says hello first; who answers checks it and says hello back, and from then on only the
 // dialler sends, one frame per message. The checksum of a frame covers its length field too, so
 // that a run of zeros is no frame.
-constexpr std::uint32_t kHelloMagic = 0x31424c50;  // "PLB1"
+//
+// With kStreamMagic in both hellos no frames follow: the node that answers serves the rest of the
+// connection as that of a client. With TLS between nodes, all of this is inside of it.
+constexpr std::uint32_t kHelloMagic = 0x31424c50;   // "PLB1"
+constexpr std::uint32_t kStreamMagic = 0x31534c50;  // "PLS1"
 constexpr std::uint32_t kTransportVersion = 1;
 constexpr std::size_t kHelloBytes = 32;
 constexpr std::size_t kFrameHeaderBytes = 8;
@@ -28,6 +32,7 @@ struct Hello {
   NodeId from;
   Incarnation incarnation;
   NodeId to;
+  bool opens_stream = false;
 };
 
 Bytes encode_hello(const Hello& hello);

@@ -8,6 +8,7 @@
 
 #include "nodes/client/admin.h"
 #include "nodes/world/address.h"
+#include "nodes/world/node_streams.h"
 
 namespace plumbline::console {
 namespace {
@@ -67,7 +68,8 @@ Cluster::Statuses Cluster::ask_all(Yield& yield, const wire::Status& own) {
   for (const wire::NodeAddresses& other : own.nodes()) {
     const Result<Address> address = parse_address(other.for_clients());
     if (!address || other.node() == own.node()) continue;
-    const client::Server server{NodeId(other.node()), *address};
+    const NodeId node(other.node());
+    const client::Server server{node, route_to(world_.streams, node).value_or(*address)};
     questions.push_back(std::make_shared<Question>());
     world_.tasks.spawn("console.status", [this, server, question = questions.back()](Yield& its) {
       client::Options options;

@@ -44,7 +44,8 @@ void add_files(http1::Server& server, std::span<const PageFile> files) {
 bool is_from_own_page(const http1::Request& request, const Address& address) {
   const std::string* const host = http2::find(request.headers, "host");
   const std::string* const origin = http2::find(request.headers, "origin");
-  if (host == nullptr || origin == nullptr || *origin != "http://" + *host) return false;
+  if (host == nullptr || origin == nullptr) return false;
+  if (*origin != "http://" + *host && *origin != "https://" + *host) return false;
   return host->starts_with('[') || host->find_first_not_of("0123456789.:") == host->npos ||
          host->substr(0, host->find(':')) == address.host;
 }

@@ -8,6 +8,7 @@
 #include "nodes/base/result.h"
 #include "real/ctl/report.h"
 #include "real/ctl/session.h"
+#include "real/ctl/tls_flags.h"
 
 namespace plumbline::ctl {
 
@@ -17,6 +18,7 @@ struct CommonFlags {
   std::string user;
   double timeout_seconds = 5;
   std::string format = "text";
+  TlsFlags tls;
   bool hex = false;
   std::optional<std::string> space;  // a namespace of a controller
   bool tries_controller = false;     // the default servers include that of `plumbd controller`

@@ -17,22 +17,30 @@ constexpr const char* kDefaultServers = "127.0.0.1:8001,127.0.0.1:8002,127.0.0.1
 constexpr const char* kDefaultController = ",127.0.0.1:8080";
 
 constexpr std::string_view kHttp = "http://";
+constexpr std::string_view kHttps = "https://";
 
 struct Servers {
   std::vector<Address> addresses;
-  bool http = false;  // nodes of a hash ring
+  std::string_view scheme;  // nodes of a hash ring have one
 };
+
+std::string_view scheme_of(const std::string& server) {
+  if (server.starts_with(kHttps)) return kHttps;
+  return server.starts_with(kHttp) ? kHttp : std::string_view();
+}
 
 Result<Servers> parse_servers(const std::string& text, const std::string& source) {
   Servers servers;
   std::istringstream list(text);
   for (std::string one; std::getline(list, one, ',');) {
-    const bool http = one.starts_with(kHttp);
-    if (!servers.addresses.empty() && http != servers.http) {
-      return Error{Errc::kInvalid, source + ": write http:// before all servers or before none"};
+    const std::string_view scheme = scheme_of(one);
+    if (!servers.addresses.empty() && scheme != servers.scheme) {
+      return Error{Errc::kInvalid, source + ": write " +
+                                       std::string(std::max(scheme, servers.scheme)) +
+                                       " before all servers or before none"};
     }
-    servers.http = http;
-    if (http) one.erase(0, kHttp.size());
+    servers.scheme = scheme;
+    one.erase(0, scheme.size());
     const Result<Address> address = real::parse_address(one);
     if (!address || address->port == 0) {
       return Error{Errc::kInvalid, source + ": \"" + one + "\" is not HOST:PORT"};
@@ -65,7 +73,7 @@ Result<std::string> token_of_variable() {
 void add_common_flags(CLI::App& command, CommonFlags& flags) {
   command.add_option("--servers", flags.servers,
                      std::string("client addresses of the members, HOST:PORT,..., or"
-                                 " http://HOST:PORT,... for a hash ring (default: ") +
+                                 " http[s]://HOST:PORT,... for a hash ring (default: ") +
                          kVariable + ", or those of ./dev cluster)");
   command
       .add_option("--user", flags.user,
@@ -78,6 +86,7 @@ void add_common_flags(CLI::App& command, CommonFlags& flags) {
       .add_option("--format", flags.format, "text, or json: one object in a line, also for errors")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
+  add_tls_flags(command, flags.tls);
 }
 
 void add_namespace_flag(CLI::App& command, CommonFlags& flags) {
@@ -120,12 +129,26 @@ Report with_session(const CommonFlags& flags, UniqueFunction<Report(Session&)> c
   const auto user =
       flags.user.empty() ? Result<Credentials>(Credentials()) : credentials_of(flags.user);
   if (!user) return {Outcome::kUsage, user.error().detail};
+  const TlsFlags tls = with_variables(flags.tls);
+  std::string tls_problem;
+  Result<std::shared_ptr<real::Ciphers>> ciphers = std::shared_ptr<real::Ciphers>();
+  if (servers->scheme.empty() ? asks_for_tls(tls) : servers->scheme == kHttps) {
+    ciphers = make_ciphers(tls, [&](const Notice& notice) { tls_problem = notice.text; });
+    if (!ciphers) return {Outcome::kUsage, ciphers.error().detail};
+  }
   Session session(std::move(servers->addresses),
                   microseconds(static_cast<std::int64_t>(flags.timeout_seconds * 1e6)),
-                  servers->http);
+                  !servers->scheme.empty(), std::move(*ciphers));
   session.set_token(std::move(*token));
-  Report signed_in = flags.user.empty() ? Report() : sign_in(session, *user);
-  return signed_in.outcome == Outcome::kDone ? command(session) : signed_in;
+  Report report = flags.user.empty() ? Report() : sign_in(session, *user);
+  if (report.outcome == Outcome::kDone) report = command(session);
+  // Clients know only that a connection has broken.
+  const bool is_lost =
+      report.outcome == Outcome::kUnreachable || report.outcome == Outcome::kUnknown;
+  if (is_lost && !tls_problem.empty() && report.text.find("TLS with") == std::string::npos) {
+    report.text += "; plumbctl " + tls_problem;
+  }
+  return report;
 }
 
 }  // namespace plumbline::ctl

@@ -70,12 +70,14 @@ Answer ask_store(const KeyCall& call, const std::function<Answer(Session&)>& pla
   Answer answer;
   const auto keep = [&](Answer given) {
     answer = std::move(given);
-    return Report();
+    return Report{answer.outcome, answer.message};
   };
   const Report ended =
       is_plain ? with_session(call.flags, [&](Session& session) { return keep(plain(session)); })
                : with_remote(call.flags, [&](Remote& remote) { return keep(rich(remote)); });
-  return ended.outcome == Outcome::kDone ? answer : Answer{ended.outcome, ended.text};
+  if (ended.outcome != answer.outcome) return {ended.outcome, ended.text};
+  answer.message = ended.text;
+  return answer;
 }
 
 Report run_get(const KeyCall& call) {

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "real/asio/address.h"
+#include "real/ctl/text.h"
 
 namespace plumbline::ctl {
 namespace {
@@ -87,7 +88,6 @@ const char* advice_for(Reply::Result result) {
     case Reply::NOT_CAUGHT_UP:
       return "the member lags too far; see `plumbctl status`, and try again when its lag is small";
     case Reply::NO_SPACE: return "the leader's disk is full; free space there, or use transfer";
-    case Reply::INVALID: return "the members do not allow this change; see `plumbctl members`";
     default: return nullptr;
   }
 }
@@ -98,6 +98,9 @@ Changed changed(const client::AdminOutcome& outcome) {
     return {Outcome::kUnknown,
             "the request was sent and its answer was lost; see `plumbctl members` for what became"
             " of it"};
+  }
+  if (outcome.result == Reply::INVALID) {
+    return {Outcome::kRefused, printable(outcome.detail) + "; see `plumbctl members`"};
   }
   if (const char* advice = advice_for(outcome.result)) return {Outcome::kRefused, advice};
   return {Outcome::kUnreachable, "no server that leads answered in time"};

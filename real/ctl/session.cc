@@ -42,9 +42,11 @@ std::vector<Address> not_listed(const std::vector<ServerStatus>& servers) {
 
 }  // namespace
 
-Session::Session(std::vector<Address> servers, Duration timeout, bool http)
-    : servers_(std::move(servers)), timeout_(timeout), http_(http) {
+Session::Session(std::vector<Address> servers, Duration timeout, bool http,
+                 std::shared_ptr<real::Ciphers> ciphers)
+    : servers_(std::move(servers)), timeout_(timeout), http_(http), has_tls_(ciphers != nullptr) {
   real::AsioWorldOptions options;
+  options.encryption.servers = std::move(ciphers);
   auto world = real::AsioWorld::open(loop_, std::move(options), silent_);
   PLUMB_ASSERT(world.ok(), "a world without files and listeners always opens");
   world_ = std::move(*world);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -23,11 +24,13 @@ struct ServerStatus {
 class Session {
  public:
   // `http`: the servers are nodes of a hash ring, and speak HTTP (ring.h).
-  Session(std::vector<Address> servers, Duration timeout, bool http = false);
+  // With `ciphers` all connections use TLS.
+  Session(std::vector<Address> servers, Duration timeout, bool http = false,
+          std::shared_ptr<real::Ciphers> ciphers = nullptr);
 
   // Calls `body` on a fiber and returns when it has ended.
   void run(UniqueFunction<void(Yield&)> body);
-  World& world() { return world_->world(); }
+  World& world() { return has_tls_ ? world_->tls_world() : world_->world(); }
   const std::vector<Address>& servers() const { return servers_; }
   bool speaks_http() const { return http_; }
   // For stores with accounts or tokens. Empty: none.
@@ -57,6 +60,7 @@ class Session {
   std::vector<Address> servers_;
   Duration timeout_;
   bool http_;
+  bool has_tls_;
   Instant deadline_;
   std::string token_;
 };

@@ -1,5 +1,6 @@
 #include "real/embed/client.h"
 
+#include <algorithm>
 #include <condition_variable>
 #include <future>
 #include <mutex>
@@ -10,6 +11,7 @@
 #include "real/asio/data_directory.h"
 #include "real/asio/loop.h"
 #include "real/embed/setup.h"
+#include "real/tls/node_tls.h"
 
 namespace plumbline::embed {
 namespace {
@@ -46,6 +48,7 @@ struct Client::Parts {
   enum class State : std::uint8_t { kStarting, kReady, kEnded };
 
   Status run();
+  void take_signals();
   Status run_once();
   real::AsioWorldOptions world_options(const real::DataDirectory& directory);
   void become_ready(const real::DataDirectory& directory);
@@ -64,6 +67,7 @@ struct Client::Parts {
   // Of the node's thread.
   real::EventLoop loop;
   trace::NullSink silent;
+  tls::NodeTls tls;
   std::unique_ptr<real::AsioWorld> world;
   ring::Node* node = nullptr;  // while it is ready
   std::string address;         // for clients
@@ -84,17 +88,27 @@ Status Client::Parts::run() {
     setup->http.listen.port = real::local_address(listener).port;  // also after a restart
     address = real::text_of(real::local_address(listener));
   };
-  if (!options.stop_signals.empty()) {
-    loop.on_signals(options.stop_signals, [this](int signal) {
-      if (options.stopping && !stops) options.stopping(signal);
-      wind_down();
-    });
-  }
+  take_signals();
+  Result<tls::NodeTls> opened = tls::NodeTls::open(
+      options.tls, setup->discovery_has_tls || setup->carrier_has_tls, options.notice);
+  if (!opened) return opened.error();
+  tls = std::move(*opened);
   for (int count = 0;; ++count) {
     Status ended = run_once();
     if (!std::exchange(restarts, false) || stops || count == kRestartsMax) return ended;
     setup->ring.notice({.text = "starts again: " + std::exchange(halted, std::nullopt)->detail});
   }
+}
+
+void Client::Parts::take_signals() {
+  std::vector<int> signals = options.stop_signals;
+  signals.insert(signals.end(), options.reload_signals.begin(), options.reload_signals.end());
+  if (signals.empty()) return;
+  loop.on_signals(signals, [this](int signal) {
+    if (std::ranges::count(options.reload_signals, signal) > 0) return tls.read_again();
+    if (options.stopping && !stops) options.stopping(signal);
+    wind_down();
+  });
 }
 
 real::AsioWorldOptions Client::Parts::world_options(const real::DataDirectory& directory) {
@@ -104,6 +118,7 @@ real::AsioWorldOptions Client::Parts::world_options(const real::DataDirectory& d
   result.cluster = options.cluster;
   result.directory = directory.store();
   result.notice = options.notice;
+  result.encryption = tls.encryption();
   if (!options.peers_by_http && !options.make_carrier) result.listen = setup->listen_peers;
   const auto end = [this](const std::string& reason) {
     if (!halted) halted = Error{Errc::kCrashed, reason};
@@ -126,6 +141,9 @@ Status Client::Parts::run_once() {
                                  .store = "ring"},
                                 {.allow_local_locks = options.allow_local_locks});
   if (!directory) return directory.error();
+  Status certified =
+      tls.make_certificates(options.data, {setup->http.listen.host, setup->listen_peers.host});
+  if (!certified) return certified;
   trace::Sink& trace = options.trace == nullptr ? silent : *options.trace;
   auto made = real::AsioWorld::open(loop, world_options(**directory), trace);
   if (!made) return made.error();

@@ -11,6 +11,7 @@
 #include "nodes/quorum/merger.h"
 #include "nodes/ring/parts.h"
 #include "nodes/world/notice.h"
+#include "real/tls/options.h"
 
 namespace plumbline::embed {
 
@@ -51,8 +52,9 @@ struct Options {
   std::vector<Member> members;
   // Those of `members` with which the ring begins, if it does not exist yet. Empty: all.
   std::vector<std::uint32_t> founders;
-  std::vector<std::string> discovery;  // host:port of each member of `plumbd discovery`
-  std::string service = "ring";        // the name of the ring there
+  // host:port of each member of `plumbd discovery`; https://host:port if they have TLS.
+  std::vector<std::string> discovery;
+  std::string service = "ring";  // the name of the ring there
   std::string discovery_api_key;
   std::uint32_t replaces = 0;  // a member that leaves when this node joins
 
@@ -92,6 +94,10 @@ struct Options {
   // Called once in that thread, with the address for clients.
   std::function<void(const std::string& address)> ready;
   trace::Sink* trace = nullptr;
+
+  // See docs/tls.md. start() reads the files. With peers_by_http, nodes are clients of each other.
+  tls::Options tls;
+  std::vector<int> reload_signals;  // that make the node read these files again
 };
 
 }  // namespace plumbline::embed

@@ -1,12 +1,15 @@
 #include "real/embed/setup.h"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include "nodes/world/address.h"
 
 namespace plumbline::embed {
 namespace {
+
+constexpr std::string_view kHttps = "https://";
 
 Error invalid(std::string line) { return {Errc::kInvalid, std::move(line)}; }
 
@@ -60,9 +63,16 @@ Status add_members(const Options& options, Setup& setup) {
 
 Status add_addresses(const Options& options, Setup& setup) {
   for (const std::string& server : options.discovery) {
-    if (Status read = read_address("discovery", server, setup.discovery.emplace_back()); !read)
+    const bool has_tls = server.starts_with(kHttps);
+    if (!setup.discovery.empty() && has_tls != setup.discovery_has_tls) {
+      return invalid("discovery: write https:// before all of its members or before none");
+    }
+    setup.discovery_has_tls = has_tls;
+    const std::string address = server.substr(has_tls ? kHttps.size() : 0);
+    if (Status read = read_address("discovery", address, setup.discovery.emplace_back()); !read)
       return read;
   }
+  setup.carrier_has_tls = options.peers_by_http && options.tls.clients.has_certificate();
   if (Status read = read_address("listen", options.listen, setup.http.listen); !read) return read;
   hash_ring::Addresses& own = setup.ring.addresses = setup.ring.book.at(NodeId(options.node));
   if (!options.discovery.empty() && setup.listen_peers.port == 0) {
@@ -106,7 +116,8 @@ ring::Parts make_parts(const Options& options, const Setup& setup, real::AsioWor
   if (!parts.storage) parts.storage = ring::make_disk_storage(world);
   if (options.make_carrier) parts.carrier = options.make_carrier(world);
   if (!parts.carrier) {
-    parts.carrier = options.peers_by_http ? ring::make_http_carrier(world, options.api_key)
+    World& caller = setup.carrier_has_tls ? asio.tls_world() : world;
+    parts.carrier = options.peers_by_http ? ring::make_http_carrier(caller, options.api_key)
                                           : std::make_unique<DiallingCarrier>(asio);
   }
   parts.controller = options.make_controller ? options.make_controller(world)
@@ -114,8 +125,9 @@ ring::Parts make_parts(const Options& options, const Setup& setup, real::AsioWor
   if (options.make_discovery) {
     parts.discovery = options.make_discovery(world);
   } else if (!setup.discovery.empty()) {
-    parts.discovery = ring::make_http_discovery(world, setup.discovery, options.service,
-                                                options.discovery_api_key);
+    parts.discovery = ring::make_http_discovery(
+        setup.discovery_has_tls ? asio.tls_world() : world, setup.discovery, options.service,
+        options.discovery_api_key, options.tls.clients.has_certificate());
   }
   return parts;
 }

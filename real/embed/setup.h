@@ -15,6 +15,8 @@ struct Setup {
   ring::HttpOptions http;
   Address listen_peers;
   std::vector<Address> discovery;
+  bool discovery_has_tls = false;
+  bool carrier_has_tls = false;  // with peers_by_http
 };
 
 // Errors: kInvalid, with a line for the operator.

@@ -1,6 +1,7 @@
 #include "real/process/discovery_flags.h"
 
 #include "real/process/node_flags.h"
+#include "real/process/tls_flags.h"
 
 namespace plumbline::process {
 
@@ -13,6 +14,7 @@ void add_flags(CLI::App& command, DiscoveryFlags& flags) {
                    .peers = {"1=127.0.0.1:0"},
                    .listen = "127.0.0.1:6500"};
   add_flags(command, flags.replica);
+  add_tls_call_flags(command, flags.replica.tls);
   command.remove_option(command.get_option("--store"));
   for (const char* name : {"--node", "--data", "--listen", "--peer"}) {
     command.get_option(name)->required(false)->capture_default_str();

@@ -177,6 +177,31 @@ const etcd::Url& choose_peer_url(const std::vector<etcd::Url>& urls, const EtcdF
                            [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
 }
 
+// As in etcd, the URLs decide where TLS is used. Returns the flags that therefore have no effect.
+Result<std::vector<std::string>> follow_schemes(const std::vector<etcd::Url>& clients,
+                                                const etcd::Url& peer, tls::Options& options) {
+  std::vector<std::string> ignored;
+  const auto follow = [&](bool is_https, tls::Settings& settings, const std::string& flag,
+                          const std::string& prefix) -> Status {
+    if (is_https && !settings.has_certificate()) {
+      return invalid(flag + " has https, but there is no certificate; add " + prefix +
+                     "cert-file and " + prefix + "key-file, or " + prefix + "auto-tls");
+    }
+    if (is_https) return {};
+    if (!settings.cert_file.empty()) ignored.push_back(prefix + "cert-file");
+    if (settings.automatic) ignored.push_back(prefix + "auto-tls");
+    if (!settings.trusted_ca_file.empty()) ignored.push_back(prefix + "trusted-ca-file");
+    if (settings.client_cert_auth) ignored.push_back(prefix + "client-cert-auth");
+    settings = {};
+    return {};
+  };
+  Status followed = follow(std::ranges::any_of(clients, &etcd::Url::is_https), options.clients,
+                           "--listen-client-urls", "--");
+  if (followed) followed = follow(peer.is_https, options.peers, "--listen-peer-urls", "--peer-");
+  if (!followed) return followed.error();
+  return ignored;
+}
+
 }  // namespace
 
 Status set_client_urls(const std::string& list, ReplicaSettings& settings) {
@@ -194,10 +219,14 @@ Result<ReplicaSettings> understand_named(const CLI::App& command, ReplicaFlags f
   const auto peers = parse_given_urls("--listen-peer-urls", etcd.listen_peer_urls);
   if (!peers) return peers.error();
   const etcd::Url& peer = choose_peer_url(peers->urls, etcd);
-  const auto listens = parse_listen("--listen-peer-urls", text_of(peer.address), flags.insecure);
+  const auto ignored = follow_schemes(clients->urls, peer, flags.tls);
+  if (!ignored) return ignored.error();
+  const auto listens =
+      parse_listen("--listen-peer-urls", text_of(peer.address), flags.may_be_public());
   if (!listens) return listens.error();
   for (const etcd::Url& url : clients->urls) {
-    const auto address = parse_listen("--listen-client-urls", text_of(url.address), flags.insecure);
+    const auto address =
+        parse_listen("--listen-client-urls", text_of(url.address), flags.may_be_public());
     if (!address) return address.error();
   }
   if (flags.data.empty()) flags.data = etcd.data_dir.empty() ? etcd.name + ".etcd" : etcd.data_dir;
@@ -214,6 +243,10 @@ Result<ReplicaSettings> understand_named(const CLI::App& command, ReplicaFlags f
   if (naming->membership.number() != 0) take_seat(naming->membership, *settings);
   settings->naming = std::move(*naming);
   settings->options.name = etcd.name;
+  settings->without_effect = *ignored;
+  for (const etcd::Url& url : clients->urls) {
+    if (!url.is_https) settings->plain_client_addresses.push_back(url.address);
+  }
   for (std::size_t i = 1; i < clients->urls.size(); ++i) {
     settings->options.other_client_addresses.push_back(clients->urls[i].address);
   }

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "real/process/etcd_option.h"
+#include "real/process/tls_flags.h"
 
 namespace plumbline::process {
 
@@ -34,7 +35,7 @@ std::optional<Duration> parse_go_duration(std::string_view text) {
 GoArguments::GoArguments(CLI::App& command, int argc, char** argv) {
   std::map<std::string, const CLI::Option*> options;
   for (CLI::Option* option : command.get_options()) {
-    if (option->get_group() != kEtcdOptions) continue;
+    if (option->get_group() != kEtcdOptions && option->get_group() != kTlsGroup) continue;
     if (option->get_expected_max() == 1) option->take_last();
     for (const std::string& name : option->get_lnames()) options["--" + name] = option;
   }

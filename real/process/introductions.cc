@@ -8,6 +8,8 @@ namespace {
 
 // The first byte of a PeerMessage with a client_address: field 4, with a length.
 constexpr char kTag = 4 << 3 | 2;
+// Before the address of a node with TLS. Releases without TLS ignore such an address.
+constexpr BytesView kTlsScheme = "https://";
 
 }  // namespace
 
@@ -22,23 +24,31 @@ void Introductions::set_receiver(Receiver receiver) {
 void Introductions::learn(NodeId from, BytesView payload) {
   wire::PeerMessage message;
   if (!message.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) return;
-  const auto address = real::parse_address(message.client_address());
-  if (address) known_[from] = *address;
+  const BytesView text = message.client_address();
+  const bool has_tls = text.starts_with(kTlsScheme);
+  const auto address = real::parse_address(text.substr(has_tls ? kTlsScheme.size() : 0));
+  if (address) known_[from] = {*address, has_tls};
 }
 
 void Introductions::send_to(NodeId peer) {
   if (peer == self_) return;
   wire::PeerMessage message;
-  message.set_client_address(real::text_of(known_.at(self_)));
+  const Known& own = known_.at(self_);
+  message.set_client_address(Bytes(own.has_tls ? kTlsScheme : "") + real::text_of(own.address));
   inner_.send(peer, {.kind = "introduction"}, message.SerializeAsString());
 }
 
 std::string Introductions::client_address_of(NodeId node, const std::string& host) const {
   const auto found = known_.find(node);
   if (found == known_.end()) return {};
-  Address address = found->second;
+  Address address = found->second.address;
   if (address.host == "0.0.0.0" || address.host == "::") address.host = host;
   return real::text_of(address);
+}
+
+std::optional<bool> Introductions::has_tls(NodeId node) const {
+  const auto found = known_.find(node);
+  return found == known_.end() ? std::nullopt : std::optional(found->second.has_tls);
 }
 
 }  // namespace plumbline::process

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 
 #include "nodes/world/streams.h"
@@ -19,20 +20,27 @@ class Introductions : public Transport {
   }
   void set_receiver(Receiver receiver) override;
 
-  // Where this node listens for clients.
-  void set_own(const Address& address) { known_[self_] = address; }
+  // Where this node listens for clients, and whether it has TLS for them.
+  void set_own(const Address& address, bool has_tls) { known_[self_] = {address, has_tls}; }
   // REQUIRES: set_own() was called.
   void send_to(NodeId peer);
   // Empty when the node has not sent it yet. `host`: where other nodes reach it; this replaces an
   // address that stands for all addresses of its machine.
   std::string client_address_of(NodeId node, const std::string& host) const;
+  // Nothing when the node has not sent it yet.
+  std::optional<bool> has_tls(NodeId node) const;
 
  private:
+  struct Known {
+    Address address;
+    bool has_tls = false;
+  };
+
   void learn(NodeId from, BytesView payload);
 
   Transport& inner_;
   const NodeId self_;
-  std::map<NodeId, Address> known_;
+  std::map<NodeId, Known> known_;
 };
 
 }  // namespace plumbline::process

@@ -18,6 +18,7 @@
 #include "real/process/replica_process.h"
 #include "real/process/ring_process.h"
 #include "real/process/signals.h"
+#include "real/process/tls_flags.h"
 
 namespace {
 
@@ -60,6 +61,7 @@ int main(int argc, char** argv) {
   add_flags(*replica, account_flags);
   plumbline::process::MaintenanceFlags maintenance;
   plumbline::process::add_flags(*replica, maintenance);
+  plumbline::process::accept_etcd_tls_variables(*replica);
   plumbline::process::RingFlags ring_flags;
   CLI::App* ring = app.add_subcommand("ring", "Run a node of a hash ring, which has no leader");
   plumbline::process::add_flags(*ring, ring_flags);

@@ -1,7 +1,8 @@
 #include "real/process/metrics_flags.h"
 
-#include <string_view>
+#include <optional>
 
+#include "nodes/etcd/url.h"
 #include "real/asio/address.h"
 #include "real/process/etcd_option.h"
 #include "real/process/node_flags.h"
@@ -17,15 +18,19 @@ void add_flags(CLI::App& command, MetricsFlags& flags) {
 Result<ReplicaSettings> with_metrics(Result<ReplicaSettings> settings, const MetricsFlags& flags,
                                      bool insecure) {
   if (!settings) return settings;
-  constexpr std::string_view kScheme = "http://";
+  const tls::Settings& tls = settings->tls.clients;
   for (const std::string& url : flags.urls) {
     const std::string given = "--listen-metrics-urls " + url;
     if (settings->store != "mvcc") return invalid(given + " needs --store mvcc");
-    if (!url.starts_with(kScheme)) return invalid(given + " is no URL; write http://HOST:PORT");
+    const std::optional<etcd::Url> parsed = etcd::parse_url(url);
+    if (!parsed) return invalid(given + " is no URL; write http://HOST:PORT or https://HOST:PORT");
+    if (parsed->is_https && !tls.has_certificate())
+      return invalid(given + " needs TLS for clients");
     const Result<Address> address =
-        parse_listen("--listen-metrics-urls", url.substr(kScheme.size()), insecure);
+        parse_listen("--listen-metrics-urls", text_of(parsed->address),
+                     insecure || (parsed->is_https && tls.requires_certificates()));
     if (!address) return address.error();
-    settings->metrics_addresses.push_back(*address);
+    settings->metrics_urls.push_back(*parsed);
   }
   return settings;
 }

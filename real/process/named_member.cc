@@ -98,10 +98,11 @@ class SeatWait {
 };
 
 Result<membership::Membership> listen_for_seat(const ReplicaSettings& settings,
-                                               const Naming& naming) {
+                                               const Naming& naming,
+                                               const std::shared_ptr<real::Ciphers>& ciphers) {
   real::EventLoop loop;
   trace::NullSink silent;
-  const auto world = real::AsioWorld::open(loop, {}, silent);
+  const auto world = real::AsioWorld::open(loop, {.encryption = {.clients = ciphers}}, silent);
   if (!world) return world.error();
   const auto listener = (*world)->world().streams.listen(settings.listen_peers);
   if (!listener) return listener.error();
@@ -173,10 +174,10 @@ void take_seat(const membership::Membership& membership, ReplicaSettings& settin
   }
 }
 
-Status await_seat(ReplicaSettings& settings) {
+Status await_seat(ReplicaSettings& settings, const std::shared_ptr<real::Ciphers>& ciphers) {
   if (!settings.naming || settings.naming->membership.number() != 0) return {};
   Naming& naming = *settings.naming;
-  const Result<membership::Membership> found = listen_for_seat(settings, naming);
+  const Result<membership::Membership> found = listen_for_seat(settings, naming, ciphers);
   if (!found) return found.error();
   for (const membership::Seat& seat : found->roster().seats()) {
     if (seat.replica() == found->number() && seat.has_started()) {

@@ -1,10 +1,12 @@
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "network/etcd/cluster.pb.h"
 #include "nodes/base/result.h"
+#include "real/asio/cipher.h"
 
 // A member that is started with the flags of etcd has a name and peer URLs, and no numbers. It gets
 // these once: as a first member from --initial-cluster, and otherwise from the leader.
@@ -29,8 +31,9 @@ membership::Membership found_cluster(const std::string& name, std::vector<member
 void take_seat(const membership::Membership& membership, ReplicaSettings& settings);
 
 // For a member that `etcdctl member add` has added: listens at its peer URL until the leader sends
-// a roster there, and takes its seat. Errors: a line for the operator.
-Status await_seat(ReplicaSettings& settings);
+// a roster there, and takes its seat. `ciphers`: of its peers, or null. Errors: a line for the
+// operator.
+Status await_seat(ReplicaSettings& settings, const std::shared_ptr<real::Ciphers>& ciphers);
 
 // The line for a member that has started before, and has an empty data directory now.
 std::string lost_data_line(const std::string& name, std::uint32_t number);

@@ -68,7 +68,7 @@ Result<Address> parse_listen_peers(const std::string& text, const std::map<NodeI
   return parse_listen("--listen-peers", text, insecure);
 }
 
-// There is no TLS and no authentication yet, so other machines must not reach a node by accident.
+// Other machines must not reach an unprotected node by accident.
 Result<Address> parse_listen(const char* flag, const std::string& text, bool insecure) {
   const Result<Address> address = real::parse_address(text);
   if (!address) return invalid(std::string(flag) + " " + text + ": " + address.error().detail);
@@ -80,7 +80,7 @@ Result<Address> parse_listen(const char* flag, const std::string& text, bool ins
   if (!insecure && !*loopback) {
     return invalid(std::string(flag) + " " + text +
                    " is not a loopback address: every machine that reaches it could read and write;"
-                   " pass --insecure to allow that");
+                   " require TLS certificates, or pass --insecure to allow that");
   }
   return *address;
 }

@@ -95,7 +95,7 @@ Result<ReplicaSettings> understand(const PartitionFlags& flags) {
   const auto options = partition_options(flags);
   if (!options) return options.error();
   const auto control =
-      parse_listen("--listen-control", flags.listen_control, flags.replica.insecure);
+      parse_listen("--listen-control", flags.listen_control, flags.replica.may_be_public());
   if (!control) return control.error();
   Result<ReplicaSettings> settings = understand(flags.replica);
   if (!settings) return settings;

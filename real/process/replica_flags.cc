@@ -6,6 +6,7 @@
 
 #include "real/asio/address.h"
 #include "real/process/node_flags.h"
+#include "real/process/tls_flags.h"
 
 namespace plumbline::process {
 namespace {
@@ -250,6 +251,7 @@ void add_flags(CLI::App& command, ReplicaFlags& flags) {
       ->check(CLI::Range(0, 1 << 30))
       ->capture_default_str();
   add_snapshot_flags(command, flags);
+  add_tls_flags(command, flags.tls);
   command.add_flag("--insecure", flags.insecure,
                    "listen on addresses that other machines can reach, without any protection");
   add_local_locks(command, flags.allow_local_locks);
@@ -268,9 +270,9 @@ Result<ReplicaSettings> understand(const ReplicaFlags& flags) {
   std::map<NodeId, Address> book = *peers;
   if (Status listed = add_listed(book, flags.peers_file); !listed) return listed.error();
   const auto listen_peers =
-      parse_listen_peers(flags.listen_peers, book, NodeId(flags.node), flags.insecure);
+      parse_listen_peers(flags.listen_peers, book, NodeId(flags.node), flags.may_be_public());
   if (!listen_peers) return listen_peers.error();
-  const auto listen = parse_listen("--listen", flags.listen, flags.insecure);
+  const auto listen = parse_listen("--listen", flags.listen, flags.may_be_public());
   if (!listen) return listen.error();
   if (Status woven = select_plant(flags.plant); !woven) return woven.error();
   return ReplicaSettings{.data = flags.data,
@@ -281,7 +283,9 @@ Result<ReplicaSettings> understand(const ReplicaFlags& flags) {
                          .peers_file = flags.peers_file,
                          .allow_local_locks = flags.allow_local_locks,
                          .trace = flags.trace,
-                         .options = to_options(flags, *members, *listen)};
+                         .options = to_options(flags, *members, *listen),
+                         .tls = flags.tls,
+                         .insecure = flags.insecure};
 }
 
 Result<std::map<NodeId, Address>> read_peers(const std::string& path) {

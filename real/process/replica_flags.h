@@ -11,12 +11,14 @@
 #include "nodes/base/result.h"
 #include "nodes/controller/options.h"
 #include "nodes/etcd/options.h"
+#include "nodes/etcd/url.h"
 #include "nodes/machine/machine.h"
 #include "nodes/partition/options.h"
 #include "nodes/replica/replica.h"
 #include "nodes/world/streams.h"
 #include "real/console/options.h"
 #include "real/process/named_member.h"
+#include "real/tls/options.h"
 
 namespace plumbline::process {
 
@@ -58,6 +60,10 @@ struct ReplicaFlags {
   bool allow_local_locks = false;
   bool trace = false;
   std::string plant;
+  tls::Options tls;
+
+  // With TLS, guard_public_addresses() decides later.
+  bool may_be_public() const { return insecure || tls.listens_with_tls(); }
 };
 
 void add_flags(CLI::App& command, ReplicaFlags& flags);
@@ -74,7 +80,7 @@ struct ReplicaSettings {
   bool trace = false;
   replica::ReplicaOptions options;
   etcd::Options mvcc;
-  std::vector<Address> metrics_addresses;
+  std::vector<etcd::Url> metrics_urls;
   partition::Options partition;
   controller::Options controller;
   console::Options console;
@@ -84,6 +90,12 @@ struct ReplicaSettings {
   std::vector<std::string> without_effect;  // flags that were given
   // More groups of the same node; plumbd has one.
   std::vector<replica::ReplicaOptions> other_groups;
+  tls::Options tls;
+  // Client addresses without TLS, although the node has a certificate for clients.
+  std::vector<Address> plain_client_addresses;
+  bool insecure = false;
+  // An MVCC store has a public address with TLS, but neither client certificates nor --insecure.
+  bool needs_accounts = false;
 };
 
 // Errors: kInvalid, with one line for the operator.

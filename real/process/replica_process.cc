@@ -28,7 +28,10 @@
 #include "real/process/noting_streams.h"
 #include "real/process/rosters.h"
 #include "real/process/signals.h"
+#include "real/process/tls_exposure.h"
+#include "real/process/tls_routes.h"
 #include "real/process/trace_log.h"
+#include "real/tls/node_tls.h"
 
 namespace plumbline::process {
 namespace {
@@ -58,8 +61,8 @@ std::string line_of(const Error& error) {
 
 class ReplicaProcess {
  public:
-  explicit ReplicaProcess(const ReplicaSettings& settings)
-      : settings_(settings), book_(settings.book) {}
+  ReplicaProcess(const ReplicaSettings& settings, tls::NodeTls& tls)
+      : settings_(settings), tls_(tls), book_(settings.book) {}
 
   Status open();
   Status restore();
@@ -75,12 +78,15 @@ class ReplicaProcess {
   void report_removal();
   void serve_metrics();
   void wind_down(int signal);
+  std::vector<std::string> own_hosts() const;
+  void read_files_again();
   void read_peers_again();
   std::map<NodeId, replica::NodeAddresses> nodes() const;
   void introduce();
   replica::Replica* replica() { return static_cast<replica::Replica*>(world_->node()); }
 
   const ReplicaSettings& settings_;
+  tls::NodeTls& tls_;
   std::map<NodeId, Address> book_;  // as the transport has it
   std::unique_ptr<real::DataDirectory> directory_;
   trace::NullSink silent_;
@@ -90,6 +96,7 @@ class ReplicaProcess {
   std::unique_ptr<NotingStreams> streams_;
   std::unique_ptr<Rosters> rosters_;  // of an MVCC store
   std::unique_ptr<Introductions> introductions_;
+  std::unique_ptr<TlsRoutes> routes_;
   std::optional<World> node_world_;
   std::optional<Meters> meters_;
   std::unique_ptr<real::AsioWorld> world_;
@@ -109,7 +116,11 @@ Status ReplicaProcess::open() {
       {.allow_local_locks = settings_.allow_local_locks, .spare = kLogReserve});
   if (!directory) return directory.error();
   directory_ = std::move(*directory);
+  if (Status made = tls_.make_certificates(settings_.data, own_hosts()); !made) return made;
   real::AsioWorldOptions options;
+  options.encryption = tls_.encryption();
+  options.encryption.plain_listeners = settings_.plain_client_addresses;
+  options.serves_nodes = settings_.tls.listens_with_tls();
   options.self = self;
   options.incarnation = directory_->incarnation();
   options.cluster = settings_.cluster;
@@ -183,6 +194,14 @@ Status ReplicaProcess::force_new_cluster() {
   return {};
 }
 
+std::vector<std::string> ReplicaProcess::own_hosts() const {
+  std::vector<std::string> hosts{settings_.options.client_address.host};
+  for (const Address& other : settings_.options.other_client_addresses) hosts.push_back(other.host);
+  const auto own = book_.find(settings_.options.log.identity.node);
+  if (own != book_.end()) hosts.push_back(own->second.host);
+  return hosts;
+}
+
 Status ReplicaProcess::restore() {
   World& world = world_->world();
   const bool is_mvcc = settings_.store == "mvcc";
@@ -204,8 +223,9 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
       world.streams, [this](const Result<Address>& where) { listening(where); });
   Transport& transport = rosters_ ? *rosters_ : world.transport;
   introductions_ = std::make_unique<Introductions>(transport, world.self);
+  routes_ = std::make_unique<TlsRoutes>(*streams_, *introductions_, settings_.tls);
   node_world_.emplace(World{world.self, world.incarnation, world.clock, world.tasks,
-                            *introductions_, *streams_, world.disk, world.random, world.workers,
+                            *introductions_, *routes_, world.disk, world.random, world.workers,
                             world.trace});
   replica::ReplicaOptions options = settings_.options;
   options.clients_max = std::min(options.clients_max, descriptors_for_clients());
@@ -213,6 +233,11 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
   options.nodes = [this] { return nodes(); };
   if (settings_.store == "mvcc") {
     etcd::Options mvcc = settings_.mvcc;
+    if (settings_.tls.peers.has_certificate()) mvcc.members.peer_scheme = "https://";
+    if (settings_.tls.clients.has_certificate() &&
+        std::ranges::count(settings_.plain_client_addresses, options.client_address) == 0) {
+      mvcc.members.client_scheme = "https://";
+    }
     mvcc.members.changed = [this] { rosters_->update(); };
     meters_.emplace(*node_world_);
     mvcc.report_process = [this](etcd::MetricsText& text) { meters_->report(text); };
@@ -223,7 +248,8 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
                                     settings_.console);
   }
   if (settings_.store == "discovery") {
-    return discovery::make_node(*node_world_, std::move(options), settings_.discovery_api_key);
+    return discovery::make_node(*node_world_, std::move(options), settings_.discovery_api_key,
+                                &world_->tls_world());
   }
   if (settings_.store == "partition") {
     return std::make_unique<partition::Node>(*node_world_, std::move(options), settings_.partition);
@@ -251,14 +277,14 @@ void ReplicaProcess::listening(const Result<Address>& where) {
   if (!ignored.empty()) {
     tell(world_->world().self, "accepts without effect:" + ignored, Notice::Level::kWarning);
   }
-  introductions_->set_own(addresses_.front());
+  introductions_->set_own(addresses_.front(), settings_.tls.clients.has_certificate());
   introduce();
   if (rosters_) update_rosters();
 }
 
 void ReplicaProcess::serve_metrics() {
-  for (const Address& address : settings_.metrics_addresses) {
-    auto listener = world_->world().streams.listen(address);
+  for (const etcd::Url& url : settings_.metrics_urls) {
+    auto listener = world_->listen_aside(url.address, url.is_https);
     if (!listener) leave(exit_of(listener.error()), line_of(listener.error()));
     static_cast<etcd::Node*>(replica())->service().monitor().serve_at(std::move(*listener));
   }
@@ -269,6 +295,11 @@ void ReplicaProcess::wind_down(int signal) {
   stopping_ = true;
   begin_to_stop(world_->world().self, signal);
   replica()->wind_down([this] { loop_.stop(); });
+}
+
+void ReplicaProcess::read_files_again() {
+  if (settings_.tls.has_files()) tls_.read_again();
+  if (!settings_.peers_file.empty()) read_peers_again();
 }
 
 // Adds and moves peers. One that is gone from the file is spoken to where it was.
@@ -305,9 +336,9 @@ bool ReplicaProcess::run() {
   ::signal(SIGPIPE, SIG_IGN);
   std::vector<int> signals{SIGTERM, SIGINT};
   // Else it ends the process, as it does everywhere.
-  if (!settings_.peers_file.empty()) signals.push_back(SIGHUP);
+  if (!settings_.peers_file.empty() || settings_.tls.has_files()) signals.push_back(SIGHUP);
   loop_.on_signals(
-      signals, [this](int signal) { signal == SIGHUP ? read_peers_again() : wind_down(signal); });
+      signals, [this](int signal) { signal == SIGHUP ? read_files_again() : wind_down(signal); });
   let_hang_up();
   world_->start([this](World& world) { return make_node(world); });
   if (rosters_) rosters_->follow(*replica()->group(settings_.options.group));
@@ -316,22 +347,33 @@ bool ReplicaProcess::run() {
   return starts_again_;
 }
 
+Exit refuse_to_start(const Error& error) {
+  log_line("error", line_of(error));
+  return exit_of(error);
+}
+
 }  // namespace
 
 Exit run_replica(ReplicaSettings settings) {
-  if (const Status seated = await_seat(settings); !seated) {
-    log_line("error", line_of(seated.error()));
-    return exit_of(seated.error());
+  // A member that joins learns its number later.
+  const auto notify = [&self = settings.options.log.identity.node](const Notice& notice) {
+    log_notice(self, notice);
+  };
+  Result<tls::NodeTls> tls =
+      tls::NodeTls::open(settings.tls, /*calls_servers=*/settings.store == "discovery", notify);
+  if (!tls) return refuse_to_start(tls.error());
+  if (const Status safe = guard_public_addresses(settings); !safe) {
+    return refuse_to_start(safe.error());
+  }
+  if (const Status seated = await_seat(settings, tls->encryption().peers); !seated) {
+    return refuse_to_start(seated.error());
   }
   for (bool is_first = true;; is_first = false) {
-    ReplicaProcess process(settings);
+    ReplicaProcess process(settings, *tls);
     Status opened = process.open();
     if (opened && is_first && settings.backup) opened = process.restore();
     if (opened && is_first) opened = process.force_new_cluster();
-    if (!opened) {
-      log_line("error", line_of(opened.error()));
-      return exit_of(opened.error());
-    }
+    if (!opened) return refuse_to_start(opened.error());
     if (!process.run()) return Exit::kStopped;
   }
 }

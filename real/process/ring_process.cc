@@ -12,6 +12,7 @@
 #include "real/process/log_line.h"
 #include "real/process/node_flags.h"
 #include "real/process/signals.h"
+#include "real/process/tls_flags.h"
 #include "real/process/trace_log.h"
 
 namespace plumbline::process {
@@ -46,9 +47,12 @@ Result<embed::Options> understand_ring(const RingFlags& flags) {
     return invalid("--node " + std::to_string(self.value) + " has no line in " +
                    flags.members_file);
   }
-  const auto listen_peers = parse_listen_peers(options.listen_peers, peers, self, flags.insecure);
+  const auto listen_peers =
+      parse_listen_peers(options.listen_peers, peers, self,
+                         flags.insecure || options.tls.peers.requires_certificates());
   if (!listen_peers) return listen_peers.error();
-  const auto listen = parse_listen("--listen", options.listen, flags.insecure);
+  const auto listen = parse_listen("--listen", options.listen,
+                                   flags.insecure || options.tls.clients.requires_certificates());
   if (!listen) return listen.error();
   if (const Status selected = select_plant(flags.plant); !selected) return selected.error();
   warn_of_hidden_names(peers, self, {*listen_peers, *listen});
@@ -58,6 +62,7 @@ Result<embed::Options> understand_ring(const RingFlags& flags) {
   options.revert_timeout = milliseconds(flags.timeout_ms);
   options.tombstone_ttl = milliseconds(flags.tombstone_ttl_ms);
   options.stop_signals = {SIGTERM, SIGINT};
+  if (options.tls.has_files()) options.reload_signals = {SIGHUP};
   return options;
 }
 
@@ -71,7 +76,8 @@ void add_ring_member_flags(CLI::App& command, RingFlags& flags) {
       ->delimiter(',');
   add("--members-file", flags.members_file, "the same as lines N=host:port [NAME [WEIGHT]]")
       ->excludes("--peer");
-  add("--discovery", options.discovery, "host:port,...: the members of `plumbd discovery`")
+  add("--discovery", options.discovery,
+      "[https://]host:port,...: the members of `plumbd discovery`")
       ->delimiter(',');
   add("--service", options.service, "name of the ring at the discovery")->capture_default_str();
   add("--discovery-api-key", options.discovery_api_key, "of the discovery (default: --api-key)");
@@ -118,6 +124,8 @@ void add_flags(CLI::App& command, RingFlags& flags) {
   add("--api-key", flags.options.api_key,
       "clients must send it in the header X-Api-Key (default: none)");
   add_ring_setting_flags(command, flags);
+  add_tls_flags(command, flags.options.tls);
+  add_tls_call_flags(command, flags.options.tls);
   command.add_flag("--insecure", flags.insecure,
                    "listen on addresses that other machines can reach, without any protection");
   add_local_locks(command, flags.options.allow_local_locks);
@@ -144,6 +152,8 @@ Exit run_ring(const RingFlags& flags) {
   options->notice = [self](const Notice& notice) { log_notice(self, notice); };
   options->stopping = [self](int signal) { begin_to_stop(self, signal); };
   ::signal(SIGPIPE, SIG_IGN);
+  // Until the node takes the signal. It reads its files after that.
+  if (!options->reload_signals.empty()) ::signal(SIGHUP, SIG_IGN);
   let_hang_up();
   embed::Client node(std::move(*options));
   const Status ended = node.start();

@@ -1,6 +1,6 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-foreach(check ctl clients controller dkv identity etcdctl history members pages)
+foreach(check ctl clients controller dkv identity etcdctl history members pages tls)
   add_test(NAME ctl_${check}
     COMMAND ${Python3_EXECUTABLE} -B ${check}_test.py $<TARGET_FILE_DIR:plumbctl>
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
@@ -14,7 +14,7 @@ set_tests_properties(ctl_accounts PROPERTIES TIMEOUT 300)
 plumbline_release_only(ctl_accounts)
 
 # They need packages of Debian's own Python: gRPC, Protobuf and a client of etcd.
-foreach(check messages partitions etcd3)
+foreach(check messages partitions etcd3 tls_limits)
   add_test(NAME ctl_${check}
     COMMAND /usr/bin/python3 -B ${check}_test.py $<TARGET_FILE_DIR:plumbctl>
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
@@ -66,4 +66,4 @@ add_test(NAME ctl_network
 set_tests_properties(ctl_network PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
 
 plumbline_release_only(ctl_clients ctl_dkv ctl_etcd3 ctl_history ctl_identity ctl_messages
-  ctl_members ctl_network ctl_pages)
+  ctl_members ctl_network ctl_pages ctl_tls_limits)

@@ -1,0 +1,74 @@
+#include "real/process/tls_exposure.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "nodes/access/rights.h"
+#include "nodes/world/stream_origin.h"
+#include "real/asio/address.h"
+#include "real/process/node_flags.h"
+
+namespace plumbline::process {
+namespace {
+
+bool is_public(const Address& address) {
+  const Result<bool> loopback = real::is_loopback(address);
+  return !loopback || !*loopback;
+}
+
+Error refuse_public(const Address& address, const std::string& remedy) {
+  return invalid(
+      text_of(address) +
+      " is not a loopback address: every machine that reaches it could read and write; " + remedy +
+      ", or pass --insecure to allow that");
+}
+
+// The controller checks tokens only for HTTP and gRPC. Requests in frames can change its members.
+void require_token_in_frames(ReplicaSettings& settings) {
+  settings.options.authorize = [digest = access::digest_of(settings.controller.admin_token)](
+                                   const Stream& client, BytesView token,
+                                   replica::Subject) -> Result<Bytes> {
+    if (origin_of(client) != StreamOrigin::kRemote || access::digest_of(token) == digest)
+      return Bytes();
+    return invalid("this request needs the administrator's token in PLUMBCTL_TOKEN");
+  };
+}
+
+Status guard_client_address(ReplicaSettings& settings, const Address& address) {
+  if (!is_public(address)) return {};
+  const tls::Settings& clients = settings.tls.clients;
+  if (!clients.has_certificate() ||
+      std::ranges::count(settings.plain_client_addresses, address) > 0) {
+    return refuse_public(address, "serve it with TLS and --client-cert-auth");
+  }
+  if (clients.requires_certificates()) return {};
+  if (settings.store == "mvcc") {
+    settings.needs_accounts = true;
+    return {};
+  }
+  if (settings.store != "controller") return refuse_public(address, "add --client-cert-auth");
+  if (settings.controller.admin_token.empty()) {
+    return refuse_public(address, "add --client-cert-auth or --admin-token-file");
+  }
+  require_token_in_frames(settings);
+  return {};
+}
+
+}  // namespace
+
+Status guard_public_addresses(ReplicaSettings& settings) {
+  if (settings.insecure || !settings.tls.listens_with_tls()) return {};
+  if (!settings.tls.peers.requires_certificates() && is_public(settings.listen_peers)) {
+    return refuse_public(settings.listen_peers, "serve it with TLS and --peer-client-cert-auth");
+  }
+  std::vector<Address> addresses = settings.options.other_client_addresses;
+  addresses.insert(addresses.begin(), settings.options.client_address);
+  for (const Address& address : addresses) {
+    if (Status guarded = guard_client_address(settings, address); !guarded) return guarded;
+    if (settings.needs_accounts) return refuse_public(address, "add --client-cert-auth");
+  }
+  return {};
+}
+
+}  // namespace plumbline::process

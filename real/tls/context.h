@@ -1,0 +1,68 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "nodes/base/result.h"
+#include "nodes/world/notice.h"
+#include "real/asio/cipher.h"
+#include "real/tls/options.h"
+
+namespace plumbline::tls {
+
+class Credentials;
+
+// Makes the ciphers of one kind of connection.
+class Context final : public real::Ciphers {
+ public:
+  // The flags from which the files come, for messages.
+  struct Flags {
+    std::string cert;
+    std::string key;
+    std::string trusted_ca;
+    std::string crl;
+  };
+
+  struct Setup {
+    Settings settings;
+    Flags flags;
+    std::vector<std::string> cipher_suites;
+    bool verifies_servers = true;
+    bool counts_failures = true;  // in its notices
+    std::string accepts;          // for messages: "client" or "node"
+    TakeNotice notice;            // may be absent
+  };
+
+  explicit Context(Setup setup) : setup_(std::move(setup)) {}
+
+  // Reads the files, and changes nothing. Errors: kInvalid, with a line for the operator.
+  Result<std::shared_ptr<Credentials>> read() const;
+  // For all later connections.
+  void use(std::shared_ptr<Credentials> credentials) { credentials_ = std::move(credentials); }
+  // Both.
+  Status load();
+  // Where read() finds the certificate from now on.
+  void set_certificate(std::string cert_file, std::string key_file);
+
+  // REQUIRES: it has credentials.
+  std::unique_ptr<real::Cipher> accept() override;
+  std::unique_ptr<real::Cipher> connect(const std::string& host) override;
+  void report(Side side, const Address& peer, const std::string& reason) override;
+
+ private:
+  struct Failures {
+    std::uint64_t count = 0;
+    std::chrono::steady_clock::time_point silent_until;
+  };
+
+  Setup setup_;
+  std::shared_ptr<Credentials> credentials_;
+  std::map<std::string, Failures> failures_;  // by reason
+};
+
+}  // namespace plumbline::tls

@@ -1,0 +1,256 @@
+#include "real/tls/credentials.h"
+
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/x509v3.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <string_view>
+#include <system_error>
+
+#include "nodes/base/assert.h"
+#include "real/tls/self_signed.h"
+
+namespace plumbline::tls {
+namespace {
+
+Error bad_file(const std::string& flag, const std::string& path, const std::string& problem) {
+  return {Errc::kInvalid, flag + " " + path + " " + problem};
+}
+
+// A pipe would block the event loop when it is read again.
+Status check_readable(const std::string& flag, const std::string& path) {
+  struct stat status {};
+  if (::stat(path.c_str(), &status) != 0 || ::access(path.c_str(), R_OK) != 0) {
+    return bad_file(flag, path, "cannot be read: " + std::generic_category().message(errno));
+  }
+  return S_ISREG(status.st_mode) ? Status() : bad_file(flag, path, "is no regular file");
+}
+
+// Servers here speak HTTP/2 only for gRPC, whose clients offer nothing else. So a client that
+// offers both, as curl and browsers do, gets HTTP/1.1.
+int choose_protocol(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* chosen_size,
+                    const unsigned char* offered, unsigned int offered_size, void* /*unused*/) {
+  for (const std::string_view wanted : {"http/1.1", "h2"}) {
+    // OpenSSL has checked the list: each name follows its length.
+    for (unsigned int at = 0; at < offered_size; at += offered[at] + 1U) {
+      const unsigned char* const name = offered + at + 1;
+      if (!std::equal(name, name + offered[at], wanted.begin(), wanted.end())) continue;
+      *chosen = name;
+      *chosen_size = offered[at];
+      return SSL_TLSEXT_ERR_OK;
+    }
+  }
+  return SSL_TLSEXT_ERR_NOACK;
+}
+
+// Until the node has a data directory for a certificate that lasts.
+Status use_self_signed(SSL_CTX* context) {
+  const Result<SelfSigned> made = make_self_signed({});
+  if (!made) return made.error();
+  if (SSL_CTX_use_cert_and_key(context, made->certificate.get(), made->key.get(), nullptr, 1) ==
+      1) {
+    return {};
+  }
+  return Error{Errc::kInvalid, "OpenSSL refuses the automatic certificate; use files instead"};
+}
+
+// A version of TLS is off if the list has no suite for it.
+Status set_cipher_suites(SSL_CTX* context, const std::vector<std::string>& names) {
+  if (std::ranges::all_of(names, [](const std::string& name) { return name.empty(); })) return {};
+  std::string of_tls12;
+  std::string of_tls13;
+  for (std::string name : names) {
+    // Go knows these, so lists that were made for etcd have them. They are never safe.
+    if (name.find("_3DES_") != std::string::npos || name.find("_RC4_") != std::string::npos)
+      continue;
+    if (name.ends_with("_CHACHA20_POLY1305")) name += "_SHA256";  // Go's former name
+    const std::string known = OPENSSL_cipher_name(name.c_str());
+    if (known == "(NONE)") {
+      return Error{Errc::kInvalid, "--cipher-suites: there is no suite " + name +
+                                       "; `openssl ciphers -stdname` lists the names"};
+    }
+    (known.starts_with("TLS_") ? of_tls13 : of_tls12) += known + ":";
+  }
+  if (of_tls12.empty()) SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
+  if (of_tls13.empty()) SSL_CTX_set_max_proto_version(context, TLS1_2_VERSION);
+  const bool is_set =
+      !(of_tls12.empty() && of_tls13.empty()) &&
+      (of_tls12.empty() || SSL_CTX_set_cipher_list(context, of_tls12.c_str()) == 1) &&
+      (of_tls13.empty() || SSL_CTX_set_ciphersuites(context, of_tls13.c_str()) == 1);
+  if (is_set) return {};
+  return Error{Errc::kInvalid,
+               "--cipher-suites has no safe suite; add one such as TLS_AES_128_GCM_SHA256"};
+}
+
+}  // namespace
+
+Credentials::Credentials(const Context::Setup& setup)
+    : settings_(setup.settings),
+      verifies_servers_(setup.verifies_servers),
+      context_(SSL_CTX_new(TLS_method())) {
+  SSL_CTX* const context = context_.get();
+  PLUMB_ASSERT(context != nullptr, "OpenSSL cannot start; check its configuration");
+  SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
+  SSL_CTX_set_options(context,
+                      SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET | SSL_OP_CIPHER_SERVER_PREFERENCE);
+  SSL_CTX_set_num_tickets(context, 0);
+  SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
+  SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return -1; });
+  SSL_CTX_set_alpn_select_cb(context, choose_protocol, nullptr);
+  SSL_CTX_set_cert_verify_callback(context, verify, this);
+  // As in Go: each certificate in the file is trusted, and a common name is no host name.
+  X509_VERIFY_PARAM* const rules = SSL_CTX_get0_param(context);
+  X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_PARTIAL_CHAIN);
+  X509_VERIFY_PARAM_set_hostflags(rules, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
+}
+
+Result<std::shared_ptr<Credentials>> Credentials::read(const Context::Setup& setup) {
+  ERR_clear_error();
+  auto made = std::make_shared<Credentials>(setup);
+  Status done = set_cipher_suites(made->context_.get(), setup.cipher_suites);
+  if (done) done = made->read_certificate(setup.flags);
+  if (done) done = made->read_authorities(setup.flags.trusted_ca);
+  if (done) done = made->read_revocations(setup.flags.crl);
+  ERR_clear_error();
+  if (!done) return done.error();
+  return made;
+}
+
+Status Credentials::read_certificate(const Context::Flags& flags) {
+  const std::string& cert = settings_.cert_file;
+  const std::string& key = settings_.key_file;
+  if (cert.empty() && key.empty())
+    return settings_.automatic ? use_self_signed(context_.get()) : Status();
+  if (key.empty()) return bad_file(flags.cert, cert, "needs " + flags.key);
+  if (cert.empty()) return bad_file(flags.key, key, "needs " + flags.cert);
+  if (Status readable = check_readable(flags.cert, cert); !readable) return readable;
+  if (Status readable = check_readable(flags.key, key); !readable) return readable;
+  // In this order, a key that does not fit is dropped, and the last check reports it.
+  if (SSL_CTX_use_PrivateKey_file(context_.get(), key.c_str(), SSL_FILETYPE_PEM) != 1) {
+    return bad_file(flags.key, key, "has no private key in PEM without a password");
+  }
+  if (SSL_CTX_use_certificate_chain_file(context_.get(), cert.c_str()) != 1) {
+    const unsigned long error = ERR_peek_error();
+    const char* const reason = ERR_reason_error_string(error);
+    const bool is_weak = ERR_GET_LIB(error) == ERR_LIB_SSL && reason != nullptr;
+    return bad_file(flags.cert, cert,
+                    is_weak ? std::string("is not safe: ") + reason : "has no certificate in PEM");
+  }
+  if (SSL_CTX_check_private_key(context_.get()) == 1) return {};
+  return bad_file(flags.key, key, "is not the key of " + flags.cert + " " + cert);
+}
+
+Status Credentials::read_authorities(const std::string& flag) {
+  const std::string& path = settings_.trusted_ca_file;
+  if (path.empty()) return {};
+  if (Status readable = check_readable(flag, path); !readable) return readable;
+  // A client that has several certificates chooses by these names.
+  STACK_OF(X509_NAME)* const names = SSL_load_client_CA_file(path.c_str());
+  if (names != nullptr) SSL_CTX_set_client_CA_list(context_.get(), names);
+  has_authorities_ =
+      names != nullptr && SSL_CTX_load_verify_file(context_.get(), path.c_str()) == 1;
+  return has_authorities_ ? Status() : bad_file(flag, path, "has no certificates in PEM");
+}
+
+// The operator has chosen the file, so neither its signature nor its age matters.
+Status Credentials::read_revocations(const std::string& flag) {
+  const std::string& path = settings_.crl_file;
+  if (path.empty()) return {};
+  if (Status readable = check_readable(flag, path); !readable) return readable;
+  const Error bad = bad_file(flag, path, "has no revocation list in PEM or DER");
+  const Owned<BIO, BIO_free> file(BIO_new_file(path.c_str(), "rb"));
+  if (!file) return bad;
+  while (X509_CRL* const list = PEM_read_bio_X509_CRL(
+             file.get(), nullptr, SSL_CTX_get_default_passwd_cb(context_.get()), nullptr)) {
+    revocations_.emplace_back(list);
+  }
+  if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) return bad;
+  if (!revocations_.empty()) return {};
+  if (BIO_reset(file.get()) != 0) return bad;
+  return revocations_.emplace_back(d2i_X509_CRL_bio(file.get(), nullptr)) ? Status() : bad;
+}
+
+Ssl Credentials::accept() const {
+  Ssl ssl(SSL_new(context_.get()));
+  PLUMB_ASSERT(ssl != nullptr);
+  SSL_set_accept_state(ssl.get());
+  if (settings_.requires_certificates()) {
+    SSL_set_verify(ssl.get(), SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+  }
+  return ssl;
+}
+
+Ssl Credentials::connect(const std::string& host) {
+  // Not before they are needed, because it takes 50 ms.
+  if (verifies_servers_ && !has_authorities_) {
+    SSL_CTX_set_default_verify_paths(context_.get());
+    has_authorities_ = true;
+  }
+  Ssl ssl(SSL_new(context_.get()));
+  PLUMB_ASSERT(ssl != nullptr);
+  SSL_set_connect_state(ssl.get());
+  if (verifies_servers_) SSL_set_verify(ssl.get(), SSL_VERIFY_PEER, nullptr);
+  X509_VERIFY_PARAM* const rules = SSL_get0_param(ssl.get());
+  // Neither the zone of fe80::1%eth0 nor the last dot of a name is in a certificate.
+  std::string name = host.substr(0, host.find('%'));
+  if (name.ends_with('.')) name.pop_back();
+  if (X509_VERIFY_PARAM_set1_ip_asc(rules, name.c_str()) == 1) return ssl;
+  // Without a name OpenSSL would accept any.
+  if (name.empty() || X509_VERIFY_PARAM_set1_host(rules, name.data(), name.size()) != 1) {
+    X509_VERIFY_PARAM_set1_host(rules, "invalid", 0);
+  }
+  SSL_set_tlsext_host_name(ssl.get(), name.c_str());
+  return ssl;
+}
+
+int Credentials::verify(X509_STORE_CTX* chain, void* self) {
+  const auto& own = *static_cast<const Credentials*>(self);
+  if (X509_verify_cert(chain) != 1) return 0;
+  STACK_OF(X509)* const certificates = X509_STORE_CTX_get0_chain(chain);
+  for (int i = 0; i < sk_X509_num(certificates); ++i) {
+    if (!own.is_revoked(sk_X509_value(certificates, i))) continue;
+    X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REVOKED);
+    return 0;
+  }
+  if (own.has_allowed_name(X509_STORE_CTX_get0_cert(chain))) return 1;
+  X509_STORE_CTX_set_error(chain, X509_V_ERR_APPLICATION_VERIFICATION);
+  return 0;
+}
+
+bool Credentials::is_revoked(X509* certificate) const {
+  return std::ranges::any_of(revocations_, [&](const auto& list) {
+    X509_REVOKED* entry = nullptr;
+    return X509_CRL_get0_by_cert(list.get(), &entry, certificate) == 1;
+  });
+}
+
+bool Credentials::has_allowed_name(X509* certificate) const {
+  if (!settings_.allowed_cn.empty() && common_name_of(certificate) != settings_.allowed_cn) {
+    return false;
+  }
+  const std::string& host = settings_.allowed_hostname;
+  return host.empty() || X509_check_ip_asc(certificate, host.c_str(), 0) == 1 ||
+         X509_check_host(certificate, host.data(), host.size(), X509_CHECK_FLAG_NEVER_CHECK_SUBJECT,
+                         nullptr) == 1;
+}
+
+std::string common_name_of(const X509* certificate) {
+  const X509_NAME* const subject = X509_get_subject_name(certificate);
+  for (int i = X509_NAME_entry_count(subject) - 1; i >= 0; --i) {
+    const X509_NAME_ENTRY* const entry = X509_NAME_get_entry(subject, i);
+    if (OBJ_obj2nid(X509_NAME_ENTRY_get_object(entry)) != NID_commonName) continue;
+    unsigned char* text = nullptr;
+    const int size = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(entry));
+    std::string name(text, text + std::max(size, 0));
+    OPENSSL_free(text);
+    return name;
+  }
+  return {};
+}
+
+}  // namespace plumbline::tls

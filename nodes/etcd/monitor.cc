@@ -40,8 +40,7 @@ Monitor::Monitor(World& world, replica::Group& group, Executor& executor,
 
 void Monitor::add_routes(http1::Server& http) {
   health_.add_routes(http);
-  http.add("GET", "/metrics",
-           [this](Yield& yield, const http1::Request&) { return answer_metrics(yield); });
+  http.add("GET", "/metrics", [this](Yield&, const http1::Request&) { return answer_metrics(); });
   http.add("GET", "/version", [](Yield&, const http1::Request&) {
     return http1::Response{.content_type = "application/json",
                            .body = std::string(R"({"etcdserver":")") + kEtcdVersion +
@@ -75,7 +74,7 @@ void Monitor::look_at_leader() {
   ++leader_changes_;
 }
 
-http1::Response Monitor::answer_metrics(Yield& yield) {
+http1::Response Monitor::answer_metrics() {
   look_at_leader();
   MetricsText text;
   text.gauge("etcd_server_version", "The version of etcd whose API this member has.")
@@ -83,7 +82,7 @@ http1::Response Monitor::answer_metrics(Yield& yield) {
   text.gauge("plumbline_version", "The version of this program.")
       .add(1, "version=\"" PLUMBLINE_VERSION "\"");
   report_raft(text);
-  report_store(yield, text);
+  report_store(text);
   traffic_.report(text);
   if (options_.report_process) options_.report_process(text);
   return {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = text.text()};
@@ -120,13 +119,16 @@ void Monitor::report_raft(MetricsText& text) const {
   add("plumbline_log_damaged", "1 until a leader has repaired the log.", status.doubt_until() != 0);
 }
 
-void Monitor::report_store(Yield& yield, MetricsText& text) const {
+void Monitor::report_store(MetricsText& text) const {
   const auto& machine = static_cast<const Machine&>(group_.state());
   // The second name is that of older dashboards. No space waits for a defragmentation.
   for (const char* const name :
        {"etcd_mvcc_db_total_size_in_bytes", "etcd_debugging_mvcc_db_total_size_in_bytes",
         "etcd_mvcc_db_total_size_in_use_in_bytes"}) {
     text.gauge(name, "The size of the records in RocksDB.").add(machine.bytes());
+  }
+  if (const std::uint64_t quota = options_.maintenance.quota_bytes; quota != 0) {
+    text.gauge("etcd_server_quota_backend_bytes", "The size that raises NOSPACE.").add(quota);
   }
   text.gauge("plumbline_rocksdb_durable_index", "The last index that RocksDB has made durable.")
       .add(group_.saved().value_or(LogIndex()).value);
@@ -136,15 +138,10 @@ void Monitor::report_store(Yield& yield, MetricsText& text) const {
   text.gauge("etcd_debugging_mvcc_watcher_total", "Watchers.").add(watches.watchers);
   text.counter("etcd_debugging_mvcc_events_total", "Events that were sent to watchers.")
       .add(watches.events);
+  text.gauge("etcd_debugging_mvcc_compact_revision", "The revision of the last compaction.")
+      .add(static_cast<std::uint64_t>(std::max<std::int64_t>(machine.compacted(), 0)));
   text.gauge("etcd_debugging_mvcc_current_revision", "The revision of the store.")
       .add(machine.revision().value);
-  std::int64_t compacted = 0;
-  const Status read = machine.show(yield, [&](const mvcc::Store& store, const mvcc::Backend&) {
-    compacted = store.compacted();
-  });
-  if (!read) return;
-  text.gauge("etcd_debugging_mvcc_compact_revision", "The revision of the last compaction.")
-      .add(static_cast<std::uint64_t>(std::max<std::int64_t>(compacted, 0)));
 }
 
 }  // namespace plumbline::etcd

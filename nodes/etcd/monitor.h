@@ -31,9 +31,9 @@ class Monitor {
  private:
   void accept(Yield& yield, Listener& listener);
   void look_at_leader();
-  http1::Response answer_metrics(Yield& yield);
+  http1::Response answer_metrics();
   void report_raft(MetricsText& text) const;
-  void report_store(Yield& yield, MetricsText& text) const;
+  void report_store(MetricsText& text) const;
 
   World& world_;
   replica::Group& group_;

@@ -1,6 +1,7 @@
 """curl and etcdctl show the same of plumbd and of etcd-server: gateway_test.py PROGRAMS."""
 
 import base64
+import hashlib
 import json
 import re
 import signal
@@ -14,7 +15,7 @@ import store
 
 PROGRAMS = ""  # set by main
 DIFFERENT = {"cluster_id", "member_id", "raft_term", "fencing_token", "dbSize", "dbSizeInUse",
-             "raftIndex", "raftTerm", "raftAppliedIndex", "hash"}
+             "raftIndex", "raftTerm", "raftAppliedIndex", "hash", "memberID"}
 NO_PROXY = ["--noproxy", "*"]
 
 # Each line is a path and a body, in which <text> stands for its Base64.
@@ -204,6 +205,27 @@ class Gateway(unittest.TestCase):
             post(server, "lock/unlock", f'{{"key":<{name}/1a>}}')
             self.assertRegex(third.stdout.readline(), f"^{name}/")
 
+    def operations(self, server):
+        member = json.loads(curl(server, "/v3/maintenance/status", "-d", "")[1])["leader"]
+
+        def alarm(action):
+            """etcd 3.4 leaves out the header of this response."""
+            body = f'{{"action":"{action}","memberID":"{member}","alarm":"NOSPACE"}}'
+            return post(server, "maintenance/alarm", body)[1][0]["alarms"]
+
+        yield alarm("ACTIVATE"), alarm("GET"), post(server, "kv/put", '{"key":<a>}')
+        yield curl(server, "/health"), curl(server, "/health?exclude=NOSPACE")
+        yield alarm("DEACTIVATE")
+        yield curl(server, "/health"), post(server, "maintenance/hash")
+        yield post(server, "maintenance/defragment")[0]
+        for path, body in (("maintenance/transfer-leadership", '{"targetID":99}'),
+                           ("cluster/member/add", '{"peerURLs":["no URL"]}'),
+                           ("cluster/member/remove", '{"ID":99}')):
+            yield post(server, path, body)
+        _, lines = post(server, "maintenance/snapshot")
+        image = b"".join(base64.b64decode(line["result"]["blob"]) for line in lines)
+        self.assertEqual(hashlib.sha256(image[:-32]).digest(), image[-32:])
+
     def accounts(self, server):
         for line in ACCOUNTS.strip().splitlines():
             yield line, post(server, *line.split(" ", 1))
@@ -229,7 +251,8 @@ class Gateway(unittest.TestCase):
         theirs, ours = (one.servers[0] for one in etcd.both_stores(self, PROGRAMS))
         wait_until(lambda: curl(ours, "/v3/cluster/member/list", "-d", "")[1].count('"name"') == 3)
         wait_until(lambda: "3.4.0" in curl(theirs, "/version")[1])
-        for part in (self.requests, self.streams, self.recipes, self.accounts, self.metrics):
+        for part in (self.requests, self.streams, self.recipes, self.operations, self.accounts,
+                     self.metrics):
             for expected, answer in zip(part(theirs), part(ours), strict=True):
                 with self.subTest(part.__name__):
                     self.assertEqual(answer, expected)
@@ -240,10 +263,11 @@ class Gateway(unittest.TestCase):
         clients, peers, metrics = place.servers
         node = self.start(place.programs / "plumbd", "replica", "--store=mvcc", "--node=1",
                           f"--data={place.path}/data", f"--listen={clients}", f"--peer=1={peers}",
-                          f"--listen-metrics-urls=http://{metrics}", "--max-request-bytes=3100000")
+                          f"--listen-metrics-urls=http://{metrics}", "--max-request-bytes=3100000",
+                          "--quota-backend-bytes=500000000")
         self.assertRegex(node.stdout.readline(), f"^ready: .* on {clients}$")
         wait_until(lambda: curl(metrics, "/readyz") == (200, "ok\n"))
-        self.assertIn("\netcd_server_has_leader 1\n", curl(metrics, "/metrics")[1])
+        self.assertIn("\netcd_server_quota_backend_bytes 500000000\n", curl(metrics, "/metrics")[1])
         self.assertEqual(curl(metrics, "/v3/kv/put", "-d", encoded('{"key":<a>}'))[0], 404)
         large = place.path / "large.json"
         large.write_text(encoded(f'{{"key":<a>,"value":<{"v" * 3_000_000}>}}'), encoding="ascii")

@@ -8,6 +8,8 @@
 #include "nodes/base/little_endian.h"
 #include "nodes/etcd/node.h"
 #include "scenarios/mvcc/compared_cluster.h"
+#include "scenarios/mvcc/members_workload.h"
+#include "scenarios/mvcc/status_observer.h"
 #include "scenarios/mvcc/workloads.h"
 #include "scenarios/raft/operator_workload.h"
 #include "scenarios/raft/replica_system.h"
@@ -35,6 +37,7 @@ std::unique_ptr<replica::Replica> make_mvcc_member(const Scenario& scenario, Wor
                                                    replica::ReplicaOptions replica) {
   etcd::Options options{.engine = kSmallEngine, .watches = kSmallWatches};
   if (scenario.option("engine") == 0) options.engine.reset();
+  options.members = member_options(scenario);
   options.maintenance = maintenance_of(scenario);
   options.accounts = simulated_accounts(world);
   return std::make_unique<etcd::Node>(world, std::move(replica), options);
@@ -48,6 +51,7 @@ System mvcc_system() {
     return std::make_unique<ComparedCluster>(
         self, scenario, std::move(options), std::bind_front(make_mvcc_member, std::cref(scenario)));
   };
+  if (mvcc.program) mvcc.program->make_observer = make_status_observer;
   mvcc.workloads = {
       {"mvcc",
        "puts, deletes, ranges, pages and transactions over several keys, at present and past "
@@ -66,6 +70,7 @@ System mvcc_system() {
       {"believed-lock", "the same, judged as if no two clients could believe that they hold a lock",
        make_believed_lock_client},
       operator_workload(),
+      members_workload(),
   };
   mvcc.options = {
       {.name = "engine",
@@ -92,6 +97,9 @@ System mvcc_system() {
       {.name = "past_writes",
        .description = "1: transactions that write may also read an old revision. If that is "
                       "compacted, etcd's members no longer agree (etcd issue 18667)",
+       .value = 1},
+      {.name = "strict",
+       .description = "with the workload members, 1: changes that endanger the quorum are refused",
        .value = 1},
   };
   return mvcc;

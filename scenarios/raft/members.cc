@@ -3,12 +3,14 @@
 
 #include <algorithm>
 
+#include "nodes/raft/membership.h"
 #include "scenarios/raft/raft_cluster.h"
 
 namespace plumbline::scenarios {
 namespace {
 
 constexpr Duration kProvideSparesEvery = milliseconds(500);
+constexpr Duration kFollowMembersEvery = milliseconds(200);
 
 constexpr trace::Kind kRenewed{"node.renewed", "node {a} starts as a new member, replica {b}"};
 constexpr trace::Kind kRetired{"node.retired", "node {a} is retired and becomes a spare"};
@@ -50,7 +52,7 @@ const raft::Raft* RaftCluster::best_informed() const {
 bool RaftCluster::has_quorum_up(const raft::Configuration& configuration) const {
   std::size_t up = 0;
   for (const ReplicaId id : configuration.voters) {
-    const replica::Replica* const replica = replica_on(seats_.at(id));
+    const replica::Replica* const replica = replica_on(raft::node_of(configuration, id));
     up += replica != nullptr && replica->core()->self() == id ? 1 : 0;
   }
   return 2 * up > configuration.voters.size();
@@ -71,7 +73,7 @@ Members RaftCluster::members() const {
     members.settled &= !open;
   }
   for (const ReplicaId id : best->configuration().voters) {
-    const NodeId node = seats_.at(id);
+    const NodeId node = raft::node_of(best->configuration(), id);
     const auto identity = identities_.find(node);
     const bool alive =
         identity != identities_.end() && identity->second.replica == id && !disk_was_wiped(node);
@@ -82,7 +84,7 @@ Members RaftCluster::members() const {
   }
   members.changing = may_yet_change(*best);
   for (const raft::Learner& learner : best->configuration().learners) {
-    members.learners.push_back(seats_.at(learner.id));
+    members.learners.push_back(raft::node_of(best->configuration(), learner.id));
   }
   return members;
 }
@@ -126,6 +128,33 @@ void RaftCluster::provide_spares() {
     start(node);
   }
   at(now() + kProvideSparesEvery, [this] { provide_spares(); });
+}
+
+// For the workload "members": does what an operator does after a change is committed, and starts
+// the node of a new member. A removed member ends, but its node runs on with an empty disk where no
+// client finds it, so that the faults that were drawn for this node can strike.
+void RaftCluster::follow_members() {
+  at(now() + kFollowMembersEvery, [this] { follow_members(); });
+  const raft::Raft* const best = best_informed();
+  if (best == nullptr) return;
+  const raft::Configuration committed = best->meta_at(best->commit()).configuration;
+  const auto start_as = [this](NodeId node, ReplicaId id) {
+    simulation().kill(node);
+    empty_disk(node);
+    identities_[node] = {.replica = id, .joins = true, .since = now()};
+    simulation().tell(kRenewed, node.value, id.value);
+    start(node);
+  };
+  for (const NodeId node : nodes()) {
+    const auto identity = identities_.find(node);
+    if (identity == identities_.end()) continue;
+    const ReplicaId id = identity->second.replica;
+    if (id >= committed.next_id || has(committed, id)) continue;
+    start_as(node, ReplicaId(kNeverAdded + id.value));
+  }
+  for (const raft::Seat& seat : committed.seats) {
+    if (seats_.try_emplace(seat.id, seat.node).second) start_as(seat.node, seat.id);
+  }
 }
 
 // A change that somebody holds and nobody has committed yet could still make it a member.

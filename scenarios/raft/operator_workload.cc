@@ -1,5 +1,6 @@
 #include "scenarios/raft/operator_workload.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -112,6 +113,11 @@ Workload operator_workload() {
           "transfers of leadership, and with spares changes of members, at any server that claims "
           "to lead",
           [](ClientContext context) { return std::make_unique<OperatorClient>(context); }};
+}
+
+bool has_members_workload(const Scenario& scenario) {
+  return std::any_of(scenario.workloads.begin(), scenario.workloads.end(),
+                     [](const WorkloadSpec& one) { return one.kind == kMembersWorkload; });
 }
 
 std::int64_t count_operators(const Scenario& scenario) {

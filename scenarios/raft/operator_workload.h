@@ -14,4 +14,8 @@ Workload operator_workload();
 // The number of such operators in a drawn scenario.
 std::int64_t count_operators(const Scenario& scenario);
 
+// The workload of a store that gives new members their numbers itself.
+inline constexpr char kMembersWorkload[] = "members";
+bool has_members_workload(const Scenario& scenario);
+
 }  // namespace plumbline::scenarios

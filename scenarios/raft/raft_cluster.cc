@@ -81,6 +81,9 @@ RaftCluster::RaftCluster(const System& system, const Scenario& scenario, sim::Op
   if (count_operators(scenario) > 0 && scenario.cluster.spares.low > 0) {
     simulation().schedule(TrueTime{}, [this] { provide_spares(); });
   }
+  if (has_members_workload(scenario)) {
+    simulation().schedule(TrueTime{}, [this] { follow_members(); });
+  }
   if (!asks_for_members(scenario)) return;
   simulation().add_node(NodeId(kOperator), "operator", [this](World& world) {
     client::Options store;
@@ -98,6 +101,7 @@ replica::ReplicaOptions RaftCluster::options_of(NodeId node) const {
   replica::ReplicaOptions options = replica_options(scenario(), node);
   options.self = identity.replica;
   options.join = identity.joins;
+  if (identity.replica.value > kNeverAdded) ++options.client_address.port;
   options.empty_disk_is_new = !disk_was_wiped(node);
   return options;
 }

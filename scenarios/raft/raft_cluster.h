@@ -68,6 +68,9 @@ class RaftCluster : public SimCluster, public Group {
   bool has_any(NodeId node, Structure where) const override;
 
  private:
+  // No member of a run gets a number above it.
+  static constexpr std::uint32_t kNeverAdded = 1'000'000;
+
   // Who a node is when it starts. A spare is nobody.
   struct Identity {
     ReplicaId replica;
@@ -94,6 +97,7 @@ class RaftCluster : public SimCluster, public Group {
   bool may_yet_change(const raft::Raft& best) const;
   bool may_yet_add(NodeId node) const;
   void provide_spares();
+  void follow_members();
   void check_planned_cost(NodeId node);
 
   // recovery.cc

@@ -8,6 +8,7 @@ import re
 import shutil
 import subprocess
 import sys
+import tempfile
 import unittest
 
 import etcd
@@ -179,6 +180,16 @@ class Members(unittest.TestCase):
         shutil.rmtree(members.path / "n2")
         self.add(2, at=1)
         self.assertEqual(self.expect(2, "get color"), "color\nblue\n")
+
+
+class Simulated(unittest.TestCase):
+    def test_members_change_under_load_and_faults(self):
+        with tempfile.TemporaryDirectory() as folder:
+            run = subprocess.run(
+                [f"{PROGRAMS}/plumbline", "sim", store.ROOT / "scenarios/suites/mvcc-members",
+                 "--seeds", "4", "--jobs", "1", "--out", folder, "--progress", "none"],
+                capture_output=True, text=True, check=False)
+        self.assertEqual(run.returncode, 0, run.stdout + run.stderr)
 
 
 if __name__ == "__main__":

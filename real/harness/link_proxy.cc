@@ -7,6 +7,7 @@
 #include <chrono>
 #include <deque>
 #include <set>
+#include <utility>
 
 #include "nodes/base/bytes.h"
 #include "nodes/base/hash.h"
@@ -38,6 +39,7 @@ struct LinkProxy::Core : std::enable_shared_from_this<LinkProxy::Core> {
         acceptor(std::move(listening)) {}
 
   void accept_next();
+  void take(Tcp::socket socket);
   void close(bool reset);
   SteadyTime due_now();
 
@@ -46,6 +48,7 @@ struct LinkProxy::Core : std::enable_shared_from_this<LinkProxy::Core> {
   std::uint64_t seed;
   Tcp::acceptor acceptor;
   LinkState state;
+  bool holds_returns = false;
   std::uint64_t pieces = 0;
   Counters counters;
   std::set<std::shared_ptr<Connection>> connections;
@@ -69,6 +72,7 @@ class LinkProxy::Connection : public std::enable_shared_from_this<LinkProxy::Con
     forward();
   }
   void close(bool reset);
+  void write_back();
 
  private:
   struct Piece {
@@ -93,7 +97,8 @@ class LinkProxy::Connection : public std::enable_shared_from_this<LinkProxy::Con
   Tcp::socket to_;
   asio::steady_timer timer_;
   std::array<char, kPieceBytes> arriving_;
-  std::array<char, 512> returning_;
+  std::array<char, kPieceBytes> returning_;
+  std::size_t to_return_ = 0;
   std::deque<Piece> pieces_;
   std::size_t held_ = 0;
   bool dialled_ = false;
@@ -190,31 +195,39 @@ void LinkProxy::Connection::carry(Bytes bytes) {
                     });
 }
 
-// Small and rare, so each piece is written before the next is read. The end of the target's side is
+// Each piece is written before the next is read. The end of the target's side is
 // the end of all.
 void LinkProxy::Connection::read_back() {
   to_.async_read_some(asio::buffer(returning_),
                       [self = shared_from_this()](error_code failed, std::size_t bytes) {
                         if (self->closed_) return;
                         if (failed) return self->end();
-                        asio::async_write(self->from_, asio::buffer(self->returning_.data(), bytes),
-                                          [self](error_code write_failed, std::size_t) {
-                                            if (self->closed_) return;
-                                            if (write_failed) return self->end();
-                                            self->read_back();
-                                          });
+                        self->to_return_ = bytes;
+                        self->write_back();
                       });
+}
+
+void LinkProxy::Connection::write_back() {
+  if (to_return_ == 0 || core_.holds_returns) return;
+  asio::async_write(from_, asio::buffer(returning_.data(), std::exchange(to_return_, 0)),
+                    [self = shared_from_this()](error_code failed, std::size_t) {
+                      if (self->closed_) return;
+                      if (failed) return self->end();
+                      self->read_back();
+                    });
+}
+
+void LinkProxy::Core::take(Tcp::socket socket) {
+  ++counters.connections;
+  const auto connection = std::make_shared<Connection>(*this, std::move(socket));
+  connections.insert(connection);
+  connection->start();
 }
 
 void LinkProxy::Core::accept_next() {
   acceptor.async_accept([core = shared_from_this()](error_code failed, Tcp::socket socket) {
     if (!core->acceptor.is_open()) return;
-    if (!failed) {
-      ++core->counters.connections;
-      const auto connection = std::make_shared<Connection>(*core, std::move(socket));
-      core->connections.insert(connection);
-      connection->start();
-    }
+    if (!failed) core->take(std::move(socket));
     core->accept_next();
   });
 }
@@ -258,6 +271,13 @@ void LinkProxy::set(const LinkState& state) {
   core_->state = state;
   const auto all = core_->connections;  // one that fails to dial leaves the set
   for (const auto& connection : all) connection->state_changed();
+}
+
+void LinkProxy::take(int socket) { core_->take(Tcp::socket(core_->loop, Tcp::v4(), socket)); }
+
+void LinkProxy::hold_returns(bool holds) {
+  core_->holds_returns = holds;
+  for (const auto& connection : core_->connections) connection->write_back();
 }
 
 void LinkProxy::reset_connections() { core_->close(true); }

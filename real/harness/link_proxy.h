@@ -36,6 +36,10 @@ class LinkProxy {
 
   Address address() const;
   void set(const LinkState& state);
+  // For a connection of a PeerGate, which carries messages in both directions: takes the socket;
+  // holds what comes back, or lets it through again.
+  void take(int socket);
+  void hold_returns(bool holds);
   void reset_connections();
 
   struct Counters {

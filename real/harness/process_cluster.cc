@@ -8,6 +8,8 @@
 
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
+#include "nodes/world/address.h"
+#include "real/harness/launch_command.h"
 #include "real/harness/node_process.h"
 #include "scenarios/spec/scenario_file.h"
 
@@ -67,7 +69,8 @@ Status ProcessCluster::add_nodes() {
     servers_.push_back({NodeId(static_cast<std::uint32_t>(servers_.size() + 1)), target});
   }
   if (!servers_.empty()) return {};
-  const std::string program = options_.program.empty() ? this_program() : options_.program;
+  std::string program = options_.program.empty() ? this_program() : options_.program;
+  if (is_launched()) program = "/bin/sh";
   // The members of Raft groups do not change here.
   const std::int64_t spares = options_.system->has_raft_settings ? 0 : scenario_.cluster.spares.low;
   for (std::int64_t i = 1; i <= scenario_.cluster.nodes.low + spares; ++i) {
@@ -78,7 +81,10 @@ Status ProcessCluster::add_nodes() {
                    directory_of(name) + " already exists; each run needs a new directory"};
     }
     processes_[node] = std::make_unique<StoreProcess>(StoreProcess::Options{
-        .node = node, .program = program, .log = directory_of(name + ".log")});
+        .node = node,
+        .program = program,
+        .log = directory_of(name + ".log"),
+        .may_die_of_sigterm = is_launched()});
     nodes_.push_back(node);
     servers_.push_back({node, processes_[node]->clients_address()});
   }
@@ -88,18 +94,59 @@ Status ProcessCluster::add_nodes() {
 Status ProcessCluster::open_links() {
   for (const NodeId from : nodes_) {
     for (const NodeId to : nodes_) {
-      if (from == to) continue;
+      if (from == to && !is_launched()) continue;  // a server may dial its own URL
       const std::uint64_t seed = combine(combine(options_.seed, from.value), to.value);
       auto proxy = LinkProxy::open(loop_, process(to).peers_address(), seed);
       if (!proxy) return proxy.error();
       links_[{from, to}] = std::move(*proxy);
     }
   }
+  return is_launched() ? open_gates() : Status();
+}
+
+Status ProcessCluster::open_gates() {
+  for (const NodeId to : nodes_) {
+    auto gate = PeerGate::open(loop_, [this, to] {
+      std::vector<std::pair<pid_t, LinkProxy*>> links;
+      for (const NodeId from : nodes_) {
+        if (process(from).has_ended() || process(to).has_ended()) continue;
+        links.emplace_back(process(from).process(), links_.at({from, to}).get());
+      }
+      return links;
+    });
+    if (!gate) return gate.error();
+    gates_[to] = std::move(*gate);
+  }
+  return {};
+}
+
+// The shell becomes the server, which so receives the signals.
+Status ProcessCluster::launch_commands() {
+  const auto url = [](const Address& address) { return "http://" + text_of(address); };
+  std::string all;
+  for (const auto& [node, gate] : gates_) {
+    all += (all.empty() ? "" : ",") + scenarios::name_of(node) + "=" + url(gate->address());
+  }
+  for (const auto& [node, gate] : gates_) {
+    const std::string name = scenarios::name_of(node);
+    const Result<std::string> command =
+        fill_in(options_.launch, {{"name", name},
+                                  {"data", directory_of(name)},
+                                  {"client_url", url(process(node).clients_address())},
+                                  {"listen_peer_url", url(process(node).peers_address())},
+                                  {"advertise_peer_url", url(gate->address())},
+                                  {"initial_cluster", all}});
+    if (!command) return command.error();
+    std::string line = "exec " + *command;
+    std::replace(line.begin(), line.end(), '\n', ' ');  // the shell would ignore further lines
+    process(node).set_arguments({"-c", line});
+  }
   return {};
 }
 
 // Each node is told the proxies as the addresses of the others.
 Status ProcessCluster::set_arguments() {
+  if (is_launched()) return launch_commands();
   const auto& program = options_.system->program;
   const std::string file = directory_of("scenario.json");
   if (!program) {
@@ -134,12 +181,11 @@ Status ProcessCluster::start_nodes(Duration limit) {
   for (const NodeId node : first) {
     if (const Status started = process(node).start(); !started) return started;
   }
+  if (const Status observed = is_launched() ? observe() : Status(); !observed) return observed;
   const TrueTime until = now() + limit;
   for (;;) {
     if (const auto death = unexpected_death()) return Error{Errc::kInvalid, death->sentence};
-    const bool ready = std::all_of(first.begin(), first.end(),
-                                   [this](NodeId node) { return process(node).is_ready(); });
-    if (ready) return observe();
+    if (all_are_ready(first)) return is_launched() ? Status() : observe();
     if (now() >= until) {
       return Error{Errc::kIo, "not all processes were ready within " +
                                   std::to_string(limit.ns / 1'000'000'000) +
@@ -147,6 +193,13 @@ Status ProcessCluster::start_nodes(Duration limit) {
     }
     loop_.run_until([] { return false; }, kReadyPoll);
   }
+}
+
+// What a foreign server prints is not known, so it is asked.
+bool ProcessCluster::all_are_ready(const std::vector<NodeId>& nodes) {
+  if (is_launched()) return has_recovered();
+  return std::all_of(nodes.begin(), nodes.end(),
+                     [this](NodeId node) { return process(node).is_ready(); });
 }
 
 Status ProcessCluster::observe() {
@@ -312,6 +365,7 @@ void ProcessCluster::resume(NodeId node) { process(node).signal(SIGCONT); }
 void ProcessCluster::set_link(NodeId from, NodeId to, const scenarios::LinkFault& fault) {
   links_.at({from, to})
       ->set({.blocked = fault.blocked || fault.clogged, .delay_max = fault.delay_extra_max});
+  if (is_launched()) links_.at({to, from})->hold_returns(fault.blocked || fault.clogged);
 }
 
 void ProcessCluster::reset_connections(NodeId node) {

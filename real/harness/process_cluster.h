@@ -11,6 +11,7 @@
 #include "real/asio/asio_world.h"
 #include "real/asio/loop.h"
 #include "real/harness/link_proxy.h"
+#include "real/harness/peer_gate.h"
 #include "real/harness/store_process.h"
 #include "real/harness/timetable.h"
 #include "scenarios/client/recorder.h"
@@ -34,6 +35,9 @@ struct ProcessClusterOptions {
   std::vector<Override> overrides;
   // Servers that run already. If there are any, no process is started, and no fault is possible.
   std::vector<Address> targets;
+  // A shell command that starts one server of etcd's API, in place of `program`. Its placeholders
+  // are those of launch_commands(). REQUIRES: the system has an observer.
+  std::string launch;
 };
 
 // The cluster of a drawn scenario as processes of this machine: a process for each node of a
@@ -125,6 +129,10 @@ class ProcessCluster : public scenarios::Cluster {
   Status add_nodes();
   Status open_links();
   Status set_arguments();
+  Status open_gates();
+  Status launch_commands();
+  bool is_launched() const { return !options_.launch.empty(); }
+  bool all_are_ready(const std::vector<NodeId>& nodes);
   // Null when the system has none.
   const scenarios::Observer* observer() const;
   Status observe();
@@ -144,6 +152,7 @@ class ProcessCluster : public scenarios::Cluster {
   std::vector<NodeId> nodes_;
   std::map<NodeId, std::unique_ptr<StoreProcess>> processes_;
   std::map<Link, std::unique_ptr<LinkProxy>> links_;
+  std::map<NodeId, std::unique_ptr<PeerGate>> gates_;  // of launched servers
   std::vector<client::Server> servers_;
   std::vector<scenarios::ClientSlot> slots_;
   std::map<std::uint32_t, ClientNode> client_nodes_;

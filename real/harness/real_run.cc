@@ -64,6 +64,10 @@ Status RealRun::run(UniqueFunction<bool()> interrupted,
 
 void RealRun::watch() {
   death_ = cluster_->unexpected_death();
+  if (const std::optional<NodeId> leader = cluster_->leader()) {
+    leader_changes_ += leader_ && leader_ != leader ? 1 : 0;
+    leader_ = leader;
+  }
   const std::int64_t number = cluster_->now().ns / kWatchEvery.ns;
   if (tick_ && number % kWatchesPerTick == 0) {
     tick_({.now = cluster_->now(),

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "real/harness/process_cluster.h"
@@ -32,6 +33,10 @@ class RealRun {
   Status run(UniqueFunction<bool()> interrupted, UniqueFunction<void(const RealProgress&)> tick);
   // REQUIRES: run() succeeded.
   scenarios::RunResult judge() const;
+  // How often another node was seen to lead than before. Nothing if no leader was ever seen.
+  std::optional<std::uint64_t> leader_changes() const {
+    return leader_ ? std::optional(leader_changes_) : std::nullopt;
+  }
 
  private:
   void watch();
@@ -54,6 +59,8 @@ class RealRun {
   std::optional<ProcessCluster::Death> death_;
   std::string nodes_at_end_;
   TrueTime ended_;
+  std::optional<NodeId> leader_;
+  std::uint64_t leader_changes_ = 0;
 };
 
 }  // namespace plumbline::harness

@@ -77,6 +77,7 @@ void StoreProcess::notice_end() {
   if (!end) return;
   const bool asked = std::exchange(ending_, Ending::kKilled) == Ending::kAsked;
   if (!asked) return note_death("by itself", *end);
+  if (options_.may_die_of_sigterm && end->by_signal && end->code == SIGTERM) return;
   if (end->by_signal || end->code != 0) note_death("when asked to", *end);
 }
 

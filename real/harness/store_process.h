@@ -19,6 +19,7 @@ class StoreProcess {
     NodeId node;
     std::string program;
     std::string log;  // of all its processes, one after the other
+    bool may_die_of_sigterm = false;  // as etcd does after an orderly end
   };
 
   explicit StoreProcess(Options options) : options_(std::move(options)) {}

@@ -39,6 +39,8 @@ struct RealArguments {
   std::string out = "out/real";
   std::string plumbd;
   std::vector<std::string> target;
+  std::string launch;
+  bool no_faults = false;
   std::string plant;
   std::string format = "text";
   bool keep_data = false;
@@ -155,6 +157,16 @@ std::string waits_table(const RunResult& result) {
          text + "\n";
 }
 
+std::string pace_text(const RunResult& result, std::optional<std::uint64_t> leader_changes) {
+  std::uint64_t done = 0;
+  for (const auto& [function, outcomes] : result.functions) done += outcomes.ok;
+  const double seconds = static_cast<double>(std::max<std::int64_t>(result.ended.ns, 1)) / 1e9;
+  std::string text = fmt::format("{:.0f} successful operations per second",
+                                 static_cast<double>(done) / seconds);
+  if (leader_changes) text += fmt::format(", {} changes of the leader", *leader_changes);
+  return text;
+}
+
 std::string verdict_text(const RunResult& result) {
   if (result.verdict == RunVerdict::kPass) {
     return fmt::format("pass: all {} operations are linearizable", result.checked.operations);
@@ -182,7 +194,7 @@ class RealJob {
   harness::ProcessClusterOptions cluster_options() const;
   Status clear_directory() const;
   Status save(const RunResult& result) const;
-  void print(const RunResult& result) const;
+  void print(const RunResult& result, std::optional<std::uint64_t> leader_changes) const;
   scenarios::ResultLine line_of(const RunResult& result) const {
     return {request_, result, arguments_.plant, run_, replay()};
   }
@@ -211,6 +223,7 @@ harness::ProcessClusterOptions RealJob::cluster_options() const {
   options.trace = arguments_.trace;
   options.seed = request_.seed;
   options.targets = targets_;
+  options.launch = arguments_.launch;
   return options;
 }
 
@@ -239,14 +252,14 @@ Status RealJob::save(const RunResult& result) const {
   return {};
 }
 
-void RealJob::print(const RunResult& result) const {
+void RealJob::print(const RunResult& result, std::optional<std::uint64_t> leader_changes) const {
   if (arguments_.format == "json") {
     std::printf("%s\n", scenarios::to_json(line_of(result)).c_str());
     return;
   }
   std::printf("%s\n%s\n%s", operations_table(result).c_str(), faults_table(result).c_str(),
               waits_table(result).c_str());
-  std::printf("run: %s\n", directory_.c_str());
+  std::printf("%s\nrun: %s\n", pace_text(result, leader_changes).c_str(), directory_.c_str());
   const bool good = result.verdict == RunVerdict::kPass;
   if (!good) std::printf("check again: %s\n", replay().c_str());
   const std::string page = good ? std::string() : write_run_page(directory_.string());
@@ -289,7 +302,7 @@ Exit RealJob::run() {
     complain(saved.error().message());
     return worst(Exit::kInfrastructure, exit_of(result.verdict));
   }
-  print(result);
+  print(result, run.leader_changes());
   const Exit exit = exit_of(result.verdict);
   return interrupted() && exit != Exit::kViolation ? Exit::kInterrupted : exit;
 }
@@ -302,12 +315,21 @@ Result<std::vector<RunRequest>> requests_of(const Program& program,
   if (!seed) return seed.error();
   std::vector<RunRequest> requests;
   for (Scenario& scenario : *suite) {
-    if (!arguments.target.empty()) {
+    if (arguments.no_faults) {
       scenario.swarm.reset();
       scenario.faults.clear();
     }
+    if (!arguments.target.empty() && (scenario.swarm || !scenario.faults.empty())) {
+      return Error{Errc::kInvalid, scenario.name +
+                                       " has faults, which are refused for the servers of --target;"
+                                       " pass --no-faults, or start the servers with --launch"};
+    }
     if (const Status good = stretch(scenario, arguments.duration); !good) return good.error();
     requests.push_back(scenarios::draw_request(program.systems, scenario, *seed));
+    if (!arguments.launch.empty() && requests.back().system->name != "mvcc") {
+      return Error{Errc::kInvalid, "--launch starts servers of etcd's API, but " + scenario.name +
+                                       " is no scenario of the system mvcc"};
+    }
   }
   return requests;
 }
@@ -358,12 +380,18 @@ void add_real(CLI::App& app, Program& program) {
     command
         ->add_option("--target", arguments->target,
                      "HOST:PORT,... of an empty store that runs already: starts no process and "
-                     "injects no fault")
+                     "refuses faults")
         ->delimiter(',');
     command->add_option("--plant", arguments->plant,
                         "switch on this plant in the nodes (needs the plants build of plumbd)");
     command->add_flag("--trace", arguments->trace, "write the trace of each node to its log");
+    command
+        ->add_option("--launch", arguments->launch,
+                     "shell command that starts one server of etcd's API, with {name}, {data}, "
+                     "{client_url}, {listen_peer_url}, {advertise_peer_url} and {initial_cluster}")
+        ->excludes("--target", "--plumbd", "--plant", "--trace");
   }
+  command->add_flag("--no-faults", arguments->no_faults, "leave out the faults of the scenarios");
   command->add_option("--format", arguments->format, "text or json")
       ->check(CLI::IsMember({"text", "json"}));
   command->add_flag("--keep-data", arguments->keep_data, "keep the data directories of the nodes");

@@ -30,9 +30,10 @@ const Change* Table::find(std::string_view key) const {
   for (std::uint64_t rest = hash; node->children; rest >>= kBitsPerLevel) {
     node = &(*node->children)[rest % kFanOut];
   }
-  if (!node->items) return nullptr;
-  for (const Item& item : *node->items) {
-    if (item.hash == hash && item.change->key == key) return item.change.get();
+  for (const Item& item : node->shown) {
+    if (item.hash != hash) continue;
+    __builtin_prefetch(item.text);
+    if (item.change->key == key) return item.change.get();
   }
   return nullptr;
 }
@@ -57,39 +58,46 @@ std::vector<const Change*> Table::all() const {
 void Table::split(Node& leaf, int shift) {
   auto& children = unshare(leaf.children);
   for (const Item& item : *leaf.items) {
-    unshare(children[(item.hash >> shift) % kFanOut].items).push_back(item);
+    Node& child = children[(item.hash >> shift) % kFanOut];
+    unshare(child.items).push_back(item);
+    child.shown = *child.items;
   }
+  leaf.shown = {};
   leaf.items = nullptr;
 }
 
-std::vector<Table::Item>& Table::own_items(std::uint64_t hash) {
+Table::Node& Table::own_leaf(std::uint64_t hash) {
   Node* node = &root_;
   for (int shift = 0; shift < kHashBits; shift += kBitsPerLevel) {
     if (node->items && node->items->size() >= kLeafItemsMax) split(*node, shift);
     if (!node->children) break;
     node = &unshare(node->children)[(hash >> shift) % kFanOut];
   }
-  return unshare(node->items);
+  node->shown = unshare(node->items);
+  return *node;
 }
 
 void Table::put(Change change) {
-  Item added{hash_bytes(change.key), nullptr};
+  Item added{hash_bytes(change.key), nullptr, nullptr};
   added.change = std::make_shared<const Change>(std::move(change));
-  std::vector<Item>& items = own_items(added.hash);
-  for (Item& item : items) {
+  if (added.change->value) added.text = added.change->value->text.data();
+  Node& leaf = own_leaf(added.hash);
+  for (Item& item : *leaf.items) {
     if (item.hash != added.hash || item.change->key != added.change->key) continue;
     item = std::move(added);
     return;
   }
-  items.push_back(std::move(added));
+  leaf.items->push_back(std::move(added));
+  leaf.shown = *leaf.items;
   ++size_;
 }
 
 void Table::erase(std::string_view key) {
   const Change* const found = find(key);
   if (found == nullptr) return;
-  std::erase_if(own_items(hash_bytes(key)),
-                [&](const Item& item) { return item.change.get() == found; });
+  Node& leaf = own_leaf(hash_bytes(key));
+  std::erase_if(*leaf.items, [&](const Item& item) { return item.change.get() == found; });
+  leaf.shown = *leaf.items;
   if (--size_ == 0) root_ = {};
 }
 

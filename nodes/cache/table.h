@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -29,18 +30,20 @@ class Table {
 
   struct Item {
     std::uint64_t hash;
+    const char* text;  // of its value, so that a reader can fetch both from memory at once
     std::shared_ptr<const Change> change;
   };
   // Has children, or items, or neither.
   struct Node {
     std::shared_ptr<std::array<Node, kFanOut>> children;
+    std::span<const Item> shown;  // the items, without a further access to memory
     std::shared_ptr<std::vector<Item>> items;
   };
 
   static void split(Node& leaf, int shift);
   static void collect(const Node& node, std::vector<const Change*>& changes);
-  // The items among which the hash belongs. No other table shares them.
-  std::vector<Item>& own_items(std::uint64_t hash);
+  // The leaf to which the hash belongs. It has items, which no other table shares.
+  Node& own_leaf(std::uint64_t hash);
 
   Node root_;
   std::size_t size_ = 0;

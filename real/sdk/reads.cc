@@ -74,6 +74,11 @@ Result<DistributedMemory::Map> read_all(const cache::View& view) {
 }  // namespace
 
 std::string DistributedMemory::get(const std::string& key, const std::string& otherwise) {
+  // Every value can be read as text, so this needs no Result.
+  if (const auto view = handle_->connection().view(); view->loaded()) {
+    const cache::Change* const known = view->find(key);
+    if (known != nullptr && known->value) return known->value->text;
+  }
   return read_or(*handle_, key, otherwise);
 }
 Result<std::string> DistributedMemory::tryGet(const std::string& key) noexcept {

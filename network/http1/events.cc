@@ -7,13 +7,15 @@ namespace plumbline::http1 {
 namespace {
 
 constexpr BytesView kLineEnds = "\r\n";
+constexpr std::size_t kFieldsBytes = 64;  // of most events, besides their data
 
 }  // namespace
 
 Bytes encode(const ServerEvent& event) {
   Bytes bytes;
-  if (!event.name.empty()) bytes += "event: " + event.name + "\n";
-  if (event.id) bytes += "id: " + *event.id + "\n";
+  bytes.reserve(kFieldsBytes + event.data.size());
+  if (!event.name.empty()) bytes.append("event: ").append(event.name).append("\n");
+  if (event.id) bytes.append("id: ").append(*event.id).append("\n");
   BytesView rest = event.data;
   for (;;) {
     const std::size_t size = std::min(rest.find('\n'), rest.size());
@@ -21,7 +23,8 @@ Bytes encode(const ServerEvent& event) {
     if (size == rest.size()) break;
     rest.remove_prefix(size + 1);
   }
-  return bytes + "\n";
+  bytes += '\n';
+  return bytes;
 }
 
 std::optional<ServerEvent> EventReader::next() {
@@ -45,8 +48,10 @@ std::optional<ServerEvent> EventReader::next() {
 // A line ends with LF, CR or both.
 std::optional<BytesView> EventReader::next_line() {
   const BytesView rest = BytesView(unread_).substr(position_);
-  const std::size_t size = rest.find_first_of(kLineEnds);
-  if (size == BytesView::npos) return std::nullopt;
+  // find_first_of() calls a function for each byte.
+  const auto end = std::ranges::find_if(rest, [](char c) { return c == '\r' || c == '\n'; });
+  if (end == rest.end()) return std::nullopt;
+  const auto size = static_cast<std::size_t>(end - rest.begin());
   if (rest[size] == '\r' && size + 1 == rest.size()) return std::nullopt;  // LF may follow
   position_ += size + (rest.substr(size, 2) == kLineEnds ? 2 : 1);
   return rest.substr(0, size);

@@ -32,10 +32,13 @@ const char* reason(int status) {
 }  // namespace
 
 Bytes encode(const Response& response, const std::string& method, bool last) {
-  Bytes bytes =
-      "HTTP/1.1 " + std::to_string(response.status) + " " + reason(response.status) + "\r\n";
-  const auto add = [&](const std::string& name, const std::string& value) {
-    bytes += name + ": " + value + "\r\n";
+  constexpr std::size_t kUsualHeadBytes = 256;
+  Bytes bytes;
+  bytes.reserve(kUsualHeadBytes + response.body.size());
+  bytes.append("HTTP/1.1 ").append(std::to_string(response.status)).append(" ");
+  bytes.append(reason(response.status)).append("\r\n");
+  const auto add = [&](BytesView name, BytesView value) {
+    bytes.append(name).append(": ").append(value).append("\r\n");
   };
   for (const auto& [name, value] : response.headers) add(name, value);
   add("connection", last ? "close" : "keep-alive");

@@ -7,6 +7,7 @@ namespace plumbline::http1 {
 
 std::vector<std::string> split_path(BytesView path) {
   std::vector<std::string> parts;
+  parts.reserve(static_cast<std::size_t>(std::ranges::count(path, '/')));
   while (!path.empty()) {
     path.remove_prefix(1);
     const std::size_t size = std::min(path.find('/'), path.size());

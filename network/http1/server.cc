@@ -32,12 +32,15 @@ Response problem(int status) {
 // Nothing when the path does not fit, or an argument is empty.
 std::optional<std::vector<std::string>> match(const std::vector<std::string>& route,
                                               const std::vector<std::string>& path) {
-  const bool takes_rest = route.back() == "**";
+  const bool takes_rest = route.back() == BytesView("**");
   if (takes_rest ? route.size() > path.size() : route.size() != path.size()) return std::nullopt;
+  constexpr BytesView kAny = "*";
+  for (std::size_t i = 0; i < route.size() - takes_rest; ++i) {
+    if (route[i] == kAny ? path[i].empty() : route[i] != path[i]) return std::nullopt;
+  }
   std::vector<std::string> arguments;
   for (std::size_t i = 0; i < route.size() - takes_rest; ++i) {
-    if (route[i] == "*" ? path[i].empty() : route[i] != path[i]) return std::nullopt;
-    if (route[i] == "*") arguments.push_back(path[i]);
+    if (route[i] == kAny) arguments.push_back(path[i]);
   }
   if (!takes_rest) return arguments;
   std::string rest = path[route.size() - 1];
@@ -70,12 +73,12 @@ void Server::serve(std::unique_ptr<Stream> stream, Bytes received, Place place) 
 
 void Server::answer_all(Yield& yield, Client& client, BytesView received) {
   Stream& stream = *client.stream;
-  RequestReader reader(limits_);
-  reader.receive(received);
+  std::optional<RequestReader> reader(limits_);
+  reader->receive(received);
   std::optional<Instant> head_end;
   for (bool last = false; !last;) {
-    if (std::optional<Request> next = reader.next()) {
-      ServedRequest request{std::move(*next), stream, reader};
+    if (std::optional<Request> next = reader->next()) {
+      ServedRequest request{std::move(*next), stream, *reader};
       Response response = answer(yield, request);
       if (response.chunks && !request.takes_chunks) {
         response.stream = std::exchange(response.chunks, {});
@@ -89,20 +92,21 @@ void Server::answer_all(Yield& yield, Client& client, BytesView received) {
       if (response.chunks && request.method != "HEAD") {
         last = !write_chunks(yield, client, response) || last;
       }
-    } else if (reader.error() != 0) {
+    } else if (reader->error() != 0) {
       last = true;
-      if (!write(yield, client, encode(problem(reader.error()), "", last))) return;
+      if (!write(yield, client, encode(problem(reader->error()), "", last))) return;
     } else {
-      if (reader.take_expectation() && !write(yield, client, "HTTP/1.1 100 Continue\r\n\r\n"))
+      if (reader->take_expectation() && !write(yield, client, "HTTP/1.1 100 Continue\r\n\r\n"))
         return;
       const Instant now = world_.clock.now();
-      if (!reader.in_head()) head_end.reset();
-      if (reader.in_head() && !head_end) head_end = now + limits_.head_wait;
+      if (!reader->in_head()) head_end.reset();
+      if (reader->in_head() && !head_end) head_end = now + limits_.head_wait;
       const Bytes bytes = read(yield, stream, head_end.value_or(now + limits_.silence));
       last = bytes.empty();
-      reader.receive(bytes);
+      reader->receive(bytes);
     }
   }
+  reader.reset();  // it may hold a large part of a body
   // A stream that is destroyed earlier takes the last answer with it.
   stream.finish_writing();
   const Instant end = world_.clock.now() + kLinger;

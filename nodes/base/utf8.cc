@@ -1,5 +1,9 @@
 #include "nodes/base/utf8.h"
 
+#include <cstdint>
+
+#include "nodes/base/little_endian.h"
+
 namespace plumbline {
 
 std::size_t character_bytes(BytesView text) {
@@ -23,7 +27,9 @@ std::size_t character_bytes(BytesView text) {
 
 bool is_utf8(BytesView bytes) {
   while (!bytes.empty()) {
-    const std::size_t size = character_bytes(bytes);
+    constexpr std::uint64_t kHighBits = 0x8080808080808080;
+    const bool is_ascii = bytes.size() >= 8 && (load<std::uint64_t>(bytes.data()) & kHighBits) == 0;
+    const std::size_t size = is_ascii ? 8 : character_bytes(bytes);
     if (size == 0) return false;
     bytes.remove_prefix(size);
   }

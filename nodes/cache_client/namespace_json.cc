@@ -3,6 +3,8 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "nodes/base/plain_json.h"
+
 namespace plumbline::client {
 namespace {
 
@@ -12,6 +14,7 @@ constexpr const char* kDeleted = "deleted";
 
 // What lies deeper has no meaning here, and could take much memory.
 json parse_flat(BytesView text) {
+  if (std::optional<json> plain = parse_plain_object<json>(text)) return std::move(*plain);
   const auto keep = [](int depth, json::parse_event_t, json&) { return depth <= 1; };
   return json::parse(text, keep, /*allow_exceptions=*/false);
 }

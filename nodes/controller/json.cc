@@ -1,12 +1,12 @@
 #include "nodes/controller/json.h"
 
-#include <algorithm>
 #include <limits>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 
 #include "nodes/base/base64.h"
+#include "nodes/base/plain_json.h"
 
 namespace plumbline::controller {
 namespace {
@@ -83,6 +83,7 @@ class Members {
 };
 
 Members parse_body(BytesView text) {
+  if (std::optional<json> plain = parse_plain_object<json>(text)) return Members(std::move(*plain));
   return Members(text.empty() ? json::object()
                               : json::parse(text, nullptr, /*allow_exceptions=*/false));
 }
@@ -213,8 +214,7 @@ bool has_too_many_parts(BytesView text) {
 }
 
 Bytes quote(std::string_view text) {
-  const auto is_plain = [](char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; };
-  if (!std::all_of(text.begin(), text.end(), is_plain)) {
+  if (!is_plain_text(text)) {
     return json(text).dump(-1, ' ', false, json::error_handler_t::replace);
   }
   Bytes quoted(text.size() + 2, '"');

@@ -4,6 +4,7 @@
 
 #include "nodes/base/parse_number.h"
 #include "nodes/namespaces/command.h"
+#include "nodes/namespaces/machine.h"
 
 namespace plumbline::controller {
 namespace {
@@ -40,7 +41,8 @@ bool Timekeeper::has_work() {
     return true;
   // With some slack, so that a full history does not cost a tick for each batch of writes.
   if (state.oldest_change) {
-    const auto bytes = static_cast<std::uint64_t>(state.history_bytes);
+    const auto& tables = static_cast<const namespaces::Machine&>(group_.state());
+    const auto bytes = static_cast<std::uint64_t>(tables.history_bytes());
     if (bytes - bytes / 256 > options_.history_bytes) return true;
     if (time - *state.oldest_change - kLookEvery >= options_.history_age) return true;
   }

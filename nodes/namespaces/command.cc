@@ -1,5 +1,6 @@
 #include "nodes/namespaces/command.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "network/controller/commands.pb.h"
@@ -94,6 +95,18 @@ Tick from_wire(const wire::Tick& message) {
 }
 
 }  // namespace
+
+bool is_allowed(const Command& command, const access::Rights& rights) {
+  if (command.caller.empty()) return true;
+  const access::Token* const token = rights.find(command.caller);
+  if (token == nullptr) return false;
+  if (command.kind != Command::Kind::kWrite) return command.kind == Command::Kind::kOpenSession;
+  const KeyRange space{.key = command.space};
+  const bool reads = std::any_of(command.writes.begin(), command.writes.end(),
+                                 [](const Item& item) { return item.reads(); });
+  return token->allows(access::Right::kWrite, space) &&
+         (!reads || token->allows(access::Right::kRead, space));
+}
 
 machine::Answer to_answer(const Outcome& outcome) {
   const bool is_done = outcome.verdict == Verdict::kDone;

@@ -15,6 +15,8 @@ namespace plumbline::namespaces {
 inline constexpr std::size_t kNameBytesMax = 4096;  // of a key, and of a namespace
 inline constexpr std::size_t kValueBytesMax = 1 << 20;
 inline constexpr std::size_t kItemsMax = 50'000;
+// Replaced values move to the history, and SQLite keeps them in memory until the commit.
+inline constexpr std::size_t kReplacedBytesMax = 32 << 20;
 inline constexpr std::int64_t kTtlMsMax = 1'000'000'000'000;  // 31 years
 
 // What to do with one key. It has at most one of `value`, `delta` and `restore`; with none, the key
@@ -60,6 +62,12 @@ struct Command {
   access::Token token;
   Tick tick;
 };
+
+// The member that took the request may not have known of a revocation yet.
+bool is_allowed(const Command& command, const access::Rights& rights);
+inline bool may_replace_too_much(const Command& command) {
+  return command.writes.size() * kValueBytesMax > kReplacedBytesMax;
+}
 
 // What became of a command. The numbers stand in the answers of sessions.
 enum class Verdict : std::uint8_t {

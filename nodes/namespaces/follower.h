@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstdint>
 #include <map>
 #include <memory>
 #include <optional>
@@ -25,9 +24,12 @@ struct Summary {
   Duration clock;
   std::optional<Duration> next_expiry;    // no key expires earlier
   std::optional<Duration> oldest_change;  // in the history
-  std::int64_t history_bytes = 0;
   std::shared_ptr<const access::Rights> rights = std::make_shared<access::Rights>();
   std::shared_ptr<const Addresses> addresses = std::make_shared<Addresses>();
+
+  void note_expiry(Duration at) {
+    if (!next_expiry || at < *next_expiry) next_expiry = at;
+  }
 };
 
 // The effects of a batch of commands.

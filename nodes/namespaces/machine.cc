@@ -1,25 +1,13 @@
 #include "nodes/namespaces/machine.h"
 
-#include <algorithm>
-
-#include "nodes/base/hash.h"
 #include "nodes/namespaces/command.h"
 #include "nodes/storage/sqlite_pages.h"
 
 namespace plumbline::namespaces {
 namespace {
 
-// Of SQLite's own log. A checkpoint then copies it into the database.
-constexpr std::uint64_t kLogPagesMax = 2000;
-constexpr const char* kUnknownCommand =
-    "unknown command; start the version of the program that wrote it";
-
-std::uint64_t add_to_digest(std::uint64_t digest, BytesView command,
-                            const machine::Answer& answer) {
-  digest = combine(combine(digest, hash_bytes(command)), answer.revision.value);
-  digest = combine(digest, static_cast<std::uint64_t>(answer.outcome));
-  return answer.value ? combine(digest, hash_bytes(*answer.value)) : digest;
-}
+// A longer command is decoded only on a worker.
+constexpr std::size_t kForecastBytesMax = 64 << 10;
 
 }  // namespace
 
@@ -34,8 +22,7 @@ Status with_advice(const Status& done) {
 
 Status Machine::open(Yield& yield) {
   // After kNoSpace, the database may be open already.
-  writer_.reset();
-  store_.reset();
+  tables_.reset();
   Result<std::shared_ptr<storage::SqliteStore>> opened = Errc::kCrashed;
   world_.workers.run(yield, [&] { opened = storage::SqliteStore::open(world_, root_); });
   return with_advice(use(yield, std::move(opened)));
@@ -47,7 +34,7 @@ Status Machine::discard(Yield& yield) {
     return empty ? Status() : empty.error();
   };
   // A batch must not find its files removed.
-  if (const auto store = store_) return store->write(yield, replace);
+  if (const auto tables = tables_) return tables->store().write(yield, replace);
   Status done;
   world_.workers.run(yield, [&] { done = replace(); });
   return done;
@@ -63,21 +50,15 @@ Status Machine::load(Yield& yield, LogIndex index, machine::Snapshot& from) {
 
 Status Machine::use(Yield& yield, Result<std::shared_ptr<storage::SqliteStore>> opened) {
   if (!opened) return opened.error();
-  store_ = std::move(*opened);
-  writer_.emplace(store_->database());
-  Result<Position> position = Errc::kCrashed;
-  Status done = store_->write(yield, [&] {
-    position = writer_->open();
-    return position ? Status() : position.error();
-  });
-  if (!done) return done;
+  tables_ = std::make_shared<WriteBehind>(world_, std::move(*opened));
+  const Result<Position> position = tables_->open(yield);
+  if (!position) return position.error();
   position_ = *position;
-  durable_ = position_.applied;
   return {};
 }
 
 void Machine::begin() {
-  if (follower_ != nullptr) follower_->begin(writer_->summary());
+  if (follower_ != nullptr) follower_->begin(tables_->writer().summary());
 }
 
 std::optional<std::string> Machine::refusal(BytesView bytes) const {
@@ -89,61 +70,63 @@ std::optional<std::string> Machine::refusal(BytesView bytes) const {
 }
 
 void Machine::expect(Yield& yield, const std::vector<Blob>& commands) {
-  batch_ = {.before = position_, .commands = commands};
-  batch_.done = shorten_log(yield);
-  if (batch_.done) batch_.done = store_->write(yield, [this] { return write_batch(); });
+  batch_ = {.commands = commands};
+  first_ = position_.applied.next();
+  if (forecast_) forecast_batch();
+  const std::size_t known = batch_.executed.size();
+  is_forecast_ = forecast_ && known == commands.size();
+  done_ = is_forecast_ ? Status() : tables_->execute(yield, batch_);
+  if (!forecast_ || (!done_ && !lacks_space())) return;
+  for (std::size_t i = known; i < batch_.executed.size(); ++i) {
+    const auto& [command, answer, position] = batch_.executed[i];
+    forecast_->note(position.applied, command, answer);
+  }
 }
 
-Status Machine::shorten_log(Yield& yield) {
-  if (store_->sizes().log_pages < kLogPagesMax) return {};
-  const Status copied = store_->checkpoint(yield);
-  if (copied) durable_ = position_.applied;
-  // On a full disk the log stays, and grows if it can.
-  return copied || copied.error().code == Errc::kNoSpace ? Status() : copied;
-}
-
-Status Machine::write_batch() {
-  storage::Sqlite& database = store_->database();
-  Position position = batch_.before;
-  database.run("BEGIN");
+// Stops at the first command that needs the tables.
+void Machine::forecast_batch() {
+  batch_.executed.reserve(batch_.commands.size());
+  Position position = position_;
   for (const Blob& bytes : batch_.commands) {
     position.applied = position.applied.next();
-    if (bytes.view().empty()) continue;
-    const std::optional<Command> command = decode_command(bytes.view());
-    if (!command) {
-      database.run("ROLLBACK");
-      return Error{Errc::kInvalid, kUnknownCommand};
+    if (bytes.view().empty()) {
+      batch_.executed.push_back({.position = position});
+      continue;
     }
-    machine::Answer answer = writer_->execute(position.applied, *command);
-    position.revision = writer_->summary().revision;
-    position.digest =
-        add_to_digest(combine(position.digest, position.applied.value), bytes.view(), answer);
-    batch_.executed[position.applied] = {std::move(answer), position};
+    if (bytes.size() > kForecastBytesMax) return;
+    std::optional<Command> command = decode_command(bytes.view());
+    if (!command) return;
+    std::optional<machine::Answer> answer = forecast_->execute(position.applied, *command);
+    if (!answer) return;
+    add_to_position(position, bytes.view(), *answer, forecast_->revision());
+    batch_.executed.push_back({std::move(*command), std::move(*answer), position});
   }
-  batch_.changes = writer_->save(position);
-  Status current = store_->take_over();
-  if (current) return database.commit();
-  database.run("ROLLBACK");
-  return current;
 }
 
 // A full disk does not change the answers, which the group sends only after end_batch().
-Result<machine::Answer> Machine::apply(Yield& /*yield*/, LogIndex index, BytesView /*command*/) {
-  if (!batch_.done && !batch_.lacks_space()) return with_advice(batch_.done).error();
-  const auto executed = batch_.executed.find(index);
-  if (executed == batch_.executed.end()) return Error{Errc::kInvalid, kUnknownCommand};
-  position_ = executed->second.position;
-  return std::move(executed->second.answer);
+Result<machine::Answer> Machine::apply(Yield& /*yield*/, LogIndex index, BytesView command) {
+  if (!done_ && !lacks_space()) return with_advice(done_).error();
+  const std::uint64_t at = index.value - first_.value;
+  if (command.empty() || at >= batch_.executed.size())
+    return Error{Errc::kInvalid, kUnknownCommand};
+  position_ = batch_.executed[at].position;
+  return std::move(batch_.executed[at].answer);
 }
 
 Status Machine::end_batch(Yield& yield, LogIndex applied) {
-  if (batch_.lacks_space()) {
-    batch_.done = store_->write(yield, [this] {
-      const Result<Position> before = writer_->open();
-      return before ? write_batch() : before.error();
-    });
+  if (is_forecast_) {
+    done_ = tables_->enqueue(yield, batch_);
+  } else if (lacks_space()) {
+    done_ = tables_->execute(yield, batch_);
   }
-  if (!batch_.done) return with_advice(batch_.done);
+  if (!done_) return with_advice(done_);
+  if (is_forecast_) {
+    batch_.changes = forecast_->take_changes();
+  } else if (forecast_) {
+    forecast_->continue_from(batch_.changes.summary);
+  } else {
+    forecast_.emplace(batch_.changes.summary, tables_->writer().sessions());
+  }
   position_.applied = applied;
   if (follower_ != nullptr) follower_->follow(batch_.changes);
   batch_ = {};
@@ -156,31 +139,22 @@ void Machine::read(BytesView request, Answered done) {
   done(machine::Answer{.outcome = outcome, .revision = revision()});
 }
 
-Result<std::shared_ptr<machine::Capture>> Machine::capture(Yield& yield) {
-  auto captured = back_up(yield);
-  if (captured) durable_ = position_.applied;
-  return captured;
-}
+Result<std::shared_ptr<machine::Capture>> Machine::capture(Yield& yield) { return back_up(yield); }
 
-// A checkpoint adds each page of the log to the database, or keeps its old bytes for the capture
-// before. The log itself needs as much.
-std::uint64_t Machine::capture_bytes() const {
-  const std::uint64_t pages = std::max(store_ ? store_->sizes().log_pages : 0, kLogPagesMax);
-  return 2 * std::min(bytes(), pages * storage::kSqlitePageBytes);
-}
+std::uint64_t Machine::capture_bytes() const { return tables_ ? tables_->capture_bytes() : 0; }
 
 std::uint64_t Machine::bytes() const {
-  return store_ ? store_->sizes().pages * storage::kSqlitePageBytes : 0;
+  return tables_ ? tables_->store().sizes().pages * storage::kSqlitePageBytes : 0;
 }
 
 Status Machine::show(Yield& yield, const View& view) const {
-  const std::shared_ptr<storage::SqliteStore> store = store_;
-  return with_advice(store->read(yield, [&](storage::Sqlite& reader) { view(Tables(reader)); }));
+  const std::shared_ptr<WriteBehind> tables = tables_;
+  return with_advice(tables->show(yield, view));
 }
 
 Result<std::shared_ptr<machine::Capture>> Machine::back_up(Yield& yield) const {
-  const std::shared_ptr<storage::SqliteStore> store = store_;
-  const auto captured = store->capture(yield);
+  const std::shared_ptr<WriteBehind> tables = tables_;
+  const auto captured = tables->capture(yield);
   return captured ? captured : with_advice(captured.error()).error();
 }
 

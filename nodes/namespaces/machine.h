@@ -1,8 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,8 +9,9 @@
 
 #include "nodes/machine/machine.h"
 #include "nodes/namespaces/follower.h"
+#include "nodes/namespaces/forecast.h"
 #include "nodes/namespaces/tables.h"
-#include "nodes/namespaces/writer.h"
+#include "nodes/namespaces/write_behind.h"
 #include "nodes/storage/sqlite_store.h"
 #include "nodes/world/world.h"
 
@@ -24,10 +23,10 @@ Status with_advice(const Status& done);
 // The state machine of the controller: executes encoded Commands on tables in SQLite.
 //
 // Invariants
-//  1. SQLite's commits are the ends of batches. Each has the keys and the index of the last applied
-//     entry.
+//  1. A batch that the Forecast can answer reaches SQLite later. Any other batch ends with a
+//  commit.
 //  2. The event loop never waits for SQLite, which runs on workers.
-//  3. Readers see only whole batches, and do not wait for one.
+//  3. Readers see all batches that have ended, and only whole commands.
 class Machine final : public machine::Machine {
  public:
   // REQUIRES: `root` is a directory for this machine alone, or not there. `follower` may be
@@ -39,9 +38,11 @@ class Machine final : public machine::Machine {
   Status discard(Yield& yield) override;
   Status load(Yield& yield, LogIndex index, machine::Snapshot& from) override;
   void begin() override;
-  std::optional<LogIndex> durable() const override { return durable_; }
+  std::optional<LogIndex> durable() const override {
+    return tables_ ? tables_->durable() : LogIndex();
+  }
   std::optional<std::string> refusal(BytesView command) const override;
-  // Executes and commits the whole batch in one call on a worker. apply() returns the answers.
+  // Executes the whole batch. apply() returns the answers.
   void expect(Yield& yield, const std::vector<Blob>& commands) override;
   Result<machine::Answer> apply(Yield& yield, LogIndex index, BytesView command) override;
   Status end_batch(Yield& yield, LogIndex applied) override;
@@ -55,39 +56,32 @@ class Machine final : public machine::Machine {
 
   // Shows the tables to `view`, on a worker, after all commands that were answered. An error: they
   // cannot be read.
-  using View = std::function<void(const Tables&)>;
+  using View = WriteBehind::View;
   Status show(Yield& yield, const View& view) const;
   // The database file, after all commands that were answered. It may outlive this machine.
   Result<std::shared_ptr<machine::Capture>> back_up(Yield& yield) const;
+  // Without compression, and without the commands that have not reached SQLite.
+  std::int64_t history_bytes() const { return tables_->history_bytes(); }
 
  private:
-  struct Executed {
-    machine::Answer answer;
-    Position position;  // after the command
-  };
-  struct Batch {
-    Position before;
-    std::vector<Blob> commands;  // one for each entry; empty if that is no command
-    std::map<LogIndex, Executed> executed;
-    Changes changes;
-    Status done;
-
-    bool lacks_space() const { return !done && done.error().code == Errc::kNoSpace; }
-  };
-
   Status use(Yield& yield, Result<std::shared_ptr<storage::SqliteStore>> opened);
-  Status shorten_log(Yield& yield);
-  Status write_batch();  // on a worker
+  void forecast_batch();
+  bool lacks_space() const { return !done_ && done_.error().code == Errc::kNoSpace; }
 
   World& world_;
   const std::string root_;
   Follower* const follower_;
   // Shared with readers, because this machine may be replaced while they wait.
-  std::shared_ptr<storage::SqliteStore> store_;
-  std::optional<Writer> writer_;
+  std::shared_ptr<WriteBehind> tables_;
+  // From the second batch on. The commit of the first one replaces the database of an older
+  // machine.
+  std::optional<Forecast> forecast_;
   Position position_;
-  LogIndex durable_;
+  // Of this batch.
   Batch batch_;
+  LogIndex first_;
+  bool is_forecast_ = false;
+  Status done_;
 };
 
 }  // namespace plumbline::namespaces

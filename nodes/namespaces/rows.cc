@@ -19,10 +19,10 @@ constexpr int kCompressionLevel = 1;
 constexpr std::uint64_t kIdsPerRevision = 100'000;
 static_assert(kItemsMax < kIdsPerRevision);
 
-constexpr std::int64_t kTablesVersion = 2;
+constexpr std::int64_t kTablesVersion = 3;
 // `value` is last, so that SQLite reads the other columns without the pages of a long value.
 constexpr std::array kSchema = {
-    "PRAGMA user_version=2",
+    "PRAGMA user_version=3",
     ("CREATE TABLE entries(namespace TEXT NOT NULL, key TEXT NOT NULL, revision INTEGER,"
      " type TEXT, updated_at INTEGER, ttl INTEGER, expires_at INTEGER, size INTEGER,"
      " zstd INTEGER, value BLOB, PRIMARY KEY(namespace, key))"),
@@ -30,7 +30,7 @@ constexpr std::array kSchema = {
     ("CREATE TABLE history(id INTEGER PRIMARY KEY, namespace TEXT, key TEXT, changed_at INTEGER,"
      " clock INTEGER, revision INTEGER, type TEXT, updated_at INTEGER, ttl INTEGER,"
      " size INTEGER, zstd INTEGER, value BLOB)"),
-    "CREATE INDEX versions ON history(namespace, key)",
+    "CREATE INDEX versions ON history(id/6553600000, namespace, key)",
     ("CREATE TABLE namespaces(namespace TEXT PRIMARY KEY, keys INTEGER, bytes INTEGER,"
      " stored_bytes INTEGER, revision INTEGER) WITHOUT ROWID"),
     "CREATE INDEX emptied ON namespaces(revision) WHERE keys=0",
@@ -49,7 +49,8 @@ Row row_of(const SqlRow& row) {
           .expires_at = nanoseconds(row.number(4)),
           .size = row.number(5),
           .is_compressed = row.number(6) != 0,
-          .stored = Bytes(row.bytes(7))};
+          .stored = Bytes(row.bytes(7)),
+          .rowid = row.number(8)};
 }
 
 }  // namespace
@@ -128,20 +129,18 @@ watch::Position ChangeIds::position_of(std::int64_t id) const {
 Row find_row(storage::Sqlite& database, std::string_view space, std::string_view key) {
   Row found;
   database.run(
-      "SELECT revision, type, updated_at, ttl, expires_at, size, zstd, value FROM entries"
+      "SELECT revision, type, updated_at, ttl, expires_at, size, zstd, value, rowid FROM entries"
       " WHERE namespace=? AND key=?",
       {SqlText{space}, SqlText{key}}, [&](const SqlRow& row) { found = row_of(row); });
   return found;
 }
 
-Row find_row_before(storage::Sqlite& database, std::string_view space, std::string_view key,
-                    std::int64_t id) {
-  std::optional<Row> found;
+Row find_replaced_row(storage::Sqlite& database, std::int64_t id) {
+  Row found;
   database.run(
-      "SELECT revision, type, updated_at, ttl, 0, size, zstd, value FROM history"
-      " WHERE namespace=? AND key=? AND id>=? ORDER BY id LIMIT 1",
-      {SqlText{space}, SqlText{key}, id}, [&](const SqlRow& row) { found = row_of(row); });
-  return found ? std::move(*found) : find_row(database, space, key);
+      "SELECT revision, type, updated_at, ttl, 0, size, zstd, value, id FROM history WHERE id=?",
+      {id}, [&](const SqlRow& row) { found = row_of(row); });
+  return found;
 }
 
 }  // namespace plumbline::namespaces

@@ -29,6 +29,7 @@ struct Row {
   std::int64_t size = 0;  // of the value
   bool is_compressed = false;
   Bytes stored;
+  std::int64_t rowid = 0;
 
   // The column `value`.
   storage::SqlValue column() const;
@@ -40,6 +41,10 @@ std::optional<Entry> unpack(storage::Sqlite& database, std::string_view key, Row
 
 // The ids of `history`, which are in the order of all changes.
 struct ChangeIds {
+  // The index `versions` begins with id / kPerPeriod, so that new and forgotten changes touch few
+  // of its pages. A search for a key therefore asks each period.
+  static constexpr std::int64_t kPerPeriod = 6'553'600'000;
+
   Revision base;  // at which the store has begun
 
   std::int64_t id_of(watch::Position position) const;
@@ -48,8 +53,7 @@ struct ChangeIds {
 };
 
 Row find_row(storage::Sqlite& database, std::string_view space, std::string_view key);
-// The version before the first change of the key from `id` on; without one, the current version.
-Row find_row_before(storage::Sqlite& database, std::string_view space, std::string_view key,
-                    std::int64_t id);
+// The version that this change of the history has replaced.
+Row find_replaced_row(storage::Sqlite& database, std::int64_t id);
 
 }  // namespace plumbline::namespaces

@@ -22,11 +22,18 @@ Status SessionTable::load(storage::Sqlite& database) {
   return database.status();
 }
 
+std::set<SessionId> SessionTable::take_changed() {
+  std::set<SessionId> changed = sessions_.take_changed();
+  for (const SessionId id : changed) {
+    if (!sessions_.all().contains(id)) owners_.erase(id);
+  }
+  return changed;
+}
+
 void SessionTable::save(storage::Sqlite& database) {
-  for (const SessionId id : sessions_.take_changed()) {
+  for (const SessionId id : take_changed()) {
     const auto session = sessions_.all().find(id);
     if (session == sessions_.all().end()) {
-      owners_.erase(id);
       database.run("DELETE FROM sessions WHERE id=?", {signed_of(id.value)});
       continue;
     }

@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 
 #include "nodes/machine/sessions.h"
 #include "nodes/namespaces/command.h"
@@ -18,6 +19,8 @@ class SessionTable {
   Status load(storage::Sqlite& database);
   // Writes those that have changed.
   void save(storage::Sqlite& database);
+  // Instead of save(): those that have changed or were dropped since the last call.
+  std::set<SessionId> take_changed();
 
   SessionId open(LogIndex index, const Command& command);
   // See machine::Sessions.

@@ -64,9 +64,48 @@ std::optional<Entry> Tables::find(std::string_view space, std::string_view key) 
   return unpack(database_, key, find_row(database_, space, key));
 }
 
+std::int64_t Tables::period_from(std::int64_t id) const {
+  return std::max(id, ids_.id_of({forgotten_, 0})) / ChangeIds::kPerPeriod;
+}
+
+std::int64_t Tables::find_next_change(std::string_view space, std::string_view key, Revision since,
+                                      Revision until) const {
+  const std::int64_t from = ids_.first_after(since);
+  const std::int64_t end = ids_.first_after(until);
+  std::int64_t found = 0;
+  for (auto period = period_from(from); found == 0 && period <= period_from(end); ++period) {
+    database_.run(
+        "SELECT id FROM history INDEXED BY versions"
+        " WHERE id/6553600000=? AND namespace=? AND key=? AND id>=? AND id<? ORDER BY id LIMIT 1",
+        {period, SqlText{space}, SqlText{key}, from, end},
+        [&](const SqlRow& row) { found = row.number(0); });
+  }
+  return found;
+}
+
+Change Tables::find_last_change(const std::string& space, const std::string& key,
+                                Revision at) const {
+  const std::int64_t end = ids_.first_after(at);
+  Change found{space, {key, std::nullopt}};
+  for (auto period = period_from(end); !found.revision && period >= period_from(0); --period) {
+    database_.run(
+        "SELECT id, changed_at FROM history INDEXED BY versions"
+        " WHERE id/6553600000=? AND namespace=? AND key=? AND id<? ORDER BY id DESC LIMIT 1",
+        {period, SqlText{space}, SqlText{key}, end}, [&](const SqlRow& row) {
+          found.revision = ids_.position_of(row.number(0)).revision;
+          found.time = row.number(1);
+        });
+  }
+  return found;
+}
+
 Past Tables::find_at(std::string_view space, std::string_view key, Revision at) const {
   if (at > revision()) return {};
-  Row row = find_row_before(database_, space, key, ids_.first_after(at));
+  Row row = find_row(database_, space, key);
+  if (!row.revision || row.revision > at) {
+    const std::int64_t id = find_next_change(space, key, at, revision());
+    if (id != 0) row = find_replaced_row(database_, id);
+  }
   // A version is kept until its replacement is forgotten, however old it is.
   if (row.revision ? row.revision > at : !knows(at)) return {};
   return {true, unpack(database_, key, std::move(row))};
@@ -83,14 +122,18 @@ std::set<std::string> Tables::next_keys(const Listing& listing, const std::strin
       "SELECT key FROM entries WHERE namespace=? AND key>=? AND key<? ORDER BY key LIMIT ?",
       {SqlText{listing.space}, SqlText{range.key}, SqlText{range.end}, kKeysAtOnce}, add);
   if (!is_past) return keys;
-  if (std::ssize(keys) == kKeysAtOnce) range.end = *keys.rbegin();
-  database_.run(
-      "SELECT DISTINCT key FROM history INDEXED BY versions"
-      " WHERE namespace=? AND key>=? AND key<? AND id>=? ORDER BY key LIMIT ?",
-      {SqlText{listing.space}, SqlText{range.key}, SqlText{range.end}, ids_.first_after(listing.at),
-       kKeysAtOnce},
-      add);
-  while (std::ssize(keys) > kKeysAtOnce) keys.erase(std::prev(keys.end()));
+  const std::int64_t from = ids_.first_after(listing.at);
+  const std::int64_t last = period_from(ids_.first_after(revision()));
+  for (std::int64_t period = period_from(from); period <= last; ++period) {
+    if (std::ssize(keys) == kKeysAtOnce) range.end = *keys.rbegin();
+    database_.run(
+        "SELECT DISTINCT key FROM history INDEXED BY versions"
+        " WHERE id/6553600000=? AND namespace=? AND key>=? AND key<? AND id>=? ORDER BY key LIMIT "
+        "?",
+        {period, SqlText{listing.space}, SqlText{range.key}, SqlText{range.end}, from, kKeysAtOnce},
+        add);
+    while (std::ssize(keys) > kKeysAtOnce) keys.erase(std::prev(keys.end()));
+  }
   return keys;
 }
 
@@ -140,18 +183,12 @@ Page<Change, Revision> Tables::versions(const std::string& space, const std::str
   Page<Change, Revision> page;
   Filling filling(size);
   for (at = std::min(at, revision());; at = page.items.back().revision.previous()) {
-    Change version{space, {key, std::nullopt}};
+    Change version;
     if (std::optional<Entry> entry = find_at(space, key, at).entry) {
       version = {space, {key, std::move(entry->value)}, entry->revision, entry->updated_at};
     } else {
       // The last change, if it is known, has deleted the key.
-      database_.run(
-          "SELECT id, changed_at FROM history WHERE namespace=? AND key=? AND id<?"
-          " ORDER BY id DESC LIMIT 1",
-          {SqlText{space}, SqlText{key}, ids_.first_after(at)}, [&](const SqlRow& row) {
-            version.revision = ids_.position_of(row.number(0)).revision;
-            version.time = row.number(1);
-          });
+      version = find_last_change(space, key, at);
     }
     if (!version.revision) return page;
     if (!filling.examine()) return {std::move(page.items), at};
@@ -161,14 +198,7 @@ Page<Change, Revision> Tables::versions(const std::string& space, const std::str
 }
 
 bool Tables::is_replaced(const Change& change, Revision until) const {
-  bool found = false;
-  database_.run(
-      "SELECT 1 FROM history INDEXED BY versions"
-      " WHERE namespace=? AND key=? AND id>=? AND id<? LIMIT 1",
-      {SqlText{change.space}, SqlText{change.write.key}, ids_.first_after(change.revision),
-       ids_.first_after(until)},
-      [&](const SqlRow&) { found = true; });
-  return found;
+  return find_next_change(change.space, change.write.key, change.revision, until) != 0;
 }
 
 Page<Change, watch::Position> Tables::changes(const Replay& replay, PageSize size) const {

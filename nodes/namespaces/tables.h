@@ -117,6 +117,13 @@ class Tables {
  private:
   std::set<std::string> next_keys(const Listing& listing, const std::string& after,
                                   bool is_past) const;
+  // The period of the history in which the changes from this id on begin.
+  std::int64_t period_from(std::int64_t id) const;
+  // The id of the key's first change after `since` up to `until`; 0 if there is none.
+  std::int64_t find_next_change(std::string_view space, std::string_view key, Revision since,
+                                Revision until) const;
+  // Without its value. Its revision is zero if the history has no change up to `at`.
+  Change find_last_change(const std::string& space, const std::string& key, Revision at) const;
   bool is_replaced(const Change& change, Revision until) const;
 
   storage::Sqlite& database_;

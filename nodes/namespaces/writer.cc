@@ -12,9 +12,6 @@ namespace {
 using storage::SqlRow;
 using storage::SqlText;
 
-// Replaced values move to the history, and SQLite keeps them in memory until the commit.
-constexpr std::size_t kReplacedBytesMax = 32 << 20;
-
 // The work of one tick.
 constexpr std::int64_t kExpiredKeysMax = 1000;
 constexpr std::int64_t kExpiredBytesMax = 4 << 20;
@@ -66,7 +63,7 @@ Result<Position> Writer::open() {
                   ids_.base = Revision(unsigned_of(row.number(0)));
                   summary_.forgotten = Revision(unsigned_of(row.number(1)));
                   summary_.clock = nanoseconds(row.number(2));
-                  summary_.history_bytes = row.number(3);
+                  history_bytes_ = row.number(3);
                 });
   load_tokens();
   load_members();
@@ -107,7 +104,7 @@ Changes Writer::save(const Position& position) {
       " history_bytes=?",
       {signed_of(position.applied.value), signed_of(summary_.revision.value),
        signed_of(position.digest), signed_of(ids_.base.value), signed_of(summary_.forgotten.value),
-       summary_.clock.ns, summary_.history_bytes});
+       summary_.clock.ns, history_bytes_});
   return {std::exchange(commits_, {}), summary_};
 }
 
@@ -128,7 +125,7 @@ void Writer::start_anew(Revision revision) {
   // Clients may have seen changes that the backup lacks, so each namespace counts as changed.
   database_.run("UPDATE namespaces SET revision=?", {signed_of(revision.value)});
   ids_.base = summary_.forgotten = summary_.revision = revision;
-  summary_.history_bytes = 0;
+  history_bytes_ = 0;
 }
 
 machine::Answer Writer::answer(Outcome outcome) const {
@@ -138,7 +135,7 @@ machine::Answer Writer::answer(Outcome outcome) const {
 
 machine::Answer Writer::execute(LogIndex index, const Command& command) {
   summary_.clock = std::max(summary_.clock, command.clock);
-  if (!is_allowed(command)) {
+  if (!is_allowed(command, *summary_.rights)) {
     return answer({Verdict::kDenied,
                    "the token lacks a right; a write with a condition needs read and write"});
   }
@@ -153,19 +150,6 @@ machine::Answer Writer::execute(LogIndex index, const Command& command) {
   return answer({});
 }
 
-// The member that took the request may not have known of a revocation yet.
-bool Writer::is_allowed(const Command& command) const {
-  if (command.caller.empty()) return true;
-  const access::Token* const token = summary_.rights->find(command.caller);
-  if (token == nullptr) return false;
-  if (command.kind != Command::Kind::kWrite) return command.kind == Command::Kind::kOpenSession;
-  const KeyRange space{.key = command.space};
-  const bool reads = std::any_of(command.writes.begin(), command.writes.end(),
-                                 [](const Item& item) { return item.reads(); });
-  return token->allows(access::Right::kWrite, space) &&
-         (!reads || token->allows(access::Right::kRead, space));
-}
-
 machine::Answer Writer::write_once(LogIndex index, const Command& command) {
   const auto run = [&] { return answer(write(command)); };
   if (!command.attempt.session) return run();
@@ -175,7 +159,7 @@ machine::Answer Writer::write_once(LogIndex index, const Command& command) {
 }
 
 bool Writer::replaces_too_much(const Command& command) const {
-  if (command.writes.size() * kValueBytesMax <= kReplacedBytesMax) return false;
+  if (!may_replace_too_much(command)) return false;
   std::uint64_t bytes = 0;
   for (const Item& item : command.writes) {
     database_.run("SELECT size FROM entries WHERE namespace=? AND key=?",
@@ -243,23 +227,22 @@ bool Writer::change(const Commit& commit, const std::string& key, const Update& 
   remember(commit, key, old, time);
   if (old.revision) count(commit, key, old, -1);
   if (!update.value) {
-    database_.run("DELETE FROM entries WHERE namespace=? AND key=?",
-                  {SqlText{commit.space}, SqlText{key}});
+    database_.run("DELETE FROM entries WHERE rowid=?", {old.rowid});
     return true;
   }
   const Row row = pack(*update.value);
   count(commit, key, row, 1);
-  database_.run(
-      "INSERT INTO entries VALUES(?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10) ON CONFLICT DO UPDATE"
-      " SET revision=?3, type=?4, updated_at=?5, ttl=?6, expires_at=?7, size=?8, zstd=?9, "
-      "value=?10",
-      {SqlText{commit.space}, SqlText{key}, signed_of(commit.revision.value),
-       SqlText{name_of(row.type)}, time, update.ttl.ns, update.expires_at.ns, row.size,
-       std::int64_t{row.is_compressed}, row.column()});
-  if (update.ttl != Duration()) {
-    summary_.next_expiry =
-        std::min(summary_.next_expiry.value_or(update.expires_at), update.expires_at);
-  }
+  const char* const sql =
+      old.revision
+          ? "UPDATE entries SET revision=?3, type=?4, updated_at=?5, ttl=?6, expires_at=?7,"
+            " size=?8, zstd=?9, value=?10 WHERE rowid=?1"
+          : "INSERT INTO entries VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?)";
+  using storage::SqlValue;
+  database_.run(sql,
+                {old.revision ? SqlValue(old.rowid) : SqlValue(SqlText{commit.space}), SqlText{key},
+                 signed_of(commit.revision.value), SqlText{name_of(row.type)}, time, update.ttl.ns,
+                 update.expires_at.ns, row.size, std::int64_t{row.is_compressed}, row.column()});
+  if (update.ttl != Duration()) summary_.note_expiry(update.expires_at);
   return true;
 }
 
@@ -272,7 +255,7 @@ void Writer::remember(const Commit& commit, const std::string& key, const Row& o
                 {id, SqlText{commit.space}, SqlText{key}, time, summary_.clock.ns,
                  signed_of(old.revision.value), SqlText{name_of(old.type)}, old.updated_at,
                  old.ttl.ns, old.size, std::int64_t{old.is_compressed}, old.column()});
-  summary_.history_bytes += history_bytes_of(commit.space, key, old.size);
+  history_bytes_ += history_bytes_of(commit.space, key, old.size);
   if (!summary_.oldest_change) summary_.oldest_change = summary_.clock;
 }
 
@@ -337,7 +320,7 @@ void Writer::expire_oldest(std::int64_t time) {
 void Writer::forget_history(const Tick& tick) {
   const auto must_forget = [&](Duration changed) {
     return summary_.clock - changed >= tick.history_age ||
-           unsigned_of(summary_.history_bytes) > tick.history_bytes;
+           unsigned_of(history_bytes_) > tick.history_bytes;
   };
   if (!summary_.oldest_change || !must_forget(*summary_.oldest_change)) return;
   std::int64_t last = 0;
@@ -345,8 +328,7 @@ void Writer::forget_history(const Tick& tick) {
                 {kForgottenMax}, [&](const SqlRow& row) {
                   if (!must_forget(nanoseconds(row.number(1)))) return;
                   last = row.number(0);
-                  summary_.history_bytes -=
-                      history_bytes_of(row.bytes(2), row.bytes(3), row.number(4));
+                  history_bytes_ -= history_bytes_of(row.bytes(2), row.bytes(3), row.number(4));
                 });
   summary_.forgotten = ids_.position_of(last).revision;
   database_.run("DELETE FROM history WHERE id<=?", {last});

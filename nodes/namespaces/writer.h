@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -34,6 +35,8 @@ class Writer {
   void start_anew(Revision revision);
 
   const Summary& summary() const { return summary_; }
+  const SessionTable& sessions() const { return sessions_; }
+  std::int64_t history_bytes() const { return history_bytes_; }
 
  private:
   // What a key is to become.
@@ -50,7 +53,6 @@ class Writer {
   void load_members();
   void find_deadlines();
 
-  bool is_allowed(const Command& command) const;
   machine::Answer write_once(LogIndex index, const Command& command);
   bool replaces_too_much(const Command& command) const;
   Outcome write(const Command& command);
@@ -70,6 +72,7 @@ class Writer {
 
   storage::Sqlite& database_;
   Summary summary_;
+  std::int64_t history_bytes_ = 0;
   ChangeIds ids_;
   SessionTable sessions_;
   // Of this batch.

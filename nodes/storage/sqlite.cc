@@ -73,6 +73,7 @@ Result<std::unique_ptr<Sqlite>> Sqlite::open(World& world, std::string path) {
   sqlite3_file_control(database, "main", SQLITE_FCNTL_RESERVE_BYTES, &reserved);
   made->run("PRAGMA journal_mode=WAL");
   made->run("PRAGMA synchronous=NORMAL");
+  made->run("PRAGMA cache_size=-8192");  // KiB
   // Nothing is written before a commit, which then reports a full disk.
   made->run("PRAGMA cache_spill=OFF");
   // This also opens the log of a new database.
@@ -119,6 +120,13 @@ void Sqlite::run(const char* sql, std::initializer_list<SqlValue> values, const 
 }
 
 std::int64_t Sqlite::changes() const { return sqlite3_changes64(database_.get()); }
+
+std::uint64_t Sqlite::cached_bytes() const {
+  int bytes = 0;
+  int most = 0;
+  sqlite3_db_status(database_.get(), SQLITE_DBSTATUS_CACHE_USED, &bytes, &most, /*resetFlg=*/0);
+  return static_cast<std::uint32_t>(bytes);
+}
 
 Status Sqlite::commit() {
   run("COMMIT");

@@ -78,6 +78,8 @@ class Sqlite {
   std::uint64_t page_count() const { return std::max(first_pages_, vfs_.committed_pages()); }
   // Of commits since the last checkpoint.
   std::uint64_t log_pages() const { return log_pages_; }
+  // The memory for pages, including all that this transaction has changed.
+  std::uint64_t cached_bytes() const;
   const std::string& path() const { return path_; }
   PageFile& pages() { return vfs_.pages(); }
 

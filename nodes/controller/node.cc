@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "nodes/access/rights.h"
 #include "nodes/controller/grpc_service.h"
+#include "nodes/controller/intake.h"
 #include "nodes/controller/json.h"
 #include "nodes/controller/routes.h"
 
@@ -13,15 +15,26 @@ namespace {
 constexpr http1::SizeLimits kRequestSize{.head_bytes = 64 << 10, .body_bytes = 8 << 20};
 constexpr std::size_t kMessageBytesMax = Store::kCommandBytesMax + (64 << 10);
 
+// Frames change members and leadership.
+Result<Bytes> authorize_frame(const Guard& guard, BytesView token) {
+  if (guard.has_all_rights(access::digest_of(token))) return Bytes();
+  return Error{Errc::kInvalid, "this request needs the administrator's token in PLUMBCTL_TOKEN"};
+}
+
 replica::ReplicaOptions with_store(World& world, replica::ReplicaOptions options,
+                                   const std::string& admin_token,
                                    const std::shared_ptr<LiveState>& live,
                                    replica::ReplicaOptions::ServeHttp serve) {
   options.store = "controller";
   options.make_machine = [&world, live] {
     return std::make_unique<namespaces::Machine>(world, Node::kDirectory, live.get());
   };
-  // Frames carry no token, so none of their bytes may become a command. The machine refuses this.
+  // No bytes of a frame may become a command, which names its own caller. The machine refuses this.
   options.encode_command = [](const replica::Command&) { return Blob(); };
+  options.authorize = [live, guard = Guard(admin_token, *live)](const Stream&, BytesView token,
+                                                                replica::Subject) {
+    return authorize_frame(guard, token);
+  };
   options.serve_http = std::move(serve);
   return options;
 }
@@ -47,13 +60,14 @@ class Node::Service {
   void serve(std::unique_ptr<Stream> stream, Bytes received, http1::Server::Place place) {
     if (received == "PRI ")
       return http2_.serve(std::move(stream), std::move(received), std::move(place));
-    http1_.serve(std::move(stream), std::move(received), std::move(place));
+    http1_.serve(intake_.count(std::move(stream)), std::move(received), std::move(place));
   }
 
   http1::Server& http() { return http1_; }
   Store& store() { return store_; }
 
  private:
+  Intake intake_;
   http1::Server http1_;
   http2::Server http2_;
   Store store_;
@@ -67,7 +81,7 @@ Node::Node(World& world, replica::ReplicaOptions replica, Options options)
 
 Node::Node(World& world, replica::ReplicaOptions replica, Options options,
            const std::shared_ptr<LiveState>& live)
-    : Replica(world, with_store(world, std::move(replica), live,
+    : Replica(world, with_store(world, std::move(replica), options.admin_token, live,
                                 [this](auto... client) { service_->serve(std::move(client)...); })),
       service_(std::make_unique<Service>(world, *group(this->options().group), live,
                                          std::move(options))) {}

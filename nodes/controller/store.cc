@@ -119,6 +119,8 @@ std::optional<Refusal> Store::expire(Yield& yield, std::optional<Duration> first
     if (world_.clock.now() > limit)
       return Refusal{503, "many keys are expiring; repeat the request"};
     const replica::Reply reply = timekeeper_.tick_if_due(yield, *first);
+    // While the log takes no entry, keys stay. No client can replace them meanwhile either.
+    if (reply.how == replica::Ended::kNoSpace) return std::nullopt;
     if (!reply.index) return failure_of_read(reply);
     if (!now) now = live_->summary().clock;
     first = live_->summary().next_expiry;

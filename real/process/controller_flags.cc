@@ -23,15 +23,12 @@ Status add_backup(ReplicaSettings& settings, const std::string& path) {
   return {};
 }
 
-Result<controller::Options> parse_controller_options(const ControllerFlags& flags) {
-  controller::Options options{.history_age = seconds(flags.history_seconds),
-                              .history_bytes = flags.history_mib << 20};
-  if (flags.admin_token_file) {
-    const auto token = read_token(*flags.admin_token_file);
-    if (!token) return token.error();
-    options.admin_token = *token;
-  }
-  return options;
+// An empty name, as from a variable that a script has not set, must not count as no flag.
+void add_file_flag(CLI::App& command, const char* name, std::optional<std::string>& path,
+                   const char* what) {
+  adder(command)(name, path, what)->type_name("FILE")->check([](const std::string& text) {
+    return text.empty() ? "a file without a name cannot be read" : "";
+  });
 }
 
 }  // namespace
@@ -53,25 +50,36 @@ Result<std::string> read_token(const std::string& path) {
   return text;
 }
 
+void add_token_flag(CLI::App& command, std::optional<std::string>& path) {
+  add_file_flag(command, "--admin-token-file", path,
+                "has the secret of a controller's administrator, the same for all members; each"
+                " request then needs a token");
+}
+
+Result<ReplicaSettings> with_token(Result<ReplicaSettings> settings,
+                                   const std::optional<std::string>& path) {
+  if (!settings || !path) return settings;
+  if (settings->store != "controller") {
+    return invalid("--admin-token-file does not protect --store " + settings->store +
+                   "; it is for --store controller");
+  }
+  const auto token = read_token(*path);
+  if (!token) return token.error();
+  settings->controller.admin_token = *token;
+  return settings;
+}
+
 void add_flags(CLI::App& command, ControllerFlags& flags) {
   const auto add = adder(command);
-  // An empty name, as from a variable that a script has not set, must not count as no flag.
-  const auto add_file = [&](const char* name, std::optional<std::string>& path, const char* what) {
-    add(name, path, what)->type_name("FILE")->check([](const std::string& text) {
-      return text.empty() ? "a file without a name cannot be read" : "";
-    });
-  };
-  add_file(
-      "--admin-token-file", flags.admin_token_file,
-      "has the administrator's secret, the same for all members; each request then needs a token");
+  add_token_flag(command, flags.admin_token_file);
   add("--history-seconds", flags.history_seconds, "time for which a replaced version is kept")
       ->check(CLI::Range(0, 1 << 30))
       ->capture_default_str();
   add("--history-mib", flags.history_mib, "maximum size of these versions")
       ->check(CLI::Range(0, 1 << 30))
       ->capture_default_str();
-  add_file("--restore", flags.restore,
-           "start a new store with this file from GET /v1/backup; only for its first start");
+  add_file_flag(command, "--restore", flags.restore,
+                "start a new store with this file from GET /v1/backup; only for its first start");
   ReplicaFlags& replica = flags.replica;
   replica.node = 1;
   replica.data = "plumbd-controller";
@@ -86,11 +94,10 @@ void add_flags(CLI::App& command, ControllerFlags& flags) {
 }
 
 Result<ReplicaSettings> understand(const ControllerFlags& flags) {
-  const auto options = parse_controller_options(flags);
-  if (!options) return options.error();
-  Result<ReplicaSettings> settings = understand(flags.replica);
+  Result<ReplicaSettings> settings = with_token(understand(flags.replica), flags.admin_token_file);
   if (!settings) return settings;
-  settings->controller = *options;
+  settings->controller.history_age = seconds(flags.history_seconds);
+  settings->controller.history_bytes = flags.history_mib << 20;
   const Status added = flags.restore ? add_backup(*settings, *flags.restore) : Status();
   return added ? settings : added.error();
 }

@@ -21,6 +21,12 @@ struct ControllerFlags {
 // The secret in the file of --admin-token-file.
 Result<std::string> read_token(const std::string& path);
 
+// --admin-token-file, which `plumbd replica --store controller` takes too.
+void add_token_flag(CLI::App& command, std::optional<std::string>& path);
+// Errors: that of `settings`; kInvalid, with one line for the operator.
+Result<ReplicaSettings> with_token(Result<ReplicaSettings> settings,
+                                   const std::optional<std::string>& path);
+
 void add_flags(CLI::App& command, ControllerFlags& flags);
 // Errors: kInvalid, with one line for the operator.
 Result<ReplicaSettings> understand(const ControllerFlags& flags);

@@ -73,6 +73,7 @@ int main(int argc, char** argv) {
   CLI::App* controller =
       app.add_subcommand("controller", "Run a store of typed values in namespaces, for HTTP");
   plumbline::process::add_flags(*controller, controller_flags);
+  plumbline::process::add_token_flag(*replica, controller_flags.admin_token_file);
   plumbline::process::ConsoleFlags console{plumbline::console::page_files()};
   for (CLI::App* const command : {replica, controller}) add_flags(*command, console);
   plumbline::process::MetricsFlags metrics;
@@ -107,6 +108,7 @@ int main(int argc, char** argv) {
   }
   auto settings = with_accounts(understand(*replica, flags, etcd_flags), account_flags);
   settings = with_maintenance(std::move(settings), maintenance);
+  settings = with_token(std::move(settings), controller_flags.admin_token_file);
   settings = with_metrics(std::move(settings), metrics, flags.insecure);
   return run(with_console(std::move(settings), console), "plumbd");
 }

@@ -4,8 +4,6 @@
 #include <string>
 #include <vector>
 
-#include "nodes/access/rights.h"
-#include "nodes/world/stream_origin.h"
 #include "real/asio/address.h"
 #include "real/process/node_flags.h"
 
@@ -24,17 +22,6 @@ Error refuse_public(const Address& address, const std::string& remedy) {
       ", or pass --insecure to allow that");
 }
 
-// The controller checks tokens only for HTTP and gRPC. Requests in frames can change its members.
-void require_token_in_frames(ReplicaSettings& settings) {
-  settings.options.authorize = [digest = access::digest_of(settings.controller.admin_token)](
-                                   const Stream& client, BytesView token,
-                                   replica::Subject) -> Result<Bytes> {
-    if (origin_of(client) != StreamOrigin::kRemote || access::digest_of(token) == digest)
-      return Bytes();
-    return invalid("this request needs the administrator's token in PLUMBCTL_TOKEN");
-  };
-}
-
 Status guard_client_address(ReplicaSettings& settings, const Address& address) {
   if (!is_public(address)) return {};
   const tls::Settings& clients = settings.tls.clients;
@@ -51,7 +38,6 @@ Status guard_client_address(ReplicaSettings& settings, const Address& address) {
   if (settings.controller.admin_token.empty()) {
     return refuse_public(address, "add --client-cert-auth or --admin-token-file");
   }
-  require_token_in_frames(settings);
   return {};
 }
 

@@ -112,11 +112,13 @@ class Commands(Case):
     def test_sqlite_reads_a_killed_store_without_harm(self):
         self.one.start()
         self.one.put("color", "blue")
+        self.one.values()  # a put reaches the tables before the next read
+        self.one.put("shape", "round")  # perhaps only the log has this one
         self.one.kill()
         path = next(self.place.path.rglob("state.db"))
-        self.assertEqual(query(path, "SELECT key, value FROM entries"), [("color", "blue")])
+        self.assertIn(("color", "blue"), query(path, "SELECT key, value FROM entries"))
         self.one.start()
-        self.assertEqual(self.one.values(), {"color": "blue"})
+        self.assertEqual(self.one.values(), {"color": "blue", "shape": "round"})
 
 
 class Streams(Case):
@@ -239,6 +241,21 @@ class Flags(Case):
         self.one.start(env={**os.environ, "PLUMBLINE_ADMIN_TOKEN_FILE": "token"})
         self.assertEqual(self.status_of("/v1/backup"), 401)
         self.assertEqual(self.status_of("/v1/backup", Authorization="Bearer " + secret), 200)
+
+    def test_a_replica_takes_the_token_and_needs_it_for_members(self):
+        """R-plum-64"""
+        secret = "0123456789abcdef"
+        (self.place.path / "token").write_text(secret, encoding="ascii")
+        self.one.command[1:2] = ["replica", "--node", "1", "--data", "n1", "--members", "1",
+                                 "--peer", f"{self.one.peer},{self.other.peer}",
+                                 "--admin-token-file", "token"]
+        self.assert_refused(["--store", "map"], "does not protect --store map")
+        self.one.start("--store", "controller")
+        self.assertEqual(self.status_of("/v1/kv"), 401)
+        add = ["members", "add", self.other.peer, "--learner", "--timeout", 60]
+        self.assertIn(b"administrator's token", self.place.ctl(*add).stderr)
+        self.place.environment["PLUMBCTL_TOKEN"] = secret
+        self.place.ctl(*add).check_returncode()
 
     def test_origins(self):
         self.one.start("--allow-origin", "https://One.example:443/,http://two.example:81")

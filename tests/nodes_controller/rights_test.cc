@@ -104,6 +104,32 @@ TEST_F(ControllerRights, AlsoGuardForwardingAndFrames) {
             wire::ClientReply::INVALID);
 }
 
+TEST_F(ControllerRights, KeepMembersAndLeadershipToTheAdministrator) {
+  const NodeId first = leader();
+  for (const std::string token : {"", kAppSecret, kAdminSecret}) {
+    std::vector<client::AdminOutcome> outcomes;
+    bool has_status = false;
+    const auto calls = [&](Yield& yield, World& world, client::Admin& admin) {
+      const Instant deadline = world.clock.now() + seconds(10);
+      has_status = admin.status(yield, cluster_->server(first), deadline).has_value();
+      const client::MemberChange add{.replica = ReplicaId(9), .node = NodeId(9)};
+      outcomes.push_back(admin.change_members(yield, {{add}}, deadline));
+      outcomes.push_back(admin.transfer_leadership(yield, ReplicaId(server_.value), deadline));
+    };
+    client::Options options;
+    options.token = token;
+    cluster_->operate(calls, options);
+    pass(seconds(1));
+    const bool is_admin = token == kAdminSecret;
+    EXPECT_TRUE(has_status);
+    EXPECT_EQ(leader(), is_admin ? server_ : first);
+    for (const client::AdminOutcome& outcome : outcomes) {
+      EXPECT_EQ(outcome.fate, is_admin ? client::Fate::kOk : client::Fate::kFailed);
+      EXPECT_EQ(outcome.detail.find("administrator's token") == Bytes::npos, is_admin);
+    }
+  }
+}
+
 TEST_F(ControllerRights, HoldOnAMemberThatIsStartedWithoutTheToken) {
   options_.admin_token.clear();
   simulation().kill(server_);

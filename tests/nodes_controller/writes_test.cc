@@ -1,6 +1,8 @@
 // Types, conditions, sessions, expiry and refusals.
 #include <algorithm>
 
+#include "nodes/base/plain_json.h"
+#include "nodes/controller/intake.h"
 #include "nodes/lease/log_clock.h"
 #include "tests/nodes_controller/served_store.h"
 
@@ -221,6 +223,77 @@ TEST_F(ControllerWrites, AreRefusedWhileTheDiskIsFull) {
   put("a/k", "1");
   EXPECT_EQ(value("a/" + std::to_string(key)), "404");
   EXPECT_EQ(get("/v1/stats/a")["keys"], get("/v1/kv/a/keys")["keys"].size());
+}
+
+// R-plum-55
+TEST_F(ControllerWrites, ExpireOnlyWhenAFullDiskHasSpaceAgain) {
+  put("a/k", "1", {{"ttl", 60}});
+  const TrueTime written = simulation().now();
+  for (const NodeId node : cluster_->nodes) simulation().set_disk_faults(node, {.full = true});
+  const Bytes body = json{{"value", Bytes(40'000, 'v')}}.dump();
+  for (int key = 0; key < 20 && status("PUT /v1/kv/b/k", body) != 507;) ++key;
+  simulation().run_until(written + seconds(90));
+  EXPECT_EQ(get("/v1/kv/a/keys")["keys"], json({"k"}));
+  EXPECT_EQ(value("a/k"), "1");
+  EXPECT_EQ(open("/v1/stream?namespace=a")->status, 200);
+  for (const NodeId node : cluster_->nodes) simulation().set_disk_faults(node, {});
+  pass(seconds(2));
+  EXPECT_EQ(value("a/k"), "404");
+}
+
+TEST_F(ControllerWrites, OfAllClientsTogetherHaveALimit) {
+  constexpr std::size_t kSent = (8 << 20) - 1000;
+  bool leave = false;
+  std::size_t waiting = 0;
+  for (std::size_t i = 0; i < Intake::kBytesMax / kSent; ++i) {
+    cluster_->start_client(
+        [&, address = cluster_->server(server_).address](Yield& yield, World& world) {
+          const auto stream = std::move(*world.streams.connect(yield, address));
+          const Bytes head = "PUT /v1/kv/a/k HTTP/1.1\r\ncontent-length: 8388608\r\n\r\n";
+          if (stream->write(yield, head + Bytes(kSent, ' '))) ++waiting;
+          while (!leave) world.tasks.sleep_until(yield, world.clock.now() + milliseconds(50));
+        });
+  }
+  simulation().run_until([&] { return waiting == 8; }, simulation().now() + seconds(30));
+  ASSERT_EQ(waiting, 8U);
+  pass(seconds(1));
+  const Bytes large = one_ + Bytes(1 << 20, ' ');
+  const http1::Reply refused = ask("PUT /v1/kv/a/large", large);
+  EXPECT_EQ(refused.status, 503);
+  EXPECT_EQ(refused.header("retry-after"), "1");
+  EXPECT_EQ(value("a/large"), "404");
+  put("a/small", Bytes(60'000, 'v'));
+  // A request that is answered no longer counts, although its connection stays.
+  int answered = 0;
+  cluster_->run_client([&](Yield& yield, World& world) {
+    http1::Client client(world, cluster_->server(server_).address);
+    const http1::Request request{
+        .method = "PUT", .path = "/v1/kv/a/k", .body = one_ + Bytes(400'000, ' ')};
+    for (int i = 0; i < 3; ++i) {
+      answered += client.call(yield, request, world.clock.now() + seconds(5)).status == 200 ? 1 : 0;
+    }
+  });
+  EXPECT_EQ(answered, 3);
+  leave = true;
+  pass(seconds(1));
+  EXPECT_EQ(status("PUT /v1/kv/a/large", large), 200);
+}
+
+TEST(PlainJson, IsParsedAsByTheLibraryOrLeftToIt) {
+  const Bytes good =
+      " {\"a\" : \"more than 16 bytes, \xc3\xa4\x7f\",\"n\":18446744073709551615,\"b\":10}\n";
+  ASSERT_TRUE(parse_plain_object<json>(good).has_value());
+  for (std::size_t at = 0; at < good.size(); ++at) {
+    for (const char other : Bytes("\"\\{}[:,09-.ea \n\x01\x80\xff") + '\0') {
+      for (const std::size_t replaced : {0, 1, 2}) {
+        const Bytes text = Bytes(good).replace(at, replaced, 1, other);
+        const std::optional<json> plain = parse_plain_object<json>(text);
+        if (!plain) continue;
+        ASSERT_TRUE(json::accept(text)) << text;
+        ASSERT_EQ(plain->dump(), json::parse(text).dump());
+      }
+    }
+  }
 }
 
 }  // namespace

@@ -14,9 +14,12 @@ import tarfile
 import tempfile
 import time
 import unittest
+import urllib.error
+import urllib.request
 
 DATA = pathlib.Path(__file__).parent / "testdata" / "496d5ff.tar.gz"
 MVCC_DATA = DATA.with_name("mvcc-e128fd6.tar.gz")
+CONTROLLER_DATA = DATA.with_name("controller-3.tar.gz")
 NODES = (1, 2, 3)
 # The flags under which the data was written.
 FLAGS = ["--segment-kib", "16", "--log-mib-max", "1", "--snapshot-log-entries", "100",
@@ -72,6 +75,32 @@ class Released(unittest.TestCase):
         with tarfile.open(MVCC_DATA) as archive:
             archive.extractall(self.folder)
         self.client("check", self.start(self.folder, "--store", "mvcc"))
+
+    def ask(self, server, token, method, path, headers):
+        """(status, JSON or None) of a controller, as soon as it has a leader."""
+        request = urllib.request.Request(f"http://{server.split('=')[1]}{path}", method=method,
+                                         headers={"Authorization": "Bearer " + token, **headers})
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        end = time.monotonic() + PATIENCE_SECONDS
+        while True:
+            try:
+                with opener.open(request, timeout=PATIENCE_SECONDS) as response:
+                    return [response.status, json.load(response)]
+            except urllib.error.HTTPError as error:
+                error.close()
+                if error.code not in (503, 504) or time.monotonic() > end:
+                    return [error.code, None]
+
+    def test_data_of_the_controller_gives_the_same_answers(self):
+        with tarfile.open(CONTROLLER_DATA) as archive:
+            archive.extractall(self.folder)
+        servers = self.start(self.folder, "--store", "controller",
+                             "--admin-token-file", str(self.folder / "token"))
+        answers = json.loads((self.folder / "answers.json").read_text("utf-8"))
+        self.assertGreater(len(answers), 10)
+        for server in servers:
+            for request, answer in answers:
+                self.assertEqual(self.ask(server, *request), answer, request)
 
     def identity_of(self, servers):
         """What all three nodes of a store call it, as soon as they know."""

@@ -151,4 +151,6 @@ function(plumbline_messages name file)
   add_library(${name} STATIC ${generated}/${proto}.pb.cc ${generated}/${proto}.pb.h)
   target_include_directories(${name} SYSTEM PUBLIC ${generated})
   target_link_libraries(${name} PUBLIC protobuf::libprotobuf-lite)
+  # Otherwise the objects have the path of the checkout, and another checkout cannot share them.
+  target_compile_options(${name} PRIVATE -ffile-prefix-map=${plumbline_SOURCE_DIR}/=)
 endfunction()

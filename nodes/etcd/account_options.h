@@ -21,6 +21,8 @@ struct Signer {
 struct AccountOptions {
   // For keys and salts. Absent: the member sets no password, and does not enable the accounts.
   std::function<Bytes(std::size_t bytes)> draw_secret;
+  // Other machines reach this member. It serves them only while the accounts are enabled.
+  bool are_required = false;
   int bcrypt_cost = 10;
   Duration token_ttl = seconds(300);
   // Absent: the replicated key signs tokens, and each use at a member prolongs a token there.

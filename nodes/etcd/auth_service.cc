@@ -66,6 +66,11 @@ GrpcStatus AuthService::answer(Yield& yield, http2::ServerCall& call, AccountMet
 
 GrpcStatus AuthService::prepare(Yield& yield, const http2::ServerCall& call, AccountMethod method,
                                 Bytes& message) {
+  if (method == AccountMethod::kDisable && options_.are_required) {
+    return {GrpcCode::kFailedPrecondition,
+            "only the accounts protect the public address of this member; add --client-cert-auth "
+            "or --insecure first"};
+  }
   const bool needs_secret = method == AccountMethod::kEnable || method == AccountMethod::kUserAdd ||
                             method == AccountMethod::kUserChangePassword;
   if (!needs_secret) return {};

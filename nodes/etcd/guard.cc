@@ -11,6 +11,7 @@
 #include "nodes/base/utf8.h"
 #include "nodes/etcd/response.h"
 #include "nodes/world/certified_stream.h"
+#include "nodes/world/stream_origin.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -45,6 +46,8 @@ constexpr std::array kMethodRules = {
     MethodRule{"/v3lockpb.", Callers::kUsers},
     MethodRule{"/v3electionpb.", Callers::kUsers},
     MethodRule{"/plumbline.Retries/", Callers::kUsers},
+    // Health checks list the alarms. The method itself lets only root change them.
+    MethodRule{"/etcdserverpb.Maintenance/Alarm", Callers::kUsers},
     MethodRule{"/etcdserverpb.Auth/UserGet", Callers::kUsers},
     MethodRule{"/etcdserverpb.Auth/RoleGet", Callers::kUsers},
     MethodRule{"/etcdserverpb.Auth/Authenticate", Callers::kAnyone},
@@ -105,7 +108,11 @@ http2::Metadata member_credentials(const access::Accounts& accounts) {
 
 Guard::Guard(World& world, const replica::Group& group, Executor& executor, http2::Server& server,
              const AccountOptions& options)
-    : world_(world), group_(group), executor_(executor), tokens_(world.clock, options) {
+    : world_(world),
+      group_(group),
+      executor_(executor),
+      options_(options),
+      tokens_(world.clock, options) {
   server.wrap(
       [this](Yield& yield, http2::ServerCall& call, const std::function<GrpcStatus()>& next) {
         GrpcStatus admitted = admit(yield, call);
@@ -115,6 +122,11 @@ Guard::Guard(World& world, const replica::Group& group, Executor& executor, http
 
 const access::Accounts& Guard::accounts() const {
   return static_cast<const Machine&>(group_.state()).accounts();
+}
+
+bool Guard::shuts_out(const Stream& client) const {
+  return options_.are_required && !accounts().enabled() &&
+         origin_of(client) == StreamOrigin::kRemote;
 }
 
 Guard::Identity Guard::identify(const std::string& token, const std::string& certified) {
@@ -152,6 +164,12 @@ bool Guard::is_member(Yield& yield, const std::string& token, Instant deadline) 
 
 GrpcStatus Guard::admit(Yield& yield, http2::ServerCall& call) {
   call.set_metadata(kOriginName, {});
+  // The node's own calls have no origin. It makes them for clients that it has admitted.
+  if (shuts_out(call.stream()) && dynamic_cast<const KnowsOrigin*>(&call.stream()) != nullptr) {
+    const bool knows = executor_.catch_up(yield, call.deadline()).how == replica::Ended::kDone;
+    if (!knows) return failure_of({.how = replica::Ended::kNotLeader});
+    if (shuts_out(call.stream())) return {GrpcCode::kFailedPrecondition, kShutOut};
+  }
   const Callers callers = callers_of(call.method());
   if (callers == Callers::kAnyone) return {};
   const std::string token = token_in(call.metadata());
@@ -184,6 +202,7 @@ GrpcStatus Guard::admit(Yield& yield, http2::ServerCall& call) {
 }
 
 Result<Bytes> Guard::authorize(const Stream& client, BytesView token, replica::Subject subject) {
+  if (shuts_out(client)) return Error{Errc::kInvalid, kShutOut};
   Identity identity = identify(std::string(token), peer_name_of(client));
   if (!identity.denied && subject == replica::Subject::kMembers) {
     identity.denied = accounts().check_role(identity.caller, access::kRoot);

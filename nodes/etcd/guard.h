@@ -32,6 +32,12 @@ class Guard {
   http2::GrpcStatus identify(Yield& yield, const std::string& token, const std::string& certified,
                              Instant deadline, Identity& identity);
 
+  // The client is on another machine, and the accounts that must protect the store are not enabled.
+  bool shuts_out(const Stream& client) const;
+  static constexpr const char* kShutOut =
+      "this member serves other machines only with accounts; run `etcdctl auth enable` on its own "
+      "machine";
+
   // See ReplicaOptions::authorize.
   Result<Bytes> authorize(const Stream& client, BytesView token, replica::Subject subject);
 
@@ -45,6 +51,7 @@ class Guard {
   World& world_;
   const replica::Group& group_;
   Executor& executor_;
+  const AccountOptions& options_;
   Tokens tokens_;
 };
 

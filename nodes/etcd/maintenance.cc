@@ -7,6 +7,7 @@
 #include "network/etcd/admin.pb.h"
 #include "nodes/etcd/backup.h"
 #include "nodes/etcd/maintenance_requests.h"
+#include "nodes/etcd/origin.h"
 #include "nodes/etcd/response.h"
 #include "nodes/etcd/version.h"
 #include "nodes/mvcc/history_hash.h"
@@ -118,9 +119,13 @@ GrpcStatus Maintenance::answer_alarm(Yield& yield, http2::ServerCall& call) {
     return {GrpcCode::kInternal, "the request is no message of its method"};
   }
   const bool lists = request.action() == pb::AlarmRequest::GET;
-  const replica::Reply reply =
-      lists ? executor_.catch_up(yield, call.deadline())
-            : executor_.execute(yield, Blob(encode({Method::kAlarm, *message})), call.deadline());
+  replica::Reply reply = executor_.catch_up(yield, call.deadline());
+  if (!lists && reply.how == replica::Ended::kDone) {
+    const access::Caller caller = decode_origin(origin_in(call.metadata())).caller;
+    const access::Denied denial = machine().accounts().check_role(caller, access::kRoot);
+    if (denial) return grpc_status(*denial);
+    reply = executor_.execute(yield, Blob(encode({Method::kAlarm, *message})), call.deadline());
+  }
   if (reply.how != replica::Ended::kDone) return failure_of(reply);
   const Bytes response = lists ? machine().alarms().list(request.alarm()).SerializeAsString()
                                : reply.answer.value.value_or(Bytes());

@@ -25,6 +25,7 @@ Service::Service(World& world, replica::Group& group, const std::shared_ptr<Live
     : options_(std::move(options)),
       group_(group),
       server_(world, {.limits = options_.connections}),
+      shut_out_(world),
       live_(live),
       executor_(world, group, server_, options_.requests),
       guard_(world, group, executor_, server_, options_.accounts),
@@ -37,6 +38,11 @@ Service::Service(World& world, replica::Group& group, const std::shared_ptr<Live
       dkv_(world, group, executor_, server_, options_.requests),
       own_client_(world, server_),
       monitor_(world, group, executor_, watches_, server_, options_) {
+  for (const char* const method : {"GET", "POST"}) {
+    shut_out_.add(method, "/**", [](Yield&, const http1::Request&) {
+      return http1::Response{.status = 403, .body = Bytes(Guard::kShutOut) + "\n"};
+    });
+  }
   locks::add_services(world, server_, own_client_);
   gateway::add_routes(world, http(), own_client_);
   monitor_.add_routes(http());
@@ -62,6 +68,8 @@ void Service::serve(std::unique_ptr<Stream> stream, Bytes received, Place place)
   stream = monitor_.traffic().count(std::move(stream), received.size());
   if (received == "PRI ") {
     server_.serve(std::move(stream), std::move(received), std::move(place));
+  } else if (guard_.shuts_out(*stream)) {
+    shut_out_.serve(std::move(stream), std::move(received), std::move(place));
   } else {
     dkv_.serve(std::move(stream), std::move(received), std::move(place));
   }

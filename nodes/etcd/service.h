@@ -48,6 +48,7 @@ class Service {
   const Options options_;
   replica::Group& group_;
   http2::Server server_;
+  http1::Server shut_out_;  // refuses each request
   std::shared_ptr<LiveState> live_;
   Executor executor_;
   Guard guard_;

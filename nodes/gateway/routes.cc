@@ -87,6 +87,10 @@ Routes read_rows() {
                      .response = &type_named(stem + "Response"),
                      .shape = row.shape};
   }
+  all["client/open"] = {.method = "/plumbline.Retries/OpenClient",
+                        .request = &type_named("etcdserverpb.OpenClientRequest"),
+                        .response = &type_named("etcdserverpb.OpenClientResponse"),
+                        .shape = kUnary};
   return all;
 }
 

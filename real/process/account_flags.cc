@@ -74,9 +74,9 @@ void add_flags(CLI::App& command, AccountFlags& flags) {
 Result<ReplicaSettings> with_accounts(Result<ReplicaSettings> settings, const AccountFlags& flags) {
   if (!settings) return settings;
   etcd::AccountOptions& options = settings->mvcc.accounts;
-  options = {.draw_secret = draw_secret,
-             .bcrypt_cost = flags.bcrypt_cost,
-             .token_ttl = seconds(flags.token_ttl)};
+  options.draw_secret = draw_secret;
+  options.bcrypt_cost = flags.bcrypt_cost;
+  options.token_ttl = seconds(flags.token_ttl);
   const Status understood = understand_token(flags.token, options);
   if (!understood) return invalid("--auth-token " + flags.token + ": " + understood.error().detail);
   return settings;

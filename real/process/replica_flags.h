@@ -94,8 +94,6 @@ struct ReplicaSettings {
   // Client addresses without TLS, although the node has a certificate for clients.
   std::vector<Address> plain_client_addresses;
   bool insecure = false;
-  // An MVCC store has a public address with TLS, but neither client certificates nor --insecure.
-  bool needs_accounts = false;
 };
 
 // Errors: kInvalid, with one line for the operator.

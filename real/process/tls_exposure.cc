@@ -31,7 +31,7 @@ Status guard_client_address(ReplicaSettings& settings, const Address& address) {
   }
   if (clients.requires_certificates()) return {};
   if (settings.store == "mvcc") {
-    settings.needs_accounts = true;
+    settings.mvcc.accounts.are_required = true;
     return {};
   }
   if (settings.store != "controller") return refuse_public(address, "add --client-cert-auth");
@@ -52,7 +52,6 @@ Status guard_public_addresses(ReplicaSettings& settings) {
   addresses.insert(addresses.begin(), settings.options.client_address);
   for (const Address& address : addresses) {
     if (Status guarded = guard_client_address(settings, address); !guarded) return guarded;
-    if (settings.needs_accounts) return refuse_public(address, "add --client-cert-auth");
   }
   return {};
 }

@@ -25,17 +25,11 @@ KEYS = {"RS256": RSA, "PS384": RSA, "HS256": ["-algorithm", "ED25519"],
 
 class AgainstEtcd(unittest.TestCase):
     maxDiff = None
+    compare = etcdctl_test.AgainstEtcd.compare
 
     def test_etcdctl_prints_the_same(self):
-        script = etcdctl_test.parse(SCRIPT.read_text(encoding="ascii"))
-        sessions = [etcdctl_test.Session(one.servers, one.servers[1])
-                    for one in etcd.both_stores(self, PROGRAMS)]
-        with futures.ThreadPoolExecutor() as together:
-            transcripts = together.map(
-                lambda session: [session.transcript(*command) for command in script], sessions)
-        for (line, _), expected, printed in zip(script, *transcripts, strict=True):
-            with self.subTest(line):
-                self.assertEqual(printed, expected)
+        stores = etcd.both_by_flags(self, PROGRAMS, ["--bcrypt-cost=4", "--election-timeout=1000"])
+        self.compare(stores, 2, etcdctl_test.parse(SCRIPT.read_text(encoding="ascii")))
 
 
 class LosesOneAnswer(ctl_test.LosesAnswers):
@@ -68,10 +62,11 @@ class OneMember(unittest.TestCase):
         process.wait()
         process.stdout.close()
 
-    def post(self, path, body, token=None):
+    def post(self, path, body, token=None, headers=None):
         """(status, object)"""
+        headers = {"authorization": f"Bearer {token}"} if token else headers or {}
         request = urllib.request.Request(f"http://{self.server}{path}", json.dumps(body).encode(),
-                                         {"authorization": f"Bearer {token}"} if token else {})
+                                         headers)
         try:
             with urllib.request.urlopen(request, timeout=store.SECONDS_MAX) as response:
                 return response.status, json.load(response)
@@ -120,6 +115,14 @@ class OneMember(unittest.TestCase):
         proxy = LosesOneAnswer(self.server, carried=2)  # the status, and the session
         self.assertIn("revision 3", self.ctl(f"cas k v --absent --servers {proxy.address}"))
         self.assertLess(proxy.left, 0)
+
+    def test_the_gateway_takes_numbered_writes(self):
+        """R-etcd-23"""
+        self.start()
+        number = {"grpc-metadata-client-id": self.post("/v3/client/open", {})[1]["client_id"],
+                  "grpc-metadata-client-sequence": "1"}
+        answers = [self.post("/v3/kv/put", {"key": "eA=="}, headers=number) for _ in range(2)]
+        self.assertEqual([answer["header"]["revision"] for _, answer in answers], ["2", "2"])
 
     def test_others_are_served_while_many_logins_fail(self):
         self.start("--bcrypt-cost=7")

@@ -292,11 +292,32 @@ class Starts(tls_nodes.Nodes):
             self.assert_refused(text, kind, *serving(self.server), host="0.0.0.0")
             self.assert_refused(text, kind, "--peer-auto-tls", host="0.0.0.0")
             self.assert_refused(text, kind, *self.client_tls, *peer_tls, *public_peers)
-        self.assert_refused(text, "mvcc", *serving(self.server), host="0.0.0.0")
         self.assert_refused(text, "partition", "--auto-tls", "--listen-control", "0.0.0.0:0")
         self.start("mvcc", *self.client_tls, *peer_tls, *requiring(self.ca, "--peer-"),
                    *public_peers, host="0.0.0.0")
         self.insist(*self.etcdctl(1, *self.trust(), "put", "a", "b"))
+
+    def test_a_public_mvcc_store_keeps_its_accounts(self):
+        self.start("mvcc", *serving(self.server), "--bcrypt-cost=4", host="0.0.0.0")
+        trust = ("--cacert", self.ca.cert)
+        for words in ("user add root:secret", "user grant-role root root", "auth enable"):
+            self.insist(*self.etcdctl(1, *trust, *words.split()))
+        refused = self.store.run(*self.etcdctl(1, *trust, "--user=root:secret", "auth", "disable"))
+        self.assertIn(b"only the accounts protect", refused.stderr)
+
+    def test_the_name_in_a_certificate_is_the_user(self):
+        self.start("mvcc", *self.client_tls, "--bcrypt-cost=4")
+        ann = self.ca.issue("ann")
+        as_ann = ("--cacert", self.ca.cert, "--cert", ann.cert, "--key", ann.key)
+        for words in ("user add root:secret", "user grant-role root root", "role add team",
+                      "user add ann --no-password", "user grant-role ann team",
+                      "role grant-permission team readwrite team/ --prefix", "auth enable"):
+            self.insist(*self.etcdctl(1, *self.trust(), *words.split()))
+        for client in (self.etcdctl, self.plumbctl):
+            self.insist(*client(1, *as_ann, "put", "team/a", "1"))
+            for caller, key in ((as_ann, "private"), (self.trust(), "team/a")):
+                refused = self.store.run(*client(1, *caller, "get", key))
+                self.assertIn(b"permission denied", refused.stderr)
 
     def test_urls_decide_where_tls_is_used(self):
         named = [self.store.programs / "plumbd", "replica", "--listen-peer-urls",

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "network/etcd/admin.pb.h"
 #include "network/etcd/auth.pb.h"
 #include "network/http2/client.h"
 #include "nodes/base/base64.h"
@@ -132,6 +133,7 @@ class EtcdAccounts : public ::testing::Test {
   }
 
   char secrets_ = 0;
+  bool are_required_ = false;
   replica::test::Cluster cluster_{
       {.tune =
            [](replica::ReplicaOptions& options) {
@@ -143,6 +145,7 @@ class EtcdAccounts : public ::testing::Test {
              Options options;
              options.accounts = {
                  .draw_secret = [this](std::size_t bytes) { return Bytes(bytes, ++secrets_); },
+                 .are_required = are_required_,
                  .bcrypt_cost = 4,
                  .token_ttl = seconds(20)};
              return std::make_unique<Node>(world, std::move(groups.front()), options);
@@ -196,6 +199,11 @@ TEST_F(EtcdAccounts, ALeaseNeitherShowsNorDeletesTheKeysOfOthers) {
 TEST_F(EtcdAccounts, NoOtherWayLeadsToTheKeys) {
   enable();
   EXPECT_EQ(code_of("/plumbline.Member/Execute", put("a"), root_), GrpcCode::kUnauthenticated);
+  pb::AlarmRequest alarm;
+  EXPECT_EQ(code_of("Maintenance/Alarm", alarm, ann_), GrpcCode::kOk);
+  alarm.set_action(pb::AlarmRequest::ACTIVATE);
+  alarm.set_alarm(pb::NOSPACE);
+  EXPECT_EQ(code_of("Maintenance/Alarm", alarm, ann_), GrpcCode::kPermissionDenied);
   EXPECT_EQ(code_of("Maintenance/HashKV", pb::HashKVRequest(), ann_), GrpcCode::kPermissionDenied);
   // A put of dkv.v0 has the same fields.
   EXPECT_EQ(code_of("/dkv.v0.KVStore/Put", put("a"), {}), GrpcCode::kInvalidArgument);
@@ -220,6 +228,25 @@ TEST_F(EtcdAccounts, ATokenIsValidOnEachMemberAndAfterRestarts) {
     EXPECT_EQ(call(node, "KV/Put", put("z"), ann_).status.code, GrpcCode::kPermissionDenied);
     EXPECT_EQ(call(node, "KV/Put", put("a"), {}).status.message, "etcdserver: user name is empty");
   }
+}
+
+// Simulated clients are on other machines.
+TEST_F(EtcdAccounts, APublicMemberServesOtherMachinesOnlyWithAccounts) {
+  are_required_ = true;
+  cluster_.simulation.kill(follower_);
+  cluster_.simulation.start(follower_);
+  wait(seconds(2));
+  EXPECT_EQ(call(follower_, "KV/Range", range("a"), {}).status.message, Guard::kShutOut);
+  const Bytes request =
+      "POST /v3/kv/range HTTP/1.0\r\nContent-Length: 14\r\n\r\n{\"key\":\"YQ==\"}";
+  EXPECT_NE(cluster_.send(follower_, request).find(Guard::kShutOut), Bytes::npos);
+  EXPECT_EQ(cluster_.ask(follower_, replica::test::put_request("a", "v")).detail(),
+            Guard::kShutOut);
+  const NodeId is_public = std::exchange(follower_, leader_);
+  enable();
+  EXPECT_TRUE(call(is_public, "KV/Range", range("a"), ann_).status.ok());
+  EXPECT_EQ(call(is_public, "Auth/AuthDisable", pb::AuthDisableRequest(), root_).status.code,
+            GrpcCode::kFailedPrecondition);
 }
 
 TEST_F(EtcdAccounts, ATokenExpiresUnlessItIsUsed) {

@@ -119,6 +119,9 @@ class Pages(unittest.TestCase):
     def test_plumbctl(self):
         self.check("docs/plumbctl.md", least=5)
 
+    def test_accounts(self):
+        self.check("docs/accounts.md", least=1)
+
     def test_maintenance(self):
         self.check("docs/etcd-maintenance.md", least=2)
 

@@ -2,7 +2,6 @@
 
 import base64
 import json
-import pathlib
 import re
 import shutil
 import ssl
@@ -336,14 +335,9 @@ class Starts(tls_nodes.Nodes):
     def test_public_controller_needs_its_token_for_members_too(self):
         (self.store.path / "token").write_text(SECRET, encoding="ascii")
         self.start("controller", "--auto-tls", "--admin-token-file", "token", host="0.0.0.0")
-        flags = ("--insecure-skip-tls-verify", "transfer", "1")
-        self.insist(*self.plumbctl(1, *flags))
-        routes = pathlib.Path("/proc/net/fib_trie").read_text(encoding="ascii")
-        own = re.search(r"-- (?!127\.)(\S+)\n\s+/32 host LOCAL", routes)
-        if not own:
-            self.skipTest("this machine has only loopback addresses")
-        add = [self.store.programs / "plumbctl", "--servers", f"{own[1]}:{self.port(1)}", flags[0],
-               "members", "add", f"2=127.0.0.1:{self.peer_port(2)}"]
+        add = self.plumbctl(1, "--insecure-skip-tls-verify", "members", "add",
+                            f"2=127.0.0.1:{self.peer_port(2)}")
+        self.insist(*self.plumbctl(1, "--insecure-skip-tls-verify", "status"))
         self.assertIn("needs the administrator's token", self.store.run(*add, text=True).stderr)
         self.store.environment["PLUMBCTL_TOKEN"] = SECRET
         self.assertIn("is a member now", self.insist(*add))

@@ -20,6 +20,7 @@ std::string text_of(Response::Refusal refusal) {
     case Response::Refusal::kEmptyRange: return " empty range";
     case Response::Refusal::kDuplicateId: return " duplicate id";
     case Response::Refusal::kTooManyWatchers: return " too many watchers";
+    case Response::Refusal::kNotPermitted: return "not permitted";
   }
   return "?";
 }

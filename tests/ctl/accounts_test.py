@@ -98,7 +98,8 @@ class OneMember(unittest.TestCase):
         self.assertIn("authentication failed", self.ctl("get private --user ann:wrong", code=1))
         self.ctl("put team/a 1 --user ann:pass")
         self.assertIn("permission denied", self.ctl("get private --user ann:pass", code=1))
-        self.assertIn("permission denied", self.ctl("transfer 1 --user ann:pass", code=1))
+        add = f"members add 2=127.0.0.1:{self.place.base - 998} --user ann:pass"
+        self.assertIn("permission denied", self.ctl(add, code=1))
         self.assertIn("read all keys", self.ctl("list --user ann:pass", code=1))
         self.ctl("put private 2 --ttl 500 --user root:secret")
         self.assertEqual(self.ctl("list --user root:secret").split(), ["private", "team/a"])

@@ -55,7 +55,8 @@ class PermissionCheck {
   }
   template <class List>
   bool permits_all(const List& list) {
-    return std::all_of(list.begin(), list.end(), [this](const auto& one) { return permits(one); });
+    return std::all_of(list.begin(), list.end(),
+                       [this](const auto& one) { return this->permits(one); });
   }
 
   bool permits(const pb::RangeRequest& range) {

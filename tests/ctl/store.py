@@ -46,7 +46,10 @@ class Store:
         self.path = pathlib.Path(self.folder.name)
         self.base = free_base()
         self.servers = [f"127.0.0.1:{self.base + n}" for n in (1, 2, 3)]
-        self.environment = {**os.environ, "CLUSTER_PORT": str(self.base),
+        # plumbd would take these as options, or warn about them.
+        inherited = {name: value for name, value in os.environ.items()
+                     if not name.startswith(("PLUMBLINE_", "ETCD_"))}
+        self.environment = {**inherited, "CLUSTER_PORT": str(self.base),
                             "PLUMBCTL_SERVERS": ",".join(self.servers)}
 
     def run(self, *words, **options):

@@ -9,11 +9,13 @@
 namespace plumbline::etcd {
 namespace {
 
+// A copy of the result may outlive the node, but the live state must not: it holds snapshots of the
+// engine.
 replica::MakeMachine machines(World& world, const std::optional<storage::EngineOptions>& engine,
-                              const std::shared_ptr<LiveState>& live) {
-  if (!engine) return [live] { return std::make_unique<MemoryMachine>(live); };
+                              const std::weak_ptr<LiveState>& live) {
+  if (!engine) return [live] { return std::make_unique<MemoryMachine>(live.lock()); };
   return [&world, engine = *engine, live] {
-    return std::make_unique<DiskMachine>(world, Node::kDirectory, engine, live);
+    return std::make_unique<DiskMachine>(world, Node::kDirectory, engine, live.lock());
   };
 }
 

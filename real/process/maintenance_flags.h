@@ -9,7 +9,7 @@
 
 namespace plumbline::process {
 
-// What `plumbd replica` is told about the maintenance of an MVCC store: docs/etcd-maintenance.md.
+// The options of `plumbd replica` for the maintenance of an MVCC store: docs/etcd-maintenance.md.
 struct MaintenanceFlags {
   std::int64_t quota_backend_bytes = 0;
   std::string auto_compaction_mode = "periodic";

@@ -76,7 +76,9 @@ Status KeyedRandom::set_overrides(const std::vector<Override>& overrides) {
   return {};
 }
 
-std::uint64_t KeyedRandom::raw(std::uint64_t hash) const { return mix(combine(seed_, hash)); }
+std::uint64_t KeyedRandom::raw(std::uint64_t hash) const {
+  return mix(combine(current_seed_, hash));
+}
 
 std::uint64_t KeyedRandom::bits(const Key& key) {
   const Draw draw = decide(key);

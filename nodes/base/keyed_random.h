@@ -65,11 +65,14 @@ struct Override {
 // assertion: two decisions would be one.
 class KeyedRandom {
  public:
-  explicit KeyedRandom(std::uint64_t seed) : seed_(seed) {}
+  explicit KeyedRandom(std::uint64_t seed) : seed_(seed), current_seed_(seed) {}
   // Errors: kInvalid when a key cannot be read.
   Status set_overrides(const std::vector<Override>& overrides);
 
+  // The seed that the run began with.
   std::uint64_t seed() const { return seed_; }
+  // Decisions that are not yet drawn follow this seed. Overrides and the drawn keys stay.
+  void continue_with(std::uint64_t seed) { current_seed_ = seed; }
   std::uint64_t bits(const Key& key);
   // In [0, bound). REQUIRES: bound > 0.
   std::uint64_t below(const Key& key, std::uint64_t bound);
@@ -109,6 +112,7 @@ class KeyedRandom {
   void rehash();
 
   std::uint64_t seed_;
+  std::uint64_t current_seed_;
   std::vector<Replaced> overrides_;   // by hash
   std::vector<std::uint64_t> drawn_;  // open addressing, 0 is free
   std::uint64_t drawn_count_ = 0;

@@ -8,5 +8,7 @@ add_subdirectory(mvcc)
 add_subdirectory(namespaces)
 add_subdirectory(guarantees)
 add_subdirectory(explain)
-plumbline_room(checker DEPS checker_history checker_verdict checker_linear checker_sessions
+plumbline_room(plumbline_checker DEPS checker_history checker_verdict checker_linear
+  checker_sessions
   checker_formats checker_txn checker_mvcc checker_namespaces checker_guarantees checker_explain)
+add_library(plumbline::checker ALIAS plumbline_checker)

@@ -2,32 +2,42 @@
 
 find_package(Threads REQUIRED)
 
-# What clang-tidy needs of a build (./dev lint).
-add_custom_target(generated_headers)
-
 add_library(plumbline_flags INTERFACE)
 target_compile_features(plumbline_flags INTERFACE cxx_std_20)
-# All that link the libraries get these flags. A project that includes this one chooses its warnings.
+
+# Options for the sources of this project, which never reach a project that uses it.
+function(plumbline_private_options)
+  if(PROJECT_IS_TOP_LEVEL)
+    target_compile_options(plumbline_flags INTERFACE "$<BUILD_INTERFACE:${ARGN}>")
+  else()
+    add_compile_options(${ARGN})
+  endif()
+endfunction()
+
 if(PROJECT_IS_TOP_LEVEL)
-  target_compile_options(plumbline_flags INTERFACE
-    -Wall -Wextra -Wpedantic -Wno-missing-field-initializers -Wnon-virtual-dtor -Wimplicit-fallthrough)
+  # What clang-tidy needs of a build (./dev lint).
+  add_custom_target(generated_headers)
+  plumbline_private_options(-Wall -Wextra -Wpedantic -Wno-missing-field-initializers
+    -Wnon-virtual-dtor -Wimplicit-fallthrough)
+  target_include_directories(plumbline_flags INTERFACE $<BUILD_INTERFACE:${plumbline_SOURCE_DIR}>)
+else()
+  # The warnings that another project chooses are about its own code.
+  plumbline_private_options(-w)
+  target_include_directories(plumbline_flags SYSTEM INTERFACE ${plumbline_SOURCE_DIR})
 endif()
 if(PLUMBLINE_WERROR)
-  target_compile_options(plumbline_flags INTERFACE -Werror)
+  plumbline_private_options(-Werror)
 endif()
-target_compile_options(plumbline_flags INTERFACE
-  -fno-omit-frame-pointer -g1 -ffile-prefix-map=${plumbline_SOURCE_DIR}/=)
+plumbline_private_options(-fno-omit-frame-pointer -g1 -ffile-prefix-map=${plumbline_SOURCE_DIR}/=)
 # Diagnostics that g++ 12 raises falsely in the standard library's own headers at -O2.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  target_compile_options(plumbline_flags INTERFACE
-    -Wno-error=restrict -Wno-restrict -Wno-maybe-uninitialized -Wno-array-bounds -Wno-stringop-overflow
-    -Wno-stringop-overread -Wno-dangling-pointer)
+  plumbline_private_options(-Wno-error=restrict -Wno-restrict -Wno-maybe-uninitialized
+    -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread -Wno-dangling-pointer)
 endif()
 if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # There a source counts as a header, whose classes must not have members of local types.
-  target_compile_options(plumbline_flags INTERFACE -Wno-subobject-linkage)
+  plumbline_private_options(-Wno-subobject-linkage)
 endif()
-target_include_directories(plumbline_flags INTERFACE ${plumbline_SOURCE_DIR})
 target_compile_definitions(plumbline_flags INTERFACE PLUMBLINE_VERSION="${PROJECT_VERSION}")
 # PLUMB_ASSERT and the invariants stay on in every build; only the standard's assert() goes with NDEBUG.
 if(PLUMBLINE_SANITIZE)
@@ -51,8 +61,7 @@ if(PLUMBLINE_SANITIZE)
 elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
   set(spared -g0)
 endif()
-target_compile_options(plumbline_flags INTERFACE
-  $<$<BOOL:$<TARGET_PROPERTY:PLUMBLINE_TEST>>:${spared}>)
+plumbline_private_options($<$<BOOL:$<TARGET_PROPERTY:PLUMBLINE_TEST>>:${spared}>)
 
 set(PLUMBLINE_WOVEN_DIR "")
 if(PLUMBLINE_PLANTS)
@@ -147,9 +156,11 @@ function(plumbline_messages name file)
     DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${file}.proto
     WORKING_DIRECTORY ${plumbline_SOURCE_DIR} VERBATIM)
   add_custom_target(${name}_headers DEPENDS ${generated}/${proto}.pb.h)
-  add_dependencies(generated_headers ${name}_headers)
+  if(PROJECT_IS_TOP_LEVEL)
+    add_dependencies(generated_headers ${name}_headers)
+  endif()
   add_library(${name} STATIC ${generated}/${proto}.pb.cc ${generated}/${proto}.pb.h)
-  target_include_directories(${name} SYSTEM PUBLIC ${generated})
+  target_include_directories(${name} SYSTEM PUBLIC $<BUILD_INTERFACE:${generated}>)
   target_link_libraries(${name} PUBLIC protobuf::libprotobuf-lite)
   # Otherwise the objects have the path of the checkout, and another checkout cannot share them.
   target_compile_options(${name} PRIVATE -ffile-prefix-map=${plumbline_SOURCE_DIR}/=)

@@ -27,4 +27,5 @@ target_compile_definitions(plumbline_flags INTERFACE PLUMBLINE_WOVEN_HEADERS="${
 list(TRANSFORM woven_sources PREPEND ${plumbline_SOURCE_DIR}/)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${woven_sources})
 
-target_include_directories(plumbline_flags BEFORE INTERFACE ${PLUMBLINE_WOVEN_DIR})
+target_include_directories(plumbline_flags BEFORE INTERFACE
+  $<BUILD_INTERFACE:${PLUMBLINE_WOVEN_DIR}>)

@@ -1,3 +1,3 @@
-plumbline_room(sim DEPS nodes_base nodes_trace nodes_world nodes_fiber network_model)
+plumbline_room(plumbline_sim DEPS nodes_base nodes_trace nodes_world nodes_fiber network_model)
 add_subdirectory(tripwire)
 add_subdirectory(rocksdb)

@@ -1,2 +1,2 @@
-plumbline_room(scenarios_explore DEPS scenarios_run scenarios_system scenarios_spec sim
+plumbline_room(scenarios_explore DEPS scenarios_run scenarios_system scenarios_spec plumbline_sim
   LIBS nlohmann_json::nlohmann_json)

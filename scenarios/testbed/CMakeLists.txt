@@ -4,6 +4,8 @@ plumbline_room(scenarios_testbed
 # libraries reach the tripwire too.
 add_library(plumbline_testbed INTERFACE)
 target_link_libraries(plumbline_testbed INTERFACE scenarios_testbed ${CMAKE_DL_LIBS})
-target_sources(plumbline_testbed INTERFACE $<TARGET_OBJECTS:sim_tripwire>)
+target_sources(plumbline_testbed INTERFACE
+  $<BUILD_INTERFACE:$<TARGET_OBJECTS:sim_tripwire>>
+  $<INSTALL_INTERFACE:$<TARGET_OBJECTS:plumbline::sim_tripwire>>)
 target_link_options(plumbline_testbed INTERFACE -rdynamic)
 add_library(plumbline::testbed ALIAS plumbline_testbed)

@@ -1,5 +1,5 @@
 add_subdirectory(support)
-plumbline_tests(test_checker DEPS checker checker_test_support)
+plumbline_tests(test_checker DEPS plumbline_checker checker_test_support)
 foreach(room formats txn mvcc guarantees models explain mutations)
   add_subdirectory(${room})
 endforeach()

@@ -36,16 +36,16 @@ if(TARGET network_http2)
     SOURCES http2.cc ${support}/pair.cc ${support}/raw_client.cc)
   plumbline_fuzzer(port DEPS nodes_etcd nodes_replica network_http1 network_http2
     SOURCES port.cc ../nodes_replica/cluster.cc)
-  target_link_libraries(fuzz_port PRIVATE nodes_client sim GTest::gtest)
+  target_link_libraries(fuzz_port PRIVATE nodes_client plumbline_sim GTest::gtest)
   plumbline_fuzzer(snapshot DEPS nodes_etcd nodes_storage
     SOURCES snapshot.cc ../nodes_replica/cluster.cc)
-  target_link_libraries(fuzz_snapshot PRIVATE nodes_client sim sim_rocksdb GTest::gtest)
+  target_link_libraries(fuzz_snapshot PRIVATE nodes_client plumbline_sim sim_rocksdb GTest::gtest)
   set_target_properties(fuzz_snapshot PROPERTIES ENABLE_EXPORTS ON)
   foreach(target controller backup)
     plumbline_fuzzer(${target} DEPS nodes_controller nodes_namespaces
       SOURCES ${target}.cc ../nodes_replica/cluster.cc)
     target_link_libraries(fuzz_${target} PRIVATE
-      nodes_client sim GTest::gtest nlohmann_json::nlohmann_json)
+      nodes_client plumbline_sim GTest::gtest nlohmann_json::nlohmann_json)
   endforeach()
   plumbline_fuzzer(events SOURCES events.cc DEPS nodes_cache_client nodes_cache network_http1)
   target_link_libraries(fuzz_events PRIVATE GTest::gtest)

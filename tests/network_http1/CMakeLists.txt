@@ -1,1 +1,2 @@
-plumbline_tests(test_network_http1 DEPS network_http1 sim LIBS rapidcheck rapidcheck_gtest)
+plumbline_tests(test_network_http1 DEPS network_http1 plumbline_sim LIBS rapidcheck
+  rapidcheck_gtest)

@@ -1,1 +1,1 @@
-plumbline_tests(test_nodes_cache_client DEPS nodes_cache_client sim)
+plumbline_tests(test_nodes_cache_client DEPS nodes_cache_client plumbline_sim)

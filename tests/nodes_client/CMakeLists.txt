@@ -1,1 +1,1 @@
-plumbline_tests(test_nodes_client DEPS nodes_client sim LIBS rapidcheck rapidcheck_gtest)
+plumbline_tests(test_nodes_client DEPS nodes_client plumbline_sim LIBS rapidcheck rapidcheck_gtest)

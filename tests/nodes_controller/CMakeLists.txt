@@ -1,5 +1,6 @@
 plumbline_tests(test_nodes_controller
-  DEPS nodes_controller nodes_client scenarios_controller scenarios_explore scenarios_run sim
+  DEPS nodes_controller nodes_client scenarios_controller scenarios_explore scenarios_run
+    plumbline_sim
     sim_tripwire sim_rocksdb
   LIBS ${CMAKE_DL_LIBS})
 if(TARGET test_nodes_controller)

@@ -1,5 +1,5 @@
 plumbline_tests(test_nodes_etcd
-  DEPS nodes_etcd nodes_client sim sim_tripwire sim_rocksdb
+  DEPS nodes_etcd nodes_client plumbline_sim sim_tripwire sim_rocksdb
   LIBS rapidcheck rapidcheck_gtest ${CMAKE_DL_LIBS})
 target_sources(test_nodes_etcd
   PRIVATE ../network_http2/raw_client.cc ../nodes_replica/cluster.cc)

@@ -1,1 +1,1 @@
-plumbline_tests(test_nodes_hosted DEPS nodes_replica scenarios_invariants sim)
+plumbline_tests(test_nodes_hosted DEPS nodes_replica scenarios_invariants plumbline_sim)

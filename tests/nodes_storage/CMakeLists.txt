@@ -1,5 +1,5 @@
 plumbline_tests(test_nodes_storage
-  DEPS nodes_storage real_asio sim sim_tripwire sim_rocksdb LIBS ${CMAKE_DL_LIBS})
+  DEPS nodes_storage real_asio plumbline_sim sim_tripwire sim_rocksdb LIBS ${CMAKE_DL_LIBS})
 if(TARGET test_nodes_storage)
   set_target_properties(test_nodes_storage PROPERTIES ENABLE_EXPORTS ON)
 endif()

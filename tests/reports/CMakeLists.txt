@@ -1,2 +1,2 @@
-plumbline_tests(test_reports DEPS reports)
+plumbline_tests(test_reports DEPS plumbline_reports LIBS rapidcheck rapidcheck_gtest)
 add_subdirectory(pages)

@@ -1,1 +1,1 @@
-plumbline_tests(test_sim DEPS sim LIBS rapidcheck rapidcheck_gtest)
+plumbline_tests(test_sim DEPS plumbline_sim LIBS rapidcheck rapidcheck_gtest)

@@ -1,1 +1,1 @@
-plumbline_tests(test_checker_formats DEPS checker checker_test_support LIBS rapidcheck)
+plumbline_tests(test_checker_formats DEPS plumbline_checker checker_test_support LIBS rapidcheck)

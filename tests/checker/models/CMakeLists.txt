@@ -1,1 +1,1 @@
-plumbline_tests(test_checker_models DEPS checker checker_test_support LIBS rapidcheck)
+plumbline_tests(test_checker_models DEPS plumbline_checker checker_test_support LIBS rapidcheck)

@@ -1,1 +1,1 @@
-plumbline_tests(test_checker_mutations DEPS checker checker_test_support)
+plumbline_tests(test_checker_mutations DEPS plumbline_checker checker_test_support)

@@ -1,1 +1,1 @@
-plumbline_tests(test_checker_mvcc DEPS checker checker_test_support LIBS rapidcheck)
+plumbline_tests(test_checker_mvcc DEPS plumbline_checker checker_test_support LIBS rapidcheck)

@@ -1,1 +1,1 @@
-plumbline_room(checker_test_support DEPS checker)
+plumbline_room(checker_test_support DEPS plumbline_checker)

@@ -1,6 +1,6 @@
 # The page of a judged history in a real browser.
 add_executable(make_check_pages make_pages.cc ../check_fixture.cc)
-target_link_libraries(make_check_pages PRIVATE plumbline_flags reports)
+target_link_libraries(make_check_pages PRIVATE plumbline_flags plumbline_reports)
 add_test(NAME check_pages_in_a_browser
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_pages $<TARGET_FILE:make_check_pages>
     ${CMAKE_CURRENT_BINARY_DIR}/pages)

@@ -56,7 +56,8 @@ std::size_t Inode::read_from(std::uint64_t offset, std::span<char> into, std::ui
     const std::uint64_t within = (offset + done) % kPageBytes;
     const std::size_t part = std::min<std::uint64_t>(kPageBytes - within, count - done);
     const Page& from = page < slots_.size() ? content(which(slots_[page])) : kZeros;
-    std::memcpy(into.data() + done, from.data() + within, part);
+    // g++ would expand a memcpy of bounded size into a string instruction, which is slow to start.
+    std::memmove(into.data() + done, from.data() + within, part);
     done += part;
   }
   return count;

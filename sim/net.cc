@@ -116,7 +116,8 @@ std::uint32_t Net::store(const Machine& from, std::uint32_t to, const MessageLab
     slot = free_.back();
     free_.pop_back();
   }
-  messages_[slot] = {from.id, label.kind, label.a, label.b, to, copies, std::move(payload)};
+  messages_[slot] = {
+      from.id, label.kind, label.a, label.b, to, copies, std::move(payload), engine_.trace.total()};
   return slot;
 }
 
@@ -129,6 +130,7 @@ void Net::deliver(std::uint32_t message) {
   const Machine& to = *machines_[stored.to];
   engine_.tell(to.id, to.incarnation, kDeliver, from.value, engine_.trace.name(stored.kind),
                hash_bytes(payload), payload.size());
+  engine_.trace.note_arrival(from, stored.sent_after);
   const MessageLabel label{stored.kind, stored.a, stored.b};
   let_go(message, /*delivered=*/true);
   if (to.runtime->deliver(from, payload)) return;

@@ -49,6 +49,7 @@ class Net {
     std::uint32_t to = 0;  // index
     std::uint32_t copies = 0;
     Bytes payload;
+    std::uint64_t sent_after = 0;  // trace records
   };
   // One copy of a message on its way. Dropped without delivery when the incarnation it was meant
   // for has ended.

@@ -12,6 +12,8 @@
 namespace plumbline::sim {
 namespace {
 
+constexpr std::uint64_t kReservedMax = 1 << 20;  // records
+
 std::string as_json(std::string_view text) {
   std::string result = "\"";
   for (const char c : text) {
@@ -52,7 +54,11 @@ std::string milliseconds_text(std::uint64_t value) {
 }  // namespace
 
 TraceRecorder::TraceRecorder(std::uint64_t seed, TraceMemory memory)
-    : seed_(seed), memory_(memory), hash_(seed), probes_(trace::Probe::all().size()) {}
+    : seed_(seed), memory_(memory), hash_(seed), probes_(trace::Probe::all().size()) {
+  // Pages that no record reaches cost nothing, unlike the copies of a growing vector.
+  if (memory.keep == TraceMemory::Keep::kLast)
+    records_.reserve(std::min(memory.count, kReservedMax));
+}
 
 void TraceRecorder::record(const trace::Kind& kind, const TraceRecord& record) {
   hash_ = XXH3_64bits_withSeed(&record, sizeof record, hash_);
@@ -177,7 +183,14 @@ std::string TraceRecorder::header() const {
         const std::uint64_t count = index < probes_.size() ? probes_[index] : 0;
         return "{\"name\":" + as_json(probe->name()) + ",\"count\":" + std::to_string(count) + "}";
       });
-  return line + "}";
+  if (arrivals_.empty()) return line + "}";
+  return line + ",\"arrivals\":" +
+         json_list(arrivals_,
+                   [](const auto& arrival) {
+                     return json_list(arrival,
+                                      [](std::uint64_t number) { return std::to_string(number); });
+                   }) +
+         "}";
 }
 
 Status TraceRecorder::write(const std::string& path) const {

@@ -22,6 +22,12 @@ class TraceRecorder {
   TraceRecorder(std::uint64_t seed, TraceMemory memory);
 
   void record(const trace::Kind& kind, const TraceRecord& record);
+  // The last record is the arrival of what `sender` sent when total() was `sent_after`. Only a
+  // complete trace keeps this.
+  void note_arrival(NodeId sender, std::uint64_t sent_after) {
+    if (memory_.keep != TraceMemory::Keep::kAll) return;
+    arrivals_.push_back({total_ - 1, sender.value, sent_after});
+  }
   void reached(const trace::Probe& probe);
   // The word that a record may mention by the number returned; remembered for readers, not hashed.
   std::uint64_t name(std::string_view word);
@@ -56,6 +62,7 @@ class TraceRecorder {
   std::uint64_t hash_;
   std::uint64_t total_ = 0;
   std::vector<TraceRecord> records_;  // a ring when only the last are kept
+  std::vector<std::array<std::uint64_t, 3>> arrivals_;
   std::vector<std::uint64_t> probes_;
   std::array<const trace::Kind*, 256> seen_{};   // spares a look into kinds_
   std::array<std::uint64_t, 256> seen_names_{};  // spares a look into names_

@@ -1,8 +1,8 @@
 #include "reports/json_fields.h"
 
+#include <array>
 #include <charconv>
 #include <fstream>
-#include <iterator>
 
 namespace plumbline::reports {
 namespace {
@@ -57,7 +57,12 @@ std::optional<std::uint64_t> seed_in(const Json& object, const char* name) {
 std::optional<std::string> file_content(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   if (!file) return std::nullopt;
-  std::string content{std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
+  // Unlike an iterator, read() does not throw when the path is a folder.
+  std::string content;
+  std::array<char, 1 << 16> chunk;
+  while (file.read(chunk.data(), chunk.size()) || file.gcount() > 0) {
+    content.append(chunk.data(), static_cast<std::size_t>(file.gcount()));
+  }
   return file.bad() ? std::nullopt : std::optional(std::move(content));
 }
 

@@ -69,6 +69,10 @@ std::string prose(const Cluster& cluster) {
   std::string text =
       fmt::format("{}\n{}; first seed {} of scenario {}\n", cluster.sentence,
                   counted(cluster.count, "seed"), seed_text(first.seed), first.scenario);
+  if (cluster.is_new) text += fmt::format("compared with the baseline: {}\n", cluster.status());
+  for (const Trait& trait : cluster.traits) text += "has " + trait.text() + "\n";
+  if (!cluster.portable_replay.empty())
+    text += "on another machine: " + cluster.portable_replay + "\n";
   if (!first.run.empty()) text += fmt::format("run: {}\n", first.run);
   if (!first.replay.empty()) text += fmt::format("replay: {}\n", first.replay);
   return text;

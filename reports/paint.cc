@@ -68,6 +68,10 @@ constexpr std::array kPaints = {
     Paint{"witness", {}, kRed, "3"},
     Paint{"broken", {}, kRed, "3"},
     Paint{"witness-mark", kRed},
+    Paint{"planned", kBlue, kBlue},
+    Paint{"drawn", kOrange, kOrange, {}, "stroke-dasharray=\"7 4\""},
+    Paint{"curve", kNone, {}, "2.5"},
+    Paint{"interval", {}, kNone, {}, "opacity=\".18\""},
 };
 
 bool has_class(std::string_view classes, std::string_view name) {

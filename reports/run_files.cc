@@ -125,6 +125,18 @@ void read_trace(const std::string& file, RunFiles& run) {
   run.notes.insert(run.notes.end(), run.trace.notes.begin(), run.trace.notes.end());
 }
 
+// Most runs have no such file.
+void read_why(const std::string& file, RunFiles& run) {
+  const auto content = file_content(file);
+  if (!content) return;
+  run.why = parse_why(*content);
+  if (!run.why) {
+    run.notes.push_back(file + ": is damaged; run plumbline why again");
+  } else if (!run.trace_hash.empty() && run.why->trace_hash != run.trace_hash) {
+    run.notes.push_back(file + " is about a replay with another trace hash");
+  }
+}
+
 // A report names operations by index; one that does not fit the history is of no use to anybody.
 void drop_strange_witnesses(RunFiles& run) {
   for (checker::Report& report : run.reports) {
@@ -193,6 +205,7 @@ checker::Result<RunFiles> load_run_files(const std::string& directory) {
   read_verdict(directory + "/verdict.json", run);
   read_history(directory + "/history.jsonl", run);
   read_trace(directory + "/trace.bin", run);
+  read_why(directory + "/why.json", run);
   drop_strange_witnesses(run);
   end_open_faults(run);
   return run;

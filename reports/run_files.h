@@ -11,6 +11,7 @@
 #include "checker/verdict/verdict.h"
 #include "reports/seed_verdict.h"
 #include "reports/trace_reader.h"
+#include "reports/why.h"
 
 namespace plumbline::reports {
 
@@ -47,6 +48,7 @@ struct RunFiles {
   checker::History history;
   Trace trace;
   std::vector<std::string> notes;
+  std::optional<Why> why;
 
   // The first report that is not valid; nullptr if no checker complained.
   const checker::Report* finding() const;

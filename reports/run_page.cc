@@ -242,7 +242,7 @@ std::string trace_section(const RunFiles& run, const RowBudget& budget) {
 
 std::string again(const RunFiles& run) {
   std::string html =
-      "<p>Scenario, seed and overrides determine the run completely. The same build replays it "
+      "<p>The file run.json determines the run completely. The same build replays it "
       "with the same trace hash.</p>\n" +
       command_box(run.replay);
   if (!run.overrides.empty()) {
@@ -271,7 +271,8 @@ std::string run_page(const RunFiles& run, const PageOptions& options) {
   const std::string empty_page = whole_page("", "");
   std::string body = strip(run);
   for (const std::string& note : run.notes) body += banner(note);
-  body += svg_patterns() + what_went_wrong(run) + when(run) + fault_section(run);
+  body += svg_patterns() + what_went_wrong(run) + (run.why ? why_section(*run.why) : "") +
+          when(run) + fault_section(run);
   const std::string last = again(run);
   const std::size_t used = empty_page.size() + body.size() + last.size() + 4'000;
   const std::string operations = operation_section(run, budget_left(options, used, 40));

@@ -9,6 +9,7 @@
 
 #include "reports/json_fields.h"
 #include "reports/text.h"
+#include "reports/traits.h"
 
 namespace plumbline::reports {
 namespace {
@@ -16,7 +17,7 @@ namespace {
 constexpr std::size_t kOddLinesNamed = 5;
 
 bool comes_before(const SeedLine& a, const SeedLine& b) {
-  return std::tie(a.seed, a.scenario) < std::tie(b.seed, b.scenario);
+  return std::tie(a.seed, a.scenario, a.future) < std::tie(b.seed, b.scenario, b.future);
 }
 
 OutcomeCounts outcomes_in(const Json& object) {
@@ -60,7 +61,7 @@ class Collector {
   SuiteSummary finish() && {
     // Whom the machine stopped is run again by the next campaign into the same directory.
     for (const auto& [json, seed] : stopped_) {
-      if (!hashes_.try_emplace(key_of(json, seed)).second) continue;
+      if (!hashes_.try_emplace(run_key(json)).second) continue;
       record(json, seed_line(json, seed, SeedVerdict::kInfrastructure));
     }
     if (odd_lines_ > kOddLinesNamed) {
@@ -68,9 +69,12 @@ class Collector {
     }
     if (repeated_ > 0) note(counted(repeated_, "repeated record") + " counted once");
     std::sort(summary_.seeds.begin(), summary_.seeds.end(), [](const auto& a, const auto& b) {
-      return std::tie(a.scenario, a.seed) < std::tie(b.scenario, b.seed);
+      return std::tie(a.scenario, a.seed, a.future) < std::tie(b.scenario, b.seed, b.future);
     });
-    for (auto& [key, cluster] : clusters_) summary_.clusters.push_back(std::move(cluster));
+    for (auto& [key, cluster] : clusters_) {
+      cluster.traits = distinguishing_traits(failing_traits_[key], passing_traits_);
+      summary_.clusters.push_back(std::move(cluster));
+    }
     std::stable_sort(summary_.clusters.begin(), summary_.clusters.end(),
                      [](const Cluster& a, const Cluster& b) {
                        return std::tie(a.verdict, b.count, a.signature) <
@@ -101,19 +105,14 @@ class Collector {
             .virtual_ms = count_in(json, "virtual_ms"),
             .events = count_in(json, "events"),
             .run = text_in(json, "run"),
-            .replay = text_in(json, "replay")};
-  }
-
-  // What makes two runs one: scenario, seed, build.
-  using RunKey = std::tuple<std::string, std::uint64_t, std::string>;
-  static RunKey key_of(const Json& json, std::uint64_t seed) {
-    return {text_in(json, "scenario_hash") + "/" + text_in(json, "scenario"), seed,
-            text_in(json, "build")};
+            .replay = text_in(json, "replay"),
+            .future = text_in(json, "future"),
+            .build = text_in(json, "build")};
   }
 
   bool is_new(const Json& json, std::uint64_t seed) {
     const std::string hash = text_in(json, "trace_hash");
-    const auto [known, inserted] = hashes_.try_emplace(key_of(json, seed), hash);
+    const auto [known, inserted] = hashes_.try_emplace(run_key(json), hash);
     if (inserted) return true;
     ++repeated_;
     if (known->second != hash && !hash.empty() && !known->second.empty()) {
@@ -150,7 +149,11 @@ class Collector {
     faults(json, line);
     add_first_writes(json, summary_.first_writes);
     probes(json);
-    if (line.verdict != SeedVerdict::kPass) cluster(json, line);
+    if (line.verdict == SeedVerdict::kPass) {
+      passing_traits_[line.scenario].add(json);
+    } else {
+      cluster(json, line);
+    }
     summary_.seeds.push_back(std::move(line));
   }
 
@@ -203,6 +206,7 @@ class Collector {
     cluster.verdict = line.verdict;
     cluster.signature = signature;
     ++cluster.count;
+    failing_traits_[{line.verdict, signature}].add(json);
     auto& examples = cluster.examples;
     if (examples.empty() || comes_before(line, examples.front())) {
       cluster.property = text_in(json, "property");
@@ -214,7 +218,9 @@ class Collector {
 
   SuiteSummary summary_;
   std::map<std::pair<SeedVerdict, std::string>, Cluster> clusters_;
-  std::map<RunKey, std::string> hashes_;
+  std::map<std::pair<SeedVerdict, std::string>, TraitCounts> failing_traits_;
+  std::map<std::string, TraitCounts> passing_traits_;  // by scenario
+  std::map<std::string, std::string> hashes_;
   std::vector<std::pair<Json, std::uint64_t>> stopped_;
   std::size_t odd_lines_ = 0;
   std::uint64_t repeated_ = 0;
@@ -226,6 +232,13 @@ std::uint64_t total_of(const VerdictCounts& counts) {
   std::uint64_t total = 0;
   for (const std::uint64_t count : counts) total += count;
   return total;
+}
+
+std::string run_key(const Json& line) {
+  return fmt::format("{}\n{:016x}\n{}\n{}\n{}\n{}", text_in(line, "scenario"),
+                     seed_in(line, "seed").value_or(0), text_in(line, "future"),
+                     text_in(line, "scenario_hash"), text_in(line, "plant"),
+                     text_in(line, "build"));
 }
 
 std::string Cluster::shape() const {

@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -11,6 +12,7 @@
 #include "checker/history/result.h"
 #include "reports/first_writes.h"
 #include "reports/seed_verdict.h"
+#include "reports/share.h"
 
 namespace plumbline::reports {
 
@@ -54,6 +56,18 @@ struct SeedLine {
   std::uint64_t events = 0;
   std::string run;
   std::string replay;
+  std::string future;  // Empty unless the run continues under another seed.
+  std::string build;
+};
+
+// Something that the seeds of a cluster have and passing seeds of the same scenarios mostly lack.
+struct Trait {
+  std::string name;  // "fault kill", "option pre_vote=0", "probe log.torn_tail"
+  Share failing;
+  Share passing;
+
+  // "fault kill (12 of 12; passing seeds: 31.0 %)"
+  std::string text() const;
 };
 
 // Seeds that failed in the same way: equal verdict and signature. It is told by its member with
@@ -65,10 +79,15 @@ struct Cluster {
   std::string sentence;
   std::uint64_t count = 0;
   std::vector<SeedLine> examples;  // The lowest seeds, at most kExamplesPerCluster; never empty.
+  std::vector<Trait> traits;       // The greatest difference first.
+  std::optional<bool> is_new;      // Whether the baseline lacks it; nothing without a baseline.
+  std::string portable_replay;     // Works on another machine; empty when it is not known.
 
   const SeedLine& first() const { return examples.front(); }
   // The signature without the verdict that it begins with.
   std::string shape() const;
+  // "new", "known", or empty without a baseline.
+  std::string_view status() const { return !is_new ? "" : *is_new ? "new" : "known"; }
 };
 inline constexpr std::size_t kExamplesPerCluster = 4;
 
@@ -97,6 +116,7 @@ struct SuiteSummary {
   std::uint64_t virtual_ms = 0;
   std::uint64_t cpu_us = 0;
   std::vector<std::string> notes;  // What a reader must know about the input: torn, odd, repeated.
+  std::vector<std::string> gone;   // Signatures of the baseline's clusters that no seed has now.
 
   std::uint64_t total() const { return total_of(verdicts); }
   double virtual_hours() const { return static_cast<double>(virtual_ms) / 3'600'000.0; }
@@ -120,11 +140,24 @@ struct SuiteOptions {
   std::vector<KnownProbe> probes;
 };
 
+// Whether SeedLine::run lies below the output directory. Results may come from another machine.
+inline bool is_run_folder(std::string_view run) {
+  return run.starts_with("runs/") && run.find("..") == std::string_view::npos;
+}
+
+// What makes two lines of results.jsonl records of one run: scenario, seed, future, plant, build.
+std::string run_key(const Json& line);
+
 // A torn last line (the program was killed while writing it) is left out and noted; so is any line
 // that is no record of a seed. A seed that appears twice counts once, and two different trace
 // hashes of it are a cluster of nondeterminism.
 SuiteSummary summarize(std::string_view results, const SuiteOptions& options = {});
 checker::Result<SuiteSummary> read_suite(const std::string& results_path,
                                          const SuiteOptions& options = {});
+
+// The signatures of the clusters in the suite.json of an earlier campaign.
+checker::Result<std::set<std::string>> read_baseline(const std::string& path);
+// Marks the clusters as new or known, and lists those that are gone.
+void compare_with_baseline(const std::set<std::string>& baseline, SuiteSummary& summary);
 
 }  // namespace plumbline::reports

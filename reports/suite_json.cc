@@ -26,15 +26,25 @@ Json line_json(const SeedLine& line) {
 Json cluster_json(const Cluster& cluster) {
   Json examples = Json::array();
   for (const SeedLine& line : cluster.examples) examples.push_back(line_json(line));
-  return {{"signature", cluster.signature},
-          {"verdict", look_of(cluster.verdict).name},
-          {"property", cluster.property},
-          {"sentence", cluster.sentence},
-          {"count", cluster.count},
-          {"first_seed", seed_text(cluster.first().seed)},
-          {"scenario", cluster.first().scenario},
-          {"replay", cluster.first().replay},
-          {"examples", std::move(examples)}};
+  Json traits = Json::array();
+  for (const Trait& trait : cluster.traits) {
+    traits.push_back({{"name", trait.name},
+                      {"seeds", trait.failing.part},
+                      {"passing_seeds", trait.passing.part},
+                      {"passing_total", trait.passing.whole}});
+  }
+  Json json = {{"signature", cluster.signature},
+               {"verdict", look_of(cluster.verdict).name},
+               {"property", cluster.property},
+               {"sentence", cluster.sentence},
+               {"count", cluster.count},
+               {"first_seed", seed_text(cluster.first().seed)},
+               {"scenario", cluster.first().scenario},
+               {"replay", cluster.first().replay},
+               {"traits", std::move(traits)},
+               {"examples", std::move(examples)}};
+  if (cluster.is_new) json["status"] = cluster.status();
+  return json;
 }
 
 Json totals_json(const SuiteSummary& summary) {
@@ -91,6 +101,7 @@ std::string suite_json(const SuiteSummary& summary) {
                {"probes", probes_json(summary)},
                {"probes_never_reached", summary.probes_never_reached()},
                {"slowest", Json::array()},
+               {"gone", summary.gone},
                {"notes", summary.notes}};
   for (const auto& [name, counts] : summary.scenarios) {
     json["scenarios"][name] = verdicts_json(counts);

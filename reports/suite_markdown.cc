@@ -45,9 +45,14 @@ std::string verdict_table(const SuiteSummary& summary) {
 std::string cluster_text(const Cluster& cluster) {
   const VerdictLook& look = look_of(cluster.verdict);
   std::string out =
-      fmt::format("### {} {}: {} ({})\n\n{}\n\n", look.icon, look.word, text_cell(cluster.shape()),
-                  counted(cluster.count, "seed"), text_cell(cluster.sentence));
-  if (!cluster.first().replay.empty()) out += fenced(cluster.first().replay) + "\n";
+      fmt::format("### {} {}: {} ({}{}{})\n\n{}\n\n", look.icon, look.word,
+                  text_cell(cluster.shape()), counted(cluster.count, "seed"),
+                  cluster.is_new ? ", " : "", cluster.status(), text_cell(cluster.sentence));
+  for (const Trait& trait : cluster.traits) out += "- has " + text_cell(trait.text()) + "\n";
+  if (!cluster.traits.empty()) out += "\n";
+  const std::string& replay =
+      cluster.portable_replay.empty() ? cluster.first().replay : cluster.portable_replay;
+  if (!replay.empty()) out += fenced(replay) + "\n";
   return out;
 }
 
@@ -62,6 +67,9 @@ std::string cluster_sections(const SuiteSummary& summary) {
   }
   if (told < summary.clusters.size()) {
     out += fmt::format("... and {} more in suite.html.\n\n", summary.clusters.size() - told);
+  }
+  for (std::size_t i = 0; i < summary.gone.size() && i < kClusters; ++i) {
+    out += "Gone since the baseline: " + text_cell(summary.gone[i]) + "\n\n";
   }
   return out;
 }

@@ -62,8 +62,7 @@ std::string strip(const SuiteSummary& summary) {
 // may have come from another machine.
 std::string link_to(const SeedLine& line) {
   const std::string seed = seed_text(line.seed);
-  const bool safe = line.run.starts_with("runs/") && line.run.find("..") == std::string::npos;
-  if (!safe) return markup(seed);
+  if (!is_run_folder(line.run)) return markup(seed);
   std::string path;
   for (const char c : line.run) {
     const bool plain_character = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
@@ -76,10 +75,15 @@ std::string link_to(const SeedLine& line) {
 }
 
 std::string cluster_html(const Cluster& cluster) {
-  std::string html = fmt::format(
-      "<div class=\"strip {}\">\n<h3>{} {}: {}</h3>\n<p>{}</p>\n", look_of(cluster.verdict).name,
-      verdict_badge(cluster.verdict), markup(shortened(cluster.shape(), 200)),
-      counted(cluster.count, "seed"), markup(shortened(cluster.sentence, 2000)));
+  std::string html = fmt::format("<div class=\"strip {}\">\n<h3>{} {}: {}{}{}</h3>\n<p>{}</p>\n",
+                                 look_of(cluster.verdict).name, verdict_badge(cluster.verdict),
+                                 markup(shortened(cluster.shape(), 200)),
+                                 counted(cluster.count, "seed"), cluster.is_new ? ", " : "",
+                                 cluster.status(), markup(shortened(cluster.sentence, 2000)));
+  std::string traits;
+  for (const Trait& trait : cluster.traits) traits += "<li>" + markup(trait.text()) + "\n";
+  if (!traits.empty())
+    html += "<p>Unlike most passing seeds, these have:</p>\n<ul>\n" + traits + "</ul>\n";
   html += command_box(cluster.first().replay) + "<p>Seeds:";
   const char* before = "";
   for (const SeedLine& line : cluster.examples) {
@@ -92,7 +96,11 @@ std::string cluster_html(const Cluster& cluster) {
 }
 
 std::string clusters(const SuiteSummary& summary) {
-  if (summary.clusters.empty()) return section("failures", "Failures", "<p>None.</p>\n");
+  std::string gone;
+  for (const std::string& signature : summary.gone) {
+    gone += "<p>Gone since the baseline: " + markup(shortened(signature, 200)) + "</p>\n";
+  }
+  if (summary.clusters.empty()) return section("failures", "Failures", "<p>None.</p>\n" + gone);
   std::string html;
   for (std::size_t i = 0; i < summary.clusters.size() && i < kClustersMax; ++i) {
     html += cluster_html(summary.clusters[i]);
@@ -101,7 +109,7 @@ std::string clusters(const SuiteSummary& summary) {
     html += banner(fmt::format("{} more groups of failures are in suite.json, under clusters",
                                summary.clusters.size() - kClustersMax));
   }
-  return section("failures", "Failures, grouped by signature", html);
+  return section("failures", "Failures, grouped by signature", html + gone);
 }
 
 std::string scenario_table(const SuiteSummary& summary) {

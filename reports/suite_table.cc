@@ -90,16 +90,19 @@ std::string cautions(const SuiteSummary& summary) {
       out += fmt::format("caution: required probe {} was never reached\n", plain(name));
     }
   }
+  for (const std::string& gone : summary.gone) out += "gone: " + plain(gone) + "\n";
   for (const std::string& note : summary.notes) out += "note: " + plain(note) + "\n";
   return out;
 }
 
 std::string cluster_lines(const Cluster& cluster, bool colour) {
-  std::string out = coloured(std::string(look_of(cluster.verdict).word), cluster.verdict, colour) +
-                    fmt::format("  {}  {}, first {} of {}\n", plain(cluster.shape()),
-                                counted(cluster.count, "seed"), seed_text(cluster.first().seed),
-                                plain(cluster.first().scenario));
+  std::string out =
+      coloured(std::string(look_of(cluster.verdict).word), cluster.verdict, colour) +
+      fmt::format("  {}  {}, first {} of {}{}{}\n", plain(cluster.shape()),
+                  counted(cluster.count, "seed"), seed_text(cluster.first().seed),
+                  plain(cluster.first().scenario), cluster.is_new ? "; " : "", cluster.status());
   if (!cluster.sentence.empty()) out += "  " + plain(cluster.sentence) + "\n";
+  for (const Trait& trait : cluster.traits) out += "  has " + plain(trait.text()) + "\n";
   if (!cluster.first().replay.empty()) out += "  replay:  " + plain(cluster.first().replay) + "\n";
   return out;
 }

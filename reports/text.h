@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace plumbline::reports {
 
@@ -20,6 +21,10 @@ std::string markup(std::string_view value);
 std::string markup_lines(std::string_view value);
 // For a cell of a Markdown table.
 std::string markdown(std::string_view value);
+// One word of a shell command, in quotes if it needs them.
+std::string shell_word(std::string_view value);
+// The lines without their ends. The last one may lack its end.
+std::vector<std::string_view> lines_of(std::string_view text);
 // At most `characters_max` characters, the middle given up for an ellipsis.
 std::string shortened(std::string_view value, std::size_t characters_max);
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
 #include <optional>
 
@@ -106,6 +107,13 @@ void read_header(const Json& header, Trace& trace) {
   trace.first = count_in(header, "first");
   trace.total = count_in(header, "total");
   read_words(header, trace);
+  const auto is_count = [](const Json& number) { return number.is_number_unsigned(); };
+  for (const Json& one : member(header, "arrivals")) {
+    if (!one.is_array() || one.size() != 3 || !std::all_of(one.begin(), one.end(), is_count))
+      continue;
+    trace.arrivals.push_back(
+        {one[0].get<std::uint64_t>(), one[1].get<std::uint32_t>(), one[2].get<std::uint64_t>()});
+  }
 }
 
 void read_records(std::string_view bytes, Trace& trace) {

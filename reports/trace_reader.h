@@ -27,6 +27,14 @@ struct TraceKind {
   std::string text;  // With {a}, {b:x}, {c:ms}, {d:name} in it.
 };
 
+// The record with the number `record` is the arrival of what the node `sender` sent when the run
+// had `sent_after` records.
+struct TraceArrival {
+  std::uint64_t record = 0;
+  std::uint32_t sender = 0;
+  std::uint64_t sent_after = 0;
+};
+
 // A trace describes itself: its first line says what the kinds in it mean, so that it can be read
 // without the program that wrote it.
 struct Trace {
@@ -37,8 +45,9 @@ struct Trace {
   std::map<std::uint32_t, std::string> nodes;
   std::map<std::uint64_t, TraceKind> kinds;
   std::map<std::uint64_t, std::string> names;
-  std::vector<TraceRecord> records;  // In the order of the file, which is that of the run.
-  std::vector<std::string> notes;    // What is missing of it, in words.
+  std::vector<TraceRecord> records;    // In the order of the file, which is that of the run.
+  std::vector<std::string> notes;      // What is missing of it, in words.
+  std::vector<TraceArrival> arrivals;  // Only in a complete trace.
 
   // The record's text with its numbers in place. A kind that the file does not explain is shown by
   // its number and all four numbers.

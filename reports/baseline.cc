@@ -1,0 +1,35 @@
+#include "reports/json_fields.h"
+#include "reports/suite.h"
+
+namespace plumbline::reports {
+
+checker::Result<std::set<std::string>> read_baseline(const std::string& path) {
+  using Kind = checker::Problem::Kind;
+  const auto content = file_content(path);
+  if (!content) {
+    return checker::Problem{
+        .kind = Kind::kIo, .file = path, .reason = "the baseline cannot be read"};
+  }
+  const Json json = parsed(*content);
+  if (count_in(json, "format") != 1 || !member(json, "clusters").is_array()) {
+    return checker::Problem{
+        .kind = Kind::kMalformed,
+        .file = path,
+        .reason = "is no baseline; name the suite.json of an earlier campaign, saved as UTF-8"};
+  }
+  std::set<std::string> signatures;
+  for (const Json& cluster : member(json, "clusters"))
+    signatures.insert(text_in(cluster, "signature"));
+  return signatures;
+}
+
+void compare_with_baseline(const std::set<std::string>& baseline, SuiteSummary& summary) {
+  std::set<std::string> gone = baseline;
+  for (Cluster& cluster : summary.clusters) {
+    cluster.is_new = !baseline.contains(cluster.signature);
+    gone.erase(cluster.signature);
+  }
+  summary.gone.assign(gone.begin(), gone.end());
+}
+
+}  // namespace plumbline::reports

@@ -1,0 +1,147 @@
+#include "reports/campaign_records.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "reports/json_fields.h"
+#include "reports/text.h"
+
+namespace plumbline::reports {
+namespace {
+
+constexpr std::size_t kShardsNamed = 20;
+
+CampaignRecord campaign_in(const Json& json) {
+  CampaignRecord record{.id = text_in(json, "id"),
+                        .shard = count_in(json, "shard"),
+                        .shards = count_in(json, "shards"),
+                        .finished = member(json, "finished") == true,
+                        .build = text_in(json, "build"),
+                        .program = text_in(json, "program"),
+                        .commit = text_in(json, "commit"),
+                        .plant = text_in(json, "plant")};
+  for (const auto& [name, file] : member(json, "scenarios").items()) {
+    if (file.is_string()) record.scenarios[name] = file.get<std::string>();
+  }
+  for (const auto& [name, required] : member(json, "probes").items()) {
+    record.probes.push_back({name, required == true});
+  }
+  return record;
+}
+
+// The one record whose scenario and build made the seed; null if there is none, or if records
+// disagree about it.
+const CampaignRecord* origin_of(const SeedLine& line, const std::vector<CampaignRecord>& records) {
+  const CampaignRecord* found = nullptr;
+  for (const CampaignRecord& record : records) {
+    if (record.build != line.build || !record.scenarios.contains(line.scenario)) continue;
+    if (found != nullptr &&
+        (found->commit != record.commit || found->plant != record.plant ||
+         found->scenarios.at(line.scenario) != record.scenarios.at(line.scenario))) {
+      return nullptr;
+    }
+    found = &record;
+  }
+  return found;
+}
+
+std::string portable_replay(const SeedLine& line, const std::vector<CampaignRecord>& records,
+                            const std::string& artifact) {
+  const CampaignRecord* origin = origin_of(line, records);
+  const bool by_seed = origin != nullptr && line.future.empty() && origin->plant.empty();
+  if (!by_seed) {
+    const auto same_build =
+        std::find_if(records.begin(), records.end(),
+                     [&](const CampaignRecord& record) { return record.build == line.build; });
+    if (artifact.empty() || line.run.empty() || same_build == records.end()) return {};
+    origin = &*same_build;
+  }
+  std::string command = shell_word(origin->program) + " replay ";
+  std::vector<std::string> remarks;
+  if (!origin->commit.empty()) remarks.push_back("at commit " + origin->commit);
+  if (by_seed) {
+    const std::string& file = origin->scenarios.at(line.scenario);
+    command +=
+        "--seed " + seed_text(line.seed) + (file.empty() ? "" : " --scenario " + shell_word(file));
+  } else {
+    command += shell_word(line.run);
+    remarks.push_back("in the artifact " + artifact);
+  }
+  return remarks.empty() ? command : fmt::format("{}   # {}", command, fmt::join(remarks, ", "));
+}
+
+}  // namespace
+
+std::string to_line(const CampaignRecord& record) {
+  Json probes = Json::object();
+  for (const KnownProbe& probe : record.probes) probes[probe.name] = probe.required;
+  return dumped({{"v", 1},
+                 {"type", "campaign"},
+                 {"id", record.id},
+                 {"shard", record.shard},
+                 {"shards", record.shards},
+                 {"finished", record.finished},
+                 {"build", record.build},
+                 {"program", record.program},
+                 {"commit", record.commit},
+                 {"plant", record.plant},
+                 {"scenarios", record.scenarios},
+                 {"probes", probes}});
+}
+
+std::vector<CampaignRecord> parse_campaigns(std::string_view text) {
+  std::vector<CampaignRecord> records;
+  for (const std::string_view line : lines_of(text)) {
+    const Json json = parsed(std::string(line));
+    if (text_in(json, "type") != "campaign") continue;
+    CampaignRecord record = campaign_in(json);
+    if (record.shard >= 1 && record.shard <= record.shards) records.push_back(std::move(record));
+  }
+  return records;
+}
+
+std::vector<KnownProbe> probes_of(const std::vector<CampaignRecord>& records) {
+  std::vector<KnownProbe> probes;
+  for (const CampaignRecord& record : records)
+    probes.insert(probes.end(), record.probes.begin(), record.probes.end());
+  return probes;
+}
+
+std::vector<std::string> incomplete_shards(const std::vector<CampaignRecord>& records) {
+  // By campaign and number of shards: whether each shard has finished.
+  std::map<std::pair<std::string, std::uint64_t>, std::map<std::uint64_t, bool>> campaigns;
+  for (const CampaignRecord& record : records) {
+    campaigns[{record.id, record.shards}][record.shard] |= record.finished;
+  }
+  std::vector<std::string> sentences;
+  std::uint64_t all = 0;
+  for (auto& [campaign, shards] : campaigns) {
+    const auto& [id, count] = campaign;
+    all +=
+        count - static_cast<std::uint64_t>(std::count_if(
+                    shards.begin(), shards.end(), [](const auto& shard) { return shard.second; }));
+    for (std::uint64_t shard = 1; shard <= count && sentences.size() < kShardsNamed; ++shard) {
+      const auto found = shards.find(shard);
+      if (found != shards.end() && found->second) continue;
+      sentences.push_back(fmt::format("shard {}/{} of {} {}", shard, count, id,
+                                      found == shards.end()
+                                          ? "is missing; add its folder"
+                                          : "has not finished; repeat its command"));
+    }
+  }
+  if (all > sentences.size()) {
+    sentences.push_back(fmt::format("{} more are missing or have not finished",
+                                    with_commas(all - sentences.size())));
+  }
+  return sentences;
+}
+
+void add_portable_replays(const std::vector<CampaignRecord>& records, const std::string& artifact,
+                          SuiteSummary& summary) {
+  for (Cluster& cluster : summary.clusters) {
+    cluster.portable_replay = portable_replay(cluster.first(), records, artifact);
+  }
+}
+
+}  // namespace plumbline::reports

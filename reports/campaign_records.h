@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "reports/suite.h"
+
+namespace plumbline::reports {
+
+// A line of campaigns.jsonl: one shard of a campaign has begun, or has finished. It has what the
+// reports need to know beside the results.
+struct CampaignRecord {
+  std::string id;  // The same for all shards of a campaign.
+  std::uint64_t shard = 1;
+  std::uint64_t shards = 1;
+  bool finished = false;
+  std::string build;
+  std::string program;
+  std::string commit;  // Of the working directory; empty when it is not known.
+  std::string plant;
+  // By name: the file, as the command line would name it. Empty for a program's own scenario.
+  std::map<std::string, std::string> scenarios;
+  std::vector<KnownProbe> probes;
+};
+
+// One line, without its end.
+std::string to_line(const CampaignRecord& record);
+// Leaves out lines that are no records.
+std::vector<CampaignRecord> parse_campaigns(std::string_view text);
+
+// The probes of all records.
+std::vector<KnownProbe> probes_of(const std::vector<CampaignRecord>& records);
+
+// One sentence for each shard that has no record, or has not finished. After 20, one sentence
+// counts the others.
+std::vector<std::string> incomplete_shards(const std::vector<CampaignRecord>& records);
+
+// Sets Cluster::portable_replay. A run that its seed does not determine is named by its folder in
+// the CI artifact `artifact`; without an artifact it gets no such command.
+void add_portable_replays(const std::vector<CampaignRecord>& records, const std::string& artifact,
+                          SuiteSummary& summary);
+
+}  // namespace plumbline::reports

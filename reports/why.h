@@ -1,0 +1,58 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "reports/share.h"
+
+namespace plumbline::reports {
+
+// What `plumbline why` has found out about a failing run: the contents of why.json. Each share
+// counts the futures that fail in the same way as the run.
+struct Why {
+  struct Point {
+    std::int64_t at_us = 0;  // when the futures begin
+    Share failed;
+  };
+  using Curve = std::vector<Point>;  // in the order of time
+
+  // Two neighbouring points of a curve.
+  struct Rise {
+    bool with_new_faults = false;
+    Point from;
+    Point to;
+    std::vector<std::string> events;  // of the run itself, between these times
+    std::uint64_t events_left_out = 0;
+  };
+
+  struct Fault {
+    std::uint64_t id = 0;
+    std::string kind;
+    std::int64_t at_us = 0;
+    bool run_fails_without = false;  // with all other decisions as in the run
+    Share with;                      // futures that begin just before the fault
+    Share without;
+  };
+
+  std::string verdict;
+  std::string property;
+  std::string trace_hash;
+  Curve planned_faults;
+  Curve new_faults;
+  std::optional<Rise> rise;  // the steepest; none when both curves are flat
+  std::vector<Fault> faults;
+  std::vector<std::int64_t> plant_ran_at_us;  // the first times, in the plants build
+};
+
+std::string why_json(const Why& why);
+// Nothing unless the text is such a file.
+std::optional<Why> parse_why(const std::string& text);
+
+// For a terminal.
+std::string why_text(const Why& why);
+// For the page of the run.
+std::string why_section(const Why& why);
+
+}  // namespace plumbline::reports

@@ -1,5 +1,7 @@
+#include <cstdio>
 #include <string_view>
 
+#include "real/command_line/manual.h"
 #include "real/command_line/refusal.h"
 #include "real/ctl/commands.h"
 
@@ -16,6 +18,21 @@ bool wants_json(int argc, char** argv) {
     if (word == "--format" && i + 1 < argc && std::string_view(argv[i + 1]) == "json") return true;
   }
   return false;
+}
+
+plumbline::Manual manual() {
+  return {
+      {{"plumbctl status --servers 127.0.0.1:8001",
+        "shows the members of the store at this address"},
+       {"plumbctl put color blue", "stores a value; PLUMBCTL_SERVERS can name the servers"},
+       {"plumbctl get color", "reads it"}},
+      {{exit_code(Outcome::kDone), "done"},
+       {exit_code(Outcome::kRefused),
+        "the key is absent, or the store refused; nothing was changed"},
+       {exit_code(Outcome::kUsage), "the command line is wrong, or the output cannot be written"},
+       {exit_code(Outcome::kUnreachable), "no server could do it in time; nothing was changed"},
+       {exit_code(Outcome::kUnknown),
+        "the answer was lost: the change may have taken effect, or may yet"}}};
 }
 
 }  // namespace
@@ -37,6 +54,11 @@ int main(int argc, char** argv) {
   add_member_commands(app, flags, report);
   add_token_command(app, flags, report);
   add_partition_commands(app, flags, report);
+  plumbline::add_manual_options(app, manual());
+  if (argc == 1) {
+    std::fputs(plumbline::first_steps(app, manual()).c_str(), stderr);
+    return exit_code(Outcome::kUsage);
+  }
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

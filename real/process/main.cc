@@ -1,8 +1,10 @@
 #include <cstdio>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "real/command_line/manual.h"
 #include "real/command_line/refusal.h"
 #include "real/process/account_flags.h"
 #include "real/process/console_flags.h"
@@ -12,8 +14,8 @@
 #include "real/process/etcd_flags.h"
 #include "real/process/go_flags.h"
 #include "real/process/log_line.h"
-#include "real/process/metrics_flags.h"
 #include "real/process/maintenance_flags.h"
+#include "real/process/metrics_flags.h"
 #include "real/process/partition_flags.h"
 #include "real/process/replica_process.h"
 #include "real/process/ring_process.h"
@@ -42,6 +44,38 @@ int run_dkv(int argc) {
                "dkv: it takes no arguments, only the variables DKV_NODE_ID, DKV_RPC_PORT,"
                " DKV_REST_PORT, DKV_DB_PATH, DKV_CLUSTER and DKV_LOG_LEVEL\n");
   return static_cast<int>(Exit::kUsage);
+}
+
+plumbline::Manual manual() {
+  const auto code = [](Exit exit) { return static_cast<int>(exit); };
+  return {
+      {{"plumbd controller",
+        "serves typed values by HTTP on 127.0.0.1:8080, with a console at /kv-store"},
+       {"plumbd replica --name one --data-dir one.etcd", "serves etcd's clients on 127.0.0.1:2379"},
+       {"plumbd replica --node 1 --data n1 --listen 127.0.0.1:8001 --peer 1=127.0.0.1:7001",
+        "begins a replicated map for plumbctl, to which more nodes can be added"}},
+      {{code(Exit::kStopped), "stopped by SIGTERM or SIGINT"},
+       {code(Exit::kHalted), "halted; the last line has the reason"},
+       {code(Exit::kUsage), "wrong usage or configuration: a later start fails too"},
+       {code(Exit::kMachine),
+        "the machine refused an address, a file or a lock: a later start may succeed"}}};
+}
+
+// The exit code, unless a command is to run.
+std::optional<int> parse(CLI::App& app, int argc, char** argv) {
+  plumbline::add_manual_options(app, manual());
+  if (argc == 1) {
+    std::fputs(plumbline::first_steps(app, manual()).c_str(), stderr);
+    return static_cast<int>(Exit::kUsage);
+  }
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::ParseError& error) {
+    if (error.get_exit_code() == 0) return app.exit(error);  // --help, --version
+    std::fprintf(stderr, "plumbd: %s\n", plumbline::refusal(app, error, argc, argv).c_str());
+    return static_cast<int>(Exit::kUsage);
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -83,14 +117,7 @@ int main(int argc, char** argv) {
       "partition", "Run a node of a store whose keys are divided into partitions");
   plumbline::process::add_flags(*partition, partition_flags);
   plumbline::process::GoArguments words(*replica, argc, argv);
-  try {
-    app.parse(words.argc(), words.argv());
-  } catch (const CLI::ParseError& error) {
-    if (error.get_exit_code() == 0) return app.exit(error);  // --help, --version
-    const std::string line = plumbline::refusal(app, error, words.argc(), words.argv());
-    std::fprintf(stderr, "plumbd: %s\n", line.c_str());
-    return static_cast<int>(Exit::kUsage);
-  }
+  if (const std::optional<int> exit = parse(app, words.argc(), words.argv())) return *exit;
   for (const std::string& line : plumbline::unknown_variables(app, "PLUMBLINE_")) {
     plumbline::process::log_line("warning", line);
   }

@@ -28,6 +28,7 @@
 #include "real/process/noting_streams.h"
 #include "real/process/rosters.h"
 #include "real/process/signals.h"
+#include "real/process/supervisor.h"
 #include "real/process/tls_exposure.h"
 #include "real/process/tls_routes.h"
 #include "real/process/trace_log.h"
@@ -189,8 +190,10 @@ Status ReplicaProcess::force_new_cluster() {
   const Result<bool> changed = etcd::become_sole_member(world_->world(), settings_.options);
   if (!changed) return changed.error();
   if (!*changed) return {};
-  tell(world_->world().self, "has removed all other members; start it without --force-new-cluster "
-       "from now on", Notice::Level::kWarning);
+  tell(world_->world().self,
+       "has removed all other members; start it without --force-new-cluster "
+       "from now on",
+       Notice::Level::kWarning);
   return {};
 }
 
@@ -266,8 +269,7 @@ void ReplicaProcess::listening(const Result<Address>& where) {
   serve_metrics();
   std::string text;
   for (const Address& one : addresses_) text += (text.empty() ? "" : " and ") + text_of(one);
-  std::printf("ready: node %u serves clients on %s\n", world_->world().self.value, text.c_str());
-  std::fflush(stdout);
+  announce_ready(world_->world().self, text);
   tell(world_->world().self, "runs version " PLUMBLINE_VERSION);
   if (!directory_->warning().empty()) {
     tell(world_->world().self, directory_->warning(), Notice::Level::kWarning);

@@ -12,6 +12,7 @@
 #include "real/process/log_line.h"
 #include "real/process/node_flags.h"
 #include "real/process/signals.h"
+#include "real/process/supervisor.h"
 #include "real/process/tls_flags.h"
 #include "real/process/trace_log.h"
 
@@ -145,8 +146,7 @@ Exit run_ring(const RingFlags& flags) {
   const NodeId self(flags.options.node);
   options->clients_max = std::min(kRingClientsMax, descriptors_for_clients());
   options->ready = [self](const std::string& address) {
-    std::printf("ready: node %u serves clients on %s\n", self.value, address.c_str());
-    std::fflush(stdout);
+    announce_ready(self, address);
     log_notice(self, {Notice::Level::kInfo, "runs version " PLUMBLINE_VERSION});
   };
   options->notice = [self](const Notice& notice) { log_notice(self, notice); };

@@ -7,6 +7,7 @@
 
 #include "real/process/exit_code.h"
 #include "real/process/log_line.h"
+#include "real/process/supervisor.h"
 
 namespace plumbline::process {
 namespace {
@@ -35,6 +36,8 @@ void mind_signals() {
     ::signal(number, [](int) { ::_exit(static_cast<int>(Exit::kStopped)); });
   }
   ::signal(SIGALRM, end_now);
+  // `systemctl reload` must not end a node that has no file to read again.
+  if (is_supervised()) ::signal(SIGHUP, SIG_IGN);
   const sigset_t held = hang_up();
   ::pthread_sigmask(SIG_BLOCK, &held, nullptr);
 }
@@ -48,6 +51,7 @@ void begin_to_stop(NodeId self, int signal) {
   log_notice(self, {Notice::Level::kInfo, std::string("stops, as ") +
                                               (signal == SIGINT ? "SIGINT" : "SIGTERM") + " asks"});
   ::alarm(kStopLimitSeconds);
+  announce_stopping();
 }
 
 }  // namespace plumbline::process

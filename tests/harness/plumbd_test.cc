@@ -112,11 +112,18 @@ TEST_F(PlumbdTest, NamesTheSettingThatIsMissing) {
 }
 
 // R-raft-6.
+TEST_F(PlumbdTest, WithoutArgumentsShowsHowToBegin) {
+  EXPECT_EQ(start({})->wait().text(), "exit code 2");
+  const std::string text = text_of(output_);
+  EXPECT_NE(text.find("subcommand is required"), std::string::npos) << text;
+  EXPECT_NE(text.find("\n  plumbd controller\n"), std::string::npos) << text;
+}
+
+// R-raft-6.
 TEST_F(PlumbdTest, RefusesWhatItDoesNotUnderstand) {
   expect_refused(with(good(), {"--electon-timeout-ms", "100"}),
                  "did you mean --election-timeout-ms?");
   expect_refused({"replika"}, "did you mean replica?");
-  expect_refused({}, "subcommand is required");
   expect_refused({"replica", "--nod", "1"}, "did you mean --node?");
   expect_refused(with(good(), {"--peer", "3"}), "write it as N=host:port");
   expect_refused(with(good(), {"--peer", "3=nowhere"}), "is not host:port");

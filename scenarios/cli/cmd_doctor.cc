@@ -10,6 +10,7 @@
 
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/suite_files.h"
+#include "scenarios/cli/terminal.h"
 #include "scenarios/explore/processors.h"
 #include "scenarios/explore/rerun.h"
 #include "scenarios/explore/seed_job.h"
@@ -24,12 +25,16 @@ constexpr std::uint64_t kDiskBytesWanted = 1ULL << 30;
 constexpr std::uint64_t kOpenFilesWanted = 1024;
 
 struct Doctor {
+  bool is_json = false;
   bool healthy = true;
+  reports::Json checks = reports::Json::array();
 
   void say(bool good, const std::string& what, const std::string& advice) {
+    healthy = healthy && good;
+    checks.push_back({{"ok", good}, {"what", what}, {"advice", good ? "" : advice}});
+    if (is_json) return;
     std::printf("%s %s%s%s\n", good ? "ok  " : "BAD ", what.c_str(),
                 good || advice.empty() ? "" : ": ", good ? "" : advice.c_str());
-    healthy = healthy && good;
   }
 };
 
@@ -52,8 +57,8 @@ bool repeats_itself(const scenarios::Systems& systems) {
   return again.ran && again.trace_hash == run.simulation().trace().hash();
 }
 
-Exit run_doctor(const Program& program) {
-  Doctor doctor;
+Exit run_doctor(const Program& program, const std::string& format) {
+  Doctor doctor{.is_json = format == "json"};
   doctor.say(true, std::to_string(scenarios::usable_processors()) + " processors", "");
   struct statvfs disk {};
   const bool known = ::statvfs(".", &disk) == 0;
@@ -71,6 +76,7 @@ Exit run_doctor(const Program& program) {
   doctor.say(repeats_itself(program.systems), "a run has the same trace in another process",
              "this machine or build is not deterministic; find out more with plumbline sim "
              "--check-determinism 100");
+  if (doctor.is_json) print_json({{"healthy", doctor.healthy}, {"checks", doctor.checks}});
   return doctor.healthy ? Exit::kPassed : Exit::kInfrastructure;
 }
 
@@ -78,7 +84,9 @@ Exit run_doctor(const Program& program) {
 
 void add_doctor(CLI::App& app, Program& program) {
   CLI::App* command = app.add_subcommand("doctor", "Check whether this machine can run plumbline");
-  command->callback([&program] { program.exit = run_doctor(program); });
+  auto format = std::make_shared<std::string>();
+  add_format_option(*command, *format);
+  command->callback([format, &program] { program.exit = run_doctor(program, *format); });
 }
 
 }  // namespace plumbline::cli

@@ -9,7 +9,25 @@
 namespace plumbline::cli {
 namespace {
 
-Exit explain(const std::string& topic) {
+reports::Json entry_json(const checker::GlossaryEntry& entry) {
+  return {{"name", entry.name},
+          {"aliases", checker::names_in(entry.aliases)},
+          {"subject", checker::heading_of(entry.subject)},
+          {"line", entry.line},
+          {"text", entry.text},
+          {"example", entry.example},
+          {"rules_out", entry.rules_out},
+          {"see_also", checker::names_in(entry.see_also)}};
+}
+
+Exit explain(const std::string& topic, bool is_json) {
+  if (topic.empty() && is_json) {
+    reports::Json topics = reports::Json::array();
+    for (const checker::GlossaryEntry& entry : checker::glossary())
+      topics.push_back(entry_json(entry));
+    print_json({{"topics", topics}});
+    return Exit::kPassed;
+  }
   if (topic.empty()) {
     std::printf("%s", checker::list_of_topics().c_str());
     return Exit::kPassed;
@@ -19,7 +37,11 @@ Exit explain(const std::string& topic) {
     complain(text.problem().reason + "; plumbline explain lists all topics");
     return Exit::kUsage;
   }
-  std::printf("%s", text.value().c_str());
+  if (is_json) {
+    print_json(entry_json(*checker::glossary_entry(topic)));
+  } else {
+    std::printf("%s", text.value().c_str());
+  }
   return Exit::kPassed;
 }
 
@@ -29,7 +51,10 @@ void add_explain(CLI::App& app, Program& program) {
   auto topic = std::make_shared<std::string>();
   CLI::App* command = app.add_subcommand("explain", "Explain a term of a verdict or a report");
   command->add_option("TOPIC", *topic, "a term such as stale-read (default: list all topics)");
-  command->callback([topic, &program] { program.exit = explain(*topic); });
+  auto format = std::make_shared<std::string>();
+  add_format_option(*command, *format);
+  command->callback(
+      [topic, format, &program] { program.exit = explain(*topic, *format == "json"); });
 }
 
 }  // namespace plumbline::cli

@@ -22,6 +22,7 @@ struct PlantsArguments {
   std::string out = "out/plants";
   std::uint64_t seeds = 2'000;
   std::uint64_t starts = 5;
+  std::string format = "text";
   unsigned jobs = scenarios::usable_processors();
 };
 
@@ -100,7 +101,8 @@ Exit run_plants(const Program& program, const PlantsArguments& arguments) {
     complain(ran.error().message());
     return Exit::kInfrastructure;
   }
-  std::printf("%s", scenarios::hunt_table(plants, hunt).c_str());
+  const auto print = arguments.format == "json" ? scenarios::hunts_json : scenarios::hunt_table;
+  std::printf("%s", print(plants, hunt).c_str());
   if (interrupted()) return Exit::kInterrupted;
   return scenarios::all_as_expected(plants, hunt) ? Exit::kPassed : Exit::kViolation;
 }
@@ -128,6 +130,7 @@ void add_plants(CLI::App& app, Program& program) {
       ->add_option("--out", arguments->out,
                    "output directory; the same command continues from its plants.jsonl")
       ->capture_default_str();
+  add_format_option(*command, arguments->format);
   command->callback([arguments, &program] { program.exit = run_plants(program, *arguments); });
 }
 

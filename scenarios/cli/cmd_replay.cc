@@ -5,7 +5,7 @@
 #include <filesystem>
 
 #include "nodes/base/hex.h"
-#include "reports/trace_reader.h"
+#include "reports/text.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/plant_switch.h"
 #include "scenarios/cli/suite_files.h"
@@ -29,6 +29,7 @@ struct ReplayArguments {
   std::vector<std::string> scenarios;
   std::string until;
   std::string out;
+  std::string format = "text";
   bool no_fork = false;  // this command never forks; the option is there for symmetry with scripts
 };
 
@@ -68,26 +69,73 @@ Result<scenarios::RunFile> choose_run(const Program& program, const ReplayArgume
   return scenarios::run_file(scenarios::draw_request(program.systems, scenario, *seed), "");
 }
 
-void tell_story(const sim::TraceRecorder& trace, TrueTime around) {
+std::vector<std::string> story_lines(const sim::TraceRecorder& trace, TrueTime around) {
   std::vector<std::string> lines;
   for (const sim::TraceRecord& record : trace.kept()) {
     if (record.time_ns < (around - kStoryBefore).ns || record.time_ns > around.ns) continue;
     lines.push_back(trace.render(record));
   }
-  const std::size_t skipped = lines.size() > kStoryLinesMax ? lines.size() - kStoryLinesMax : 0;
-  if (skipped > 0) std::printf("  ... %zu earlier records\n", skipped);
-  for (std::size_t i = skipped; i < lines.size(); ++i) std::printf("  %s\n", lines[i].c_str());
+  if (lines.size() <= kStoryLinesMax) return lines;
+  const std::size_t skipped = lines.size() - kStoryLinesMax;
+  lines.erase(lines.begin(), lines.begin() + static_cast<std::ptrdiff_t>(skipped));
+  lines.insert(lines.begin(), "... " + std::to_string(skipped) + " earlier records");
+  return lines;
 }
 
-Exit finish(const scenarios::RunFile& file, const scenarios::RunResult& result,
-            const sim::TraceRecorder& trace) {
+void tell_story(const sim::TraceRecorder& trace, TrueTime around) {
+  for (const std::string& line : story_lines(trace, around)) std::printf("  %s\n", line.c_str());
+}
+
+TrueTime failure_time(const scenarios::RunResult& result) {
+  return result.at == TrueTime{} ? result.ended : result.at;
+}
+
+Exit exit_of_replay(const scenarios::RunFile& file, const scenarios::RunResult& result) {
+  using scenarios::RunVerdict;
+  const bool passed = result.verdict == RunVerdict::kPass;
+  const bool differs = !file.trace_hash.empty() && file.trace_hash != hex16(result.trace_hash);
+  if (differs && file.build == scenarios::build_id())
+    return passed ? Exit::kNondeterminism : Exit::kViolation;
+  if (passed) return Exit::kPassed;
+  return result.verdict == RunVerdict::kIndeterminate ? Exit::kIndeterminate : Exit::kViolation;
+}
+
+// The line of results.jsonl, and what only a replay knows.
+void print_replay_json(const scenarios::RunFile& file, const scenarios::RunRequest& request,
+                       const scenarios::RunResult& result, const sim::TraceRecorder& trace) {
+  reports::Json json = reports::parsed(scenarios::to_json(scenarios::ResultLine{
+      .request = request, .result = result, .plant = file.plant, .replay = file.replay}));
+  if (!file.plant.empty()) json["planted"] = scenarios::plant_executions();
+  json["recorded"] = {{"trace_hash", file.trace_hash}, {"build", file.build}};
+  if (result.verdict != scenarios::RunVerdict::kPass)
+    json["last_events"] = story_lines(trace, failure_time(result));
+  print_json(json);
+}
+
+void print_stop(scenarios::SimRun& run, const std::string& format) {
+  const sim::Simulation& simulation = run.simulation();
+  if (format == "json") {
+    const std::string nodes = run.describe_nodes();
+    return print_json({{"event", simulation.events()},
+                       {"at_us", simulation.now().ns / 1'000},
+                       {"last_events", story_lines(simulation.trace(), simulation.now())},
+                       {"nodes", reports::lines_of(nodes)}});
+  }
+  tell_story(simulation.trace(), simulation.now());
+  std::printf("stopped at event %llu, %.6f s\n%s",
+              static_cast<unsigned long long>(simulation.events()),
+              static_cast<double>(simulation.now().ns) / 1e9, run.describe_nodes().c_str());
+}
+
+void print_replay(const scenarios::RunFile& file, const scenarios::RunResult& result,
+                  const sim::TraceRecorder& trace) {
   std::printf("%s %s: %s%s%s\n", file.scenario.name.c_str(),
               scenarios::seed_text(file.seed).c_str(), scenarios::name_of(result.verdict),
               result.property.empty() ? "" : ", ", result.property.c_str());
   const bool failed = result.verdict != scenarios::RunVerdict::kPass;
   if (failed) {
     std::printf("the last events:\n");
-    tell_story(trace, result.at == TrueTime{} ? result.ended : result.at);
+    tell_story(trace, failure_time(result));
     std::printf("%s\n", result.sentence.c_str());
   }
   if (!result.unused_overrides.empty()) {
@@ -110,11 +158,7 @@ Exit finish(const scenarios::RunFile& file, const scenarios::RunResult& result,
   } else {
     std::printf("trace hash %s, but the same build recorded %s: the run is not deterministic\n",
                 hash.c_str(), file.trace_hash.c_str());
-    return failed ? Exit::kViolation : Exit::kNondeterminism;
   }
-  using scenarios::RunVerdict;
-  if (result.verdict == RunVerdict::kPass) return Exit::kPassed;
-  return result.verdict == RunVerdict::kIndeterminate ? Exit::kIndeterminate : Exit::kViolation;
 }
 
 Exit run_replay(const Program& program, const ReplayArguments& arguments) {
@@ -134,11 +178,7 @@ Exit run_replay(const Program& program, const ReplayArguments& arguments) {
   if (until->event || until->time) {
     if (until->event) run.run_to_event(*until->event);
     if (until->time) run.run_to_time(*until->time);
-    const sim::Simulation& simulation = run.simulation();
-    tell_story(simulation.trace(), simulation.now());
-    std::printf("stopped at event %llu, %.6f s\n%s",
-                static_cast<unsigned long long>(simulation.events()),
-                static_cast<double>(simulation.now().ns) / 1e9, run.describe_nodes().c_str());
+    print_stop(run, arguments.format);
     return Exit::kPassed;
   }
   run.run();
@@ -148,7 +188,12 @@ Exit run_replay(const Program& program, const ReplayArguments& arguments) {
         scenarios::write_run_directory(arguments.out, *file, result, &run.simulation().trace());
     if (!written) complain(written.error().message());
   }
-  return finish(*file, result, run.simulation().trace());
+  if (arguments.format == "json") {
+    print_replay_json(*file, request, result, run.simulation().trace());
+  } else {
+    print_replay(*file, result, run.simulation().trace());
+  }
+  return exit_of_replay(*file, result);
 }
 
 }  // namespace
@@ -168,6 +213,7 @@ void add_replay(CLI::App& app, Program& program) {
   command->add_option("--out", arguments->out, "write the files of the run to this directory");
   command->add_flag("--no-fork", arguments->no_fork,
                     "has no effect; a replay never starts another process");
+  add_format_option(*command, arguments->format);
   command->callback([arguments, &program] {
     if (arguments->run.empty() == arguments->seed.empty()) {
       complain("replay needs either RUN or --seed");

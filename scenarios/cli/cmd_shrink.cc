@@ -1,4 +1,4 @@
-// plumbline shrink: the smallest run that still fails in the same way, as a run file of overrides.
+// plumbline shrink: the smallest run that still fails in the same way, as a run file.
 
 #include <algorithm>
 #include <cstdio>
@@ -6,7 +6,6 @@
 
 #include "reports/text.h"
 #include "scenarios/cli/commands.h"
-#include "scenarios/cli/plant_switch.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
 #include "scenarios/explore/processors.h"
@@ -23,6 +22,7 @@ struct ShrinkArguments {
   std::string out;
   unsigned jobs = scenarios::usable_processors();
   std::uint64_t time_budget = 300;
+  std::string format = "text";
 };
 
 std::string size_text(const scenarios::ShrinkSize& size) {
@@ -30,14 +30,24 @@ std::string size_text(const scenarios::ShrinkSize& size) {
          reports::counted(size.clients, "client") + ", " + reports::counted(size.faults, "fault");
 }
 
+reports::Json size_json(const scenarios::ShrinkSize& size, const scenarios::Scenario& scenario) {
+  return {{"operations", size.operations},
+          {"clients", size.clients},
+          {"faults", size.faults},
+          {"decisions", size.decisions()},
+          {"nodes", scenario.cluster.nodes.low},
+          {"duration_ms", scenario.duration_ms}};
+}
+
+std::string cluster_size_text(const scenarios::Scenario& scenario) {
+  return reports::counted(static_cast<std::uint64_t>(scenario.cluster.nodes.low), "node") +
+         " for " + reports::seconds_text(milliseconds(scenario.duration_ms).ns);
+}
+
 Exit run_shrink(const Program& program, const ShrinkArguments& arguments) {
-  Result<scenarios::RunFile> file = load_run_argument(program, arguments.run);
+  Result<scenarios::RunFile> file = load_run_with_plant(program, arguments.run);
   if (!file) {
     complain(file.error().detail);
-    return Exit::kUsage;
-  }
-  if (const Status plant = switch_plant_on(file->plant); !plant) {
-    complain(plant.error().detail);
     return Exit::kUsage;
   }
   scenarios::Shrinker shrinker(program.systems, *file,
@@ -59,6 +69,19 @@ Exit run_shrink(const Program& program, const ShrinkArguments& arguments) {
     complain(saved.error().message());
     return Exit::kInfrastructure;
   }
+  if (arguments.format == "json") {
+    print_json({{"before", size_json(end.before, file->scenario)},
+                {"after", size_json(end.after, end.smallest.scenario)},
+                {"runs", end.trials},
+                {"seconds", end.seconds},
+                {"verdict", end.smallest.verdict},
+                {"property", end.smallest.property},
+                {"file", out},
+                {"replay", end.smallest.replay}});
+    return Exit::kPassed;
+  }
+  std::printf("%s -> %s\n", cluster_size_text(file->scenario).c_str(),
+              cluster_size_text(end.smallest.scenario).c_str());
   std::printf("%s -> %s; %s left of %zu, %s, %llu s\n", size_text(end.before).c_str(),
               size_text(end.after).c_str(),
               reports::counted(end.after.decisions(), "decision").c_str(), end.before.decisions(),
@@ -73,8 +96,8 @@ Exit run_shrink(const Program& program, const ShrinkArguments& arguments) {
 
 void add_shrink(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<ShrinkArguments>();
-  CLI::App* command =
-      app.add_subcommand("shrink", "Remove faults and operations that a failure does not need");
+  CLI::App* command = app.add_subcommand(
+      "shrink", "Remove the faults, operations, nodes and time that a failure does not need");
   command->add_option("RUN", arguments->run, "directory of a run, or its run.json")->required();
   command->add_option("--out", arguments->out,
                       "file for the shrunk run (default: shrunk.json beside RUN)");
@@ -82,6 +105,7 @@ void add_shrink(CLI::App& app, Program& program) {
       ->capture_default_str();
   command->add_option("--time-budget", arguments->time_budget, "stop after this number of seconds")
       ->capture_default_str();
+  add_format_option(*command, arguments->format);
   command->callback([arguments, &program] { program.exit = run_shrink(program, *arguments); });
 }
 

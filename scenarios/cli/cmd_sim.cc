@@ -4,22 +4,28 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <optional>
 #include <set>
 
+#include "nodes/base/hash.h"
+#include "nodes/base/hex.h"
 #include "nodes/base/nearest.h"
 #include "nodes/trace/trace.h"
-#include "reports/suite.h"
-#include "reports/suite_formats.h"
+#include "reports/campaign_records.h"
+#include "reports/text.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/plant_switch.h"
+#include "scenarios/cli/shard.h"
 #include "scenarios/cli/suite_files.h"
+#include "scenarios/cli/suite_reports.h"
 #include "scenarios/cli/terminal.h"
 #include "scenarios/explore/campaign.h"
 #include "scenarios/explore/processors.h"
 #include "scenarios/explore/suite_probes.h"
+#include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/seeds.h"
 
 namespace plumbline::cli {
@@ -31,7 +37,6 @@ using scenarios::CampaignOptions;
 using scenarios::CampaignProgress;
 
 constexpr std::uint64_t kSeedsByDefault = 1000;
-constexpr std::size_t kPagesMax = 20;
 
 struct SimArguments {
   std::vector<std::string> scenarios;
@@ -45,19 +50,18 @@ struct SimArguments {
   unsigned jobs = scenarios::usable_processors();
   std::uint64_t time_budget = 0;
   std::uint64_t max_failures = 0;
-  std::string format = "text";
-  bool waits = false;
-  TerminalOptions terminal;
+  std::string search = "plain";
+  std::string regressions;
+  ReportArguments report;
 };
 
-Result<scenarios::Shard> parse_shard(const std::string& text) {
-  scenarios::Shard shard;
-  char more = 0;
-  const int read = std::sscanf(text.c_str(), "%lu/%lu%c", &shard.index, &shard.count, &more);
-  if (read != 2 || shard.index < 1 || shard.index > shard.count) {
-    return Error{Errc::kInvalid, "--shard " + text + ": write I/N with I from 1 to N, such as 2/8"};
-  }
-  return shard;
+Result<scenarios::Shard> choose_shard(const std::string& text) {
+  if (text != "auto") return parse_shard(text, "--shard ");
+  const Result<FoundShard> found = find_shard([](const char* name) { return std::getenv(name); });
+  if (!found) return found.error();
+  std::fprintf(stderr, "shard %lu/%lu, from %s\n", found->shard.index, found->shard.count,
+               found->variables.c_str());
+  return found->shard;
 }
 
 // "20" or "20%".
@@ -70,22 +74,28 @@ std::optional<std::uint64_t> parse_percent(const std::string& text) {
   return percent;
 }
 
-std::string base_of(const std::string& text) {
-  if (text == "random") {
-    std::ifstream random("/dev/urandom", std::ios::binary);
-    std::uint64_t seed = 0;
-    random.read(reinterpret_cast<char*>(&seed), sizeof(seed));
-    return std::to_string(seed >> 1);
-  }
-  if (text != "commit") return text;
+// Of the working directory; empty when that is no checkout.
+std::string current_commit() {
   std::string hash;
-  if (FILE* git = ::popen("git rev-parse HEAD 2>/dev/null", "r"); git != nullptr) {
-    char line[64] = {};
+  if (FILE* git = ::popen("git rev-parse --verify -q HEAD 2>/dev/null", "r"); git != nullptr) {
+    char line[80] = {};
     if (std::fgets(line, sizeof(line), git) != nullptr) hash = line;
     ::pclose(git);
   }
-  if (!hash.empty()) hash.pop_back();
-  return hash;
+  if (!hash.empty()) return hash.substr(0, hash.size() - 1);
+  // The container of a CI job may lack git.
+  for (const char* name : {"GITHUB_SHA", "CI_COMMIT_SHA"}) {
+    if (const char* const value = std::getenv(name)) return value;
+  }
+  return {};
+}
+
+std::string base_of(const std::string& text) {
+  if (text != "random") return text == "commit" ? current_commit() : text;
+  std::ifstream random("/dev/urandom", std::ios::binary);
+  std::uint64_t seed = 0;
+  random.read(reinterpret_cast<char*>(&seed), sizeof(seed));
+  return std::to_string(seed >> 1);
 }
 
 Status choose_seeds(const SimArguments& arguments, CampaignOptions& options) {
@@ -114,8 +124,12 @@ std::vector<std::string> all_probes() {
 Status choose_scenarios(const Program& program, const SimArguments& arguments,
                         CampaignOptions& options) {
   const bool whole_suite = arguments.scenarios.empty() && !program.suites.empty();
-  if (whole_suite && arguments.seed.empty() && arguments.plant.empty()) {
-    auto regressions = load_regressions(program, arguments.out);
+  const bool own_regressions = whole_suite && arguments.seed.empty() && arguments.plant.empty();
+  const std::string folder = !arguments.regressions.empty() ? arguments.regressions
+                             : own_regressions              ? find_in_tree("scenarios/regressions")
+                                                            : "";
+  if (!folder.empty()) {
+    auto regressions = load_regressions(program, folder, arguments.out);
     if (!regressions) return regressions.error();
     options.regressions = std::move(*regressions);
   }
@@ -133,7 +147,7 @@ Status choose_scenarios(const Program& program, const SimArguments& arguments,
 
 Status to_options(const Program& program, const SimArguments& arguments, CampaignOptions& options) {
   options.systems = &program.systems;
-  const auto shard = parse_shard(arguments.shard);
+  const auto shard = choose_shard(arguments.shard);
   if (!shard) return shard.error();
   options.shard = *shard;
   const std::optional<std::uint64_t> percent = parse_percent(arguments.determinism);
@@ -144,6 +158,7 @@ Status to_options(const Program& program, const SimArguments& arguments, Campaig
   options.determinism_percent = *percent;
   if (const Status plant = switch_plant_on(arguments.plant); !plant) return plant;
   options.out = arguments.out;
+  options.guided = arguments.search == "guided";
   options.plant = arguments.plant;
   options.time_budget_seconds = arguments.time_budget;
   options.failures_max = arguments.max_failures;
@@ -152,100 +167,80 @@ Status to_options(const Program& program, const SimArguments& arguments, Campaig
   return choose_scenarios(program, arguments, options);
 }
 
-reports::SuiteOptions suite_options(const std::vector<scenarios::Scenario>& suite) {
-  const std::set<std::string> required = scenarios::required_probes(suite);
-  reports::SuiteOptions options;
-  for (const std::string& name : all_probes()) {
-    options.probes.push_back({name, required.count(name) != 0});
+reports::CampaignRecord campaign_record(const Program& program, const SimArguments& arguments,
+                                        const CampaignOptions& options) {
+  reports::CampaignRecord record{.shard = options.shard.index,
+                                 .shards = options.shard.count,
+                                 .build = scenarios::build_id(),
+                                 .program = program.systems.program(),
+                                 .commit = current_commit(),
+                                 .plant = options.plant};
+  const std::vector<std::string> files = suite_paths(program, arguments.scenarios, "default");
+  std::uint64_t hash = hash_name(arguments.search + options.plant);
+  for (std::size_t i = 0; i < options.suite.size(); ++i) {
+    hash = combine(hash, scenarios::scenario_hash(options.suite[i]));
+    record.scenarios[options.suite[i].name] = i < files.size() ? portable_path(files[i]) : "";
   }
-  return options;
+  record.id = "the " + reports::counted(options.count, "seed") + " from " +
+              scenarios::seed_text(options.first_seed) + " (suite " + hex16(hash).substr(0, 8) +
+              ")";
+  const std::set<std::string> required = scenarios::required_probes(options.suite);
+  for (const std::string& name : all_probes())
+    record.probes.push_back({name, required.contains(name)});
+  return record;
 }
 
-void write_file(const fs::path& path, const std::string& text) {
-  std::ofstream(path, std::ios::binary | std::ios::trunc) << text;
+// Adds the record to campaigns.jsonl, unless a repeated command has written it before.
+Status note_campaign(const std::string& out, const reports::CampaignRecord& record) {
+  const std::string line = reports::to_line(record);
+  bool is_known = false;
+  scenarios::LineFile file;
+  const Status opened = file.open(fs::path(out) / "campaigns.jsonl", [&](const std::string& known) {
+    is_known = is_known || known == line;
+  });
+  return !opened || is_known ? opened : file.append(line);
 }
 
-void write_suite_reports(const std::string& out, const reports::SuiteSummary& summary) {
-  const fs::path directory(out);
-  write_file(directory / "suite.json", reports::suite_json(summary));
-  write_file(directory / "suite.md", reports::suite_markdown(summary));
-  write_file(directory / "junit.xml", reports::suite_junit(summary));
-  write_file(directory / "suite.html", reports::suite_page(summary));
-}
-
-void write_run_pages(const std::string& out, const reports::SuiteSummary& summary) {
-  std::size_t pages = 0;
-  for (const reports::Cluster& cluster : summary.clusters) {
-    for (const reports::SeedLine& line : cluster.examples) {
-      if (line.run.empty() || pages == kPagesMax) continue;
-      ++pages;
-      write_run_page((fs::path(out) / line.run).string());
-    }
-  }
-}
-
-Exit exit_of(const reports::SuiteSummary& summary) {
-  using reports::SeedVerdict;
-  const auto count = [&](SeedVerdict verdict) {
-    return reports::count_of(summary.verdicts, verdict);
-  };
-  if (summary.total() == 0) return Exit::kNothingRan;
-  Exit exit = Exit::kPassed;
-  if (count(SeedVerdict::kIndeterminate) * 100 > summary.total())
-    exit = worst(exit, Exit::kIndeterminate);
-  if (summary.lacks_probes()) exit = worst(exit, Exit::kIndeterminate);
-  if (count(SeedVerdict::kInfrastructure) > 0) exit = worst(exit, Exit::kInfrastructure);
-  if (count(SeedVerdict::kNondeterminism) > 0) exit = worst(exit, Exit::kNondeterminism);
-  const bool violated =
-      count(SeedVerdict::kViolation) + count(SeedVerdict::kCrash) + count(SeedVerdict::kLiveness) >
-      0;
-  return violated ? worst(exit, Exit::kViolation) : exit;
-}
-
-Exit report(const SimArguments& arguments, const reports::SuiteOptions& options) {
-  const auto summary =
-      reports::read_suite((fs::path(arguments.out) / "results.jsonl").string(), options);
-  if (!summary) {
-    complain(summary.problem().text());
-    return Exit::kInfrastructure;
-  }
-  write_suite_reports(arguments.out, summary.value());
-  write_run_pages(arguments.out, summary.value());
-  if (arguments.format == "json") {
-    std::printf("%s\n", reports::suite_json(summary.value()).c_str());
-  } else {
-    std::printf("%s\nreport: %s\n",
-                reports::suite_table(summary.value(), {.colour = use_color(arguments.terminal),
-                                                       .waits = arguments.waits})
-                    .c_str(),
-                (fs::path(arguments.out) / "suite.html").c_str());
-  }
-  return exit_of(summary.value());
-}
-
-Exit run_sim(const Program& program, const SimArguments& arguments) {
-  CampaignOptions options;
-  if (const Status good = to_options(program, arguments, options); !good) {
-    complain(good.error().detail);
-    return Exit::kUsage;
-  }
-  catch_interrupts();
+Status run_campaign(CampaignOptions options, const TerminalOptions& terminal) {
   milliseconds_since_start();
-  const std::uint64_t wanted = options.count + options.regressions.size();
-  const reports::SuiteOptions expected = suite_options(options.suite);
+  reports::Progress progress(progress_style(terminal),
+                             options.shard.share_of(options.count) + options.regressions.size());
   Campaign campaign(std::move(options));
-  reports::Progress progress(progress_style(arguments.terminal), wanted);
   const auto elapsed = [] { return reports::Progress::Elapsed(milliseconds_since_start()); };
   const Status ran = campaign.run(interrupted, [&](const CampaignProgress& p) {
     std::fputs(progress.update(p.done, p.failures, elapsed()).c_str(), stderr);
   });
+  const CampaignProgress& end = campaign.progress();
+  if (ran) std::fputs(progress.finish(end.done, end.failures, elapsed()).c_str(), stderr);
+  if (end.entries_kept + end.entries_dropped > 0) {
+    std::fprintf(
+        stderr,
+        "the corpus of another build or suite was replayed: %lu entries kept, %lu dropped\n",
+        end.entries_kept, end.entries_dropped);
+  }
+  return ran;
+}
+
+Exit run_sim(const Program& program, const SimArguments& arguments) {
+  CampaignOptions options;
+  const Status good = to_options(program, arguments, options);
+  const Result<Baseline> baseline = load_baseline(arguments.report);
+  if (!good || !baseline) {
+    complain(good ? baseline.error().detail : good.error().detail);
+    return Exit::kUsage;
+  }
+  reports::CampaignRecord record = campaign_record(program, arguments, options);
+  catch_interrupts();
+  Status ran = note_campaign(arguments.out, record);
+  if (ran) ran = run_campaign(std::move(options), arguments.report.terminal);
+  record.finished = !interrupted();
+  if (ran) ran = note_campaign(arguments.out, record);
   if (!ran) {
     complain(ran.error().message());
     return Exit::kInfrastructure;
   }
-  const CampaignProgress& end = campaign.progress();
-  std::fputs(progress.finish(end.done, end.failures, elapsed()).c_str(), stderr);
-  const Exit exit = report(arguments, expected);
+  const Exit exit = write_reports(arguments.out, arguments.report,
+                                  {.baseline = *baseline, .probes = record.probes});
   return interrupted() && exit != Exit::kViolation ? Exit::kInterrupted : exit;
 }
 
@@ -270,7 +265,10 @@ void add_sim(CLI::App& app, Program& program) {
       ->capture_default_str();
   command->add_option("--jobs", arguments->jobs, "number of seeds that run at the same time")
       ->capture_default_str();
-  command->add_option("--shard", arguments->shard, "run part I of N: I/N, from 1/N to N/N")
+  command
+      ->add_option("--shard", arguments->shard,
+                   "run part I of N: I/N, or auto for what Slurm, Kubernetes, GNU parallel, "
+                   "GitLab, Buildkite or PLUMBLINE_SHARD says")
       ->capture_default_str();
   command->add_option("--time-budget", arguments->time_budget,
                       "start no more seeds after this number of seconds");
@@ -287,14 +285,15 @@ void add_sim(CLI::App& app, Program& program) {
     command->add_option("--plant", arguments->plant,
                         "switch on this plant (needs the plants build)");
   }
-  command->add_option("--format", arguments->format, "text or json")
-      ->check(CLI::IsMember({"text", "json"}));
-  command->add_option("--progress", arguments->terminal.progress, "auto, bar, plain or none")
+  command
+      ->add_option("--search", arguments->search,
+                   "plain, or guided: also continue runs from where they showed something new")
+      ->check(CLI::IsMember({"plain", "guided"}));
+  command->add_option("--regressions", arguments->regressions,
+                      "folder of run files that run before the seeds");
+  command->add_option("--progress", arguments->report.terminal.progress, "auto, bar, plain or none")
       ->check(CLI::IsMember({"auto", "bar", "plain", "none"}));
-  command->add_flag("--waits", arguments->waits,
-                    "print how long clients waited for a write after each kind of fault");
-  command->add_option("--color", arguments->terminal.color, "auto, always or never")
-      ->check(CLI::IsMember({"auto", "always", "never"}));
+  add_report_options(*command, arguments->report);
   command->callback([arguments, &program] { program.exit = run_sim(program, *arguments); });
 }
 

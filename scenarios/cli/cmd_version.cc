@@ -1,6 +1,7 @@
 #include <cstdio>
 
 #include "scenarios/cli/commands.h"
+#include "scenarios/cli/terminal.h"
 #include "scenarios/explore/rerun.h"
 #include "scenarios/run/run_directory.h"
 
@@ -8,8 +9,14 @@ namespace plumbline::cli {
 
 void add_version(CLI::App& app, Program& program) {
   CLI::App* command = app.add_subcommand("version", "Print the version and the build");
-  command->callback([&program] {
-    std::printf("plumbline %s\n", scenarios::build_id().c_str());
+  auto format = std::make_shared<std::string>();
+  add_format_option(*command, *format);
+  command->callback([format, &program] {
+    if (*format == "json") {
+      print_json({{"version", PLUMBLINE_VERSION}, {"build", scenarios::build_id()}});
+    } else {
+      std::printf("plumbline %s\n", scenarios::build_id().c_str());
+    }
     program.exit = Exit::kPassed;
   });
 }

@@ -25,10 +25,18 @@ struct Program {
 // are refused in one line, with the nearest known name.
 int run(CLI::App& app, Program& program, int argc, char** argv);
 
+// --format text|json
+void add_format_option(CLI::App& command, std::string& format);
+
 // Each adds one subcommand with its options.
 void add_sim(CLI::App& app, Program& program);
 void add_replay(CLI::App& app, Program& program);
 void add_shrink(CLI::App& app, Program& program);
+void add_why(CLI::App& app, Program& program);
+void add_trace(CLI::App& app, Program& program);
+void add_merge(CLI::App& app, Program& program);
+void add_report(CLI::App& app, Program& program);
+void add_new(CLI::App& app, Program& program);
 void add_check(CLI::App& app, Program& program);
 void add_explain(CLI::App& app, Program& program);
 void add_real(CLI::App& app, Program& program);

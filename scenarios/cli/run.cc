@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "nodes/base/nearest.h"
+#include "real/command_line/manual.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/terminal.h"
 #include "scenarios/run/run_directory.h"
@@ -38,12 +39,44 @@ int refuse(const CLI::App& app, const CLI::ParseError& error, int argc, char** a
   return static_cast<int>(Exit::kUsage);
 }
 
+Manual manual_of(const Program& program) {
+  const std::string& name = program.systems.program();
+  const bool has_suites = !program.suites.empty();
+  const auto code = [](Exit exit) { return static_cast<int>(exit); };
+  return {
+      {{name + " sim --seeds 100", "simulates 100 clusters under faults, and checks each"},
+       {name + " replay --seed 1 --until 2s",
+        "repeats the beginning of a seed, and shows its events and nodes"},
+       has_suites ? std::pair(name + " new my-service",
+                              "writes a project that tests a service of your own")
+                  : std::pair(name + " real", "runs the nodes as processes")},
+      {{code(Exit::kPassed), "everything passed"},
+       {code(Exit::kViolation),
+        "violation, crash, failed assertion, or something that never ended"},
+       {code(Exit::kUsage), "wrong usage or configuration, unreadable input"},
+       {code(Exit::kInfrastructure),
+        "the machine: disk full, a worker killed from outside, a missing shard"},
+       {code(Exit::kIndeterminate), "indeterminate: too little happened, or a budget was spent"},
+       {code(Exit::kNondeterminism), "nondeterminism"},
+       {code(Exit::kNothingRan), "nothing ran, or the run does not fail"},
+       {code(Exit::kInterrupted), "interrupted; repeat the command to continue"}}};
+}
+
 }  // namespace
+
+void add_format_option(CLI::App& command, std::string& format) {
+  command.add_option("--format", format, "text or json")->check(CLI::IsMember({"text", "json"}));
+}
 
 int run(CLI::App& app, Program& program, int argc, char** argv) {
   app.require_subcommand(1);
   app.set_version_flag("--version", app.get_name() + " " + scenarios::build_id(),
                        "Print the version and the build, and exit");
+  add_manual_options(app, manual_of(program));
+  if (argc == 1) {
+    std::fputs(first_steps(app, manual_of(program)).c_str(), stderr);
+    return static_cast<int>(Exit::kUsage);
+  }
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

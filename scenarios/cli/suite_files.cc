@@ -5,6 +5,8 @@
 #include <fstream>
 
 #include "reports/run_page.h"
+#include "scenarios/cli/plant_switch.h"
+#include "scenarios/explore/fork_pool.h"
 #include "scenarios/spec/run_file.h"
 #include "scenarios/spec/scenario_file.h"
 #include "sim/world.h"
@@ -37,30 +39,48 @@ std::string find_in_tree(const std::string& relative) {
   return {};
 }
 
+std::string portable_path(const std::string& path) {
+  std::error_code error;
+  const fs::path relative = fs::path(path).lexically_relative(fs::current_path(error));
+  return relative.empty() || *relative.begin() == ".." ? path : relative.string();
+}
+
+std::vector<std::string> suite_paths(const Program& program, std::vector<std::string> paths,
+                                     const std::string& by_default) {
+  if (paths.empty() && !program.suites.empty()) paths = {program.suites + "/" + by_default};
+  std::vector<std::string> files;
+  for (std::string& path : paths) {
+    std::error_code error;
+    if (!program.suites.empty() && path.starts_with(program.suites) && !fs::exists(path, error)) {
+      if (const std::string installed = find_in_tree(path); !installed.empty()) path = installed;
+    }
+    for (std::string& file : json_files_of(path)) files.push_back(std::move(file));
+  }
+  return files;
+}
+
 Result<std::vector<scenarios::Scenario>> load_suite(const Program& program,
                                                     const std::vector<std::string>& paths,
                                                     const std::string& by_default) {
   if (paths.empty() && program.suites.empty()) {
     return std::vector{program.systems.default_scenario()};
   }
-  if (paths.empty()) {
-    const std::string folder = find_in_tree(program.suites + "/" + by_default);
-    if (!folder.empty()) return load_suite(program, {folder}, by_default);
-    return Error{Errc::kNotFound, "name a scenario; the folder " + program.suites + "/" +
-                                      by_default + " is not below the current one"};
+  const std::string folder = program.suites + "/" + by_default;
+  if (paths.empty() && find_in_tree(folder).empty()) {
+    return Error{Errc::kNotFound,
+                 "name a scenario; the folder " + folder + " is not below the current one"};
   }
   std::vector<scenarios::Scenario> suite;
-  for (const std::string& path : paths) {
-    for (const std::string& file : json_files_of(path)) {
-      Result<scenarios::Scenario> scenario = scenarios::load_scenario(file);
-      if (!scenario) return scenario.error();
-      if (const Status known = program.systems.complete(*scenario, file); !known) {
-        return known.error();
-      }
-      suite.push_back(std::move(*scenario));
+  for (const std::string& file : suite_paths(program, paths, by_default)) {
+    Result<scenarios::Scenario> scenario = scenarios::load_scenario(file);
+    if (!scenario) return scenario.error();
+    if (const Status known = program.systems.complete(*scenario, file); !known) {
+      return known.error();
     }
+    suite.push_back(std::move(*scenario));
   }
-  if (suite.empty()) return Error{Errc::kNotFound, "no *.json file in " + paths[0]};
+  if (suite.empty())
+    return Error{Errc::kNotFound, "no *.json file in " + (paths.empty() ? folder : paths[0])};
   return suite;
 }
 
@@ -78,10 +98,9 @@ Result<scenarios::RunFile> load_run_argument(const Program& program, const std::
 }
 
 Result<std::vector<scenarios::SeedJob>> load_regressions(const Program& program,
+                                                         const std::string& folder,
                                                          const std::string& out) {
   std::vector<scenarios::SeedJob> jobs;
-  const std::string folder = find_in_tree("scenarios/regressions");
-  if (folder.empty()) return jobs;
   for (const std::string& file : json_files_of(folder)) {
     Result<scenarios::RunFile> run = load_run_argument(program, file);
     if (!run) return run.error();
@@ -89,9 +108,46 @@ Result<std::vector<scenarios::SeedJob>> load_regressions(const Program& program,
     job.request = scenarios::request_of(program.systems, *run);
     job.request.scenario.name = "regression-" + fs::path(file).stem().string();
     job.out = out;
+    job.program = program.systems.program();
     jobs.push_back(std::move(job));
   }
   return jobs;
+}
+
+Result<scenarios::RunFile> load_run_with_plant(const Program& program, const std::string& run) {
+  Result<scenarios::RunFile> file = load_run_argument(program, run);
+  if (!file) return file;
+  if (const Status plant = switch_plant_on(file->plant); !plant) return plant.error();
+  return file;
+}
+
+Status replay_into(const Program& program, const scenarios::RunFile& file,
+                   const std::string& directory) {
+  const auto job = [&] {
+    scenarios::RunRequest request = scenarios::request_of(program.systems, file);
+    request.trace.keep = sim::TraceMemory::Keep::kAll;
+    scenarios::SimRun run(request);
+    run.run();
+    const Status written =
+        scenarios::write_run_directory(directory, file, run.judge(), &run.simulation().trace());
+    return written ? std::string() : written.error().message();
+  };
+  const scenarios::JobEnd end = scenarios::ForkPool({}).run_all({job}).front();
+  if (end.has_answer()) return Error{Errc::kIo, end.answer};
+  if (end.how == scenarios::JobEnd::How::kFinished) return {};
+  return Error{Errc::kCrashed, end.first_error_line()};
+}
+
+Status replace_file(const fs::path& path, const std::string& text) {
+  const fs::path temporary = path.string() + ".new";
+  std::ofstream file(temporary, std::ios::binary | std::ios::trunc);
+  file << text;
+  file.close();
+  std::error_code error;
+  if (file) fs::rename(temporary, path, error);
+  if (file && !error) return {};
+  fs::remove(temporary, error);
+  return Error{Errc::kIo, "cannot write " + path.string()};
 }
 
 std::string write_run_page(const std::string& directory) {

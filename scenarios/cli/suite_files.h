@@ -1,5 +1,6 @@
 #pragma once
 
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -17,12 +18,20 @@ Result<std::vector<scenarios::Scenario>> load_suite(const Program& program,
                                                     const std::vector<std::string>& paths,
                                                     const std::string& by_default);
 
-// The suites that come with the sources: below the current folder, or beside the program's build.
+// The files that load_suite() reads, in its order. A path that begins with Program::suites is also
+// looked for among the installed suites.
+std::vector<std::string> suite_paths(const Program& program, std::vector<std::string> paths,
+                                     const std::string& by_default);
+// Relative to the current folder if it lies below that.
+std::string portable_path(const std::string& path);
+
+// A file that comes with the sources: below the current folder, beside the build, or installed.
 // "" when not found.
 std::string find_in_tree(const std::string& relative);
 
-// Every run file of scenarios/regressions, as jobs.
+// Every run file of the folder, as jobs.
 Result<std::vector<scenarios::SeedJob>> load_regressions(const Program& program,
+                                                         const std::string& folder,
                                                          const std::string& out);
 
 // Writes report.html into a run's directory, of what is there. Returns its path; "" when what is
@@ -31,5 +40,14 @@ std::string write_run_page(const std::string& directory);
 
 // `run` may name a run.json or the folder that holds it.
 Result<scenarios::RunFile> load_run_argument(const Program& program, const std::string& run);
+// The same, and switches the plant of the run on.
+Result<scenarios::RunFile> load_run_with_plant(const Program& program, const std::string& run);
+// Repeats the run in another process, and writes its files with the complete trace. Errors: kIo;
+// kCrashed with the first line of the crash.
+Status replay_into(const Program& program, const scenarios::RunFile& file,
+                   const std::string& directory);
+
+// Readers see the old text or all of the new one. Errors: kIo.
+Status replace_file(const std::filesystem::path& path, const std::string& text);
 
 }  // namespace plumbline::cli

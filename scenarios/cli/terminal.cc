@@ -39,6 +39,8 @@ reports::ProgressStyle progress_style(const TerminalOptions& options) {
                                       : reports::ProgressStyle::kPlain;
 }
 
+void print_json(const reports::Json& json) { std::printf("%s\n", reports::dumped(json).c_str()); }
+
 void complain(const std::string& line) {
   std::fprintf(stderr, "%s: %s\n", program_invocation_short_name, line.c_str());
 }

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "reports/json_fields.h"
 #include "reports/terminal.h"
 
 namespace plumbline::cli {
@@ -15,6 +16,9 @@ struct TerminalOptions {
 
 bool use_color(const TerminalOptions& options);
 reports::ProgressStyle progress_style(const TerminalOptions& options);
+
+// One line on standard output.
+void print_json(const reports::Json& json);
 
 // "<program>: <line>" on standard error.
 void complain(const std::string& line);

@@ -50,6 +50,11 @@ class Cluster {
   // Calls are made in the order of their times, ties in the order of asking; none is made after the
   // run has ended.
   virtual void at(TrueTime when, UniqueFunction<void()> call) = 0;
+  // The same for the beginning of a fault. Only a simulated cluster can take that back.
+  virtual void plan_fault(std::uint32_t /*fault*/, TrueTime when, UniqueFunction<void()> begin) {
+    at(when, std::move(begin));
+  }
+  virtual void unplan_fault(std::uint32_t /*fault*/) { PLUMB_ASSERT(false, "not simulated"); }
   virtual KeyedRandom& random() = 0;
 
   virtual const std::vector<NodeId>& nodes() const = 0;

@@ -1,76 +1,48 @@
 #include "scenarios/explore/campaign.h"
 
-#include <cstdio>
 #include <filesystem>
 #include <fstream>
-#include <nlohmann/json.hpp>
 
 #include "nodes/base/hash.h"
+#include "reports/json_fields.h"
+#include "reports/suite.h"
+#include "scenarios/explore/guided_search.h"
 #include "scenarios/spec/run_file.h"
-#include "scenarios/spec/scenario_file.h"
-#include "scenarios/spec/seeds.h"
 
 namespace plumbline::scenarios {
 namespace {
 
-using Json = nlohmann::json;
-
-// What makes two runs one. The scenario counts by its content: a file may be edited under its name.
-std::string resume_key(const std::string& scenario_hash, const std::string& seed,
-                       const std::string& plant, const std::string& build) {
-  return scenario_hash + "\n" + seed + "\n" + plant + "\n" + build;
-}
-
-// Cuts off a line that a killed program left half written. The keys of the whole lines.
-std::set<std::string> read_results(const std::filesystem::path& path) {
-  std::set<std::string> keys;
-  std::ifstream file(path, std::ios::binary);
-  std::string line;
-  std::uintmax_t whole = 0;
-  while (std::getline(file, line) && !file.eof()) {
-    whole += line.size() + 1;
-    const Json json = Json::parse(line, nullptr, false);
-    if (!json.is_object() || json.value("verdict", "") == "infrastructure") continue;
-    keys.insert(resume_key(json.value("scenario_hash", ""), json.value("seed", ""),
-                           json.value("plant", ""), json.value("build", "")));
-  }
-  std::error_code error;
-  if (std::filesystem::file_size(path, error) > whole && !error) {
-    std::filesystem::resize_file(path, whole, error);
-  }
-  return keys;
-}
-
 bool is_failure(const std::string& line) {
-  const Json json = Json::parse(line, nullptr, false);
-  const std::string verdict = json.is_object() ? json.value("verdict", "") : "";
+  const std::string verdict = reports::text_in(reports::parsed(line), "verdict");
   return verdict != "pass" && verdict != "indeterminate" && verdict != "infrastructure";
 }
 
 }  // namespace
 
+bool checks_determinism(const CampaignOptions& options, std::uint64_t seed) {
+  return combine(seed, 0x64657465) % 100 < options.determinism_percent;
+}
+
+SeedJob job_of_seed(const CampaignOptions& options, std::uint64_t seed) {
+  const Scenario& scenario = options.suite[seed % options.suite.size()];
+  return {.request = draw_request(*options.systems, scenario, seed),
+          .plant = options.plant,
+          .out = options.out,
+          .program = options.systems->program(),
+          .check_determinism = checks_determinism(options, seed)};
+}
+
 Status Campaign::open_results() {
-  std::error_code error;
-  std::filesystem::create_directories(options_.out, error);
-  const std::filesystem::path path = std::filesystem::path(options_.out) / "results.jsonl";
-  have_ = read_results(path);
-  results_ = std::fopen(path.c_str(), "ab");
-  if (results_ == nullptr) return Error{Errc::kIo, "cannot write " + path.string()};
-  return {};
+  const auto note = [this](const std::string& line) {
+    const reports::Json json = reports::parsed(line);
+    if (reports::text_in(json, "verdict") != "infrastructure") have_.insert(reports::run_key(json));
+  };
+  return results_.open(std::filesystem::path(options_.out) / "results.jsonl", note);
 }
 
 SeedJob Campaign::job(std::uint64_t number) const {
   if (number < options_.regressions.size()) return options_.regressions[number];
-  const std::uint64_t seed = options_.first_seed + number - options_.regressions.size();
-  const Scenario& scenario = options_.suite[seed % options_.suite.size()];
-  SeedJob job{.request = draw_request(*options_.systems, scenario, seed),
-              .plant = options_.plant,
-              .out = options_.out,
-              .program = options_.systems->program()};
-  // Which seeds are run twice is a property of the seed, so that every shard and every resumption
-  // agrees.
-  job.check_determinism = combine(seed, 0x64657465) % 100 < options_.determinism_percent;
-  return job;
+  return job_of_seed(options_, options_.first_seed + number - options_.regressions.size());
 }
 
 // Regressions belong to every shard: there are few, and none may be missed.
@@ -84,9 +56,10 @@ std::optional<std::pair<std::uint64_t, SeedJob>> Campaign::next_job() {
     const std::uint64_t number = next_++;
     if (!is_mine(number)) continue;
     SeedJob next = job(number);
-    const std::string key = resume_key(scenario_hash_text(next.request.scenario),
-                                       seed_text(next.request.seed), options_.plant, build_id());
-    if (have_.count(key) == 0) return std::pair(number, std::move(next));
+    const auto key = [&] {
+      return reports::run_key(reports::parsed(line_head(next.request, next.plant)));
+    };
+    if (have_.empty() || !have_.contains(key())) return std::pair(number, std::move(next));
     ++progress_.done;
   }
   return std::nullopt;
@@ -121,29 +94,38 @@ std::string Campaign::line_of_dead_job(const SeedJob& job, const JobEnd& end) {
                     job.replay_command());
 }
 
-void Campaign::finish(std::uint64_t number, const JobEnd& end) {
-  std::string line = end.how == JobEnd::How::kFinished && !end.answer.empty()
-                         ? end.answer
-                         : line_of_dead_job(job(number), end);
+void Campaign::record(std::string line, std::uint64_t cpu_us) {
   if (is_failure(line)) ++progress_.failures;
   line.pop_back();  // the closing brace: what only the parent knows is added
-  line += ",\"cpu_us\":" + std::to_string(end.cpu_us) + "}\n";
-  std::fwrite(line.data(), 1, line.size(), results_);
-  std::fflush(results_);
+  if (written_) written_ = results_.append(line + ",\"cpu_us\":" + std::to_string(cpu_us) + "}");
   ++progress_.done;
+}
+
+void Campaign::search(const std::function<bool()>& stop, const std::function<void()>& tick) {
+  GuidedSearch search(options_);
+  written_ = search.open(progress_);
+  const auto finish = [&](std::uint64_t number, const JobEnd& end) {
+    // The results first: a job without a line in the corpus runs again.
+    const GuidedSearch::Finished finished = search.finish(number, end);
+    for (const std::string& line : finished.lines) record(line, end.cpu_us / finished.lines.size());
+    if (written_) written_ = search.save(finished);
+  };
+  ForkPool::Options limits = options_.pool;
+  limits.wall_seconds_max *= GuidedSearch::kFuturesPerJob + 1;
+  ForkPool(limits).run([&] { return search.next_job(); }, finish, stop, tick);
 }
 
 Status Campaign::run(const std::function<bool()>& interrupted,
                      const std::function<void(const CampaignProgress&)>& tick) {
   PLUMB_ASSERT(!options_.suite.empty() || options_.count == 0);
   if (const Status opened = open_results(); !opened) return opened;
-  for (std::uint64_t i = 0; i < job_count(); ++i) progress_.wanted += is_mine(i) ? 1 : 0;
+  progress_.wanted = options_.regressions.size() + options_.shard.share_of(options_.count);
   const std::uint64_t started = monotonic_seconds();
   const auto stop = [&] {
     const bool out_of_time = options_.time_budget_seconds != 0 &&
                              monotonic_seconds() - started >= options_.time_budget_seconds;
     const bool enough = options_.failures_max != 0 && progress_.failures >= options_.failures_max;
-    return out_of_time || enough || interrupted();
+    return out_of_time || enough || interrupted() || !written_;
   };
   const auto source = [&]() -> std::optional<std::pair<std::uint64_t, ForkPool::Job>> {
     auto next = next_job();
@@ -151,12 +133,12 @@ Status Campaign::run(const std::function<bool()>& interrupted,
     return std::pair(next->first,
                      ForkPool::Job([job = std::move(next->second)] { return run_seed(job); }));
   };
-  ForkPool pool(options_.pool);
-  pool.run(
-      source, [&](std::uint64_t number, const JobEnd& end) { finish(number, end); }, stop,
-      [&] { tick(progress_); });
-  std::fclose(results_);
-  return {};
+  const auto finish = [&](std::uint64_t number, const JobEnd& end) {
+    record(end.has_answer() ? end.answer : line_of_dead_job(job(number), end), end.cpu_us);
+  };
+  ForkPool(options_.pool).run(source, finish, stop, [&] { tick(progress_); });
+  if (options_.guided && !stop()) search(stop, [&] { tick(progress_); });
+  return written_;
 }
 
 }  // namespace plumbline::scenarios

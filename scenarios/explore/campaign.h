@@ -2,12 +2,12 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "scenarios/explore/fork_pool.h"
+#include "scenarios/explore/line_file.h"
 #include "scenarios/explore/seed_job.h"
 
 namespace plumbline::scenarios {
@@ -19,6 +19,10 @@ struct Shard {
   std::uint64_t count = 1;
 
   bool has(std::uint64_t number) const { return number % count == index - 1; }
+  // How many of the numbers from 0 to `numbers` - 1 it has.
+  std::uint64_t share_of(std::uint64_t numbers) const {
+    return numbers / count + (numbers % count >= index ? 1 : 0);
+  }
 };
 
 struct CampaignOptions {
@@ -34,13 +38,22 @@ struct CampaignOptions {
   std::uint64_t time_budget_seconds = 0;  // 0: none
   std::uint64_t failures_max = 0;         // 0: do not stop
   ForkPool::Options pool;
+  bool guided = false;  // `count` runs of a GuidedSearch take the place of the seeds
 };
 
 struct CampaignProgress {
   std::uint64_t done = 0;  // with those found in results.jsonl
   std::uint64_t wanted = 0;
   std::uint64_t failures = 0;
+  // Of the corpus of another build: entries that still reach their signature, and the others.
+  std::uint64_t entries_kept = 0;
+  std::uint64_t entries_dropped = 0;
 };
+
+// The job of one seed of the campaign.
+SeedJob job_of_seed(const CampaignOptions& options, std::uint64_t seed);
+// Which runs are run twice depends only on this seed, so all shards and resumptions agree.
+bool checks_determinism(const CampaignOptions& options, std::uint64_t seed);
 
 // Runs a suite's seeds, each in a process of its own, and appends a line per seed to results.jsonl
 // as it ends. A seed that has a line there, of the same scenario and build, is not run again. What
@@ -59,18 +72,22 @@ class Campaign {
 
  private:
   Status open_results();
+  void search(const std::function<bool()>& stop, const std::function<void()>& tick);
   // Jobs are numbered over regressions and seeds together.
   std::optional<std::pair<std::uint64_t, SeedJob>> next_job();
   SeedJob job(std::uint64_t number) const;
   bool is_mine(std::uint64_t number) const;
-  std::uint64_t job_count() const { return options_.regressions.size() + options_.count; }
-  void finish(std::uint64_t number, const JobEnd& end);
+  std::uint64_t job_count() const {
+    return options_.regressions.size() + (options_.guided ? 0 : options_.count);
+  }
+  void record(std::string line, std::uint64_t cpu_us);
 
   CampaignOptions options_;
   CampaignProgress progress_;
   std::uint64_t next_ = 0;
   std::set<std::string> have_;  // the runs whose lines are there already
-  std::FILE* results_ = nullptr;
+  LineFile results_;
+  Status written_;  // the first error ends the campaign
 };
 
 }  // namespace plumbline::scenarios

@@ -182,4 +182,18 @@ void ForkPool::run(const Source& source, const Sink& sink, const std::function<b
   }
 }
 
+std::vector<JobEnd> ForkPool::run_all(const std::vector<Job>& jobs) {
+  std::vector<JobEnd> ends(jobs.size());
+  std::uint64_t next = 0;
+  run(
+      [&]() -> std::optional<std::pair<std::uint64_t, Job>> {
+        if (next == jobs.size()) return std::nullopt;
+        const std::uint64_t number = next++;
+        return std::pair(number, jobs[number]);
+      },
+      [&](std::uint64_t number, const JobEnd& end) { ends[number] = end; }, [] { return false; },
+      [] {});
+  return ends;
+}
+
 }  // namespace plumbline::scenarios

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <sys/types.h>
 
@@ -27,12 +28,13 @@ struct JobEnd {
   int signal = 0;
   std::uint64_t cpu_us = 0;
 
+  bool has_answer() const { return how == How::kFinished && !answer.empty(); }
   std::string first_error_line() const;
 };
 
 // Runs each job in a process forked from this one, which runs none itself: no state leaks from one
 // job to the next, and a crash, a failed assertion, a hang or an exhausted memory limit ends that
-// job and nothing else.
+// job and nothing else. A job may have a pool of its own.
 class ForkPool {
  public:
   struct Options {
@@ -52,6 +54,8 @@ class ForkPool {
   // running jobs have ended. `tick` is called a few times a second, for progress.
   void run(const Source& source, const Sink& sink, const std::function<bool()>& stop,
            const std::function<void()>& tick);
+  // Runs all of them, and returns their ends in the same order.
+  std::vector<JobEnd> run_all(const std::vector<Job>& jobs);
 
  private:
   struct Running {

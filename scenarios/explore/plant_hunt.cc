@@ -55,11 +55,8 @@ Hunt from_json(const Json& json) {
 
 std::string hunted_seed(const SeedJob& job) {
   std::string line = run_seed(job);
-#ifdef PLUMBLINE_PLANTS
   line.pop_back();
-  line += ",\"planted\":" + std::to_string(plants::executions) + "}";
-#endif
-  return line;
+  return line + ",\"planted\":" + std::to_string(plant_executions()) + "}";
 }
 
 bool is_find(const std::string& verdict) {
@@ -145,10 +142,9 @@ Hunt PlantHunt::hunt(const PlantInfo& plant, std::uint64_t start,
                          ForkPool::Job([job = job_of(number)] { return hunted_seed(job); }));
       },
       [&](std::uint64_t number, const JobEnd& end) {
-        const bool answered = end.how == JobEnd::How::kFinished && !end.answer.empty();
-        const Json line =
-            Json::parse(answered ? end.answer : Campaign::line_of_dead_job(job_of(number), end),
-                        nullptr, false);
+        const Json line = Json::parse(
+            end.has_answer() ? end.answer : Campaign::line_of_dead_job(job_of(number), end),
+            nullptr, false);
         hunt.cpu_us += end.cpu_us;
         if (!line.is_object()) return;
         hunt.virtual_ms += line.value("virtual_ms", std::uint64_t{0});
@@ -237,6 +233,14 @@ std::string hunt_table(const std::vector<PlantInfo>& plants, const PlantHunt& hu
              std::to_string(cpu_us / 100'000 % 10) + " |\n";
   }
   return table;
+}
+
+std::string hunts_json(const std::vector<PlantInfo>& plants, const PlantHunt& hunt) {
+  Json hunts = Json::array();
+  for (const PlantInfo& plant : plants) {
+    for (const Hunt& one : hunt.hunts_of(plant)) hunts.push_back(to_json(one));
+  }
+  return Json({{"hunts", hunts}}).dump() + "\n";
 }
 
 bool all_as_expected(const std::vector<PlantInfo>& plants, const PlantHunt& hunt) {

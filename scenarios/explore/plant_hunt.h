@@ -77,6 +77,8 @@ class PlantHunt {
 
 // The table for people: one line per plant.
 std::string hunt_table(const std::vector<PlantInfo>& plants, const PlantHunt& hunt);
+// For programs: {"hunts": [...]}, each as in plants.jsonl.
+std::string hunts_json(const std::vector<PlantInfo>& plants, const PlantHunt& hunt);
 // Everything that should have been found was, and nothing that should not.
 bool all_as_expected(const std::vector<PlantInfo>& plants, const PlantHunt& hunt);
 

@@ -84,6 +84,7 @@ void warm_up(const RunRequest& request) {
   RunRequest other = request;
   other.seed = kWarmUpSeed;
   other.overrides.clear();
+  other.futures.clear();
   other.scenario.faults.clear();
   other.scenario.quiet_ms = kWarmUpMilliseconds / 2;
   other.scenario.duration_ms = kWarmUpMilliseconds;

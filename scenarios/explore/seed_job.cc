@@ -63,7 +63,8 @@ RunRequest request_of(const Systems& systems, const RunFile& file) {
           .scenario = file.scenario,
           .seed = file.seed,
           .overrides = file.overrides,
-          .trace = {}};
+          .trace = kept_records(),
+          .futures = file.futures};
 }
 
 bool select_plant(const std::string& id) {
@@ -74,9 +75,21 @@ bool select_plant(const std::string& id) {
 #endif
 }
 
+std::uint64_t plant_executions() {
+#ifdef PLUMBLINE_PLANTS
+  return plants::executions;
+#else
+  return 0;
+#endif
+}
+
 std::string run_seed(const SeedJob& job) {
   select_plant(job.plant);
   SimRun run(job.request);
+  return finish_seed(job, run);
+}
+
+std::string finish_seed(const SeedJob& job, SimRun& run) {
   run.run();
   RunResult result = run.judge();
   const std::filesystem::path directory = std::filesystem::path(job.out) / job.run_directory();

@@ -27,8 +27,12 @@ RunRequest request_of(const Systems& systems, const RunFile& file);
 
 // To be called in a process of its own. Returns the line, without newline.
 std::string run_seed(const SeedJob& job);
+// The same for a run of the job's request that has already begun.
+std::string finish_seed(const SeedJob& job, SimRun& run);
 
 // Switches a woven bug on in this process. False when this build has no such plant.
 bool select_plant(const std::string& id);
+// How often the code of that bug has run in this process.
+std::uint64_t plant_executions();
 
 }  // namespace plumbline::scenarios

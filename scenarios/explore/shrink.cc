@@ -1,100 +1,64 @@
 #include "scenarios/explore/shrink.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
+#include <set>
 
-#include "nodes/base/hex.h"
+#include "nodes/base/hash.h"
 #include "nodes/base/keyed_random.h"
-#include "scenarios/explore/seed_job.h"
+#include "scenarios/explore/futures.h"
+#include "scenarios/explore/simpler_runs.h"
+#include "scenarios/run/run_directory.h"
+#include "scenarios/spec/scenario_file.h"
 
 namespace plumbline::scenarios {
 namespace {
 
-using Json = nlohmann::json;
-
-std::string fault_key(const Fault& fault) { return Key("fault.enabled").with(fault.id).text(); }
-
-std::string operation_key(std::uint64_t client, std::uint64_t n) {
-  return Key("op.enabled").with(client).with(n).text();
-}
-
-// Calls for each client of the scenario with its number and its count of operations.
-template <class Call>
-void for_each_client(const Scenario& scenario, Call&& call) {
-  std::uint64_t client = 0;
-  for (const WorkloadSpec& workload : scenario.workloads) {
-    for (std::int64_t i = 0; i < workload.clients.low; ++i) {
-      call(++client, static_cast<std::uint64_t>(workload.operations.high));
-    }
+// The order of the overrides does not count.
+std::uint64_t hash_of_run(const RunFile& run) {
+  std::uint64_t hash = scenario_hash(run.scenario);
+  for (const Future& future : run.futures) {
+    hash = combine(combine(hash, static_cast<std::uint64_t>(future.at.ns)), future.seed);
   }
-}
-
-// What one run came to, as its process tells it.
-std::string judge_run(const Systems& systems, const RunFile& file) {
-  select_plant(file.plant);
-  RunRequest request = request_of(systems, file);
-  request.trace.keep = sim::TraceMemory::Keep::kNothing;
-  SimRun run(request);
-  run.run();
-  const RunResult result = run.judge();
-  return Json({{"verdict", name_of(result.verdict)},
-               {"property", result.property},
-               {"hash", hex16(result.trace_hash)}})
-      .dump();
+  for (const Override& item : run.overrides) hash += combine(hash_bytes(item.key), item.value);
+  return hash;
 }
 
 }  // namespace
 
-bool Shrinker::is_taken(const std::string& key) const {
-  return std::find(taken_.begin(), taken_.end(), key) != taken_.end();
-}
-
-RunFile Shrinker::with_taken(const std::vector<Piece>& more) const {
-  RunFile file = run_;
-  for (const std::string& key : taken_) file.overrides.push_back({key, 0});
-  for (const Piece& piece : more) {
-    for (const std::string& key : piece) file.overrides.push_back({key, 0});
+std::vector<RunOutcome> Shrinker::try_all(const std::vector<RunFile>& candidates) {
+  std::vector<std::uint64_t> hashes;
+  std::vector<std::uint64_t> tried;
+  std::vector<ForkPool::Job> jobs;
+  for (const RunFile& candidate : candidates) {
+    hashes.push_back(hash_of_run(candidate));
+    if (!known_.try_emplace(hashes.back()).second) continue;
+    tried.push_back(hashes.back());
+    jobs.push_back(trial_job(systems_, candidate));
   }
-  return file;
-}
-
-std::vector<Shrinker::Outcome> Shrinker::try_all(const std::vector<std::vector<Piece>>& taken) {
-  std::vector<Outcome> outcomes(taken.size());
-  std::size_t next = 0;
-  ForkPool pool({.jobs = options_.jobs});
-  pool.run(
-      [&]() -> std::optional<std::pair<std::uint64_t, ForkPool::Job>> {
-        if (next == taken.size()) return std::nullopt;
-        const std::size_t number = next++;
-        return std::pair(number, ForkPool::Job([this, file = with_taken(taken[number])] {
-                           return judge_run(systems_, file);
-                         }));
-      },
-      [&](std::uint64_t number, const JobEnd& end) {
-        const Json answer = Json::parse(end.answer, nullptr, false);
-        if (answer.is_object()) {
-          outcomes[number] = {answer.value("verdict", ""), answer.value("property", ""),
-                              answer.value("hash", "")};
-        } else if (end.how != JobEnd::How::kTimedOut) {
-          // An assertion that fires in the same place is the same failure.
-          const std::string line = end.first_error_line();
-          outcomes[number] = {name_of(RunVerdict::kCrash), line.substr(0, line.find(": ", 20)), ""};
-        }
-      },
-      [] { return false; }, [] {});
-  trials_ += taken.size();
+  const std::vector<JobEnd> ends = ForkPool({.jobs = options_.jobs}).run_all(jobs);
+  for (std::size_t i = 0; i < ends.size(); ++i) known_[tried[i]] = outcome_of(ends[i]);
+  trials_ += ends.size();
+  std::vector<RunOutcome> outcomes;
+  for (const std::uint64_t hash : hashes) outcomes.push_back(known_.at(hash));
   return outcomes;
 }
 
-bool Shrinker::same_failure(const Outcome& outcome) const {
-  return outcome.verdict == wanted_.verdict && outcome.property == wanted_.property;
+std::optional<std::size_t> Shrinker::adopt_first(const std::vector<RunFile>& candidates) {
+  const std::vector<RunOutcome> outcomes = try_all(candidates);
+  for (std::size_t i = 0; i < outcomes.size(); ++i) {
+    if (!outcomes[i].fails_like(outcome_)) continue;
+    run_ = candidates[i];
+    outcome_ = outcomes[i];
+    return i;
+  }
+  return std::nullopt;
 }
 
 bool Shrinker::out_of_budget() const {
   return trials_ >= options_.trials_max || monotonic_seconds() - started_s_ >= options_.seconds_max;
 }
 
-bool Shrinker::reduce(std::vector<Piece>& pieces, const Tick& tick) {
+bool Shrinker::reduce(std::vector<Piece> pieces, const Tick& tick) {
   bool any = false;
   std::size_t chunk = pieces.size();
   while (chunk > 0 && !pieces.empty() && !out_of_budget()) {
@@ -102,27 +66,20 @@ bool Shrinker::reduce(std::vector<Piece>& pieces, const Tick& tick) {
     bool reduced = false;
     while (from < pieces.size() && !out_of_budget()) {
       // As many neighbouring chunks as run at once; the first that can go, goes.
-      std::vector<std::vector<Piece>> candidates;
+      std::vector<RunFile> candidates;
       for (std::size_t at = from; at < pieces.size() && candidates.size() < options_.jobs;
            at += chunk) {
-        const auto begin = pieces.begin() + static_cast<std::ptrdiff_t>(at);
-        const auto end =
-            pieces.begin() + static_cast<std::ptrdiff_t>(std::min(at + chunk, pieces.size()));
-        candidates.emplace_back(begin, end);
+        RunFile& candidate = candidates.emplace_back(run_);
+        for (std::size_t i = at; i < std::min(at + chunk, pieces.size()); ++i) {
+          for (const std::string& key : pieces[i]) candidate.overrides.push_back({key, 0});
+        }
       }
-      const std::vector<Outcome> outcomes = try_all(candidates);
-      const auto gone = std::find_if(outcomes.begin(), outcomes.end(),
-                                     [&](const Outcome& outcome) { return same_failure(outcome); });
-      if (gone == outcomes.end()) {
-        from += chunk * candidates.size();
-        continue;
-      }
-      const std::size_t which = static_cast<std::size_t>(gone - outcomes.begin());
-      for (const Piece& piece : candidates[which])
-        taken_.insert(taken_.end(), piece.begin(), piece.end());
-      from += which * chunk;
-      const auto begin = pieces.begin() + static_cast<std::ptrdiff_t>(from);
-      pieces.erase(begin, begin + static_cast<std::ptrdiff_t>(candidates[which].size()));
+      const std::optional<std::size_t> gone = adopt_first(candidates);
+      from += chunk * gone.value_or(candidates.size());
+      if (!gone) continue;
+      const std::size_t to = std::min(from + chunk, pieces.size());
+      pieces.erase(pieces.begin() + static_cast<std::ptrdiff_t>(from),
+                   pieces.begin() + static_cast<std::ptrdiff_t>(to));
       any = reduced = true;
       tick(trials_, size());
     }
@@ -132,23 +89,48 @@ bool Shrinker::reduce(std::vector<Piece>& pieces, const Tick& tick) {
   return any;
 }
 
+bool Shrinker::simplify(const Tick& tick) {
+  bool any = false;
+  std::vector<RunFile> all = simpler_runs(run_, outcome_.at);
+  for (std::size_t from = 0; from < all.size() && !out_of_budget();) {
+    const std::size_t to = std::min<std::size_t>(from + options_.jobs, all.size());
+    const std::optional<std::size_t> taken =
+        adopt_first({all.begin() + static_cast<std::ptrdiff_t>(from),
+                     all.begin() + static_cast<std::ptrdiff_t>(to)});
+    from += taken.value_or(to - from);
+    if (!taken) continue;
+    // The steps before this one have just failed. The next round tries them again.
+    all = simpler_runs(run_, outcome_.at);
+    any = true;
+    tick(trials_, size());
+  }
+  return any;
+}
+
 std::vector<Shrinker::Piece> Shrinker::fault_pieces() const {
   std::vector<Piece> pieces;
-  for (const Fault& fault : run_.scenario.faults) {
-    if (!is_taken(fault_key(fault))) pieces.push_back({fault_key(fault)});
-  }
+  for (const Fault& fault : enabled_faults(run_)) pieces.push_back({fault_key(fault)});
   return pieces;
 }
 
 std::vector<Shrinker::Piece> Shrinker::client_pieces() const {
+  std::set<std::string> taken;
+  for (const Override& item : run_.overrides) {
+    if (item.value == 0) taken.insert(item.key);
+  }
   std::vector<Piece> pieces;
-  for_each_client(run_.scenario, [&](std::uint64_t client, std::uint64_t operations) {
-    Piece piece;
-    for (std::uint64_t n = 0; n < operations; ++n) {
-      if (!is_taken(operation_key(client, n))) piece.push_back(operation_key(client, n));
+  std::uint64_t client = 0;
+  for (const WorkloadSpec& workload : run_.scenario.workloads) {
+    for (std::int64_t i = 0; i < workload.clients.low; ++i) {
+      ++client;
+      Piece piece;
+      for (std::uint64_t n = 0; n < static_cast<std::uint64_t>(workload.operations.high); ++n) {
+        std::string key = Key("op.enabled").with(client).with(n).text();
+        if (!taken.contains(key)) piece.push_back(std::move(key));
+      }
+      if (!piece.empty()) pieces.push_back(std::move(piece));
     }
-    if (!piece.empty()) pieces.push_back(std::move(piece));
-  });
+  }
   return pieces;
 }
 
@@ -168,31 +150,22 @@ ShrinkSize Shrinker::size() const {
 
 ShrinkEnd Shrinker::shrink(const Tick& tick) {
   started_s_ = monotonic_seconds();
+  options_.jobs = std::max(1U, options_.jobs);
   ShrinkEnd end;
-  for (const Override& item : run_.overrides) {
-    if (item.value == 0) taken_.push_back(item.key);
-  }
-  std::erase_if(run_.overrides, [](const Override& item) { return item.value == 0; });
   end.before = size();
-  wanted_ = try_all({{}}).front();
-  const bool passes = wanted_.verdict == name_of(RunVerdict::kPass) || wanted_.verdict.empty() ||
-                      wanted_.verdict == name_of(RunVerdict::kIndeterminate);
-  end.failed_at_all = !passes;
-  if (end.failed_at_all) {
-    for (bool any = true; any && !out_of_budget();) {
-      any = false;
-      for (const auto pieces_of :
-           {&Shrinker::fault_pieces, &Shrinker::client_pieces, &Shrinker::operation_pieces}) {
-        std::vector<Piece> pieces = (this->*pieces_of)();
-        any = reduce(pieces, tick) || any;
-      }
-    }
+  outcome_ = try_all({run_}).front();
+  end.failed_at_all = outcome_.failed();
+  for (bool any = end.failed_at_all; any && !out_of_budget();) {
+    any = reduce(fault_pieces(), tick);
+    any = reduce(client_pieces(), tick) || any;
+    any = reduce(operation_pieces(), tick) || any;
+    // Last, because a shorter run may have lost the failure that needs the fewest operations.
+    any = any || simplify(tick);
   }
-  end.smallest = with_taken({});
-  const Outcome last = try_all({{}}).front();
-  end.smallest.trace_hash = last.trace_hash;
-  end.smallest.verdict = last.verdict;
-  end.smallest.property = last.property;
+  end.smallest = run_;
+  end.smallest.trace_hash = outcome_.trace_hash;
+  end.smallest.verdict = outcome_.verdict;
+  end.smallest.property = outcome_.property;
   end.smallest.build = build_id();
   end.after = size();
   end.trials = trials_;

@@ -2,10 +2,12 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "scenarios/explore/fork_pool.h"
+#include "scenarios/explore/run_outcome.h"
 #include "scenarios/spec/run_file.h"
 #include "scenarios/system/systems.h"
 
@@ -24,7 +26,7 @@ struct ShrinkSize {
 
 struct ShrinkOptions {
   unsigned jobs = 1;
-  std::uint64_t trials_max = 1'000;
+  std::uint64_t trials_max = 3'000;
   std::uint64_t seconds_max = 300;
 };
 
@@ -38,8 +40,9 @@ struct ShrinkEnd {
 };
 
 // Takes away faults, then whole clients, then operations, as long as the same property still fails
-// (delta debugging, Zeller and Hildebrandt 2002), again and again until nothing more can go. Which
-// candidates are tried does not depend on how many run at once.
+// (delta debugging, Zeller and Hildebrandt 2002). Then it tries the steps of simpler_runs.h, and
+// begins again, until nothing changes. No run is tried twice. Within the budget, the result does
+// not depend on how many run at once.
 class Shrinker {
  public:
   using Tick = std::function<void(std::uint64_t trials, const ShrinkSize& now)>;
@@ -54,29 +57,24 @@ class Shrinker {
   // client.
   using Piece = std::vector<std::string>;
 
-  struct Outcome {
-    std::string verdict;
-    std::string property;
-    std::string trace_hash;
-  };
-
-  std::vector<Outcome> try_all(const std::vector<std::vector<Piece>>& taken);
-  bool same_failure(const Outcome& outcome) const;
+  // The first of the candidates that fails in the wanted way becomes the run; returns its index.
+  std::optional<std::size_t> adopt_first(const std::vector<RunFile>& candidates);
+  std::vector<RunOutcome> try_all(const std::vector<RunFile>& candidates);
   bool out_of_budget() const;
   // Takes away as many of `pieces` as possible; true when any went.
-  bool reduce(std::vector<Piece>& pieces, const Tick& tick);
+  bool reduce(std::vector<Piece> pieces, const Tick& tick);
+  // Takes each step that keeps the failure; true when any did.
+  bool simplify(const Tick& tick);
   std::vector<Piece> fault_pieces() const;
   std::vector<Piece> client_pieces() const;
   std::vector<Piece> operation_pieces() const;
-  RunFile with_taken(const std::vector<Piece>& more) const;
   ShrinkSize size() const;
-  bool is_taken(const std::string& key) const;
 
   const Systems& systems_;
-  RunFile run_;
+  RunFile run_;  // the smallest so far
   ShrinkOptions options_;
-  Outcome wanted_;
-  std::vector<std::string> taken_;
+  RunOutcome outcome_;                         // of run_
+  std::map<std::uint64_t, RunOutcome> known_;  // by the hash of scenario, overrides and futures
   std::uint64_t trials_ = 0;
   std::uint64_t started_s_ = 0;
 };

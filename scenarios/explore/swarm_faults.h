@@ -5,7 +5,7 @@
 #include "nodes/base/keyed_random.h"
 #include "scenarios/spec/scenario.h"
 
-// Private to the swarm.
+// Private to scenarios/explore.
 namespace plumbline::scenarios {
 
 // A kind that is on in the seed, and how much more often than others it is drawn.

@@ -20,11 +20,31 @@ Nemesis::Nemesis(Cluster& cluster, const std::vector<Fault>& faults)
 }
 
 void Nemesis::arm() {
-  const TrueTime start = cluster_.now();
-  for (std::size_t i = 0; i < plan_.size(); ++i) schedule(i, start);
+  start_ = cluster_.now();
+  for (std::size_t i = 0; i < plan_.size(); ++i) schedule(i);
 }
 
-void Nemesis::schedule(std::size_t index, TrueTime start) {
+void Nemesis::replan(const std::vector<Fault>& faults) {
+  std::set<std::uint32_t> wanted;
+  for (const Fault& fault : faults) wanted.insert(fault.id);
+  for (std::size_t i = 0; i < plan_.size(); ++i) {
+    Planned& planned = plan_[i];
+    const bool is_kept = wanted.erase(planned.fault.id) != 0;
+    if (!planned.armed || start_ + planned.fault.at <= cluster_.now()) continue;
+    planned.armed = is_kept;
+    if (planned.impossible) continue;
+    cluster_.unplan_fault(planned.fault.id);
+    if (is_kept) plan(i);
+  }
+  for (const Fault& fault : faults) {
+    if (!wanted.contains(fault.id)) continue;
+    PLUMB_ASSERT(start_ + fault.at > cluster_.now());
+    plan_.push_back({.fault = fault});
+    schedule(plan_.size() - 1);
+  }
+}
+
+void Nemesis::schedule(std::size_t index) {
   Planned& planned = plan_[index];
   const Fault& fault = planned.fault;
   // Asked before all else, so that an override always meets its decision.
@@ -37,7 +57,12 @@ void Nemesis::schedule(std::size_t index, TrueTime start) {
   } else if (may_cost_the_node(fault.kind)) {
     for (const NodeId node : torment_.targets(fault)) torment_.doom(fault.id, node);
   }
-  cluster_.at(start + fault.at, [this, index] { begin(index); });
+  plan(index);
+}
+
+void Nemesis::plan(std::size_t index) {
+  const Fault& fault = plan_[index].fault;
+  cluster_.plan_fault(fault.id, start_ + fault.at, [this, index] { begin(index); });
 }
 
 void Nemesis::begin(std::size_t index) {

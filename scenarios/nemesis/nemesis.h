@@ -28,6 +28,10 @@ class Nemesis {
   // enabled (the key "fault.enabled" with its id), so that whoever shrinks the run can take it
   // away.
   void arm();
+  // Replaces the faults that begin after now by those of `faults` that do. All are scheduled anew,
+  // so the order of events does not show which of them were planned from the start.
+  // REQUIRES: each id means the same fault as before, or is new and comes after the known ones.
+  void replan(const std::vector<Fault>& faults);
   // The quiet time: everything is undone but what stays, every node that is down is started, and no
   // fault strikes any more.
   void heal_all();
@@ -48,7 +52,8 @@ class Nemesis {
     bool struck = false;
   };
 
-  void schedule(std::size_t index, TrueTime start);
+  void schedule(std::size_t index);
+  void plan(std::size_t index);
   void begin(std::size_t index);
   void aim(Fault& fault) const;
   void put_first(Fault& fault, NodeId node) const;
@@ -61,6 +66,7 @@ class Nemesis {
   Cluster& cluster_;
   Torment torment_;
   std::vector<Planned> plan_;
+  TrueTime start_;
   bool healed_ = false;
 };
 

@@ -7,6 +7,7 @@
 #include "scenarios/raft/operator_workload.h"
 #include "scenarios/raft/other_store.h"
 #include "scenarios/raft/replica_of.h"
+#include "scenarios/raft/signature.h"
 #include "scenarios/spec/fault_kinds.h"
 
 namespace plumbline::scenarios {
@@ -216,6 +217,16 @@ void RaftCluster::at_end() { invariants_.at_end(); }
 std::optional<Violation> RaftCluster::violation() const {
   const std::optional<Violation> found = invariants_.violation();
   return found ? found : excessive_cost_;
+}
+
+std::uint64_t RaftCluster::signature() const {
+  std::vector<const raft::Raft*> cores;
+  cores.reserve(nodes().size());
+  for (const NodeId node : nodes()) {
+    const replica::Group* const member = member_on(node, GroupId(1));
+    if (member != nullptr) cores.push_back(member->core());
+  }
+  return signature_of(cores);
 }
 
 std::string RaftCluster::describe(NodeId node) const {

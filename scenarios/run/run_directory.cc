@@ -10,6 +10,7 @@
 
 #include "checker/history/writer.h"
 #include "checker/verdict/verdict_json.h"
+#include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/seeds.h"
@@ -33,6 +34,24 @@ std::string signature_of(const RunResult& result) {
   return result.verdict == RunVerdict::kPass ? std::string() : signature;
 }
 
+// Tells the futures of one seed apart.
+std::string future_id(const RunRequest& request) {
+  std::uint64_t hash = 0;
+  for (const Future& future : request.futures) {
+    hash = combine(combine(hash, static_cast<std::uint64_t>(future.at.ns)), future.seed);
+  }
+  return hex16(hash).substr(0, 12);
+}
+
+// The settings that switch between kinds of behaviour.
+Json options_json(const Scenario& scenario) {
+  Json options = {{"nodes", scenario.cluster.nodes.low},
+                  {"pre_vote", scenario.cluster.pre_vote.low},
+                  {"lease_reads", scenario.cluster.lease_reads.low}};
+  for (const auto& [name, value] : scenario.options) options[name] = value.low;
+  return options;
+}
+
 Json head(const RunRequest& request, RunVerdict verdict, const std::string& plant) {
   Json line;
   line["v"] = 1;
@@ -42,7 +61,9 @@ Json head(const RunRequest& request, RunVerdict verdict, const std::string& plan
   line["scenario"] = request.scenario.name;
   line["scenario_hash"] = scenario_hash_text(request.scenario);
   line["seed"] = seed_text(request.seed);
+  if (!request.futures.empty()) line["future"] = future_id(request);
   line["verdict"] = name_of(verdict);
+  line["options"] = options_json(request.scenario);
   line["election_timeout_ms"] = request.scenario.cluster.election_timeout_ms.low;
   return line;
 }
@@ -177,7 +198,8 @@ std::string build_id() {
 }
 
 std::string run_name(const RunRequest& request) {
-  return request.scenario.name + "-" + seed_text(request.seed);
+  const std::string name = request.scenario.name + "-" + seed_text(request.seed);
+  return request.futures.empty() ? name : name + "-" + future_id(request);
 }
 
 RunFile run_file(const RunRequest& request, const std::string& plant) {
@@ -185,6 +207,7 @@ RunFile run_file(const RunRequest& request, const std::string& plant) {
   file.scenario = request.scenario;
   file.seed = request.seed;
   file.overrides = request.overrides;
+  file.futures = request.futures;
   file.plant = plant;
   file.build = build_id();
   return file;
@@ -206,15 +229,22 @@ std::string to_json(const ResultLine& line) {
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
+std::string line_head(const RunRequest& request, const std::string& plant) {
+  return head(request, RunVerdict::kPass, plant)
+      .dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+std::string place_of_crash(const std::string& sentence) {
+  return sentence.substr(0, std::min(sentence.find(": ", 20), sentence.rfind(" [")));
+}
+
 std::string crash_line(const RunRequest& request, RunVerdict verdict, const std::string& sentence,
                        const std::string& plant, const std::string& run,
                        const std::string& replay) {
   Json json = head(request, verdict, plant);
   json["property"] = name_of(verdict);
   json["sentence"] = sentence;
-  // The site of an assertion, without the values of this seed.
-  json["signature"] =
-      std::string(name_of(verdict)) + "/" + sentence.substr(0, sentence.find(": ", 20));
+  json["signature"] = std::string(name_of(verdict)) + "/" + place_of_crash(sentence);
   if (!run.empty()) json["run"] = run;
   json["replay"] = replay;
   return json.dump(-1, ' ', false, Json::error_handler_t::replace);

@@ -9,7 +9,7 @@
 
 namespace plumbline::scenarios {
 
-// What a run leaves in files; the contract is reports/README.md.
+// What a run leaves in files; the contract is reports/FORMAT.md.
 
 // One line of results.jsonl. `run` is the run directory relative to the output directory, empty
 // when none was kept.
@@ -21,14 +21,19 @@ struct ResultLine {
   std::string replay;
 };
 std::string to_json(const ResultLine& line);
-// The same for a run whose process did not live to judge it.
+// Only the members that say which run it is.
+std::string line_head(const RunRequest& request, const std::string& plant);
+// The line of a run whose process did not live to judge it.
 std::string crash_line(const RunRequest& request, RunVerdict verdict, const std::string& sentence,
                        const std::string& plant, const std::string& run, const std::string& replay);
+
+// The first line of a crash, without the values, the node and the time of this run.
+std::string place_of_crash(const std::string& sentence);
 
 // run.json of a request, without the outcome.
 RunFile run_file(const RunRequest& request, const std::string& plant);
 
-// "default-0x5f3c9a"
+// "default-0x5f3c9a"; of a future: "default-0x5f3c9a-1d2c3b4a5968"
 std::string run_name(const RunRequest& request);
 
 // Writes run.json, history.jsonl, verdict.json and trace.bin into `directory`, which is made.

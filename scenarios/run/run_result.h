@@ -56,7 +56,7 @@ struct FirstWrites {
 };
 
 // Everything that is known of a run when it is over. What of it goes to which file:
-// reports/README.md.
+// reports/FORMAT.md.
 struct RunResult {
   RunVerdict verdict = RunVerdict::kPass;
   std::string property;  // what was violated; empty when nothing was

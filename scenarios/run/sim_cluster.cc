@@ -223,6 +223,12 @@ std::string SimCluster::describe(NodeId node) const {
   return system_.status ? system_.status(*simulation_.node(node)) : "running";
 }
 
+std::uint64_t SimCluster::signature() const {
+  if (system_.signature) return system_.signature(view());
+  return static_cast<std::uint64_t>(std::count_if(
+      nodes_.begin(), nodes_.end(), [this](NodeId node) { return simulation_.is_up(node); }));
+}
+
 bool SimCluster::may_halt(NodeId node, const std::string&) const {
   return disk_was_damaged(node) || disk_was_tormented(node);
 }

@@ -65,6 +65,9 @@ class SimCluster : public Cluster {
   // One line about a node that is up.
   virtual std::string describe(NodeId node) const;
 
+  // The kind of state that the nodes are in (System::signature). By default: how many are up.
+  virtual std::uint64_t signature() const;
+
   // -- Recovery. `outside` are the nodes that need not recover, because a fault on them stays.
   // Whether something was done to the node that justifies a halt for this reason.
   virtual bool may_halt(NodeId node, const std::string& reason) const;
@@ -81,6 +84,10 @@ class SimCluster : public Cluster {
   bool can(FaultKind kind) const override;
   TrueTime now() const override { return simulation_.now(); }
   void at(TrueTime when, UniqueFunction<void()> call) override;
+  void plan_fault(std::uint32_t fault, TrueTime when, UniqueFunction<void()> begin) override {
+    planned_faults_[fault] = simulation_.schedule(when, std::move(begin));
+  }
+  void unplan_fault(std::uint32_t fault) override { simulation_.cancel(planned_faults_.at(fault)); }
   KeyedRandom& random() override { return simulation_.random(); }
   const std::vector<NodeId>& nodes() const override { return nodes_; }
   bool is_up(NodeId node) const override {
@@ -137,6 +144,7 @@ class SimCluster : public Cluster {
   std::set<NodeId> ending_;  // were asked to, and were not started since
   std::map<NodeId, std::int64_t>
       own_drift_;  // of a node whose clock was tormented: what it goes back to
+  std::map<std::uint32_t, sim::EventHandle> planned_faults_;
   std::vector<FaultPeriod> periods_;
   std::optional<Violation> violation_;
 };

@@ -8,6 +8,8 @@ namespace {
 constexpr trace::Kind kFaultsOver{"run.faults_over",
                                   "the final phase begins; {a} faults were scheduled"};
 
+constexpr trace::Kind kFuture{"run.future", "the run continues under the seed {a:x}"};
+
 const trace::Probe kStopped{"run.majority_damaged_and_stopped", trace::Probe::Need::kOptional};
 
 // Far above what any scenario needs; a run that comes here is livelocked.
@@ -23,6 +25,12 @@ std::unique_ptr<SimCluster> make_cluster(const System& system, const Scenario& s
 }
 
 }  // namespace
+
+Duration final_phase_of(const Scenario& scenario) {
+  const Duration quiet =
+      scenario.mode == Mode::kLiveness ? milliseconds(scenario.quiet_ms) : kLastReads;
+  return std::max(Duration{}, milliseconds(scenario.duration_ms) - quiet);
+}
 
 sim::Options sim_options(const RunRequest& request) {
   const Scenario& scenario = request.scenario;
@@ -56,7 +64,8 @@ SimRun::SimRun(const RunRequest& request)
     : scenario_(request.scenario),
       owned_cluster_(make_cluster(*request.system, scenario_, sim_options(request))),
       cluster_(*owned_cluster_),
-      nemesis_(cluster_, scenario_.faults) {
+      nemesis_(cluster_, scenario_.faults),
+      futures_(request.futures) {
   sim::Simulation& simulation = cluster_.simulation();
   if (request.check_invariants) {
     simulation.set_after_event([this](NodeId node) { cluster_.after_event(node); });
@@ -66,11 +75,7 @@ SimRun::SimRun(const RunRequest& request)
   }
   simulation.set_on_halt(
       [this](NodeId node, const std::string& reason) { node_halted(node, reason); });
-  const Duration quiet =
-      scenario_.mode == Mode::kLiveness ? milliseconds(scenario_.quiet_ms) : kLastReads;
-  const Duration whole = milliseconds(scenario_.duration_ms);
-  simulation.schedule(TrueTime{} + std::max(Duration{}, whole - quiet),
-                      [this] { end_of_faults(); });
+  simulation.schedule(TrueTime{} + final_phase_of(scenario_), [this] { end_of_faults(); });
   nemesis_.arm();
   cluster_.start_everything();
 }
@@ -85,9 +90,36 @@ void SimRun::end_of_faults() {
   if (scenario_.steady_timeouts > 0) ask_for_steady_terms();
 }
 
+sim::Stop SimRun::advance(TrueTime limit, std::uint64_t event) {
+  sim::Simulation& simulation = cluster_.simulation();
+  limit = std::min(limit, TrueTime{} + milliseconds(scenario_.duration_ms));
+  const std::function<bool()> done = [&] {
+    if (observer_) observer_();
+    return simulation.events() >= event || finished();
+  };
+  while (!futures_.empty() && TrueTime{} + futures_.front().at <= limit) {
+    const sim::Stop stop = simulation.run_until(done, TrueTime{} + futures_.front().at);
+    if (stop != sim::Stop::kTime) return stop;
+    begin_future(futures_.front());
+    futures_.erase(futures_.begin());
+  }
+  return simulation.run_until(done, limit);
+}
+
+void SimRun::begin_future(const Future& future) {
+  cluster_.simulation().tell(kFuture, future.seed);
+  cluster_.random().continue_with(future.seed);
+  nemesis_.replan(scenario_.faults);
+}
+
+void SimRun::branch(const Future& future, const std::vector<Fault>& faults) {
+  PLUMB_ASSERT(futures_.empty() && cluster_.now() == TrueTime{} + future.at);
+  scenario_.faults = faults;
+  begin_future(future);
+}
+
 void SimRun::run() {
-  cluster_.simulation().run_until([this] { return finished(); },
-                                  TrueTime{} + milliseconds(scenario_.duration_ms));
+  advance(TrueTime::never());
   if (scenario_.mode == Mode::kLiveness && !all_is_well() && cluster_.has_stopped_for_damage()) {
     cluster_.simulation().trace().reached(kStopped);
   }
@@ -95,15 +127,10 @@ void SimRun::run() {
   cluster_.at_end();
 }
 
-void SimRun::run_to_event(std::uint64_t event) {
-  sim::Simulation& simulation = cluster_.simulation();
-  simulation.run_until([&] { return simulation.events() >= event || finished(); },
-                       TrueTime{} + milliseconds(scenario_.duration_ms));
-}
+void SimRun::run_to_event(std::uint64_t event) { advance(TrueTime::never(), event); }
 
-void SimRun::run_to_time(TrueTime time) {
-  cluster_.simulation().run_until([this] { return finished(); },
-                                  std::min(time, TrueTime{} + milliseconds(scenario_.duration_ms)));
+bool SimRun::run_to_time(TrueTime time) {
+  return advance(time) == sim::Stop::kTime && cluster_.now() == time;
 }
 
 void SimRun::node_halted(NodeId node, const std::string& reason) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -11,6 +12,7 @@
 #include "scenarios/nemesis/nemesis.h"
 #include "scenarios/run/run_result.h"
 #include "scenarios/run/sim_cluster.h"
+#include "scenarios/spec/run_file.h"
 #include "scenarios/spec/scenario.h"
 #include "scenarios/system/system.h"
 
@@ -24,6 +26,7 @@ struct RunRequest {
   sim::TraceMemory trace;
   // Off: only what clients saw is judged, as with real processes.
   bool check_invariants = true;
+  std::vector<Future> futures;  // in the order of their times
 };
 
 // One run of a drawn scenario in the simulator, from the first event to the verdict.
@@ -41,7 +44,15 @@ class SimRun {
   void run();
   // Stops before the end, for looking around; run() goes on from there.
   void run_to_event(std::uint64_t event);
-  void run_to_time(TrueTime time);
+  // False when the run has ended before that time.
+  bool run_to_time(TrueTime time);
+  // Continues under another seed, and with the faults of `faults` that have not begun. A request
+  // with these faults and this future has the same trace.
+  // REQUIRES: run_to_time() has reached the time of the future; no later future is planned; in the
+  // final phase, `faults` are those of the scenario.
+  void branch(const Future& future, const std::vector<Fault>& faults);
+  // Called between events, at least once after each. It must not change the run.
+  void set_observer(std::function<void()> observer) { observer_ = std::move(observer); }
 
   // REQUIRES: run() has come back.
   RunResult judge();
@@ -51,6 +62,8 @@ class SimRun {
   SimCluster& cluster() { return cluster_; }
 
  private:
+  sim::Stop advance(TrueTime limit, std::uint64_t event = UINT64_MAX);
+  void begin_future(const Future& future);
   bool finished() const;
   bool all_is_well() const;
   void node_halted(NodeId node, const std::string& reason);
@@ -70,6 +83,8 @@ class SimRun {
   std::unique_ptr<SimCluster> owned_cluster_;
   SimCluster& cluster_;
   Nemesis nemesis_;
+  std::vector<Future> futures_;  // that have not begun
+  std::function<void()> observer_;
   bool in_peace_ = false;
   std::set<NodeId> restarted_in_peace_;
   TrueTime peace_at_;
@@ -78,6 +93,9 @@ class SimRun {
   TrueTime steady_until_;  // until when terms must stand still
   std::optional<Violation> unsteady_term_;
 };
+
+// When the final phase of a run begins, and clients take their last reads.
+Duration final_phase_of(const Scenario& scenario);
 
 // The simulator's settings that a scenario stands for.
 sim::Options sim_options(const RunRequest& request);

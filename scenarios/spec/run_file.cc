@@ -14,6 +14,14 @@ void fields(V& v, Override& s) {
 }
 
 namespace scenarios {
+
+template <class V>
+void fields(V& v, Future& s) {
+  v("at_us", s.at,
+    {.doc = "Time since the start of the run.", .high = kDayUsMax, .required = true});
+  v("seed", Hex{s.seed}, {.doc = "Seed of the decisions after that time.", .required = true});
+}
+
 namespace {
 
 constexpr std::int64_t kFormat = 1;
@@ -32,12 +40,26 @@ void fields(V& v, Document& s) {
     {.doc = "Scenario with the values drawn for the seed.", .required = true});
   v("seed", Hex{run.seed}, {.doc = "Seed of the run.", .required = true});
   v("overrides", run.overrides, {.doc = "Decisions that are replaced."});
+  v("futures", run.futures, {.doc = "Times from which the run continues under another seed."});
   v("plant", run.plant, {.doc = "Plant that was on."});
   v("build", run.build, {.doc = "Build that made the run."});
   v("trace_hash", run.trace_hash, {.doc = "Hash of all trace records."});
   v("verdict", run.verdict, {.doc = "Verdict of the run."});
   v("property", run.property, {.doc = "Invariant or guarantee that was violated."});
   v("replay", run.replay, {.doc = "Command that replays it."});
+}
+
+std::string problem_of_futures(const RunFile& run) {
+  const auto us = [](Duration time) { return std::to_string(time.ns / 1'000); };
+  const Duration end = milliseconds(run.scenario.duration_ms);
+  for (std::size_t i = 0; i < run.futures.size(); ++i) {
+    const Duration at = run.futures[i].at;
+    const std::string given = "/futures/" + std::to_string(i) + "/at_us: " + us(at);
+    if (at > end) return given + " is after the end of the run; at most " + us(end) + " is allowed";
+    if (i == 0 || at > run.futures[i - 1].at) continue;
+    return given + " must be greater than the time before it, " + us(run.futures[i - 1].at);
+  }
+  return {};
 }
 
 }  // namespace
@@ -60,6 +82,8 @@ Result<RunFile> parse_run(std::string_view text, std::string_view origin) {
   if (!problem.empty()) return refuse(problem);
   problem = problem_of(document.run.scenario);
   if (!problem.empty()) return refuse("/scenario" + problem);
+  problem = problem_of_futures(document.run);
+  if (!problem.empty()) return refuse(problem);
   for (std::size_t i = 0; i < document.run.overrides.size(); ++i) {
     const auto key = Key::parse_hash(document.run.overrides[i].key);
     if (!key) return refuse("/overrides/" + std::to_string(i) + "/key: " + key.error().detail);

@@ -11,8 +11,16 @@
 
 namespace plumbline::scenarios {
 
-// run.json: one run, complete. The scenario is a drawn one, so the run is (scenario, seed,
-// overrides) and nothing else; what it ended in is kept to be compared with when it is replayed.
+// After all events up to the time `at`, the run continues under another seed.
+struct Future {
+  Duration at;
+  std::uint64_t seed = 0;
+
+  friend bool operator==(const Future&, const Future&) = default;
+};
+
+// run.json: one run, complete. The scenario is a drawn one, so scenario, seed, overrides and
+// futures determine the run. Its outcome is kept for the comparison with a replay.
 struct RunFile {
   Scenario scenario;
   std::uint64_t seed = 0;
@@ -22,7 +30,8 @@ struct RunFile {
   std::string trace_hash;
   std::string verdict;
   std::string property;
-  std::string replay;  // the command that replays it
+  std::string replay;           // the command that replays it
+  std::vector<Future> futures;  // in the order of their times, which differ
 };
 
 // Errors as of load_scenario().

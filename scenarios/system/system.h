@@ -91,25 +91,30 @@ struct System {
   std::string name;  // lower-case letters, digits and dashes
   std::function<std::unique_ptr<Node>(NodeContext)> make_node;
   // Stands for a workload that has the system's name.
-  std::function<std::unique_ptr<Node>(ClientContext)> make_client;
-  std::vector<Workload> workloads;
-  std::vector<Option> options;
-  std::vector<Invariant> invariants;
+  std::function<std::unique_ptr<Node>(ClientContext)> make_client = {};
+  std::vector<Workload> workloads = {};
+  std::vector<Option> options = {};
+  std::vector<Invariant> invariants = {};
   // Whether the nodes have recovered: the run fails unless this holds some time after the last
   // fault. In any case all nodes must be up then.
-  std::function<bool(const View&)> recovered;
+  std::function<bool(const View&)> recovered = {};
   // One line about a node that is up, for reports.
-  std::function<std::string(const Node&)> status;
+  std::function<std::string(const Node&)> status = {};
   // What runs when the command line names no scenario. What it leaves empty gets defaults.
-  Scenario scenario;
+  Scenario scenario = {};
 
   // -- For the stores of this project.
-  std::optional<NodeProgram> program;
+  std::optional<NodeProgram> program = {};
   // Makes a cluster of a class below SimCluster, for systems with members and a leader.
   std::function<std::unique_ptr<SimCluster>(const System&, const Scenario&, sim::Options)>
-      make_cluster;
+      make_cluster = {};
   // Whether the nodes have the settings of Raft that scenarios give under "cluster".
   bool has_raft_settings = false;
+
+  // -- For `sim --search guided`: a number for the kind of state that the nodes are in. The search
+  // continues runs from where a new number appeared. It is called after each event. Leave out
+  // counters, times and names: a few thousand different numbers are best.
+  std::function<std::uint64_t(const View&)> signature = {};
 
   const Workload* find_workload(std::string_view workload) const;
 };

@@ -28,8 +28,8 @@ template <class T>
 inline constexpr auto make =
     [](auto context) -> std::unique_ptr<Node> { return std::make_unique<T>(std::move(context)); };
 
-// The main function of a program that tests the system. Its commands are sim, replay, shrink, check
-// and real; --help describes them. Returns the exit code, as listed in the README.
+// The main function of a program that tests the system. It has the commands of `plumbline` that
+// apply to any system; --help describes them. Returns the exit code, as listed in the README.
 int run(int argc, char** argv, const System& system);
 
 }  // namespace plumbline::testbed

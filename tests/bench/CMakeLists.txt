@@ -8,10 +8,14 @@ file(GLOB benches CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_bench.cc)
 foreach(bench IN LISTS benches)
   get_filename_component(name ${bench} NAME_WE)
   add_executable(${name} EXCLUDE_FROM_ALL ${bench})
-  target_link_libraries(${name} PRIVATE plumbline_flags plumbline_sim nodes_raft plumbline_checker checker_test_support
-    benchmark::benchmark_main)
+  target_link_libraries(${name} PRIVATE plumbline_flags plumbline_sim nodes_raft plumbline_checker
+    checker_test_support benchmark::benchmark_main)
   add_dependencies(benches ${name})
 endforeach()
+target_link_libraries(futures_bench PRIVATE scenarios_explore scenarios_map scenarios_mvcc
+  scenarios_controller scenarios_ring scenarios_partition sim_tripwire sim_rocksdb)
+target_compile_definitions(futures_bench PRIVATE SUITES="${plumbline_SOURCE_DIR}/scenarios/suites")
+set_target_properties(futures_bench PROPERTIES ENABLE_EXPORTS ON)
 target_link_libraries(http2_bench PRIVATE network_http2)
 foreach(name raft_bench store_bench controller_bench ring_bench partitions_bench)
   target_link_libraries(${name} PRIVATE network_etcd network_http2 real_harness)

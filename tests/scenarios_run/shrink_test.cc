@@ -4,6 +4,7 @@
 
 #include "nodes/base/hex.h"
 #include "scenarios/explore/seed_job.h"
+#include "scenarios/explore/simpler_runs.h"
 #include "scenarios/run/run_directory.h"
 #include "scenarios/run/sim_run.h"
 #include "tests/scenarios_run/small_run.h"
@@ -60,11 +61,48 @@ TEST(Shrinker, KeepsTheFailureAndLittleElse) {
   EXPECT_NE(later.trace_hash, shrunk.trace_hash) << "the change was one";
 }
 
+TEST(Shrinker, MakesTheScenarioSimplerToo) {
+  RunFile file = failing_run();
+  file.scenario.cluster.nodes = 5;
+  file.scenario.workloads[0].value_bytes = 500;
+  file.scenario.faults.back() = fault(6, FaultKind::kDiskLies, microseconds(51'234),
+                                      microseconds(7'654'321), {1, 2, 3, 4, 5});
+  file.futures = {{seconds(5), 99}};
+  const ShrinkEnd end = Shrinker(map_only(), file, {.jobs = 2}).shrink([](auto...) {});
+  ASSERT_TRUE(end.failed_at_all);
+  const Scenario& small = end.smallest.scenario;
+  EXPECT_EQ(small.cluster.nodes, Range(3));
+  EXPECT_LT(small.duration_ms, 12'000);
+  EXPECT_EQ(small.quiet_ms, file.scenario.quiet_ms);
+  EXPECT_EQ(small.workloads[0].value_bytes, Range(0));
+  EXPECT_EQ(small.network.slow_ppm, Range(0));
+  EXPECT_EQ(small.network.latency_us.low, small.network.latency_us.high);
+  EXPECT_TRUE(end.smallest.futures.empty());
+  EXPECT_EQ(small.faults.size(), end.after.faults);
+  EXPECT_EQ(small.faults.back().at.ns % milliseconds(1).ns, 0);
+  EXPECT_LT(small.faults.back().duration, seconds(4));
+  const Result<RunFile> saved = parse_run(to_json(end.smallest), "shrunk.json");
+  ASSERT_TRUE(saved.ok()) << saved.error().detail;
+  EXPECT_EQ(hex16(run(request_of(map_only(), *saved)).trace_hash), end.smallest.trace_hash);
+  EXPECT_EQ(to_json(Shrinker(map_only(), file, {.jobs = 1}).shrink([](auto...) {}).smallest),
+            to_json(end.smallest));
+}
+
+TEST(SimplerRuns, NeverDamageAMajority) {
+  RunFile file = run_file(small_request(), "");
+  file.scenario.cluster.nodes = 5;
+  file.scenario.faults = {fault(1, FaultKind::kWipe, seconds(1), seconds(1), {1}),
+                          fault(2, FaultKind::kWipe, seconds(2), seconds(1), {2})};
+  const std::vector<RunFile> simpler = simpler_runs(file, {});
+  ASSERT_FALSE(simpler.empty());
+  for (const RunFile& one : simpler) EXPECT_EQ(one.scenario.cluster.nodes, Range(5));
+}
+
 TEST(Shrinker, SaysThatAGoodRunDoesNotFail) {
   const ShrinkEnd end =
       Shrinker(map_only(), run_file(small_request(), ""), {}).shrink([](auto...) {});
   EXPECT_FALSE(end.failed_at_all);
-  EXPECT_EQ(end.trials, 2U);
+  EXPECT_EQ(end.trials, 1U);
 }
 
 }  // namespace

@@ -1,0 +1,87 @@
+// plumbline new: writes a project that tests a service of one's own, from examples/lock-service.
+
+#include <cstdio>
+#include <filesystem>
+
+#include "reports/text.h"
+#include "scenarios/cli/commands.h"
+#include "scenarios/cli/suite_files.h"
+#include "scenarios/cli/terminal.h"
+
+namespace plumbline::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+// Where each file comes from, and where the project has it.
+constexpr std::pair<const char*, const char*> kProjectFiles[] = {
+    {"examples/lock-service/main.cc", "main.cc"},
+    {"examples/lock-service/corrected.json", "scenarios/corrected.json"},
+    {"packaging/project/CMakeLists.txt", "CMakeLists.txt"},
+    {"packaging/project/README.md", "README.md"},
+    {"packaging/project/regressions.md", "regressions/README.md"},
+    {"packaging/project/gitignore", ".gitignore"},
+    {"packaging/ci/github.yml", ".github/workflows/plumbline.yml"},
+    {"packaging/ci/gitlab.yml", ".gitlab-ci.yml"},
+};
+
+// REQUIRES: the folder is empty or absent. It is so again after an error.
+Status write_project(const fs::path& folder) {
+  std::error_code error;
+  const bool existed = fs::exists(folder, error);
+  Status written;
+  for (const auto& [source, name] : kProjectFiles) {
+    const auto text = reports::file_content(find_in_tree(source));
+    if (!text)
+      written = Error{Errc::kNotFound,
+                      std::string(source) + " is not installed; install plumbline again"};
+    if (written) fs::create_directories((folder / name).parent_path(), error);
+    if (written) written = replace_file(folder / name, *text);
+    if (!written) break;
+  }
+  if (written) return written;
+  for (const auto& [source, name] : kProjectFiles)
+    fs::remove_all(folder / *fs::path(name).begin(), error);
+  if (!existed) fs::remove(folder, error);
+  return written;
+}
+
+Exit run_new(const std::string& folder, const std::string& format) {
+  std::error_code error;
+  const bool is_free = !fs::exists(folder, error) ||
+                       (fs::is_directory(folder, error) && fs::is_empty(folder, error));
+  if (folder.empty() || !is_free) {
+    complain(reports::shell_word(folder) + " is not an empty folder; name a new one");
+    return Exit::kUsage;
+  }
+  if (const Status written = write_project(folder); !written) {
+    complain(written.error().detail);
+    return Exit::kInfrastructure;
+  }
+  if (format == "json") {
+    std::vector<std::string> files;
+    for (const auto& [source, name] : kProjectFiles) files.emplace_back(name);
+    print_json({{"folder", folder}, {"files", files}});
+    return Exit::kPassed;
+  }
+  const std::string word = reports::shell_word(folder);
+  std::printf(
+      "%s has a lock service with a bug. Find it:\n\n  cd %s\n  cmake -B build && cmake --build "
+      "build\n"
+      "  build/lock-service sim --seeds 10\n",
+      word.c_str(), word.c_str());
+  return Exit::kPassed;
+}
+
+}  // namespace
+
+void add_new(CLI::App& app, Program& program) {
+  auto folder = std::make_shared<std::string>();
+  auto format = std::make_shared<std::string>();
+  CLI::App* command = app.add_subcommand("new", "Write a project that tests a service of your own");
+  command->add_option("DIR", *folder, "a new or empty folder")->required();
+  add_format_option(*command, *format);
+  command->callback([folder, format, &program] { program.exit = run_new(*folder, *format); });
+}
+
+}  // namespace plumbline::cli

@@ -1,0 +1,40 @@
+// plumbline report: makes the reports of an output directory again.
+
+#include <filesystem>
+
+#include "scenarios/cli/commands.h"
+#include "scenarios/cli/suite_files.h"
+#include "scenarios/cli/suite_reports.h"
+
+namespace plumbline::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+Exit run_report(const std::string& out, const ReportArguments& arguments) {
+  const Result<Baseline> baseline = load_baseline(arguments);
+  std::error_code error;
+  if (!baseline || !fs::is_regular_file(fs::path(out) / "results.jsonl", error)) {
+    complain(baseline ? out + " has no results.jsonl; name the output directory of a campaign"
+                      : baseline.error().detail);
+    return Exit::kUsage;
+  }
+  // Also the pages that a campaign leaves out because they are too many.
+  for (const fs::directory_entry& run : fs::directory_iterator(fs::path(out) / "runs", error)) {
+    write_run_page(run.path());
+  }
+  return write_reports(out, arguments, {.baseline = *baseline});
+}
+
+}  // namespace
+
+void add_report(CLI::App& app, Program& program) {
+  auto out = std::make_shared<std::string>();
+  auto arguments = std::make_shared<ReportArguments>();
+  CLI::App* command = app.add_subcommand("report", "Make all reports of an output directory again");
+  command->add_option("DIR", *out, "output directory of sim or merge")->required();
+  add_report_options(*command, *arguments);
+  command->callback([out, arguments, &program] { program.exit = run_report(*out, *arguments); });
+}
+
+}  // namespace plumbline::cli

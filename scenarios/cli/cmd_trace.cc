@@ -1,0 +1,78 @@
+// plumbline trace: the complete trace of a run, for Perfetto or ShiViz.
+
+#include <stdlib.h>
+
+#include <cstdio>
+#include <filesystem>
+
+#include "reports/trace_export.h"
+#include "scenarios/cli/commands.h"
+#include "scenarios/cli/suite_files.h"
+#include "scenarios/cli/terminal.h"
+
+namespace plumbline::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+struct TraceArguments {
+  std::string run;
+  std::string format = "perfetto";
+};
+
+// The trace that a campaign keeps may lack its beginning, and does not say who sent what arrives.
+Result<reports::RunFiles> replayed_files(const Program& program, const scenarios::RunFile& file) {
+  std::error_code error;
+  std::string folder = fs::temp_directory_path(error) / "plumbline-trace-XXXXXX";
+  if (error || ::mkdtemp(folder.data()) == nullptr) {
+    return Error{Errc::kIo, "cannot create a temporary folder; set TMPDIR"};
+  }
+  const Status replayed = replay_into(program, file, folder);
+  auto files = reports::load_run_files(folder);
+  fs::remove_all(folder, error);
+  if (!replayed) return replayed.error();
+  if (!files) return Error{Errc::kIo, files.problem().text()};
+  return std::move(files.value());
+}
+
+Exit run_trace(const Program& program, const TraceArguments& arguments) {
+  const Result<scenarios::RunFile> file = load_run_with_plant(program, arguments.run);
+  if (!file) {
+    complain(file.error().detail);
+    return Exit::kUsage;
+  }
+  const Result<reports::RunFiles> run = replayed_files(program, *file);
+  if (!run) {
+    const bool crashed = run.error().code == Errc::kCrashed;
+    complain(
+        crashed
+            ? "the run crashes before it can write its trace; look at it with replay --until: " +
+                  run.error().detail
+            : run.error().detail);
+    return crashed ? Exit::kViolation : Exit::kInfrastructure;
+  }
+  if (!file->trace_hash.empty() && file->trace_hash != run->trace_hash) {
+    complain("this is not the recorded trace, which has the hash " + file->trace_hash +
+             " and the build " + file->build);
+  }
+  const std::string text = arguments.format == "shiviz" ? reports::shiviz_log(run->trace)
+                                                        : reports::perfetto_trace(*run);
+  if (std::fwrite(text.data(), 1, text.size(), stdout) == text.size() && std::fflush(stdout) == 0)
+    return Exit::kPassed;
+  complain("cannot write the trace to standard output");
+  return Exit::kInfrastructure;
+}
+
+}  // namespace
+
+void add_trace(CLI::App& app, Program& program) {
+  auto arguments = std::make_shared<TraceArguments>();
+  CLI::App* command = app.add_subcommand("trace", "Repeat a run, and print its trace for a viewer");
+  command->add_option("RUN", arguments->run, "directory of a run, or its run.json")->required();
+  command->add_option("--format", arguments->format, "perfetto, which is JSON, or shiviz")
+      ->check(CLI::IsMember({"perfetto", "shiviz"}))
+      ->capture_default_str();
+  command->callback([arguments, &program] { program.exit = run_trace(program, *arguments); });
+}
+
+}  // namespace plumbline::cli

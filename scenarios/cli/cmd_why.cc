@@ -1,0 +1,101 @@
+// plumbline why: when the failure of a run became likely, and which faults it needs.
+
+#include <cstdio>
+#include <filesystem>
+
+#include "reports/text.h"
+#include "scenarios/cli/commands.h"
+#include "scenarios/cli/suite_files.h"
+#include "scenarios/cli/terminal.h"
+#include "scenarios/explore/causes.h"
+#include "scenarios/explore/processors.h"
+
+namespace plumbline::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+struct WhyArguments {
+  std::string run;
+  std::string out;
+  std::string format = "text";
+  scenarios::CauseOptions options{.jobs = scenarios::usable_processors()};
+  TerminalOptions terminal;
+};
+
+// A file such as shrunk.json gets a folder of its own, because the page beside it is another run's.
+fs::path folder_for(const WhyArguments& arguments) {
+  const fs::path given(arguments.run);
+  if (!arguments.out.empty()) return arguments.out;
+  if (fs::is_directory(given)) return given;
+  if (given.filename() != "run.json") return given.parent_path() / (given.stem().string() + "-why");
+  return given.has_parent_path() ? given.parent_path() : ".";
+}
+
+// The files of the given run stay as they were recorded.
+Status write_why(const Program& program, const WhyArguments& arguments, scenarios::RunFile file,
+                 const reports::Why& why) {
+  const fs::path folder = folder_for(arguments);
+  std::error_code error;
+  const bool is_given = fs::equivalent(folder, arguments.run, error) ||
+                        fs::equivalent(folder / "run.json", arguments.run, error);
+  if (!is_given) {
+    fs::create_directories(folder, error);
+    file.verdict = why.verdict;
+    Status written = replay_into(program, file, folder);
+    // A run that crashes has only this file.
+    if (!written && written.error().code == Errc::kCrashed)
+      written = scenarios::save_run(file, folder / "run.json");
+    if (!written) return written;
+  }
+  return replace_file(folder / "why.json", reports::why_json(why));
+}
+
+Exit run_why(const Program& program, const WhyArguments& arguments) {
+  const Result<scenarios::RunFile> file = load_run_with_plant(program, arguments.run);
+  if (!file) {
+    complain(file.error().detail);
+    return Exit::kUsage;
+  }
+  const bool is_watched = progress_style(arguments.terminal) == reports::ProgressStyle::kBar;
+  const auto why =
+      scenarios::find_causes(program.systems, *file, arguments.options, [&](std::uint64_t futures) {
+        if (is_watched) std::fprintf(stderr, "\r%s", reports::counted(futures, "future").c_str());
+      });
+  if (is_watched) std::fputs("\r\033[K", stderr);
+  if (!why) {
+    complain("this run does not fail with this build, so there is nothing to explain");
+    return Exit::kNothingRan;
+  }
+  const bool is_json = arguments.format == "json";
+  std::fputs((is_json ? reports::why_json(*why) : reports::why_text(*why)).c_str(), stdout);
+  if (const Status written = write_why(program, arguments, *file, *why); !written) {
+    complain(written.error().detail);
+    return Exit::kInfrastructure;
+  }
+  const std::string page = write_run_page(folder_for(arguments));
+  if (!is_json) std::printf("\nreport: %s\n", page.c_str());
+  return Exit::kPassed;
+}
+
+}  // namespace
+
+void add_why(CLI::App& app, Program& program) {
+  auto arguments = std::make_shared<WhyArguments>();
+  CLI::App* command =
+      app.add_subcommand("why", "Show when a failure became likely, and which faults it needs");
+  command->add_option("RUN", arguments->run, "directory of a run, or its run.json")->required();
+  command->add_option("--futures", arguments->options.futures, "number of futures for each point")
+      ->check(CLI::Range(4, 10'000))
+      ->capture_default_str();
+  command->add_option("--jobs", arguments->options.jobs, "number of runs at the same time")
+      ->check(CLI::Range(1, 10'000))
+      ->capture_default_str();
+  command->add_option("--out", arguments->out,
+                      "directory for why.json and the page (default: that of RUN; for another file "
+                      "NAME.json, NAME-why)");
+  add_format_option(*command, arguments->format);
+  command->callback([arguments, &program] { program.exit = run_why(program, *arguments); });
+}
+
+}  // namespace plumbline::cli

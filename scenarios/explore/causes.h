@@ -1,0 +1,25 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+
+#include "reports/why.h"
+#include "scenarios/spec/run_file.h"
+#include "scenarios/system/systems.h"
+
+namespace plumbline::scenarios {
+
+struct CauseOptions {
+  unsigned jobs = 1;
+  std::uint64_t futures = 32;  // for each point of a curve
+};
+
+// Finds out when a failure became likely, by counting the futures of the run that fail in the same
+// way. The result does not depend on `jobs`. `tick` gets the number of futures so far. Returns
+// nothing when the run does not fail. REQUIRES: `systems` has completed the run's scenario.
+std::optional<reports::Why> find_causes(const Systems& systems, const RunFile& run,
+                                        const CauseOptions& options,
+                                        const std::function<void(std::uint64_t)>& tick);
+
+}  // namespace plumbline::scenarios

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <string>
+
+#include "scenarios/explore/fork_pool.h"
+#include "scenarios/run/sim_run.h"
+#include "scenarios/system/systems.h"
+
+namespace plumbline::scenarios {
+
+// How a run ended, as far as it is needed to compare it with other runs.
+struct RunOutcome {
+  std::string verdict;   // empty: the machine stopped the run
+  std::string property;  // of a crash: the place of the assertion
+  std::string trace_hash;
+  Duration at;  // when the failure was seen; zero after a crash
+
+  bool failed() const;
+  bool fails_like(const RunOutcome& other) const {
+    return verdict == other.verdict && property == other.property;
+  }
+};
+
+// In the process of a job: runs to the end, and returns the answer for outcome_of().
+std::string answer_with_outcome(SimRun& run);
+RunOutcome outcome_of(const JobEnd& end);
+
+// The request of a run whose trace records nobody reads. Also switches the run's plant on.
+RunRequest prepare_trial(const Systems& systems, const RunFile& file);
+// A job that answers with the outcome of the run. `systems` outlive it.
+ForkPool::Job trial_job(const Systems& systems, RunFile file);
+
+}  // namespace plumbline::scenarios

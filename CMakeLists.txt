@@ -81,9 +81,7 @@ if(PROJECT_IS_TOP_LEVEL)
   # Names of release 0.1.0. Below another project they could collide with its targets.
   add_library(sim ALIAS plumbline_sim)
   add_library(reports ALIAS plumbline_reports)
-  install(TARGETS plumbd plumbctl plumbline)
-  install(CODE
-    "file(CREATE_LINK plumbd \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/bin/dkv\" SYMBOLIC)")
+  add_subdirectory(packaging)
   add_subdirectory(examples/lock-service)
   add_subdirectory(examples/register)
   add_subdirectory(examples/ring)

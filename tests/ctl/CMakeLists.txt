@@ -7,6 +7,8 @@ foreach(check ctl clients controller dkv identity etcdctl history members pages 
   set_tests_properties(ctl_${check} PROPERTIES TIMEOUT 300)
 endforeach()
 
+set_tests_properties(ctl_dkv PROPERTIES RESOURCE_LOCK install)
+
 add_test(NAME ctl_accounts
   COMMAND ${Python3_EXECUTABLE} -B accounts_test.py $<TARGET_FILE_DIR:plumbctl>
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})

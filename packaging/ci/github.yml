@@ -1,0 +1,60 @@
+# Runs the regressions and 10,000 new seeds of each commit in four shards, and joins the results.
+name: plumbline
+on: [push, pull_request]
+
+env:
+  PROGRAM: build/lock-service
+  SEEDS: 10000
+
+jobs:
+  seeds:
+    runs-on: ubuntu-latest
+    container: debian:12
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4]
+    env:
+      PLUMBLINE_SHARD: ${{ matrix.shard }}/4
+      OUT: out/shard-${{ matrix.shard }}
+    steps:
+      - uses: actions/checkout@v4
+      # Without this folder, the image must have libplumbline-dev.
+      - run: if [ -d packages ]; then apt-get update && apt-get install -y ./packages/*.deb; fi
+      - run: cmake -B build -DCMAKE_BUILD_TYPE=Release && cmake --build build
+      - run: $PROGRAM sim scenarios --regressions regressions --seeds "$SEEDS" --seed-base "$GITHUB_SHA" --shard auto --out "$OUT"
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: shard-${{ matrix.shard }}
+          path: out/shard-${{ matrix.shard }}
+          overwrite: true
+
+  report:
+    needs: seeds
+    if: always()
+    runs-on: ubuntu-latest
+    container: debian:12
+    permissions:
+      contents: read
+      checks: write
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: shard-*
+          path: out
+      - run: if [ -d packages ]; then apt-get update && apt-get install -y ./packages/*.deb; fi
+      - run: cmake -B build -DCMAKE_BUILD_TYPE=Release && cmake --build build
+      # It also appends suite.md to the summary of the job.
+      - run: $PROGRAM merge out/shard-* --out out/all --artifact plumbline-report
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: plumbline-report
+          path: out/all
+          overwrite: true
+      - uses: mikepenz/action-junit-report@v5
+        if: always()
+        with:
+          report_paths: out/all/junit.xml

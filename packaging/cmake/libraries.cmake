@@ -1,0 +1,49 @@
+# Installs the public libraries with all modules that they link, for find_package(plumbline).
+
+set(headers ${CMAKE_INSTALL_INCLUDEDIR}/plumbline)
+set(package ${CMAKE_INSTALL_LIBDIR}/cmake/plumbline)
+set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME libraries)
+
+# Adds a target of this project and those that it links to an export set, unless one has them.
+function(install_modules export target)
+  if(NOT TARGET ${target} OR target MATCHES "::")
+    return()
+  endif()
+  get_target_property(is_installed ${target} PLUMBLINE_INSTALLED)
+  if(is_installed)
+    return()
+  endif()
+  set_target_properties(${target} PROPERTIES PLUMBLINE_INSTALLED ON)
+  string(REGEX REPLACE "^plumbline_" "" name ${target})
+  set_target_properties(${target} PROPERTIES EXPORT_NAME ${name})
+  install(TARGETS ${target} EXPORT ${export}
+    ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR}/plumbline
+    OBJECTS DESTINATION ${CMAKE_INSTALL_LIBDIR}/plumbline
+    INCLUDES DESTINATION ${headers})
+  get_target_property(folder ${target} SOURCE_DIR)
+  file(RELATIVE_PATH module ${plumbline_SOURCE_DIR} ${folder})
+  file(GLOB own CONFIGURE_DEPENDS ${folder}/*.h)
+  get_target_property(generated ${target} SOURCES)
+  list(FILTER generated INCLUDE REGEX "\\.pb\\.h$")
+  if(own OR generated)
+    install(FILES ${own} ${generated} DESTINATION ${headers}/${module})
+  endif()
+  get_target_property(linked ${target} INTERFACE_LINK_LIBRARIES)
+  foreach(other IN LISTS linked)
+    install_modules(${export} ${other})
+  endforeach()
+endfunction()
+
+install_modules(checker plumbline_checker)
+install_modules(testbed plumbline_testbed)
+install_modules(testbed sim_tripwire)
+install_modules(embed real_embed)
+set_target_properties(real_embed PROPERTIES EXPORT_NAME embed)
+foreach(export checker testbed embed)
+  install(EXPORT ${export} NAMESPACE plumbline:: DESTINATION ${package})
+endforeach()
+
+# Before 1.0 each minor version may change the interface.
+write_basic_package_version_file(plumblineConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+install(FILES cmake/plumblineConfig.cmake ${CMAKE_CURRENT_BINARY_DIR}/plumblineConfigVersion.cmake
+  DESTINATION ${package})

@@ -1,0 +1,12 @@
+cmake_minimum_required(VERSION 3.25)
+project(lock-service CXX)
+
+find_package(plumbline 0.1 REQUIRED)
+
+add_executable(lock-service main.cc)
+target_link_libraries(lock-service PRIVATE plumbline::testbed)
+
+enable_testing()
+add_test(NAME seeds
+  COMMAND lock-service sim ${PROJECT_SOURCE_DIR}/scenarios --seeds 100
+    --regressions ${PROJECT_SOURCE_DIR}/regressions)

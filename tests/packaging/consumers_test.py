@@ -1,0 +1,96 @@
+"""Projects outside this tree use its libraries: consumers_test.py BUILD [CASE].
+
+`FromSource` takes the last commit of this checkout.
+"""
+
+import shutil
+import time
+
+import installed
+
+WARNINGS = "-DCMAKE_CXX_FLAGS=-Wall -Wextra -Wconversion -Werror"
+PROJECT = """cmake_minimum_required(VERSION 3.25)
+project(consumer CXX)
+{}
+add_executable(consumer main.cc)
+target_link_libraries(consumer PRIVATE plumbline::{})
+"""
+FETCH = f"""include(FetchContent)
+FetchContent_Declare(plumbline GIT_REPOSITORY "file://{installed.ROOT}" GIT_TAG {{}})
+FetchContent_MakeAvailable(plumbline)
+foreach(name sim checker reports generated_headers)
+  add_custom_target(${{{{name}}}})
+endforeach()
+if(CMAKE_BUILD_TYPE OR TARGET test_sim OR NOT TARGET plumbline::checker)
+  message(FATAL_ERROR "plumbline has changed this project")
+endif()"""
+CHECKER = """#include "checker/check.h"
+int main() { return static_cast<int>(plumbline::checker::check_history({}, {}).operations); }
+"""
+
+
+class Consumer(installed.Case):
+    def configure(self, finding, library, source, *flags, code=0):
+        (self.folder / "CMakeLists.txt").write_text(PROJECT.format(finding, library), "utf-8")
+        (self.folder / "main.cc").write_text(source, encoding="utf-8")
+        shutil.rmtree(self.folder / "build", ignore_errors=True)
+        return self.call("cmake", "-GNinja", "-B", "build", WARNINGS,
+                         "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON", *flags, code=code)
+
+    def find_the_bug(self, finding, *flags):
+        source = (installed.ROOT / "examples/lock-service/main.cc").read_text(encoding="utf-8")
+        self.configure(finding, "testbed", source, *flags)
+        self.call("cmake", "--build", "build", "-j2")
+        self.assertIn("VIOLATION  one holder",
+                      self.call("build/consumer", "sim", "--seeds", 10, code=1).stdout)
+        commands = (self.folder / "build/compile_commands.json").read_text(encoding="utf-8")
+        own = next(line for line in commands.splitlines() if "consumer.dir" in line)
+        self.assertEqual([word for word in own.split() if word.lower().startswith(("-w", "-g"))],
+                         WARNINGS.partition("=")[2].split())
+
+
+class Installed(Consumer):
+    def setUp(self):
+        super().setUp()
+        self.install("libraries")
+
+    def test_where_it_was_installed(self):
+        self.find_the_bug("find_package(plumbline 0.1 REQUIRED)")
+
+    def test_moved_elsewhere(self):
+        moved = self.prefix.rename(self.folder / "moved here")
+        self.find_the_bug("find_package(plumbline REQUIRED)", f"-DCMAKE_PREFIX_PATH={moved}")
+        for file in moved.rglob("*.cmake"):
+            self.assertNotIn(str(installed.ROOT), file.read_text(encoding="utf-8"), file)
+
+    def test_the_checker_needs_only_json(self):
+        self.configure("find_package(plumbline REQUIRED COMPONENTS checker)", "checker", CHECKER,
+                       *(f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON"
+                         for name in ("Boost", "fmt", "Protobuf")))
+        self.call("cmake", "--build", "build")
+        self.call("build/consumer")
+
+    def test_a_node_of_the_ring_can_be_embedded(self):
+        source = (installed.ROOT / "examples/ring/main.cc").read_text(encoding="utf-8")
+        self.configure("find_package(plumbline REQUIRED COMPONENTS embed)", "embed", source)
+        self.call("cmake", "--build", "build")
+
+    def test_other_minor_versions_and_unknown_components_are_refused(self):
+        for words, line in [("0.2 REQUIRED", 'requested version "0.2"'),
+                            ("0.0 REQUIRED", 'requested version "0.0"'),
+                            ("REQUIRED COMPONENTS sim", "plumbline has no component sim")]:
+            told = self.configure(f"find_package(plumbline {words})", "checker", CHECKER, code=1)
+            self.assertIn(line, " ".join(told.stderr.split()))
+
+
+class FromSource(Consumer):
+    def test_fetch_content(self):
+        commit = self.call("git", "rev-parse", "HEAD", cwd=installed.ROOT).stdout.strip()
+        began = time.monotonic()
+        self.find_the_bug(FETCH.format(commit))
+        print(f"FetchContent, from an empty folder to the bug: {time.monotonic() - began:.0f} s")
+        self.assertNotIn("ccache", (self.folder / "build/build.ninja").read_text(encoding="utf-8"))
+
+
+if __name__ == "__main__":
+    installed.main()

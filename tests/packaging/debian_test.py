@@ -1,0 +1,138 @@
+"""Installs, uses, upgrades and purges the packages in a new Debian 12:
+debian_test.py PACKAGES [CASE], where PACKAGES is the folder of the .deb files.
+
+Needs root, for mmdebstrap and chroot, and this machine's sources of Debian. `Upgrade` takes the
+packages of an earlier commit from the folder in the variable EARLIER_PACKAGES.
+"""
+
+import os
+import pathlib
+import re
+import shlex
+import shutil
+import subprocess
+import tempfile
+import time
+
+import installed
+import readme_test
+import recipes_test
+import store
+
+
+def debian_sources():
+    """Those of this machine, without the sources of others."""
+    files = [pathlib.Path("/etc/apt/sources.list"),
+             pathlib.Path("/etc/apt/sources.list.d/debian.sources")]
+    return [file for file in files if file.exists()]
+
+
+class Lintian(installed.Case):
+    def test_it_finds_no_error(self):
+        packages = sorted(self.build.glob("*.deb"))
+        self.assertEqual([package.name.split("_")[0] for package in packages],
+                         ["libplumbline-dev", "plumbd", "plumbline"])
+        print(self.call("lintian", "--fail-on", "error", *packages).stdout)
+
+
+class InNewDebian(installed.Case):
+    def setUp(self):
+        super().setUp()
+        self.environment = {**os.environ, "DEBIAN_FRONTEND": "noninteractive", "TMPDIR": "/tmp"}
+        self.root = pathlib.Path(tempfile.mkdtemp(prefix="plumbline-debian-"))
+        self.addCleanup(subprocess.run, ["rm", "-rf", "--one-file-system", self.root], check=True)
+        self.root.chmod(0o755)
+        self.call("mmdebstrap", "--variant=apt", "bookworm", self.root, *debian_sources())
+        (self.root / "empty").mkdir()
+        self.inside("apt-get update")
+
+    def in_root(self, line):
+        """The words of a command that runs the line in the new system, with a /proc of its own."""
+        return ["unshare", f"--mount-proc={self.root}/proc", "chroot", self.root, "sh", "-c",
+                f"export PATH=/usr/sbin:/usr/bin; cd /empty; {line}"]
+
+    def inside(self, line, code=0):
+        return self.call(*self.in_root(line), code=code)
+
+    def install_packages(self, folder, *names):
+        shutil.rmtree(self.root / "packages", ignore_errors=True)
+        shutil.copytree(folder, self.root / "packages")
+        self.inside("cd /packages; apt install -y " + " ".join(f"./{one}_*.deb" for one in names))
+
+    def purge(self, *names):
+        listed = self.inside("dpkg --listfiles " + " ".join(names)).stdout.split()
+        self.inside("apt purge -y " + " ".join(names))
+        own = [path for path in listed if re.search("plumb|dkv", path)]
+        self.assertTrue(own)
+        self.assertEqual([path for path in own if os.path.lexists(f"{self.root}{path}")], [])
+
+
+class FirstRun(InNewDebian):
+    def test_the_testbed_works_and_leaves_nothing(self):
+        self.install_packages(self.build, "plumbline")
+        began = time.monotonic()
+        told = self.inside("plumbline sim --seeds 100").stdout
+        print(f"plumbline sim --seeds 100: {time.monotonic() - began:.0f} s")
+        self.assertRegex(told, r"\nall +\d+")
+        self.purge("plumbline")
+
+        began = time.monotonic()
+        self.install_packages(self.build, "plumbline", "libplumbline-dev")
+        self.inside("rm -r out")
+        for command in recipes_test.first_run_commands()[1:]:
+            told = self.inside(shlex.join(command.words), code=command.exit)
+            self.assertIsNone(readme_test.missing_line(command.shown, told.stdout + told.stderr))
+        print(f"docs/first-run.md, with the installation: {time.monotonic() - began:.0f} s")
+        self.purge("plumbline", "libplumbline-dev")
+
+
+class Upgrade(InNewDebian):
+    def start(self, node):
+        peers = ",".join(f"{n}=127.0.0.1:{self.base - 1000 + n}" for n in (1, 2, 3))
+        self.inside(f"install -d -o plumbd /var/lib/plumbd/{node}")
+        process = subprocess.Popen(
+            self.in_root("exec setpriv --reuid plumbd --regid plumbd --clear-groups plumbd replica "
+                         f"--store mvcc --node {node} --data /var/lib/plumbd/{node} --peer {peers} "
+                         f"--listen 127.0.0.1:{self.base + node}"),
+            stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.kill)
+        self.assertIn("ready", process.stdout.readline())
+        return process
+
+    def test_no_acknowledged_write_is_lost(self):
+        self.install_packages(os.environ["EARLIER_PACKAGES"], "plumbd", "plumbline")
+        version = "dpkg-query -W plumbd"
+        before = self.inside(version).stdout
+        self.base = store.free_base()
+        nodes = {node: self.start(node) for node in (1, 2, 3)}
+        servers = ",".join(f"127.0.0.1:{self.base + node}" for node in nodes)
+        load = subprocess.Popen(
+            self.in_root("exec plumbline real scenarios/suites/real/mvcc.json --no-faults --seed 1 "
+                         f"--duration 70 --progress plain --target {servers}"),
+            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        self.addCleanup(load.kill)
+        # It prints a line every ten seconds.
+        load.stderr.readline()
+        self.install_packages(self.build, "plumbd", "plumbline")
+        print(before, "->", self.inside(version).stdout)
+        self.assertNotEqual(self.inside(version).stdout, before)
+        for node, process in nodes.items():
+            load.stderr.readline()
+            self.assertIsNone(process.poll(), "the upgrade has stopped a node")
+            process.terminate()
+            self.assertEqual(process.wait(), 0)
+            nodes[node] = self.start(node)
+        self.assertIsNone(load.poll(), "the clients have ended before the last restart")
+        told, _ = load.communicate()
+        self.assertEqual(load.returncode, 0, told)
+        print(self.inside("plumbline check out/runs/*/history.jsonl").stdout)
+        for process in nodes.values():
+            process.terminate()
+            process.wait()
+        self.purge("plumbd")
+        self.assertTrue(any((self.root / "var/lib/plumbd/1/store/log").iterdir()))
+
+
+if __name__ == "__main__":
+    installed.main()

@@ -20,6 +20,7 @@ import urllib.request
 DATA = pathlib.Path(__file__).parent / "testdata" / "496d5ff.tar.gz"
 MVCC_DATA = DATA.with_name("mvcc-e128fd6.tar.gz")
 CONTROLLER_DATA = DATA.with_name("controller-3.tar.gz")
+RING_DATA = DATA.with_name("ring-2.tar.gz")
 NODES = (1, 2, 3)
 # The flags under which the data was written.
 FLAGS = ["--segment-kib", "16", "--log-mib-max", "1", "--snapshot-log-entries", "100",
@@ -44,7 +45,7 @@ class Released(unittest.TestCase):
         self.stack = contextlib.ExitStack()
         self.addCleanup(self.stack.close)
 
-    def start(self, data, *flags):
+    def start(self, data, *flags, command=("replica", *FLAGS)):
         peers = {node: Port() for node in NODES}
         clients = {node: Port() for node in NODES}
         for port in [*peers.values(), *clients.values()]:
@@ -52,8 +53,8 @@ class Released(unittest.TestCase):
         book = ",".join(f"{node}={port.address}" for node, port in peers.items())
         for node in NODES:
             process = subprocess.Popen(
-                [PLUMBD, "replica", "--node", str(node), "--data", str(data / f"n{node}"),
-                 "--peer", book, "--listen", clients[node].address, *FLAGS, *flags],
+                [PLUMBD, *command, "--node", str(node), "--data", str(data / f"n{node}"),
+                 "--peer", book, "--listen", clients[node].address, *flags],
                 stdout=subprocess.PIPE, text=True)
             self.stack.callback(process.stdout.close)
             self.stack.callback(process.wait)
@@ -101,6 +102,18 @@ class Released(unittest.TestCase):
         for server in servers:
             for request, answer in answers:
                 self.assertEqual(self.ask(server, *request), answer, request)
+
+    def test_data_of_the_ring_opens_with_every_value_and_delete(self):
+        with tarfile.open(RING_DATA) as archive:
+            archive.extractall(self.folder)
+        lagging = "http://" + self.start(self.folder, command=["ring"])[2].split("=")[1]
+        for number in range(1, 41):
+            done = subprocess.run([PLUMBCTL, "get", f"key{number}", "--servers", lagging,
+                                   "--timeout", str(PATIENCE_SECONDS)],
+                                  capture_output=True, text=True, check=False)
+            value = f"second{number}" if number <= 10 else f"value{number}"
+            self.assertEqual((done.returncode, done.stdout),
+                             (1, "") if 10 < number <= 20 else (0, value))
 
     def identity_of(self, servers):
         """What all three nodes of a store call it, as soon as they know."""

@@ -109,7 +109,7 @@ class Upgrade(InNewDebian):
         servers = ",".join(f"127.0.0.1:{self.base + node}" for node in nodes)
         load = subprocess.Popen(
             self.in_root("exec plumbline real scenarios/suites/real/mvcc.json --no-faults --seed 1 "
-                         f"--duration 70 --progress plain --target {servers}"),
+                         f"--duration 70 --progress plain --out out --target {servers}"),
             stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.addCleanup(load.kill)
         # It prints a line every ten seconds.

@@ -58,6 +58,7 @@ test("differences show the changed lines, also at the end of a long one", () => 
   const lines = (...values) => diff(...values, 10).lines.map(({ kind, text }) => `${kind} ${text.slice(-3)}`);
   assert.deepEqual(lines("a\nb\nc", "b\nx\nc"), ["removed a", "same b", "added x", "same c"]);
   assert.deepEqual(lines("x".repeat(9999) + "old", "x".repeat(9999) + "new"), ["removed old", "added new"]);
+  assert.deepEqual(lines("a\nb\nc\nd", "x\nb\nc\nd"), ["removed a", "added x", "same b", "same c", "same …"]);
   assert.deepEqual(lines("a", "a"), []);
 });
 

@@ -72,5 +72,6 @@ export function diff(before: Bytes | undefined, after: Bytes | undefined, most: 
     isCut ||= line.hidesChange;
     next = at + 1;
   }
+  if (next > 0 && next < all.length) lines.push({ kind: "same", text: "…" });
   return { lines, isCut };
 }

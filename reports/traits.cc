@@ -10,6 +10,8 @@ namespace plumbline::reports {
 namespace {
 
 constexpr int kTraitsPerSort = 3;
+// Among hundreds of probes, one or two seeds share some rare ones by chance.
+constexpr std::uint64_t kSeedsMin = 3;
 constexpr double kMostSeeds = 0.75;
 // Among thousands of seeds, even a difference that explains nothing is significant.
 constexpr double kDifferenceMin = 0.2;
@@ -48,8 +50,8 @@ std::vector<Trait> distinguishing_traits(
       const auto having = passing.having.find(name);
       if (having != passing.having.end()) trait.passing.part += having->second;
     }
-    if (trait.failing.value() >= kMostSeeds && difference_of(trait) >= kDifferenceMin &&
-        trait.failing.low() > trait.passing.high()) {
+    if (count >= kSeedsMin && trait.failing.value() >= kMostSeeds &&
+        difference_of(trait) >= kDifferenceMin && trait.failing.low() > trait.passing.high()) {
       found.push_back(std::move(trait));
     }
   }

@@ -21,8 +21,8 @@ struct TraitCounts {
   void add(const Json& line);
 };
 
-// The traits that most failing seeds have, and whose confidence interval lies above that of the
-// passing seeds of the same scenarios. At most three of each sort are returned.
+// The traits that most failing seeds have, at least three, and whose confidence interval lies above
+// that of the passing seeds of the same scenarios. At most three of each sort are returned.
 std::vector<Trait> distinguishing_traits(
     const TraitCounts& failing, const std::map<std::string, TraitCounts>& passing_by_scenario);
 

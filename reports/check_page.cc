@@ -64,20 +64,6 @@ struct Page {
 
 // ---- what the page is made from ----
 
-// A file name as a word of a shell that no program takes for an option; "-" stays what it is.
-std::string shell_word(const std::string& name) {
-  const std::string file = name.size() > 1 && name.front() == '-' ? "./" + name : name;
-  const bool safe = !file.empty() && std::all_of(file.begin(), file.end(), [](char c) {
-    const bool letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-    const bool digit = c >= '0' && c <= '9';
-    return letter || digit || std::string_view("._-/+:,@%").find(c) != std::string_view::npos;
-  });
-  if (safe) return file;
-  std::string out = "'";
-  for (const char c : file) out += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return out + "'";
-}
-
 std::vector<Report> findings_of(const CheckResult& result, const History& history) {
   std::vector<Report> findings;
   for (const Report& report : result.reports) {

@@ -126,7 +126,8 @@ std::string shortened(std::string_view value, std::size_t characters_max) {
 
 std::string shell_word(std::string_view value) {
   constexpr std::string_view kHarmless =
-      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+./:,@";
+      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+./:,@%";
+  if (value.size() > 1 && value.front() == '-') return shell_word("./" + std::string(value));
   if (!value.empty() && value.find_first_not_of(kHarmless) == std::string_view::npos) {
     return std::string(value);
   }

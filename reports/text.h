@@ -21,7 +21,7 @@ std::string markup(std::string_view value);
 std::string markup_lines(std::string_view value);
 // For a cell of a Markdown table.
 std::string markdown(std::string_view value);
-// One word of a shell command, in quotes if it needs them.
+// A file name as one word of a shell command, which no program takes for an option. "-" stays.
 std::string shell_word(std::string_view value);
 // The lines without their ends. The last one may lack its end.
 std::vector<std::string_view> lines_of(std::string_view text);

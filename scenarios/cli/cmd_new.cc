@@ -32,11 +32,13 @@ Status write_project(const fs::path& folder) {
   Status written;
   for (const auto& [source, name] : kProjectFiles) {
     const auto text = reports::file_content(find_in_tree(source));
-    if (!text)
+    if (!text) {
       written = Error{Errc::kNotFound,
                       std::string(source) + " is not installed; install plumbline again"};
-    if (written) fs::create_directories((folder / name).parent_path(), error);
-    if (written) written = replace_file(folder / name, *text);
+      break;
+    }
+    fs::create_directories((folder / name).parent_path(), error);
+    written = replace_file(folder / name, *text);
     if (!written) break;
   }
   if (written) return written;

@@ -20,7 +20,6 @@ struct WhyArguments {
   std::string out;
   std::string format = "text";
   scenarios::CauseOptions options{.jobs = scenarios::usable_processors()};
-  TerminalOptions terminal;
 };
 
 // A file such as shrunk.json gets a folder of its own, because the page beside it is another run's.
@@ -57,7 +56,7 @@ Exit run_why(const Program& program, const WhyArguments& arguments) {
     complain(file.error().detail);
     return Exit::kUsage;
   }
-  const bool is_watched = progress_style(arguments.terminal) == reports::ProgressStyle::kBar;
+  const bool is_watched = progress_style({}) == reports::ProgressStyle::kBar;
   const auto why =
       scenarios::find_causes(program.systems, *file, arguments.options, [&](std::uint64_t futures) {
         if (is_watched) std::fprintf(stderr, "\r%s", reports::counted(futures, "future").c_str());

@@ -183,12 +183,14 @@ Report run_promote(Session& session, const MemberFlags& asked) {
   return run_change(session, asked, client::MemberChange::Kind::kPromote, "votes now.");
 }
 
-// A change that an earlier command began ends soon. Then the next is possible, with the members as
+// A change that an earlier command began may still be in progress, or may end between the look at
+// the members and the request. The request then has no effect, and is repeated with the members as
 // they are by then.
 template <typename Run>
 Report run_after_others(Session& session, const MemberFlags& asked, Run run) {
   Report report = run(session, asked);
-  while (report.text == kChangePending && session.pause(kPauseBetweenTries)) {
+  while ((report.text == kChangePending || report.text == kMembersDiffer) &&
+         session.pause(kPauseBetweenTries)) {
     Report next = run(session, asked);
     if (next.outcome == Outcome::kUnreachable) break;
     report = std::move(next);

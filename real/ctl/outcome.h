@@ -37,6 +37,8 @@ constexpr const char* name_of(Outcome outcome) {
 }
 
 constexpr const char* kChangePending = "another change of the members is not complete; try again";
+constexpr const char* kMembersDiffer =
+    "the members have changed meanwhile; see `plumbctl members`, and try again";
 constexpr const char* kNeedsNamespace = "a controller has its keys in namespaces; add -n NAME";
 constexpr const char* kNoLeader = "there is no leader: a majority of the members must run";
 

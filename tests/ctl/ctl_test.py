@@ -262,6 +262,16 @@ class Members(WithStore):
             self.json("members", *words, code=2)
         self.assertEqual(self.members(), before)
 
+    def test_changes_at_the_same_time_are_made_one_after_the_other(self):
+        nodes = range(11, 15)
+        with futures.ThreadPoolExecutor(len(nodes)) as pool:
+            for _ in range(5):
+                added = pool.map(lambda node: self.json(
+                    "members", "add", f"{node}=127.0.0.1:9", "--learner"), nodes)
+                self.assertEqual(len({one["replica"] for one in added}), len(nodes))
+                list(pool.map(lambda node: self.ctl("members", "remove", str(node)), nodes))
+        self.assertEqual([node for node, _, _ in self.members()], [1, 2, 3])
+
     def test_a_learner_and_two_replicas_on_one_node(self):
         added = self.json("members", "add", "4=127.0.0.1:9", "--learner")
         self.assertEqual((added["node"], added["peers_line"]), (4, "4=127.0.0.1:9"))

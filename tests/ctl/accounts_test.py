@@ -28,8 +28,10 @@ class AgainstEtcd(unittest.TestCase):
     compare = etcdctl_test.AgainstEtcd.compare
 
     def test_etcdctl_prints_the_same(self):
-        stores = etcd.both_by_flags(self, PROGRAMS, ["--bcrypt-cost=4", "--election-timeout=1000"])
-        self.compare(stores, 2, etcdctl_test.parse(SCRIPT.read_text(encoding="ascii")))
+        for tls in (False, True):
+            stores = etcd.both_by_flags(self, PROGRAMS, ["--election-timeout=1000"], tls=tls)
+            self.compare(stores, 2, etcdctl_test.parse(SCRIPT.read_text(encoding="ascii")))
+            self.doCleanups()
 
 
 class LosesOneAnswer(ctl_test.LosesAnswers):

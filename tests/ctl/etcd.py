@@ -10,9 +10,11 @@ import tempfile
 import time
 from concurrent import futures
 
+import certificates
 import store
 
 NODES = (1, 2, 3)
+USER, PASSWORD = "root", "secret"
 
 
 def until(condition):
@@ -26,9 +28,10 @@ def until(condition):
 
 class Etcd:
     """Has the ports of a store.Store, and member 1 leads. With `programs`, the folder of plumbd,
-    the members are ours. `flags` are added to those of each member."""
+    the members are ours. `flags` are added to those of each member. With `tls`, all connections are
+    encrypted, peers verify each other, and clients must trust the file `authority`."""
 
-    def __init__(self, programs=None, nodes=NODES, flags=()):
+    def __init__(self, programs=None, nodes=NODES, flags=(), tls=False):
         self.command = ([pathlib.Path(programs).resolve() / "plumbd", "replica"] if programs
                         else ["/usr/bin/etcd"])
         self.flags = list(flags)
@@ -39,7 +42,13 @@ class Etcd:
         self.folder = tempfile.TemporaryDirectory()
         self.path = pathlib.Path(self.folder.name)
         self.processes = {}
+        self.scheme = "https" if tls else "http"
+        self.authority = None
+        self.has_accounts = False
+        self.client_flags = []  # of etcdctl
         try:
+            if tls:
+                self.issue_certificates()
             for node in nodes:
                 self.start(node)
             if nodes:
@@ -47,6 +56,25 @@ class Etcd:
         except BaseException:
             self.close()
             raise
+
+    def issue_certificates(self):
+        authority = certificates.Authority(self.path / "authority")
+        self.authority = authority.cert
+        pair = authority.issue("member")
+        for kind in ("", "peer-"):
+            self.flags += [f"--{kind}cert-file={pair.cert}", f"--{kind}key-file={pair.key}"]
+        self.flags += [f"--peer-trusted-ca-file={authority.cert}", "--peer-client-cert-auth"]
+        self.client_flags.append(f"--cacert={authority.cert}")
+
+    def enable_accounts(self):
+        """Clients then need USER and PASSWORD."""
+        self.etcdctl("user", "add", f"{USER}:{PASSWORD}")
+        self.etcdctl("auth", "enable")
+        self.has_accounts = True
+        self.client_flags.append(f"--user={USER}:{PASSWORD}")
+
+    def url(self, address):
+        return f"{self.scheme}://{address}"
 
     def server(self, node):
         return f"127.0.0.1:{self.base + node}"
@@ -56,7 +84,7 @@ class Etcd:
 
     def start(self, node, *flags, added=""):
         """`added` is what `etcdctl member add` has printed; otherwise it is a first member."""
-        client, peer = f"http://{self.server(node)}", f"http://{self.peer(node)}"
+        client, peer = self.url(self.server(node)), self.url(self.peer(node))
         options = {
             "data-dir": self.path / f"n{node}",
             "listen-client-urls": client,
@@ -66,7 +94,7 @@ class Etcd:
             options |= {
                 "name": f"n{node}",
                 "initial-advertise-peer-urls": peer,
-                "initial-cluster": ",".join(f"n{n}=http://{self.peer(n)}" for n in self.nodes)}
+                "initial-cluster": ",".join(f"n{n}={self.url(self.peer(n))}" for n in self.nodes)}
         variables = dict(re.findall(r'^(ETCD_\w+)="(.*)"$', added, flags=re.MULTILINE))
         words = [f"--{name}={value}" for name, value in options.items()] + self.flags + list(flags)
         return self.run(node, words, variables)
@@ -96,7 +124,7 @@ class Etcd:
     def etcdctl(self, *words):
         return subprocess.run(
             ["etcdctl", "--endpoints", ",".join(self.servers), "--dial-timeout", "30s",
-             "--command-timeout", "30s", *words],
+             "--command-timeout", "30s", *self.client_flags, *words],
             capture_output=True, check=True, timeout=store.SECONDS_MAX).stdout
 
     def make_first_member_lead(self):
@@ -112,11 +140,13 @@ class Etcd:
         self.folder.cleanup()
 
 
-def both_by_flags(test, programs, flags=()):
+def both_by_flags(test, programs, flags=(), tls=False, accounts=False):
     """Three members of etcd-server and of plumbd with the same flags, until the test ends."""
     def start(whose):
-        members = Etcd(whose, flags=flags)
+        members = Etcd(whose, flags=[*flags, "--bcrypt-cost=4"], tls=tls)
         test.addCleanup(members.close)
+        if accounts:
+            members.enable_accounts()
         return members
 
     with futures.ThreadPoolExecutor() as together:

@@ -148,12 +148,19 @@ class Etcd3(unittest.TestCase):
 
     def test_a_session_shows_the_same(self):
         """R-etcd-2, R-etcd-5, R-etcd-14, R-etcd-15, R-etcd-16, R-etcd-18, R-etcd-19"""
-        stores = etcd.both_stores(self, PROGRAMS)
+        self.compare(etcd.both_stores(self, PROGRAMS), [{}, {}])
+
+    def test_the_same_with_tls_and_accounts(self):
+        stores = etcd.both_by_flags(self, PROGRAMS, tls=True, accounts=True)
+        self.compare(stores, [{"ca_cert": one.authority, "user": etcd.USER,
+                               "password": etcd.PASSWORD} for one in stores])
+
+    def compare(self, stores, options):
         for node in (0, 1):  # the leader, then another member
             sessions = []
-            for one in stores:
+            for one, own in zip(stores, options):
                 host, port = one.servers[node].split(":")
-                client = etcd3.client(host, int(port), timeout=store.SECONDS_MAX)
+                client = etcd3.client(host, int(port), timeout=store.SECONDS_MAX, **own)
                 self.addCleanup(client.close)
                 sessions.append(session(client))
             for step, (expected, found) in enumerate(zip(*sessions, strict=True)):

@@ -27,6 +27,7 @@ VARYING = [
     (r"^\w+, (\w*started)", r"ID, \1"),
     (r"^(\S+), \w+, ([\d.]+), [^,]+, (\w+, \w+), \d+, \d+, \d+",
      r"\1, ID, \2, SIZE, \3, TERM, INDEX, INDEX"),
+    (r"^(\S+), \d+$", r"\1, HASH"),
     (r"remaining\(\d+s\)", "remaining(TIME)"),
     (r"took = \S+", "took = TIME"),
 ]
@@ -39,16 +40,19 @@ class Session:
         self.members = members
         self.addresses = [(members.server(n), f"server{n}") for n in range(1, 7)]
         self.addresses += [(members.peer(n), f"peer{n}") for n in range(1, 7)]
-        self.etcdctl = ["etcdctl", "--endpoints", members.server(node)]
+        self.node = node
         self.lease = ""
         self.added = ""  # what the last `member add` has printed
         self.start = json.loads(self.run(["get", "x", "-w", "json"], b"")[1])["header"]["revision"]
 
     def run(self, words, given):
         """(exit code, output, error)"""
-        with subprocess.Popen(self.etcdctl + words, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                              stderr=subprocess.PIPE) as process:
-            if words[0] != "watch":
+        # With accounts, only the leader of etcd 3.4 can promote a member.
+        node = 1 if self.members.has_accounts and "promote" in words else self.node
+        etcdctl = ["etcdctl", "--endpoints", self.members.server(node), *self.members.client_flags]
+        with subprocess.Popen(etcdctl + words, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                              stderr=subprocess.PIPE, cwd=self.members.path) as process:
+            if words[0] not in ("watch", "elect"):
                 output, error = process.communicate(given, timeout=store.SECONDS_MAX)
                 return process.returncode, output.decode(), error.decode()
             output = ""
@@ -61,7 +65,7 @@ class Session:
 
     def find_member(self, node):
         listed = json.loads(self.run(["member", "list", "-w", "json"], b"")[1])["members"]
-        url = f"http://{self.members.peer(node)}"
+        url = self.members.url(self.members.peer(node))
         return next(member for member in listed if url in member["peerURLs"])
 
     def act(self, action, node):
@@ -80,6 +84,7 @@ class Session:
             return self.act(line.split()[1], int(line.split()[2]))
         line = re.sub(r"@(\d+)", lambda found: str(self.start + int(found[1])), line)
         command = line.replace("@lease", self.lease).replace("@all", ",".join(self.members.servers))
+        command = command.replace("http://", self.members.url(""))
         command = re.sub(r"@peer(\d)", lambda found: self.members.peer(int(found[1])), command)
         command = re.sub(r"@n(\d)", lambda found: f"{self.find_member(int(found[1]))['ID']:x}",
                          command)
@@ -133,6 +138,12 @@ class AgainstEtcd(unittest.TestCase):
         stores = etcd.both_by_flags(self, PROGRAMS, ["--election-timeout=1000"])
         for_each, changes = script()
         self.compare(stores, 1, for_each)  # the leader
+        self.compare(stores, 2, for_each + changes)
+
+    def test_the_same_with_tls_and_accounts(self):
+        stores = etcd.both_by_flags(self, PROGRAMS, ["--election-timeout=1000"], tls=True,
+                                    accounts=True)
+        for_each, changes = script()
         self.compare(stores, 2, for_each + changes)
 
     def compare(self, stores, node, commands):

@@ -17,6 +17,7 @@ PROGRAMS = ""  # set by main
 DIFFERENT = {"cluster_id", "member_id", "raft_term", "fencing_token", "dbSize", "dbSizeInUse",
              "raftIndex", "raftTerm", "raftAppliedIndex", "hash", "memberID"}
 NO_PROXY = ["--noproxy", "*"]
+AUTHORITIES = {}  # the file to trust, for each server with TLS
 
 # Each line is a path and a body, in which <text> stands for its Base64.
 REQUESTS = """
@@ -117,10 +118,20 @@ def parsed(line):
         name: value for name, value in found.items() if name not in DIFFERENT})
 
 
+def trust(server):
+    """The flags of curl and etcdctl for a server."""
+    return ["--cacert", AUTHORITIES[server]] if server in AUTHORITIES else []
+
+
+def target(server, path):
+    scheme = "https" if server in AUTHORITIES else "http"
+    return [*NO_PROXY, *trust(server), f"{scheme}://{server}{path}"]
+
+
 def curl(server, path, *options):
     """(status, body)"""
     printed = subprocess.run(
-        ["curl", "-sS", *NO_PROXY, "-w", "%{http_code}", *options, f"http://{server}{path}"],
+        ["curl", "-sS", "-w", "%{http_code}", *options, *target(server, path)],
         capture_output=True, text=True, check=True, timeout=store.SECONDS_MAX).stdout
     return int(printed[-3:]), printed[:-3]
 
@@ -147,8 +158,8 @@ class Gateway(unittest.TestCase):
         return process
 
     def begin(self, server, path, body):
-        return self.start("curl", "-sN", *NO_PROXY, "--max-time", str(store.SECONDS_MAX),
-                          "-d", encoded(body), f"http://{server}/v3/{path}")
+        return self.start("curl", "-sN", "--max-time", str(store.SECONDS_MAX),
+                          "-d", encoded(body), *target(server, f"/v3/{path}"))
 
     def requests(self, server):
         for line in REQUESTS.strip().splitlines():
@@ -187,7 +198,8 @@ class Gateway(unittest.TestCase):
         for command, path in ((["lock", "m"], "lock/lock"),
                               (["elect", "n", "v"], "election/campaign")):
             name = command[1]
-            etcdctl = ["etcdctl", "--endpoints", server, "--dial-timeout", "30s", *command]
+            etcdctl = ["etcdctl", "--endpoints", server, "--dial-timeout", "30s", *trust(server),
+                       *command]
             first = self.start(*etcdctl)
             self.assertRegex(first.stdout.readline(), f"^{name}/")
             request = f'{{"name":<{name}>,"lease":26}}'
@@ -248,7 +260,15 @@ class Gateway(unittest.TestCase):
 
     def test_both_stores_answer_alike(self):
         """R-etcd-10, R-etcd-22"""
-        theirs, ours = (one.servers[0] for one in etcd.both_stores(self, PROGRAMS))
+        self.compare(*(one.servers[0] for one in etcd.both_stores(self, PROGRAMS)))
+
+    def test_the_same_with_tls(self):
+        stores = etcd.both_by_flags(self, PROGRAMS, tls=True)
+        self.addCleanup(AUTHORITIES.clear)
+        AUTHORITIES.update({one.servers[0]: one.authority for one in stores})
+        self.compare(*AUTHORITIES)
+
+    def compare(self, theirs, ours):
         wait_until(lambda: curl(ours, "/v3/cluster/member/list", "-d", "")[1].count('"name"') == 3)
         wait_until(lambda: "3.4.0" in curl(theirs, "/version")[1])
         for part in (self.requests, self.streams, self.recipes, self.operations, self.accounts,

@@ -1,10 +1,15 @@
-// Uses a store with npm's etcd3, and prints what it shows: node etcd3.mjs HOST:PORT. The packages
-// are in the current folder.
+// Uses a store with npm's etcd3, and prints what it shows:
+// node etcd3.mjs URL [AUTHORITY USER PASSWORD]. The packages are in the current folder.
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 
 const { Etcd3, Range } = createRequire(`${process.cwd()}/`)("etcd3");
-const client = new Etcd3({ hosts: process.argv[2] });
+const [hosts, authority, username, password] = process.argv.slice(2);
+const client = new Etcd3({
+  hosts,
+  ...(authority && { credentials: { rootCertificate: readFileSync(authority) }, auth: { username, password } }),
+});
 const TTL = 600; // seconds; no lease expires during the test
 
 const DIFFERENT = new Set(["cluster_id", "member_id", "raft_term", "lease"]);

@@ -33,6 +33,8 @@ class Context final : public real::Ciphers {
     Flags flags;
     std::vector<std::string> cipher_suites;
     bool verifies_servers = true;
+    // By ALPN, when it connects. etcd needs that for gRPC; plumbd does not.
+    bool offers_http2 = false;
     bool counts_failures = true;  // in its notices
     std::string accepts;          // for messages: "client" or "node"
     TakeNotice notice;            // may be absent

@@ -102,6 +102,10 @@ Credentials::Credentials(const Context::Setup& setup)
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return -1; });
   SSL_CTX_set_alpn_select_cb(context, choose_protocol, nullptr);
+  if (setup.offers_http2) {
+    static constexpr unsigned char kHttp2[] = {2, 'h', '2'};
+    SSL_CTX_set_alpn_protos(context, kHttp2, sizeof kHttp2);
+  }
   SSL_CTX_set_cert_verify_callback(context, verify, this);
   // As in Go: each certificate in the file is trusted, and a common name is no host name.
   X509_VERIFY_PARAM* const rules = SSL_CTX_get0_param(context);

@@ -2,7 +2,6 @@
 
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -16,50 +15,56 @@ namespace plumbline::bench {
 // Clients of a store that speaks etcd's API. All run in this thread.
 class StoreClients {
  public:
-  StoreClients();
+  // With `tls` they accept any certificate.
+  explicit StoreClients(bool tls = false);
   ~StoreClients();
 
   // One call, for example of "/etcdserverpb.KV/Range", while nothing else happens.
   http2::Reply call(const Address& server, const std::string& method, Bytes request);
   // Runs the clients of loads.
   void pass(double seconds);
-  World& world() { return world_->world(); }
+  World& world() { return tls_ ? world_->tls_world() : world_->world(); }
 
  private:
   friend class Load;
 
+  const bool tls_;
   real::EventLoop loop_;
   trace::NullSink silent_;
   std::unique_ptr<real::AsioWorld> world_;
 };
 
-// Clients that call the same method again and again. Each has a connection of its own, and sends a
-// request when the previous one was answered. It repeats a call that fails, because the server may
-// have too much to do or elect a leader. After a minute without success, the program ends.
+// Clients that do one operation after the other. Each has a connection of its own. It repeats a
+// call that fails, because the server may have too much to do or elect a leader. After a minute
+// without success, the program ends.
 class Load {
  public:
-  // Makes the next request of any client; nothing when there are no more.
-  using Next = std::function<std::optional<Bytes>()>;
+  // Returns the response.
+  using Call = std::function<Bytes(const char* method, const Bytes& request)>;
+  // Does the next operation of any client; false when there are no more.
+  using Operation = std::function<bool(const Call&)>;
 
   // Client i uses the server i modulo the number of servers.
   Load(StoreClients& clients, const std::vector<Address>& servers, std::uint32_t count,
-       std::string method, Next next);
-  // Waits until the last calls have ended.
+       Operation operation);
+  // Waits until the last operations have ended.
   ~Load();
 
-  // Returns when so many calls have ended since the last take().
-  void finish_calls(std::uint64_t count);
-  // Milliseconds of each call that has ended since the last take(), in ascending order.
+  // Returns when each client has done an operation, and so is connected.
+  void wait_until_all_have_begun();
+  // Returns when this number of operations has ended since the last take().
+  void finish(std::uint64_t count);
+  // Milliseconds of each operation that has ended since the last take(), in ascending order.
   std::vector<double> take();
 
  private:
   void run(Yield& yield, const Address& server);
 
   StoreClients& clients_;
-  const std::string method_;
-  const Next next_;
+  const Operation operation_;
   std::vector<double> latencies_;
   std::uint32_t running_ = 0;
+  std::uint32_t begun_ = 0;
   bool stop_ = false;
 };
 

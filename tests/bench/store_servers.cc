@@ -11,13 +11,13 @@ namespace {
 constexpr char kEtcd[] = "/usr/bin/etcd";
 constexpr char kRedis[] = "/usr/bin/redis-server";
 
-std::string url_of(const real::ReservedPort& port) { return "http://" + text_of(port.address()); }
 std::string name_of(std::size_t node) { return "n" + std::to_string(node + 1); }
 
 }  // namespace
 
-StoreServers::StoreServers(Product product, const std::string& directory, std::uint32_t nodes)
-    : product_(product) {
+StoreServers::StoreServers(Product product, const std::string& directory, std::uint32_t nodes,
+                           bool tls)
+    : product_(product), tls_(tls) {
   for (std::size_t i = 0; i < nodes; ++i) {
     nodes_.push_back(std::make_unique<Node>());
     nodes_.back()->directory = directory + "/" + name_of(i);
@@ -25,6 +25,9 @@ StoreServers::StoreServers(Product product, const std::string& directory, std::u
 }
 
 std::vector<std::string> StoreServers::flags_of_etcd(std::size_t node) const {
+  const auto url_of = [this](const real::ReservedPort& port) {
+    return (tls_ ? "https://" : "http://") + text_of(port.address());
+  };
   std::string cluster;
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     cluster += (i == 0 ? "" : ",") + name_of(i) + "=" + url_of(nodes_[i]->peers);
@@ -101,6 +104,7 @@ void StoreServers::start(const std::vector<std::string>& more_flags) {
 void StoreServers::start(std::size_t node, const std::vector<std::string>& more_flags) {
   harness::ChildOptions command = command_of(node);
   command.arguments.insert(command.arguments.end(), more_flags.begin(), more_flags.end());
+  if (tls_) command.arguments.insert(command.arguments.end(), {"--auto-tls", "--peer-auto-tls"});
   auto process = harness::ChildProcess::start(command);
   if (!process) give_up(process.error().message());
   nodes_[node]->process = std::move(*process);

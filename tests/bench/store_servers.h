@@ -18,8 +18,10 @@ enum class Product { kEtcd, kPlumbd, kRedis, kController, kMap, kRing, kRedisClu
 // process, and is set to sync each write as the others do.
 class StoreServers {
  public:
-  // The processes keep their data and their messages in `directory`, which must exist.
-  StoreServers(Product product, const std::string& directory, std::uint32_t nodes);
+  // The processes keep their data and their messages in `directory`, which must exist. With `tls`,
+  // etcd and the MVCC store encrypt all connections, with certificates that they make themselves.
+  StoreServers(Product product, const std::string& directory, std::uint32_t nodes,
+               bool tls = false);
 
   // Starts those that do not run. A server may need some time until it answers.
   void start(const std::vector<std::string>& more_flags = {});
@@ -56,6 +58,7 @@ class StoreServers {
   std::vector<std::string> flags_of_plumbd(std::size_t node) const;
 
   const Product product_;
+  const bool tls_;
   std::vector<std::unique_ptr<Node>> nodes_;
 };
 

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "tests/bench/store_load.h"
+#include "tests/bench/store_servers.h"
+
+namespace plumbline::bench {
+
+inline constexpr std::uint64_t kPageKeys = 1000;
+inline constexpr std::uint32_t kWritingClients = 16;
+
+// Operations on random keys among the first `keys`.
+Load::Operation random_puts(std::uint64_t keys);
+Load::Operation random_gets(std::uint64_t keys);
+// Reads a key, and writes it if it is unchanged; otherwise repeats that with the new revision.
+Load::Operation random_swaps(std::uint64_t keys);
+
+// A store of etcd's API, as its clients and its operator see it.
+class MeasuredStore {
+ public:
+  struct Work {
+    double per_second = 0;
+    double processor_us = 0;  // of all nodes, for each operation
+    double slow_ms = 0;       // 99 % of the operations take no longer
+  };
+  struct Events {
+    double per_second = 0;
+    double median_ms = 0;  // from sending a single put
+  };
+  struct Compaction {
+    double seconds = 0;
+    double slow_ms_before = 0;  // of puts
+    double slow_ms = 0;
+  };
+
+  MeasuredStore(StoreClients& clients, Product product, const std::string& directory,
+                std::uint32_t nodes, bool tls);
+
+  Work measure(std::uint32_t clients, Load::Operation operation, double seconds);
+  // Puts each key once, 100 in a transaction. REQUIRES: 100 divides `keys`.
+  Work fill(std::uint64_t keys);
+  // Milliseconds for the keys from this one on.
+  double read_page(std::uint64_t from);
+  // All watchers watch one key, each on a connection of its own.
+  Events watch(std::uint32_t watchers, std::uint64_t puts);
+  // Removes all old revisions while clients write. Measures for at least `seconds`.
+  Compaction compact(std::uint64_t keys, double seconds);
+  // Seconds until it answers a linearizable read.
+  double restart();
+  // The verdicts of `etcdctl check perf`, which takes a minute.
+  std::vector<std::string> check_perf(const std::string& load);
+
+  const StoreServers& servers() const { return servers_; }
+  const std::string& version() const { return version_; }
+
+ private:
+  template <class Run>
+  Work measure(Load& load, const Run& run);
+  void find_leader();
+
+  StoreClients& clients_;
+  const std::string directory_;
+  StoreServers servers_;
+  std::vector<Address> addresses_;
+  std::string version_;
+};
+
+}  // namespace plumbline::bench

@@ -7,6 +7,7 @@
 
 #include "nodes/access/rights.h"
 #include "nodes/base/hash.h"
+#include "nodes/replica/hosted_groups.h"
 #include "nodes/world/address.h"
 #include "nodes/world/node_streams.h"
 
@@ -44,6 +45,7 @@ mkv::Reply Router::try_here(Yield& yield, const mkv::Call& call, Instant deadlin
   if (!group) return make_reply(mkv::Reply::ELSEWHERE);
   mkv::Reply reply = execute_(yield, group, call, deadline);
   if (reply.fate() != mkv::Reply::ELSEWHERE) return reply;
+  context_.node.hosted()->wake_early(group);
   mkv::Partition& known = *reply.mutable_response()->mutable_partition();
   if (call.group() == 0) {
     known = directory_.describe(call.key());

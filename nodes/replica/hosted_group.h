@@ -38,6 +38,7 @@ class HostedGroup final : public Group {
   // hosted_sleep.cc
   void on_deadline();
   void neighbour_changed(NodeId node);
+  void wake_early();
   // Its turn in the queue of wake-ups. False: it needs none any more.
   bool wake_in_turn();
   bool awaits_leader() const { return !sleep_.parked && !core_->leader(); }
@@ -58,6 +59,7 @@ class HostedGroup final : public Group {
   enum class Files : std::uint8_t { kNone, kSome, kBeingRemoved };
   struct SleepState {
     bool queued = false;  // for a wake-up
+    bool was_put_first = false;
     // It has no leader and sets no deadline: it has just started, or too few nodes are alive.
     bool parked = true;
     std::optional<bool> campaigns;  // Birth::campaigns, until the first wake-up

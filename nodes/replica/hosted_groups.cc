@@ -43,6 +43,10 @@ std::vector<GroupId> HostedGroups::running() const {
   return all;
 }
 
+void HostedGroups::wake_early(GroupId id) {
+  if (HostedGroup* const group = node_->find(id)) group->wake_early();
+}
+
 void HostedGroups::save(UniqueFunction<void()> done) { node_->saver.save(std::move(done)); }
 
 std::uint64_t HostedGroups::entry_bytes() const { return node_->entry_bytes; }

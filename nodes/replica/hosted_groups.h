@@ -33,6 +33,8 @@ class HostedGroups {
   // The replicas up to this one never run on this node again, also if it has none of them now.
   // Nothing happens if it has a later one. GroupHost::ended() follows when the end is durable.
   void end(GroupId id, ReplicaId up_to = kAllReplicas);
+  // A client needs the group. If it waits for its wake-up, it comes before the others.
+  void wake_early(GroupId id);
   // It runs, or soon will.
   bool has(GroupId id) const { return static_cast<bool>(replica_of(id)); }
   // Calls `done` after a flush of the engine that begins after this call.

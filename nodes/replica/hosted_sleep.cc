@@ -65,9 +65,15 @@ void HostedGroup::queue_wake_up() {
   if (!std::exchange(sleep_.queued, true)) node_.wake_ups.add(options_.group);
 }
 
+void HostedGroup::wake_early() {
+  if (!sleep_.queued || std::exchange(sleep_.was_put_first, true)) return;
+  node_.wake_ups.put_first(options_.group);
+}
+
 // All members choose the same one to campaign first, so that votes are rarely split.
 bool HostedGroup::wake_in_turn() {
   if (!std::exchange(sleep_.queued, false)) return false;
+  sleep_.was_put_first = false;
   const bool has_quorum = has_live_quorum();
   if (sleep_.parked && !has_quorum) return false;
   const raft::Voters live = live_voters();

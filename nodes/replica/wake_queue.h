@@ -20,6 +20,8 @@ class WakeQueue {
   explicit WakeQueue(Hosting& node) : node_(node) {}
 
   void add(GroupId group);
+  // REQUIRES: the group was added, and has not had its turn.
+  void put_first(GroupId group) { to_wake_.push_front(group); }
   // The election timer of the group has run out. False: HostedGroup::on_deadline() is called again
   // when it is the turn of the group.
   bool may_campaign(GroupId group);

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include <limits>
+#include "nodes/replica/hosted_groups.h"
 #include "tests/nodes_partition/store.h"
 
 namespace plumbline::partition {
@@ -231,6 +232,25 @@ TEST_F(Partitions, EachOfManyTakesAHundredWritesASecond) {
   }
   wait(seconds(1));
   for (const Bytes& key : options_.split_at) EXPECT_EQ(get(key), "100");
+}
+
+TEST_F(Partitions, AfterARestartOneThatIsAskedForElectsBeforeTheOthers) {
+  constexpr std::uint32_t kPartitions = 1200;
+  options_.split_at.clear();
+  for (std::uint32_t i = 1; i < kPartitions; ++i)
+    options_.split_at.push_back("k" + std::to_string(1000 + i));
+  start();
+  put({{"z", "last"}});
+  for (const NodeId node : cluster_.nodes) {
+    cluster_.simulation.power_loss(node);
+    cluster_.simulation.start(node);
+    cluster_.simulation.set_processor(node, 4);
+  }
+  EXPECT_EQ(get("z"), "last");
+  std::uint32_t led = 0;
+  const replica::HostedGroups& hosted = *cluster_.replica(NodeId(1)).hosted();
+  for (const GroupId id : hosted.running()) led += hosted.group(id)->core()->leader() ? 1 : 0;
+  EXPECT_LT(led, kPartitions / 2);
 }
 
 }  // namespace

@@ -73,7 +73,8 @@ void RaftInvariants::check_quorum_at_rare_moment(Mirror& mirror, const raft::Raf
 }
 
 // Running voters with undamaged disks, `core` among them if it is one; another choice at each
-// event. Empty if they are no quorum.
+// time. Empty if they are no quorum. The number of the event would not do: it changes with
+// unrelated code, and a saved run would then no longer fail.
 std::vector<raft::Raft> RaftInvariants::copy_smallest_quorum(const raft::Raft& core) {
   raft::Voters chosen;
   for (const Mirror& mirror : mirrors_) {
@@ -83,9 +84,10 @@ std::vector<raft::Raft> RaftInvariants::copy_smallest_quorum(const raft::Raft& c
     if (raft::is_voter(core.configuration(), mirror.replica)) chosen.push_back(mirror.replica);
   }
   if (!may_decide(core.configuration(), chosen)) return {};
-  std::sort(chosen.begin(), chosen.end(), [event = simulation_.events()](ReplicaId a, ReplicaId b) {
-    return combine(event, a.value) < combine(event, b.value);
-  });
+  std::sort(chosen.begin(), chosen.end(),
+            [now = mix(simulation_.now().ns)](ReplicaId a, ReplicaId b) {
+              return combine(now, a.value) < combine(now, b.value);
+            });
   for (std::size_t i = chosen.size(); i-- > 0;) {
     raft::Voters fewer = chosen;
     fewer.erase(fewer.begin() + i);

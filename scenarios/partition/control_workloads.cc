@@ -7,6 +7,7 @@
 
 #include "nodes/placement/policy.h"
 #include "nodes/placement/range.h"
+#include "nodes/world/address.h"
 #include "scenarios/partition/workloads.h"
 #include "scenarios/workload/client_loop.h"
 
@@ -126,7 +127,42 @@ class ExportClient : public ControlLoop {
   }
 };
 
+// R-mkv-9: calls the control service of one node without a pause, whatever the answers are. An
+// operation lasts for `timeout_ms`, so the flood continues for a while after the last fault.
+class FloodClient : public ClientLoop {
+ public:
+  explicit FloodClient(ClientContext context)
+      : ClientLoop(context, Pace::kAfterAnswer),
+        server_(client_options(context).servers.front()),
+        connections_(context.world) {}
+
+ private:
+  void operate(Yield& yield, std::uint64_t /*n*/) override {
+    World& world = context_.world;
+    const Instant end = world.clock.now() + milliseconds(context_.slot.spec.timeout_ms);
+    const auto call = [&](const Address& address, const char* method) {
+      return connections_.call(yield, address, method, {}, {.deadline = end});
+    };
+    if (mkv::Partitions found;
+        !control_ && found.ParseFromString(call(server_, "/mkv.DataPlane/Locate").message)) {
+      control_ = parse_address(found.control());
+    }
+    while (control_ && world.clock.now() < end) {
+      if (call(*control_, "/mkv.ControlPlane/ListPart").unprocessed) break;
+    }
+    world.tasks.sleep_until(yield, end);
+  }
+
+  Address server_;
+  Result<Address> control_ = Error{Errc::kInvalid, "not known yet"};
+  partition::Connections connections_;
+};
+
 }  // namespace
+
+std::unique_ptr<Node> make_partition_flood(ClientContext context) {
+  return std::make_unique<FloodClient>(context);
+}
 
 std::unique_ptr<Node> make_partition_operator(ClientContext context) {
   return std::make_unique<PartitionOperator>(context);

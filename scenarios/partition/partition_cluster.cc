@@ -50,6 +50,8 @@ std::unique_ptr<replica::Replica> PartitionCluster::make(World& world,
   options.replicas = static_cast<std::size_t>(scenario().option("replicas"));
   options.gateway = scenario().option("gateway") != 0;
   options.queue_max = static_cast<std::size_t>(scenario().option("queue"));
+  options.data_rate = {.burst = scenario().option("data_rate"),
+                       .per_second = scenario().option("data_rate")};
   options.patience = kPatience;
   options.make_store = [kind = scenario().option("store")](World& own) {
     return make_store(own, kind);

@@ -26,6 +26,7 @@ void add_partition_flags(const ProcessContext& process, std::vector<std::string>
   add("--policy", placement::guarantee_of(policy_of(scenario)).name);
   add("--replicas", std::to_string(scenario.option("replicas")));
   add("--queue-max", std::to_string(scenario.option("queue")));
+  add("--data-rate", std::to_string(scenario.option("data_rate")));
   if (scenario.option("store") == 0) add("--state-store", "memory");
   if (scenario.option("store") == 2) add("--cache-mib", "16");
   if (scenario.option("gateway") != 0) arguments.emplace_back("--gateway");
@@ -59,6 +60,8 @@ System partition_system() {
        "splits, merges, moves, removes and adds the partitions of the first workload's keys",
        make_partition_operator},
       {"partition-exports", "asks for snapshots of partitions", make_partition_exporter},
+      {"partition-flood", "calls the control service of one node without a pause",
+       make_partition_flood},
   };
   partition.options = {
       {"partitions", "how many the store has at first", 2, {1, 1000}},
@@ -70,6 +73,7 @@ System partition_system() {
       {"store", "0: memory; 1: RocksDB; 2: RocksDB with a write-through cache", 1, {0, 2}},
       {"gateway", "1: nodes forward requests", 0},
       {"queue", "open requests of a partition", 4096, {2, 1'000'000}},
+      {"data_rate", "calls a second that the data service takes", 200'000, {1, 1'000'000}},
       {"binlog", "changes that a partition's binlog keeps", 0, {0, 1'000'000}},
   };
   return partition;

@@ -25,5 +25,6 @@ std::unique_ptr<Node> make_partition_append_client(ClientContext context);
 std::unique_ptr<Node> make_partition_bank_client(ClientContext context);
 std::unique_ptr<Node> make_partition_operator(ClientContext context);
 std::unique_ptr<Node> make_partition_exporter(ClientContext context);
+std::unique_ptr<Node> make_partition_flood(ClientContext context);
 
 }  // namespace plumbline::scenarios

@@ -21,6 +21,7 @@ DATA = pathlib.Path(__file__).parent / "testdata" / "496d5ff.tar.gz"
 MVCC_DATA = DATA.with_name("mvcc-e128fd6.tar.gz")
 CONTROLLER_DATA = DATA.with_name("controller-3.tar.gz")
 RING_DATA = DATA.with_name("ring-2.tar.gz")
+PARTITION_DATA = DATA.with_name("partition-2.tar.gz")
 NODES = (1, 2, 3)
 # The flags under which the data was written.
 FLAGS = ["--segment-kib", "16", "--log-mib-max", "1", "--snapshot-log-entries", "100",
@@ -48,13 +49,15 @@ class Released(unittest.TestCase):
     def start(self, data, *flags, command=("replica", *FLAGS)):
         peers = {node: Port() for node in NODES}
         clients = {node: Port() for node in NODES}
-        for port in [*peers.values(), *clients.values()]:
+        controls = {node: Port() for node in NODES}
+        for port in [*peers.values(), *clients.values(), *controls.values()]:
             self.stack.callback(port.socket.close)
         book = ",".join(f"{node}={port.address}" for node, port in peers.items())
         for node in NODES:
+            own = ["--listen-control", controls[node].address] if "partition" in command else []
             process = subprocess.Popen(
                 [PLUMBD, *command, "--node", str(node), "--data", str(data / f"n{node}"),
-                 "--peer", book, "--listen", clients[node].address, *flags],
+                 "--peer", book, "--listen", clients[node].address, *own, *flags],
                 stdout=subprocess.PIPE, text=True)
             self.stack.callback(process.stdout.close)
             self.stack.callback(process.wait)
@@ -103,17 +106,37 @@ class Released(unittest.TestCase):
             for request, answer in answers:
                 self.assertEqual(self.ask(server, *request), answer, request)
 
+    def ctl(self, server, *words):
+        done = subprocess.run([PLUMBCTL, *words, "--servers", server,
+                               "--timeout", str(PATIENCE_SECONDS)],
+                              capture_output=True, text=True, check=False)
+        return done.returncode, done.stdout
+
+    def check_forty_keys(self, server):
+        """The first ten were written again, and the next ten were deleted."""
+        for number in range(1, 41):
+            value = f"second{number}" if number <= 10 else f"value{number}"
+            self.assertEqual(self.ctl(server, "get", f"key{number}"),
+                             (1, "") if 10 < number <= 20 else (0, value))
+
     def test_data_of_the_ring_opens_with_every_value_and_delete(self):
         with tarfile.open(RING_DATA) as archive:
             archive.extractall(self.folder)
         lagging = "http://" + self.start(self.folder, command=["ring"])[2].split("=")[1]
-        for number in range(1, 41):
-            done = subprocess.run([PLUMBCTL, "get", f"key{number}", "--servers", lagging,
-                                   "--timeout", str(PATIENCE_SECONDS)],
-                                  capture_output=True, text=True, check=False)
-            value = f"second{number}" if number <= 10 else f"value{number}"
-            self.assertEqual((done.returncode, done.stdout),
-                             (1, "") if 10 < number <= 20 else (0, value))
+        self.check_forty_keys(lagging)
+
+    def test_data_of_partitions_opens_with_its_values_ranges_and_binlog(self):
+        with tarfile.open(PARTITION_DATA) as archive:
+            archive.extractall(self.folder)
+        started = self.start(self.folder, command=["partition", *FLAGS])
+        servers = ",".join(server.split("=")[1] for server in started)
+        self.check_forty_keys(servers)
+        listed = json.loads(self.ctl(servers, "partition", "list", "--format", "json")[1])
+        self.assertEqual([(one["id"], one["start"], one["nodes"]) for one in listed["partitions"]],
+                         [(1, "", [1, 2, 3]), (4, "key3", [1, 2, 3]), (2, "m", [1, 3])])
+        changes = self.ctl(servers, "binlog", "2", "--from", "1")[1].splitlines()
+        self.assertEqual([json.loads(line)["rows"][0]["key"] for line in changes],
+                         [f"zone{number}" for number in range(1, 41)])
 
     def identity_of(self, servers):
         """What all three nodes of a store call it, as soon as they know."""

@@ -11,13 +11,13 @@ namespace {
 
 constexpr std::uint64_t kSeeds = 1;
 
-// R-mkv-12, R-mkv-27, R-mkv-28, with crashes, cut links and changes of leaders.
+// R-mkv-9, R-mkv-12, R-mkv-27, R-mkv-28, with crashes, cut links and changes of leaders.
 TEST(PartitionSuite, ClientsSeeOneOrderOfAllChanges) {
   const Systems systems("plumbline", {partition_system()});
   for (const std::string name :
        {"data/partition-batches", "lifecycle/partition-changes", "txn/partition-append",
         "txn/partition-bank", "policies/partition-cache", "snapshot/partition-exports",
-        "snapshot/partition-binlog"}) {
+        "snapshot/partition-binlog", "data/partition-flood", "lifecycle/partition-outage"}) {
     Result<Scenario> scenario = load_scenario("../../scenarios/suites/partition-" + name + ".json");
     ASSERT_TRUE(scenario.ok()) << scenario.error().detail;
     ASSERT_TRUE(systems.complete(*scenario, name).ok());

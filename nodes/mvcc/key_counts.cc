@@ -39,9 +39,9 @@ void KeyCounts::add(BytesView key) {
   write(segment);
 }
 
-void KeyCounts::remove(BytesView key) {
-  if (!begins_segment(key)) return deferred_.push_back({Bytes(key), -1});
-  settle();
+void KeyCounts::remove(BytesView key) { deferred_.push_back({Bytes(key), -1}); }
+
+void KeyCounts::remove_first_of_segment(BytesView key) {
   Segment segment = segment_before(key);
   const Bytes record = count_key(key);
   const std::optional<Bytes> keys = backend_.get(record);
@@ -51,13 +51,19 @@ void KeyCounts::remove(BytesView key) {
   write(segment);
 }
 
-// Begins with the last key, because a search finds where a segment begins, not where it ends.
+// Begins with the last key, because a search finds where a segment begins, not where it ends. In
+// the other order, each search would also pass the erased records of all segments before it.
 void KeyCounts::settle() {
   std::sort(deferred_.begin(), deferred_.end(),
             [](const Deferred& a, const Deferred& b) { return a.key < b.key; });
   while (!deferred_.empty()) {
+    if (begins_segment(deferred_.back().key)) {
+      remove_first_of_segment(deferred_.back().key);
+      deferred_.pop_back();
+      continue;
+    }
     Segment segment = segment_before(deferred_.back().key);
-    for (; !deferred_.empty() && deferred_.back().key >= segment.first; deferred_.pop_back()) {
+    for (; !deferred_.empty() && deferred_.back().key > segment.first; deferred_.pop_back()) {
       segment.keys += deferred_.back().keys;
     }
     write(segment);

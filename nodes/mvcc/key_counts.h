@@ -42,10 +42,11 @@ class KeyCounts {
   };
 
   struct Deferred {
-    Bytes key;  // does not begin a segment
+    Bytes key;  // if it is added, it does not begin a segment
     int keys;   // 1: added, -1: removed
   };
 
+  void remove_first_of_segment(BytesView key);
   Segment segment_before(BytesView key) const;
   std::uint64_t keys_of_segment_from(BytesView key) const;
   void write(const Segment& segment);

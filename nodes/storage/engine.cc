@@ -7,6 +7,9 @@
 
 namespace plumbline::storage {
 
+// A longer commit runs on a worker. In the event loop it could outlast an election timeout.
+constexpr std::size_t kCommitBytesInLoop = 4 << 20;
+
 struct Engine::Parts {
   std::string root;
   std::uint64_t state;
@@ -206,9 +209,10 @@ Status Engine::commit(Yield& yield) {
   without_log.disableWAL = true;
   without_log.no_slowdown = yield.can_suspend();
   rocksdb::WriteBatch* const writes = parts_->writes.GetWriteBatch();
-  rocksdb::Status done =
-      parts_->database()->run([&] { return parts_->rocks().Write(without_log, writes); });
-  // It would have waited for flushes or compactions, or the disk was full.
+  rocksdb::Status done = rocksdb::Status::Incomplete();
+  if (writes->GetDataSize() <= kCommitBytesInLoop)
+    done = parts_->database()->run([&] { return parts_->rocks().Write(without_log, writes); });
+  // It is too long, or it would have waited for flushes or compactions, or the disk was full.
   if (done.IsIncomplete() || done.IsNoSpace()) {
     without_log.no_slowdown = false;
     done = parts_->write(yield, [&] { return parts_->rocks().Write(without_log, writes); });

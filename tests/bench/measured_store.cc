@@ -263,6 +263,14 @@ std::vector<std::string> MeasuredStore::check_perf(const std::string& load) {
                                      line.find("Slowest"), line.find("Stddev")});
     if (at != std::string::npos) verdicts.push_back(line.substr(at));
   }
+  // etcdctl prints no verdict if the delete of all its keys takes too long.
+  http2::Reply reply;
+  wait_until(clients_, "the delete", [&] {
+    reply = clients_.call(addresses_.front(), kRange, get_of(0));
+    return reply.status.ok();
+  });
+  const std::int64_t revision = parsed<pb::RangeResponse>(reply.message).header().revision();
+  verdicts.push_back(std::to_string(revision) + " revisions, one for each put");
   return verdicts;
 }
 

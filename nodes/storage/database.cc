@@ -32,10 +32,21 @@ class NoLog final : public rocksdb::Logger {
 // After a lack of space, Engine decides when RocksDB tries again.
 class NoRecovery final : public rocksdb::EventListener {
  public:
+  explicit NoRecovery(const Database& database) : database_(database) {}
+
+  // RocksDB repeats a compaction after a soft error, and Resume() waits until none is left. On a
+  // full disk it would never return.
+  void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status* error) override {
+    if (database_.resumes > 0 && error->severity() == rocksdb::Status::kSoftError)
+      *error = rocksdb::Status(*error, rocksdb::Status::kHardError);
+  }
   void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason, rocksdb::Status,
                             bool* automatically) override {
     *automatically = false;
   }
+
+ private:
+  const Database& database_;
 };
 
 // So that a block counts with its own size. The size that malloc() gives depends on what was
@@ -82,9 +93,9 @@ std::shared_ptr<rocksdb::TableFactory> make_tables(const EngineOptions& options)
 
 // The same calls of the same engine must give the same traffic on the disk. So nothing here may
 // depend on other threads, on time or on addresses.
-rocksdb::Options options_of(const EngineOptions& given, rocksdb::Env* env) {
+rocksdb::Options options_of(const EngineOptions& given, const Database& database) {
   rocksdb::Options options;
-  options.env = env;
+  options.env = database.env.get();
   options.create_if_missing = true;
   options.info_log = std::make_shared<NoLog>();
   options.db_host_id = "";
@@ -101,7 +112,7 @@ rocksdb::Options options_of(const EngineOptions& given, rocksdb::Env* env) {
   options.avoid_unnecessary_blocking_io = true;
   options.avoid_flush_during_shutdown = true;
   options.max_bgerror_resume_count = 0;
-  options.listeners.push_back(std::make_shared<NoRecovery>());
+  options.listeners.push_back(std::make_shared<NoRecovery>(database));
 
   // Engine::commit() counts bytes and begins flushes, so that RocksDB's estimate of memory decides
   // nothing.
@@ -156,10 +167,17 @@ Database::~Database() {
   world.workers.run(Yield::never(), [this] { rocks.reset(); });
 }
 
+rocksdb::Status Database::resume() {
+  ++resumes;
+  const rocksdb::Status done = rocks->Resume();
+  --resumes;
+  return done;
+}
+
 Result<std::shared_ptr<Database>> open_database(World& world, std::string path,
                                                 const EngineOptions& options) {
   const auto database = std::make_shared<Database>(world, std::move(path));
-  const rocksdb::Options all = options_of(options, database->env.get());
+  const rocksdb::Options all = options_of(options, *database);
   rocksdb::DB* opened = nullptr;
   const rocksdb::Status done = rocksdb::DB::Open(all, database->path, &opened);
   database->rocks.reset(opened);

@@ -3,6 +3,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/perf_level.h>
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,9 +33,13 @@ struct Database {
     return result;
   }
 
+  // Lets RocksDB write again after a lack of space, if there is space now. On a worker.
+  rocksdb::Status resume();
+
   World& world;
   std::string path;
   std::unique_ptr<rocksdb::Env> env;
+  std::atomic<int> resumes = 0;  // calls in progress
   std::unique_ptr<rocksdb::DB> rocks;
 };
 

@@ -30,7 +30,7 @@ struct Engine::Parts {
   rocksdb::Status write(Yield& yield, const Call& call) const {
     rocksdb::Status done;
     database()->world.workers.run(yield, [&] {
-      done = rocks().Resume();
+      done = database()->resume();
       if (done.ok()) done = call();
     });
     return done;
@@ -243,7 +243,7 @@ Result<std::shared_ptr<machine::Capture>> Engine::checkpoint(Yield& yield) {
   Result<std::shared_ptr<machine::Capture>> image = Errc::kCrashed;
   const std::shared_ptr<Database> database = parts_->database();
   database->world.workers.run(yield, [&] {
-    const Status resumed = status_of(database->rocks->Resume(), database->path);
+    const Status resumed = status_of(database->resume(), database->path);
     image = resumed ? make_checkpoint(database, links) : resumed.error();
   });
   return image;

@@ -17,7 +17,7 @@ class PortClock final : public rocksdb::SystemClock {
 
   std::uint64_t NowMicros() override { return NowNanos() / 1000; }
   std::uint64_t NowNanos() override { return static_cast<std::uint64_t>(clock_.now().ns); }
-  // RocksDB sleeps only to slow writers down, which the options of engine.cc exclude.
+  // The options of database.cc never slow writers down. A failed compaction is repeated at once.
   void SleepForMicroseconds(int) override {}
   rocksdb::Status GetCurrentTime(std::int64_t* unix_time) override {
     *unix_time = clock_.wall().ns / 1'000'000'000;

@@ -157,7 +157,7 @@ void Writer::apply_unlogged(Yield& yield, GroupId group, Queue& queue) {
   if (!is_current || part == nullptr)
     return refuse_all(std::move(writes), replica::Ended::kNotLeader);
   Batch batch(yield, *context_.parts, part);
-  // The partition was removed while they waited. Its group changes only by the log from then on.
+  // The partition may have been removed while the writes waited. Then only its log may change it.
   if (!placement::is_unlogged(batch.record().state().shape())) {
     batch.commit_or_halt(yield);
     return refuse_all(std::move(writes), replica::Ended::kNotLeader);

@@ -212,7 +212,7 @@ Status Engine::commit(Yield& yield) {
   rocksdb::Status done = rocksdb::Status::Incomplete();
   if (writes->GetDataSize() <= kCommitBytesInLoop)
     done = parts_->database()->run([&] { return parts_->rocks().Write(without_log, writes); });
-  // It is too long, or it would have waited for flushes or compactions, or the disk was full.
+  // The commit is too long, or would have waited for flushes or compactions, or the disk was full.
   if (done.IsIncomplete() || done.IsNoSpace()) {
     without_log.no_slowdown = false;
     done = parts_->write(yield, [&] { return parts_->rocks().Write(without_log, writes); });

@@ -70,16 +70,19 @@ Result<std::vector<Address>> targets_of(const RealArguments& arguments) {
   return targets;
 }
 
-// A longer run has as many more operations, a shorter one is cut by time alone.
+// A longer run has as many more operations, a shorter one is cut by time alone. Faults take at
+// least two thirds of it. The limit for recovery stays, because a shorter one raises false alarms.
 Status stretch(Scenario& scenario, std::int64_t seconds) {
   if (seconds == 0) return {};
   const std::int64_t before = scenario.duration_ms;
-  scenario.duration_ms = seconds * 1000;
-  scenario.quiet_ms = std::min(scenario.quiet_ms, scenario.duration_ms / 3);
+  const std::int64_t asked = seconds * 1000;
+  scenario.duration_ms = asked;
+  if (scenario.mode == scenarios::Mode::kLiveness)
+    scenario.duration_ms += std::max<std::int64_t>(0, scenario.quiet_ms - asked / 3);
   for (scenarios::WorkloadSpec& workload : scenario.workloads) {
-    if (scenario.duration_ms <= before) continue;
-    workload.operations.low = workload.operations.low * scenario.duration_ms / before;
-    workload.operations.high = workload.operations.high * scenario.duration_ms / before;
+    if (asked <= before) continue;
+    workload.operations.low = workload.operations.low * asked / before;
+    workload.operations.high = workload.operations.high * asked / before;
   }
   const std::string problem = scenarios::problem_of(scenario);
   if (problem.empty()) return {};
@@ -161,8 +164,8 @@ std::string pace_text(const RunResult& result, std::optional<std::uint64_t> lead
   std::uint64_t done = 0;
   for (const auto& [function, outcomes] : result.functions) done += outcomes.ok;
   const double seconds = static_cast<double>(std::max<std::int64_t>(result.ended.ns, 1)) / 1e9;
-  std::string text = fmt::format("{:.0f} successful operations per second",
-                                 static_cast<double>(done) / seconds);
+  std::string text =
+      fmt::format("{:.0f} successful operations per second", static_cast<double>(done) / seconds);
   if (leader_changes) text += fmt::format(", {} changes of the leader", *leader_changes);
   return text;
 }
@@ -273,9 +276,11 @@ Exit RealJob::run() {
     const std::string where = targets_.empty()
                                   ? std::to_string(scenario.cluster.nodes.low) + " processes"
                                   : "against " + arguments_.target.front();
+    const std::int64_t seconds =
+        arguments_.duration != 0 ? arguments_.duration : scenario.duration_ms / 1000;
     std::printf("%s, seed %s: %s for %lld s\n\n", scenario.name.c_str(),
                 scenarios::seed_text(request_.seed).c_str(), where.c_str(),
-                static_cast<long long>(scenario.duration_ms / 1000));
+                static_cast<long long>(seconds));
     std::fflush(stdout);
   }
   if (const Status cleared = clear_directory(); !cleared) {
@@ -371,7 +376,8 @@ void add_real(CLI::App& app, Program& program) {
                       "seed from which faults and operations are drawn (default: random)");
   command
       ->add_option("--duration", arguments->duration,
-                   "length of each run in seconds (default: from the scenario)")
+                   "length of each run in seconds (default: from the scenario); recovery may take "
+                   "longer, up to the scenario's quiet_ms")
       ->check(CLI::Range(1, 86'400));
   command->add_option("--out", arguments->out, "output directory")->capture_default_str();
   if (program.systems.first().program) {

@@ -243,7 +243,11 @@ class Faults(unittest.TestCase):
                 [pathlib.Path(PROGRAMS) / "plumbline", "real", scenario, "--seed", "1",
                  "--duration", str(FAULT_SECONDS), "--out", folder, "--progress", "none"],
                 capture_output=True, text=True, check=False)
-        self.assertEqual(run.returncode, 0, run.stdout + run.stderr)
+            self.assertEqual(run.returncode, 0, run.stdout + run.stderr)
+            # A short run has as much time to recover as a long one.
+            played = pathlib.Path(folder) / "runs/partitions-0x1/run.json"
+            self.assertEqual(json.loads(played.read_text(encoding="utf-8"))["scenario"]["quiet_ms"],
+                             json.loads(scenario.read_text(encoding="utf-8"))["quiet_ms"])
 
 
 if __name__ == "__main__":

@@ -8,6 +8,15 @@ namespace {
 // A key has few versions, or many. So a few are passed one by one before the backend has to search.
 constexpr int kStepsBeforeSeek = 4;
 
+// A backend may keep erased versions for a while, so that one step passes thousands. A key that was
+// deleted and put again shows nothing of them, so the first keys of a range are left by a search.
+constexpr std::uint64_t kKeysWithoutSteps = 32;
+
+bool may_have_many_older(BytesView record) {
+  const std::optional<Version> version = decode_version(record);
+  return !version || version->version > kStepsBeforeSeek;
+}
+
 // From the first version that can matter.
 Span versions_at(const KeyRange& keys, Revision at) {
   Span versions = versions_in(keys);
@@ -74,8 +83,9 @@ bool KeyScan::find_version() {
 }
 
 void KeyScan::leave_group() {
+  const int steps_max = ++groups_passed_ <= kKeysWithoutSteps ? 0 : kStepsBeforeSeek;
   for (int steps = 0; in_group(); ++steps) {
-    if (steps < kStepsBeforeSeek) {
+    if (steps < steps_max && !may_have_many_older(cursor_->value())) {
       cursor_->next();
     } else {
       Bytes behind = group_;

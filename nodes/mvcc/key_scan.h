@@ -41,6 +41,7 @@ class KeyScan {
   Revision at_;
   Bytes group_;  // of the key that the cursor is at; empty before the first
   Version version_;
+  std::uint64_t groups_passed_ = 0;
 };
 
 }  // namespace plumbline::mvcc

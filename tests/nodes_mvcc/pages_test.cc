@@ -2,7 +2,11 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <functional>
+#include <iterator>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -12,37 +16,53 @@
 namespace plumbline::mvcc {
 namespace {
 
-// Counts the records that are visited.
+// Counts the records that are visited, and the erased ones that RocksDB would have to pass.
 class CountingBackend final : public Backend {
  public:
   std::optional<Bytes> get(BytesView key) const override { return backend_.get(key); }
   std::unique_ptr<Cursor> cursor() const override {
-    return std::make_unique<CountingCursor>(backend_.cursor(), visited_);
+    return std::make_unique<CountingCursor>(*this);
   }
   void put(BytesView key, BytesView value) override { backend_.put(key, value); }
-  void erase(BytesView key) override { backend_.erase(key); }
+  void erase(BytesView key) override { backend_.erase(key), erased_.emplace(key); }
 
   std::uint64_t take_visited() const { return std::exchange(visited_, 0); }
+  void begin_to_count_erased() { erased_passed_ = 0; }  // which is slow
+  std::int64_t erased_passed() const { return erased_passed_.value(); }
 
  private:
   class CountingCursor final : public Cursor {
    public:
-    CountingCursor(std::unique_ptr<Cursor> cursor, std::uint64_t& visited)
-        : cursor_(std::move(cursor)), visited_(visited) {}
-    void seek(BytesView key) override { cursor_->seek(key), ++visited_; }
-    void seek_before(BytesView key) override { cursor_->seek_before(key), ++visited_; }
-    void next() override { cursor_->next(), ++visited_; }
+    explicit CountingCursor(const CountingBackend& owner)
+        : owner_(owner), cursor_(owner.backend_.cursor()) {}
+    void seek(BytesView key) override { cursor_->seek(key), came_from(key); }
+    void seek_before(BytesView key) override { cursor_->seek_before(key), ++owner_.visited_; }
+    void next() override {
+      const Bytes from(key());
+      cursor_->next();
+      came_from(from);
+    }
     bool valid() const override { return cursor_->valid(); }
     BytesView key() const override { return cursor_->key(); }
     BytesView value() const override { return cursor_->value(); }
 
    private:
+    void came_from(BytesView from) {
+      ++owner_.visited_;
+      if (!owner_.erased_passed_) return;
+      const auto& erased = owner_.erased_;
+      *owner_.erased_passed_ += std::distance(erased.lower_bound(from),
+                                              valid() ? erased.lower_bound(key()) : erased.end());
+    }
+
+    const CountingBackend& owner_;
     std::unique_ptr<Cursor> cursor_;
-    std::uint64_t& visited_;
   };
 
   MemoryBackend backend_;
+  std::set<Bytes, std::less<>> erased_;
   mutable std::uint64_t visited_ = 0;
+  mutable std::optional<std::int64_t> erased_passed_;
 };
 
 class Pages : public ::testing::Test {
@@ -109,6 +129,29 @@ TEST_F(Pages, AfterACompactionLeaveNoOldVersionsBehind) {
   backend_.take_visited();
   EXPECT_EQ(get({.keys = {"0", ":"}}).kvs.size(), kKeys);
   EXPECT_LT(backend_.take_visited(), 2 * kKeys);
+}
+
+TEST_F(Pages, DoNotPassTheErasedVersionsOfBusyKeys) {
+  constexpr int kRecreated = 1;  // among the first keys
+  constexpr int kChanged = 7;    // far behind them
+  constexpr int kRounds = 1000;
+  for (int round = 0; round < kRounds; ++round) {
+    erase(kRecreated), put(kRecreated, "new");
+    put(kChanged, "new");
+  }
+  store_.compact(number_of(store_.revision()));
+  for (std::optional<Position> from = Position(); from;) from = store_.sweep(*from, kLimit);
+  backend_.begin_to_count_erased();
+  EXPECT_EQ(get({.keys = {"0", ":"}}).kvs.size(), kKeys);
+  EXPECT_LT(backend_.erased_passed(), kRounds / 10);
+}
+
+// The keys of one request share the search for their count.
+TEST_F(Pages, ADeleteOfAllKeysCostsWhatItDeletes) {
+  backend_.begin_to_count_erased();
+  store_.apply({DeleteRequest{.keys = {"0", ":"}}});
+  EXPECT_LT(backend_.take_visited(), kKeys + kKeys / 10);
+  EXPECT_LT(backend_.erased_passed(), kKeys / 100);
 }
 
 }  // namespace

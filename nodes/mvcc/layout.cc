@@ -1,5 +1,7 @@
 #include "nodes/mvcc/layout.h"
 
+#include <algorithm>
+
 #include "nodes/base/assert.h"
 #include "nodes/base/little_endian.h"
 
@@ -27,12 +29,19 @@ Position ordered_position_at(BytesView bytes, std::size_t at) {
 // A zero byte of the key becomes 00 FF, and 00 00 ends it: no key is then a prefix of another, and
 // their order is that of the keys.
 Bytes group_key(BytesView key) {
+  const BytesView head = key.substr(0, key.find('\0'));
+  const BytesView rest = key.substr(head.size());
   Bytes group(1, kVersions);
-  group.reserve(key.size() + 3 + kPositionBytes);
-  for (std::size_t zero; (zero = key.find('\0')) != BytesView::npos; key.remove_prefix(zero + 1)) {
-    group.append(key.substr(0, zero + 1)).push_back('\xff');
+  group.reserve(head.size() + 2 * rest.size() + 3 + kPositionBytes);
+  group.append(head).append(2 * rest.size(), '\xff');
+  // Binary keys can be mostly zeros, so the rest is copied without a call for each.
+  char* end = group.data() + 1 + head.size();
+  for (const char byte : rest) {
+    *end = byte;
+    end += byte == '\0' ? 2 : 1;
   }
-  group.append(key).append(2, '\0');
+  group.resize(static_cast<std::size_t>(end - group.data()));
+  group.append(2, '\0');
   return group;
 }
 
@@ -78,13 +87,13 @@ Position position_of(BytesView version_key) {
 Bytes key_of_group(BytesView group) {
   group.remove_prefix(1);
   group.remove_suffix(2);
-  Bytes key;
-  key.reserve(group.size());
-  for (std::size_t zero; (zero = group.find('\0')) != BytesView::npos;) {
-    key.append(group.substr(0, zero + 1));
-    group.remove_prefix(zero + 2);
+  Bytes key(group);
+  std::size_t size = std::min(group.find('\0'), group.size());
+  for (std::size_t at = size; at < group.size(); at += group[at] == '\0' ? 2 : 1) {
+    key[size++] = group[at];
   }
-  return key.append(group);
+  key.resize(size);
+  return key;
 }
 
 Bytes encode(const Version& version) {

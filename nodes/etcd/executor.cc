@@ -1,5 +1,6 @@
 #include "nodes/etcd/executor.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "nodes/etcd/guard.h"
@@ -10,7 +11,8 @@ namespace {
 
 forward::Options forwarding_of(replica::Group& group) {
   return {
-      .time_max = seconds(7),  // as in etcd, with its defaults
+      // As in etcd, but never less than with its default election timeout.
+      .time_max = seconds(5) + std::max(seconds(1), group.options().raft.election_timeout) * 2,
       .empty_read = encode({Method::kMapRead, {}}),
       .address_of =
           [&group](ReplicaId member) {

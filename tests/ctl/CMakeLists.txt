@@ -9,6 +9,12 @@ endforeach()
 
 set_tests_properties(ctl_dkv PROPERTIES RESOURCE_LOCK install)
 
+add_test(NAME ctl_long_commands
+  COMMAND ${Python3_EXECUTABLE} -B long_commands_test.py $<TARGET_FILE_DIR:plumbctl>
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+set_tests_properties(ctl_long_commands PROPERTIES TIMEOUT 600)
+plumbline_release_only(ctl_long_commands)
+
 add_test(NAME ctl_accounts
   COMMAND ${Python3_EXECUTABLE} -B accounts_test.py $<TARGET_FILE_DIR:plumbctl>
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})

@@ -45,12 +45,15 @@ class Session:
         self.added = ""  # what the last `member add` has printed
         self.start = json.loads(self.run(["get", "x", "-w", "json"], b"")[1])["header"]["revision"]
 
-    def run(self, words, given):
-        """(exit code, output, error)"""
+    def command(self, words):
         # With accounts, only the leader of etcd 3.4 can promote a member.
         node = 1 if self.members.has_accounts and "promote" in words else self.node
-        etcdctl = ["etcdctl", "--endpoints", self.members.server(node), *self.members.client_flags]
-        with subprocess.Popen(etcdctl + words, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+        return ["etcdctl", "--endpoints", self.members.server(node), *self.members.client_flags,
+                *words]
+
+    def run(self, words, given):
+        """(exit code, output, error)"""
+        with subprocess.Popen(self.command(words), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                               stderr=subprocess.PIPE, cwd=self.members.path) as process:
             if words[0] not in ("watch", "elect"):
                 output, error = process.communicate(given, timeout=store.SECONDS_MAX)

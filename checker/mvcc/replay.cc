@@ -222,8 +222,11 @@ class Run {
         choice.candidates.push_back({Candidate::Kind::kRevoke, lease});
       }
     }
-    if (seen && fact->kv.version > 0) {
-      const auto writers = by_put_.find({fact->kv.key, fact->kv.value});
+    // A transaction may have deleted other keys too. The scan below would skip it if it is pinned.
+    const auto put = std::find_if(fact, evidence_.begin(revision + 1),
+                                  [](const Evidence::Fact& one) { return one.kv.version > 0; });
+    if (put != evidence_.end() && put->revision == revision) {
+      const auto writers = by_put_.find({put->kv.key, put->kv.value});
       if (writers == by_put_.end()) return choice;
       for (const std::int64_t id : writers->second) {
         if (!used_[static_cast<std::size_t>(id)])
@@ -231,7 +234,7 @@ class Run {
       }
       return choice;
     }
-    // A delete was seen, which a lease that ended explains best; or nothing.
+    // Only deletes were seen, which a lease that ended explains best; or nothing.
     choice.scans = true;
     choice.scan = last_unused_before(revision);
     add_leases(revision, seen ? choice.candidates : choice.late);

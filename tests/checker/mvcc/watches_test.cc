@@ -189,6 +189,23 @@ TEST(Watches, ADeleteTellsWhichUnknownChangeHappened) {
   EXPECT_EQ(report.verdict, Verdict::kValid) << report.sentence;
 }
 
+// The unknown put of revision 3 is only found if the watch is believed.
+TEST(Watches, ADeleteAndAPutTellWhichUnknownTransactionHappened) {
+  for (const auto& [deleted, added] : {std::pair("a", "b"), std::pair("b", "a")}) {
+    B h;
+    h.put_ok(1, deleted, 1, 10, 2);
+    h.request(3, put("c", 7), 16).unknown(20);
+    h.request(4, put("c", 8), 17).unknown(20);
+    h.request(5, txn({}, {erase(deleted), put(added, 9)}, {}), 18).unknown(20);
+    h.put_ok(1, "d", 1, 40, 5);
+    h.watch(2, "a", "z", {option("start", 3)}, 50, 90,
+            {B::told(60, 3, {B::put_event(kv("c", 7, 3, 3, 1))}),
+             B::told(61, 4, {B::delete_event(deleted, 4), B::put_event(kv(added, 9, 4, 4, 1))})});
+    const Report report = report_of(h, "watch-reliable");
+    EXPECT_EQ(report.verdict, Verdict::kValid) << report.sentence;
+  }
+}
+
 TEST(Watches, EachGuaranteeIsKeptAndBroken) {
   std::vector<Row> rows = rows_of_one_watch();
   for (auto* more : {rows_of_the_store, more_rows_of_the_store}) {

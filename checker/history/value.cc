@@ -5,6 +5,8 @@
 #include <memory>
 #include <utility>
 
+#include "checker/history/utf8.h"
+
 namespace plumbline::checker {
 namespace {
 
@@ -20,23 +22,13 @@ std::size_t mix(std::size_t seed, std::size_t next) {
 }
 
 std::string in_quotes(std::string_view bytes) {
-  static constexpr char kHex[] = "0123456789abcdef";
   std::string out = "\"";
   const std::size_t shown = bytes.size() > kTextBytesMax ? kTextBytesMax : bytes.size();
   for (std::size_t i = 0; i < shown; ++i) {
-    const auto c = static_cast<unsigned char>(bytes[i]);
-    if (c == '"' || c == '\\') {
-      out += '\\';
-      out += static_cast<char>(c);
-    } else if (c >= 0x20 && c != 0x7f) {
-      out += static_cast<char>(c);
-    } else {
-      out += "\\x";
-      out += kHex[c >> 4];
-      out += kHex[c & 15];
-    }
+    if (bytes[i] == '"' || bytes[i] == '\\') out += '\\';
+    out += bytes[i];
   }
-  out += '"';
+  out = with_controls_escaped(out) + '"';
   if (shown < bytes.size()) out += "... (" + std::to_string(bytes.size()) + " bytes)";
   return out;
 }

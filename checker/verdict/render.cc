@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "checker/history/text.h"
+#include "checker/history/utf8.h"
 #include "checker/verdict/wrap.h"
 
 namespace plumbline::checker {
@@ -55,7 +56,7 @@ std::string witness_table(const std::vector<std::uint64_t>& witness, const Histo
     rows[i].client = "c" + std::to_string(op.process);
     rows[i].called = time(op.invoked_at);
     rows[i].returned = time(op.returned_at);
-    rows[i].call = call_text(op);
+    rows[i].call = with_controls_escaped(call_text(op));
     rows[i].answer = "-> " + answer_text(op);
     if (!op.note().empty()) rows[i].answer += " (" + op.note() + ")";
   }
@@ -139,7 +140,7 @@ std::string render_text(const Report& report, const History& history) {
   std::string out = "  ";
   out += name_of(report.verdict);
   out += "  " + report.property;
-  if (!report.key.empty()) out += " of key " + report.key;
+  if (!report.key.empty()) out += " of key " + with_controls_escaped(report.key);
   out += " (" + std::to_string(report.steps) + " steps)\n";
   if (!report.sentence.empty()) out += wrapped(report.sentence, 4);
   if (!report.witness.empty()) out += witness_table(report.witness, history);

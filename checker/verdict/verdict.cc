@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "checker/history/utf8.h"
+
 namespace plumbline::checker {
 
 std::string_view name_of(Verdict verdict) {
@@ -14,6 +16,7 @@ std::string_view name_of(Verdict verdict) {
 }
 
 void CheckResult::add(Report report) {
+  report.sentence = with_controls_escaped(report.sentence);
   verdict = merge(verdict, report.verdict);
   reports.push_back(std::move(report));
 }

@@ -171,6 +171,21 @@ std::size_t longest_line(const std::string& text) {
   return longest;
 }
 
+TEST(VerdictText, HasNoControlCharactersOfKeys) {
+  const std::string key("a\0\x1b", 3);
+  HistoryBuilder h;
+  h.call(1, Function::kGet, key, {}, 1000).ok(2000, {5});
+  CheckResult result;
+  result.add({.verdict = Verdict::kInvalid,
+              .property = "p",
+              .key = key,
+              .sentence = "nobody wrote " + key,
+              .witness = {0}});
+  const std::string text = render_text(result, h);
+  for (const char* before : {"of key ", "nobody wrote ", "get("})
+    EXPECT_NE(text.find(before + std::string("a\\x00\\x1b")), std::string::npos) << text;
+}
+
 TEST(VerdictText, ShowsTheProofAllOrdersAndWhereToReadOn) {
   HistoryBuilder h;
   h.put(1, 5, 1000).ok(2000);

@@ -1,6 +1,8 @@
 #include "checker/mvcc/replay.h"
 
 #include <algorithm>
+#include <array>
+#include <limits>
 #include <map>
 #include <utility>
 
@@ -15,6 +17,10 @@ namespace {
 constexpr std::string_view kMvccReplay = "mvcc-replay";
 // What one way through the history takes when nothing is taken back, besides the budget.
 constexpr std::uint64_t kStepsPerAnswer = 4;
+
+// Limits for the revisions between the call of an unknown change that nobody saw and its effect.
+constexpr std::int64_t kAnyDelay = std::numeric_limits<std::int64_t>::max();
+constexpr std::array<std::int64_t, 4> kShortDelays = {16, 128, 1024, 8192};
 
 // Who may have made a revision that no answer claims.
 struct Candidate {
@@ -46,12 +52,13 @@ struct Choice {
 class Run {
  public:
   Run(const Journal& journal, const MvccOptions& options, const Evidence& evidence,
-      const LeaseTimes& leases, bool allow_early, std::uint64_t& steps)
+      const LeaseTimes& leases, bool allow_early, std::int64_t delay_max, std::uint64_t& steps)
       : journal_(journal),
         options_(options),
         evidence_(evidence),
         leases_(leases),
         allow_early_(allow_early),
+        delay_max_(delay_max),
         steps_(steps),
         model_(options.first_revision),
         used_(journal.unknown().size(), false),
@@ -268,9 +275,14 @@ class Run {
     return unexplained(choice.revision);
   }
 
+  bool has_more_to_scan(const Choice& choice) const {
+    return choice.scans && choice.scan != unused_.end() &&
+           choice.revision - journal_.unknown()[choice.scan].noted <= delay_max_;
+  }
+
   std::optional<Candidate> next_of(Choice& choice) const {
     if (choice.next < choice.candidates.size()) return choice.candidates[choice.next++];
-    if (choice.scans && choice.scan != unused_.end()) {
+    if (has_more_to_scan(choice)) {
       const std::uint32_t id = std::exchange(choice.scan, unused_.before(choice.scan));
       return Candidate{Candidate::Kind::kUnknown, id};
     }
@@ -450,6 +462,7 @@ class Run {
   const Evidence& evidence_;
   const LeaseTimes& leases_;
   bool allow_early_;
+  std::int64_t delay_max_;
   std::uint64_t& steps_;
   std::uint64_t step_limit_ = 0;
   MvccModel model_;
@@ -461,6 +474,16 @@ class Run {
   Report failure_;
   std::int64_t failed_at_ = 0;
 };
+
+Replayed proof_of(Run& run, Evidence::Trust trust, std::uint64_t steps) {
+  Replayed replayed{.report = valid(kMvccReplay),
+                    .expiries = run.expiries(),
+                    .placed = run.placed(),
+                    .watches_believed = trust == Evidence::Trust::kSilence};
+  replayed.model = std::move(run.model());
+  replayed.report.steps = steps;
+  return replayed;
+}
 
 std::vector<std::int64_t> gaps_of(const Journal& journal, std::int64_t first) {
   std::vector<std::int64_t> gaps;
@@ -524,16 +547,17 @@ Replayed replay(const Journal& journal, const MvccOptions& options) {
   for (const Trust trust : {Trust::kSilence, Trust::kEvents, Trust::kAnswers}) {
     const Evidence evidence(journal, gaps, trust);
     for (const bool early : {false, true}) {
-      Run run(journal, options, evidence, leases, early, steps);
+      Run run(journal, options, evidence, leases, early, kAnyDelay, steps);
       const Verdict verdict = run.run();
-      if (verdict == Verdict::kValid) {
-        replayed.expiries = run.expiries();
-        replayed.placed = run.placed();
-        replayed.model = std::move(run.model());
-        replayed.watches_believed = trust == Trust::kSilence;
-        replayed.report = valid(kMvccReplay);
-        replayed.report.steps = steps;
-        return replayed;
+      if (verdict == Verdict::kValid) return proof_of(run, trust, steps);
+      // Old changes that never happened can use up the budget. A search without them can still
+      // prove the history valid, but not invalid.
+      for (const std::int64_t delay_max : kShortDelays) {
+        if (verdict != Verdict::kUnknown || spent) break;
+        Run narrow(journal, options, evidence, leases, early, delay_max, steps);
+        const Verdict found = narrow.run();
+        if (found == Verdict::kValid) return proof_of(narrow, trust, steps);
+        if (found == Verdict::kUnknown) break;
       }
       spent = spent || verdict == Verdict::kUnknown;
       failure = run.failure();

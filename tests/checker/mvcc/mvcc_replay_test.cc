@@ -95,6 +95,21 @@ TEST(MvccReplay, WritesThatWereLostLongAgoDoNotSpendTheBudget) {
   EXPECT_EQ(report.verdict, Verdict::kValid) << report.sentence;
 }
 
+// The newest of the five changes is the one that was lost, so the first choice is wrong.
+TEST(MvccReplay, AWrongChoiceIsNotFollowedByAllThatWasLostLongAgo) {
+  StoreBuilder store;
+  for (int i = 0; i < 30; ++i) store.request(100 + i, put("k", 100 + i), i).unknown(50);
+  for (int revision = 2; revision < 30; ++revision)
+    store.put_ok(1, "other", 0, 10 * revision + 100, revision);
+  for (int i = 0; i < 4; ++i) store.request(200 + i, put("k", i), 500 + i).unknown(550);
+  store.request(204, put("other", 1), 504).unknown(550);
+  store.put_ok(1, "k", 9, 600, 34);
+  store.range_ok(1, "k", {list_of({"k", 9, 30, 34, 5, 0})}, 700, 34);
+  const Report report = report_of(store.history(), "mvcc-replay", {.step_budget = 1000});
+  EXPECT_EQ(report.verdict, Verdict::kValid) << report.sentence;
+  EXPECT_GT(report.steps, 1000U) << "the search among all changes was meant to spend the budget";
+}
+
 TEST(MvccReplay, AHundredThousandOperations) {
   Dice dice(11);
   MvccShape shape{.operations = 100'000, .clients = 50, .keys = 24, .watches = 1, .leases = 3};

@@ -1,6 +1,7 @@
 #include "nodes/forward/executor.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -19,6 +20,13 @@ using replica::wait_for;
 constexpr char kMethod[] = "/plumbline.Member/Execute";
 // In one message, unless a single command has more. A message may have 2 MiB.
 constexpr std::size_t kForwardedBytesMax = 256u << 10;
+constexpr Duration kLongReadMax = seconds(3600);
+
+struct ReadWait {
+  bool has_begun = false;
+  std::optional<replica::Reply> reply;
+  fiber::Event ended;
+};
 
 // A little earlier than the client gives up, so that it learns the reason.
 Instant limit_of(Instant now, Instant deadline, Duration most) {
@@ -68,9 +76,21 @@ replica::Reply Executor::read(Yield& yield, const Bytes& request, bool from_here
     if (ready.how != replica::Ended::kDone) return ready;
   }
   const Instant limit = limit_of(world_.clock.now(), deadline, options_.time_max);
+  const Instant long_limit = limit_of(world_.clock.now(), deadline, kLongReadMax);
   return try_until(yield, world_, limit, [&] {
-    return wait_for(yield, world_, limit,
-                    [&](replica::Done done) { group_.read(request, from_here, std::move(done)); });
+    const auto wait = std::make_shared<ReadWait>();
+    group_.read(
+        request, from_here,
+        [wait](replica::Reply reply) {
+          wait->reply = std::move(reply);
+          wait->ended.set();
+        },
+        [wait] { wait->has_begun = true; });
+    wait->ended.wait_until(yield, world_.tasks, limit);
+    // A read that is merely long would fail in each attempt, so only its client limits it.
+    if (wait->has_begun && !wait->reply && long_limit > limit)
+      wait->ended.wait_until(yield, world_.tasks, long_limit);
+    return std::move(wait->reply).value_or(replica::Reply{.how = replica::Ended::kUnknown});
   });
 }
 

@@ -47,7 +47,7 @@ class Executor {
   // serializable reads. `deadline` is that of the client; it is answered before, and in any case
   // within some seconds.
   replica::Reply execute(Yield& yield, const Blob& command, Instant deadline);
-  // `from_here`: see Group::read.
+  // `from_here`: see Group::read. Once the state machine has begun, it may take up to an hour.
   replica::Reply read(Yield& yield, const Bytes& request, bool from_here, Instant deadline);
   // Ends when this member has applied all commands that were answered before the call.
   replica::Reply catch_up(Yield& yield, Instant deadline);

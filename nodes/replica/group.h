@@ -59,7 +59,8 @@ class Group {
   // Linearizable: sees every command that was answered before this call. A follower asks its leader
   // how far it must have applied. With `from_here` it is answered at once from what this replica
   // has applied, however old that is; a replica that has applied nothing ignores this.
-  void read(Bytes request, bool from_here, Done done);
+  // `begun` is called when only the state machine's own work is left.
+  void read(Bytes request, bool from_here, Done done, UniqueFunction<void()> begun = {});
   // Done when this replica has applied the entry, or a snapshot that has it.
   void wait_until_applied(LogIndex index, Done done);
   // Done when the new configuration is committed.
@@ -137,6 +138,7 @@ class Group {
     struct Read {
       Bytes request;
       Done done;
+      UniqueFunction<void()> begun;
     };
     struct Change {
       LogIndex index;

@@ -159,9 +159,10 @@ void Group::abandon_proposals() {
 
 // By read index (thesis 6.4; R-raft-3): the core says up to where the state machine must have
 // applied the log. A follower's core asks its leader.
-void Group::read(Bytes request, bool from_here, Done done) {
+void Group::read(Bytes request, bool from_here, Done done, UniqueFunction<void()> begun) {
   if (!core_) return done(not_leader());
-  Requests::Read read{.request = std::move(request), .done = std::move(done)};
+  Requests::Read read{
+      .request = std::move(request), .done = std::move(done), .begun = std::move(begun)};
   if (from_here && applied_) return answer_read(std::move(read));
   const std::uint64_t cookie = requests_.next_cookie++;
   requests_.reads[cookie] = std::move(read);
@@ -209,6 +210,7 @@ void Group::answer_read(Requests::Read read) {
     machine_failed("cannot read from the state machine: ", answer.error(), core_->configuration());
   };
   ++reads_in_machine_;
+  if (read.begun) read.begun();
   machine_->read(read.request, std::move(answered));
 }
 

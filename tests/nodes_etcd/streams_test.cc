@@ -137,6 +137,38 @@ TEST(EtcdLoad, PutsWaitForABusyLeader) {
   }
 }
 
+// R-etcd-3: the server's own time limit is for finding a leader, not for reading.
+TEST(EtcdLoad, ALongRangeIsAnswered) {
+  constexpr int kKeys = 400;
+  constexpr storage::EngineOptions kUncached{.flush_bytes = 64 << 10, .cache_bytes = 1 << 10};
+  Cluster cluster{
+      {.nodes = 1, .make = [=](World& world, std::vector<replica::ReplicaOptions> groups) {
+         return std::make_unique<Node>(world, std::move(groups.front()),
+                                       Options{.engine = kUncached});
+       }}};
+  const NodeId node = cluster.elect();
+  cluster.run_client([&](Yield& yield, World& world) {
+    Client client(yield, world, cluster.server(node).address);
+    for (int i = 0; i < kKeys; ++i) client.put("k" + std::to_string(i), Bytes(1000, 'v'));
+  });
+  cluster.simulation.run_for(seconds(1));
+  cluster.simulation.set_disk_faults(node, {.slow_percent = 5'000'000});
+  http2::Reply reply;
+  Duration taken;
+  cluster.run_client([&](Yield& yield, World& world) {
+    pb::RangeRequest range;
+    range.set_key("k");
+    range.set_range_end("l");
+    const Instant begun = world.clock.now();
+    http2::Client client(world, cluster.server(node).address);
+    reply = client.call(yield, "/etcdserverpb.KV/Range", range.SerializeAsString(), {});
+    taken = world.clock.now() - begun;
+  });
+  ASSERT_TRUE(reply.status.ok()) << reply.status.message;
+  EXPECT_EQ(parsed<pb::RangeResponse>(reply.message).kvs_size(), kKeys);
+  EXPECT_GT(taken.ns, seconds(7).ns);
+}
+
 class EtcdStreams : public ::testing::Test {
  protected:
   EtcdStreams() { leader_ = cluster_.elect(); }

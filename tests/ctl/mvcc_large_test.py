@@ -191,8 +191,9 @@ def run_leases(member, leases):
         client.channel.unary_unary("/etcdserverpb.Lease/LeaseLeases")(b"")
     wait_until(lambda: client.lease.LeaseTimeToLive(rpc.LeaseTimeToLiveRequest(ID=1)).TTL <= 0)
     with step(f"{len(ending)} leases end at once", member):
+        # They end in about the order of their ids. Counting all keys meanwhile would delay puts.
         wait_until(lambda: client.count(key=b"k%d" % ending[-1]) == 0)
-    assert client.count(**ALL) == 0
+        wait_until(lambda: client.count(**ALL) == 0)
 
 
 def main(programs, mib=2048, leases=1_000_000):

@@ -22,6 +22,8 @@ PROGRAMS = ""  # set by main
 MEBIBYTE = 1 << 20
 SECONDS = 30  # for a call
 FAULT_SECONDS = 10
+# With sanitizers on a busy machine, the restart and the last reads alone take 8 s.
+QUIET_MS = 60_000
 TOKEN = "the-secret-of-this-test"
 
 
@@ -237,17 +239,21 @@ class Commands(OnAStore):
 class Faults(unittest.TestCase):
     def test_clients_see_one_order_of_all_changes(self):
         """R-mkv-12"""
-        scenario = store.ROOT / "scenarios/suites/real/partitions.json"
+        original = store.ROOT / "scenarios/suites/real/partitions.json"
+        scenario = json.loads(original.read_text(encoding="utf-8"))
+        scenario.update(duration_ms=2 * QUIET_MS, quiet_ms=QUIET_MS)
         with tempfile.TemporaryDirectory() as folder:
+            patient = pathlib.Path(folder) / "patient.json"
+            patient.write_text(json.dumps(scenario), encoding="utf-8")
             run = subprocess.run(
-                [pathlib.Path(PROGRAMS) / "plumbline", "real", scenario, "--seed", "1",
+                [pathlib.Path(PROGRAMS) / "plumbline", "real", patient, "--seed", "1",
                  "--duration", str(FAULT_SECONDS), "--out", folder, "--progress", "none"],
                 capture_output=True, text=True, check=False)
             self.assertEqual(run.returncode, 0, run.stdout + run.stderr)
             # A short run has as much time to recover as a long one.
             played = pathlib.Path(folder) / "runs/partitions-0x1/run.json"
             self.assertEqual(json.loads(played.read_text(encoding="utf-8"))["scenario"]["quiet_ms"],
-                             json.loads(scenario.read_text(encoding="utf-8"))["quiet_ms"])
+                             QUIET_MS)
 
 
 if __name__ == "__main__":

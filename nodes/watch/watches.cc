@@ -26,6 +26,7 @@ void Watches::changed(std::vector<Event> events) {
     ranges_.find(event.key.view(), [&](Number number) { note(number, event); });
   }
   recent_.add(std::move(events));
+  wake_held_back();
 }
 
 void Watches::note(Number number, const Event& event) {
@@ -53,6 +54,7 @@ void Watches::changed_up_to(Revision revision) {
     watcher.until = revision;
   }
   recent_.restart_after(revision);
+  wake_held_back();
 }
 
 void Watches::compacted(Revision revision) { compacted_ = std::max(compacted_, revision); }
@@ -67,6 +69,7 @@ void Watches::close(StreamId id) {
   Stream& stream = streams_.at(id);
   while (!stream.watchers.empty()) remove(stream, stream.watchers.begin()->second);
   streams_.erase(id);
+  held_back_.erase(id);
 }
 
 bool Watches::takes_requests(StreamId stream) const {
@@ -115,6 +118,7 @@ void Watches::create(StreamId stream_id, Request request) {
   stream.range_bytes += bytes_of(request.selection.keys);
   ranges_.add(request.selection.keys, number);
   if (from <= recent_.last()) stream.behind.insert(number);
+  if (from > recent_.last().next()) stream.ahead.insert(number);
   watchers_.emplace(number, Watcher{.stream = stream_id,
                                     .id = request.id,
                                     .selection = std::move(request.selection),
@@ -154,6 +158,7 @@ void Watches::remove(Stream& stream, Number number) {
   stream.watchers.erase(watcher.id);
   stream.behind.erase(number);
   stream.for_progress.erase(number);
+  stream.ahead.erase(number);
   if (stream.unfinished == number) stream.unfinished = 0;
   if (stream.reading == number) stream.reading = 0;
   watchers_.erase(found);
@@ -200,18 +205,35 @@ Watches::Next Watches::next(StreamId id) {
     Next next = serve(stream, stream.last_served);
     if (next.index() != 0) return next;
   }
-  if (std::exchange(stream.wants_progress, false)) {
+  if (stream.wants_progress && !holds_back_progress(id, stream)) {
+    stream.wants_progress = false;
     return Response{.kind = Response::Kind::kProgress, .revision = recent_.last()};
   }
   stream.waits = true;
   return {};
 }
 
+bool Watches::starts_in_future(Number number) const {
+  return watchers_.at(number).from.revision > recent_.last().next();
+}
+
+bool Watches::holds_back_progress(StreamId id, Stream& stream) {
+  while (!stream.ahead.empty() && !starts_in_future(*stream.ahead.begin()))
+    stream.ahead.erase(stream.ahead.begin());
+  if (stream.ahead.empty()) return false;
+  held_back_.insert(id);
+  return true;
+}
+
+void Watches::wake_held_back() {
+  for (const StreamId id : std::exchange(held_back_, {})) wake(id, streams_.at(id));
+}
+
 std::optional<Response> Watches::next_progress(Stream& stream) {
   while (!stream.for_progress.empty()) {
     const Number number = stream.for_progress.extract(stream.for_progress.begin()).value();
     const Watcher& watcher = watchers_.at(number);
-    if (!watcher.is_up_to_date()) continue;
+    if (!watcher.is_up_to_date() || starts_in_future(number)) continue;
     return Response{
         .kind = Response::Kind::kProgress, .watcher = watcher.id, .revision = recent_.last()};
   }

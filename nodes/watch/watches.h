@@ -63,6 +63,8 @@ struct Response {
 //  3. A stream holds no events that wait for their client, only positions: newer events are shared,
 //     and older ones are read from the store's history. So a slow client costs no memory, and
 //     misses nothing.
+//  4. The revision of a report of progress is >= the watcher's first revision - 1. A client
+//     continues after that revision, so a member that lags would otherwise send it back in time.
 class Watches {
  public:
   struct Options {
@@ -93,7 +95,7 @@ class Watches {
   void cancel(StreamId stream, WatcherId watcher);
   // Cancels the watchers of the stream whose keys are no longer permitted.
   void revoke(StreamId stream, const std::function<bool(const KeyRange&)>& is_permitted);
-  // Answered when all watchers of the stream are up to date.
+  // Answered when all watchers of the stream are up to date, and none starts in the future.
   void request_progress(StreamId stream);
   // To be called at intervals: each watcher that wants it, is up to date and had no response since
   // the last call gets a response without events.
@@ -133,6 +135,7 @@ class Watches {
     std::deque<Response> answers;
     std::set<Number> behind;        // not up to date; they take turns
     std::set<Number> for_progress;  // by report_progress()
+    std::set<Number> ahead;         // they started in the future, and may still do so
     Number last_served = 0;
     Number unfinished = 0;  // the watcher whose last response was a fragment
     Number reading = 0;     // the one for which history is being read
@@ -144,6 +147,9 @@ class Watches {
   void note(Number number, const Event& event);
   void remove(Stream& stream, Number number);
   void wake(StreamId id, Stream& stream);
+  bool starts_in_future(Number number) const;
+  bool holds_back_progress(StreamId id, Stream& stream);
+  void wake_held_back();
   std::optional<Response> next_progress(Stream& stream);
   Next serve(Stream& stream, Number number);
   std::optional<Response> deliver(Stream& stream, Number number, Page page);
@@ -155,6 +161,7 @@ class Watches {
   std::map<Number, Watcher> watchers_;
   std::map<StreamId, Stream> streams_;
   std::vector<StreamId> woken_;
+  std::set<StreamId> held_back_;  // their answer about progress waits for a later revision
   Number last_watcher_ = 0;
   StreamId last_stream_;
 };

@@ -40,13 +40,13 @@ Value to_value(const WatchWish& wish) {
   return Value(std::move(list));
 }
 
-pb::WatchRequest to_wire(const WatchWish& wish, std::int64_t id) {
+pb::WatchRequest to_wire(const WatchWish& wish, std::int64_t id, std::int64_t start) {
   pb::WatchRequest request;
   pb::WatchCreateRequest& create = *request.mutable_create_request();
   create.set_watch_id(id);
   create.set_key(wish.key);
   create.set_range_end(wish.end);
-  create.set_start_revision(wish.start);
+  create.set_start_revision(start);
   create.set_prev_kv(wish.prev_kv);
   create.set_fragment(wish.fragment);
   if (wish.no_puts) create.add_filters(pb::WatchCreateRequest::NOPUT);
@@ -104,6 +104,7 @@ void RecordedWatches::add(Yield& yield, WatchWish wish) {
   const Id id = ++last_id_;
   Watch& watch = watches_[id];
   watch.wish = std::move(wish);
+  watch.sent_start = watch.wish.start;
   if (stream_ != nullptr) request(yield, id, watch);
   if (std::exchange(running_, true)) return;
   world_.tasks.spawn("watches", [this](Yield& own) { run(own); });
@@ -122,7 +123,7 @@ void RecordedWatches::request_all(Yield& yield) {
 void RecordedWatches::request(Yield& yield, Id id, Watch& watch) {
   watch.index = recorder_.watch_called(client_, to_value(watch.wish));
   recorder_.history().operations.at(*watch.index).set_server(name_of(server_));
-  send(yield, to_wire(watch.wish, id));
+  send(yield, to_wire(watch.wish, id, watch.sent_start));
 }
 
 void RecordedWatches::send(Yield& yield, const pb::WatchRequest& message) {
@@ -144,8 +145,12 @@ void RecordedWatches::ask_for_progress(Yield& yield) {
   send(yield, message);
 }
 
-void RecordedWatches::wait_for_progress(Yield& yield) {
-  awaits_progress_ = stream_ != nullptr;
+void RecordedWatches::wait_for_progress(Yield& yield, std::int64_t newest) {
+  const auto has_started = [&](const auto& one) {
+    return one.second.wish.start <= std::max(newest, newest_) + 1;
+  };
+  awaits_progress_ =
+      stream_ != nullptr && std::all_of(watches_.begin(), watches_.end(), has_started);
   ask_for_progress(yield);
   while (awaits_progress_)
     world_.tasks.sleep_until(yield, world_.clock.now() + kLookForProgressEvery);
@@ -163,10 +168,11 @@ void RecordedWatches::end() {
 }
 
 void RecordedWatches::receive(const pb::WatchResponse& response) {
+  newest_ = std::max(newest_, response.header().revision());
   if (response.watch_id() == kAllWatches) {
     awaits_progress_ = false;
-    for (const auto& [id, watch] : watches_) {
-      if (watch.created) note(watch, "progress", response.header().revision());
+    for (auto& [id, watch] : watches_) {
+      if (watch.created) receive_progress(watch, response.header().revision());
     }
     return;
   }
@@ -184,10 +190,10 @@ bool RecordedWatches::receive(Watch& watch, const pb::WatchResponse& response) {
     note(watch, "canceled", revision);
   } else if (response.created()) {
     note(watch, "created", revision);
-    if (watch.wish.start == 0) watch.wish.start = revision + 1;
+    if (watch.wish.start == 0) watch.sent_start = watch.wish.start = revision + 1;
     watch.created = true;
   } else if (response.events().empty()) {
-    note(watch, "progress", revision);
+    receive_progress(watch, revision);
   } else {
     receive_events(watch, response);
   }
@@ -201,12 +207,19 @@ void RecordedWatches::receive_events(Watch& watch, const pb::WatchResponse& resp
     event.ParseFromString(bytes);
     // What remains of a revision must come again.
     watch.wish.start = event.kv().mod_revision() + (response.fragment() ? 0 : 1);
+    watch.sent_start = watch.wish.start;
     events.push_back(to_value(event));
   }
   Value::List notice = {Value("events"), Value(recorder_.now().ns),
                         Value(response.header().revision()), Value(std::move(events))};
   if (response.fragment()) notice.emplace_back(true);
   recorder_.watch_received(*watch.index, Value(std::move(notice)));
+}
+
+void RecordedWatches::receive_progress(Watch& watch, std::int64_t revision) {
+  note(watch, "progress", revision);
+  watch.sent_start = revision + 1;
+  watch.wish.start = std::max(watch.wish.start, watch.sent_start);
 }
 
 void RecordedWatches::note(const Watch& watch, const char* kind, std::int64_t revision) {

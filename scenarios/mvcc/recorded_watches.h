@@ -27,7 +27,9 @@ struct WatchWish {
 };
 
 // The watches of one client, all on one stream. Each is recorded. When the stream ends, they go on
-// at the next server after the last revision that they have received, as further operations.
+// at the next server, as further operations. Like etcd's Go client, they continue after the
+// revision of their last event or report of progress, even if that report is older than an earlier
+// event.
 class RecordedWatches {
  public:
   using Pause = UniqueFunction<Duration()>;
@@ -40,8 +42,10 @@ class RecordedWatches {
   // One of them, which `number` selects.
   void cancel(Yield& yield, std::uint64_t number);
   void ask_for_progress(Yield& yield);
-  // Asks, and waits until an answer arrives or the stream ends.
-  void wait_for_progress(Yield& yield);
+  // Asks, and waits until an answer arrives or the stream ends. It does not wait if a watch may
+  // start in the future, because the answer then needs further writes. The store has reached
+  // `newest`.
+  void wait_for_progress(Yield& yield, std::int64_t newest);
   // Leaves the stream, and goes on at the server with this position.
   void move_to(std::size_t position);
   // Ends all watches.
@@ -54,7 +58,9 @@ class RecordedWatches {
   struct Watch {
     WatchWish wish;                    // with the first revision that it lacks, as far as known
     std::optional<std::size_t> index;  // of its operation, from the request on
-    bool created = false;              // by the server that has the stream now
+    std::int64_t sent_start =
+        0;                 // of its next request; less than wish.start only by a server's bug
+    bool created = false;  // by the server that has the stream now
   };
 
   void run(Yield& yield);
@@ -65,6 +71,7 @@ class RecordedWatches {
   // False when the watch has ended.
   bool receive(Watch& watch, const etcdserverpb::WatchResponse& response);
   void receive_events(Watch& watch, const etcdserverpb::WatchResponse& response);
+  void receive_progress(Watch& watch, std::int64_t revision);
   void note(const Watch& watch, const char* kind, std::int64_t revision);
   void close(Watch& watch);
   void send(Yield& yield, const etcdserverpb::WatchRequest& message);
@@ -77,6 +84,7 @@ class RecordedWatches {
   std::size_t at_ = 0;
   std::map<Id, Watch> watches_;
   Id last_id_ = 0;
+  std::int64_t newest_ = 0;  // revision in any response
   bool running_ = false;
   bool awaits_progress_ = false;
   NodeId server_;                              // of the stream

@@ -40,7 +40,7 @@ class WatchClient : public StoreLoop {
     }
     if (watches_.count() >= kWatchesMax) return;
     watches_.add(yield, wish());
-    if (context_.scenario.option("progress") == 2) watches_.wait_for_progress(yield);
+    if (context_.scenario.option("progress") == 2) watches_.wait_for_progress(yield, newest());
   }
 
   void write(Yield& yield) {

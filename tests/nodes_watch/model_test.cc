@@ -129,7 +129,9 @@ class Client {
       case Kind::kEvents: check_events(response); return;
       case Kind::kProgress:
         for (const auto& [id, watcher] : watchers_) {
-          if (response.watcher.value_or(id) == id) check_promise(watcher, response.revision);
+          if (response.watcher.value_or(id) != id) continue;
+          check_promise(watcher, response.revision);
+          RC_ASSERT(response.revision.next() >= watcher.next.revision);
         }
         return;
     }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "nodes/base/assert.h"
+#include "nodes/base/attempt_limit.h"
 #include "nodes/cache_client/namespace_json.h"
 
 namespace plumbline::client {
@@ -74,8 +75,7 @@ http1::Reply ControllerRequests::attempt(Yield& yield, const http1::Request& req
     client = std::move(idle_.back());
     idle_.pop_back();
   }
-  http1::Reply reply =
-      client->call(yield, request, std::min(deadline, world_.clock.now() + options_.attempt));
+  http1::Reply reply = client->call(yield, request, deadline);
   if (asked != current_) return reply;
   if (ending_of(reply) == Ending::kUnreachable) {
     current_ = (current_ + 1) % options_.members.size();
@@ -91,8 +91,10 @@ ControllerRequests::Attempts ControllerRequests::repeat(Yield& yield, http1::Req
   authorize(request, options_);
   if (!request.body.empty()) request.headers.emplace_back("content-type", "application/json");
   Attempts attempts;
+  AttemptLimit limit(options_.attempt, deadline);
   for (int failures = 0;; ++failures) {
-    attempts.last = attempt(yield, request, deadline);
+    attempts.last = attempt(yield, request, limit.begin(world_.clock.now()));
+    limit.end(world_.clock.now());
     attempts.in_doubt = attempts.in_doubt || leaves_doubt(attempts.last);
     const Instant again_at = world_.clock.now() + pause_after(failures);
     if (ending_of(attempts.last) != Ending::kUnreachable || again_at >= deadline) return attempts;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "network/wire/frame.h"
+#include "nodes/base/attempt_limit.h"
 
 namespace plumbline::client {
 namespace {
@@ -156,12 +157,13 @@ Outcome KvClient::attempt_until(Yield& yield, wire::ClientRequest request, bool 
   const bool is_read = request.has_get();
   bool may_have_happened = false;
   wire::ClientReply::Result last = wire::ClientReply::UNSPECIFIED;
+  AttemptLimit limit(options_.attempt_timeout, deadline);
   while (world_.clock.now() < deadline) {
     request.set_id(next_request_++);
     if (channel_ == nullptr)
       channel_ = std::make_unique<Channel>(world_, options_.servers[current_]);
-    const Instant give_up = std::min(deadline, world_.clock.now() + options_.attempt_timeout);
-    const Attempt attempt = channel_->call(yield, request, give_up);
+    const Attempt attempt = channel_->call(yield, request, limit.begin(world_.clock.now()));
+    limit.end(world_.clock.now());
     const wire::ClientReply& reply = attempt.reply;
     NodeId hint;
     if (attempt.result == Attempt::Result::kReplied) {

@@ -45,7 +45,8 @@ enum class Consistency {
 struct Options {
   std::vector<Server> servers;
   GroupId group{1};
-  // The time that one server has to answer. An operation tries further servers until its deadline.
+  // The time that one server has to answer at first. An operation tries further servers until its
+  // deadline, and waits longer after every fourth attempt without an answer.
   Duration attempt_timeout = milliseconds(500);
   Duration pause_between_attempts = milliseconds(20);
   // With a session, a write is retried and takes effect at most once (R-raft-25). Without one, a

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "nodes/base/assert.h"
+#include "nodes/base/attempt_limit.h"
 #include "nodes/base/hash.h"
 #include "nodes/world/address.h"
 
@@ -91,10 +92,12 @@ Outcome Client::binlog(Yield& yield, const mkv::BinlogRequest& request, Instant 
 std::optional<mkv::Partitions> Client::locate(Yield& yield, const Bytes& key, Instant deadline) {
   mkv::GetRequest request;
   request.set_key(key);
+  AttemptLimit limit(options_.attempt, deadline);
   for (int failures = 0;; ++failures) {
     const http2::Reply reply =
         connections_.call(yield, any_server(), "/mkv.DataPlane/Locate", request.SerializeAsString(),
-                          {.deadline = std::min(deadline, world_.clock.now() + options_.attempt)});
+                          {.deadline = limit.begin(world_.clock.now())});
+    limit.end(world_.clock.now());
     mkv::Partitions found;
     if (reply.status.ok() && found.ParseFromString(reply.message) && !found.partitions().empty())
       return found;
@@ -187,9 +190,10 @@ Outcome Client::ask(Yield& yield, const Address& server, const char* method, con
 
 Outcome Client::call(Yield& yield, const char* method, const Bytes& key, const Bytes& request,
                      Effect effect, Instant deadline) {
+  AttemptLimit limit(options_.attempt, deadline);
   for (int failures = 0;; ++failures) {
-    Outcome outcome = ask(yield, server_for(key), method, request,
-                          std::min(deadline, world_.clock.now() + options_.attempt));
+    Outcome outcome = ask(yield, server_for(key), method, request, limit.begin(world_.clock.now()));
+    limit.end(world_.clock.now());
     if (outcome.fate == Fate::kAnswered || outcome.is_invalid) return outcome;
     const bool knows_another = server_for(key) != outcome.server;
     if (!knows_another && outcome.response.status() != mkv::TRY_AGAIN) {

@@ -31,8 +31,8 @@ class Client {
  public:
   struct Options {
     std::vector<Address> servers;  // data services of some nodes
-    // The time that one server has to answer. A request that has certainly changed nothing is sent
-    // again until its deadline.
+    // The time that one server has to answer at first. A request that has certainly changed nothing
+    // is sent again until its deadline.
     Duration attempt = milliseconds(500);
     std::string token = {};  // for the control service
   };

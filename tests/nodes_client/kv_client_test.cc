@@ -285,6 +285,19 @@ TEST(KvClient, TakesNoAnswerToAnotherRequestForItsOwn) {
   }
 }
 
+TEST(KvClient, ServersThatAreSlowerThanTheFirstAttemptAreHeardInTheEnd) {
+  Bench bench(3);
+  bench.all_answer(
+      [](Yield& yield, World& world, Stream& stream, const wire::ClientRequest& request) {
+        world.tasks.sleep_until(yield, in(world, milliseconds(1200)));
+        send(yield, stream, reply_to(request, Reply::OK));
+      });
+  bench.run({}, [](Yield& yield, World& world, KvClient& store) {
+    EXPECT_EQ(store.get(yield, "k", in(world, seconds(9))).fate, Fate::kOk);
+  });
+  EXPECT_EQ(bench.seen().size(), 9U) << "four of 500 ms, four of 1 s, and one of 1.5 s";
+}
+
 // An answer that comes when its try was given up settles nothing for the command after it.
 TEST(KvClient, AnAnswerThatComesTooLateIsIgnored) {
   Bench bench(1);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -30,15 +31,17 @@ Reply wait_for(Yield& yield, World& world, Instant deadline, const Start& start)
 }
 
 // Repeats `attempt` until `limit`, while the request has not taken effect and may elsewhere or
-// later.
+// later. The first pauses are short, because a leader hands over within milliseconds.
 template <class Attempt>
 Reply try_until(Yield& yield, World& world, Instant limit, const Attempt& attempt) {
-  for (;;) {
+  constexpr Duration kPauseStep = milliseconds(1);
+  for (Duration pause = kPauseStep;; pause = std::min(pause + kPauseStep, kAgainEvery)) {
     Reply reply = attempt();
+    if (reply.how == Ended::kOverloaded) pause = kAgainEvery;
     const bool may_try_again = reply.how == Ended::kNotLeader ||
                                reply.how == Ended::kNotCommitted ||
                                reply.how == Ended::kTransferring || reply.how == Ended::kOverloaded;
-    const Instant again_at = world.clock.now() + kAgainEvery;
+    const Instant again_at = world.clock.now() + pause;
     if (!may_try_again || again_at >= limit) return reply;
     world.tasks.sleep_until(yield, again_at);
   }

@@ -2,6 +2,7 @@
 
 #include <rocksdb/system_clock.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -10,15 +11,21 @@
 namespace plumbline::storage {
 namespace {
 
+// RocksDB asks for 1 s. A write that resumes the engine waits for this pause, as does the node's
+// end.
+constexpr Duration kBackOffMax = milliseconds(250);
+
 class PortClock final : public rocksdb::SystemClock {
  public:
-  explicit PortClock(Clock& clock) : clock_(clock) {}
+  explicit PortClock(World& world) : clock_(world.clock), workers_(world.workers) {}
   const char* Name() const override { return "plumbline"; }
 
   std::uint64_t NowMicros() override { return NowNanos() / 1000; }
   std::uint64_t NowNanos() override { return static_cast<std::uint64_t>(clock_.now().ns); }
-  // The options of database.cc never slow writers down. A failed compaction is repeated at once.
-  void SleepForMicroseconds(int) override {}
+  // Only after a failed flush or compaction: the options of database.cc never slow writers down.
+  void SleepForMicroseconds(int time) override {
+    workers_.back_off(std::min(microseconds(time), kBackOffMax));
+  }
   rocksdb::Status GetCurrentTime(std::int64_t* unix_time) override {
     *unix_time = clock_.wall().ns / 1'000'000'000;
     return rocksdb::Status::OK();
@@ -27,6 +34,7 @@ class PortClock final : public rocksdb::SystemClock {
 
  private:
   Clock& clock_;
+  Workers& workers_;
 };
 
 // A background job. RocksDB wants to know when one is destroyed without having run.
@@ -54,7 +62,7 @@ class PortEnv final : public rocksdb::EnvWrapper {
   PortEnv(World& world, const std::shared_ptr<rocksdb::FileSystem>& files)
       : EnvWrapper(rocksdb::NewCompositeEnv(files)), world_(world) {
     file_system_ = files;
-    system_clock_ = std::make_shared<PortClock>(world.clock);
+    system_clock_ = std::make_shared<PortClock>(world);
   }
   const char* Name() const override { return "plumbline"; }
 

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 
+#include "nodes/base/time.h"
 #include "nodes/base/unique_function.h"
 
 namespace plumbline {
@@ -25,6 +26,9 @@ class Workers {
   virtual void post(const void* owner, UniqueFunction<void()> job) = 0;
   // Destroys the jobs of this owner that have not begun, and returns their number.
   virtual std::size_t withdraw(const void* owner) = 0;
+  // A job that has failed calls this before it tries again. It blocks the job's thread, if the job
+  // has one of its own.
+  virtual void back_off(Duration) {}
 };
 
 }  // namespace plumbline

@@ -2,8 +2,10 @@
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
+#include <chrono>
 #include <condition_variable>
 #include <mutex>
+#include <thread>
 
 #include "nodes/fiber/fiber.h"
 
@@ -57,5 +59,9 @@ void AsioWorkers::post(const void* owner, UniqueFunction<void()> job) {
 }
 
 std::size_t AsioWorkers::withdraw(const void* owner) { return jobs_.withdraw(owner); }
+
+void AsioWorkers::back_off(Duration time) {
+  std::this_thread::sleep_for(std::chrono::nanoseconds(time.ns));
+}
 
 }  // namespace plumbline::real

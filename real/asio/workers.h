@@ -17,6 +17,7 @@ class AsioWorkers : public Workers {
   void run(Yield& yield, UniqueFunction<void()> call) override;
   void post(const void* owner, UniqueFunction<void()> job) override;
   std::size_t withdraw(const void* owner) override;
+  void back_off(Duration time) override;
 
  private:
   std::shared_ptr<Life> life_;

@@ -48,7 +48,7 @@ struct Revocation {
 class Leases {
  public:
   // Of one revocation. Other commands wait while it is applied.
-  static constexpr std::size_t kRevokedMax = 100;
+  static constexpr std::size_t kRevokedMax = 25;
 
   // The log has granted a lease, or this member has found it in its state at a start. Does nothing
   // if it is there already.

@@ -9,7 +9,6 @@
 #include "nodes/etcd/maintenance_requests.h"
 #include "nodes/etcd/origin.h"
 #include "nodes/etcd/response.h"
-#include "nodes/etcd/version.h"
 #include "nodes/mvcc/history_hash.h"
 #include "nodes/raft/membership.h"
 
@@ -31,6 +30,7 @@ Maintenance::Maintenance(World& world, replica::Group& group, LiveState& live, E
     : world_(world),
       group_(group),
       executor_(executor),
+      etcd_version_(options.etcd_version),
       quota_(world, group, executor, options.quota_bytes),
       compactor_(world, group, executor, options),
       comparison_(world, group, live, executor, server, options) {
@@ -51,7 +51,7 @@ Maintenance::Maintenance(World& world, replica::Group& group, LiveState& live, E
 GrpcStatus Maintenance::answer_status(Yield& yield, http2::ServerCall& call) {
   const raft::Raft& core = *group_.core();
   pb::StatusResponse status;
-  status.set_version(kEtcdVersion);
+  status.set_version(etcd_version_);
   const auto bytes = static_cast<std::int64_t>(machine().bytes());
   status.set_dbsize(bytes);
   status.set_dbsizeinuse(bytes);

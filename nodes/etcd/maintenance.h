@@ -43,6 +43,7 @@ class Maintenance {
   World& world_;
   replica::Group& group_;
   Executor& executor_;
+  const std::string etcd_version_;
   Quota quota_;
   Compactor compactor_;
   Comparison comparison_;

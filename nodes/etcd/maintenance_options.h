@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "nodes/base/time.h"
 
@@ -18,6 +19,8 @@ struct MaintenanceOptions {
   Duration compare_every = {};
   // The memory for all long responses to reads. One of them may take half of it.
   std::uint64_t response_bytes = 0;
+  // The version of etcd that it reports, as MAJOR.MINOR.PATCH. Clients choose features by it.
+  std::string etcd_version = "3.4.23";
 };
 
 }  // namespace plumbline::etcd

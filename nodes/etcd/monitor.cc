@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "nodes/etcd/machine.h"
-#include "nodes/etcd/version.h"
 #include "nodes/raft/membership.h"
 
 namespace plumbline::etcd {
@@ -41,10 +40,11 @@ Monitor::Monitor(World& world, replica::Group& group, Executor& executor,
 void Monitor::add_routes(http1::Server& http) {
   health_.add_routes(http);
   http.add("GET", "/metrics", [this](Yield&, const http1::Request&) { return answer_metrics(); });
-  http.add("GET", "/version", [](Yield&, const http1::Request&) {
+  http.add("GET", "/version", [this](Yield&, const http1::Request&) {
+    const std::string& version = options_.maintenance.etcd_version;
     return http1::Response{.content_type = "application/json",
-                           .body = std::string(R"({"etcdserver":")") + kEtcdVersion +
-                                   R"(","etcdcluster":")" + kClusterVersion + "\"}"};
+                           .body = R"({"etcdserver":")" + version + R"(","etcdcluster":")" +
+                                   version.substr(0, version.rfind('.')) + ".0\"}"};
   });
 }
 
@@ -78,7 +78,7 @@ http1::Response Monitor::answer_metrics() {
   look_at_leader();
   MetricsText text;
   text.gauge("etcd_server_version", "The version of etcd whose API this member has.")
-      .add(1, std::string("server_version=\"") + kEtcdVersion + '"');
+      .add(1, "server_version=\"" + options_.maintenance.etcd_version + '"');
   text.gauge("plumbline_version", "The version of this program.")
       .add(1, "version=\"" PLUMBLINE_VERSION "\"");
   report_raft(text);

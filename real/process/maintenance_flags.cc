@@ -38,6 +38,20 @@ Status set_memory(std::uint64_t mib, ReplicaSettings& settings) {
   return {};
 }
 
+Status set_version(const std::string& text, etcd::MaintenanceOptions& options) {
+  const auto is_number = [](const std::string& part) {
+    return parse_number<std::uint16_t>(part) && (part == "0" || part.front() != '0');
+  };
+  const std::size_t last_dot = text.rfind('.');
+  if (!text.starts_with("3.") || last_dot < 2 || !is_number(text.substr(2, last_dot - 2)) ||
+      !is_number(text.substr(last_dot + 1))) {
+    return invalid("--emulated-etcd-version " + text +
+                   " is no version of etcd 3; write it as 3.5.13");
+  }
+  options.etcd_version = text;
+  return {};
+}
+
 Status set_snapshot(const std::string& path, ReplicaSettings& settings) {
   if (settings.options.join) {
     return invalid(
@@ -66,7 +80,12 @@ void add_flags(CLI::App& command, MaintenanceFlags& flags) {
                               "compare the states of all members after the start"));
   add("--experimental-corrupt-check-time", flags.corrupt_check_time,
       "time between two comparisons of the states of all members; 0s: never");
-  // etcd does not have these two, but they imply its store too.
+  // etcd does not have these three, but they imply its store too.
+  adder(command)(
+      "--emulated-etcd-version", flags.etcd_version,
+      "the version that it reports to clients; Kubernetes uses more features from 3.5.13 on")
+      ->capture_default_str()
+      ->group(kEtcdOptions);
   adder(command)("--memory-mib-max", flags.memory_mib_max,
                  "memory for caches, write buffers, the log and responses together; 0: no limit")
       ->check(CLI::Range(0, 1 << 30))
@@ -95,6 +114,7 @@ Result<ReplicaSettings> with_maintenance(Result<ReplicaSettings> settings,
   options.quota_bytes =
       static_cast<std::uint64_t>(std::max<std::int64_t>(flags.quota_backend_bytes, 0));
   Status done = set_retention(flags, options);
+  if (done) done = set_version(flags.etcd_version, options);
   if (done) done = set_memory(flags.memory_mib_max, *settings);
   if (done && flags.restore) done = set_snapshot(*flags.restore, *settings);
   return done ? settings : done.error();

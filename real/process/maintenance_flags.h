@@ -17,6 +17,7 @@ struct MaintenanceFlags {
   bool initial_corrupt_check = false;
   std::string corrupt_check_time = "0s";
   std::uint64_t memory_mib_max = 0;
+  std::string etcd_version = etcd::MaintenanceOptions().etcd_version;
   std::optional<std::string> restore;
 };
 

@@ -179,8 +179,19 @@ class Maintenance(unittest.TestCase):
                 ("no number of revisions", "--auto-compaction-mode", "revision",
                  "--auto-compaction-retention", "1h"),
                 ("at least 256", "--memory-mib-max", "255"),
+                *(("no version", "--emulated-etcd-version", text)
+                  for text in ("3.5", "v3.5.13", "3.05.1", '3.5.1"', "3..1")),
                 ("cannot be read", "--restore", "absent.db")):
             self.refuse(reason, "--data", "new", *flags)
+
+    def test_it_reports_the_emulated_version(self):
+        member, = self.start(1, "n", "--emulated-etcd-version", "3.5.13")
+        self.assertIn(b", 3.5.13, ", self.etcdctl(member.address, "endpoint", "status").stdout)
+        connection = http.client.HTTPConnection(member.address, timeout=store.SECONDS_MAX)
+        self.addCleanup(connection.close)
+        connection.request("GET", "/version")
+        self.assertEqual(json.load(connection.getresponse()),
+                         {"etcdserver": "3.5.13", "etcdcluster": "3.5.0"})
 
     def test_old_revisions_are_compacted_by_themselves(self):
         member, = self.start(1, "n", "--auto-compaction-retention", "200ms",

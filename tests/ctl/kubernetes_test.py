@@ -1,0 +1,159 @@
+"""The API server of Kubernetes keeps its objects in three plumbd: kubernetes_test.py PROGRAMS.
+
+kube-apiserver must be on the PATH. `./dev test-kubernetes` installs it."""
+
+import contextlib
+import http.client
+import json
+import subprocess
+import sys
+import unittest
+
+import certificates
+import etcd
+import store
+
+PROGRAMS = ""  # set by main
+TOKEN = "secret"
+SPACE = "/api/v1/namespaces/default"
+MAPS = f"{SPACE}/configmaps"
+
+
+def map_of(name, group):
+    return {"metadata": {"name": f"{group}-{name}", "labels": {"group": group}}, "data": {"k": "v"}}
+
+
+def names_of(objects):
+    return [one["metadata"]["name"] for one in objects]
+
+
+def version_of(one):
+    return one["metadata"]["resourceVersion"]
+
+
+class ApiServer:
+    """Compacts the store each 2 s, and keeps events for 2 s."""
+
+    def __init__(self, members):
+        self.port = members.base + store.NODES_MAX
+        authority = certificates.Authority(members.path / "kubernetes")
+        pair = authority.issue("apiserver")
+        self.tls = authority.client_context()
+        tokens = members.path / "tokens.csv"
+        tokens.write_text(f"{TOKEN},admin,1,system:masters\n", encoding="ascii")
+        self.log = members.path / "apiserver.log"
+        flags = {
+            "etcd-servers": ",".join(map(members.url, members.servers)),
+            "etcd-cafile": members.authority, "etcd-certfile": pair.cert, "etcd-keyfile": pair.key,
+            "etcd-compaction-interval": "2s", "event-ttl": "2s",
+            "bind-address": "127.0.0.1", "advertise-address": "127.0.0.1", "secure-port": self.port,
+            "endpoint-reconciler-type": "none", "service-cluster-ip-range": "192.0.2.0/24",
+            "tls-cert-file": pair.cert, "tls-private-key-file": pair.key, "token-auth-file": tokens,
+            "service-account-issuer": "test", "service-account-key-file": pair.cert,
+            "service-account-signing-key-file": pair.key, "authorization-mode": "RBAC"}
+        with open(self.log, "wb") as log:
+            self.process = subprocess.Popen(
+                ["kube-apiserver", *(f"--{name}={value}" for name, value in flags.items())],
+                cwd=members.path, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def close(self):
+        self.process.kill()
+        self.process.wait()
+
+    @contextlib.contextmanager
+    def request(self, method, path, body=None):
+        connection = http.client.HTTPSConnection("127.0.0.1", self.port, context=self.tls,
+                                                 timeout=store.SECONDS_MAX)
+        with contextlib.closing(connection):
+            connection.request(method, path, body and json.dumps(body), {
+                "Authorization": f"Bearer {TOKEN}", "Content-Type": "application/json"})
+            yield connection.getresponse()
+
+    def status(self, method, path, body=None):
+        with self.request(method, path, body) as response:
+            return response.status
+
+    def call(self, method, path, body=None):
+        with self.request(method, path, body) as response:
+            assert response.status < 300, response.read()
+            return json.load(response)
+
+    def is_ready(self):
+        assert self.process.poll() is None, self.log.read_text(encoding="utf-8")
+        with contextlib.suppress(ConnectionError):
+            return self.status("GET", "/readyz") == self.status("GET", SPACE) == 200
+        return False
+
+
+class Kubernetes(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.members = etcd.Etcd(PROGRAMS, tls=True, flags=[
+            "--emulated-etcd-version=3.5.13", "--experimental-initial-corrupt-check=true",
+            "--experimental-watch-progress-notify-interval=1s"])
+        cls.addClassCleanup(cls.members.close)
+        cls.api = ApiServer(cls.members)
+        cls.addClassCleanup(cls.api.close)
+        etcd.until(cls.api.is_ready)
+
+    def create(self, group, count):
+        return [self.api.call("POST", MAPS, map_of(f"{n:03}", group)) for n in range(count)]
+
+    def test_an_update_of_an_old_version_is_refused(self):
+        first, = self.create("update", 1)
+        path = f"{MAPS}/update-000"
+        second = self.api.call("PUT", path, first | {"data": {"k": "second"}})
+        self.assertEqual(self.api.status("PUT", path, first | {"data": {"k": "late"}}), 409)
+        self.assertEqual(self.api.call("GET", path), second)
+
+    def test_a_list_has_each_write_before_it(self):
+        for count in range(1, 21):
+            self.api.call("POST", MAPS, map_of(count, "list"))
+            # The cache of maps learns of this revision only by asking the store for progress.
+            self.api.call("POST", f"{SPACE}/secrets", {"metadata": {"name": f"s{count}"}})
+            listed = self.api.call("GET", f"{MAPS}?labelSelector=group=list")
+            self.assertEqual(len(listed["items"]), count)
+
+    def test_a_streamed_list_ends_with_a_bookmark(self):
+        created = self.create("stream", 5)
+        query = ("labelSelector=group=stream&watch=1&sendInitialEvents=true"
+                 "&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true")
+        with self.api.request("GET", f"{MAPS}?{query}") as lines:
+            events = [json.loads(lines.readline()) for _ in range(6)]
+        self.assertEqual([one["type"] for one in events], 5 * ["ADDED"] + ["BOOKMARK"])
+        self.assertCountEqual(names_of(one["object"] for one in events[:5]), names_of(created))
+
+    def test_a_page_expires_with_a_compaction(self):
+        created = self.create("page", 4)
+        pages = f"{MAPS}?labelSelector=group=page&limit=2"
+        first = self.api.call("GET", pages)
+        self.assertEqual(names_of(first["items"]), names_of(created[:2]))
+        etcd.until(lambda: self.api.status(
+            "GET", f"{pages}&continue={first['metadata']['continue']}") == 410)
+
+    def test_an_event_ends_with_its_lease(self):
+        self.api.call("POST", f"{SPACE}/events", {
+            "metadata": {"name": "e"}, "involvedObject": {"namespace": "default"}})
+        etcd.until(lambda: self.api.status("GET", f"{SPACE}/events/e") == 404)
+
+    def test_a_watch_has_each_write_while_members_are_killed(self):
+        chosen = f"{MAPS}?labelSelector=group=watch"
+        start = version_of(self.api.call("GET", chosen))
+        created = []
+        with self.api.request("GET", f"{chosen}&watch=1&resourceVersion={start}") as lines:
+            for node in self.members.nodes:
+                self.members.kill(node)
+                for number in range(20):
+                    created.append(map_of(f"{node}-{number}", "watch"))
+                    # 409: an attempt that seemed to fail has created it.
+                    etcd.until(lambda: self.api.status("POST", MAPS, created[-1]) in (201, 409))
+                self.members.start(node)
+                self.members.await_start(node)
+            events = [json.loads(lines.readline()) for _ in created]
+        self.assertEqual({one["type"] for one in events}, {"ADDED"})
+        self.assertEqual(names_of(one["object"] for one in events), names_of(created))
+
+
+if __name__ == "__main__":
+    PROGRAMS = sys.argv.pop(1)
+    unittest.main()

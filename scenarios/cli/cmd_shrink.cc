@@ -50,13 +50,17 @@ Exit run_shrink(const Program& program, const ShrinkArguments& arguments) {
     complain(file.error().detail);
     return Exit::kUsage;
   }
-  scenarios::Shrinker shrinker(program.systems, *file,
-                               {.jobs = arguments.jobs, .seconds_max = arguments.time_budget});
+  catch_interrupts();
+  scenarios::Shrinker shrinker(
+      program.systems, *file,
+      {.jobs = arguments.jobs, .seconds_max = arguments.time_budget, .interrupted = interrupted});
   scenarios::ShrinkEnd end =
       shrinker.shrink([](std::uint64_t trials, const scenarios::ShrinkSize& size) {
         std::fprintf(stderr, "after %s: %s\n", reports::counted(trials, "run").c_str(),
                      size_text(size).c_str());
       });
+  const Exit exit = interrupted() ? Exit::kInterrupted : Exit::kPassed;
+  if (interrupted() && end.trials == 1) return exit;
   if (!end.failed_at_all) {
     complain("this run passes with this build, so there is nothing to shrink");
     return Exit::kNothingRan;
@@ -78,7 +82,7 @@ Exit run_shrink(const Program& program, const ShrinkArguments& arguments) {
                 {"property", end.smallest.property},
                 {"file", out},
                 {"replay", end.smallest.replay}});
-    return Exit::kPassed;
+    return exit;
   }
   std::printf("%s -> %s\n", cluster_size_text(file->scenario).c_str(),
               cluster_size_text(end.smallest.scenario).c_str());
@@ -89,7 +93,7 @@ Exit run_shrink(const Program& program, const ShrinkArguments& arguments) {
               static_cast<unsigned long long>(end.seconds));
   std::printf("%s, %s\nreplay: %s\n", end.smallest.verdict.c_str(), end.smallest.property.c_str(),
               end.smallest.replay.c_str());
-  return Exit::kPassed;
+  return exit;
 }
 
 }  // namespace

@@ -45,6 +45,8 @@ std::vector<RunOutcome> Shrinker::try_all(const std::vector<RunFile>& candidates
 
 std::optional<std::size_t> Shrinker::adopt_first(const std::vector<RunFile>& candidates) {
   const std::vector<RunOutcome> outcomes = try_all(candidates);
+  // The signal may have killed these trials, which would look like a crash.
+  if (options_.interrupted()) return std::nullopt;
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     if (!outcomes[i].fails_like(outcome_)) continue;
     run_ = candidates[i];
@@ -55,7 +57,8 @@ std::optional<std::size_t> Shrinker::adopt_first(const std::vector<RunFile>& can
 }
 
 bool Shrinker::out_of_budget() const {
-  return trials_ >= options_.trials_max || monotonic_seconds() - started_s_ >= options_.seconds_max;
+  return options_.interrupted() || trials_ >= options_.trials_max ||
+         monotonic_seconds() - started_s_ >= options_.seconds_max;
 }
 
 bool Shrinker::reduce(std::vector<Piece> pieces, const Tick& tick) {

@@ -28,6 +28,7 @@ struct ShrinkOptions {
   unsigned jobs = 1;
   std::uint64_t trials_max = 3'000;
   std::uint64_t seconds_max = 300;
+  std::function<bool()> interrupted = [] { return false; };  // ends it like the budget
 };
 
 struct ShrinkEnd {

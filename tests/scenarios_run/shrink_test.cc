@@ -88,6 +88,17 @@ TEST(Shrinker, MakesTheScenarioSimplerToo) {
             to_json(end.smallest));
 }
 
+TEST(Shrinker, AnInterruptKeepsTheSmallestRunSoFar) {
+  std::uint64_t first_step = 0;
+  const ShrinkEnd end =
+      Shrinker(map_only(), failing_run(), {.interrupted = [&] { return first_step != 0; }})
+          .shrink([&](std::uint64_t trials, const ShrinkSize&) { first_step = trials; });
+  EXPECT_EQ(end.trials, first_step);
+  EXPECT_LT(end.after.decisions(), end.before.decisions());
+  EXPECT_GT(end.after.operations, 3U);
+  EXPECT_EQ(hex16(run(request_of(map_only(), end.smallest)).trace_hash), end.smallest.trace_hash);
+}
+
 TEST(SimplerRuns, NeverDamageAMajority) {
   RunFile file = run_file(small_request(), "");
   file.scenario.cluster.nodes = 5;

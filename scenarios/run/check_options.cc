@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <map>
+#include <utility>
 
 namespace plumbline::scenarios {
 namespace {
@@ -14,16 +16,28 @@ constexpr Duration kLeaseBound = seconds(6);
 // How late a cache of the controller may be: it notices after 5 s that its stream is dead.
 constexpr Duration kCacheBound = seconds(7);
 
+// The nemesis adds up the drifts that one node has at a time. It may start a fault later than
+// planned, so any of them may meet.
+std::int64_t drift_ppm_max(const Scenario& drawn) {
+  constexpr std::int64_t kBoundPpmMax = 999'000;
+  std::int64_t most = drawn.clock.drift_ppm_max.low;
+  std::map<std::pair<std::uint32_t, bool>, std::int64_t> sums;  // by node, and whether it is fast
+  for (const Fault& fault : drawn.faults) {
+    if (fault.kind != FaultKind::kClockDrift) continue;
+    most = std::max(most, std::abs(fault.amount));
+    for (const std::uint32_t node : fault.nodes)
+      most = std::max(most, sums[{node, fault.amount > 0}] += std::abs(fault.amount));
+  }
+  return std::min(most, kBoundPpmMax);
+}
+
 }  // namespace
 
 checker::CheckOptions check_options(const Scenario& drawn, std::optional<TrueTime> healed) {
   checker::CheckOptions options;
-  std::int64_t drift = drawn.clock.drift_ppm_max.low;
+  const std::int64_t drift = drift_ppm_max(drawn);
   bool recovers = healed.has_value();
-  for (const Fault& fault : drawn.faults) {
-    if (fault.kind == FaultKind::kClockDrift) drift = std::max(drift, std::abs(fault.amount));
-    recovers = recovers && !fault.stays;
-  }
+  for (const Fault& fault : drawn.faults) recovers = recovers && !fault.stays;
   options.mvcc.drift_thousandths = (drift + kPpmPerThousandth - 1) / kPpmPerThousandth;
   if (!recovers) return options;
   options.mvcc.quiet_from = healed->ns;

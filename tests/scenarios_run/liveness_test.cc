@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "scenarios/run/check_options.h"
 #include "scenarios/run/first_writes.h"
 #include "scenarios/spec/scenario_file.h"
 #include "tests/scenarios_run/small_run.h"
@@ -242,6 +243,18 @@ TEST(Liveness, NobodyIsStuckUnnamed) {
   EXPECT_EQ(result.verdict, RunVerdict::kLiveness);
   EXPECT_THAT(result.sentence, HasSubstr("n1 need not recover"));
   EXPECT_THAT(result.sentence, HasSubstr("c1 has not finished (operation"));
+}
+
+TEST(CheckOptions, DriftsOfOneNodeInOneDirectionAddUp) {
+  Scenario scenario;
+  const auto bound_with = [&](std::uint32_t node, std::int64_t ppm) {
+    scenario.faults.push_back({.kind = FaultKind::kClockDrift, .nodes = {node}, .amount = ppm});
+    return check_options(scenario, std::nullopt).mvcc.drift_thousandths;
+  };
+  EXPECT_EQ(bound_with(1, 50'000), 50);
+  EXPECT_EQ(bound_with(2, 40'000), 50);
+  EXPECT_EQ(bound_with(1, -30'000), 50);
+  EXPECT_EQ(bound_with(1, 20'500), 71);
 }
 
 }  // namespace

@@ -58,9 +58,9 @@ class RecordedWatches {
   struct Watch {
     WatchWish wish;                    // with the first revision that it lacks, as far as known
     std::optional<std::size_t> index;  // of its operation, from the request on
-    std::int64_t sent_start =
-        0;                 // of its next request; less than wish.start only by a server's bug
-    bool created = false;  // by the server that has the stream now
+    bool created = false;              // by the server that has the stream now
+    // Of its next request. Only the bug of a server makes it less than wish.start.
+    std::int64_t sent_start = 0;
   };
 
   void run(Yield& yield);

@@ -133,7 +133,8 @@ Result<std::shared_ptr<machine::Capture>> make_checkpoint(const std::shared_ptr<
   std::vector<rocksdb::LiveFileStorageInfo> files;
   rocksdb::LiveFilesStorageInfoOptions with_checksums;
   with_checksums.include_checksum_info = true;
-  const rocksdb::Status found = database->rocks->GetLiveFilesStorageInfo(with_checksums, &files);
+  rocksdb::Status found = database->recovery->flush();
+  if (found.ok()) found = database->rocks->GetLiveFilesStorageInfo(with_checksums, &files);
   if (!found.ok()) return status_of(found, path).error();
 
   if (const Status made = disk.make_directory(Yield::never(), links); !made) return made.error();

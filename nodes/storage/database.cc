@@ -3,7 +3,6 @@
 #include <rocksdb/cache.h>
 #include <rocksdb/file_checksum.h>
 #include <rocksdb/filter_policy.h>
-#include <rocksdb/listener.h>
 #include <rocksdb/memory_allocator.h>
 #include <rocksdb/slice_transform.h>
 #include <rocksdb/sst_file_reader.h>
@@ -27,26 +26,6 @@ class NoLog final : public rocksdb::Logger {
   NoLog() : Logger(rocksdb::InfoLogLevel::FATAL_LEVEL) {}
   using Logger::Logv;
   void Logv(const char*, va_list) override {}
-};
-
-// After a lack of space, Engine decides when RocksDB tries again.
-class NoRecovery final : public rocksdb::EventListener {
- public:
-  explicit NoRecovery(const Database& database) : database_(database) {}
-
-  // RocksDB repeats a compaction after a soft error, and Resume() waits until none is left. On a
-  // full disk it would never return.
-  void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status* error) override {
-    if (database_.resumes > 0 && error->severity() == rocksdb::Status::kSoftError)
-      *error = rocksdb::Status(*error, rocksdb::Status::kHardError);
-  }
-  void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason, rocksdb::Status,
-                            bool* automatically) override {
-    *automatically = false;
-  }
-
- private:
-  const Database& database_;
 };
 
 // So that a block counts with its own size. The size that malloc() gives depends on what was
@@ -112,7 +91,7 @@ rocksdb::Options options_of(const EngineOptions& given, const Database& database
   options.avoid_unnecessary_blocking_io = true;
   options.avoid_flush_during_shutdown = true;
   options.max_bgerror_resume_count = 0;
-  options.listeners.push_back(std::make_shared<NoRecovery>(database));
+  options.listeners.push_back(database.recovery);
 
   // Engine::commit() counts bytes and begins flushes, so that RocksDB's estimate of memory decides
   // nothing.
@@ -125,8 +104,8 @@ rocksdb::Options options_of(const EngineOptions& given, const Database& database
   options.max_sequential_skip_in_iterations = 1;
   // Writers are stopped when flushes or compactions lag too far, and never just slowed down.
   options.max_write_buffer_number = 3;
-  options.level0_slowdown_writes_trigger = 36;
-  options.level0_stop_writes_trigger = 36;
+  options.level0_slowdown_writes_trigger = Recovery::kNewTablesMax;
+  options.level0_stop_writes_trigger = Recovery::kNewTablesMax;
   options.soft_pending_compaction_bytes_limit = 0;
   options.hard_pending_compaction_bytes_limit = 0;
 
@@ -167,20 +146,13 @@ Database::~Database() {
   world.workers.run(Yield::never(), [this] { rocks.reset(); });
 }
 
-rocksdb::Status Database::resume() {
-  ++resumes;
-  const rocksdb::Status done = rocks->Resume();
-  --resumes;
-  return done;
-}
-
 Result<std::shared_ptr<Database>> open_database(World& world, std::string path,
                                                 const EngineOptions& options) {
   const auto database = std::make_shared<Database>(world, std::move(path));
   const rocksdb::Options all = options_of(options, *database);
-  rocksdb::DB* opened = nullptr;
-  const rocksdb::Status done = rocksdb::DB::Open(all, database->path, &opened);
-  database->rocks.reset(opened);
+  rocksdb::DB** const opened = database->recovery->place_of_rocks();
+  const rocksdb::Status done = rocksdb::DB::Open(all, database->path, opened);
+  database->rocks.reset(*opened);
   if (done.ok()) return database;
   Error error = status_of(done, database->path).error();
   if (error.code == Errc::kCorrupt) {
@@ -192,7 +164,7 @@ Result<std::shared_ptr<Database>> open_database(World& world, std::string path,
 
 Result<std::optional<Bytes>> rewrite_next_table(const Database& database, const Bytes& from) {
   rocksdb::DB& rocks = *database.rocks;
-  rocksdb::Status done = from.empty() ? rocks.Flush({}) : rocksdb::Status::OK();
+  rocksdb::Status done = from.empty() ? database.recovery->flush() : rocksdb::Status::OK();
   std::vector<rocksdb::LiveFileMetaData> tables;
   rocks.GetLiveFilesMetaData(&tables);
   std::optional<Bytes> last;

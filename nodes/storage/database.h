@@ -3,7 +3,6 @@
 #include <rocksdb/db.h>
 #include <rocksdb/perf_level.h>
 
-#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,6 +10,7 @@
 
 #include "nodes/fiber/fiber.h"
 #include "nodes/storage/engine.h"
+#include "nodes/storage/recovery.h"
 
 namespace plumbline::storage {
 
@@ -33,13 +33,10 @@ struct Database {
     return result;
   }
 
-  // Lets RocksDB write again after a lack of space, if there is space now. On a worker.
-  rocksdb::Status resume();
-
   World& world;
   std::string path;
   std::unique_ptr<rocksdb::Env> env;
-  std::atomic<int> resumes = 0;  // calls in progress
+  std::shared_ptr<Recovery> recovery = std::make_shared<Recovery>();
   std::unique_ptr<rocksdb::DB> rocks;
 };
 
@@ -48,6 +45,7 @@ Result<std::shared_ptr<Database>> open_database(World& world, std::string path,
                                                 const EngineOptions& options);
 
 // See Engine::rewrite_tables(). With an empty `from` it flushes first. Blocks the thread.
+// REQUIRES: called within Recovery::with_space(), as for the next one.
 Result<std::optional<Bytes>> rewrite_next_table(const Database& database, const Bytes& from);
 
 // An image of all commits so far, whose tables get second names in the folder `links`. Blocks the

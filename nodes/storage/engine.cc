@@ -10,6 +10,27 @@ namespace plumbline::storage {
 // A longer commit runs on a worker. In the event loop it could outlast an election timeout.
 constexpr std::size_t kCommitBytesInLoop = 4 << 20;
 
+// Calls RocksDB on a worker, or at once if `yield` may not suspend. If RocksDB has met a full disk
+// and there is still no space, `call` does not run.
+static rocksdb::Status with_space(Yield& yield, const Database& database,
+                                  UniqueFunction<rocksdb::Status()> call) {
+  rocksdb::Status done;
+  database.world.workers.run(yield, [&] { done = database.recovery->with_space(std::move(call)); });
+  return done;
+}
+
+// The same for a call with a result, which the engine need not outlive.
+template <class T, class Call>
+static Result<T> result_with_space(Yield& yield, std::shared_ptr<Database> database, Call call) {
+  Result<T> result = Errc::kCrashed;
+  const rocksdb::Status ran = with_space(yield, *database, [&] {
+    result = call(database);
+    return rocksdb::Status::OK();
+  });
+  if (!ran.ok()) return status_of(ran, database->path).error();
+  return result;
+}
+
 struct Engine::Parts {
   std::string root;
   std::uint64_t state;
@@ -24,17 +45,6 @@ struct Engine::Parts {
   const std::shared_ptr<Database>& database() const { return reads->database; }
   rocksdb::DB& rocks() const { return *reads->database->rocks; }
   bool wrote() { return writes.GetWriteBatch()->Count() != 0; }
-  // Calls RocksDB on a worker, at once if it may not suspend. Once it has met a full disk, RocksDB
-  // refuses all writes until Resume() has found space.
-  template <class Call>
-  rocksdb::Status write(Yield& yield, const Call& call) const {
-    rocksdb::Status done;
-    database()->world.workers.run(yield, [&] {
-      done = database()->resume();
-      if (done.ok()) done = call();
-    });
-    return done;
-  }
 
   static Result<std::unique_ptr<Parts>> open(Yield& yield, World& world, std::string root,
                                              std::uint64_t state, const EngineOptions& options);
@@ -215,24 +225,23 @@ Status Engine::commit(Yield& yield) {
   // The commit is too long, or would have waited for flushes or compactions, or the disk was full.
   if (done.IsIncomplete() || done.IsNoSpace()) {
     without_log.no_slowdown = false;
-    done = parts_->write(yield, [&] { return parts_->rocks().Write(without_log, writes); });
+    done = with_space(yield, *parts_->database(),
+                      [&] { return parts_->rocks().Write(without_log, writes); });
   }
   if (done.IsNoSpace()) return status_of(done, parts_->database()->path);
   parts_->unflushed_bytes += writes->GetDataSize();
   parts_->writes.Clear();
   if (done.ok() && parts_->unflushed_bytes >= parts_->options.flush_bytes) {
     parts_->unflushed_bytes = 0;
-    rocksdb::FlushOptions soon;
-    soon.wait = false;
-    soon.allow_write_stall = true;
-    done = parts_->database()->run([&] { return parts_->rocks().Flush(soon); });
+    done = parts_->database()->run([&] { return parts_->database()->recovery->begin_flush(); });
   }
   return status_of(done, parts_->database()->path);
 }
 
 Status Engine::flush(Yield& yield) {
+  const Database& database = *parts_->database();
   const rocksdb::Status done =
-      parts_->write(yield, [&] { return parts_->rocks().Flush(rocksdb::FlushOptions()); });
+      with_space(yield, database, [&] { return database.recovery->flush(); });
   if (done.ok()) parts_->unflushed_bytes = 0;
   return status_of(done, parts_->database()->path);
 }
@@ -240,21 +249,16 @@ Status Engine::flush(Yield& yield) {
 Result<std::shared_ptr<machine::Capture>> Engine::checkpoint(Yield& yield) {
   const std::string links =
       state_path(parts_->root, parts_->state) + "." + std::to_string(++parts_->checkpoints);
-  Result<std::shared_ptr<machine::Capture>> image = Errc::kCrashed;
-  const std::shared_ptr<Database> database = parts_->database();
-  database->world.workers.run(yield, [&] {
-    const Status resumed = status_of(database->resume(), database->path);
-    image = resumed ? make_checkpoint(database, links) : resumed.error();
-  });
-  return image;
+  return result_with_space<std::shared_ptr<machine::Capture>>(
+      yield, parts_->database(),
+      [&](const auto& database) { return make_checkpoint(database, links); });
 }
 
 Result<std::optional<Bytes>> Engine::rewrite_tables(Yield& yield, const Bytes& from) {
-  const std::shared_ptr<Database> database = parts_->database();
   if (from.empty()) parts_->unflushed_bytes = 0;
-  Result<std::optional<Bytes>> next = Errc::kCrashed;
-  database->world.workers.run(yield, [&] { next = rewrite_next_table(*database, from); });
-  return next;
+  return result_with_space<std::optional<Bytes>>(
+      yield, parts_->database(),
+      [&](const auto& database) { return rewrite_next_table(*database, from); });
 }
 
 }  // namespace plumbline::storage

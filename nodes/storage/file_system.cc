@@ -157,6 +157,14 @@ class Directory final : public rocksdb::FSDirectory {
   IOStatus Fsync(const IOOptions&, IODebugContext*) override {
     return io_status_of(disk_.sync_directory(at_once(), path_));
   }
+  // NoSpace tells Recovery that the old manifest still counts. After the rename to CURRENT that is
+  // uncertain, so the engine must be opened again.
+  IOStatus FsyncWithDirOptions(const IOOptions& options, IODebugContext* debug,
+                               const rocksdb::DirFsyncOptions& sync) override {
+    const IOStatus done = Fsync(options, debug);
+    const bool too_late = done.IsNoSpace() && sync.reason == rocksdb::DirFsyncOptions::kFileRenamed;
+    return too_late ? IOStatus::IOError(done.ToString()) : done;
+  }
   IOStatus Close(const IOOptions&, IODebugContext*) override { return IOStatus::OK(); }
 
  private:

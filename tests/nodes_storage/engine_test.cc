@@ -228,47 +228,5 @@ TEST(Engine, BackgroundWorkDelaysNoTask) {
   EXPECT_LT(longest, milliseconds(11));
 }
 
-class BackOffCounter final : public Workers {
- public:
-  explicit BackOffCounter(Workers& workers) : workers_(workers) {}
-  void run(Yield& yield, UniqueFunction<void()> call) override {
-    workers_.run(yield, std::move(call));
-  }
-  void post(const void* owner, UniqueFunction<void()> job) override {
-    workers_.post(owner, std::move(job));
-  }
-  std::size_t withdraw(const void* owner) override { return workers_.withdraw(owner); }
-  void back_off(Duration time) override { total = total + time; }
-
-  Duration total;
-
- private:
-  Workers& workers_;
-};
-
-TEST(Engine, BacksOffOnlyAfterAJobHasFailed) {
-  OneEngine one;
-  EXPECT_TRUE(one.run([&](Yield& yield, World& own) {
-    BackOffCounter counter(own.workers);
-    World world{own.self,    own.incarnation, own.clock,  own.tasks, own.transport,
-                own.streams, own.disk,        own.random, counter,   own.trace};
-    const auto engine = Engine::open(yield, world, "kv", kSmall);
-    if (!expect_ok(engine)) return;
-    for (std::uint64_t number = 1; number <= 500; ++number)
-      expect_ok(workload::commit(**engine, number));
-    expect_ok((*engine)->flush(yield));
-    expect_eq(counter.total, Duration());
-
-    (*engine)->put("a", "1");
-    expect_ok((*engine)->commit(yield));
-    {
-      const sim::OutsideScope outside;
-      one.simulation.set_disk_faults(kNode, {.full = true});
-    }
-    expect_eq((*engine)->flush(yield).ok(), false);
-    expect_eq(counter.total > Duration(), true);
-  }));
-}
-
 }  // namespace
 }  // namespace plumbline::storage

@@ -1,0 +1,117 @@
+#include "nodes/storage/recovery.h"
+
+#include <limits>
+#include <string>
+
+namespace plumbline::storage {
+namespace {
+
+constexpr int kResuming = std::numeric_limits<int>::min();
+// During one call: from three write buffers, and from the flushes of other calls.
+constexpr int kTablesToCome = 6;
+
+rocksdb::Status still_stopped() { return rocksdb::Status::NoSpace("a flush has failed"); }
+
+}  // namespace
+
+rocksdb::Status Recovery::with_space(UniqueFunction<rocksdb::Status()> call) {
+  const rocksdb::Status resumed = is_stopped_ ? resume() : rocksdb::Status::OK();
+  if (!resumed.ok()) return resumed;
+  return unless_resuming([&] {
+    const rocksdb::Status compacted = wait_for_compactions();
+    return compacted.ok() ? call() : compacted;
+  });
+}
+
+rocksdb::Status Recovery::flush() {
+  rocksdb::Status done = rocks_->Flush({});
+  while (done.ok() && has_ever_stopped_) {
+    std::uint64_t unflushed = 0;
+    if (rocks_->GetIntProperty(rocksdb::DB::Properties::kNumImmutableMemTable, &unflushed) &&
+        unflushed == 0) {
+      break;
+    }
+    done = wait_for_jobs();
+    // This returns the error of a flush that has failed meanwhile.
+    if (done.ok() && is_stopped_) done = rocks_->Flush({});
+  }
+  return done;
+}
+
+rocksdb::Status Recovery::begin_flush() {
+  return unless_resuming([this] {
+    rocksdb::FlushOptions soon;
+    soon.wait = false;
+    soon.allow_write_stall = true;
+    return rocks_->Flush(soon);
+  });
+}
+
+void Recovery::OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) {
+  using Reason = rocksdb::BackgroundErrorReason;
+  // A flush reports its manifest as kManifestWriteNoWAL.
+  if (error->IsNoSpace() && (reason == Reason::kCompaction || reason == Reason::kManifestWrite)) {
+    // RocksDB repeats the compaction after a pause.
+    *error = rocksdb::Status::OK();
+    ++failed_compactions_;
+    // RocksDB has disabled deletions, in case the new manifest counts. After NoSpace it does not:
+    // see file_system.cc.
+    if (reason == Reason::kManifestWrite)
+      rocks_->EnableFileDeletions(/*force=*/false).PermitUncheckedError();
+    return;
+  }
+  has_ever_stopped_ = true;
+  is_stopped_ = true;
+}
+
+rocksdb::Status Recovery::unless_resuming(UniqueFunction<rocksdb::Status()> call) {
+  const rocksdb::Status done = calls_++ < 0 ? still_stopped() : call();
+  --calls_;
+  return done;
+}
+
+rocksdb::Status Recovery::resume() {
+  // Other calls end soon, because RocksDB is stopped.
+  if (int none = 0; !calls_.compare_exchange_strong(none, kResuming)) return still_stopped();
+  rocksdb::Status done;
+  // Another thread may have resumed it.
+  if (is_stopped_) {
+    done = wait_for_jobs();
+    // After a failed manifest, Resume() asserts that deletions are disabled. Its success enables
+    // them.
+    if (done.ok()) done = rocks_->DisableFileDeletions();
+    if (done.ok()) {
+      is_stopped_ = false;
+      done = rocks_->Resume();
+      if (!done.ok()) {
+        is_stopped_ = true;
+        rocks_->EnableFileDeletions(/*force=*/false).PermitUncheckedError();
+      }
+    }
+  }
+  calls_ -= kResuming;
+  return done;
+}
+
+// RocksDB's own wait would last as long as the disk is full.
+rocksdb::Status Recovery::wait_for_compactions() {
+  const std::uint64_t failed_before = failed_compactions_;
+  const std::string property = rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0";
+  std::string tables;
+  while (rocks_->GetProperty(property, &tables) &&
+         std::stoi(tables) >= kNewTablesMax - kTablesToCome) {
+    if (is_stopped_) return still_stopped();
+    if (failed_compactions_ != failed_before)
+      return rocksdb::Status::NoSpace("a compaction has failed");
+    if (const rocksdb::Status waited = wait_for_jobs(); !waited.ok()) return waited;
+  }
+  return {};
+}
+
+// Also for flushes that those jobs start, but not for further compactions.
+rocksdb::Status Recovery::wait_for_jobs() {
+  const rocksdb::Status paused = rocks_->PauseBackgroundWork();
+  return paused.ok() ? rocks_->ContinueBackgroundWork() : paused;
+}
+
+}  // namespace plumbline::storage

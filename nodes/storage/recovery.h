@@ -1,0 +1,59 @@
+#pragma once
+
+#include <rocksdb/db.h>
+#include <rocksdb/listener.h>
+
+#include <atomic>
+#include <cstdint>
+
+#include "nodes/base/unique_function.h"
+
+namespace plumbline::storage {
+
+// Brings RocksDB through a lack of space. After a flush has failed, RocksDB stops: it refuses
+// writes until Resume() has flushed them. Version 7.8 has two bugs here.
+//
+// A flush job that begins while RocksDB is stopped, and not within Resume(), ends without taking
+// its request from the queue. Later requests count as duplicates, so no flush ever runs again.
+// Therefore no flush job may be waiting when RocksDB stops or when a Resume() fails:
+// - Only a flush stops RocksDB, and there is one flush job at a time.
+// - Resume() runs alone, without other jobs and without other calls that request a flush.
+//
+// And once RocksDB has stopped, Flush() never waits again, although it reports success.
+class Recovery final : public rocksdb::EventListener {
+ public:
+  // With this many tables that no compaction has read yet, RocksDB lets writes and flushes wait.
+  static constexpr int kNewTablesMax = 36;
+
+  // For DB::Open(), which sets it before the first job.
+  rocksdb::DB** place_of_rocks() { return &rocks_; }
+
+  // Runs a call that may request a flush, after RocksDB was resumed if necessary. Blocks the
+  // thread. Errors: NoSpace, without `call`, while RocksDB stays stopped, or if `call` might wait
+  // for a compaction that lacks space.
+  rocksdb::Status with_space(UniqueFunction<rocksdb::Status()> call);
+  // Makes all writes durable. REQUIRES: called within with_space().
+  rocksdb::Status flush();
+  // Never blocks.
+  rocksdb::Status begin_flush();
+
+  void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) override;
+  void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason, rocksdb::Status,
+                            bool* automatically) override {
+    *automatically = false;
+  }
+
+ private:
+  rocksdb::Status unless_resuming(UniqueFunction<rocksdb::Status()> call);
+  rocksdb::Status resume();
+  rocksdb::Status wait_for_compactions();
+  rocksdb::Status wait_for_jobs();
+
+  rocksdb::DB* rocks_ = nullptr;
+  std::atomic<bool> is_stopped_ = false;
+  std::atomic<bool> has_ever_stopped_ = false;
+  std::atomic<std::uint64_t> failed_compactions_ = 0;
+  std::atomic<int> calls_ = 0;  // that may request a flush; negative during resume()
+};
+
+}  // namespace plumbline::storage

@@ -21,7 +21,8 @@ NOT_COMPARED = ("migrate", "snapshot status", "snapshot restore", "completion", 
 
 # What depends on the speed and the memory of a server.
 MEASURED = [
-    (r"^.*\d+ / \d+ .*\n", ""),  # the progress bar
+    # The progress bar. On a busy machine the next message can follow in its line.
+    (r"^.*\d+ / \d+ .*?(\n|(?=Compacting))", ""),
     (r"^.*(Throughput|Slowest request|Stddev).*", r"\1"),
     (r"(memory used) : .*", r"\1"),
     (r"(revision) \d+", r"\1"),

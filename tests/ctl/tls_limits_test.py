@@ -3,6 +3,7 @@
 Needs Debian's Python, with its python3-grpcio.
 """
 
+import contextlib
 import resource
 import socket
 import ssl
@@ -142,7 +143,11 @@ class Limits(tls_nodes.Nodes):
 
     def test_handshakes_count_as_connections(self):
         self.start_store(preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (128, 128)))
-        idle = [self.connect() for _ in range(100)]
+        idle = []
+        for _ in range(100):
+            with contextlib.suppress(ConnectionResetError):  # refused before connect() returned
+                idle.append(self.connect())
+        self.assertGreaterEqual(len(idle), 64)
         self.wait_for_line("refuses further clients: it has 64 connections")
         for connection in idle:
             connection.close()

@@ -25,7 +25,6 @@
 #include "scenarios/explore/campaign.h"
 #include "scenarios/explore/processors.h"
 #include "scenarios/explore/suite_probes.h"
-#include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/seeds.h"
 
 namespace plumbline::cli {
@@ -176,9 +175,9 @@ reports::CampaignRecord campaign_record(const Program& program, const SimArgumen
                                  .commit = current_commit(),
                                  .plant = options.plant};
   const std::vector<std::string> files = suite_paths(program, arguments.scenarios, "default");
-  std::uint64_t hash = hash_name(arguments.search + options.plant);
+  const std::uint64_t hash =
+      scenarios::suite_hash(options.suite, hash_name(arguments.search + options.plant));
   for (std::size_t i = 0; i < options.suite.size(); ++i) {
-    hash = combine(hash, scenarios::scenario_hash(options.suite[i]));
     record.scenarios[options.suite[i].name] = i < files.size() ? portable_path(files[i]) : "";
   }
   record.id = "the " + reports::counted(options.count, "seed") + " from " +

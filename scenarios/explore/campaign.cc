@@ -8,6 +8,7 @@
 #include "reports/suite.h"
 #include "scenarios/explore/guided_search.h"
 #include "scenarios/spec/run_file.h"
+#include "scenarios/spec/scenario_file.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -139,6 +140,11 @@ Status Campaign::run(const std::function<bool()>& interrupted,
   ForkPool(options_.pool).run(source, finish, stop, [&] { tick(progress_); });
   if (options_.guided && !stop()) search(stop, [&] { tick(progress_); });
   return written_;
+}
+
+std::uint64_t suite_hash(const std::vector<Scenario>& suite, std::uint64_t hash) {
+  for (const Scenario& scenario : suite) hash = combine(hash, scenario_hash(scenario));
+  return hash;
 }
 
 }  // namespace plumbline::scenarios

@@ -90,4 +90,7 @@ class Campaign {
   Status written_;  // the first error ends the campaign
 };
 
+// Continues `hash` with all that the scenarios say.
+std::uint64_t suite_hash(const std::vector<Scenario>& suite, std::uint64_t hash = 0);
+
 }  // namespace plumbline::scenarios

@@ -67,9 +67,9 @@ nlohmann::json answer_of(const SeedJob& job, const JobEnd& end) {
 }  // namespace
 
 GuidedSearch::GuidedSearch(const CampaignOptions& options) : options_(options) {
-  std::uint64_t hash =
-      combine(combine(mix(options.first_seed), options.shard.index), options.shard.count);
-  for (const Scenario& scenario : options.suite) hash = combine(hash, scenario_hash(scenario));
+  const std::uint64_t hash = suite_hash(
+      options.suite,
+      combine(combine(mix(options.first_seed), options.shard.index), options.shard.count));
   origin_ = build_id() + " " + hex16(combine(hash, hash_name(options.plant)));
 }
 

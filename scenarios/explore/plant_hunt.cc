@@ -5,6 +5,7 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
+#include "nodes/base/hex.h"
 #include "scenarios/explore/campaign.h"
 #include "scenarios/explore/seed_job.h"
 #include "scenarios/spec/seeds.h"
@@ -33,7 +34,8 @@ Json to_json(const Hunt& hunt) {
           {"virtual_ms", hunt.virtual_ms},
           {"cpu_us", hunt.cpu_us},
           {"planted_runs", hunt.planted_runs},
-          {"build", hunt.build}};
+          {"build", hunt.build},
+          {"suite_hash", hunt.suite_hash}};
 }
 
 Hunt from_json(const Json& json) {
@@ -50,6 +52,7 @@ Hunt from_json(const Json& json) {
   hunt.cpu_us = json.value("cpu_us", std::uint64_t{0});
   hunt.planted_runs = json.value("planted_runs", std::uint64_t{0});
   hunt.build = json.value("build", "");
+  hunt.suite_hash = json.value("suite_hash", "");
   return hunt;
 }
 
@@ -119,6 +122,7 @@ Hunt PlantHunt::hunt(const PlantInfo& plant, std::uint64_t start,
                      const std::function<bool()>& interrupted) {
   Hunt hunt{.plant = plant.id, .suite = plant.suite, .start = start, .build = build_id()};
   const std::vector<Scenario>& suite = options_.suites.at(plant.suite);
+  hunt.suite_hash = hex16(suite_hash(suite));
   const std::uint64_t first = 1 + start * kStartsApart;
   std::uint64_t next = 0;
   std::uint64_t lowest = options_.seeds_max;  // number of the lowest seed that failed
@@ -191,10 +195,11 @@ Status PlantHunt::run(const std::function<bool()>& interrupted,
 }
 
 std::vector<Hunt> PlantHunt::hunts_of(const PlantInfo& plant) const {
+  const std::string scenarios = hex16(suite_hash(options_.suites.at(plant.suite)));
   std::vector<Hunt> found;
   for (const Hunt& hunt : hunts_) {
     const bool same = hunt.plant == plant.id && hunt.suite == plant.suite;
-    if (same && hunt.build == build_id()) found.push_back(hunt);
+    if (same && hunt.build == build_id() && hunt.suite_hash == scenarios) found.push_back(hunt);
   }
   return found;
 }

@@ -40,6 +40,7 @@ struct Hunt {
   std::uint64_t cpu_us = 0;
   std::uint64_t planted_runs = 0;  // seeds in which the planted text ran at all
   std::string build;
+  std::string suite_hash;
 };
 
 struct HuntOptions {

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "scenarios/explore/plant_hunt.h"
 #include "tests/scenarios_run/small_run.h"
 
 namespace plumbline::scenarios {
@@ -29,12 +30,22 @@ class CampaignTest : public ::testing::Test {
     ASSERT_TRUE(ran.ok());
     EXPECT_EQ(campaign.progress().done, kSeeds) << "run now or before";
   }
-  std::string results() const {
-    std::ifstream file(folder_ / "results.jsonl", std::ios::binary);
+  void hunt_without_plant(const Scenario& scenario) const {
+    const PlantInfo clean = woven_plants().front();
+    PlantHunt hunt({.systems = &map_only(),
+                    .plants = {clean},
+                    .suites = {{clean.suite, {scenario}}},
+                    .out = folder_.string(),
+                    .seeds_max = kSeeds});
+    ASSERT_TRUE(hunt.run([] { return false; }, [](const PlantInfo&, const Hunt&) {}).ok());
+    EXPECT_EQ(hunt.hunts_of(clean).size(), 1U);
+  }
+  std::string results(const char* name = "results.jsonl") const {
+    std::ifstream file(folder_ / name, std::ios::binary);
     return {std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>()};
   }
-  std::uint64_t lines() const {
-    const std::string text = results();
+  std::uint64_t lines(const char* name = "results.jsonl") const {
+    const std::string text = results(name);
     return static_cast<std::uint64_t>(std::count(text.begin(), text.end(), '\n'));
   }
 
@@ -51,6 +62,16 @@ TEST_F(CampaignTest, RunsSeedsAgainWhenTheirScenarioWasEdited) {
   scenario.workloads[0].operations = 20;
   run_seeds(scenario);
   EXPECT_EQ(lines(), 2 * kSeeds) << "another scenario of that name";
+}
+
+TEST_F(CampaignTest, HuntsAPlantAgainWhenItsScenarioWasEdited) {
+  Scenario scenario = small_scenario();
+  hunt_without_plant(scenario);
+  hunt_without_plant(scenario);
+  EXPECT_EQ(lines("plants.jsonl"), 1U) << "nothing has changed";
+  scenario.workloads[0].operations = 20;
+  hunt_without_plant(scenario);
+  EXPECT_EQ(lines("plants.jsonl"), 2U);
 }
 
 TEST_F(CampaignTest, RunsSeedsAgainWhoseLinesDoNotTellTheScenariosHash) {

@@ -21,8 +21,9 @@ NOT_COMPARED = ("migrate", "snapshot status", "snapshot restore", "completion", 
 
 # What depends on the speed and the memory of a server.
 MEASURED = [
-    # The progress bar. On a busy machine the next message can follow in its line.
-    (r"^.*\d+ / \d+ .*?(\n|(?=Compacting))", ""),
+    # Another thread draws the progress bar, also between later messages and in their lines.
+    (r"^ *\d+ / \d+ [^%\n]*%[^A-Z\n]*", ""),
+    (r"^\n", ""),
     (r"^.*(Throughput|Slowest request|Stddev).*", r"\1"),
     (r"(memory used) : .*", r"\1"),
     (r"(revision) \d+", r"\1"),

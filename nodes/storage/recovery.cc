@@ -7,7 +7,7 @@ namespace plumbline::storage {
 namespace {
 
 constexpr int kResuming = std::numeric_limits<int>::min();
-// During one call: from three write buffers, and from the flushes of other calls.
+// Tables that can be added during one call: three write buffers, and the flushes of other calls.
 constexpr int kTablesToCome = 6;
 
 rocksdb::Status still_stopped() { return rocksdb::Status::NoSpace("a flush has failed"); }
@@ -54,8 +54,8 @@ void Recovery::OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb:
     // RocksDB repeats the compaction after a pause.
     *error = rocksdb::Status::OK();
     ++failed_compactions_;
-    // RocksDB has disabled deletions, in case the new manifest counts. After NoSpace it does not:
-    // see file_system.cc.
+    // RocksDB has disabled deletions, because it cannot tell which manifest counts. After NoSpace
+    // it is always the old one: see file_system.cc.
     if (reason == Reason::kManifestWrite)
       rocks_->EnableFileDeletions(/*force=*/false).PermitUncheckedError();
     return;
@@ -108,7 +108,7 @@ rocksdb::Status Recovery::wait_for_compactions() {
   return {};
 }
 
-// Also for flushes that those jobs start, but not for further compactions.
+// Waits for the running jobs and for all requested flushes. No further compaction begins meanwhile.
 rocksdb::Status Recovery::wait_for_jobs() {
   const rocksdb::Status paused = rocks_->PauseBackgroundWork();
   return paused.ok() ? rocks_->ContinueBackgroundWork() : paused;

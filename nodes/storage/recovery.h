@@ -19,7 +19,7 @@ namespace plumbline::storage {
 // - Only a flush stops RocksDB, and there is one flush job at a time.
 // - Resume() runs alone, without other jobs and without other calls that request a flush.
 //
-// And once RocksDB has stopped, Flush() never waits again, although it reports success.
+// The second bug: once RocksDB has stopped, Flush() never waits again, although it reports success.
 class Recovery final : public rocksdb::EventListener {
  public:
   // With this many tables that no compaction has read yet, RocksDB lets writes and flushes wait.

@@ -106,7 +106,9 @@ class Idle(Server):
                 address = self.serve(kind, files_max=64)
                 with contextlib.ExitStack() as stack:
                     for _ in range(100):
-                        stack.enter_context(socket.create_connection(address))
+                        # The refusal can arrive before connect() has returned.
+                        with contextlib.suppress(ConnectionResetError):
+                            stack.enter_context(socket.create_connection(address))
                     self.await_line("warning plumbd: node 1 refuses further clients: it has 32 ")
                 self.assertEqual(self.log.read_text(encoding="utf-8").count("refuses"), 1)
 

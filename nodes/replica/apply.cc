@@ -86,6 +86,8 @@ Status Group::apply_batch(Yield& yield) {
     at_once ? publish(*applied) : batch.push_back(std::move(*applied));
   }
   Status ended = end_batch(yield, last);
+  // If the replica has ended meanwhile, its machine may have skipped or dropped these commands.
+  if (has_stopped()) return ended;
   for (std::size_t i = 0; ended && i < batch.size(); ++i) publish(batch[i]);
   return ended;
 }

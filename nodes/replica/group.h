@@ -268,6 +268,7 @@ class Group {
   void propose_identity();
 
   // apply.cc
+  virtual bool has_stopped() const { return false; }
   LogIndex last_to_apply() const;
   void apply_loop(Yield& yield);
   std::vector<Blob> next_commands() const;

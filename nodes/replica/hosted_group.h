@@ -79,6 +79,7 @@ class HostedGroup final : public Group {
   void append(const log::Record& record) override;
   void send(const raft::Message& message) override;
   void set_deadline() override;
+  bool has_stopped() const override { return stopped_; }
   bool log_is_long() const override;
   void tell_leader() override;
   void machine_failed(const char* what, const Error& error,

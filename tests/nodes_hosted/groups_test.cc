@@ -85,6 +85,14 @@ TEST(HostedGroups, EndAnswersOpenRequests) {
   EXPECT_EQ(stores.endings, (std::map<Ended, int>{{Ended::kUnknown, 1}, {Ended::kNotLeader, 1}}));
 }
 
+TEST(HostedGroups, ReplicaThatEndsDuringABatchConfirmsNoneOfIt) {
+  Stores stores({});
+  stores.write(kGroup, Store::end_replica());
+  stores.simulation.run_for(milliseconds(100));
+  EXPECT_FALSE(stores.store(kLeader)->hosted()->has(kGroup));
+  EXPECT_EQ(stores.endings, (std::map<Ended, int>{{Ended::kUnknown, 1}}));
+}
+
 TEST(HostedGroups, QuietGroupsKeepNoSegmentAndHaveNoFile) {
   Stores stores({.tune = [](ReplicaOptions& options) { options.snapshot_log_bytes = 16 << 10; }});
   stores.write(GroupId(3));

@@ -44,11 +44,16 @@ class Store::Tally final : public machine::Machine {
   std::optional<LogIndex> durable() const override { return row_.applied; }
   std::optional<std::string> refusal(BytesView /*command*/) const override { return {}; }
   Result<Answer> apply(Yield& /*yield*/, LogIndex index, BytesView command) override {
+    if (command == end_replica().view()) {
+      store_.hosted()->end(id_);
+      return Answer{};
+    }
     if (command.starts_with('s')) children_.push_back(number_at<GroupId>(command, 1));
     row_.digest = combine(row_.digest, hash_bytes(command, index.value));
     return Answer{.revision = Revision(++row_.count)};
   }
   Status end_batch(Yield& yield, LogIndex applied) override {
+    if (!store_.hosted()->has(id_)) return {};
     pause(yield);
     row_.applied = applied;
     store_.rows[id_] = row_;

@@ -24,6 +24,8 @@ class Store final : public GroupHost, public Replica {
 
   // A command that also begins this group, as a split does.
   static Blob split(GroupId child);
+  // A command that ends the replica that applies it, and has no other effect.
+  static Blob end_replica() { return Blob("end"); }
   void create(GroupId id);
 
   World& world;

@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::size_t kPartitionsMax = 30;
 constexpr std::uint64_t kBoundariesPerKey = 3;
+constexpr Duration kLookForGapsEvery = milliseconds(200);
 
 // Acts on what any node knows, whether or not another change is in progress.
 class ControlLoop : public ClientLoop {
@@ -61,9 +62,18 @@ class PartitionOperator : public ControlLoop {
     add(yield, placement::range_of(any));
   }
 
+  // A removal that has timed out can take effect at any later time, so the operator keeps watching
+  // until the run ends.
   void end(Yield& yield) override {
     while (fill_gap(yield, store_.list(yield, deadline()))) {
     }
+    World& world = context_.world;
+    world.tasks.spawn("fill gaps", [this, &world](Yield& own) {
+      for (;;) {
+        world.tasks.sleep_until(own, world.clock.now() + kLookForGapsEvery);
+        fill_gap(own, store_.list(own, deadline()));
+      }
+    });
   }
 
   bool fill_gap(Yield& yield, const std::vector<mkv::Partition>& all) {

@@ -70,7 +70,7 @@ Answer ask(Session& session, Kind kind, Call call, CallPartitions call_partition
     }
     // Sent at the end of its time, a write would have no known outcome.
     if (kind == Kind::kWrite && !has_leader(servers)) {
-      answer = {Outcome::kUnreachable, kNoLeader};
+      answer = {Outcome::kUnreachable, why_no_leader(servers)};
       return;
     }
     // A read is repeated at another server when the first one is silent. So is a write to an MVCC

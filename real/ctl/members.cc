@@ -146,10 +146,11 @@ Seen look(Session& session) {
 
 Seen look_for_leader(Session& session) {
   if (session.speaks_http()) return {Outcome::kUsage, kNotForRings, {}};
-  Seen seen;
-  session.run([&](Yield& yield) { seen = seen_by(session.wait_for_leader(yield, kLookPatience)); });
+  std::vector<ServerStatus> servers;
+  session.run([&](Yield& yield) { servers = session.wait_for_leader(yield, kLookPatience); });
+  Seen seen = seen_by(servers);
   if (seen.outcome == Outcome::kDone && !seen.cluster.leader) {
-    return {Outcome::kUnreachable, kNoLeader, {}};
+    return {Outcome::kUnreachable, why_no_leader(servers), {}};
   }
   return seen;
 }

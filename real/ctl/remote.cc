@@ -61,6 +61,7 @@ void Remote::find_members() {
   if (reachable(servers).empty()) {
     throw Failure{Outcome::kUnreachable, "no server can be reached: " + why_unreachable(servers)};
   }
+  const std::string no_leader = why_no_leader(servers);
   std::erase_if(servers, [](const ServerStatus& server) { return !server.status; });
   // The default list may lead to two stores.
   const auto named = flags_.space ? std::ranges::find_if(servers, is_of_controller) : servers.end();
@@ -68,7 +69,7 @@ void Remote::find_members() {
   is_controller_ = first.store() == "controller";
   if (!is_controller_ && first.store() != "mvcc") refuse_kind(first.store());
   // Sent at the end of its time, a write would have no known outcome.
-  if (!has_leader(servers)) throw Failure{Outcome::kUnreachable, kNoLeader};
+  if (!has_leader(servers)) throw Failure{Outcome::kUnreachable, no_leader};
   for (const ServerStatus& server : servers) {
     if (server.status->group_identity() == first.group_identity())
       members_.push_back(server.address);

@@ -6,6 +6,7 @@
 
 #include "nodes/client/admin.h"
 #include "real/asio/address.h"
+#include "real/ctl/outcome.h"
 
 namespace plumbline::ctl {
 namespace {
@@ -109,7 +110,7 @@ std::vector<ServerStatus> Session::ask_all(Yield& yield, Duration patience) {
 std::vector<ServerStatus> Session::wait_for_leader(Yield& yield, Duration patience) {
   std::vector<ServerStatus> before;
   // The leader may answer late: the first address of its name may be one that does not answer.
-  for (;; patience = patience * 2) {
+  for (;; patience = std::min(patience * 2, timeout_)) {
     std::vector<ServerStatus> servers = ask_all(yield, patience);
     // The last round may end before anyone can answer: what is known remains.
     if (reachable(servers).empty() && !before.empty()) return before;
@@ -154,6 +155,23 @@ std::string why_unreachable(const std::vector<ServerStatus>& servers) {
     text += problem_of(server);
   }
   return text;
+}
+
+std::string why_no_leader(const std::vector<ServerStatus>& servers) {
+  for (const ServerStatus& follower : servers) {
+    if (!follower.status) continue;
+    for (const wire::NodeAddresses& node : follower.status->nodes()) {
+      const auto address = real::parse_address(node.for_clients());
+      if (!address || node.node() != follower.status->leader()) continue;
+      const auto silent = std::ranges::find_if(servers, [&](const ServerStatus& server) {
+        return !server.status && real::text_of(server.address) == real::text_of(*address);
+      });
+      if (silent == servers.end()) continue;
+      return "node " + std::to_string(follower.status->node()) + " follows node " +
+             std::to_string(node.node()) + ", which cannot be reached: " + problem_of(*silent);
+    }
+  }
+  return kNoLeader;
 }
 
 }  // namespace plumbline::ctl

@@ -74,5 +74,7 @@ std::vector<client::Server> reachable(const std::vector<ServerStatus>& servers);
 std::string problem_of(const ServerStatus& server);
 // One line for all that gave none.
 std::string why_unreachable(const std::vector<ServerStatus>& servers);
+// Why no server that answered leads: there is no leader, or the members reach one and we do not.
+std::string why_no_leader(const std::vector<ServerStatus>& servers);
 
 }  // namespace plumbline::ctl

@@ -41,7 +41,7 @@ Report authenticate(Yield& yield, Session& session, const std::string& body) {
     }
     return {};
   }
-  return {Outcome::kUnreachable, kNoLeader};
+  return {Outcome::kUnreachable, why_no_leader(servers)};
 }
 
 }  // namespace

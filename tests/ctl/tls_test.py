@@ -16,7 +16,7 @@ from tls_nodes import is_closed, requiring, serving, showing, until
 STATUS = "/v0/cluster/status"
 READ_AGAIN = "has read its certificates again"
 SECRET = "0123456789abcdef"
-USAGE = 2  # exit code
+USAGE, UNREACHABLE = 2, 3  # exit codes
 
 
 def status_of(connection):
@@ -78,11 +78,37 @@ class Members(tls_nodes.Nodes):
         for node in (1, 2, 3):
             self.stop(node)
 
-    def test_members_forward_with_plain_peers_and_one_plain_member(self):
+    def start_with_plain_node_3(self):
         self.start_three("mvcc", lambda node: self.client_tls if node != 3 else [])
+
+    def move_leader(self, to):
+        """Asks each member in turn, because only the leader accepts. Node 3 has no TLS."""
+        commands = [self.etcdctl(node, *self.trust()) for node in (1, 2)]
+        commands.append(self.etcdctl(3, scheme="http"))
+        until(lambda: any(self.store.run(*words, "move-leader", str(to)).returncode == 0
+                          for words in commands))
+
+    def test_members_forward_with_plain_peers_and_one_plain_member(self):
+        self.start_with_plain_node_3()
         self.write_through_each(self.trust(), plain=[3])
-        self.insist(*self.plumbctl(1, *self.trust(), "transfer", "2"))
+        self.move_leader(to=2)
         self.insist(*self.etcdctl(3, "put", "a", "b", scheme="http"))
+        self.move_leader(to=3)
+        self.insist(*self.etcdctl(2, *self.trust(), "put", "a", "c"))
+
+    def test_plumbctl_waits_for_a_leader_that_it_cannot_reach_and_names_it(self):
+        self.start_with_plain_node_3()
+
+        def message_of(*words):
+            self.move_leader(to=3)  # again, in case a busy machine has caused an election
+            done = self.store.run(*self.plumbctl(1, *self.trust(), *words), text=True)
+            self.assertIn(done.returncode, (0, UNREACHABLE), done.stderr)
+            return done.stderr
+
+        expected = f"follows node 3, which cannot be reached: TLS with {self.address(3)}:"
+        # In five seconds it asks more often than a time can be doubled.
+        until(lambda: expected in message_of("transfer", "2", "--timeout", "5"))
+        until(lambda: expected in message_of("put", "a", "b", "--timeout", "1"))
 
     def test_members_forward_with_tls_only_between_them(self):
         flags = self.peer_tls()

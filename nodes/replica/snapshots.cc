@@ -23,6 +23,7 @@ const trace::Probe kOvertakenByLeaders{"replica.snapshot_overtaken_by_leaders",
 const trace::Probe kChangedMeanwhile{"replica.applied_while_snapshot_written",
                                      trace::Probe::Need::kOptional};
 const trace::Probe kSpoilt{"replica.snapshot_written_unreadable", trace::Probe::Need::kOptional};
+constexpr Duration kLookAtInboxEvery = milliseconds(5);
 // After one that could not be written, for lack of space or because the disk damaged it.
 constexpr Duration kTryAgainAfter = seconds(1);
 constexpr Duration kTryForSpaceEvery = milliseconds(100);
@@ -169,6 +170,11 @@ Result<bool> Group::write_file(Yield& yield, Taken& taken) {
                                 .configuration_index = meta.configuration_index,
                                 .digest = taken.digest}),
       .bytes = taken.capture->bytes()};
+  // A leader's snapshot of this entry has the same partial file. Two writers would remove or rename
+  // each other's. The inbox takes no further chunk of it, because the entry is committed here.
+  while (snapshots_.inbox->is_running() && snapshots_.inbox->index() == meta.index) {
+    world_.tasks.sleep_until(yield, world_.clock.now() + kLookAtInboxEvery);
+  }
   auto file = snapshots_.store.create(yield, header);
   const Status written = file ? write_chunks(yield, taken, **file) : Status(file.error());
   taken.capture.reset();

@@ -175,7 +175,8 @@ std::optional<NodeId> pick_spare(Torment& torment, const Fault& fault) {
   const Members members = torment.cluster().group()->members();
   if (!members.settled) return std::nullopt;
   return pick(torment, fault, [&](NodeId node) {
-    return !is_member(members, node) && !torment.cluster().is_up(node) && !torment.is_doomed(node);
+    return !is_member(members, node) && !torment.cluster().is_up(node) &&
+           !torment.is_doomed(node) && !torment.is_reserved(node);
   });
 }
 
@@ -288,9 +289,11 @@ bool begin_wipe_and_rejoin(Torment& torment, const Fault& fault) {
   const TrueTime end = undone_at(torment, fault);
   torment.take_down(fault.id, *node, Torment::Death::kKill);
   cluster.wipe(*node);
+  torment.reserve(*node);
   torment.note_made(fault.id);
   const Duration left = end - cluster.now();
   cluster.at(cluster.now() + left / 2, [&torment, id = fault.id, node = *node] {
+    torment.unreserve(node);
     torment.cluster().group()->renew(node);
     torment.release(id, node);
     insist(torment,
@@ -311,7 +314,8 @@ bool begin_other_disk(Torment& torment, const Fault& fault) {
   cluster.group()->insert_other_disk(*node);
   torment.release(fault.id, *node);
   torment.note_made(fault.id);
-  cluster.at(end, [&torment, id = fault.id, node = *node] {
+  // One that had to wait for its turn may end later than any fault was planned to.
+  torment.undo_by(end, [&torment, id = fault.id, node = *node] {
     torment.take_down(id, node, Torment::Death::kKill);
     torment.cluster().group()->insert_own_disk(node);
     torment.release(id, node);

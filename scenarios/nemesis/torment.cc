@@ -102,6 +102,20 @@ bool Torment::clear(std::uint32_t fault) {
   return changed;
 }
 
+void Torment::note_over(TrueTime operators_rest) {
+  operators_rest_ = operators_rest;
+  for (std::size_t i = 0; i < undos_.size(); ++i) undo_now(i);
+}
+
+void Torment::undo_by(TrueTime end, UniqueFunction<void()> undo) {
+  cluster_.at(end, [this, i = undos_.size()] { undo_now(i); });
+  undos_.push_back(std::move(undo));
+}
+
+void Torment::undo_now(std::size_t which) {
+  if (auto undo = std::exchange(undos_[which], {})) undo();
+}
+
 LinkFault Torment::link_now(const Link& link) const {
   return links_.combined(link, LinkFault{},
                          [](LinkFault& whole, const LinkFault& part) { add(whole, part); });

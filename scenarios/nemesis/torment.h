@@ -64,9 +64,15 @@ class Torment {
     const auto found = in_hand_.find(node);
     return found != in_hand_.end() && found->second == fault;
   }
+  // A wiped node that a fault will start as a new member is no spare, even if it is removed first.
+  void reserve(NodeId node) { reserved_.insert(node); }
+  void unreserve(NodeId node) { reserved_.erase(node); }
+  bool is_reserved(NodeId node) const { return reserved_.contains(node); }
   // From now on no further fault begins; from `operators_rest` on nobody asks for other members
   // either, so that there is time to judge the last change.
-  void note_over(TrueTime operators_rest) { operators_rest_ = operators_rest; }
+  void note_over(TrueTime operators_rest);
+  // Calls `undo` once: at `end`, or when the trouble is over if that is earlier.
+  void undo_by(TrueTime end, UniqueFunction<void()> undo);
   bool is_over() const { return operators_rest_.has_value(); }
   bool operators_rest() const { return is_over() && cluster_.now() >= *operators_rest_; }
   // What the fault wanted of the group has come about.
@@ -88,6 +94,7 @@ class Torment {
 
   LinkFault link_now(const Link& link) const;
   void apply_link(const Link& link) { cluster_.set_link(link.first, link.second, link_now(link)); }
+  void undo_now(std::size_t which);
   void apply_disk(NodeId node);
   void apply_drift(NodeId node);
   void apply_processor(NodeId node);
@@ -96,6 +103,8 @@ class Torment {
   std::map<std::uint32_t, TrueTime> active_;  // until when
   std::set<std::uint32_t> made_;
   std::map<NodeId, std::uint32_t> in_hand_;
+  std::set<NodeId> reserved_;
+  std::vector<UniqueFunction<void()>> undos_;  // empty once called
   std::optional<TrueTime> operators_rest_;
   Overlay<NodeId, bool> doomed_;
   Overlay<Link, LinkFault> links_;

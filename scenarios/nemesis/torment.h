@@ -64,14 +64,14 @@ class Torment {
     const auto found = in_hand_.find(node);
     return found != in_hand_.end() && found->second == fault;
   }
-  // A wiped node that a fault will start as a new member is no spare, even if it is removed first.
+  // Keeps other faults from using a wiped node as a spare while it waits to rejoin.
   void reserve(NodeId node) { reserved_.insert(node); }
   void unreserve(NodeId node) { reserved_.erase(node); }
   bool is_reserved(NodeId node) const { return reserved_.contains(node); }
   // From now on no further fault begins; from `operators_rest` on nobody asks for other members
   // either, so that there is time to judge the last change.
   void note_over(TrueTime operators_rest);
-  // Calls `undo` once: at `end`, or when the trouble is over if that is earlier.
+  // Calls `undo` at `end` or from note_over(), whichever comes first.
   void undo_by(TrueTime end, UniqueFunction<void()> undo);
   bool is_over() const { return operators_rest_.has_value(); }
   bool operators_rest() const { return is_over() && cluster_.now() >= *operators_rest_; }
@@ -104,7 +104,7 @@ class Torment {
   std::set<std::uint32_t> made_;
   std::map<NodeId, std::uint32_t> in_hand_;
   std::set<NodeId> reserved_;
-  std::vector<UniqueFunction<void()>> undos_;  // empty once called
+  std::vector<UniqueFunction<void()>> undos_;  // each is cleared after its call
   std::optional<TrueTime> operators_rest_;
   Overlay<NodeId, bool> doomed_;
   Overlay<Link, LinkFault> links_;

@@ -48,10 +48,25 @@ struct Learner {
   friend bool operator==(const Learner&, const Learner&) = default;
 };
 
+// One start of a replica: how many it has had, and a random token. Two copies of one disk count
+// alike, but draw different tokens.
+struct Start {
+  std::uint32_t number = 0;
+  std::uint32_t token = 0;
+
+  explicit operator bool() const { return number != 0; }
+  friend bool operator==(const Start&, const Start&) = default;
+};
+
+// The version of a group's commands, records and rules. Releases up to 1ec4098 know only the first.
+inline constexpr std::uint32_t kFirstProtocol = 1;
+
 // Where a member lives. The core carries it for those who send.
 struct Seat {
   ReplicaId id;
   NodeId node;
+  // The latest start of this member that the group has recorded. Zero: none.
+  Start start = {};
 
   friend bool operator==(const Seat&, const Seat&) = default;
 };
@@ -66,6 +81,8 @@ struct Configuration {
   InlineVector<Seat, 7> seats = {};
   // Ids below it were given to replicas once, and never are again.
   ReplicaId next_id = {};
+  // Grows when all members have announced a later one, and never goes back.
+  std::uint32_t protocol = kFirstProtocol;
 
   bool joint() const { return !outgoing.empty(); }
   friend bool operator==(const Configuration&, const Configuration&) = default;
@@ -221,6 +238,8 @@ struct Update {
   // Answer to Propose and ChangeMembers: the index of the first entry, zero when refused.
   LogIndex accepted;
   Refusal refusal = Refusal::kNone;
+  // Not zero: the leader has another entry at this index, which is committed here.
+  LogIndex contradicted = {};
 };
 
 enum class ChangeKind : std::uint8_t {
@@ -268,6 +287,9 @@ struct ChangeMembers {
   // When set: only while this is the configuration in force, so that what was decided by looking at
   // one is never done to another, however late it arrives.
   LogIndex if_configuration = {};
+  // Facts to record in the configuration, also without changes: a later protocol, and later starts.
+  std::uint32_t protocol = 0;
+  InlineVector<Seat, 2> starts = {};
 };
 // Hands leadership over (thesis 3.10), to the voter that holds most when `to` is zero.
 struct TransferLeadership {

@@ -246,6 +246,8 @@ void Group::start_snapshots() {
 
 // ---- the core ----
 
+std::uint32_t Group::protocol() const { return options_.protocol; }
+
 raft::Update Group::step(const raft::Event& event) {
   return core_->step(world_.clock.now(), event, world_.trace);
 }

@@ -88,6 +88,9 @@ class Group {
   NodeId leader_node() const { return node_of(core_->leader()).value_or(NodeId()); }
   // Zero: not known yet.
   raft::GroupIdentity identity() const { return identity_.origin.identity; }
+  // The protocol that all members support. Propose a command of a later one only after this has
+  // reached it. Hosted groups go by the first group of their node.
+  std::uint32_t protocol() const;
   const ReplicaOptions& options() const { return options_; }
   // One line for a person: role, term, log, what waits. REQUIRES: core() is not null.
   std::string describe() const;

@@ -30,6 +30,9 @@ struct NodeAddresses {
   std::string for_clients;
 };
 
+// The latest protocol of this program (docs/upgrading.md).
+inline constexpr std::uint32_t kLatestProtocol = 2;
+
 // What a request in a frame is about.
 enum class Subject { kKeys, kMembers };
 
@@ -113,6 +116,10 @@ struct ReplicaOptions {
   ServeHttp serve_http;
   // Node: the same for clients that come to one of the other addresses. Absent: serve_http.
   ServeHttp serve_other_http;
+  // Node: the latest protocol that it announces. With the first, it behaves as release 1ec4098.
+  std::uint32_t protocol = kLatestProtocol;
+  // Node: when its replica has forgotten something, it returns as a new replica. Otherwise it halts.
+  bool heals = true;
 };
 
 // What `log_bytes_max` asks of the core.

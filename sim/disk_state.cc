@@ -197,6 +197,34 @@ void DiskState::evict_lost() {
   for (const auto& file : files()) file->evict_lost();
 }
 
+DiskState DiskState::copy() const {
+  std::map<std::uint64_t, std::shared_ptr<Inode>> copies;
+  const auto detach = [&](Name& name) {
+    if (name.is_directory()) return;
+    std::shared_ptr<Inode>& file = copies[name.file->id()];
+    if (file == nullptr) file = std::make_shared<Inode>(*name.file);
+    name.file = file;
+  };
+  DiskState other = *this;
+  for (auto& [path, name] : other.names_) detach(name);
+  for (auto& [path, name] : other.durable_names_) detach(name);
+  for (NameChange& change : other.pending_) detach(change.meaning);
+  other.evict_lost();
+  return other;
+}
+
+Name DiskState::take_out(const std::string& path) {
+  Name file = names_.at(path);
+  change({0, path, "", {}});
+  lose_names([](const NameChange&) { return true; });
+  return file;
+}
+
+void DiskState::put_back(const std::string& path, const Name& file) {
+  if (may_add(path) && !names_.contains(path)) change({0, "", path, file});
+  lose_names([](const NameChange&) { return true; });
+}
+
 void DiskState::wipe(std::string_view prefix) {
   const auto goes = [prefix](const auto& name) { return name.first.starts_with(prefix); };
   std::erase_if(names_, goes);

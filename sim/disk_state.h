@@ -186,6 +186,13 @@ class DiskState {
   void evict_lost();
   void wipe(std::string_view prefix);
 
+  // What an operator does. A copy has the same serial, and is what a kill would leave now.
+  DiskState copy() const;
+  // These two make all names durable. REQUIRES of take_out(): `path` is a file.
+  Name take_out(const std::string& path);
+  // Does nothing if the name is in use again, or if its directory is gone.
+  void put_back(const std::string& path, const Name& file);
+
   static std::string_view parent_of(std::string_view path);
 
  private:

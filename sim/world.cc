@@ -301,6 +301,8 @@ void Simulation::swap_disk(NodeId id, DiskState& other) {
   std::swap(machine(id).disk, other);
 }
 
+const DiskState& Simulation::disk(NodeId id) const { return machine(id).disk; }
+
 bool Simulation::has_own_disk(NodeId id) const {
   return machine(id).disk.serial() == machine(id).disk_serial;
 }

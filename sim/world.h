@@ -127,6 +127,7 @@ class Simulation {
   void wipe_disk(NodeId id, std::string_view prefix = {});
   // Takes the disk out of a node that is down and puts another one in.
   void swap_disk(NodeId id, DiskState& other);
+  const DiskState& disk(NodeId id) const;
   bool has_own_disk(NodeId id) const;
   // What a power loss at this instant would leave if everything unsynced were lost. A view without
   // copies: good until the simulation goes on. Read-only; works with Yield::never() alone.

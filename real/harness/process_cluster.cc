@@ -329,6 +329,10 @@ bool ProcessCluster::can(FaultKind kind) const {
     case FaultKind::kMisdirectedWrite:
     case FaultKind::kStaleRead:
     case FaultKind::kWipe:
+    case FaultKind::kOldCopy:
+    case FaultKind::kEmptied:
+    case FaultKind::kMissingFile:
+    case FaultKind::kSiblingDisk:
     case FaultKind::kDiskLies: return false;
     case FaultKind::kAddMember:
     case FaultKind::kRemoveMember:

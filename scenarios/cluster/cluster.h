@@ -93,6 +93,17 @@ class Cluster {
   // Empties the disk of a node that is down. Who lost everything may not come back as who it was.
   virtual void wipe(NodeId node) = 0;
 
+  // Mistakes of an operator (FaultFamily::kOperator). Only a simulated cluster makes them.
+  // Takes the copy that `old-copy` puts back. False if that has to wait.
+  virtual bool copy_disk(const Fault& /*fault*/, NodeId /*node*/) { return false; }
+  virtual bool may_make_mistake(const Fault& /*fault*/, NodeId /*node*/) const { return false; }
+  // Changes the disk. REQUIRES: may_make_mistake(), and the node has been taken down since.
+  virtual void make_mistake(const Fault& /*fault*/, NodeId /*node*/) {}
+  // With `undo`, a node that is down gets its own disk or its missing files back.
+  virtual void end_mistake(NodeId /*node*/, bool /*undo*/) {}
+  // Whether the node is down because it has stopped itself.
+  virtual bool has_halted(NodeId /*node*/) const { return false; }
+
   // Null when can() denies every change of members.
   virtual Group* group() { return nullptr; }
 

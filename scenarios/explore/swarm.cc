@@ -46,6 +46,8 @@ std::vector<FaultKind> kinds_on(const std::vector<FaultKind>& allowed, const Swa
     const std::uint64_t family_ppm = on_ppm + (kMillion - on_ppm) / 2;
     if (random.chance(Key("swarm.family", name_of(family)), family_ppm)) on_families.insert(family);
   }
+  // A scenario that names mistakes of an operator is about them.
+  on_families.insert(FaultFamily::kOperator);
   std::vector<FaultKind> on;
   for (const FaultKind kind : allowed) {
     const bool drawn = random.chance(Key("swarm.kind", name_of(kind)), on_ppm);

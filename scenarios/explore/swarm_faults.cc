@@ -59,6 +59,7 @@ Bands bands_of(FaultKind kind) {
       return {{{1'000, 10'000}, {50'000, 300'000}, {900'000, 1'000'000}}};
     case FaultKind::kFlappingPartition: return {{{5, 50}, {100, 400}, {500, 2'000}}};
     case FaultKind::kAddMember: return {{{0, 0}, {0, 2}, {0, 2}}};
+    case FaultKind::kMissingFile: return {{{0, 0}, {0, 0}, {0, 1}}};
     case FaultKind::kLostWrite:
     case FaultKind::kMisdirectedWrite:
     case FaultKind::kStaleRead: return {{{1, 1}, {1, 2}, {3, 12}}};
@@ -84,6 +85,9 @@ Bands bands_of(FaultKind kind) {
     case FaultKind::kTransferLeadership:
     case FaultKind::kWipeAndRejoin:
     case FaultKind::kOtherDisk:
+    case FaultKind::kOldCopy:
+    case FaultKind::kEmptied:
+    case FaultKind::kSiblingDisk:
     case FaultKind::kClientRestart: break;
   }
   return {{kNothing, kNothing, kNothing}};
@@ -302,7 +306,8 @@ class FaultDraw {
   }
   std::int64_t patience_us(FaultKind kind) const {
     if (needs_a_working_group(kind)) return kOnceUs;
-    if (family_of(kind) == FaultFamily::kMembership) return kChangeUs;
+    if (family_of(kind) == FaultFamily::kMembership || family_of(kind) == FaultFamily::kOperator)
+      return kChangeUs;
     if (!damages_writes(kind)) return 0;
     return swarm_.damage_once ? kOnceUs : kWriteUs;
   }
@@ -333,6 +338,8 @@ class FaultDraw {
     if (shape.family == FaultFamily::kMembership)
       range = {range.low + kChangeUs, range.high + kChangeUs};
     if (damages_writes(shape.kind)) range = {range.low + kWriteUs, range.high + kWriteUs};
+    // It strikes at its end, and may have to wait for its turn then.
+    if (shape.kind == FaultKind::kOldCopy) left_us = (left_us + 1) / 2;
     // Several leaders in a row.
     if (shape.kind == FaultKind::kLeaderHunt)
       range = {range.low + 4 * timeout_us_, range.high + 4 * timeout_us_};

@@ -71,7 +71,8 @@ bool SimCluster::all_clients_done() const {
 }
 
 bool SimCluster::can(FaultKind kind) const {
-  return family_of(kind) != FaultFamily::kMembership && kind != FaultKind::kLeaderHunt;
+  return family_of(kind) != FaultFamily::kMembership && kind != FaultKind::kLeaderHunt &&
+         kind != FaultKind::kSiblingDisk;
 }
 
 void SimCluster::at(TrueTime when, UniqueFunction<void()> call) {
@@ -156,11 +157,13 @@ bool SimCluster::was_damaged(const Key& which) const {
 }
 
 void SimCluster::wipe(NodeId node) {
-  simulation_.wipe_disk(node);
+  empty_disk(node);
   wiped_.insert(node);
 }
 
 void SimCluster::empty_disk(NodeId node) {
+  end_mistake(node, /*undo=*/true);
+  old_copies_.erase(node);
   simulation_.wipe_disk(node);
   wiped_.erase(node);
 }

@@ -14,6 +14,7 @@
 #include "scenarios/run/run_result.h"
 #include "scenarios/run/violation.h"
 #include "scenarios/system/system.h"
+#include "sim/disk_state.h"
 #include "sim/world.h"
 
 namespace plumbline::scenarios {
@@ -51,6 +52,8 @@ class SimCluster : public Cluster {
   // How often the disk was changed; a wipe is more than once.
   virtual std::uint64_t damages(NodeId node) const;
   bool disk_was_wiped(NodeId node) const { return wiped_.count(node) != 0; }
+  // It has a sibling's disk, or lacks a file that it can still get back. It may halt meanwhile.
+  bool has_open_mistake(NodeId node) const { return open_mistakes_.contains(node); }
 
   const std::vector<FaultPeriod>& fault_periods() const { return periods_; }
 
@@ -112,6 +115,13 @@ class SimCluster : public Cluster {
   void spare(NodeId node, const Key& which) override { simulation_.spare(node, which); }
   bool was_damaged(const Key& which) const override;
   void wipe(NodeId node) override;
+  bool copy_disk(const Fault& fault, NodeId node) override;
+  bool may_make_mistake(const Fault& fault, NodeId node) const override;
+  void make_mistake(const Fault& fault, NodeId node) override;
+  void end_mistake(NodeId node, bool undo) override;
+  bool has_halted(NodeId node) const override {
+    return !simulation_.is_up(node) && !simulation_.halted(node).empty();
+  }
   void restart_client(std::uint32_t client) override;
   void fault_started(const Fault& fault) override;
   void fault_ended(const Fault& fault, bool struck) override;
@@ -127,7 +137,24 @@ class SimCluster : public Cluster {
   // For a node that starts as a new one.
   void empty_disk(NodeId node);
 
+  // -- Mistakes of an operator.
+  // Whether the store promises to survive this one now. If not, the fault waits and asks again. By
+  // default all nodes must be up, and none may have an open mistake.
+  virtual bool can_afford(FaultKind kind, NodeId node) const;
+  // Called after the change, while the node is down. `undone`: it has its disk or its files back.
+  virtual void disk_changed(NodeId /*node*/, FaultKind /*kind*/, bool /*undone*/) {}
+  // The disk of this node in another store. A class that overrides this also allows the kind in
+  // can().
+  virtual sim::DiskState sibling_disk(NodeId node, std::uint64_t seed);
+
  private:
+  struct OpenMistake {
+    FaultKind kind = FaultKind::kMissingFile;
+    sim::DiskState own_disk;
+    sim::Names removed;
+  };
+
+  bool has_usual_disk(NodeId node) const;
   void add_clients();
   View view() const;
 
@@ -141,6 +168,8 @@ class SimCluster : public Cluster {
   bool faults_over_ = false;
   std::set<NodeId> tormented_;
   std::set<NodeId> wiped_;
+  std::map<NodeId, std::map<std::uint32_t, sim::DiskState>> old_copies_;  // by fault
+  std::map<NodeId, OpenMistake> open_mistakes_;
   std::set<NodeId> ending_;  // were asked to, and were not started since
   std::map<NodeId, std::int64_t>
       own_drift_;  // of a node whose clock was tormented: what it goes back to

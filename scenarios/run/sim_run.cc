@@ -134,7 +134,7 @@ bool SimRun::run_to_time(TrueTime time) {
 }
 
 void SimRun::node_halted(NodeId node, const std::string& reason) {
-  if (unjustified_halt_) return;
+  if (unjustified_halt_ || cluster_.has_open_mistake(node)) return;
   if (cluster_.may_halt(node, reason)) {
     // An error of an earlier fault may show only when the node has work again. Whoever supervises
     // it starts it then, and this time nothing may be wrong.

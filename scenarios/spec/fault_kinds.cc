@@ -13,6 +13,7 @@ constexpr auto kProc = FaultFamily::kProcess;
 constexpr auto kClk = FaultFamily::kClock;
 constexpr auto kDsk = FaultFamily::kDisk;
 constexpr auto kMem = FaultFamily::kMembership;
+constexpr auto kOpr = FaultFamily::kOperator;
 constexpr auto kNodes = Targets::kNodes;
 constexpr auto kSpan = Lasts::kSpan;
 constexpr auto kInstant = Lasts::kInstant;
@@ -126,6 +127,15 @@ constexpr FaultShape kShapes[] = {
      "A member starts with the disk of another store, and gets its own disk back at the end."},
     {kClientRestart, "client-restart", FaultFamily::kClient, Targets::kClients, kInstant, 0, 0, "",
      "Clients forget their pending operations and continue with the same identity."},
+    {kOldCopy, "old-copy", kOpr, kNodes, kSpan, 0, 0, "",
+     "The disks are copied. At the end each node is killed and started on its copy."},
+    {kEmptied, "emptied", kOpr, kNodes, Lasts::kEither, 0, 0, "",
+     "The nodes are killed and their disks emptied. At the end they start with the same options."},
+    {kMissingFile, "missing-file", kOpr, kNodes, kSpan, 0, 1,
+     "0: any one file; 1: all empty files, if there are any",
+     "The nodes restart without a file. A node that has halted gets the file back at the end."},
+    {kSiblingDisk, "sibling-disk", kOpr, kNodes, kSpan, 0, 0, "",
+     "The nodes restart on disks of a store with equal settings, and on their own at the end."},
 };
 
 constexpr bool in_order() {
@@ -135,7 +145,7 @@ constexpr bool in_order() {
   return true;
 }
 static_assert(in_order(), "shape_of() indexes by kind");
-static_assert(std::size(kShapes) == static_cast<std::size_t>(kClientRestart) + 1);
+static_assert(std::size(kShapes) == static_cast<std::size_t>(kSiblingDisk) + 1);
 
 }  // namespace
 
@@ -165,7 +175,9 @@ const FaultShape& shape_of(FaultKind kind) {
   return kShapes[index];
 }
 
-bool is_drawn_unnamed(FaultKind kind) { return kind != kDiskLies && kind != kTerminate; }
+bool is_drawn_unnamed(FaultKind kind) {
+  return kind != kDiskLies && kind != kTerminate && family_of(kind) != kOpr;
+}
 
 bool may_be_aimed(FaultKind kind) {
   return is_aimed_when_drawn(kind) || kind == kKill || kind == kTerminate || kind == kOneWayDelay;
@@ -173,16 +185,18 @@ bool may_be_aimed(FaultKind kind) {
 
 bool is_aimed_when_drawn(FaultKind kind) {
   return kind == kPartition || kind == kOneWayPartition || kind == kFlappingPartition ||
-         kind == kLeaderHunt || kind == kPause || kind == kSlowProcessor || kind == kDiskSlow;
+         kind == kLeaderHunt || kind == kPause || kind == kSlowProcessor || kind == kDiskSlow ||
+         family_of(kind) == kOpr;
 }
 
 bool may_insist(FaultKind kind) {
-  return family_of(kind) != FaultFamily::kMembership && family_of(kind) != FaultFamily::kClient;
+  return family_of(kind) != FaultFamily::kMembership && family_of(kind) != FaultFamily::kClient &&
+         family_of(kind) != kOpr;
 }
 
 bool needs_a_node_up(FaultKind kind) {
   const FaultShape& shape = shape_of(kind);
-  if (kind == kPowerLoss || may_cost_the_node(kind)) return false;
+  if (kind == kPowerLoss || may_cost_the_node(kind) || shape.family == kOpr) return false;
   if (kind == kResetConnections || kind == kKillAll) return true;
   return shape.targets == Targets::kNodes && shape.family != FaultFamily::kNetwork;
 }
@@ -225,6 +239,7 @@ const char* name_of(FaultFamily family) {
     case FaultFamily::kDisk: return "disk";
     case FaultFamily::kMembership: return "membership";
     case FaultFamily::kClient: return "client";
+    case FaultFamily::kOperator: return "operator";
   }
   return "unknown";
 }

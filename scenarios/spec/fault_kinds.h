@@ -51,13 +51,13 @@ struct FaultShape {
 std::span<const FaultShape> fault_shapes();
 const FaultShape& shape_of(FaultKind kind);
 // Whether a swarm that names no kinds draws it. Not what must lose data, nor what the harness alone
-// was made to measure.
+// was made to measure, nor the mistakes of an operator.
 bool is_drawn_unnamed(FaultKind kind);
 // Whether Fault::at_leader means something. Not for what damages nodes for good: who may meet that
 // is planned before the run.
 bool may_be_aimed(FaultKind kind);
 // Whether a swarm aims it now and then. It does not aim what takes nodes down: how many are at a
-// time is planned before the run.
+// time is planned before the run. An operator's mistake is aimed, because it waits for its turn.
 bool is_aimed_when_drawn(FaultKind kind);
 // Whether Fault::insists means something. Who changes members asks until it is done anyhow.
 bool may_insist(FaultKind kind);

@@ -79,9 +79,14 @@ enum class FaultKind {
   kOtherDisk,
   // client
   kClientRestart,
+  // operator
+  kOldCopy,
+  kEmptied,
+  kMissingFile,
+  kSiblingDisk,
 };
 
-enum class FaultFamily { kNetwork, kProcess, kClock, kDisk, kMembership, kClient };
+enum class FaultFamily { kNetwork, kProcess, kClock, kDisk, kMembership, kClient, kOperator };
 
 // Which of the structures on a node's disk a fault damages.
 enum class Structure {

@@ -113,10 +113,13 @@ std::string test_name(const testing::TestParamInfo<FaultShape>& info) {
   return name;
 }
 
-// A change of members is not undone at its end: nemesis_membership_test.cc.
+// A change of members is not undone at its end: nemesis_membership_test.cc. Mistakes of an
+// operator need disks: tests/scenarios_run/mistakes_test.cc.
 std::vector<FaultShape> all_shapes() {
   std::vector<FaultShape> shapes(fault_shapes().begin(), fault_shapes().end());
-  std::erase_if(shapes, [](const auto& shape) { return shape.family == FaultFamily::kMembership; });
+  std::erase_if(shapes, [](const auto& shape) {
+    return shape.family == FaultFamily::kMembership || shape.family == FaultFamily::kOperator;
+  });
   return shapes;
 }
 

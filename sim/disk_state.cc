@@ -75,6 +75,11 @@ Status DiskState::rename(std::string_view from, std::string_view to) {
     const auto is_inside = [&](const NameChange& one) {
       return one.added.starts_with(inside) || one.removed.starts_with(inside);
     };
+    // A directory that was durably removed cannot be synced, and its changes no longer matter.
+    std::erase_if(pending_, [&](const NameChange& one) {
+      const std::string_view parent = parent_of(one.added.empty() ? one.removed : one.added);
+      return is_inside(one) && !names_.contains(parent) && !durable_names_.contains(parent);
+    });
     if (names_.contains(to) || to.starts_with(inside) ||
         std::any_of(pending_.begin(), pending_.end(), is_inside)) {
       return Error{Errc::kUnsupported,

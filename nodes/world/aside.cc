@@ -1,0 +1,79 @@
+#include "nodes/world/aside.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cstdint>
+
+namespace plumbline {
+namespace {
+
+Status unless_absent(const Error& error) {
+  return error.code == Errc::kNotFound ? Status() : Status(error);
+}
+
+enum class Contents { kKeep, kRemove };
+
+// Syncs the names in a folder and in all folders below it. Does nothing for a file.
+Status sync_tree(Yield& yield, Disk& disk, const std::string& path, Contents contents) {
+  const auto names = disk.list(yield, path);
+  if (!names) return unless_absent(names.error());
+  const std::string inside = path + "/";
+  for (const std::string& name : *names) {
+    Status done = sync_tree(yield, disk, inside + name, contents);
+    if (done && contents == Contents::kRemove) done = disk.remove(yield, inside + name);
+    if (!done) return done;
+  }
+  return disk.sync_directory(yield, path);
+}
+
+// Makes the folder for what is set aside, and returns an unused name in it.
+Result<std::string> make_place_for(Yield& yield, Disk& disk, std::string path) {
+  const auto names = disk.list(yield, kAsideDirectory);
+  std::uint64_t last = 0;
+  Status made;
+  if (names) {
+    for (const std::string& name : *names) {
+      std::uint64_t number = 0;
+      std::from_chars(name.data(), name.data() + name.size(), number);
+      last = std::max(last, number);
+    }
+  } else {
+    made = unless_absent(names.error());
+    if (made) made = disk.make_directory(yield, kAsideDirectory);
+  }
+  if (made) made = disk.sync_directory(yield, "");
+  if (!made) return made.error();
+  std::replace(path.begin(), path.end(), '/', '-');
+  return std::string(kAsideDirectory) + "/" + std::to_string(last + 1) + "-" + path;
+}
+
+}  // namespace
+
+Status set_aside(Yield& yield, Disk& disk, const std::string& path) {
+  const std::size_t slash = path.rfind('/');
+  const std::string parent = slash == std::string::npos ? "" : path.substr(0, slash);
+  const std::string name = slash == std::string::npos ? path : path.substr(slash + 1);
+  const auto names = disk.list(yield, parent);
+  if (!names) return unless_absent(names.error());
+  if (std::binary_search(names->begin(), names->end(), name)) {
+    const auto place = make_place_for(yield, disk, path);
+    if (!place) return place.error();
+    Status moved = sync_tree(yield, disk, path, Contents::kKeep);
+    if (moved) moved = disk.rename(yield, path, *place);
+    if (moved) moved = disk.sync_directory(yield, kAsideDirectory);
+    if (!moved) return moved;
+  }
+  // Also if nothing was there: an earlier process may have died before this sync.
+  return disk.sync_directory(yield, parent);
+}
+
+Status remove_set_aside(Yield& yield, Disk& disk) {
+  if (const auto names = disk.list(yield, kAsideDirectory); !names) {
+    return unless_absent(names.error());
+  }
+  Status done = sync_tree(yield, disk, kAsideDirectory, Contents::kRemove);
+  if (done) done = disk.remove(yield, kAsideDirectory);
+  return done ? disk.sync_directory(yield, "") : done;
+}
+
+}  // namespace plumbline

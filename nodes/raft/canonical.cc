@@ -37,6 +37,7 @@ class Folder {
   void add(const Seat& seat) {
     add(seat.id);
     add(seat.node);
+    if (seat.start) add(combine(seat.start.number, seat.start.token));
   }
   void add(const Configuration& configuration) {
     add(configuration.voters);
@@ -44,6 +45,7 @@ class Folder {
     add(configuration.learners);
     add(configuration.seats);
     add(configuration.next_id);
+    if (configuration.protocol != kFirstProtocol) add(std::uint64_t{configuration.protocol});
   }
   void add(const SnapshotMeta& meta) {
     add(meta.index);

@@ -51,6 +51,20 @@ const trace::Kind& kind_of(Refusal refusal) {
   return kNotLeader;
 }
 
+std::optional<Configuration> requested(const Configuration& from, const ChangeMembers& request) {
+  const bool records = request.protocol != 0 || !request.starts.empty();
+  std::optional<Configuration> to =
+      records && request.changes.empty() ? from : change(from, request.changes);
+  if (!to) return to;
+  to->protocol = std::max(to->protocol, request.protocol);
+  for (Seat& seat : to->seats) {
+    for (const Seat& started : request.starts) {
+      if (started.id == seat.id) seat.start = started.start;
+    }
+  }
+  return to;
+}
+
 }  // namespace
 
 void Raft::change_members(Step& s, const ChangeMembers& request) {
@@ -59,20 +73,25 @@ void Raft::change_members(Step& s, const ChangeMembers& request) {
   if (s.update.refusal != Refusal::kNone) {
     return s.sink.emit(kind_of(s.update.refusal));
   }
-  append_configuration(s, *change(configuration(), request.changes));
+  append_configuration(s, *requested(configuration(), request));
   s.update.accepted = last_index();
 }
 
 // One change at a time: the next begins when the one before is committed and out of its joint phase
 // (thesis 4.1), and never before this leader knows what is committed.
-Refusal Raft::refusal_of(const ChangeMembers& request) const {
+Refusal Raft::refusal_of_any_change() const {
   if (leading() == nullptr) return Refusal::kNotLeader;
   if (leading()->transfer.to) return Refusal::kTransferring;
   if (term_at(commit()) != term()) return Refusal::kNoCommitInTerm;
   if (configuration_index() > commit() || configuration().joint()) return Refusal::kChangePending;
+  return Refusal::kNone;
+}
+
+Refusal Raft::refusal_of(const ChangeMembers& request) const {
+  if (const Refusal any = refusal_of_any_change(); any != Refusal::kNone) return any;
   const LogIndex meant = request.if_configuration;
   if (meant && meant != configuration_index()) return Refusal::kMembersDiffer;
-  if (!change(configuration(), request.changes)) return Refusal::kInvalidChange;
+  if (!requested(configuration(), request)) return Refusal::kInvalidChange;
   for (const MemberChange& change : request.changes) {
     if (change.kind != ChangeKind::kPromote || change.at_once) continue;
     const auto& peers = leading()->peers;

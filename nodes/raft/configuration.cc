@@ -7,13 +7,18 @@ namespace {
 // and outgoing voters (id), learners (id, promote, replaces), seats (id, node). Numbers have four
 // bytes, little-endian; each list ascends by id.
 constexpr unsigned char kVersion = 2;
+// After the first protocol, its number follows, and then for each seat its start (number, token).
+constexpr unsigned char kVersionWithStarts = 3;
 
 class Writer {
  public:
   void byte(std::size_t value) { bytes_.push_back(static_cast<char>(value)); }
+  void number(std::uint32_t value) {
+    for (int i = 0; i < 4; ++i) byte((value >> (8 * i)) & 0xff);
+  }
   template <class Tag>
   void id(Id<Tag, std::uint32_t> id) {
-    for (int i = 0; i < 4; ++i) byte((id.value >> (8 * i)) & 0xff);
+    number(id.value);
   }
   void voters(const Voters& voters) {
     byte(voters.size());
@@ -71,7 +76,8 @@ class PayloadReader {
 
 Blob encode(const Configuration& configuration) {
   Writer out;
-  out.byte(kVersion);
+  const bool has_starts = configuration.protocol > kFirstProtocol;
+  out.byte(has_starts ? kVersionWithStarts : kVersion);
   out.id(configuration.next_id);
   out.voters(configuration.voters);
   out.voters(configuration.outgoing);
@@ -86,12 +92,19 @@ Blob encode(const Configuration& configuration) {
     out.id(seat.id);
     out.id(seat.node);
   }
+  if (!has_starts) return out.blob();
+  out.number(configuration.protocol);
+  for (const Seat& seat : configuration.seats) {
+    out.number(seat.start.number);
+    out.number(seat.start.token);
+  }
   return out.blob();
 }
 
 std::optional<Configuration> decode_configuration(BytesView payload) {
   PayloadReader in(payload);
-  if (in.byte() != kVersion) return std::nullopt;
+  const unsigned char version = in.byte();
+  if (version != kVersion && version != kVersionWithStarts) return std::nullopt;
   Configuration configuration;
   configuration.next_id = in.id<ReplicaId>();
   in.voters(configuration.voters);
@@ -106,6 +119,13 @@ std::optional<Configuration> decode_configuration(BytesView payload) {
   for (unsigned char left = in.byte(); in.ok() && left > 0; --left) {
     const ReplicaId id = in.next_of(previous);
     configuration.seats.push_back({id, in.id<NodeId>()});
+  }
+  if (version == kVersionWithStarts) {
+    configuration.protocol = in.id<std::uint32_t>();
+    if (configuration.protocol <= kFirstProtocol) return std::nullopt;
+    for (Seat& seat : configuration.seats) {
+      seat.start = {in.id<std::uint32_t>(), in.id<std::uint32_t>()};
+    }
   }
   if (!in.ended_well() || configuration.voters.empty()) return std::nullopt;
   return configuration;

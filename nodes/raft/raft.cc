@@ -61,6 +61,10 @@ SnapshotMeta Raft::meta_at(LogIndex index) const {
   return meta;
 }
 
+Configuration Raft::configuration_at(LogIndex index) const {
+  return configuration_index() <= index ? configuration() : meta_at(index).configuration;
+}
+
 Raft::Raft(const Options& options, Persistent persistent, Volatile in_memory)
     : options_(options), persistent_(std::move(persistent)), volatile_(std::move(in_memory)) {}
 

@@ -114,6 +114,10 @@ class Raft {
   GroupIdentity identity_in_log() const;
   // What a snapshot as of `index` stands for. REQUIRES: base().index <= index <= last_index().
   SnapshotMeta meta_at(LogIndex index) const;
+  // The configuration of meta_at(). Quick if that is the latest one.
+  Configuration configuration_at(LogIndex index) const;
+  // It leads, and would accept a valid ChangeMembers now.
+  bool may_change_members() const { return refusal_of_any_change() == Refusal::kNone; }
   bool in_doubt() const { return static_cast<bool>(persistent_.hard_state.doubt); }
   // As last handed out to be made durable.
   HardState hard_state() const { return persistent_.hard_state; }
@@ -220,6 +224,7 @@ class Raft {
 
   // change_members.cc
   void change_members(Step& s, const ChangeMembers& request);
+  Refusal refusal_of_any_change() const;
   Refusal refusal_of(const ChangeMembers& request) const;
   void append_configuration(Step& s, const Configuration& configuration);
   void tend_members(Step& s);

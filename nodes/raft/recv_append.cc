@@ -50,6 +50,7 @@ void Raft::receive_append(Step& s, const Message& m) {
   const bool speaks_of_nothing = !m.index && m.entries.empty();
   if (speaks_of_nothing || m.index < base().index) return acknowledge_append(s, m, commit());
   if (!persistent_.log.matches(m.index, m.log_term)) {
+    if (m.index <= commit()) s.update.contradicted = m.index;
     s.sink.emit(kRefused, m.from.value, m.index.value, m.log_term.value, last_index().value);
     return refuse_append(s, m);
   }
@@ -57,6 +58,7 @@ void Raft::receive_append(Step& s, const Message& m) {
   const LogIndex fresh = first_difference(m);
   if (fresh <= verified) {
     if (fresh <= commit()) {
+      s.update.contradicted = fresh;
       return s.sink.emit(kBrokenPromise, m.from.value, fresh.value, commit().value);
     }
     take_entries(s, m, fresh);

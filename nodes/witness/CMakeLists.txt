@@ -1,0 +1,1 @@
+plumbline_room(nodes_witness DEPS nodes_base nodes_raft)

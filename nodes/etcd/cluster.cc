@@ -110,7 +110,11 @@ void Cluster::publish(Yield& yield) {
 // The flags of this start may be older than the peer URLs in the log, so they do not replace them.
 bool Cluster::publish_named(Yield& yield, pb::Member self) {
   if (group_.core() == nullptr) return false;
-  for (const NamedMember& named : options_.named) {
+  for (NamedMember named : options_.named) {
+    // This node may have returned as a new replica since its flags were read.
+    if (named.id == options_.named.front().id && named.name == self.name()) {
+      named.id = group_.options().self;
+    }
     if (records_of(group_).find(named.id) != nullptr) continue;
     pb::Member member;
     member.set_id(named.id.value);

@@ -38,6 +38,12 @@ Group::Group(World& world, NodeLog& log, Deadlines& deadlines, ReplicaOptions op
 
 // ---- recovery ----
 
+void Group::become(ReplicaId self, bool is_returning) {
+  options_.join = options_.join || is_returning || self != options_.self;
+  options_.self = self;
+  is_returning_ = is_returning;
+}
+
 bool Group::recover(Yield& yield, const GroupLog& found, const std::vector<log::Damage>& damages,
                     bool log_is_empty) {
   if (!open_machine(yield, found)) return false;
@@ -246,7 +252,20 @@ void Group::start_snapshots() {
 
 // ---- the core ----
 
-std::uint32_t Group::protocol() const { return options_.protocol; }
+std::uint32_t Group::protocol() const {
+  return core_ ? core_->configuration_at(core_->commit()).protocol : raft::kFirstProtocol;
+}
+
+// Only a majority that has gone back in time elects such a leader.
+void Group::halt_contradicted() {
+  world_.tasks.halt(
+      "the leader of group " + std::to_string(options_.group.value) +
+      " contradicts entries that are committed here, up to entry " +
+      std::to_string(core_->commit().value) +
+      ", so this data directory may have the last copy of acknowledged writes. Keep it: `plumbd "
+      "inspect` shows what it has, and `plumbd recover` makes a separate store of it. On an empty "
+      "directory the node returns without these writes");
+}
 
 raft::Update Group::step(const raft::Event& event) {
   return core_->step(world_.clock.now(), event, world_.trace);
@@ -303,6 +322,7 @@ std::optional<NodeId> Group::node_of(ReplicaId replica) const {
 // nothing leave first, so that a leader's followers work while its own disk does; the others wait
 // for their ticket.
 void Group::carry_out(raft::Update& update) {
+  if (update.contradicted) return halt_contradicted();
   for (raft::Outgoing& outgoing : update.messages) {
     if (outgoing.after <= synced_) {
       send(outgoing.message);

@@ -91,11 +91,20 @@ class Group {
   // The protocol that all members support. Propose a command of a later one only after this has
   // reached it. Hosted groups go by the first group of their node.
   std::uint32_t protocol() const;
+  // Its replica has forgotten something, and the node waits for the number of a new one.
+  bool is_returning() const { return is_returning_; }
   const ReplicaOptions& options() const { return options_; }
   // One line for a person: role, term, log, what waits. REQUIRES: core() is not null.
   std::string describe() const;
   // REQUIRES: core() is not null.
   void describe(wire::Status& status) const;
+
+  // For Attendance. Before recover(): the replica that the disk names counts, not that of the
+  // options.
+  void become(ReplicaId self, bool is_returning);
+  // A change that the leader makes by itself.
+  void record(const raft::ChangeMembers& change) { drive(change); }
+  void halt_contradicted();
 
   // For the node, in this order. What recover() appends to the log is durable before start().
   // False: the node halts.
@@ -345,6 +354,7 @@ class Group {
   bool needs_space_ = false;  // as a leader it has refused a write, and still leads
   std::string damage_;        // what the disk has lost, in words; empty when nothing is in doubt
 
+  bool is_returning_ = false;
   Identity identity_;
   Contacts contacts_;
   Requests requests_;

@@ -63,6 +63,8 @@ class GroupHost {
   virtual void changed(Group& /*group*/) {}
   // The end of the group is durable, and its machines are destroyed: its state may be deleted.
   virtual void ended(GroupId /*group*/) {}
+  // False while a group lacks a replica. Until then the node keeps data that it has set aside.
+  virtual bool is_whole() const { return true; }
 };
 
 }  // namespace plumbline::replica

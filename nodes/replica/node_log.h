@@ -66,6 +66,8 @@ class NodeLog {
   // A log on the disk; otherwise one in memory, for tests.
   bool is_on_disk() const { return !options_.in_memory; }
   std::uint64_t bytes() const { return log_ ? log_->counters().bytes_on_disk : 0; }
+  // Never goes back, unless the disk does.
+  std::uint64_t records_synced() const { return log_->next().previous().value; }
   std::uint64_t bytes_buffered() const { return log_->bytes_buffered(); }
   std::uint64_t segments() const { return log_->segments(); }
   std::vector<GroupId> groups_in_oldest_segment() const { return log_->groups_in_oldest_segment(); }

@@ -143,6 +143,12 @@ void Group::describe(wire::Status& status) const {
   status.set_log_bytes(log_.bytes());
   status.set_group_identity(identity_.origin.identity.value);
   status.set_store(options_.store);
+  status.set_latest_protocol(options_.protocol);
+  status.set_protocol(protocol());
+  if (is_returning_) {
+    status.set_role("returning");
+    status.set_waits_for("for a leader to make it a new replica, because its data is lost");
+  }
   describe_members(*status.mutable_members());
   describe_peers(status);
   if (options_.nodes) {

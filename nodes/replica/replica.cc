@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/raft/membership.h"
+#include "nodes/replica/attendance.h"
 #include "nodes/replica/codec.h"
 #include "nodes/replica/hosted_groups.h"
+#include "nodes/world/aside.h"
 
 namespace plumbline::replica {
 namespace {
@@ -20,6 +23,7 @@ constexpr Duration kSaveLimit = seconds(1);
 // For entries that are being written; what was acknowledged is durable anyway.
 constexpr Duration kFlushLimit = seconds(5);
 constexpr Duration kPoll = milliseconds(2);
+constexpr Duration kClearAsideEvery = seconds(1);
 
 std::vector<ReplicaOptions> only(ReplicaOptions options) {
   std::vector<ReplicaOptions> groups;
@@ -35,6 +39,9 @@ ReplicaOptions on_one_node(ReplicaOptions options, const ReplicaOptions& first) 
   options.log = first.log;
   options.log_bytes_max = first.log_bytes_max;
   options.nodes = first.nodes;
+  options.protocol = first.protocol;
+  // A leader replaces only the replica of the first group.
+  options.heals = false;
   if (first.notice) {
     options.notice = [tell = first.notice, id = options.group](const Notice& notice) {
       tell({notice.level, "(group " + std::to_string(id.value) + ") " + notice.text});
@@ -48,6 +55,24 @@ log::Options with_format(log::Options options, const GroupHost* host) {
   return options;
 }
 
+bool is_about_votes(const PeerMessage& got) {
+  using enum raft::MessageKind;
+  const auto* const m = std::get_if<raft::Message>(&got.message);
+  return m != nullptr && (m->kind == kPreVote || m->kind == kPreVoteReply || m->kind == kVote ||
+                          m->kind == kVoteReply);
+}
+
+// It lacks nothing that its leader had committed when it was elected.
+bool has_caught_up(const Group& group) {
+  const raft::Raft& core = *group.core();
+  const raft::Learner* const learner = raft::find_learner(core.configuration(), core.self());
+  const bool has_its_place =
+      learner != nullptr ? !learner->promote : raft::is_voter(core.configuration(), core.self());
+  return has_its_place && !core.in_doubt() && core.leader() &&
+         core.term_at(core.commit()) == core.term() &&
+         group.applied() >= std::max(core.configuration_index(), core.base().index);
+}
+
 }  // namespace
 
 Replica::Replica(World& world, ReplicaOptions options) : Replica(world, only(std::move(options))) {}
@@ -55,11 +80,13 @@ Replica::Replica(World& world, ReplicaOptions options) : Replica(world, only(std
 Replica::Replica(World& world, std::vector<ReplicaOptions> groups, GroupHost* host)
     : world_(world),
       log_(world, with_format(groups.at(0).log, host), groups.at(0).notice, log_ports()),
+      attendance_(std::make_unique<Attendance>(world, log_)),
+      group_host_(host),
       deadlines_(world, [this](GroupId group) { groups_.at(group)->deadline_reached(); }) {
   if (host != nullptr) {
     ReplicaOptions& node = groups.front();
     node.log = with_format(node.log, host);
-    hosted_ = std::make_unique<HostedGroups>(world_, log_, *host, node);
+    hosted_ = std::make_unique<HostedGroups>(attendance_->world(), log_, *host, node);
     // A fixed group must not refuse commands because hosted ones need a long log.
     node.log_bytes_max = 0;
   }
@@ -69,7 +96,7 @@ Replica::Replica(World& world, std::vector<ReplicaOptions> groups, GroupHost* ho
     PLUMB_ASSERT(groups_.count(id) == 0, "two groups have the same number");
     ReplicaOptions own =
         groups.size() == 1 ? std::move(options) : on_one_node(std::move(options), first);
-    groups_[id] = std::make_unique<Group>(world_, log_, deadlines_, std::move(own));
+    groups_[id] = std::make_unique<Group>(attendance_->world(), log_, deadlines_, std::move(own));
   }
   first_ = groups_.at(first.group).get();
   clients_ = std::make_unique<ClientPort>(world_, first_->options(), groups_);
@@ -87,6 +114,7 @@ NodeLog::Ports Replica::log_ports() {
   ports.flushed = [this] {
     for (const auto& [id, group] : groups_) group->flushed();
     if (hosted_) hosted_->flushed();
+    attendance_->advance();
     const bool has_grown =
         std::exchange(segments_seen_, log_.segments_created()) != log_.segments_created();
     if (hosted_ ? has_grown : groups_.size() > 1) free_oldest_segment();
@@ -135,13 +163,16 @@ std::string Replica::describe() const {
 }
 
 void Replica::recover(Yield& yield) {
-  if (!recover_groups(yield)) return;
+  if (!attendance_->open(yield, *first_) || !recover_groups(yield)) return;
+  if (!attendance_->record_start(yield)) return;
   for (const auto& [id, group] : groups_) {
     group->start();
     if (!group->has_its_own_data(yield)) return;
   }
-  start();
+  start(yield);
 }
+
+bool Replica::has_forgotten() const { return attendance_->has_forgotten(); }
 
 // False: the node halts.
 bool Replica::recover_groups(Yield& yield) {
@@ -157,7 +188,12 @@ bool Replica::recover_groups(Yield& yield) {
       found.try_emplace(record.group, record.group).first->second.take(record);
     };
   });
-  if (!opened) return halt("cannot recover the log: " + opened.error().message());
+  if (!opened) {
+    const std::string reason = "cannot recover the log: " + opened.error().message();
+    if (reason.find("newest segment") == std::string::npos) return halt(reason);
+    attendance_->give_up_log(yield, reason);
+    return false;
+  }
   bool is_empty = true;
   for (const auto& [id, log] : found) {
     is_empty = is_empty && log.empty();
@@ -171,6 +207,7 @@ bool Replica::recover_groups(Yield& yield) {
   if (const Status renamed = rename_old_directory(yield); !renamed) {
     return halt("cannot rename the directory of the snapshots: " + renamed.error().message());
   }
+  attendance_->identify(found.at(first_->options().group));
   if (hosted_ && !hosted_->recover(yield, found, opened->damages)) return false;
   for (const auto& [id, group] : groups_) {
     if (!group->recover(yield, found.at(id), damages_of(id, opened->damages), is_empty))
@@ -192,17 +229,45 @@ Status Replica::rename_old_directory(Yield& yield) {
   return renamed.error().code == Errc::kNotFound ? Status() : renamed;
 }
 
-void Replica::start() {
-  world_.transport.set_receiver([this](NodeId from, BytesView payload) { receive(from, payload); });
+void Replica::start(Yield& yield) {
+  attendance_->set_receiver([this](NodeId from, BytesView payload) { receive(from, payload); });
   log_.start();
   for (const auto& [id, group] : groups_) group->start_applying();
-  clients_->start();
+  // Data may be an old copy, which no client must see or change.
+  const bool has_data = static_cast<bool>(first_->identity());
+  if (!has_data) clients_->start();
   for (const auto& [id, group] : groups_) group->start_snapshots();
   if (hosted_) hosted_->start();
+  attendance_->call_roll(yield);
+  if (!attendance_->takes_part()) return;
+  if (has_data) clients_->start();
+  clear_aside(yield);
+}
+
+bool Replica::is_whole() const {
+  std::vector<GroupId> all = hosted_ ? hosted_->running() : std::vector<GroupId>();
+  for (const auto& [id, group] : groups_) all.push_back(id);
+  return std::all_of(all.begin(), all.end(),
+                     [&](GroupId id) { return has_caught_up(*group(id)); }) &&
+         (group_host_ == nullptr || group_host_->is_whole());
+}
+
+// What was set aside goes only when other members have replaced it. A failure costs only space.
+void Replica::clear_aside(Yield& yield) {
+  if (!log_.is_on_disk() || !world_.disk.list(yield, kAsideDirectory)) return;
+  if (core()->configuration().seats.size() == 1) return;
+  do {
+    world_.tasks.sleep_until(yield, world_.clock.now() + kClearAsideEvery);
+  } while (!is_whole() || !remove_set_aside(yield, world_.disk));
+  if (options().notice) {
+    options().notice(
+        {Notice::Level::kInfo, "is whole again, and has removed what it had set aside"});
+  }
 }
 
 void Replica::receive(NodeId from, BytesView payload) {
   std::optional<PeerMessage> got = decode_peer(payload);
+  if (got && !attendance_->has_called_roll() && is_about_votes(*got)) return;
   if (hosted_ && !(got && groups_.contains(got->group))) {
     const bool taken =
         got ? hosted_->receive(from, std::move(*got)) : hosted_->receive(from, payload);

@@ -17,6 +17,7 @@
 
 namespace plumbline::replica {
 
+class Attendance;
 class GroupHost;
 class HostedGroups;
 
@@ -52,6 +53,8 @@ class Replica : public Node {
   // One line for each group, for a person. REQUIRES: core() is not null.
   std::string describe() const;
 
+  // Its replica has forgotten votes or entries, and the node is not a new replica yet.
+  bool has_forgotten() const;
   // The node accepts no writes: its disk has no space, or not enough for a snapshot that would make
   // the log shorter.
   bool is_full() const { return log_.is_full(); }
@@ -69,12 +72,16 @@ class Replica : public Node {
   void recover(Yield& yield);
   bool recover_groups(Yield& yield);
   Status rename_old_directory(Yield& yield);
-  void start();
+  void start(Yield& yield);
+  bool is_whole() const;
+  void clear_aside(Yield& yield);
   void receive(NodeId from, BytesView payload);
   void free_oldest_segment();
 
   World& world_;
   NodeLog log_;
+  std::unique_ptr<Attendance> attendance_;
+  GroupHost* group_host_;
   Deadlines deadlines_;
   std::map<GroupId, std::unique_ptr<Group>> groups_;
   Group* first_ = nullptr;

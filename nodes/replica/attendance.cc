@@ -1,0 +1,170 @@
+#include "nodes/replica/attendance.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "nodes/replica/stamp_codec.h"
+
+namespace plumbline::replica {
+namespace {
+
+constexpr trace::Kind kHasForgotten{"replica.has_forgotten",
+                                    "learns from n{a} that r{b} has forgotten something"};
+constexpr trace::Kind kSeated{"replica.seated", "returns as r{a}"};
+const trace::Probe kLossNoticed{"replica.loss_noticed", trace::Probe::Need::kOptional};
+const trace::Probe kReturned{"replica.returned", trace::Probe::Need::kOptional};
+
+constexpr Duration kCallEvery = milliseconds(40);
+// A node with data waits for silent peers for an election timeout, but no longer than this. An
+// empty node waits the whole time, because it could found a second store.
+constexpr Duration kRollCallMax = seconds(1);
+constexpr Duration kAdviseAfter = seconds(3);
+constexpr int kAdviseAfterElections = 5;
+
+}  // namespace
+
+Attendance::Attendance(World& world, NodeLog& log)
+    : world_(world),
+      stamped_world_{world.self,    world.incarnation, world.clock,  world.tasks,   *this,
+                     world.streams, world.disk,        world.random, world.workers, world.trace},
+      log_(log) {}
+
+witness::Witness::Local Attendance::local() const {
+  return {*group_->core(), group_->identity(), log_.records_synced(), world_.clock.now()};
+}
+
+void Attendance::send(NodeId to, MessageLabel label, Bytes payload) {
+  if (!takes_part()) return;
+  if (witness_) payload = put_stamp(witness_->stamp_for(to, local()), payload);
+  world_.transport.send(to, label, std::move(payload));
+}
+
+void Attendance::send_stamp(NodeId to, bool asks) {
+  witness::Stamp stamp = witness_->stamp_for(to, local());
+  stamp.asks = asks;
+  world_.transport.send(to, {"stamp", ++stamps_sent_, 0}, put_stamp(stamp, {}));
+}
+
+void Attendance::set_receiver(Receiver receiver) {
+  world_.transport.set_receiver(
+      [this, receiver = std::move(receiver)](NodeId from, BytesView payload) mutable {
+        if (!witness_ || admit(from, payload)) receiver(from, payload);
+        advance();
+      });
+}
+
+bool Attendance::admit(NodeId from, BytesView& payload) {
+  const std::optional<witness::Stamp> stamp = take_stamp(payload);
+  const Verdict verdict =
+      stamp ? witness_->receive(from, *stamp, local()) : witness_->receive_unstamped(from);
+  heard_.set();
+  if (stamp && stamp->asks) send_stamp(from, /*asks=*/false);
+  const std::uint32_t needed = group_->core()->configuration().protocol;
+  if ((stamp ? stamp->protocol : raft::kFirstProtocol) < needed &&
+      told_outdated_.insert(from).second) {
+    notice("cannot work with node " + std::to_string(from.value) + ": it lacks protocol " +
+           std::to_string(needed) + ", which the store uses; upgrade its program");
+  }
+  if (verdict == Verdict::kDeliver) return !payload.empty();
+  carry_out(verdict, from);
+  return false;
+}
+
+void Attendance::carry_out(Verdict verdict, NodeId from) {
+  const std::string node = "node " + std::to_string(from.value);
+  const ReplicaId self = witness_->past().replica;
+  const std::string replica = "replica " + std::to_string(self.value);
+  std::string reason;
+  switch (verdict) {
+    case Verdict::kDeliver:
+    case Verdict::kDrop: return;
+    case Verdict::kSenderReturns:
+      return notice("no longer counts " + node +
+                    ": it has forgotten votes or entries, and can return only as a new replica");
+    case Verdict::kSenderContradicted:
+      return notice("ignores " + node +
+                    ": it has committed entries that this leader lacks, so acknowledged writes "
+                    "may be missing here; keep the data directory of that node");
+    case Verdict::kContradicted: return group_->halt_contradicted();
+    case Verdict::kForgotten:
+      world_.trace.reached(kLossNoticed);
+      world_.trace.emit(kHasForgotten, from.value, self.value);
+      send_stamp(from, /*asks=*/false);
+      reason = replica + " has forgotten votes or entries: " + node +
+               " knows a later state of this data directory, which was emptied or is an old copy";
+      break;
+    case Verdict::kSeated:
+      world_.trace.reached(kReturned);
+      world_.trace.emit(kSeated, self.value);
+      reason = "it returns as " + replica + ", and receives the data from the leader";
+      break;
+  }
+  past_ = witness_->past();
+  world_.tasks.spawn("return", [this, reason](Yield& yield) { store_and_restart(yield, reason); });
+}
+
+void Attendance::advance() {
+  const raft::Raft& core = *group_->core();
+  const std::uint32_t protocol = core.configuration().protocol;
+  if (protocol > options().protocol) {
+    halt("the store uses protocol " + std::to_string(protocol) + ", but this program knows only " +
+         std::to_string(options().protocol) + "; upgrade the program");
+    return;
+  }
+  if (!witness_ || log_.is_full()) return;
+  if (const auto change = witness_->next_change(core)) group_->record(*change);
+}
+
+std::set<NodeId> Attendance::other_nodes() const {
+  std::set<NodeId> nodes;
+  for (const raft::Seat& seat : group_->core()->configuration().seats) nodes.insert(seat.node);
+  if (nodes.empty()) {
+    for (const Member& member : options().members) nodes.insert(member.node);
+  }
+  nodes.erase(world_.self);
+  return nodes;
+}
+
+void Attendance::call_roll(Yield& yield) {
+  if (!witness_) return;
+  if (past_.stage == witness::Past::Stage::kReturning) return ask_for_seat(yield);
+  const bool has_data = group_->core()->last_index() > LogIndex(1);
+  Instant again_at = world_.clock.now();
+  const Instant end =
+      again_at + std::min(kRollCallMax, has_data ? options().raft.election_timeout : kRollCallMax);
+  std::set<NodeId> silent = other_nodes();
+  while (!silent.empty() && world_.clock.now() < end) {
+    if (world_.clock.now() >= again_at) {
+      for (const NodeId node : silent) send_stamp(node, /*asks=*/true);
+      again_at = world_.clock.now() + kCallEvery;
+    }
+    heard_.clear();
+    heard_.wait_until(yield, world_.tasks, std::min(again_at, end));
+    std::erase_if(silent, [this](NodeId node) { return witness_->peers().contains(node); });
+  }
+  has_called_roll_ = true;
+}
+
+void Attendance::ask_for_seat(Yield& yield) {
+  Instant advise_at =
+      world_.clock.now() + kAdviseAfter + options().raft.election_timeout * kAdviseAfterElections;
+  while (has_forgotten()) {
+    std::set<NodeId> nodes = other_nodes();
+    for (const auto& [node, peer] : witness_->peers()) nodes.insert(node);
+    for (const NodeId node : nodes) send_stamp(node, /*asks=*/true);
+    world_.tasks.sleep_until(yield, world_.clock.now() + kCallEvery);
+    if (world_.clock.now() < advise_at) continue;
+    advise_at = Instant::never();
+    notice(
+        "still waits to return as a new replica. For that, a majority of the members must run with "
+        "their data, and all must be upgraded. If the majority is lost for good, stop a survivor "
+        "and run `plumbd recover` on its directory. If this node is no member any more, add it "
+        "with `plumbctl members add`");
+  }
+}
+
+void Attendance::notice(const std::string& text) const {
+  if (options().notice) options().notice({Notice::Level::kWarning, text});
+}
+
+}  // namespace plumbline::replica

@@ -1,0 +1,80 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "nodes/fiber/sync.h"
+#include "nodes/replica/group.h"
+#include "nodes/replica/node_log.h"
+#include "nodes/witness/witness.h"
+#include "nodes/world/world.h"
+
+namespace plumbline::replica {
+
+// Whether a node may take part in its groups, and as which replica: the shell of nodes/witness.
+// It is the Transport of all groups of the node, so no message passes without a stamp.
+class Attendance : public Transport {
+ public:
+  Attendance(World& world, NodeLog& log);
+
+  // For the groups.
+  World& world() { return stamped_world_; }
+  void send(NodeId to, MessageLabel label, Bytes payload) override;
+  void set_receiver(Receiver receiver) override;
+
+  // The steps of a start, in this order (attendance_start.cc). False: the node halts, or starts
+  // again.
+  //
+  // Before the log is opened. `first` is the first group of the node.
+  bool open(Yield& yield, Group& first);
+  // Files of the log are gone. The node starts again to heal if the others have a leader without
+  // it. Otherwise it halts, and changes nothing.
+  void give_up_log(Yield& yield, const std::string& reason);
+  // Before the group recovers: decides which replica it is.
+  void identify(const GroupLog& found);
+  // After all groups have recovered.
+  bool record_start(Yield& yield);
+  // After set_receiver(): asks the other nodes what they know of this one. Returns when all have
+  // answered, or have had the time for it. A node that returns goes on asking.
+  void call_roll(Yield& yield);
+
+  // Until then a vote could count before a slower node has reported what this one has forgotten.
+  bool has_called_roll() const { return !witness_ || has_called_roll_; }
+  bool takes_part() const { return !witness_ || witness_->takes_part(); }
+  bool has_forgotten() const { return past_.stage != witness::Past::Stage::kMember; }
+  // After each step of the first group.
+  void advance();
+
+ private:
+  using Verdict = witness::Witness::Verdict;
+
+  const ReplicaOptions& options() const { return group_->options(); }
+  witness::Witness::Local local() const;
+  bool admit(NodeId from, BytesView& payload);
+  void carry_out(Verdict verdict, NodeId from);
+  void send_stamp(NodeId to, bool asks);
+  std::set<NodeId> other_nodes() const;
+  void ask_for_seat(Yield& yield);
+  void notice(const std::string& text) const;
+
+  // attendance_start.cc
+  bool is_active() const;
+  Status set_data_aside(Yield& yield);
+  void store_and_restart(Yield& yield, const std::string& reason);
+  bool halt(const std::string& reason);
+
+  World& world_;
+  World stamped_world_;
+  NodeLog& log_;
+  Group* group_ = nullptr;
+  witness::Past past_;
+  std::optional<witness::Witness> witness_;
+  fiber::Event heard_;
+  bool has_called_roll_ = false;
+  std::uint64_t stamps_sent_ = 0;  // without a message
+  std::set<NodeId> told_outdated_;
+};
+
+}  // namespace plumbline::replica

@@ -1,0 +1,140 @@
+// Which replica a node is when it starts, and what becomes of the data of one that has forgotten
+// something.
+
+#include <utility>
+
+#include "nodes/replica/attendance.h"
+#include "nodes/replica/member_file.h"
+#include "nodes/replica/stamp_codec.h"
+#include "nodes/world/aside.h"
+
+namespace plumbline::replica {
+namespace {
+
+using Stage = witness::Past::Stage;
+
+// In election timeouts: a leader that depended on this node has stepped down after the first, and
+// the others have elected one by the second.
+constexpr int kLeaderIsOwnAfter = 3;
+constexpr int kLeaderIsDueAfter = 6;
+// Peers try to connect once a second.
+constexpr Duration kConnectWithin = seconds(2);
+
+constexpr const char* kReplaceIt = "; replace this node as a new member";
+
+}  // namespace
+
+bool Attendance::is_active() const {
+  return options().protocol > raft::kFirstProtocol && log_.is_on_disk();
+}
+
+bool Attendance::halt(const std::string& reason) {
+  world_.tasks.halt(reason);
+  return false;
+}
+
+bool Attendance::open(Yield& yield, Group& first) {
+  group_ = &first;
+  if (!is_active()) return true;
+  const auto stored = read_member_file(yield, world_.disk);
+  if (!stored) return halt("cannot read which replica it is: " + stored.error().message());
+  past_ = stored->value_or(witness::Past());
+  if (!has_forgotten()) return true;
+  if (!options().heals) {
+    return halt("replica " + std::to_string(past_.replica.value) +
+                " has forgotten votes or entries" + kReplaceIt);
+  }
+  if (past_.stage == Stage::kReturning) return true;
+  Status done = set_data_aside(yield);
+  while (!done && done.error().code == Errc::kNoSpace) {
+    log_.wait_to_begin(yield);
+    done = set_data_aside(yield);
+  }
+  return done || halt("cannot set its data aside: " + done.error().message());
+}
+
+// After a crash the stage is still kForgetful, and the next start moves the rest.
+Status Attendance::set_data_aside(Yield& yield) {
+  const auto names = world_.disk.list(yield, "");
+  if (!names) return names.error();
+  for (const std::string& name : *names) {
+    if (name == kMemberFile || name == kAsideDirectory) continue;
+    if (Status moved = set_aside(yield, world_.disk, name); !moved) return moved;
+  }
+  past_ = {.replica = past_.replica, .stage = Stage::kReturning};
+  return write_member_file(yield, world_.disk, past_);
+}
+
+void Attendance::give_up_log(Yield& yield, const std::string& reason) {
+  if (past_.replica && options().heals) {
+    const Duration timeout = options().raft.election_timeout;
+    const Instant now = world_.clock.now();
+    world_.transport.set_receiver(
+        [this, from = now + timeout * kLeaderIsOwnAfter](NodeId, BytesView payload) {
+          const std::optional<witness::Stamp> stamp = take_stamp(payload);
+          if (stamp && stamp->leads && stamp->seat && world_.clock.now() >= from) heard_.set();
+        });
+    if (heard_.wait_until(yield, world_.tasks,
+                          now + kConnectWithin + timeout * kLeaderIsDueAfter)) {
+      past_.stage = Stage::kForgetful;
+      // Its advice is for a node that halts.
+      return store_and_restart(yield, reason.substr(0, reason.find(';')));
+    }
+  }
+  halt(reason);
+}
+
+void Attendance::store_and_restart(Yield& yield, const std::string& reason) {
+  if (const Status written = write_member_file(yield, world_.disk, past_); !written) {
+    halt(reason + "; " + written.error().message());
+  } else if (!has_forgotten()) {
+    world_.tasks.restart(reason);
+  } else if (options().heals) {
+    world_.tasks.restart(reason + "; the node sets its data aside, and returns as a new replica");
+  } else {
+    halt(reason + kReplaceIt);
+  }
+}
+
+void Attendance::identify(const GroupLog& found) {
+  if (!is_active()) return;
+  const bool has_file = static_cast<bool>(past_.replica);
+  if (!has_file)
+    past_ = {.replica = options().self, .is_inherited = found.last_index() > LogIndex(2)};
+  // If only the file is missing or outdated, the log has the last start that the group recorded.
+  const raft::Configuration configuration = found.configuration();
+  for (const raft::Seat& seat : configuration.seats) {
+    const bool is_later = seat.id == past_.replica ? seat.start.number > past_.starts
+                                                   : !has_file && seat.id > past_.replica;
+    if (seat.node != world_.self || !seat.start || !is_later) continue;
+    past_ = {.replica = seat.id, .starts = seat.start.number, .recent = {{seat.start.token, 0}}};
+  }
+  group_->become(past_.replica, /*is_returning=*/has_forgotten());
+}
+
+bool Attendance::record_start(Yield& yield) {
+  if (!is_active()) return true;
+  const std::uint64_t random = world_.random.bits(Key("replica.start"));
+  witness::Past next = past_;
+  next.add_start(static_cast<std::uint32_t>(random), log_.records_synced());
+  Status written = write_member_file(yield, world_.disk, next);
+  const auto lacks_space = [&] { return !written && written.error().code == Errc::kNoSpace; };
+  while (lacks_space() && has_forgotten()) {
+    log_.wait_to_begin(yield);
+    written = write_member_file(yield, world_.disk, next);
+  }
+  // On a full disk a member serves reads all the same, and this start counts as part of the last.
+  if (written) {
+    past_ = std::move(next);
+  } else if (!lacks_space()) {
+    return halt("cannot record its start: " + written.error().message());
+  }
+  witness_.emplace(witness::Witness::Options{.protocol = options().protocol,
+                                             .life = static_cast<std::uint32_t>(random >> 32) | 1,
+                                             .founds = !options().join,
+                                             .silence = options().raft.election_timeout},
+                   past_);
+  return true;
+}
+
+}  // namespace plumbline::replica

@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "nodes/base/hex.h"
 #include "real/asio/address.h"
 #include "real/ctl/commands.h"
@@ -23,6 +25,12 @@ std::string mib(std::uint64_t bytes) {
 
 std::string or_dash(std::uint64_t number) { return number == 0 ? "-" : std::to_string(number); }
 
+// Releases up to 1ec4098 have the first protocol, and do not name it.
+std::uint32_t protocol_of(const wire::Status& status) { return std::max(status.protocol(), 1U); }
+std::uint32_t version_of(const wire::Status& status) {
+  return std::max(status.latest_protocol(), 1U);
+}
+
 Json json_of(const Member& member, const Cluster& cluster) {
   Json object = {{"node", member.node.value}, {"replica", member.replica.value}};
   object["kind"] = member.kind;
@@ -44,6 +52,8 @@ Json status_json(const Member& member, const Cluster& cluster) {
   object["term"] = status.term();
   object["leader"] = status.leader();
   object["revision"] = status.revision();
+  object["version"] = version_of(status);
+  object["protocol"] = protocol_of(status);
   object["disk"] = disk_of(status);
   object["log_bytes"] = status.log_bytes();
   if (status.group_identity() != 0) object["store"] = hex16(status.group_identity());
@@ -57,12 +67,13 @@ std::vector<std::string> status_row(const Member& member) {
   std::vector<std::string> row{std::to_string(member.node.value),
                                std::to_string(member.replica.value)};
   if (!member.status) {
-    row.insert(row.end(), {"no answer", "-", "-", lag, "-", "-", "-"});
+    row.insert(row.end(), {"no answer", "-", "-", lag, "-", "-", "-", "-"});
     return row;
   }
   const wire::Status& status = *member.status;
   row.insert(row.end(), {status.role(), std::to_string(status.term()), or_dash(status.leader()),
-                         lag, disk_of(status), mib(status.log_bytes()), member.server});
+                         lag, disk_of(status), mib(status.log_bytes()), member.server,
+                         std::to_string(version_of(status))});
   return row;
 }
 
@@ -82,6 +93,11 @@ std::string remarks(const Cluster& cluster) {
     if (!member.status->waits_for().empty()) {
       text += node + " waits " + member.status->waits_for() + "\n";
     }
+    if (leads(*member.status) && protocol_of(*member.status) < version_of(*member.status)) {
+      text += "the store uses protocol " + std::to_string(protocol_of(*member.status)) +
+              " until every member has run with version " +
+              std::to_string(version_of(*member.status)) + "\n";
+    }
   }
   for (const ServerStatus& server : cluster.silent) {
     text += problem_of(server) + "\n";
@@ -96,7 +112,7 @@ Report run_status(Session& session) {
   Report report{seen.outcome, seen.message};
   if (seen.outcome != Outcome::kDone) return report;
   std::vector<std::vector<std::string>> rows{
-      {"node", "replica", "role", "term", "leader", "lag", "disk", "log", "server"}};
+      {"node", "replica", "role", "term", "leader", "lag", "disk", "log", "server", "version"}};
   Json members = Json::array();
   for (const Member& member : seen.cluster.members) {
     rows.push_back(status_row(member));

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "real/asio/address.h"
+#include "real/process/tls_flags.h"
 
 namespace plumbline::process {
 namespace {
@@ -83,11 +84,41 @@ Result<bool> read_trace() {
   return bad_variable("DKV_LOG_LEVEL " + *level + " is unknown; use debug, info, warn or error");
 }
 
+Status read_switch(const std::string& name, bool& on) {
+  const Result<std::string> text = read(name, "true");
+  if (!text) return {};
+  const std::string word = CLI::detail::to_lower(*text);
+  on = word == "true" || word == "1";
+  if (on || word == "false" || word == "0") return {};
+  return bad_variable(name + " " + *text + " is unknown; use true or false");
+}
+
+// Each flag of plumbd for TLS has a variable: DKV_CERT_FILE for --cert-file.
+Status read_protection(ReplicaFlags& flags) {
+  CLI::App variables;
+  add_tls_flags(variables, flags.tls);
+  for (CLI::Option* const option : variables.get_options()) {
+    const std::string own = option->get_envname();
+    if (own.empty()) continue;
+    option->envname("DKV" + own.substr(own.find('_')));
+    bool on = false;
+    if (option->get_expected() != 0) continue;
+    if (Status known = read_switch(option->get_envname(), on); !known) return known;
+  }
+  try {
+    variables.parse(std::vector<std::string>());
+  } catch (const CLI::ParseError& error) {
+    return bad_variable(std::string("a variable for TLS is wrong: ") + error.what());
+  }
+  return read_switch("DKV_INSECURE", flags.insecure);
+}
+
 std::uint16_t peer_port(const DkvNode& node) {
   return static_cast<std::uint16_t>(node.rpc.port + kPeerPortDistance);
 }
 
-Status check_own(const DkvNode& self, std::uint16_t rpc_port, std::uint16_t rest_port) {
+Status check_own(const DkvNode& self, std::uint16_t rpc_port, std::uint16_t rest_port,
+                 bool may_be_public) {
   if (self.rpc.port != rpc_port) {
     return bad_variable("DKV_RPC_PORT " + std::to_string(rpc_port) + " is not the port of node " +
                         self.id + " in DKV_CLUSTER, " + std::to_string(self.rpc.port));
@@ -99,11 +130,11 @@ Status check_own(const DkvNode& self, std::uint16_t rpc_port, std::uint16_t rest
   }
   const Result<bool> loopback = real::is_loopback(self.rpc);
   if (!loopback) return Error{Errc::kInvalid, "DKV_CLUSTER: " + loopback.error().detail, true};
-  if (*loopback) return {};
+  if (*loopback || may_be_public) return {};
   return bad_variable(
       "DKV_CLUSTER " + self.id + "@" + text_of(self.rpc) +
       " is not a loopback address: every machine that reaches it could read and write;"
-      " to allow that, use plumbd replica --store mvcc --insecure");
+      " protect it with TLS, or set DKV_INSECURE=true to allow that");
 }
 
 }  // namespace
@@ -124,9 +155,11 @@ Result<ReplicaSettings> read_dkv_variables() {
   const auto self = std::find_if(nodes->begin(), nodes->end(),
                                  [&](const DkvNode& node) { return node.id == *id; });
   if (self == nodes->end()) return bad_variable("DKV_NODE_ID " + *id + " is not in DKV_CLUSTER");
-  if (const Status good = check_own(*self, *rpc_port, *rest_port); !good) return good.error();
-
   ReplicaFlags flags;
+  Status good = read_protection(flags);
+  if (good) good = check_own(*self, *rpc_port, *rest_port, flags.may_be_public());
+  if (!good) return good.error();
+
   flags.data = *data;
   flags.store = "mvcc";
   flags.trace = *trace;

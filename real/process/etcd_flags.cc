@@ -91,6 +91,11 @@ void add_etcd_member_flags(CLI::App& command, EtcdFlags& flags) {
       ->capture_default_str();
   as_in_etcd(command.add_flag("--force-new-cluster", flags.force_new_cluster,
                               "remove all other members, after the majority was lost"));
+  command
+      .add_flag("--heal", flags.heal,
+                "with the flags of etcd: a member that has lost its data returns as a new member by"
+                " itself, as it always does with --node")
+      ->envname("PLUMBLINE_HEAL");
   as_in_etcd(command.add_flag("--strict-reconfig-check", flags.strict_reconfig_check,
                               "refuse changes of members that endanger the quorum; on by default"));
 }

@@ -22,6 +22,7 @@ struct EtcdFlags {
   std::string initial_cluster_state = "new";
   std::string initial_cluster_token = "etcd-cluster";
   bool force_new_cluster = false;
+  bool heal = false;
   bool strict_reconfig_check = true;
   std::optional<std::int64_t> heartbeat_interval;
   std::optional<std::int64_t> election_timeout;

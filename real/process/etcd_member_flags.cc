@@ -243,6 +243,7 @@ Result<ReplicaSettings> understand_named(const CLI::App& command, ReplicaFlags f
   if (naming->membership.number() != 0) take_seat(naming->membership, *settings);
   settings->naming = std::move(*naming);
   settings->options.name = etcd.name;
+  settings->options.heals = etcd.heal;
   settings->without_effect = *ignored;
   for (const etcd::Url& url : clients->urls) {
     if (!url.is_https) settings->plain_client_addresses.push_back(url.address);

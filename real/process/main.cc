@@ -42,7 +42,8 @@ int run_dkv(int argc) {
   if (argc == 1) return run(plumbline::process::read_dkv_variables(), "dkv");
   std::fprintf(stderr,
                "dkv: it takes no arguments, only the variables DKV_NODE_ID, DKV_RPC_PORT,"
-               " DKV_REST_PORT, DKV_DB_PATH, DKV_CLUSTER and DKV_LOG_LEVEL\n");
+               " DKV_REST_PORT, DKV_DB_PATH, DKV_CLUSTER, DKV_LOG_LEVEL, DKV_INSECURE, and those"
+               " for TLS, such as DKV_CERT_FILE\n");
   return static_cast<int>(Exit::kUsage);
 }
 

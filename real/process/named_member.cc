@@ -76,9 +76,7 @@ class SeatWait {
   // Only the leader counts: a member that lags may dial for a removed member of the same URL.
   void consider(const real::Hello& hello, const membership::RosterMessage& message) {
     const auto& seats = message.roster().seats();
-    const auto is_own = [&](const membership::Seat& seat) {
-      return seat.node() == hello.to.value && seat.replica() == hello.to.value;
-    };
+    const auto is_own = [&](const membership::Seat& seat) { return seat.node() == hello.to.value; };
     const auto is_named = [&](const membership::Seat& seat) {
       return etcd::share_an_address(seat.peer_urls(), naming_.other_urls);
     };
@@ -169,7 +167,7 @@ void take_seat(const membership::Membership& membership, ReplicaSettings& settin
     if (!url) continue;
     settings.book[NodeId(seat.node())] = url->address;
     auto& named = settings.mvcc.members.named;
-    etcd::NamedMember& member = seat.replica() == self.value ? named.front() : named.emplace_back();
+    etcd::NamedMember& member = seat.node() == self.value ? named.front() : named.emplace_back();
     member = {ReplicaId(seat.replica()), seat.name(), {urls.begin(), urls.end()}};
   }
 }
@@ -180,8 +178,8 @@ Status await_seat(ReplicaSettings& settings, const std::shared_ptr<real::Ciphers
   const Result<membership::Membership> found = listen_for_seat(settings, naming, ciphers);
   if (!found) return found.error();
   for (const membership::Seat& seat : found->roster().seats()) {
-    if (seat.replica() == found->number() && seat.has_started()) {
-      return Error{Errc::kInvalid, lost_data_line(found->name(), found->number())};
+    if (seat.node() == found->number() && seat.has_started() && !settings.options.heals) {
+      return Error{Errc::kInvalid, lost_data_line(found->name(), seat.replica())};
     }
   }
   naming.membership = *found;
@@ -194,7 +192,8 @@ std::string lost_data_line(const std::string& name, std::uint32_t number) {
   std::snprintf(id.data(), id.size(), "%x", number);
   return "member " + name +
          " has already been bootstrapped, but its data is gone; run `etcdctl member remove " +
-         id.data() + "`, add it again, and start it with an empty data directory";
+         id.data() +
+         "`, add it again, and start it with an empty data directory; or start it with --heal";
 }
 
 }  // namespace plumbline::process

@@ -77,6 +77,7 @@ class ReplicaProcess {
   Status open_rosters();
   void update_rosters();
   void report_removal();
+  void refuse_lost_data();
   void serve_metrics();
   void wind_down(int signal);
   std::vector<std::string> own_hosts() const;
@@ -128,7 +129,11 @@ Status ReplicaProcess::open() {
   options.directory = directory_->store();
   options.listen = settings_.listen_peers;
   options.book = settings_.book;
-  options.on_halt = [self](const std::string& reason) {
+  options.on_halt = [this, self](const std::string& reason) {
+    if (settings_.naming && !settings_.options.heals && replica()->has_forgotten()) {
+      tell(self, "refuses to take part: " + reason, Notice::Level::kWarning);
+      refuse_lost_data();
+    }
     leave(Exit::kHalted, "node " + std::to_string(self.value) + " halts: " + reason);
   };
   options.notice = [self](const Notice& notice) { log_notice(self, notice); };
@@ -162,9 +167,8 @@ Status ReplicaProcess::open_rosters() {
   };
   ports.removed = [this] { report_removal(); };
   ports.has_lost_data = [this] {
-    leave(Exit::kUsage, lost_data_line(settings_.options.name, settings_.options.self.value));
+    if (!settings_.options.heals) refuse_lost_data();
   };
-  if (!settings_.naming) ports.has_lost_data = [] {};
   rosters_ = std::make_unique<Rosters>(world_->world(), settings_.data, std::move(*stored),
                                        std::move(ports));
   if (settings_.naming) return {};
@@ -183,6 +187,10 @@ void ReplicaProcess::report_removal() {
        Notice::Level::kWarning);
   if (!settings_.naming) return;
   loop_.after(kEndRemovedAfter, [this] { loop_.stop(); });
+}
+
+void ReplicaProcess::refuse_lost_data() {
+  leave(Exit::kUsage, lost_data_line(settings_.options.name, replica()->options().self.value));
 }
 
 Status ReplicaProcess::force_new_cluster() {

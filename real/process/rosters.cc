@@ -23,6 +23,14 @@ const membership::Seat* find_seat(const membership::Roster& roster, ReplicaId re
   return nullptr;
 }
 
+// A node that returns as a new replica keeps its name and its URLs.
+const membership::Seat* find_seat(const membership::Roster& roster, NodeId node) {
+  for (const membership::Seat& seat : roster.seats()) {
+    if (seat.node() == node.value) return &seat;
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 std::optional<membership::RosterMessage> decode_roster(BytesView payload) {
@@ -98,7 +106,7 @@ void Rosters::adopt(membership::Roster roster) {
   const bool is_comparable = known.identity() == roster.identity() || roster.identity() == 0;
   if (is_comparable && roster.index() < known.index()) return;
   for (membership::Seat& seat : *roster.mutable_seats()) {
-    const membership::Seat* const before = find_seat(known, ReplicaId(seat.replica()));
+    const membership::Seat* const before = find_seat(known, NodeId(seat.node()));
     if (before == nullptr || !seat.peer_urls().empty()) continue;
     seat.set_name(before->name());
     *seat.mutable_peer_urls() = before->peer_urls();
@@ -111,7 +119,7 @@ void Rosters::adopt(membership::Roster roster) {
 // No number is given twice, so this holds for ever once it holds for a committed entry.
 void Rosters::check_removal(const membership::Roster& roster) {
   const ReplicaId self = group_->options().self;
-  if (self.value >= roster.next_id() || find_seat(roster, self) != nullptr) return;
+  if (self.value >= roster.next_id() || find_seat(roster, self_) != nullptr) return;
   if (!std::exchange(is_removed_, true)) ports_.removed();
 }
 

@@ -75,3 +75,9 @@ set_tests_properties(ctl_network PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
 
 plumbline_release_only(ctl_clients ctl_dkv ctl_etcd3 ctl_history ctl_identity ctl_messages
   ctl_members ctl_network ctl_pages ctl_tls_limits)
+
+add_test(NAME ctl_healing
+  COMMAND ${Python3_EXECUTABLE} -B healing_test.py $<TARGET_FILE_DIR:plumbctl>
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+set_tests_properties(ctl_healing PROPERTIES TIMEOUT 600)
+plumbline_release_only(ctl_healing)

@@ -58,6 +58,7 @@ System controller_system() {
       {.name = "small_buffers",
        .description = "in the simulator, 1: streams soon skip values, and lists have many pages"},
   };
+  controller.options.push_back(upgrade_option());
   return controller;
 }
 

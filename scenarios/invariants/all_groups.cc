@@ -16,6 +16,10 @@ AllGroups::AllGroups(sim::Simulation& simulation, std::vector<NodeId> nodes, std
   }
 }
 
+void AllGroups::leave_out(const RaftInvariants::IsLeftOut& is_left_out) {
+  for (auto& [id, group] : groups_) group.leave_out(is_left_out);
+}
+
 void AllGroups::message_sent(NodeId from, std::string_view kind, BytesView payload) {
   std::optional<replica::GroupMessage> got = RaftInvariants::decode(kind, payload);
   const auto found = got ? groups_.find(got->group) : groups_.end();

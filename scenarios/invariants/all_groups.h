@@ -17,6 +17,7 @@ class AllGroups {
   AllGroups(sim::Simulation& simulation, std::vector<NodeId> nodes, std::uint32_t fixed,
             const RaftInvariants::Damages& damages);
 
+  void leave_out(const RaftInvariants::IsLeftOut& is_left_out);
   void message_sent(NodeId from, std::string_view kind, BytesView payload);
   void after_event(NodeId node);
   void at_end();

@@ -129,6 +129,8 @@ bool RaftInvariants::has_synced(const Mirror& mirror, LogIndex index,
                                 const LoggedEntry& entry) const {
   if (mirror.holds_durably(index, entry)) return true;
   if (!mirror.incarnation || !mirror.holds(index, entry)) return false;
+  // Its disk is gone, and cannot be asked.
+  if (is_left_out_ && is_left_out_(mirror.node)) return true;
   const Image image = recover_image(mirror);
   return image.error.empty() && image.keeps(mirror, index);
 }

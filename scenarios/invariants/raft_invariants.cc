@@ -32,6 +32,7 @@ RaftInvariants::RaftInvariants(sim::Simulation& simulation, const std::vector<No
 RaftInvariants RaftInvariants::for_hosted(GroupId group) const {
   RaftInvariants hosted(simulation_, {}, group, damages_);
   hosted.is_hosted_ = true;
+  hosted.is_left_out_ = is_left_out_;
   hosted.hosted_probe_counts_ = hosted_probe_counts_;
   for (const Mirror& mirror : mirrors_) {
     hosted.mirrors_.push_back(
@@ -56,7 +57,7 @@ Mirror* RaftInvariants::find(ReplicaId replica) {
 
 // On the disk of another store it is no replica of this group.
 const replica::Group* RaftInvariants::member(NodeId node) const {
-  if (!simulation_.has_own_disk(node)) return nullptr;
+  if (!simulation_.has_own_disk(node) || (is_left_out_ && is_left_out_(node))) return nullptr;
   const auto* const replica = static_cast<const replica::Replica*>(simulation_.node(node));
   if (replica == nullptr) return nullptr;
   return is_hosted_ ? replica->hosted()->running_or_ending(group_) : replica->group(group_);

@@ -48,6 +48,9 @@ class RaftInvariants {
 
   const std::optional<Violation>& violation() const { return violation_; }
   std::uint64_t durable_images_checked() const { return images_checked_; }
+  // While this holds for a node, it counts as down, with the disk that it had before.
+  using IsLeftOut = std::function<bool(NodeId)>;
+  void leave_out(IsLeftOut is_left_out) { is_left_out_ = std::move(is_left_out); }
 
  private:
   Mirror* find(NodeId node);
@@ -98,6 +101,7 @@ class RaftInvariants {
   GroupId group_;
   bool is_hosted_ = false;
   Damages damages_;
+  IsLeftOut is_left_out_;
   std::vector<Mirror> mirrors_;
   std::optional<Violation> violation_;
 

@@ -22,6 +22,7 @@ System map_system() {
        make_append_session_client},
       operator_workload(),
   };
+  map.options.push_back(upgrade_option());
   return map;
 }
 

@@ -102,6 +102,7 @@ System mvcc_system() {
        .description = "with the workload members, 1: changes that endanger the quorum are refused",
        .value = 1},
   };
+  mvcc.options.push_back(upgrade_option());
   return mvcc;
 }
 

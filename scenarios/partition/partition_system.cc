@@ -76,6 +76,7 @@ System partition_system() {
       {"data_rate", "calls a second that the data service takes", 200'000, {1, 1'000'000}},
       {"binlog", "changes that a partition's binlog keeps", 0, {0, 1'000'000}},
   };
+  partition.options.push_back(upgrade_option());
   return partition;
 }
 

@@ -153,6 +153,7 @@ void RaftCluster::follow_members() {
     start_as(node, ReplicaId(kNeverAdded + id.value));
   }
   for (const raft::Seat& seat : committed.seats) {
+    if (is_forgetful(seat.node)) continue;  // it takes its seat by itself
     if (seats_.try_emplace(seat.id, seat.node).second) start_as(seat.node, seat.id);
   }
 }

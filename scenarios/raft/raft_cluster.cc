@@ -71,10 +71,12 @@ RaftCluster::RaftCluster(const System& system, const Scenario& scenario, sim::Op
       make_replica_(std::move(make_replica)),
       fixed_groups_(groups),
       invariants_(simulation(), nodes(), groups, [this](NodeId node) { return damages(node); }) {
+  invariants_.leave_out([this](NodeId node) { return is_forgetful(node); });
   for (std::uint32_t i = 1; i <= static_cast<std::uint32_t>(scenario.cluster.nodes.low); ++i) {
     identities_[NodeId(i)] = {.replica = ReplicaId(i)};
     seats_[ReplicaId(i)] = NodeId(i);
   }
+  if (scenario.options.contains(kUpgrade) && scenario.option(kUpgrade) != 0) plan_upgrade();
   if (PlannedCost::applies_to(scenario)) {
     planned_cost_.emplace();
     simulation().trace().reached(kCostLimited);
@@ -100,7 +102,8 @@ std::unique_ptr<Node> RaftCluster::make_node(World& world) {
 replica::ReplicaOptions RaftCluster::options_of(NodeId node) const {
   const Identity& identity = identities_.at(node);
   replica::ReplicaOptions options = replica_options(scenario(), node);
-  options.self = identity.replica;
+  options.self = identity.in_options ? identity.in_options : identity.replica;
+  if (outdated_.contains(node)) options.protocol = raft::kFirstProtocol;
   options.join = identity.joins;
   if (identity.replica.value > kNeverAdded) ++options.client_address.port;
   options.empty_disk_is_new = !disk_was_wiped(node);
@@ -119,7 +122,7 @@ void RaftCluster::wind_down(NodeId node, UniqueFunction<void()> done) {
 }
 
 const replica::Replica* RaftCluster::replica_on(NodeId node) const {
-  return replica_of(simulation(), node);
+  return is_forgetful(node) ? nullptr : replica_of(simulation(), node);
 }
 
 std::optional<NodeId> RaftCluster::leader_of(GroupId group) const {
@@ -142,7 +145,8 @@ std::uint64_t RaftCluster::damages(NodeId node) const {
   const auto count = std::count_if(all.begin(), all.end(), [&](const sim::Damage& damage) {
     return damage.node == node && damage.time >= identity->second.since;
   });
-  return static_cast<std::uint64_t>(count) + (disk_was_wiped(node) ? 2 : 0);
+  return static_cast<std::uint64_t>(count) + identity->second.missed_files +
+         (disk_was_wiped(node) ? 2 : 0);
 }
 
 void RaftCluster::wipe(NodeId node) {
@@ -192,23 +196,29 @@ void RaftCluster::add_to(RunResult& result) const {
 }
 
 void RaftCluster::after_event(NodeId node) {
+  follow_healing(node);
   invariants_.after_event(node);
-  if (planned_cost_ && !excessive_cost_) check_planned_cost(node);
+  if (planned_cost_ && !failure_) check_planned_cost(node);
 }
 
 void RaftCluster::check_planned_cost(NodeId node) {
   const replica::Replica* const replica = identities_.contains(node) ? replica_on(node) : nullptr;
   if (replica == nullptr) return;
   std::optional<std::string> sentence = planned_cost_->observe(now(), *replica->core());
-  if (!sentence) return;
-  excessive_cost_ = Violation{.property = PlannedCost::kProperty,
-                              .sentence = std::move(*sentence),
-                              .at = now(),
-                              .event = simulation().events()};
-  simulation().abort_run("violation of " + excessive_cost_->property);
+  if (sentence) fail(PlannedCost::kProperty, std::move(*sentence));
+}
+
+void RaftCluster::fail(const char* property, std::string sentence) {
+  if (failure_) return;
+  failure_ = Violation{.property = property,
+                       .sentence = std::move(sentence),
+                       .at = now(),
+                       .event = simulation().events()};
+  simulation().abort_run("violation of " + failure_->property);
 }
 
 void RaftCluster::message_sent(NodeId from, std::string_view kind, BytesView payload) {
+  if (is_forgetful(from)) return check_forgetful(from, kind, payload);
   invariants_.message_sent(from, kind, payload);
 }
 
@@ -216,7 +226,7 @@ void RaftCluster::at_end() { invariants_.at_end(); }
 
 std::optional<Violation> RaftCluster::violation() const {
   const std::optional<Violation> found = invariants_.violation();
-  return found ? found : excessive_cost_;
+  return found ? found : failure_;
 }
 
 std::uint64_t RaftCluster::signature() const {
@@ -231,6 +241,7 @@ std::uint64_t RaftCluster::signature() const {
 
 std::string RaftCluster::describe(NodeId node) const {
   const replica::Replica* const replica = replica_on(node);
+  if (is_forgetful(node)) return "has forgotten something, and is not a new replica yet";
   return replica == nullptr ? "recovering" : replica->describe();
 }
 

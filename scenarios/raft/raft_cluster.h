@@ -38,6 +38,8 @@ class RaftCluster : public SimCluster, public Group {
   std::optional<NodeId> leader() const override { return leader_of(GroupId(1)); }
   void wipe(NodeId node) override;
   Group* group() override { return this; }
+  bool copy_disk(const Fault& fault, NodeId node) override;
+  bool may_make_mistake(const Fault& fault, NodeId node) const override;
 
   Members members() const override;
   void ask(const MemberWish& wish, WishDone done) override;
@@ -67,6 +69,11 @@ class RaftCluster : public SimCluster, public Group {
   void wind_down(NodeId node, UniqueFunction<void()> done) override;
   sim::Area area_of(Structure where) const override;
   bool has_any(NodeId node, Structure where) const override;
+  bool can_afford(FaultKind kind, NodeId node) const override;
+  void disk_changed(NodeId node, FaultKind kind, bool undone) override;
+  sim::DiskState sibling_disk(NodeId node, std::uint64_t seed) override;
+  // Its disk has gone back in time, and it is not a new replica yet. It is no member meanwhile.
+  bool is_forgetful(NodeId node) const;
 
  private:
   // No member of a run gets a number above it.
@@ -77,6 +84,15 @@ class RaftCluster : public SimCluster, public Group {
     ReplicaId replica;
     bool joins = false;  // was no member of the first configuration
     TrueTime since;
+    ReplicaId in_options = {};  // if the node has returned as another replica by itself
+    ReplicaId forgetful = {};   // its last replica that has forgotten something
+    std::uint64_t missed_files = 0;
+  };
+  // What an operator has copied.
+  struct Copy {
+    ReplicaId replica;
+    std::uint32_t starts = 0;
+    LogIndex last_index = {};  // zero: the node did not run
   };
   // A wish is made for the members as they are, and refused when they are others by then.
   struct PendingWish {
@@ -100,6 +116,15 @@ class RaftCluster : public SimCluster, public Group {
   void provide_spares();
   void follow_members();
   void check_planned_cost(NodeId node);
+  void fail(const char* property, std::string sentence);
+
+  // mistakes.cc
+  void plan_upgrade();
+  bool is_sound(NodeId node, const raft::Raft& leader) const;
+  bool is_calm() const;
+  void follow_healing(NodeId node);
+  void check_forgetful(NodeId from, std::string_view kind, BytesView payload);
+  std::optional<NodeId> find_unhealed(const std::set<NodeId>& outside) const;
 
   // recovery.cc
   // The member of a group on a node; nullptr while there is none that has recovered.
@@ -125,7 +150,9 @@ class RaftCluster : public SimCluster, public Group {
   std::uint32_t fixed_groups_;
   AllGroups invariants_;
   std::optional<PlannedCost> planned_cost_;  // of the first group, where the limits apply
-  std::optional<Violation> excessive_cost_;
+  std::optional<Violation> failure_;         // of the checks of this class
+  std::map<std::pair<std::uint32_t, NodeId>, Copy> copies_;  // by fault and node
+  std::set<NodeId> outdated_;                                // they know only the first protocol
   // The first leader after the last fault that must lead on, and the term that it led then.
   std::optional<NodeId> steady_leader_;
   Term steady_term_;

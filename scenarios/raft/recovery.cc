@@ -79,6 +79,7 @@ bool RaftCluster::is_in_doubt(NodeId node) const {
 }
 
 bool RaftCluster::has_recovered(const std::set<NodeId>& outside) const {
+  if (find_unhealed(outside)) return false;
   const std::vector<GroupId> all = groups();
   return std::all_of(all.begin(), all.end(),
                      [&](GroupId group) { return has_recovered(group, outside); });
@@ -113,6 +114,7 @@ bool RaftCluster::has_recovered(GroupId group, const std::set<NodeId>& outside) 
 // The leader, who is down, and who lags behind whom.
 std::string RaftCluster::not_recovered(const std::set<NodeId>& outside) const {
   std::string what;
+  if (const auto node = find_unhealed(outside)) what = "; " + name_of(*node) + " has not healed";
   const std::vector<GroupId> all = groups();
   for (const GroupId group : all) {
     const std::string own = not_recovered(group, outside);
@@ -175,7 +177,7 @@ bool RaftCluster::has_stopped_for_damage() const {
   std::size_t reporting = 0;
   for (const NodeId node : nodes()) {
     const bool was_wiped = disk_was_wiped(node) && !simulation().halted(node).empty();
-    const bool damaged = disk_was_damaged(node) && is_in_doubt(node);
+    const bool damaged = disk_was_damaged(node) && (is_in_doubt(node) || is_forgetful(node));
     reporting += was_wiped || damaged || has_refused_its_log(node) ? 1 : 0;
   }
   return 2 * reporting >= voters;

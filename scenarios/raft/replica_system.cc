@@ -56,6 +56,14 @@ std::vector<std::string> plumbd_arguments(const ProcessContext& process) {
 
 }  // namespace
 
+Option upgrade_option() {
+  return {.name = kUpgrade,
+          .description =
+              "in the simulator, 1: nodes begin with the first protocol, and are "
+              "upgraded one at a time while faults strike",
+          .value = 0};
+}
+
 System replica_system(std::string name, MakeReplicaOf make_replica,
                       std::vector<std::string> store_flags, std::uint32_t groups) {
   System system{.name = std::move(name)};

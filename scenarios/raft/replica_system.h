@@ -16,6 +16,10 @@ using MakeReplica =
 using MakeReplicaOf = std::function<std::unique_ptr<replica::Replica>(const Scenario&, World&,
                                                                       replica::ReplicaOptions)>;
 
+// An option that each such store may offer.
+inline constexpr const char* kUpgrade = "upgrade";
+Option upgrade_option();
+
 // A store whose nodes are replicas of `groups` Raft groups, numbered from 1. In the simulator
 // `make_replica` makes them; as processes they are `plumbd replica` with the flags `store_flags`.
 // It has no workloads yet.

@@ -45,7 +45,9 @@ class Folder {
     add(configuration.learners);
     add(configuration.seats);
     add(configuration.next_id);
-    if (configuration.protocol != kFirstProtocol) add(std::uint64_t{configuration.protocol});
+    if (configuration.protocol != kFirstProtocol) {
+      add(combine(configuration.protocol, configuration.members_since.value));
+    }
   }
   void add(const SnapshotMeta& meta) {
     add(meta.index);

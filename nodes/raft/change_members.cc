@@ -51,11 +51,13 @@ const trace::Kind& kind_of(Refusal refusal) {
   return kNotLeader;
 }
 
-std::optional<Configuration> requested(const Configuration& from, const ChangeMembers& request) {
+std::optional<Configuration> requested(const Raft& leader, const ChangeMembers& request) {
+  const Configuration& from = leader.configuration();
   const bool records = request.protocol != 0 || !request.starts.empty();
   std::optional<Configuration> to =
       records && request.changes.empty() ? from : change(from, request.changes);
   if (!to) return to;
+  if (request.changes.empty()) to->members_since = leader.members_index();
   to->protocol = std::max(to->protocol, request.protocol);
   for (Seat& seat : to->seats) {
     for (const Seat& started : request.starts) {
@@ -73,7 +75,7 @@ void Raft::change_members(Step& s, const ChangeMembers& request) {
   if (s.update.refusal != Refusal::kNone) {
     return s.sink.emit(kind_of(s.update.refusal));
   }
-  append_configuration(s, *requested(configuration(), request));
+  append_configuration(s, *requested(*this, request));
   s.update.accepted = last_index();
 }
 
@@ -83,6 +85,9 @@ Refusal Raft::refusal_of_any_change() const {
   if (leading() == nullptr) return Refusal::kNotLeader;
   if (leading()->transfer.to) return Refusal::kTransferring;
   if (term_at(commit()) != term()) return Refusal::kNoCommitInTerm;
+  // To an operator, a mere record is no change of members. Clients repeat after this refusal.
+  if (configuration().members_since && commit() < configuration_index())
+    return Refusal::kNoCommitInTerm;
   if (configuration_index() > commit() || configuration().joint()) return Refusal::kChangePending;
   return Refusal::kNone;
 }
@@ -90,8 +95,9 @@ Refusal Raft::refusal_of_any_change() const {
 Refusal Raft::refusal_of(const ChangeMembers& request) const {
   if (const Refusal any = refusal_of_any_change(); any != Refusal::kNone) return any;
   const LogIndex meant = request.if_configuration;
-  if (meant && meant != configuration_index()) return Refusal::kMembersDiffer;
-  if (!requested(configuration(), request)) return Refusal::kInvalidChange;
+  if (meant && meant != configuration_index() && meant != members_index())
+    return Refusal::kMembersDiffer;
+  if (!requested(*this, request)) return Refusal::kInvalidChange;
   for (const MemberChange& change : request.changes) {
     if (change.kind != ChangeKind::kPromote || change.at_once) continue;
     const auto& peers = leading()->peers;

@@ -7,7 +7,8 @@ namespace {
 // and outgoing voters (id), learners (id, promote, replaces), seats (id, node). Numbers have four
 // bytes, little-endian; each list ascends by id.
 constexpr unsigned char kVersion = 2;
-// After the first protocol, its number follows, and then for each seat its start (number, token).
+// After the first protocol these follow: its number, members_since (eight bytes), and for each seat
+// its start (number, token).
 constexpr unsigned char kVersionWithStarts = 3;
 
 class Writer {
@@ -94,6 +95,8 @@ Blob encode(const Configuration& configuration) {
   }
   if (!has_starts) return out.blob();
   out.number(configuration.protocol);
+  out.number(static_cast<std::uint32_t>(configuration.members_since.value));
+  out.number(static_cast<std::uint32_t>(configuration.members_since.value >> 32));
   for (const Seat& seat : configuration.seats) {
     out.number(seat.start.number);
     out.number(seat.start.token);
@@ -123,6 +126,8 @@ std::optional<Configuration> decode_configuration(BytesView payload) {
   if (version == kVersionWithStarts) {
     configuration.protocol = in.id<std::uint32_t>();
     if (configuration.protocol <= kFirstProtocol) return std::nullopt;
+    configuration.members_since = in.id<LogIndex>();
+    configuration.members_since.value |= in.id<std::uint64_t>() << 32;
     for (Seat& seat : configuration.seats) {
       seat.start = {in.id<std::uint32_t>(), in.id<std::uint32_t>()};
     }

@@ -131,6 +131,7 @@ std::optional<Configuration> change(const Configuration& from, const MemberChang
   PLUMB_ASSERT(!from.joint());
   if (changes.empty()) return std::nullopt;
   Configuration to = from;
+  to.members_since = {};
   for (const MemberChange& change : changes) {
     if (!apply(to, change)) return std::nullopt;
   }

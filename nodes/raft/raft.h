@@ -109,6 +109,10 @@ class Raft {
   const Entry& entry(LogIndex index) const { return persistent_.log.at(index); }
   const Configuration& configuration() const { return volatile_.configuration; }
   LogIndex configuration_index() const { return volatile_.configuration_index; }
+  // The entry that last changed the members.
+  LogIndex members_index() const {
+    return configuration().members_since ? configuration().members_since : configuration_index();
+  }
   const SnapshotMeta& snapshot() const { return volatile_.snapshot; }
   // In the first entry after the base that has one, committed or not; zero if there is none.
   GroupIdentity identity_in_log() const;

@@ -83,6 +83,9 @@ struct Configuration {
   ReplicaId next_id = {};
   // Grows when all members have announced a later one, and never goes back.
   std::uint32_t protocol = kFirstProtocol;
+  // If this configuration only records a protocol or starts: the entry that last changed the
+  // members.
+  LogIndex members_since = {};
 
   bool joint() const { return !outgoing.empty(); }
   friend bool operator==(const Configuration&, const Configuration&) = default;

@@ -172,8 +172,8 @@ void Group::describe_members(wire::Members& members) const {
   for (const raft::Learner& learner : configuration.learners) {
     tell(learner.id, *members.add_learners());
   }
-  members.set_index(core_->configuration_index().value);
-  members.set_committed(core_->configuration_index() <= core_->commit());
+  members.set_index(core_->members_index().value);
+  members.set_committed(core_->members_index() <= core_->commit());
   members.set_next_id(configuration.next_id.value);
 }
 

@@ -204,7 +204,7 @@ void RaftCluster::ask(const MemberWish& wish, WishDone done) {
       .at_once = wish.at_once};
   if (wish.replaces) change.replaces = identity_in(configuration, *wish.replaces);
   if (!change.replica || (wish.replaces && !change.replaces)) return done(WishFate::kRefused);
-  const LogIndex meant = best->configuration_index();
+  const LogIndex meant = best->members_index();
   const std::uint64_t number = next_wish_++;
   pending_wishes_[number] = {.about = wish.node, .meant = meant};
   wishes_.push_back({.members = {{change}, meant},
@@ -222,15 +222,14 @@ void RaftCluster::ask_to_lead(NodeId node, WishDone done) {
 }
 
 bool RaftCluster::may_yet_change(const raft::Raft& best) const {
-  return std::any_of(pending_wishes_.begin(), pending_wishes_.end(), [&](const auto& wish) {
-    return wish.second.meant >= best.configuration_index();
-  });
+  return std::any_of(pending_wishes_.begin(), pending_wishes_.end(),
+                     [&](const auto& wish) { return wish.second.meant >= best.members_index(); });
 }
 
 bool RaftCluster::may_yet_add(NodeId node) const {
   const raft::Raft* const best = best_informed();
   return std::any_of(pending_wishes_.begin(), pending_wishes_.end(), [&](const auto& wish) {
-    return wish.second.about == node && wish.second.meant >= best->configuration_index();
+    return wish.second.about == node && wish.second.meant >= best->members_index();
   });
 }
 

@@ -18,6 +18,7 @@ constexpr Duration kCallEvery = milliseconds(40);
 // A node with data waits for silent peers for an election timeout, but no longer than this. An
 // empty node waits the whole time, because it could found a second store.
 constexpr Duration kRollCallMax = seconds(1);
+constexpr std::size_t kWaitingBytesMax = 4 << 20;
 constexpr Duration kAdviseAfter = seconds(3);
 constexpr int kAdviseAfterElections = 5;
 
@@ -46,11 +47,11 @@ void Attendance::send_stamp(NodeId to, bool asks) {
 }
 
 void Attendance::set_receiver(Receiver receiver) {
-  world_.transport.set_receiver(
-      [this, receiver = std::move(receiver)](NodeId from, BytesView payload) mutable {
-        if (!witness_ || admit(from, payload)) receiver(from, payload);
-        advance();
-      });
+  receiver_ = std::move(receiver);
+  world_.transport.set_receiver([this](NodeId from, BytesView payload) {
+    if (!witness_ || admit(from, payload)) receiver_(from, payload);
+    advance();
+  });
 }
 
 bool Attendance::admit(NodeId from, BytesView& payload) {
@@ -65,8 +66,13 @@ bool Attendance::admit(NodeId from, BytesView& payload) {
     notice("cannot work with node " + std::to_string(from.value) + ": it lacks protocol " +
            std::to_string(needed) + ", which the store uses; upgrade its program");
   }
-  if (verdict == Verdict::kDeliver) return !payload.empty();
-  carry_out(verdict, from);
+  if (verdict != Verdict::kDeliver) {
+    carry_out(verdict, from);
+  } else if (!payload.empty()) {
+    if (has_called_roll_) return true;
+    waiting_bytes_ += payload.size();
+    if (waiting_bytes_ <= kWaitingBytesMax) waiting_.emplace_back(from, payload);
+  }
   return false;
 }
 
@@ -143,6 +149,11 @@ void Attendance::call_roll(Yield& yield) {
     std::erase_if(silent, [this](NodeId node) { return witness_->peers().contains(node); });
   }
   has_called_roll_ = true;
+  for (auto& message : std::exchange(waiting_, {})) {
+    world_.tasks.call_at(world_.clock.now(), [this, message = std::move(message)] {
+      if (takes_part()) receiver_(message.first, message.second);
+    });
+  }
 }
 
 void Attendance::ask_for_seat(Yield& yield) {

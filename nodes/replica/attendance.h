@@ -4,6 +4,8 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "nodes/fiber/sync.h"
 #include "nodes/replica/group.h"
@@ -37,11 +39,11 @@ class Attendance : public Transport {
   // After all groups have recovered.
   bool record_start(Yield& yield);
   // After set_receiver(): asks the other nodes what they know of this one. Returns when all have
-  // answered, or have had the time for it. A node that returns goes on asking.
+  // answered, or have had the time for it. Messages wait until then: a vote or an acknowledgment
+  // could otherwise count before a slower node has reported what this one has forgotten. A node
+  // that returns goes on asking.
   void call_roll(Yield& yield);
 
-  // Until then a vote could count before a slower node has reported what this one has forgotten.
-  bool has_called_roll() const { return !witness_ || has_called_roll_; }
   bool takes_part() const { return !witness_ || witness_->takes_part(); }
   bool has_forgotten() const { return past_.stage != witness::Past::Stage::kMember; }
   // After each step of the first group.
@@ -72,7 +74,10 @@ class Attendance : public Transport {
   witness::Past past_;
   std::optional<witness::Witness> witness_;
   fiber::Event heard_;
+  Receiver receiver_;
   bool has_called_roll_ = false;
+  std::vector<std::pair<NodeId, Bytes>> waiting_;  // for the end of the roll call
+  std::size_t waiting_bytes_ = 0;
   std::uint64_t stamps_sent_ = 0;  // without a message
   std::set<NodeId> told_outdated_;
 };

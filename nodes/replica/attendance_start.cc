@@ -37,7 +37,8 @@ bool Attendance::open(Yield& yield, Group& first) {
   group_ = &first;
   if (!is_active()) return true;
   const auto stored = read_member_file(yield, world_.disk);
-  if (!stored) return halt("cannot read which replica it is: " + stored.error().message());
+  if (!stored)
+    return halt("cannot recover the log: the file `member`: " + stored.error().message());
   past_ = stored->value_or(witness::Past());
   if (!has_forgotten()) return true;
   if (!options().heals) {

@@ -55,13 +55,6 @@ log::Options with_format(log::Options options, const GroupHost* host) {
   return options;
 }
 
-bool is_about_votes(const PeerMessage& got) {
-  using enum raft::MessageKind;
-  const auto* const m = std::get_if<raft::Message>(&got.message);
-  return m != nullptr && (m->kind == kPreVote || m->kind == kPreVoteReply || m->kind == kVote ||
-                          m->kind == kVoteReply);
-}
-
 // It lacks nothing that its leader had committed when it was elected.
 bool has_caught_up(const Group& group) {
   const raft::Raft& core = *group.core();
@@ -267,7 +260,6 @@ void Replica::clear_aside(Yield& yield) {
 
 void Replica::receive(NodeId from, BytesView payload) {
   std::optional<PeerMessage> got = decode_peer(payload);
-  if (got && !attendance_->has_called_roll() && is_about_votes(*got)) return;
   if (hosted_ && !(got && groups_.contains(got->group))) {
     const bool taken =
         got ? hosted_->receive(from, std::move(*got)) : hosted_->receive(from, payload);

@@ -66,7 +66,8 @@ std::optional<raft::ChangeMembers> Witness::next_change(const raft::Raft& core) 
   }
   if (request.protocol != 0 || !request.starts.empty()) return request;
   for (const auto& [node, peer] : peers_) {
-    if (!peer.asking || peer.asked_last - peer.asked_first < options_.silence) continue;
+    if (!peer.asking || peer.asked_in != core.term()) continue;
+    if (peer.asked_last - peer.asked_first < options_.silence) continue;
     if (auto seated = seat_again(node, peer, core)) return seated;
   }
   return std::nullopt;

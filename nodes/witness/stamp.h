@@ -22,7 +22,7 @@ struct Stamp {
   // About the sender's configuration.
   ReplicaId next_id;
   bool is_committed = false;
-  bool lacks_starts = false;  // its members have run before starts were recorded
+  bool lacks_starts = false;  // the receiver was a voter before starts were recorded
 
   // About the receiver.
   std::uint32_t heard_life = 0;

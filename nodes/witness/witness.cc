@@ -20,10 +20,11 @@ void remember(Witness::Peer& peer, const Mark& mark) {
   if (order(mark) >= order(peer.latest)) peer.earlier = std::exchange(peer.latest, mark);
 }
 
-Verdict note_request(Witness::Peer& peer, raft::Start start, Instant now) {
+Verdict note_request(Witness::Peer& peer, raft::Start start, const Witness::Local& local) {
+  const Term led = local.core.leading() == nullptr ? Term() : local.core.term();
   const raft::Start before = std::exchange(peer.asking, start);
-  if (before != start) peer.asked_first = now;
-  peer.asked_last = now;
+  if (std::exchange(peer.asked_in, led) != led || before != start) peer.asked_first = local.now;
+  peer.asked_last = local.now;
   return before ? Verdict::kDrop : Verdict::kSenderReturns;
 }
 
@@ -55,8 +56,7 @@ Stamp Witness::stamp_for(NodeId to, const Local& local) {
               .leads = core.leading() != nullptr,
               .returns = past_.stage != Past::Stage::kMember,
               .next_id = configuration.next_id,
-              .is_committed = core.configuration_index() <= core.commit(),
-              .lacks_starts = past_.is_inherited && configuration.protocol == raft::kFirstProtocol};
+              .is_committed = core.configuration_index() <= core.commit()};
   const auto found = peers_.find(to);
   const Peer peer = found == peers_.end() ? Peer() : found->second;
   stamp.heard_life = peer.life;
@@ -64,6 +64,8 @@ Stamp Witness::stamp_for(NodeId to, const Local& local) {
   for (const raft::Seat& seat : configuration.seats) {
     if (seat.node != to) continue;
     stamp.seat = seat.id;
+    stamp.lacks_starts =
+        past_.is_inherited && !seat.start && raft::is_voter(configuration, seat.id);
     // Until its addition is committed, the number of a learner may still go to another start.
     const bool is_certain = stamp.is_committed || raft::is_voter(configuration, seat.id);
     if (seat.start && is_certain && seat.start != peer.latest.start) {
@@ -96,7 +98,7 @@ Verdict Witness::receive(NodeId from, const Stamp& stamp, const Local& local) {
   // that is recorded for its number, and it has compared its disk with the marks in that stamp.
   if (stamp.heard_life != options_.life) return stamp.returns ? Verdict::kDrop : Verdict::kDeliver;
   peer.protocol = stamp.protocol;
-  if (stamp.returns) return note_request(peer, stamp.own.start, local.now);
+  if (stamp.returns) return note_request(peer, stamp.own.start, local);
   peer.asking = {};
   const bool has_seat = raft::node_of(local.core.configuration(), stamp.own.replica) == from;
   if (local.identity && has_seat && stamp.own.start) remember(peer, stamp.own);
@@ -117,10 +119,8 @@ bool Witness::has_forgotten(const Stamp& stamp, const Local& local) const {
   // An empty founder may only be late. It is not if the store has replaced its replica already, or
   // is too old to have marks.
   const bool is_empty = !local.identity && local.core.last_index() <= LogIndex(1);
-  if (is_empty && options_.founds && past_.replica < stamp.next_id &&
-      (stamp.seat != past_.replica || stamp.lacks_starts)) {
-    return true;
-  }
+  const bool is_replaced = options_.founds && stamp.seat != past_.replica;
+  if (is_empty && past_.replica < stamp.next_id && (is_replaced || stamp.lacks_starts)) return true;
   return std::any_of(stamp.marks.begin(), stamp.marks.end(), [&](const Mark& mark) {
     if (mark.replica != past_.replica) return mark.replica > past_.replica;
     return !past_.includes(mark, local.synced) && !is_overruled(mark, stamp, local);

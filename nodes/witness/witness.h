@@ -45,6 +45,7 @@ class Witness {
     Mark earlier;
     // Its request for a new replica: the start that asks, and its first and last message.
     raft::Start asking;
+    Term asked_in;  // that this node led meanwhile; otherwise another leader may have answered
     Instant asked_first;
     Instant asked_last;
     // What this node has compared with its log, as the leader of `compared_in`.

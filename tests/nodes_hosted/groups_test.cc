@@ -73,7 +73,8 @@ TEST(HostedGroups, EndedReplicaStaysEndedAndALaterOneJoins) {
   ASSERT_TRUE(stores.settle()) << stores.describe();
   EXPECT_EQ(stores.member(kN1, kGroup)->options().self, ReplicaId(5));
   EXPECT_EQ(stores.member(kN1, kGroup)->state().revision(), Revision(1));
-  EXPECT_EQ(files_of(stores, kSpare), (std::vector<std::string>{"engine", "log", "snapshots"}));
+  EXPECT_EQ(files_of(stores, kSpare),
+            (std::vector<std::string>{"engine", "log", "member", "snapshots"}));
 }
 
 TEST(HostedGroups, EndAnswersOpenRequests) {
@@ -98,7 +99,8 @@ TEST(HostedGroups, QuietGroupsKeepNoSegmentAndHaveNoFile) {
   stores.write(GroupId(3));
   write_much(stores, {kGroup}, 200);
   EXPECT_LE(stores.store(kN2)->log_bytes(), 96U << 10);
-  EXPECT_EQ(files_of(stores, kN2), (std::vector<std::string>{"engine", "log", "snapshots"}));
+  EXPECT_EQ(files_of(stores, kN2),
+            (std::vector<std::string>{"engine", "log", "member", "snapshots"}));
   EXPECT_TRUE(stores.is_settled(GroupId(3)));
 }
 

@@ -113,11 +113,13 @@ TEST(OtherMachine, HaltsAtACommandThatItDoesNotUnderstand) {
   Cluster cluster({.tune = [](ReplicaOptions& options) {
     if (options.self == ReplicaId(3)) counts(options);
   }});
-  cluster.elect();
+  const NodeId leader = cluster.elect();
+  cluster.simulation.run_for(seconds(1));
   put_some(cluster, 1);
   cluster.simulation.run_for(seconds(1));
   EXPECT_EQ(cluster.simulation.halted(NodeId(3)),
-            "cannot apply the log: entry 3: a counter only takes appends: invalid");
+            "cannot apply the log: entry " + std::to_string(cluster.last_index(leader).value) +
+                ": a counter only takes appends: invalid");
 }
 
 TEST(MachineWithFiles, ContinuesFromThemWithoutASnapshot) {

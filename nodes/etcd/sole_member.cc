@@ -1,9 +1,10 @@
 #include "nodes/etcd/sole_member.h"
 
-#include <algorithm>
-
 #include "nodes/fiber/fiber.h"
 #include "nodes/log/log.h"
+#include "nodes/raft/membership.h"
+#include "nodes/replica/alone.h"
+#include "nodes/replica/member_file.h"
 #include "nodes/replica/recovery.h"
 #include "nodes/replica/replica.h"
 
@@ -15,17 +16,22 @@ Result<bool> become_sole_member(World& world, const replica::ReplicaOptions& opt
   const auto opened =
       log::Log::open(yield, world.disk, world.trace, replica::Replica::kLogDirectory, options.log,
                      [&](const log::Record& record) { found.take(record); });
-  if (!opened) return opened.error();
-  if (!opened->damages.empty() || found.hard_state().doubt || found.is_foreign()) {
+  Error lacks_entries{Errc::kInvalid,
+                      "--force-new-cluster: the log of this member has lost entries; use another "
+                      "member, or run `plumbd recover` on its data directory"};
+  if (!opened) return opened.error().code == Errc::kCorrupt ? lacks_entries : opened.error();
+  if (!opened->damages.empty() || found.hard_state().doubt) return lacks_entries;
+  if (found.is_foreign()) {
     return Error{Errc::kInvalid,
-                 "--force-new-cluster: the log of this member has lost entries, or is of another "
-                 "version; use another member, or restore a snapshot"};
+                 "the log was written by another version of the program; start that version"};
   }
   const raft::Configuration before = found.configuration();
-  const raft::Configuration alone{.voters = {options.self},
-                                  .seats = {{options.self, world.self}},
-                                  .next_id = std::max(before.next_id, options.self.next())};
-  if (before.voters.empty() || before == alone) return false;
+  const auto past = replica::read_member_file(yield, world.disk);
+  if (!past) return past.error();
+  const witness::Past own = past->value_or(witness::Past{.replica = options.self});
+  if (own.stage != witness::Past::Stage::kMember) return lacks_entries;
+  const raft::Configuration alone = replica::alone_after(before, own.replica, world.self);
+  if (before.voters.empty() || raft::members_of(before) == alone.voters) return false;
   const raft::HardState state{
       .term = found.hard_state().term.next(), .voted_for = {}, .commit = found.hard_state().commit};
   raft::SnapshotMeta base = found.base();

@@ -66,6 +66,9 @@ void Parts::begin(mkv::Record record, bool campaigns) {
   const mkv::Replica* const own = own_of(record.founders());
   if (own == nullptr || !node_.hosted()->may_begin(group_of(record), ReplicaId(own->id())))
     return drop_data(record);
+  // After `plumbd recover`, the state of the parent still has the identity of the former store.
+  const raft::GroupIdentity identity = node_.group(node_.options().group)->identity();
+  if (identity) record.mutable_state()->set_identity(identity.value);
   record.set_applied(replica::kBirthIndex.value);
   record.set_binlog(storage_.make_number());
   start_group(*replace(std::move(record))->record, campaigns);

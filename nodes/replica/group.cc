@@ -6,6 +6,7 @@
 
 #include "nodes/raft/describe.h"
 #include "nodes/raft/membership.h"
+#include "nodes/replica/alone.h"
 
 namespace plumbline::replica {
 namespace {
@@ -77,7 +78,17 @@ bool Group::continue_from(Yield& yield, const GroupLog& found,
   auto loaded =
       open_group(yield, snapshots_.store, found, damages, machine_, options_.make_machine);
   if (!loaded) return halt_on("the state", loaded.error());
-  write_recovered(loaded->group);
+  const auto alone = continue_alone(world_.disk, options_, found, *loaded);
+  if (!alone) return halt_on("the log", alone.error());
+  for (const log::Record& record : *alone) append(record);
+  if (alone->empty()) {
+    write_recovered(loaded->group);
+  } else {
+    notice(
+        "has found damage in its log, and goes on without loss, because its state has these "
+        "entries: " +
+        loaded->group.doubt);
+  }
   machine_ = std::move(loaded->machine);
   applied_ = loaded->applied;
   // The machine's own files may be all that there is of the state.

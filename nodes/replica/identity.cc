@@ -117,7 +117,7 @@ void Group::propose_identity() {
 // False: the node halts.
 bool Group::has_its_own_data(Yield& yield) {
   std::uint32_t& first_members = identity_.origin.first_members;
-  if (!core_->base().index && core_->last_index())
+  if (!first_members && !core_->base().index && core_->last_index())
     first_members = checksum_of(core_->entry(LogIndex(1)));
   if (options_.join || !first_members) return true;
   const raft::Configuration wanted = first_configuration();

@@ -1,3 +1,3 @@
 plumbline_room(real_asio
-  DEPS nodes_base nodes_trace nodes_world nodes_fiber
+  DEPS nodes_base nodes_trace nodes_world nodes_fiber nodes_directory
   LIBS Boost::headers Threads::Threads)

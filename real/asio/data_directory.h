@@ -5,6 +5,7 @@
 
 #include "nodes/base/ids.h"
 #include "nodes/base/result.h"
+#include "nodes/directory/start.h"
 
 namespace plumbline::real {
 
@@ -16,6 +17,9 @@ class DirectoryLock {
   // Makes the directory when it is missing.
   // Errors: kExists, with the detail "data directory X is in use by process N".
   static Result<std::unique_ptr<DirectoryLock>> acquire(const std::string& directory);
+  // The same without any change of the directory. Null if it has no LOCK.
+  static Result<std::unique_ptr<DirectoryLock>> acquire_existing(const std::string& directory,
+                                                                 bool is_exclusive);
   ~DirectoryLock();
   int descriptor() const { return descriptor_; }
   DirectoryLock(const DirectoryLock&) = delete;
@@ -33,12 +37,7 @@ class DirectoryLock {
 //   store/        the root of the node's Disk
 class DataDirectory {
  public:
-  struct Owner {
-    NodeId node;
-    ReplicaId replica;
-    std::uint64_t cluster = 0;
-    std::string store = "map";  // the kind of store: a word of at most 15 letters
-  };
+  using Owner = directory::Owner;
 
   struct Options {
     // The directory may be on a file system that other machines share, and not show them its lock.
@@ -46,6 +45,9 @@ class DataDirectory {
     // A file in the store that holds nothing but space. It is removed when there is no other space
     // for IDENTITY: a file system that copies on write needs some also to write over a file.
     std::string spare = {};
+    // See nodes/directory/start.h.
+    bool accepts_later_replica = false;
+    directory::ReadLogOwner read_log_owner = nullptr;
   };
 
   // Locks the directory, checks that it is empty or belongs to `owner`, and makes the next
@@ -60,6 +62,7 @@ class DataDirectory {
   }
 
   Incarnation incarnation() const { return incarnation_; }
+  ReplicaId replica() const { return replica_; }
   const std::string& store() const { return store_; }
   // For the operator, as the rest of a sentence that begins with the node; mostly empty.
   const std::string& warning() const { return warning_; }
@@ -70,6 +73,7 @@ class DataDirectory {
 
   std::unique_ptr<DirectoryLock> lock_;
   Incarnation incarnation_;
+  ReplicaId replica_;
   std::string store_;
   std::string warning_;
 };

@@ -6,6 +6,7 @@
 #include <mutex>
 #include <utility>
 
+#include "nodes/log/owner.h"
 #include "nodes/ring/node.h"
 #include "real/asio/address.h"
 #include "real/asio/data_directory.h"
@@ -133,13 +134,13 @@ real::AsioWorldOptions Client::Parts::world_options(const real::DataDirectory& d
 }
 
 Status Client::Parts::run_once() {
-  const auto directory =
-      real::DataDirectory::open(options.data,
-                                {.node = NodeId(options.node),
-                                 .replica = ReplicaId(options.node),
-                                 .cluster = options.cluster,
-                                 .store = "ring"},
-                                {.allow_local_locks = options.allow_local_locks});
+  const auto directory = real::DataDirectory::open(
+      options.data,
+      {.node = NodeId(options.node),
+       .replica = ReplicaId(options.node),
+       .cluster = options.cluster,
+       .store = "ring"},
+      {.allow_local_locks = options.allow_local_locks, .read_log_owner = log::read_owner});
   if (!directory) return directory.error();
   Status certified =
       tls.make_certificates(options.data, {setup->http.listen.host, setup->listen_peers.host});

@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "nodes/etcd/url.h"
+#include "nodes/log/owner.h"
 #include "nodes/raft/membership.h"
+#include "real/asio/directory_view.h"
 #include "real/process/membership_file.h"
 #include "real/process/named_member.h"
 #include "real/process/node_flags.h"
@@ -143,6 +145,24 @@ Status check_restart(const CLI::App& command, const EtcdFlags& etcd, const std::
   return {};
 }
 
+// For data without the file MEMBERS. A first member gets the same numbers from the same flags. One
+// that was added takes them from its data, and learns the other addresses from its log and its
+// peers.
+Result<Naming> name_again(const EtcdFlags& etcd, const std::string& data,
+                          const directory::Owner& owner) {
+  Result<Naming> naming = name_new_member(etcd);
+  if (!naming) return naming;
+  membership::Membership& own = naming->membership;
+  if (own.number() == 0) {
+    own.set_number(owner.node.value);
+    own.set_cluster(owner.cluster);
+  }
+  if (own.number() == owner.node.value && own.cluster() == owner.cluster) return naming;
+  return invalid("data directory " + data +
+                 " has a store that was started with --node, or its file MEMBERS is missing; start "
+                 "it with the flags of its first start");
+}
+
 Result<Naming> name_member(const CLI::App& command, const EtcdFlags& etcd,
                            const std::string& data) {
   const Result<membership::Membership> stored = read_membership(data);
@@ -157,11 +177,11 @@ Result<Naming> name_member(const CLI::App& command, const EtcdFlags& etcd,
                    " has the files of etcd itself; name an empty directory, and copy the keys "
                    "with `etcdctl make-mirror`");
   }
-  if (std::filesystem::exists(data + "/store/log", ignored)) {
-    return invalid("data directory " + data +
-                   " has a store that was started with --node; start it with its former flags");
-  }
-  return name_new_member(etcd);
+  const auto view = real::DirectoryView::open(data, log::read_owner);
+  if (!view && view.error().code == Errc::kNotFound) return name_new_member(etcd);
+  const auto found = view ? directory::read_contents(view->place()) : view.error();
+  if (!found) return found.error();
+  return found->has_data ? name_again(etcd, data, found->owner()) : name_new_member(etcd);
 }
 
 // The transport has one address. It is the one that other machines reach, at the advertised port.

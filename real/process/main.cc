@@ -19,6 +19,7 @@
 #include "real/process/partition_flags.h"
 #include "real/process/replica_process.h"
 #include "real/process/ring_process.h"
+#include "real/process/salvage_commands.h"
 #include "real/process/signals.h"
 #include "real/process/tls_flags.h"
 
@@ -117,8 +118,12 @@ int main(int argc, char** argv) {
   CLI::App* partition = app.add_subcommand(
       "partition", "Run a node of a store whose keys are divided into partitions");
   plumbline::process::add_flags(*partition, partition_flags);
+  plumbline::process::SalvageFlags salvage;
+  add_salvage_commands(app, salvage);
   plumbline::process::GoArguments words(*replica, argc, argv);
   if (const std::optional<int> exit = parse(app, words.argc(), words.argv())) return *exit;
+  if (salvage.command != plumbline::process::SalvageFlags::Command::kNone)
+    return static_cast<int>(run_salvage(salvage));
   for (const std::string& line : plumbline::unknown_variables(app, "PLUMBLINE_")) {
     plumbline::process::log_line("warning", line);
   }

@@ -27,7 +27,11 @@ Result<membership::Membership> read_membership(const std::string& directory) {
   Bytes bytes(kMembershipBytesMax, '\0');
   const Result<std::size_t> size = real::read_at(real::Descriptor(number, name), 0, bytes);
   if (!size) return size.error();
-  const Error damaged{Errc::kInvalid, name + " is damaged; remove this member and add it again"};
+  if (*size == 0) return Errc::kNotFound;
+  const Error damaged{
+      Errc::kInvalid,
+      name +
+          " is damaged; remove this file, and start the member with the flags of its first start"};
   if (*size <= sizeof(std::uint32_t)) return damaged;
   const auto sum = number_at<std::uint32_t>(bytes, *size - sizeof(std::uint32_t));
   bytes.resize(*size - sizeof(std::uint32_t));

@@ -9,7 +9,7 @@
 // members were last known to be. A node needs both before it can read its log.
 namespace plumbline::process {
 
-// Errors: kNotFound; the others are a line for the operator.
+// Errors: kNotFound, also for an empty file; the others are a line for the operator.
 Result<membership::Membership> read_membership(const std::string& directory);
 // Either the old file or the new one is there after a crash. REQUIRES: the directory is locked.
 Status write_membership(const std::string& directory, membership::Membership membership);

@@ -14,6 +14,7 @@
 #include "nodes/etcd/backup.h"
 #include "nodes/etcd/node.h"
 #include "nodes/etcd/sole_member.h"
+#include "nodes/log/owner.h"
 #include "nodes/partition/node.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
@@ -54,9 +55,10 @@ void tell(NodeId self, const std::string& what, Notice::Level level = Notice::Le
   log_notice(self, {level, what});
 }
 
-// The detail of a refusal is a whole sentence; of other errors it says where.
+// The detail of a refusal, or one with advice, is a whole sentence; of other errors it says where.
 std::string line_of(const Error& error) {
-  const bool refusal = error.code == Errc::kInvalid || error.code == Errc::kExists;
+  const bool refusal = error.code == Errc::kInvalid || error.code == Errc::kExists ||
+                       error.detail.find(';') != std::string::npos;
   return refusal && !error.detail.empty() ? error.detail : error.message();
 }
 
@@ -109,13 +111,15 @@ class ReplicaProcess {
 
 Status ReplicaProcess::open() {
   const NodeId self = settings_.options.log.identity.node;
-  auto directory = real::DataDirectory::open(
-      settings_.data,
-      {.node = self,
-       .replica = settings_.options.self,
-       .cluster = settings_.cluster,
-       .store = settings_.store},
-      {.allow_local_locks = settings_.allow_local_locks, .spare = kLogReserve});
+  auto directory = real::DataDirectory::open(settings_.data,
+                                             {.node = self,
+                                              .replica = settings_.options.self,
+                                              .cluster = settings_.cluster,
+                                              .store = settings_.store},
+                                             {.allow_local_locks = settings_.allow_local_locks,
+                                              .spare = kLogReserve,
+                                              .accepts_later_replica = true,
+                                              .read_log_owner = log::read_owner});
   if (!directory) return directory.error();
   directory_ = std::move(*directory);
   if (Status made = tls_.make_certificates(settings_.data, own_hosts()); !made) return made;
@@ -239,6 +243,8 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
                             *introductions_, *routes_, world.disk, world.random, world.workers,
                             world.trace});
   replica::ReplicaOptions options = settings_.options;
+  options.join = options.join || options.self != directory_->replica();
+  options.self = directory_->replica();
   options.clients_max = std::min(options.clients_max, descriptors_for_clients());
   options.notice = [self = world.self](const Notice& notice) { log_notice(self, notice); };
   options.nodes = [this] { return nodes(); };

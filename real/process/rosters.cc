@@ -118,6 +118,8 @@ void Rosters::adopt(membership::Roster roster) {
 
 // No number is given twice, so this holds for ever once it holds for a committed entry.
 void Rosters::check_removal(const membership::Roster& roster) {
+  // A recovered member may replay its removal from the former store.
+  if (group_->core()->configuration().voters == raft::Voters{group_->options().self}) return;
   const ReplicaId self = group_->options().self;
   if (self.value >= roster.next_id() || find_seat(roster, self_) != nullptr) return;
   if (!std::exchange(is_removed_, true)) ports_.removed();

@@ -30,6 +30,7 @@ endforeach()
 if(TARGET network_http2)
   plumbline_fuzzer(http1 SOURCES http1.cc DEPS network_http1)
   plumbline_fuzzer(requests SOURCES requests.cc DEPS nodes_etcd nodes_mvcc)
+  plumbline_fuzzer(identity SOURCES identity.cc DEPS nodes_directory)
   plumbline_fuzzer(rest SOURCES rest.cc DEPS nodes_etcd nodes_gateway)
   set(support ${CMAKE_SOURCE_DIR}/tests/network_http2)
   plumbline_fuzzer(http2 DEPS network_http2

@@ -260,13 +260,14 @@ TEST_F(PlumbdTest, RefusesADirectoryThatAnotherProcessOrNodeOrClusterOwns) {
   EXPECT_TRUE(start_ready(good())) << "and its owner takes it up again";
 }
 
-// A member that was replaced on its node would be ready with its old flags, and take part no more.
+// The data of a replaced member must not pass for that of its successor.
 TEST_F(PlumbdTest, RefusesToBeAnotherReplicaThanItWas) {
   const Arguments replaced = with(good(), {"--join", "--replica", "3"});
   const auto first = start_ready(replaced);
   first->signal(SIGTERM);
   EXPECT_EQ(first->wait().text(), "exit code 0");
-  expect_refused(good(), "belongs to replica 3, not to replica 1: start it with --replica 3");
+  expect_refused(with(good(), {"--join", "--replica", "4"}),
+                 "belongs to replica 3, not to replica 4: start it with --replica 3");
   EXPECT_TRUE(start_ready(replaced)) << "and goes on as that one";
 }
 

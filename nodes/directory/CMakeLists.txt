@@ -1,0 +1,1 @@
+plumbline_room(nodes_directory DEPS nodes_base nodes_world nodes_fiber)

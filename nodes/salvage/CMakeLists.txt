@@ -1,0 +1,2 @@
+plumbline_room(nodes_salvage
+  DEPS nodes_directory nodes_replica nodes_etcd nodes_controller nodes_partition_host nodes_ring)

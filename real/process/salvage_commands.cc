@@ -1,0 +1,196 @@
+#include "real/process/salvage_commands.h"
+
+#include <signal.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "nodes/log/owner.h"
+#include "nodes/salvage/recover.h"
+#include "nodes/salvage/report.h"
+#include "real/asio/asio_world.h"
+#include "real/asio/data_directory.h"
+#include "real/asio/directory_view.h"
+#include "real/asio/loop.h"
+#include "real/process/descriptors.h"
+#include "real/process/membership_file.h"
+#include "real/process/node_flags.h"
+#include "real/process/scratch_disk.h"
+
+namespace plumbline::process {
+namespace {
+
+void print_now(const std::string& text) {
+  std::fputs(text.c_str(), stdout);
+  std::fflush(stdout);
+}
+
+// Empty unless the node runs with the flags of etcd.
+std::string etcd_name_in(const std::string& data) {
+  const auto stored = read_membership(data);
+  return stored ? stored->name() : "";
+}
+
+std::string start_command(const std::string& data, const directory::Owner& owner) {
+  const std::string name = etcd_name_in(data);
+  if (!name.empty()) {
+    return "plumbd replica --name " + name + " --data-dir " + data +
+           " --listen-peer-urls http://HOST:PORT --listen-client-urls http://HOST:PORT";
+  }
+  const std::string node = std::to_string(owner.node.value);
+  std::string text =
+      directory::command_for(owner.store.empty() ? "map" : owner.store) + " --node " + node;
+  if (owner.cluster != 1) text += " --cluster-id " + std::to_string(owner.cluster);
+  if (owner.replica && owner.replica.value != owner.node.value)
+    text += " --join --replica " + std::to_string(owner.replica.value);
+  text += " --data " + data + " --peer " + node + "=HOST:PORT --listen HOST:PORT";
+  return owner.store == "partition" ? text + " --listen-control HOST:PORT" : text;
+}
+
+Status recover_surveyed(Yield& yield, World& world, const SalvageFlags& flags,
+                        const salvage::Survey& survey) {
+  const auto losses = salvage::losses_of(survey);
+  if (!losses) {
+    return Error{Errc::kCorrupt,
+                 "cannot recover " + flags.data + ": " + losses.error().detail +
+                     "; recover the directory of another member, or restore a backup" +
+                     (survey.aside.empty()
+                          ? ""
+                          : "; to use what was set aside, move each store/aside/NUMBER-NAME to "
+                            "store/NAME, in place of what is there")};
+  }
+  print_now(losses->empty() ? "\nA recovery loses nothing.\n" : "\nA recovery loses:\n");
+  for (const std::string& loss : *losses) print_now("  - " + loss + "\n");
+  if (!losses->empty() && !flags.accepts_loss) {
+    return invalid("nothing was changed; to recover " + flags.data +
+                   " with this loss, repeat the command with --accept-loss");
+  }
+  if (const Status done = salvage::recover(yield, world, survey); !done) {
+    return Error{done.error().code,
+                 "cannot write to " + flags.data + ": " + done.error().message() +
+                     "; correct that, and repeat the command",
+                 /*by_system=*/true};
+  }
+  print_now("\nNode " + std::to_string(survey.owner.node.value) +
+            " is now the only member of a new store. The files that were replaced are in " +
+            flags.data +
+            "/store/aside.\nStop all former members. Start this node as before, or with these "
+            "flags and its other settings:\n  " +
+            start_command(flags.data, survey.owner) +
+            "\nThen add new members, each with an empty data directory.\n");
+  return {};
+}
+
+// `scratch` is `world` with a disk that keeps all changes in memory.
+Status inspect_and_recover(Yield& yield, World& world, World& scratch, const SalvageFlags& flags,
+                           const directory::Contents& contents) {
+  salvage::Report report(contents);
+  const auto members = read_membership(flags.data);
+  if (members && !members->name().empty()) report.add_line("name", members->name());
+  if (!members && members.error().code != Errc::kNotFound)
+    report.add_damage(members.error().detail);
+  const auto print_report = [&](const Status& read) {
+    if (!read) report.add_damage("unknown, because the directory cannot be read to its end");
+    print_now(report.text());
+    return read;
+  };
+  if (contents.owner().store == "ring") return print_report(report.add_ring(yield, scratch));
+  const auto survey = salvage::take_survey(yield, scratch, contents.owner());
+  if (!survey) return print_report(survey.error());
+  report.add(*survey);
+  print_now(report.text());
+  return flags.command == SalvageFlags::Command::kRecover
+             ? recover_surveyed(yield, world, flags, *survey)
+             : Status();
+}
+
+Status run_in_world(const SalvageFlags& flags, const directory::Contents& contents) {
+  real::EventLoop loop;
+  trace::NullSink silent;
+  // Jobs of an engine may use these two until the world has ended.
+  Result<std::unique_ptr<Disk>> disk = Errc::kNotFound;
+  std::optional<World> scratch;
+  const auto machine = real::AsioWorld::open(
+      loop, {.self = contents.owner().node, .directory = flags.data + "/store"}, silent);
+  if (!machine) return machine.error();
+  World& world = (*machine)->world();
+  disk = make_scratch_disk(world.disk);
+  if (!disk) return disk.error();
+  World& copy = scratch.emplace(World{world.self, world.incarnation, world.clock, world.tasks,
+                                      world.transport, world.streams, **disk, world.random,
+                                      world.workers, world.trace});
+  Status done;
+  world.tasks.spawn("salvage", [&](Yield& yield) {
+    done = inspect_and_recover(yield, world, copy, flags, contents);
+    loop.stop();
+  });
+  loop.run();
+  (*machine)->stop();
+  return done;
+}
+
+Status check_may_recover(const std::string& data, const directory::Owner& owner) {
+  if (owner.store == "ring") {
+    return invalid(data +
+                   " is of a hash ring, which has no log to recover; start the node with `plumbd "
+                   "ring`, and the other nodes refill it");
+  }
+  if (!owner.node)
+    return Error{Errc::kCorrupt,
+                 "cannot recover " + data + ": neither IDENTITY nor the log names its node"};
+  struct stat store = {};
+  if (::geteuid() == 0 && ::stat((data + "/store").c_str(), &store) == 0 && store.st_uid != 0) {
+    return invalid(data + " belongs to the user with the id " + std::to_string(store.st_uid) +
+                   ", who could not use files of root; run the command as that user");
+  }
+  return {};
+}
+
+Status open_and_run(const SalvageFlags& flags) {
+  const Error no_store = invalid(
+      flags.data + " has no data of a store; name the directory that the node has as --data");
+  const auto view = real::DirectoryView::open(flags.data, log::read_owner);
+  if (!view) return view.error().code == Errc::kNotFound ? no_store : view.error();
+  const bool recovers = flags.command == SalvageFlags::Command::kRecover;
+  const auto lock = real::DirectoryLock::acquire_existing(flags.data, /*is_exclusive=*/recovers);
+  if (!lock) return lock.error();
+  const auto contents = directory::read_contents(view->place());
+  if (!contents) return contents.error();
+  if (!contents->has_data) return no_store;
+  if (Status may = recovers ? check_may_recover(flags.data, contents->owner()) : Status(); !may)
+    return may;
+  descriptors_for_clients();  // raises the limit, for an engine with many tables
+  return run_in_world(flags, *contents);
+}
+
+}  // namespace
+
+void add_salvage_commands(CLI::App& app, SalvageFlags& flags) {
+  const auto add = [&](SalvageFlags::Command which, const char* name, const char* what) {
+    CLI::App* const command = app.add_subcommand(name, what);
+    command->add_option("DIRECTORY", flags.data, "data directory of a stopped node")->required();
+    return command->callback([&flags, which] { flags.command = which; });
+  };
+  add(SalvageFlags::Command::kInspect, "inspect",
+      "Show what a data directory has, without changing it");
+  add(SalvageFlags::Command::kRecover, "recover",
+      "Make a store of one member from what is readable in a data directory")
+      ->add_flag("--accept-loss", flags.accepts_loss,
+                 "recover although acknowledged writes may be lost");
+}
+
+Exit run_salvage(const SalvageFlags& flags) {
+  // An interrupted command must not exit with status 0, as a node does.
+  for (const int number : {SIGTERM, SIGINT}) ::signal(number, SIG_DFL);
+  const Status done = open_and_run(flags);
+  if (done) return Exit::kStopped;
+  const Error& why = done.error();
+  std::fprintf(stderr, "plumbd: %s\n", (why.detail.empty() ? why.message() : why.detail).c_str());
+  return why.code == Errc::kCorrupt ? Exit::kHalted : exit_of(why);
+}
+
+}  // namespace plumbline::process

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <CLI/CLI.hpp>
+#include <string>
+
+#include "real/process/exit_code.h"
+
+// `plumbd inspect` and `plumbd recover`, for the data directory of a stopped node.
+namespace plumbline::process {
+
+struct SalvageFlags {
+  enum class Command { kNone, kInspect, kRecover };
+  Command command = Command::kNone;
+  std::string data;
+  bool accepts_loss = false;
+};
+
+void add_salvage_commands(CLI::App& app, SalvageFlags& flags);
+// REQUIRES: one of the two commands was given.
+Exit run_salvage(const SalvageFlags& flags);
+
+}  // namespace plumbline::process

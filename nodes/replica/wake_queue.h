@@ -27,7 +27,8 @@ class WakeQueue {
   bool may_campaign(GroupId group);
 
  private:
-  static constexpr std::size_t kWindowMin = 32;
+  static constexpr std::size_t kWindowMin = 4;
+  static constexpr std::size_t kWindowAtFirst = 32;
   static constexpr std::size_t kWindowMax = 512;
 
   void set_timer(Duration after);
@@ -40,7 +41,7 @@ class WakeQueue {
   std::deque<GroupId> to_campaign_;
   std::set<GroupId> timed_out_;                          // the same, for look-ups
   std::vector<std::pair<GroupId, Instant>> unanswered_;  // since then
-  std::size_t window_ = kWindowMin;
+  std::size_t window_ = kWindowAtFirst;
   GroupId turn_;
   bool has_timer_ = false;
 };

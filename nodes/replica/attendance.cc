@@ -127,6 +127,10 @@ std::set<NodeId> Attendance::other_nodes() const {
   if (nodes.empty()) {
     for (const Member& member : options().members) nodes.insert(member.node);
   }
+  // The store may have grown since the configuration that this disk knows.
+  if (options().nodes) {
+    for (const auto& [node, addresses] : options().nodes()) nodes.insert(node);
+  }
   nodes.erase(world_.self);
   return nodes;
 }

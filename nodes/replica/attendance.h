@@ -44,6 +44,7 @@ class Attendance : public Transport {
   // that returns goes on asking.
   void call_roll(Yield& yield);
 
+  bool has_called_roll() const { return !witness_ || has_called_roll_; }
   bool takes_part() const { return !witness_ || witness_->takes_part(); }
   bool has_forgotten() const { return past_.stage != witness::Past::Stage::kMember; }
   // After each step of the first group.

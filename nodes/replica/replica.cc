@@ -75,7 +75,7 @@ Replica::Replica(World& world, std::vector<ReplicaOptions> groups, GroupHost* ho
       log_(world, with_format(groups.at(0).log, host), groups.at(0).notice, log_ports()),
       attendance_(std::make_unique<Attendance>(world, log_)),
       group_host_(host),
-      deadlines_(world, [this](GroupId group) { groups_.at(group)->deadline_reached(); }) {
+      deadlines_(world, [this](GroupId group) { deadline_reached(group); }) {
   if (host != nullptr) {
     ReplicaOptions& node = groups.front();
     node.log = with_format(node.log, host);
@@ -233,8 +233,19 @@ void Replica::start(Yield& yield) {
   if (hosted_) hosted_->start();
   attendance_->call_roll(yield);
   if (!attendance_->takes_part()) return;
+  // After the messages that have waited, which may come from a leader.
+  world_.tasks.call_at(world_.clock.now(), [this] {
+    for (const auto& [id, group] : groups_) deadline_reached(id);
+  });
   if (has_data) clients_->start();
   clear_aside(yield);
+}
+
+// A replica that takes itself for the only voter needs no message to become leader.
+void Replica::deadline_reached(GroupId group) {
+  if (attendance_->has_called_roll() && attendance_->takes_part()) {
+    groups_.at(group)->deadline_reached();
+  }
 }
 
 bool Replica::is_whole() const {

@@ -73,6 +73,7 @@ class Replica : public Node {
   bool recover_groups(Yield& yield);
   Status rename_old_directory(Yield& yield);
   void start(Yield& yield);
+  void deadline_reached(GroupId group);
   bool is_whole() const;
   void clear_aside(Yield& yield);
   void receive(NodeId from, BytesView payload);

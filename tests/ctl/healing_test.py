@@ -93,6 +93,10 @@ class Nodes(store.Store):
     def await_healing(self, node, before):
         until(lambda: self.replicas().get(node, 0) > before)
 
+    def add(self, node):
+        added = f"{node}=127.0.0.1:{self.base - 1000 + node}"
+        until(lambda: self.ctl("members", "add", added).returncode in (0, 1))
+
     def put(self, key):
         if acknowledged := self.ctl("put", key, key).returncode == 0:
             self.stored.append(key)
@@ -234,8 +238,7 @@ class Healing(unittest.TestCase):
             nodes.stop(1)
             self.recover(nodes, 1)
             for node in (2, 3):
-                added = f"{node}=127.0.0.1:{nodes.base - 1000 + node}"
-                until(lambda: nodes.ctl("members", "add", added).returncode in (0, 1))
+                nodes.add(node)
             until(nodes.replicas)
 
     def test_late_founder_keeps_its_number(self):
@@ -245,6 +248,20 @@ class Healing(unittest.TestCase):
             until(lambda: b"uses protocol 1 until" in nodes.ctl("status").stdout)
             nodes.start(3)
             self.assertEqual(until(nodes.replicas), {1: 1, 2: 2, 3: 3})
+
+    def test_emptied_sole_founder_returns_to_the_store_that_has_grown(self):
+        with contextlib.closing(Nodes("map", "--members=1")) as nodes:
+            nodes.start(1)
+            nodes.fill("first")
+            for node in (2, 3):
+                nodes.add(node)
+                nodes.spawn(node, [*nodes.command(node)[0], "--join", f"--replica={node}"], {})
+            until(lambda: nodes.ctl("members").stdout.count(b"voter") == 3)
+            nodes.fill("later")
+            nodes.empty(1)
+            nodes.start(1)
+            nodes.await_healing(1, 1)
+            self.assertEqual(nodes.lost(), [])
 
     def test_second_process_with_the_same_number_replaces_nothing(self):
         with self.running("map") as nodes:

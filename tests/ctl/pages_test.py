@@ -116,6 +116,9 @@ class Pages(unittest.TestCase):
     def test_operating(self):
         self.check("docs/operating.md", least=12)
 
+    def test_lost_disks(self):
+        self.check("docs/lost-disks.md", least=6)
+
     def test_plumbctl(self):
         self.check("docs/plumbctl.md", least=5)
 

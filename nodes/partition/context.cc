@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <cstddef>
 #include <utility>
+#include <vector>
 
 #include "nodes/partition_host/registry_machine.h"
+#include "nodes/pipeline/timestamps.h"
 #include "nodes/placement/policy.h"
+#include "nodes/raft/membership.h"
 #include "nodes/replica/attempts.h"
 #include "nodes/replica/hosted_groups.h"
 
@@ -30,8 +33,20 @@ bool Context::pause(Yield& yield, Duration time, Instant deadline) const {
   return true;
 }
 
-std::uint64_t Context::time_of_day() const {
+std::uint64_t Context::own_time() const {
   return std::max<std::int64_t>(0, world.clock.wall().ns / microseconds(1).ns);
+}
+
+std::uint64_t Context::time_of_day() const {
+  std::vector<std::uint64_t> others;
+  others.reserve(other_clocks.size() + 1);
+  for (const auto& [id, sample] : other_clocks)
+    others.push_back(sample.time + (world.clock.now() - sample.taken).ns / microseconds(1).ns);
+  return pipeline::agreed_time(own_time(), std::move(others));
+}
+
+void Context::inform(std::string text) const {
+  if (node.options().notice) node.options().notice({Notice::Level::kInfo, std::move(text)});
 }
 
 void Context::warn(std::string text) const {
@@ -80,17 +95,31 @@ std::map<NodeId, mkv::Replica> Context::members() const {
     all[member.node].set_node(member.node.value);
     all[member.node].set_member(member.id.value);
   }
+  for (const raft::Learner& learner : node.core()->configuration().learners) {
+    std::erase_if(all,
+                  [&](const auto& one) { return one.second.member() == learner.replaces.value; });
+  }
+  return all;
+}
+
+placement::Members Context::committed_members() const {
+  const raft::Raft& core = *node.core();
+  const raft::Configuration committed = core.configuration_index() <= core.commit()
+                                            ? core.configuration()
+                                            : core.meta_at(core.commit()).configuration;
+  placement::Members all;
+  all.next = committed.next_id.value;
+  for (const ReplicaId id : raft::members_of(committed))
+    all.nodes[id.value] = raft::node_of(committed, id).value;
+  for (const ReplicaId id : committed.voters) all.staying.insert(id.value);
+  for (const raft::Learner& learner : committed.learners) all.staying.erase(learner.replaces.value);
   return all;
 }
 
 void Context::choose_replicas(mkv::Job& job) const {
-  std::map<NodeId, std::size_t> counts;
-  for (const auto& [start, one] : registry().placements()) {
-    for (const mkv::Replica& replica : one.replicas())
-      counts[NodeId(replica.node())] += one.shape().id() == 0 ? 0 : 1;
-  }
+  placement::Load counts = placement::load_of(registry());
   std::map<std::pair<std::size_t, NodeId>, mkv::Replica> by_count;
-  for (const auto& [id, member] : members()) by_count[{counts[id], id}] = member;
+  for (const auto& [id, member] : members()) by_count[{counts[id.value], id}] = member;
   const std::size_t wanted =
       placement::guarantee_of(job.shape().policy()).replicated ? options.replicas : 1;
   for (const auto& [count, member] : by_count) {

@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "nodes/partition/options.h"
+#include "nodes/placement/members.h"
 #include "nodes/placement/registry.h"
 #include "nodes/placement/shape.h"
 
@@ -16,6 +17,12 @@ using placement::kRegistryGroup;
 using placement::make_reply;
 using placement::range_of;
 
+// What the clock of another node has shown, and when.
+struct ClockSample {
+  std::uint64_t time = 0;
+  Instant taken;
+};
+
 // What the components of a node share. A Group or a registry may be gone after a suspension.
 struct Context {
   World& world;
@@ -24,14 +31,19 @@ struct Context {
   std::shared_ptr<Parts> parts = {};
   Signal registry_changed = {};
   std::map<std::tuple<std::uint64_t, int, int>, std::shared_ptr<fiber::Event>> saves = {};
+  std::map<NodeId, ClockSample> other_clocks = {};
 
   // This node's copy, which may lag.
   const placement::Registry& registry() const;
   Instant after(Duration time) const { return world.clock.now() + time; }
   // False if no time would be left after it.
   bool pause(Yield& yield, Duration time, Instant deadline = Instant::never()) const;
-  // Microseconds since 1970.
+  // Microseconds since 1970, by this node's clock, and by what most clocks agree on.
+  std::uint64_t own_time() const;
   std::uint64_t time_of_day() const;
+  // All members know what command.proto marks with "protocol 2".
+  bool has_protocol_2() const { return node.group(kRegistryGroup)->protocol() >= 2; }
+  void inform(std::string text) const;
   void warn(std::string text) const;
   mkv::Reply reply_with_position(const mkv::GroupState& state) const;
 
@@ -43,7 +55,9 @@ struct Context {
   // longer than any of them.
   bool save_once(Yield& yield, const mkv::Command& command, mkv::Call::Kind kind, Instant deadline);
   // A replica for each node that is a member of the registry's group, in the order of the nodes.
+  // A member that is about to be replaced is left out.
   std::map<NodeId, mkv::Replica> members() const;
+  placement::Members committed_members() const;
   // Adds those of the nodes with the fewest replicas.
   void choose_replicas(mkv::Job& job) const;
 };

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "nodes/partition/service.h"
+#include "nodes/partition/survivors.h"
 
 namespace plumbline::partition {
 namespace {
@@ -43,6 +44,8 @@ class ControlService final : public Service {
     add("Move", &ControlService::move);
     add("Promote", &ControlService::promote);
     add("Snapshot", &ControlService::snapshot);
+    add("Drain", &ControlService::drain);
+    add("Reset", &ControlService::reset);
   }
 
  private:
@@ -95,19 +98,148 @@ class ControlService final : public Service {
   Answer promote(Yield& yield, mkv::PromoteRequest& request, Instant deadline) {
     if (!context_.members().contains(NodeId(request.node()))) return no_member(request.node());
     mkv::Call call;
-    call.set_kind(mkv::Call::MAY_PROMOTE);
     call.set_node(request.node());
-    if (auto missing = address(yield, call, request.id(), deadline)) return *missing;
+    if (auto missing = address(yield, call, request.id(), deadline, request.group()))
+      return *missing;
+    const mkv::Shape shape = call.command().step().shape();
+    if (has_leader(yield, shape))
+      return invalid(placement::name_of(shape) + " has a leader; move it instead");
+    // If the other replicas are known to be lost, the group goes on. Otherwise they may return, and
+    // a new group takes over, which they cannot disturb.
+    if (context_.has_protocol_2()) {
+      call.set_kind(mkv::Call::CONTINUE);
+      const mkv::Reply continued = router_.send(yield, call, soon(deadline));
+      if (continued.fate() != mkv::Reply::DONE) return failure_of(continued);
+      if (continued.has_position()) return continued.position();
+    }
+    if (shape.id() == 0 || context_.registry().find_job(shape.start()) != nullptr)
+      return needs_other_nodes(shape);
+    call.set_kind(mkv::Call::MAY_PROMOTE);
     const mkv::Reply reply = router_.send(yield, call, soon(deadline));
     if (reply.fate() != mkv::Reply::DONE)
       return failure_of(reply.fate() == mkv::Reply::INVALID ? reply
                                                             : make_reply(mkv::Reply::ELSEWHERE));
     mkv::Job job = make_job(mkv::Job::PROMOTE, request.id());
-    job.mutable_shape()->set_version(call.command().step().shape().version());
+    job.mutable_shape()->set_version(shape.version());
     return run(yield, std::move(job), deadline, {request.node()});
   }
 
+  static Answer needs_other_nodes(const mkv::Shape& shape) {
+    return {GrpcCode::kFailedPrecondition,
+            placement::name_of(shape) +
+                (shape.id() == 0 ? "" : ", which has an unfinished change,") +
+                " needs its other nodes; start them, with empty directories if their data is lost, "
+                "and try again"};
+  }
+
+  static Answer needs_upgrade() {
+    return {GrpcCode::kFailedPrecondition,
+            "a member runs a release that cannot do this; upgrade all nodes"};
+  }
+
+  bool has_leader(Yield& yield, const mkv::Shape& shape) {
+    return router_.send_all(yield, {ping_of(GroupId(shape.group()))}).front().fate() ==
+           mkv::Reply::DONE;
+  }
+
+  Answer reset(Yield& yield, mkv::ResetRequest& request, Instant deadline) {
+    mkv::Call call;
+    if (auto missing = address(yield, call, request.id(), deadline, request.group()))
+      return *missing;
+    if (!context_.has_protocol_2()) return needs_upgrade();
+    const mkv::Shape& shape = call.command().step().shape();
+    const std::string name = placement::name_of(shape);
+    const std::vector<mkv::Call> calls = survey_of(context_, GroupId(shape.group()));
+    const std::vector<mkv::Reply> replies = router_.send_all(yield, calls);
+    std::string silent;
+    for (std::size_t i = 0; i < calls.size(); ++i) {
+      const std::string node = std::to_string(calls[i].node());
+      if (replies[i].standing().has_range()) return has_replica(shape, node);
+      if (replies[i].fate() != mkv::Reply::DONE)
+        silent += "; node " + node + " does not answer, and may still have them";
+    }
+    // A replica that returns could have applied half of the unfinished step.
+    if (!silent.empty() && context_.registry().find_job(shape.start()) != nullptr)
+      return needs_other_nodes(shape);
+    if (!request.accept_loss())
+      return invalid("a reset loses all values of " + name + silent +
+                     "; to accept that, add --accept-loss");
+    mkv::Job job = placement::job_about(mkv::Job::RESET, shape);
+    choose_running(yield, job, placement::is_unlogged(shape) ? 1 : context_.options.replicas);
+    return run(yield, std::move(job), deadline);
+  }
+
+  static Answer has_replica(const mkv::Shape& shape, const std::string& node) {
+    return invalid("node " + node + " has a replica of " + placement::name_of(shape) +
+                   "; if that has no leader, run `plumbctl partition promote " +
+                   placement::argument_for(shape.id(), shape.group()) + " --node " + node + "`");
+  }
+
+  void choose_running(Yield& yield, mkv::Job& job, std::size_t wanted) {
+    for (const auto& [node, member] : context_.members()) {
+      if (static_cast<std::size_t>(job.replicas_size()) == wanted) return;
+      if (router_.send_all(yield, {ping_of(member)}).front().fate() == mkv::Reply::DONE)
+        *job.add_replicas() = member;
+    }
+  }
+
+  // The node may be no member any more: then its missing replicas leave the lists.
+  Answer drain(Yield& yield, mkv::DrainRequest& request, Instant deadline) {
+    if (!catch_up(yield, deadline)) return failure_of(make_reply(mkv::Reply::ELSEWHERE));
+    if (!context_.members().contains(NodeId(request.node())) && groups_of(request.node()).empty())
+      return no_member(request.node());
+    for (auto groups = groups_of(request.node()); !groups.empty();
+         groups = groups_of(request.node())) {
+      auto unlogged = groups;
+      std::erase_if(unlogged, [](const mkv::Placement* one) {
+        return !placement::is_unlogged(one->shape());
+      });
+      if (!unlogged.empty()) {
+        return invalid(placement::names_of(unlogged) +
+                       " cannot move without a log; first run `plumbctl partition remove`, which "
+                       "keeps the values, and `add` with other --nodes");
+      }
+      const mkv::Placement& next = *groups.front();
+      if (next.shape().id() == 0 && !context_.has_protocol_2()) return needs_upgrade();
+      const placement::Members members = context_.committed_members();
+      mkv::Job job = placement::plan_drain(next, request.node(), members,
+                                           placement::load_of(context_.registry()));
+      if (members.count_lost(job.replicas()) == job.replicas_size())
+        return invalid("no other node can take " + placement::name_of(next.shape()) +
+                       "; add one with `plumbctl members add`, and wait until it votes");
+      if (Answer moved = run(yield, std::move(job), deadline); !moved.status.ok()) return moved;
+    }
+    return describe(yield, {});
+  }
+
+  std::vector<const mkv::Placement*> groups_of(std::uint32_t node) const {
+    std::vector<const mkv::Placement*> groups;
+    for (const auto& [start, one] : context_.registry().placements()) {
+      for (const mkv::Replica& replica : one.replicas()) {
+        if (replica.node() == node) groups.push_back(&one);
+      }
+    }
+    return groups;
+  }
+
+  // The registry may have no majority either, so this node's copy of it must do.
+  Answer snapshot_replica(Yield& yield, const mkv::SnapshotRequest& request, Instant deadline) {
+    const mkv::Placement* const found = context_.registry().find_partition(request.id());
+    if (found == nullptr)
+      return {GrpcCode::kNotFound, "there is no partition " + std::to_string(request.id())};
+    if (request.node() != context_.world.self.value && !context_.has_protocol_2())
+      return needs_upgrade();
+    mkv::Call call;
+    call.set_kind(mkv::Call::EXPORT_OWN);
+    call.set_node(request.node());
+    call.set_group(found->shape().group());
+    call.set_path(request.path());
+    const mkv::Reply reply = router_.send(yield, call, soon(deadline));
+    return reply.fate() == mkv::Reply::DONE ? Answer(reply.position()) : failure_of(reply);
+  }
+
   Answer snapshot(Yield& yield, mkv::SnapshotRequest& request, Instant deadline) {
+    if (request.node() != 0) return snapshot_replica(yield, request, deadline);
     mkv::Call call;
     call.set_kind(mkv::Call::EXPORT);
     call.set_path(request.path());
@@ -128,10 +260,12 @@ class ControlService final : public Service {
   }
 
   // Fills in the partition's group and shape, or returns an error.
-  std::optional<Answer> address(Yield& yield, mkv::Call& call, std::uint64_t id,
-                                Instant deadline) const {
+  std::optional<Answer> address(Yield& yield, mkv::Call& call, std::uint64_t id, Instant deadline,
+                                std::uint32_t group = 0) const {
     if (!catch_up(yield, deadline)) return failure_of(make_reply(mkv::Reply::ELSEWHERE));
-    const mkv::Placement* const found = context_.registry().find_partition(id);
+    const mkv::Placement* const found = context_.registry().find_named(id, GroupId(group));
+    if (found == nullptr && group != 0)
+      return Answer(GrpcCode::kNotFound, "there is no vacant group " + std::to_string(group));
     if (found == nullptr)
       return Answer(GrpcCode::kNotFound, "there is no partition " + std::to_string(id));
     call.set_group(found->shape().group());
@@ -140,24 +274,29 @@ class ControlService final : public Service {
   }
 
   // A job cannot end without the majority of its group, and would be in the way of a promotion.
-  bool needs_promotion(Yield& yield, const mkv::Job& job, Instant deadline) {
+  std::optional<mkv::Shape> find_leaderless(Yield& yield, const mkv::Job& job, Instant deadline) {
+    if (job.kind() == mkv::Job::PROMOTE || job.kind() == mkv::Job::RESET) return std::nullopt;
     const placement::Registry& registry = context_.registry();
     std::vector<const mkv::Placement*> groups;
-    if (job.kind() == mkv::Job::REMOVE && job.shape().id() == 0)
+    if (job.kind() == mkv::Job::ADD || (job.kind() == mkv::Job::REMOVE && job.shape().id() == 0)) {
       groups = registry.overlapping(range_of(job.shape()));
-    if (const mkv::Placement* const named = registry.find_partition(job.shape().id())) {
+    } else if (const mkv::Placement* const named =
+                   registry.find_named(job.shape().id(), GroupId(job.shape().group()))) {
       groups = {named};
       if (job.kind() == mkv::Job::MERGE) groups.push_back(registry.find(named->shape().end()));
     }
-    std::vector<mkv::Call> pings;
-    for (const mkv::Placement* one : groups) {
-      if (one->shape().policy() != mkv::TWO_PHASE) continue;
-      pings.emplace_back().set_kind(mkv::Call::PING);
-      pings.back().set_group(one->shape().group());
+    std::vector<mkv::Shape> shapes;
+    shapes.reserve(groups.size());
+    for (const mkv::Placement* one : groups) shapes.push_back(one->shape());
+    for (const mkv::Shape& shape : shapes) {
+      // Another job may merge the group away meanwhile.
+      const Instant limit = soon(deadline);
+      while (context_.registry().find(GroupId(shape.group())) != nullptr &&
+             !has_leader(yield, shape)) {
+        if (!context_.pause(yield, kControlPause, limit)) return shape;
+      }
     }
-    return std::any_of(pings.begin(), pings.end(), [&](const mkv::Call& ping) {
-      return router_.send(yield, ping, soon(deadline)).fate() != mkv::Reply::DONE;
-    });
+    return std::nullopt;
   }
 
   static Answer no_member(std::uint32_t node) {
@@ -173,9 +312,10 @@ class ControlService final : public Service {
       *job.add_replicas() = members.at(NodeId(node));
     }
     if (auto problem = placement::problem_of(job)) return invalid(*problem);
-    if (job.kind() != mkv::Job::PROMOTE && needs_promotion(yield, job, deadline)) {
-      return {GrpcCode::kFailedPrecondition,
-              "a partition has no majority; start its nodes, or promote a replica"};
+    if (const auto stuck = find_leaderless(yield, job, deadline)) {
+      return {GrpcCode::kFailedPrecondition, placement::name_of(*stuck) +
+                                                 " has no majority; start its nodes, or promote a "
+                                                 "replica, or reset it if none is left"};
     }
     mkv::Command command;
     command.set_kind(mkv::Command::BEGIN_JOB);
@@ -200,12 +340,16 @@ class ControlService final : public Service {
 
   Answer describe(Yield& yield, placement::Range range) const {
     std::vector<mkv::Shape> shapes;
-    for (const mkv::Placement* one : context_.registry().overlapping(range)) {
-      if (one->shape().id() != 0) shapes.push_back(one->shape());
-    }
+    for (const mkv::Placement* one : context_.registry().overlapping(range))
+      shapes.push_back(one->shape());
     mkv::Partitions found;
     for (const mkv::Shape& shape : shapes) {
-      *found.add_partitions() = directory_.describe(shape);
+      mkv::Partition one = directory_.describe(shape);
+      if (shape.id() == 0) {
+        if (!one.missing().empty()) *found.add_vacant() = std::move(one);
+        continue;
+      }
+      *found.add_partitions() = std::move(one);
       if (found.partitions().size() % kListedAtOnce == 0) context_.pause(yield, milliseconds(1));
     }
     return found;

@@ -57,10 +57,8 @@ mkv::Partition Directory::describe(BytesView key) const {
 mkv::Partition Directory::describe(const mkv::Shape& shape) const {
   mkv::Partition partition = partition_of(shape);
   add_replicas(partition);
-  for (const mkv::Job& job : context_.registry().state().jobs()) {
-    if (range_of(job).contains(shape.start()))
-      partition.set_change(kStepNames.at(job.step().kind()));
-  }
+  if (const mkv::Job* const job = context_.registry().find_job(shape.start()))
+    partition.set_change(kStepNames.at(job->step().kind()));
   return partition;
 }
 
@@ -77,6 +75,13 @@ void Directory::add_replicas(mkv::Partition& partition) const {
     mkv::Node& one = *partition.add_nodes();
     one.set_number(node.value);
     one.set_address(addresses[node].for_clients);
+  }
+  const mkv::Placement* const listed = context_.registry().find(group);
+  if (listed == nullptr) return;
+  partition.clear_missing();
+  const placement::Members members = context_.committed_members();
+  for (const mkv::Replica& replica : listed->replicas()) {
+    if (members.is_missing(replica)) partition.add_missing(replica.node());
   }
 }
 

@@ -67,6 +67,9 @@ void Driver::carry_out(Yield& yield, const mkv::Step& step) {
     if (run.take(router_.send_all(yield, run.calls())))
       give_up_at = std::min(latest, context_.after(patience));
     if (context_.world.clock.now() >= give_up_at) run.give_up();
+    const bool may_end = step.kind() == mkv::Step::MOVE || context_.has_protocol_2();
+    if (!run.ending() && may_end && context_.committed_members().is_lost(step.add()))
+      run.lose_new_replica();
     const bool is_waiting = run.phase() == phase && !run.ending();
     if (is_waiting) context_.pause(yield, pause);
     pause = is_waiting ? std::min(pause * 2, kStepPauseMax) : kStepPause;

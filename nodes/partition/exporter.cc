@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -34,12 +35,6 @@ std::string export_path(const std::string& name) {
 }  // namespace
 
 mkv::Reply Exporter::begin(Yield& yield, GroupId group, const std::string& name, Instant deadline) {
-  if (!is_plain_name(name)) {
-    return make_reply(mkv::Reply::INVALID, "the path " + placement::quote(name) +
-                                               " must be a name of 1 to " +
-                                               std::to_string(kNameBytesMax) +
-                                               " bytes, without a slash or a leading dot");
-  }
   // A transaction that has its locks now may have been acknowledged. Later ones need no wait.
   std::optional<std::set<Bytes>> earlier;
   auto at = reads_.settle(yield, group, deadline, [&earlier](const mkv::Ledger& ledger) {
@@ -49,7 +44,29 @@ mkv::Reply Exporter::begin(Yield& yield, GroupId group, const std::string& name,
     }
     return !earlier.emplace(std::move(left)).empty();
   });
-  if (!at) return make_reply(mkv::Reply::ELSEWHERE);
+  return at ? begin_writing(yield, std::move(*at), name) : make_reply(mkv::Reply::ELSEWHERE);
+}
+
+mkv::Reply Exporter::begin_own(Yield& yield, GroupId group, const std::string& name,
+                               Instant deadline) {
+  const std::shared_ptr<Part> part = context_.parts->find(group);
+  if (part == nullptr)
+    return make_reply(mkv::Reply::INVALID,
+                      "node " + std::to_string(context_.world.self.value) +
+                          " has no replica of the partition; choose another node");
+  if (!part->changed.wait(yield, context_.world, deadline, [&] { return !part->busy; }) ||
+      part->has_ended())
+    return make_reply(mkv::Reply::ELSEWHERE);
+  return begin_writing(yield, {part->record, context_.parts->storage().view()}, name);
+}
+
+mkv::Reply Exporter::begin_writing(Yield& yield, Reading at, const std::string& name) {
+  if (!is_plain_name(name)) {
+    return make_reply(mkv::Reply::INVALID, "the path " + placement::quote(name) +
+                                               " must be a name of 1 to " +
+                                               std::to_string(kNameBytesMax) +
+                                               " bytes, without a slash or a leading dot");
+  }
   const std::string node = "node " + std::to_string(context_.world.self.value);
   if (open_.size() >= kExportsMax)
     return make_reply(mkv::Reply::EXHAUSTED, node + " is writing " + std::to_string(kExportsMax) +
@@ -59,8 +76,8 @@ mkv::Reply Exporter::begin(Yield& yield, GroupId group, const std::string& name,
     return make_reply(mkv::Reply::INVALID, node + " has a snapshot " + placement::quote(name) +
                                                " already; choose another name");
   }
-  mkv::Reply reply = context_.reply_with_position(at->record->state());
-  context_.world.tasks.spawn("export", [this, name, reading = std::move(*at)](Yield& own) {
+  mkv::Reply reply = context_.reply_with_position(at.record->state());
+  context_.world.tasks.spawn("export", [this, name, reading = std::move(at)](Yield& own) {
     const fiber::Lock lock(writing_, own);
     if (const Status written = write(own, reading, name); !written) {
       context_.warn("cannot write the snapshot " + placement::quote(name) + ": " +

@@ -16,8 +16,11 @@ class Exporter {
 
   // Returns when the content is fixed.
   mkv::Reply begin(Yield& yield, GroupId group, const std::string& name, Instant deadline);
+  // The same with what this node's replica has applied, which needs no leader.
+  mkv::Reply begin_own(Yield& yield, GroupId group, const std::string& name, Instant deadline);
 
  private:
+  mkv::Reply begin_writing(Yield& yield, Reading at, const std::string& name);
   Status write(Yield& yield, const Reading& at, const std::string& name);
   Result<Manifest> write_rows(Yield& yield, const Reading& at, const std::string& path) const;
 

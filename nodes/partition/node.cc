@@ -1,12 +1,16 @@
 #include "nodes/partition/node.h"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "nodes/partition/clock_watch.h"
+#include "nodes/partition/departures.h"
 #include "nodes/partition/driver.h"
 #include "nodes/partition/exporter.h"
+#include "nodes/partition/healer.h"
 #include "nodes/partition/keeper.h"
 #include "nodes/partition/service.h"
 #include "nodes/partition/steps.h"
@@ -30,12 +34,21 @@ struct Components {
   }
 
   mkv::Reply execute(Yield& yield, GroupId group, const mkv::Call& call, Instant deadline) {
+    const bool uses_time = call.kind() == mkv::Call::EXECUTE || call.kind() == mkv::Call::REQUEST ||
+                           call.kind() == mkv::Call::SCAN;
+    if (uses_time) clocks.prepare(yield, group);
+    if (call.command().has_job() && context.parts->leads(kRegistryGroup)) {
+      if (auto refusal = refuse_job(context, call.command().job())) return *refusal;
+    }
     switch (call.kind()) {
       case mkv::Call::EXECUTE: return writer.write(yield, group, call.command(), deadline);
       case mkv::Call::REQUEST: return transactions.execute(yield, group, call, deadline);
       case mkv::Call::SCAN:
       case mkv::Call::BINLOG: return reads.read(yield, group, call, deadline);
       case mkv::Call::EXPORT: return exporter.begin(yield, group, call.path(), deadline);
+      case mkv::Call::EXPORT_OWN: return exporter.begin_own(yield, group, call.path(), deadline);
+      case mkv::Call::STANDING: return survivors.answer_survey(call);
+      case mkv::Call::CONTINUE: return survivors.continue_with_loss(yield, group, deadline);
       default: return answer_step(yield, context, writer, call, deadline);
     }
   }
@@ -54,6 +67,9 @@ struct Components {
   Exporter exporter{context, reads};
   Keeper keeper{context, directory};
   Driver driver{context, router};
+  Survivors survivors{context, router};
+  Healer healer{context, router, survivors};
+  ClockWatch clocks{context, router};
   std::unique_ptr<Service> data = make_data_service(context, directory, router, data_server);
   std::unique_ptr<Service> control =
       make_control_service(context, directory, router, control_server);
@@ -70,10 +86,12 @@ class Node::Host final : public replica::GroupHost {
     // No snapshot may replace the source of a merge during the batch that absorbs it.
     options.appliers = 1;
     options.make_machine = [this] {
-      return std::make_unique<RegistryMachine>([this] {
+      const auto on_change = [this] {
         all->context.registry_changed.notify();
         all->keeper.note_registry_changed();
-      });
+      };
+      return std::make_unique<RegistryMachine>(on_change,
+                                               std::bind_front(&Host::guard_change, this));
     };
     // Clients of the map do not know the partitions: the machine refuses these.
     options.encode_command = [](const replica::Command&) { return Blob(); };
@@ -96,6 +114,8 @@ class Node::Host final : public replica::GroupHost {
     Tasks& tasks = all->context.world.tasks;
     tasks.spawn("keeper", [this](Yield& yield) { all->keeper.run(yield); });
     tasks.spawn("driver", [this](Yield& yield) { all->driver.run(yield); });
+    tasks.spawn("healer", [this](Yield& yield) { all->healer.run(yield); });
+    tasks.spawn("clocks", [this](Yield& yield) { all->clocks.run(yield); });
   }
 
   void changed(replica::Group& group) override { all->keeper.note_changed(group); }
@@ -110,6 +130,13 @@ class Node::Host final : public replica::GroupHost {
   std::optional<Components> all;
 
  private:
+  void guard_change(const raft::ChangeMembers& change, replica::Done done) {
+    all->context.world.tasks.spawn(
+        "change members", [this, change, own = std::move(done)](Yield& yield) mutable {
+          change_members(yield, all->context, all->router, change, std::move(own));
+        });
+  }
+
   replica::ReplicaOptions::ServeHttp serve_with(http2::Server Components::*server) {
     return
         [this, server](std::unique_ptr<Stream> stream, Bytes received, http2::Server::Place place) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "nodes/partition_host/reader.h"
+#include "nodes/pipeline/timestamps.h"
 #include "nodes/two_phase/ledger.h"
 
 namespace plumbline::partition {
@@ -127,7 +128,11 @@ mkv::Reply Reads::read(Yield& yield, GroupId group, const mkv::Call& call, Insta
       context_.parts->storage().halt(reply.error());
       break;
     }
-    if (first_expiry > now || has_written) return std::move(*reply);
+    const mkv::GroupState& state = at->record->state();
+    const bool restarts_time =
+        first_expiry != UINT64_MAX && pipeline::is_stalled(state, now) && context_.has_protocol_2();
+    const bool must_write = restarts_time || first_expiry <= pipeline::time_in(state, now);
+    if (!must_write || has_written) return std::move(*reply);
     at.reset();  // a store in memory copies itself for a commit while it has a view
     if (writer_.write(yield, group, {}, deadline).fate() != mkv::Reply::DONE) break;
   }

@@ -22,6 +22,20 @@ constexpr int kRoutePausesMax = 10;
 
 }  // namespace
 
+mkv::Call ping_of(GroupId group) {
+  mkv::Call call;
+  call.set_kind(mkv::Call::PING);
+  call.set_group(group.value);
+  return call;
+}
+
+mkv::Call ping_of(const mkv::Replica& member) {
+  mkv::Call call = ping_of(kRegistryGroup);
+  call.set_node(member.node());
+  *call.mutable_command()->mutable_step()->mutable_add() = member;
+  return call;
+}
+
 Instant limit_of(const Context& context, const http2::Call& call, Duration most) {
   const Instant now = context.world.clock.now();
   return call.deadline() > now + most ? now + most : now + (call.deadline() - now) * 9 / 10;

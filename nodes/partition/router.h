@@ -51,6 +51,12 @@ class Router {
 // For a request of the data service, and of another node.
 inline constexpr Duration kDataTimeMax = seconds(5);
 
+// DONE if the group has a leader with a majority.
+mkv::Call ping_of(GroupId group);
+// DONE if the node runs as this member, and has space. With EXHAUSTED, it has answered all the
+// same.
+mkv::Call ping_of(const mkv::Replica& member);
+
 // A little earlier than the caller gives up, so that it learns the reason.
 Instant limit_of(const Context& context, const http2::Call& call, Duration most);
 

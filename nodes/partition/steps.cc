@@ -16,6 +16,24 @@ const trace::Probe kMoved{"partition.moved", trace::Probe::Need::kOptional};
 // The call has come to the right node, and the caller asks again.
 mkv::Reply in_progress() { return make_reply(mkv::Reply::EXHAUSTED); }
 
+mkv::Reply given_up(const std::string& reason) {
+  mkv::Reply reply = make_reply(mkv::Reply::DONE);
+  reply.mutable_ending()->set_kind(mkv::Ending::GIVEN_UP);
+  reply.mutable_ending()->set_detail("the move was given up, because " + reason);
+  return reply;
+}
+
+// The group had the new replica, and has it no more. If the old one has left too, the new one may
+// have replaced it before it was lost. The registry must then list the lost one, to rebuild it.
+mkv::Reply end_move_without_new(Yield& yield, const Context& context, const mkv::Step& step,
+                                bool old_has_left, Instant deadline) {
+  if (old_has_left) {
+    if (!context.catch_up(yield, kRegistryGroup, deadline)) return in_progress();
+    if (context.committed_members().is_lost(step.add())) return make_reply(mkv::Reply::DONE);
+  }
+  return given_up("node " + std::to_string(step.add().node()) + " did not catch up in time");
+}
+
 // The id of a replica is added at most once, so both endings are final. That is why a cancelled
 // move also adds it before it removes it.
 mkv::Reply advance_move(Yield& yield, Context& context, Writer& writer, const mkv::Call& call,
@@ -38,19 +56,18 @@ mkv::Reply advance_move(Yield& yield, Context& context, Writer& writer, const mk
     return done;
   }
   const bool is_learning = raft::is_member(members, added);
-  if (added && !is_learning && added < members.next_id) {
-    done.mutable_ending()->set_kind(mkv::Ending::GIVEN_UP);
-    done.mutable_ending()->set_detail("the move was given up, because node " +
-                                      std::to_string(step.add().node()) +
-                                      " did not catch up in time");
-    return done;
-  }
+  // A group that has gone on without its lost replicas has fewer members than the registry lists.
+  const ReplicaId replaced = raft::is_member(members, removed) ? removed : ReplicaId();
+  if (added && !is_learning && added < members.next_id)
+    return end_move_without_new(yield, context, step, removed && !replaced, deadline);
+  if (!added && members.voters.size() == 1) return given_up("all other replicas are lost");
   const bool cancels = call.kind() == mkv::Call::CANCEL_MOVE;
   raft::ChangeMembers change;
   if (!cancels && removed == core.self() && core.others_can_lead(/*with_own_vote=*/true)) {
     writer.hand_over(yield, id, deadline);
   } else if (added && !is_learning) {
-    change.changes.push_back({.id = added, .node = NodeId(step.add().node()), .replaces = removed});
+    change.changes.push_back(
+        {.id = added, .node = NodeId(step.add().node()), .replaces = replaced});
   } else if (!added || cancels) {
     change.changes.push_back({.kind = raft::ChangeKind::kRemove, .id = added ? added : removed});
   }
@@ -79,15 +96,15 @@ mkv::Reply check_promotion(Yield& yield, Context& context, const mkv::Shape& sha
                            Instant deadline) {
   const GroupId id(shape.group());
   const std::string name = "partition " + std::to_string(shape.id());
-  if (shape.policy() != mkv::TWO_PHASE)
-    return make_reply(mkv::Reply::INVALID, name + " does not have the policy two-phase");
   if (context.catch_up(yield, id, context.after(context.options.patience)))
     return make_reply(mkv::Reply::INVALID, name + " has a leader; move it instead");
   const std::shared_ptr<Part> part = context.parts->find(id);
   if (part == nullptr || part->shape().version() != shape.version() ||
       !placement::is_serving(part->shape())) {
-    return make_reply(mkv::Reply::INVALID, "the node has no replica of " + name +
-                                               " with its present range; choose another node");
+    return make_reply(mkv::Reply::INVALID,
+                      "the node has no replica of " + name +
+                          " with its present range; choose another node, or export what it has "
+                          "with `plumbctl partition snapshot --node`");
   }
   return context.save(yield, deadline) ? make_reply(mkv::Reply::DONE) : in_progress();
 }
@@ -108,12 +125,24 @@ Status apply_rest_of_log(Yield& yield, const raft::Raft& core, Batch& batch) {
   return {};
 }
 
+// For a reset. A repeated call finds that the group has begun or ended, and does nothing.
+void begin_empty(Context& context, const mkv::Step& step) {
+  mkv::Record record;
+  placement::reshape(*record.mutable_state()->mutable_shape(), mkv::Command::OPEN, step);
+  record.mutable_state()->set_identity(context.node.group(kRegistryGroup)->identity().value);
+  *record.add_founders() = step.add();
+  set_extent(record, context.parts->storage().make_number());
+  context.parts->begin(std::move(record), /*campaigns=*/true);
+}
+
 mkv::Reply promote(Yield& yield, Context& context, const mkv::Call& call, Instant deadline) {
   const mkv::Step& step = call.command().step();
   if (step.others().empty())
     return make_reply(mkv::Reply::INVALID, "the promotion has no new group");
   const GroupId former(step.shape().group());
-  if (const std::shared_ptr<Part> part = context.parts->find(former)) {
+  if (step.purge()) {
+    begin_empty(context, step);
+  } else if (const std::shared_ptr<Part> part = context.parts->find(former)) {
     Batch batch(yield, *context.parts, part);
     if (const replica::Group* const group = context.node.group(former)) {
       if (const Status applied = apply_rest_of_log(yield, *group->core(), batch); !applied)
@@ -143,7 +172,9 @@ mkv::Reply answer_step(Yield& yield, Context& context, Writer& writer, const mkv
       }
       const bool can_receive =
           step.add().member() == context.node.options().self.value && !context.node.is_full();
-      return can_receive ? make_reply(mkv::Reply::DONE) : in_progress();
+      mkv::Reply reply = can_receive ? make_reply(mkv::Reply::DONE) : in_progress();
+      reply.set_time(context.own_time());
+      return reply;
     }
     case mkv::Call::IS_READY:
     case mkv::Call::IS_FROZEN: return check_merge(yield, context, call, deadline);

@@ -107,12 +107,18 @@ std::optional<mkv::Partitions> Client::locate(Yield& yield, const Bytes& key, In
 }
 
 std::vector<mkv::Partition> Client::list(Yield& yield, Instant deadline) {
+  std::vector<mkv::Partition> all = list_ranges(yield, deadline);
+  std::erase_if(all, [](const mkv::Partition& one) { return one.id() == 0; });
+  return all;
+}
+
+std::vector<mkv::Partition> Client::list_ranges(Yield& yield, Instant deadline) {
   std::vector<mkv::Partition> all;
   Bytes key;
   while (const auto page = locate(yield, key, deadline)) {
     for (const mkv::Partition& one : page->partitions()) {
       map_.take(one);
-      if (one.id() != 0) all.push_back(one);
+      all.push_back(one);
       key = one.end();
     }
     if (key.empty()) break;

@@ -48,6 +48,8 @@ class Client {
 
   // The partitions that the nodes know, in the order of their keys; fewer if none answers in time.
   std::vector<mkv::Partition> list(Yield& yield, Instant deadline);
+  // The same with the vacant ranges, whose id is 0.
+  std::vector<mkv::Partition> list_ranges(Yield& yield, Instant deadline);
   // Calls a method of the control service, such as "Split", at a node that answers.
   http2::Reply control(Yield& yield, const std::string& method, const Bytes& request,
                        Instant deadline);

@@ -9,13 +9,23 @@
 
 #include "nodes/machine/machine.h"
 #include "nodes/placement/registry.h"
+#include "nodes/replica/member_guard.h"
 
 namespace plumbline::partition {
 
 // The registry behind the log of its group. Answers and reads are as in machine.h.
-class RegistryMachine final : public machine::Machine {
+class RegistryMachine final : public machine::Machine, public replica::MemberGuard {
  public:
-  explicit RegistryMachine(std::function<void()> on_change) : on_change_(std::move(on_change)) {}
+  using Guard = std::function<void(const raft::ChangeMembers&, replica::Done)>;
+
+  // Without a guard, it refuses each change of the members.
+  explicit RegistryMachine(std::function<void()> on_change, Guard guard = {})
+      : on_change_(std::move(on_change)), guard_(std::move(guard)) {}
+
+  void change_members(const raft::ChangeMembers& change, replica::Done done) const override {
+    if (!guard_) return done({.how = replica::Ended::kInvalid});
+    guard_(change, std::move(done));
+  }
 
   const placement::Registry& registry() const { return registry_; }
 
@@ -33,6 +43,7 @@ class RegistryMachine final : public machine::Machine {
 
  private:
   std::function<void()> on_change_;
+  Guard guard_;
   placement::Registry registry_;
   std::uint64_t digest_ = 0;
   mutable std::optional<std::uint64_t> bytes_;  // nothing: not counted since the last change

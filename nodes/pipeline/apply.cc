@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "nodes/pipeline/timestamps.h"
 #include "nodes/placement/policy.h"
 #include "nodes/placement/shape.h"
 #include "nodes/two_phase/ledger.h"
@@ -19,6 +20,12 @@ using placement::range_of;
 std::uint64_t stamp(mkv::GroupState& state, std::uint64_t time) {
   state.set_timestamp(std::max(state.timestamp() + 1, time));
   return state.timestamp();
+}
+
+std::uint64_t follow_clock(mkv::GroupState& state, const mkv::Command& command) {
+  if (!command.follows_clock()) return command.time();
+  state.set_ahead(time_in(state, command.time()) - command.time());
+  return command.time() + state.ahead();
 }
 
 mkv::Change make_change(mkv::GroupState& state, std::vector<mkv::Row> rows) {
@@ -55,7 +62,7 @@ Effects apply_operations(mkv::GroupState& state, const mkv::Command& command, Ro
   }
   if (is_blocked(state.ledger(), command)) return {make_reply(mkv::TRY_AGAIN)};
 
-  const std::uint64_t now = stamp(state, command.time());
+  const std::uint64_t now = stamp(state, follow_clock(state, command));
   Evaluation result = evaluate(command, std::move(rows), now, functions);
   Effects effects{std::move(result.reply)};
   if (effects.reply.response().status() != mkv::SUCCESS) return effects;
@@ -87,7 +94,7 @@ Effects apply_decision(mkv::GroupState& state, const mkv::Command& command) {
   effects.reply.mutable_response()->set_etag(decision);
   std::vector<mkv::Row> rows = two_phase::finish(ledger, txn.id(), decision);
   if (rows.empty()) return effects;
-  stamp(state, std::max(command.time(), decision));
+  stamp(state, std::max(follow_clock(state, command), decision));
   effects.change = make_change(state, std::move(rows));
   return effects;
 }
@@ -128,7 +135,7 @@ Effects apply_step(mkv::GroupState& state, const mkv::Command& command,
   } else {
     return effects;
   }
-  stamp(state, command.time());
+  stamp(state, follow_clock(state, command));
   effects.change = make_change(state, {});
   effects.change->set_end(state.shape().end());
   return effects;

@@ -85,7 +85,8 @@ std::optional<std::string> problem_of(const mkv::Job& job) {
     return "the id " + std::to_string(shape.id()) + " is greater than " +
            std::to_string(kChosenIdMax);
   }
-  if (!adds(job) && job.kind() != mkv::Job::MOVE && job.kind() != mkv::Job::PROMOTE)
+  if (!adds(job) && job.kind() != mkv::Job::MOVE && job.kind() != mkv::Job::PROMOTE &&
+      job.kind() != mkv::Job::RESET)
     return std::nullopt;
   std::set<std::uint32_t> nodes;
   for (const mkv::Replica& replica : job.replicas()) {
@@ -106,6 +107,8 @@ mkv::Ending Registry::begin(mkv::Job job) {
   }
   if (placements_.empty()) return refuse(mkv::Ending::BUSY, "the store is being created");
   if (Refusal refusal = find_range(job)) return *refusal;
+  if (job.kind() == mkv::Job::RESET)
+    end_job_that_needs(GroupId(find(job.start())->shape().group()));
   const auto is_in_the_way = [&](const mkv::Job& other) {
     return range_of(other).overlaps(range_of(job));
   };
@@ -135,12 +138,24 @@ void Registry::found(const mkv::Job& job) {
   insert(std::move(first));
 }
 
+// A step of a group without any replica would never end. The other groups of that step are on the
+// same members, so none of them is left half changed.
+void Registry::end_job_that_needs(GroupId group) {
+  for (int job = 0; job < state_.jobs_size(); ++job) {
+    const mkv::Step& step = state_.jobs(job).step();
+    const bool is_source = step.kind() == mkv::Step::MERGE && step.others(0).group() == group.value;
+    if (step.shape().group() != group.value && !is_source) continue;
+    return advance(job, refuse(mkv::Ending::GIVEN_UP,
+                               "the change was given up, because its partition was reset"));
+  }
+}
+
 // Fills in the keys that the job is about, and the range of the groups that have them.
 Registry::Refusal Registry::find_range(mkv::Job& job) const {
   mkv::Shape& wanted = *job.mutable_shape();
   const bool has_range = adds(job) || (job.kind() == mkv::Job::REMOVE && wanted.id() == 0);
   if (!has_range) {
-    const mkv::Placement* const named = find_partition(wanted.id());
+    const mkv::Placement* const named = find_named(wanted.id(), GroupId(wanted.group()));
     if (named == nullptr) return refuse(mkv::Ending::NO_PARTITION, "there is no " + title(wanted));
     set_range(wanted, range_of(named->shape()));
   }
@@ -165,6 +180,7 @@ Registry::Refusal Registry::check(const mkv::Job& job) const {
   }
   switch (job.kind()) {
     case mkv::Job::REMOVE: return check_remove(job);
+    case mkv::Job::RESET:
     case mkv::Job::SPLIT: return std::nullopt;
     case mkv::Job::MERGE: return check_merge(first, *find(shape.end()));
     case mkv::Job::MOVE:

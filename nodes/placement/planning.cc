@@ -30,9 +30,12 @@ std::optional<mkv::Step> Registry::plan(const mkv::Job& job) {
       return plan_split(first, {job.keys().begin(), job.keys().end()});
     case mkv::Job::MERGE: return is_untouched ? std::optional(plan_merge(first)) : std::nullopt;
     case mkv::Job::MOVE: return plan_move(first, job.replicas());
+    case mkv::Job::RESET:
     case mkv::Job::PROMOTE: {
-      if (!is_untouched) return std::nullopt;
+      const bool resets = job.kind() == mkv::Job::RESET;
+      if (!is_untouched) return resets ? plan_move(first, job.replicas()) : std::nullopt;
       mkv::Step step = make_step(mkv::Step::PROMOTE, first);
+      step.set_purge(resets);
       *step.mutable_add() = make_replica(job.replicas(0));
       (*step.add_others() = first.shape()).set_group(make_group());
       return step;

@@ -41,6 +41,18 @@ const mkv::Placement* Registry::find_partition(std::uint64_t id) const {
   return nullptr;
 }
 
+const mkv::Placement* Registry::find_named(std::uint64_t id, GroupId group) const {
+  const mkv::Placement* const found = id != 0 ? find_partition(id) : find(group);
+  return found != nullptr && found->shape().id() == id ? found : nullptr;
+}
+
+const mkv::Job* Registry::find_job(BytesView key) const {
+  for (const mkv::Job& job : state_.jobs()) {
+    if (range_of(job).contains(key)) return &job;
+  }
+  return nullptr;
+}
+
 const mkv::Step* Registry::find_step(std::uint64_t number) const {
   for (const mkv::Job& job : state_.jobs()) {
     if (job.step().number() == number) return &job.step();
@@ -112,7 +124,7 @@ void Registry::advance(int job, mkv::Ending last) {
   state_.mutable_jobs()->DeleteSubrange(job, 1);
 }
 
-// Only merges and moves are ever given up.
+// Only merges, moves and promotions are ever given up.
 void Registry::record(const mkv::Step& step, bool done) {
   mkv::Placement own = extract(step.shape().start());
   mkv::Shape& shape = *own.mutable_shape();
@@ -142,6 +154,7 @@ void Registry::record(const mkv::Step& step, bool done) {
       if (step.has_add()) *own.add_replicas() = step.add();
       break;
     case mkv::Step::PROMOTE:
+      if (!done) break;
       own.clear_replicas();
       *own.add_replicas() = step.add();
       [[fallthrough]];

@@ -45,6 +45,9 @@ class Registry {
   const mkv::Placement* find(BytesView key) const;
   const mkv::Placement* find(GroupId group) const;
   const mkv::Placement* find_partition(std::uint64_t id) const;
+  // By its partition, or by its number if `id` is zero and the group is vacant.
+  const mkv::Placement* find_named(std::uint64_t id, GroupId group) const;
+  const mkv::Job* find_job(BytesView key) const;
   const mkv::Step* find_step(std::uint64_t number) const;
   const mkv::Ending* find_ending(std::uint64_t job) const;
   // Also finds one that a move is adding.
@@ -63,6 +66,7 @@ class Registry {
   Refusal check_add(const mkv::Job& job) const;
   Refusal check_remove(const mkv::Job& job) const;
   void found(const mkv::Job& job);
+  void end_job_that_needs(GroupId group);
 
   // planning.cc. Nothing: the job is complete.
   std::optional<mkv::Step> plan(const mkv::Job& job);

@@ -107,6 +107,12 @@ void StepRun::give_up() {
   if (step_.kind() == mkv::Step::MERGE && phase_ != Phase::kThaw) phase_ = Phase::kRefuse;
 }
 
+void StepRun::lose_new_replica() {
+  if (step_.kind() != mkv::Step::PROMOTE) return give_up();
+  end(mkv::Ending::GIVEN_UP, "the change was given up, because node " +
+                                 std::to_string(step_.add().node()) + " has lost its disk");
+}
+
 void StepRun::end(mkv::Ending::Kind kind, std::string detail) {
   ending_.emplace();
   ending_->set_number(step_.number());

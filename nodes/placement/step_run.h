@@ -37,6 +37,8 @@ class StepRun {
   bool take(const std::vector<mkv::Reply>& replies);
   // Undoes a merge or a move, unless it is too late for that. Other steps go on.
   void give_up();
+  // The replica that the step adds is lost. That also ends a promotion.
+  void lose_new_replica();
 
   Phase phase() const { return phase_; }
   const std::optional<mkv::Ending>& ending() const { return ending_; }

@@ -7,6 +7,7 @@
 
 #include "network/wire/frame.h"
 #include "nodes/replica/codec.h"
+#include "nodes/replica/member_guard.h"
 #include "nodes/world/time_limit.h"
 
 namespace plumbline::replica {
@@ -200,6 +201,8 @@ void ClientPort::handle(const std::shared_ptr<Connection>& client, BytesView byt
       return refuse("invalid membership change; send 1 to " + std::to_string(kChangesMax) +
                     " changes, each of a known kind and with the number of a replica");
     }
+    if (const auto* const guard = dynamic_cast<const MemberGuard*>(&group->state()))
+      return guard->change_members(*change, std::move(done));
     return group->change_members(*change, std::move(done));
   }
   if (request.has_transfer()) {

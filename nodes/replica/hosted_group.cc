@@ -143,6 +143,19 @@ bool HostedGroup::deliver(NodeId from, PeerMessage&& message) {
   return stopped_ || receive(from, std::move(message));
 }
 
+// The core stores the entry like any other, and elects a leader by it after an election timeout.
+void HostedGroup::force_members(const raft::Configuration& members, ReplicaId lost, Term term) {
+  raft::Message message;
+  message.from = lost;
+  message.to = options_.self;
+  message.term = term;
+  message.index = core_->last_index();
+  message.log_term = core_->term_at(message.index);
+  message.entries.push_back({term, raft::EntryKind::kConfiguration, raft::encode(members)});
+  wake(/*first=*/false);
+  drive(raft::Receive{std::move(message)});
+}
+
 raft::Update HostedGroup::step(const raft::Event& event) {
   if (stopped_) return {.refusal = raft::Refusal::kNotLeader};
   ++changes_;

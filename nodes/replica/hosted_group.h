@@ -32,6 +32,9 @@ class HostedGroup final : public Group {
 
   bool deliver(NodeId from, PeerMessage&& message);
   void apply_next(Yield& yield);
+  // For a group whose majority is lost for good: appends `members` without consensus, as if the
+  // replica `lost` had led `term`. REQUIRES: no surviving voter has that term, or a newer log.
+  void force_members(const raft::Configuration& members, ReplicaId lost, Term term);
   // Grows whenever the core, the applied index or the saved index may have changed.
   std::uint64_t changes() const { return changes_; }
 

@@ -16,6 +16,7 @@ namespace {
 
 // A move may copy much data.
 constexpr double kControlSeconds = 3600;
+constexpr const char* kNeedsId = "give the id of a partition, or a vacant group with --group";
 
 struct PartitionWords {
   std::uint64_t id = 0;
@@ -24,6 +25,8 @@ struct PartitionWords {
   std::vector<std::string> keys;
   std::vector<std::uint32_t> nodes;
   std::uint32_t node = 0;
+  std::uint32_t group = 0;
+  bool accept_loss = false;
   std::string policy = "raft";
   std::vector<std::string> stages;
   bool purge = false;
@@ -71,7 +74,9 @@ Report change_partitions(Session& session, const char* method,
                          const google::protobuf::MessageLite& request) {
   return call_control<mkv::Partitions>(
       session, method, request, [](const mkv::Partitions& found, Report& report) {
-        show_partitions({found.partitions().begin(), found.partitions().end()}, report);
+        std::vector<mkv::Partition> all(found.partitions().begin(), found.partitions().end());
+        all.insert(all.end(), found.vacant().begin(), found.vacant().end());
+        show_partitions(all, report);
       });
 }
 
@@ -137,20 +142,39 @@ Report move_partition(Session& session, const PartitionWords& words) {
 }
 
 Report promote_replica(Session& session, const PartitionWords& words) {
+  if (words.id == 0 && words.group == 0) return {Outcome::kUsage, kNeedsId};
   mkv::PromoteRequest request;
+  request.set_group(words.group);
   request.set_id(words.id);
   request.set_node(words.node);
-  return ask_for_position(session, "Promote", request,
-                          " has the only replica now, with the changes",
-                          "; any later ones are lost");
+  return ask_for_position(
+      session, "Promote", request, " continues the partition, with the changes",
+      "; any later ones are lost, also parts of transactions across partitions");
+}
+
+Report reset_partition(Session& session, const PartitionWords& words) {
+  if (words.id == 0 && words.group == 0) return {Outcome::kUsage, kNeedsId};
+  mkv::ResetRequest request;
+  request.set_id(words.id);
+  request.set_group(words.group);
+  request.set_accept_loss(words.accept_loss);
+  return change_partitions(session, "Reset", request);
+}
+
+Report drain_node(Session& session, const PartitionWords& words) {
+  mkv::DrainRequest request;
+  request.set_node(words.node);
+  return change_partitions(session, "Drain", request);
 }
 
 Report snapshot_partition(Session& session, const PartitionWords& words) {
   mkv::SnapshotRequest request;
   request.set_id(words.id);
   request.set_path(words.path);
-  return ask_for_position(session, "Snapshot", request,
-                          " writes store/exports/" + words.path + ", with the changes", "");
+  request.set_node(words.node);
+  return ask_for_position(
+      session, "Snapshot", request, " writes store/exports/" + words.path + ", with the changes",
+      words.node == 0 ? "" : "; later ones are not in it, even if they were acknowledged");
 }
 
 Report list_registry(Session& session, const PartitionWords& /*words*/) {
@@ -165,40 +189,53 @@ Report show_binlog(Session& session, const PartitionWords& words) {
   return print_binlog(session, words.id, words.from, words.follow);
 }
 
-}  // namespace
-
-void add_partition_commands(CLI::App& app, CommonFlags& flags, Report& report) {
-  const auto words = std::make_shared<PartitionWords>();
-  const auto add = [&](CLI::App& parent, const char* name, const char* help, RunOnPartitions run,
-                       bool waits = false) {
+// Adds commands, and the options that several of them have.
+struct PartitionCommands {
+  CLI::App* add(CLI::App& parent, const char* name, const char* help, RunOnPartitions run,
+                bool waits = false) const {
     CLI::App* const command = parent.add_subcommand(name, help);
     add_common_flags(*command, flags);
     if (waits) command->get_option("--timeout")->default_str("3600");
-    command->callback([&app, &flags, &report, command, words, run, waits] {
+    command->callback([*this, command, run, waits] {
       if (waits && command->count("--timeout") + app.count("--timeout") == 0)
         flags.timeout_seconds = kControlSeconds;
       report = with_session(flags, [&](Session& session) { return run(session, *words); });
     });
     return command;
-  };
-  const auto id = [&](CLI::App* command, const char* name = "id") {
+  }
+  CLI::Option* id(CLI::App* command, const char* name = "id") const {
     return command->add_option(name, words->id, "of the partition")->check(at_least(1));
-  };
-  const auto named = [&](CLI::App* command) {
+  }
+  CLI::App* named(CLI::App* command) const {
     id(command)->required();
     return command;
-  };
-  const auto ranged = [&](CLI::App* command) {
+  }
+  CLI::App* named_or_vacant(CLI::App* command) const {
+    CLI::Option* const partition = id(command);
+    command
+        ->add_option("--group", words->group, "instead of an id: a vacant group that status names")
+        ->excludes(partition);
+    return command;
+  }
+  CLI::App* ranged(CLI::App* command) const {
     command->add_option("--start", words->start, "the first key of the range");
     command->add_option("--end", words->end, "the first key after it (default: it has no end)");
     return command;
-  };
-  const auto nodes = [&](CLI::App* command) {
+  }
+  CLI::Option* nodes(CLI::App* command) const {
     return command->add_option("--nodes", words->nodes, "all that shall have a replica: N,N,...")
         ->delimiter(',')
         ->allow_extra_args(false);
-  };
+  }
+  void add_all() const;
 
+  CLI::App& app;
+  CommonFlags& flags;
+  Report& report;
+  std::shared_ptr<PartitionWords> words = std::make_shared<PartitionWords>();
+};
+
+void PartitionCommands::add_all() const {
   CLI::App& all =
       *app.add_subcommand("partition", "Show and change the partitions of a partitioned store")
            ->require_subcommand(1);
@@ -220,13 +257,24 @@ void add_partition_commands(CLI::App& app, CommonFlags& flags, Report& report) {
   named(add(all, "merge", "Merge a partition with the next one", merge_partitions, true));
   nodes(named(add(all, "move", "Move the replicas of a partition", move_partition, true)))
       ->required();
-  named(
-      add(all, "promote", "Go on with one replica of a two-phase partition", promote_replica, true))
+  add(all, "drain", "Move all replicas away from a node; without a spare node, drop them",
+      drain_node, true)
+      ->add_option("node", words->node, "that shall have no replica")
+      ->required();
+  named_or_vacant(
+      add(all, "reset", "Let a partition without any copy begin empty", reset_partition, true))
+      ->add_flag("--accept-loss", words->accept_loss, "of all its values");
+  named_or_vacant(add(all, "promote",
+                      "Go on without a lost majority; writes that this replica lacks are lost",
+                      promote_replica, true))
       ->add_option("--node", words->node, "whose replica stays")
       ->required();
-  named(add(all, "snapshot", "Let a node write a snapshot", snapshot_partition))
-      ->add_option("name", words->path, "of a new directory in DATA/store/exports")
-      ->required();
+  command = named(add(all, "snapshot", "Let a node write a snapshot", snapshot_partition));
+  command
+      ->add_option("--node", words->node,
+                   "write this node's replica, which needs no leader and may lag")
+      ->check(at_least(1));
+  command->add_option("name", words->path, "of a new directory in DATA/store/exports")->required();
   command = add(all, "restore", "Write the keys of a snapshot to the store", restore_partition);
   command->add_option("directory", words->path, "of the snapshot")->required();
   command->add_option("--binlog", words->binlog, "a file with the output of plumbctl binlog");
@@ -235,6 +283,12 @@ void add_partition_commands(CLI::App& app, CommonFlags& flags, Report& report) {
   command->add_option("--from", words->from, "first position (default: the oldest)")
       ->check(at_least(0));
   command->add_flag("--follow", words->follow, "wait for further changes");
+}
+
+}  // namespace
+
+void add_partition_commands(CLI::App& app, CommonFlags& flags, Report& report) {
+  PartitionCommands{app, flags, report}.add_all();
 }
 
 }  // namespace plumbline::ctl

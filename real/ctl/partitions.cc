@@ -1,9 +1,13 @@
 #include "real/ctl/partitions.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <set>
 #include <string>
 #include <utility>
 
+#include "nodes/placement/members.h"
 #include "nodes/placement/policy.h"
 #include "real/ctl/table.h"
 #include "real/ctl/text.h"
@@ -17,7 +21,12 @@ constexpr Duration kRequestPatience = seconds(3);
 partition::Client::Options partition_options(const std::vector<ServerStatus>& servers,
                                              Duration patience) {
   partition::Client::Options options{.servers = {}, .attempt = patience};
-  for (const client::Server& server : reachable(servers)) options.servers.push_back(server.address);
+  // The registry's leader comes first, because a node that lags may not know what is missing.
+  for (const ServerStatus& server : servers) {
+    if (!server.status) continue;
+    options.servers.insert(leads(*server.status) ? options.servers.begin() : options.servers.end(),
+                           server.address);
+  }
   return options;
 }
 
@@ -36,6 +45,38 @@ Answer answer_of(const partition::Outcome& outcome) {
     answer.message = "the key has another value";
   }
   return answer;
+}
+
+// A line for a range that misses replicas, with what the operator must do about it.
+std::string describe_missing(const mkv::Partition& range) {
+  const std::set<std::uint32_t> missing(range.missing().begin(), range.missing().end());
+  std::string text = range.id() != 0 ? "partition " + std::to_string(range.id())
+                                     : "vacant group " + std::to_string(range.group());
+  const char* separator = missing.size() == 1 ? " is missing its replica on node "
+                                              : " is missing its replicas on nodes ";
+  for (const std::uint32_t node : missing)
+    text += std::exchange(separator, ",") + std::to_string(node);
+  const std::string argument = placement::argument_for(range.id(), range.group());
+  const auto survivor =
+      std::find_if(range.nodes().begin(), range.nodes().end(),
+                   [&](const mkv::Node& node) { return !missing.contains(node.number()); });
+  if (survivor == range.nodes().end())
+    return text + "; no copy is left, and `plumbctl partition reset " + argument +
+           "` lets it begin empty\n";
+  if (range.leader() != 0 || 2 * range.missing_size() <= range.nodes_size()) return text + "\n";
+  return text + "; if it stays without a leader, run `plumbctl partition promote " + argument +
+         " --node " + std::to_string(survivor->number()) + "`, which may lose the latest writes\n";
+}
+
+void show_missing(const std::vector<mkv::Partition>& ranges, Report& report) {
+  for (const mkv::Partition& one : ranges) {
+    if (one.missing().empty()) continue;
+    report.text += describe_missing(one);
+    report.fields["missing"].push_back(
+        {{"id", one.id()},
+         {"group", one.group()},
+         {"nodes", std::vector(one.missing().begin(), one.missing().end())}});
+  }
 }
 
 }  // namespace
@@ -113,6 +154,7 @@ void show_partitions(const std::vector<mkv::Partition>& partitions, Report& repo
       {"partition", "start", "end", "policy", "nodes", "leader", "change"}};
   report.fields["partitions"] = nlohmann::ordered_json::array();
   for (const mkv::Partition& one : partitions) {
+    if (one.id() == 0) continue;
     const char* const policy =
         mkv::Policy_IsValid(one.policy()) ? placement::guarantee_of(one.policy()).name : "unknown";
     std::vector<std::uint32_t> nodes;
@@ -136,12 +178,13 @@ void show_partitions(const std::vector<mkv::Partition>& partitions, Report& repo
     report.fields["partitions"].push_back(std::move(fields));
   }
   report.text += table(rows);
+  show_missing(partitions, report);
 }
 
 void list_partitions(Session& session, Report& report) {
   std::vector<mkv::Partition> partitions;
   with_partitions(session, [&](Yield& yield, partition::Client& store) {
-    partitions = store.list(yield, session.deadline());
+    partitions = store.list_ranges(yield, session.deadline());
     return Report();
   });
   report.text += "\n";

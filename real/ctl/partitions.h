@@ -39,7 +39,7 @@ class PartitionedKeys {
 Report with_partitions(Session& session,
                        const std::function<Report(Yield&, partition::Client&)>& command);
 
-// Both add a table of the partitions to the report.
+// Both add a table of the partitions to the report, and a line for each range that misses replicas.
 void show_partitions(const std::vector<mkv::Partition>& partitions, Report& report);
 void list_partitions(Session& session, Report& report);
 

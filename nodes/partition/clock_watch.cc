@@ -1,0 +1,127 @@
+#include "nodes/partition/clock_watch.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "nodes/pipeline/timestamps.h"
+
+namespace plumbline::partition {
+namespace {
+
+const trace::Probe kOutvoted{"partition.clock_outvoted", trace::Probe::Need::kOptional};
+
+constexpr Duration kJumpMin = microseconds(pipeline::kClockTolerance);
+constexpr Duration kCompareEvery = seconds(5);
+// The sample of a silent node advances with this node's monotonic clock, which drifts.
+constexpr Duration kSampleAgeMax = seconds(3600);
+constexpr Duration kGapReportEvery = seconds(3600);
+constexpr std::uint64_t kMicrosecondsOfSecond = 1'000'000;
+constexpr std::uint64_t kReportedGap = kMicrosecondsOfSecond * 7 * 24 * 3600;
+
+std::string seconds_between(std::uint64_t one, std::uint64_t other) {
+  return std::to_string((std::max(one, other) - std::min(one, other)) / kMicrosecondsOfSecond) +
+         " s";
+}
+
+}  // namespace
+
+void ClockWatch::run(Yield& yield) {
+  for (;; context_.pause(yield, context_.options.patience)) {
+    look_for_jump();
+    if (open_ == 0 && (!knows_majority() || context_.world.clock.now() >= next_round_))
+      begin_round();
+  }
+}
+
+void ClockWatch::prepare(Yield& yield, GroupId group) {
+  const std::shared_ptr<Part> part = context_.parts->find(group);
+  if (part == nullptr || !context_.parts->leads(group)) return;
+  look_for_jump();
+  // The other nodes may have started after the last round.
+  if (!std::exchange(had_request_, true) && !knows_majority()) {
+    begin_round();
+    holds_requests_ = open_ > 0;
+  }
+  sampled_.wait(yield, context_.world, Instant::never(), [this] { return !holds_requests_; });
+  report_gap(part->state());
+}
+
+// The other clocks may have been set at the same time, so their samples are renewed.
+void ClockWatch::look_for_jump() {
+  const Duration now{context_.world.clock.wall().ns - context_.world.clock.now().ns};
+  const Duration jump = now - std::exchange(wall_minus_monotonic_, now).value_or(now);
+  if (std::abs(jump.ns) <= kJumpMin.ns) return;
+  context_.warn("has a clock that has jumped " + std::to_string(std::abs(jump.ns) / seconds(1).ns) +
+                (jump.ns > 0 ? " s ahead" : " s back"));
+  begin_round();
+  holds_requests_ = open_ > 0;
+  sampled_.notify();
+}
+
+void ClockWatch::begin_round() {
+  const auto members = context_.members();
+  std::erase_if(context_.other_clocks, [&](const auto& one) {
+    return !members.contains(one.first) ||
+           context_.world.clock.now() > one.second.taken + kSampleAgeMax;
+  });
+  ++round_;
+  open_ = 0;
+  members_ = members.size();
+  next_round_ = context_.after(kCompareEvery);
+  for (const auto& one : members) {
+    if (one.first == context_.world.self) continue;
+    ++open_;
+    context_.world.tasks.spawn("clock", [this, member = one.second, round = round_](Yield& yield) {
+      take_sample(yield, member, round);
+    });
+  }
+}
+
+void ClockWatch::take_sample(Yield& yield, const mkv::Replica& member, std::uint64_t round) {
+  const Instant deadline = context_.after(context_.options.patience);
+  const mkv::Reply reply = router_.send(yield, ping_of(member), deadline);
+  if (round != round_) return;
+  // If this process was paused, the answer may be of any age.
+  if (const Instant now = context_.world.clock.now(); reply.time() != 0 && now <= deadline)
+    context_.other_clocks[NodeId(member.node())] = {reply.time(), now};
+  if (--open_ > 0) return;
+  report_disagreement();
+  holds_requests_ = false;
+  sampled_.notify();
+}
+
+bool ClockWatch::knows_majority() const {
+  return members_ > 0 && 2 * (context_.other_clocks.size() + 1) > members_;
+}
+
+void ClockWatch::report_disagreement() {
+  const std::uint64_t own = context_.own_time();
+  const std::uint64_t agreed = context_.time_of_day();
+  const bool disagrees = std::max(own, agreed) - std::min(own, agreed) > pipeline::kClockTolerance;
+  if (std::exchange(disagrees_, disagrees) == disagrees) return;
+  if (!disagrees) return context_.inform("has a clock that agrees with the other nodes again");
+  context_.world.trace.reached(kOutvoted);
+  context_.warn("has a clock that is " + seconds_between(own, agreed) +
+                (own > agreed ? " ahead of" : " behind") +
+                " the other nodes, and uses their time instead; correct the clock");
+}
+
+// No other node can outvote the clock of a sole member, or a mistake that all nodes share.
+void ClockWatch::report_gap(const mkv::GroupState& state) {
+  if (state.timestamp() == 0 || context_.world.clock.now() < next_gap_report_) return;
+  const std::uint64_t time = context_.time_of_day();
+  const bool is_back = pipeline::is_stalled(state, time);
+  const bool is_far_ahead = state.has_expiry() && time > state.timestamp() + kReportedGap;
+  if (!is_back && !is_far_ahead) return;
+  next_gap_report_ = context_.after(kGapReportEvery);
+  context_.warn(
+      "has a clock that is " + seconds_between(time, state.timestamp()) +
+      (is_back ? " behind" : " ahead of") + " the last write of " +
+      placement::name_of(state.shape()) +
+      (is_back ? "; a clock is or was wrong" : "; if the clock is wrong, keys expire early"));
+}
+
+}  // namespace plumbline::partition

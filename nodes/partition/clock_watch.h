@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "nodes/partition/router.h"
+
+namespace plumbline::partition {
+
+// Compares this node's clock with those of the other members, so that Context::time_of_day() can
+// outvote a wrong one. Reports clocks that jump or disagree.
+class ClockWatch {
+ public:
+  ClockWatch(Context& context, Router& router) : context_(context), router_(router) {}
+
+  void run(Yield& yield);
+  // Before a request uses the time in a group. The first request, and those after a jump of the
+  // clock, wait until the other nodes have been asked.
+  void prepare(Yield& yield, GroupId group);
+
+ private:
+  void look_for_jump();
+  void begin_round();
+  void take_sample(Yield& yield, const mkv::Replica& member, std::uint64_t round);
+  bool knows_majority() const;
+  void report_disagreement();
+  void report_gap(const mkv::GroupState& state);
+
+  Context& context_;
+  Router& router_;
+  std::optional<Duration> wall_minus_monotonic_;
+  std::uint64_t round_ = 0;
+  std::size_t open_ = 0;  // calls of this round
+  std::size_t members_ = 0;
+  Instant next_round_;
+  Instant next_gap_report_;
+  Signal sampled_;
+  bool had_request_ = false;
+  bool holds_requests_ = false;
+  bool disagrees_ = false;
+};
+
+}  // namespace plumbline::partition

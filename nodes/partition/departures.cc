@@ -1,0 +1,95 @@
+#include "nodes/partition/departures.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "nodes/raft/membership.h"
+
+namespace plumbline::partition {
+namespace {
+
+const trace::Probe kRemovalRefused{"partition.removal_refused", trace::Probe::Need::kOptional};
+
+// The member that the change takes away; member 0 if there is none.
+mkv::Replica leaving_by(const Context& context, const raft::MemberChange& change) {
+  const ReplicaId id = change.kind == raft::ChangeKind::kRemove ? change.id : change.replaces;
+  mkv::Replica member;
+  member.set_node(raft::node_of(context.node.core()->configuration(), id).value);
+  if (member.node() != 0) member.set_member(id.value);
+  return member;
+}
+
+bool replaces_disk(const raft::MemberChange& change, const mkv::Replica& leaving) {
+  return change.kind == raft::ChangeKind::kAddVoter && change.node.value == leaving.node();
+}
+
+std::string advise_drain(const mkv::Replica& member, const std::string& problem) {
+  const std::string node = std::to_string(member.node());
+  return "node " + node + problem +
+         "; add any new node with `plumbctl members add`, run `plumbctl partition drain " + node +
+         "`, and try again";
+}
+
+// The replicas of a replaced disk are rebuilt from other copies. If there is none and the old disk
+// still works, the replacement would throw the values away.
+std::optional<std::string> problem_of_new_disk(Yield& yield, const Context& context, Router& router,
+                                               const mkv::Replica& member) {
+  const placement::Members members = context.committed_members();
+  auto groups = placement::groups_on(context.registry(), member.member());
+  std::erase_if(groups, [&](const mkv::Placement* one) {
+    return one->replicas_size() - members.count_lost(one->replicas()) != 1;
+  });
+  if (groups.empty()) return std::nullopt;
+  std::string problem =
+      advise_drain(member, " still runs with the only replica of " + placement::names_of(groups));
+  const mkv::Reply reply =
+      router.send(yield, ping_of(member), context.after(context.options.patience));
+  return reply.fate() == mkv::Reply::DONE ? std::optional(std::move(problem)) : std::nullopt;
+}
+
+}  // namespace
+
+void change_members(Yield& yield, Context& context, Router& router,
+                    const raft::ChangeMembers& change, replica::Done done) {
+  using replica::Ended;
+  replica::Group& group = *context.node.group(kRegistryGroup);
+  if (!context.parts->leads(kRegistryGroup)) return group.change_members(change, std::move(done));
+  const Instant deadline = context.after(context.options.patience);
+  for (const raft::MemberChange& one : change.changes) {
+    const mkv::Replica member = leaving_by(context, one);
+    if (member.member() == 0 || !replaces_disk(one, member)) continue;
+    if (!context.catch_up(yield, kRegistryGroup, deadline)) return done({.how = Ended::kNotReady});
+    if (auto problem = problem_of_new_disk(yield, context, router, member))
+      return done({.how = Ended::kInvalid, .detail = std::move(*problem)});
+  }
+  // Nothing suspends from here on, so no job can come between the check and the change.
+  for (const raft::MemberChange& one : change.changes) {
+    const mkv::Replica member = leaving_by(context, one);
+    if (member.member() == 0 || replaces_disk(one, member)) continue;
+    if (const auto groups = placement::groups_on(context.registry(), member.member());
+        !groups.empty()) {
+      context.world.trace.reached(kRemovalRefused);
+      return done(
+          {.how = Ended::kInvalid,
+           .detail = advise_drain(member, " has replicas of " + placement::names_of(groups))});
+    }
+    if (group.applied() < group.core()->last_index()) return done({.how = Ended::kNotReady});
+  }
+  group.change_members(change, std::move(done));
+}
+
+std::optional<mkv::Reply> refuse_job(const Context& context, const mkv::Job& job) {
+  const auto members = context.members();
+  for (const mkv::Replica& replica : job.replicas()) {
+    const auto member = members.find(NodeId(replica.node()));
+    const bool exists = replica.id() != 0;
+    if (exists || (member != members.end() && member->second.member() == replica.member()))
+      continue;
+    return make_reply(mkv::Reply::EXHAUSTED, "node " + std::to_string(replica.node()) +
+                                                 " has just been removed or replaced; try again");
+  }
+  return std::nullopt;
+}
+
+}  // namespace plumbline::partition

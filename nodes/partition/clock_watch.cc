@@ -15,6 +15,8 @@ const trace::Probe kOutvoted{"partition.clock_outvoted", trace::Probe::Need::kOp
 
 constexpr Duration kJumpMin = microseconds(pipeline::kClockTolerance);
 constexpr Duration kCompareEvery = seconds(5);
+constexpr Duration kAskClocksAgainAfter = milliseconds(10);
+constexpr int kFirstPatience = 3;
 // The sample of a silent node advances with this node's monotonic clock, which drifts.
 constexpr Duration kSampleAgeMax = seconds(3600);
 constexpr Duration kGapReportEvery = seconds(3600);
@@ -31,22 +33,26 @@ std::string seconds_between(std::uint64_t one, std::uint64_t other) {
 void ClockWatch::run(Yield& yield) {
   for (;; context_.pause(yield, context_.options.patience)) {
     look_for_jump();
-    if (open_ == 0 && (!knows_majority() || context_.world.clock.now() >= next_round_))
+    if (open_ == 0 &&
+        (answered_.size() + 1 < members_ || context_.world.clock.now() >= next_round_))
       begin_round();
   }
 }
 
-void ClockWatch::prepare(Yield& yield, GroupId group) {
+bool ClockWatch::prepare(Yield& yield, GroupId group, Instant deadline) {
   const std::shared_ptr<Part> part = context_.parts->find(group);
-  if (part == nullptr || !context_.parts->leads(group)) return;
-  look_for_jump();
-  // The other nodes may have started after the last round.
-  if (!std::exchange(had_request_, true) && !knows_majority()) {
-    begin_round();
-    holds_requests_ = open_ > 0;
+  if (part == nullptr || !context_.parts->leads(group)) return true;
+  // After a start, the addresses of the other nodes may arrive later than the first request.
+  if (!insist_until_) insist_until_ = context_.after(context_.options.patience * kFirstPatience);
+  while (!knows_majority() && context_.world.clock.now() < *insist_until_) {
+    if (open_ == 0) begin_round();
+    if (!context_.pause(yield, kAskClocksAgainAfter, deadline)) return false;
   }
-  sampled_.wait(yield, context_.world, Instant::never(), [this] { return !holds_requests_; });
+  look_for_jump();
+  if (!sampled_.wait(yield, context_.world, deadline, [this] { return !holds_requests_; }))
+    return false;
   report_gap(part->state());
+  return true;
 }
 
 // The other clocks may have been set at the same time, so their samples are renewed.
@@ -84,6 +90,8 @@ void ClockWatch::take_sample(Yield& yield, const mkv::Replica& member, std::uint
   const Instant deadline = context_.after(context_.options.patience);
   const mkv::Reply reply = router_.send(yield, ping_of(member), deadline);
   if (round != round_) return;
+  if (reply.fate() == mkv::Reply::DONE || reply.fate() == mkv::Reply::EXHAUSTED)
+    answered_.emplace(member.node());
   // If this process was paused, the answer may be of any age.
   if (const Instant now = context_.world.clock.now(); reply.time() != 0 && now <= deadline)
     context_.other_clocks[NodeId(member.node())] = {reply.time(), now};
@@ -94,7 +102,7 @@ void ClockWatch::take_sample(Yield& yield, const mkv::Replica& member, std::uint
 }
 
 bool ClockWatch::knows_majority() const {
-  return members_ > 0 && 2 * (context_.other_clocks.size() + 1) > members_;
+  return members_ > 0 && 2 * (answered_.size() + 1) > members_;
 }
 
 void ClockWatch::report_disagreement() {

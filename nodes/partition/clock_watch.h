@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 
 #include "nodes/partition/router.h"
 
@@ -16,8 +17,8 @@ class ClockWatch {
 
   void run(Yield& yield);
   // Before a request uses the time in a group. The first request, and those after a jump of the
-  // clock, wait until the other nodes have been asked.
-  void prepare(Yield& yield, GroupId group);
+  // clock, wait until the other nodes have been asked. False if that takes until the deadline.
+  bool prepare(Yield& yield, GroupId group, Instant deadline);
 
  private:
   void look_for_jump();
@@ -36,7 +37,8 @@ class ClockWatch {
   Instant next_round_;
   Instant next_gap_report_;
   Signal sampled_;
-  bool had_request_ = false;
+  std::set<NodeId> answered_;            // also nodes of a release that sends no time
+  std::optional<Instant> insist_until_;  // set by the first request
   bool holds_requests_ = false;
   bool disagrees_ = false;
 };

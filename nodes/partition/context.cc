@@ -104,9 +104,7 @@ std::map<NodeId, mkv::Replica> Context::members() const {
 
 placement::Members Context::committed_members() const {
   const raft::Raft& core = *node.core();
-  const raft::Configuration committed = core.configuration_index() <= core.commit()
-                                            ? core.configuration()
-                                            : core.meta_at(core.commit()).configuration;
+  const raft::Configuration committed = core.configuration_at(core.commit());
   placement::Members all;
   all.next = committed.next_id.value;
   for (const ReplicaId id : raft::members_of(committed))

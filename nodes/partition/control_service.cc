@@ -80,6 +80,15 @@ class ControlService final : public Service {
   }
 
   Answer split(Yield& yield, mkv::SplitRequest& request, Instant deadline) {
+    // The new partitions begin with the listed replicas, and would have no majority.
+    const mkv::Placement* const parent = context_.registry().find_partition(request.id());
+    if (parent != nullptr &&
+        2 * context_.committed_members().count_lost(parent->replicas()) > parent->replicas_size()) {
+      return {GrpcCode::kFailedPrecondition,
+              placement::name_of(parent->shape()) +
+                  " is missing most of its replicas; wait until they are rebuilt, or move it to "
+                  "the nodes that are left"};
+    }
     mkv::Job job = make_job(mkv::Job::SPLIT, request.id());
     *job.mutable_keys() = request.keys();
     return run(yield, std::move(job), deadline);
@@ -162,7 +171,8 @@ class ControlService final : public Service {
     if (!silent.empty() && context_.registry().find_job(shape.start()) != nullptr)
       return needs_other_nodes(shape);
     if (!request.accept_loss())
-      return invalid("a reset loses all values of " + name + silent +
+      return invalid("a reset loses all values of " + name +
+                     ", also an old copy that a node has set aside" + silent +
                      "; to accept that, add --accept-loss");
     mkv::Job job = placement::job_about(mkv::Job::RESET, shape);
     choose_running(yield, job, placement::is_unlogged(shape) ? 1 : context_.options.replicas);

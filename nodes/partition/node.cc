@@ -36,7 +36,8 @@ struct Components {
   mkv::Reply execute(Yield& yield, GroupId group, const mkv::Call& call, Instant deadline) {
     const bool uses_time = call.kind() == mkv::Call::EXECUTE || call.kind() == mkv::Call::REQUEST ||
                            call.kind() == mkv::Call::SCAN;
-    if (uses_time) clocks.prepare(yield, group);
+    if (uses_time && !clocks.prepare(yield, group, deadline))
+      return make_reply(mkv::Reply::ELSEWHERE);
     if (call.command().has_job() && context.parts->leads(kRegistryGroup)) {
       if (auto refusal = refuse_job(context, call.command().job())) return *refusal;
     }
@@ -108,6 +109,18 @@ class Node::Host final : public replica::GroupHost {
   }
   bool may_join(GroupId group, ReplicaId self) override {
     return all->keeper.may_join(group, self);
+  }
+
+  // What a node has set aside may be the last copy of a partition.
+  bool is_whole() const override {
+    const placement::Members members = all->context.committed_members();
+    for (const auto& [start, one] : all->context.registry().placements()) {
+      for (const mkv::Replica& replica : one.replicas()) {
+        if (replica.node() == all->context.world.self.value && members.is_missing(replica))
+          return false;
+      }
+    }
+    return true;
   }
 
   void started() override {

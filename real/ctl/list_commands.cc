@@ -106,6 +106,15 @@ std::string remarks(const Cluster& cluster) {
   return text;
 }
 
+std::set<NodeId> emptied_nodes(const Cluster& cluster) {
+  std::set<NodeId> nodes;
+  for (const Member& member : cluster.members) {
+    if (member.status && member.status->group_identity() != cluster.identity)
+      nodes.insert(member.node);
+  }
+  return nodes;
+}
+
 Report run_status(Session& session) {
   if (session.speaks_http()) return ring::status(session);
   const Seen seen = look(session);
@@ -126,7 +135,7 @@ Report run_status(Session& session) {
     silent.push_back({{"server", real::text_of(server.address)}, {"problem", problem_of(server)}});
   }
   report.fields["unreachable"] = std::move(silent);
-  if (seen.cluster.is_partitioned()) list_partitions(session, report);
+  if (seen.cluster.is_partitioned()) list_partitions(session, report, emptied_nodes(seen.cluster));
   return report;
 }
 

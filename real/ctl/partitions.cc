@@ -181,12 +181,19 @@ void show_partitions(const std::vector<mkv::Partition>& partitions, Report& repo
   show_missing(partitions, report);
 }
 
-void list_partitions(Session& session, Report& report) {
+void list_partitions(Session& session, Report& report, const std::set<NodeId>& emptied) {
   std::vector<mkv::Partition> partitions;
   with_partitions(session, [&](Yield& yield, partition::Client& store) {
     partitions = store.list_ranges(yield, session.deadline());
     return Report();
   });
+  for (mkv::Partition& one : partitions) {
+    for (const mkv::Node& node : one.nodes()) {
+      if (emptied.contains(NodeId(node.number())) &&
+          std::count(one.missing().begin(), one.missing().end(), node.number()) == 0)
+        one.add_missing(node.number());
+    }
+  }
   report.text += "\n";
   show_partitions(partitions, report);
 }

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "nodes/partition_client/client.h"
@@ -41,6 +42,7 @@ Report with_partitions(Session& session,
 
 // Both add a table of the partitions to the report, and a line for each range that misses replicas.
 void show_partitions(const std::vector<mkv::Partition>& partitions, Report& report);
-void list_partitions(Session& session, Report& report);
+// `emptied` are nodes without their data, whose members the registry has yet to replace.
+void list_partitions(Session& session, Report& report, const std::set<NodeId>& emptied = {});
 
 }  // namespace plumbline::ctl

@@ -35,7 +35,12 @@ void RaftInvariants::know_configuration(const Mirror& mirror, const raft::Raft& 
   if (core.entry(index).kind != raft::EntryKind::kConfiguration) return;
   const raft::SnapshotMeta before = core.meta_at(index.previous());
   if (before.configuration.voters.empty()) return;
-  if (before.configuration_index > std::max(core.commit(), LogIndex(committed_.size()))) {
+  // A follower makes an entry only to drop lost replicas, without which the last change can never
+  // be committed (HostedGroup::force_members). Its quorums must overlap all the same.
+  const bool is_forced = core.leader() && core.leader() != core.self() &&
+                         !raft::is_member(core.configuration(), core.leader());
+  if (!is_forced &&
+      before.configuration_index > std::max(core.commit(), LogIndex(committed_.size()))) {
     return fail(raft::invariant::kOneChangeAtATime,
                 name(mirror.node) + " changes the members with entry " + at(index) +
                     ", although the configuration of entry " + at(before.configuration_index) +

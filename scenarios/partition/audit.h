@@ -22,6 +22,7 @@ class PartitionAudit {
                const pipeline::Effects& effects);
   void check_registry(const placement::Registry& registry);
   void check_exports(Disk& disk);
+  void fail(const char* property, std::string sentence);
 
   // Without time and event.
   const std::optional<Violation>& violation() const { return violation_; }
@@ -39,7 +40,6 @@ class PartitionAudit {
   void check_change(const mkv::Shape& shape, const mkv::Change& change);
   void check_decision(const Bytes& id, std::uint64_t decision, const mkv::Shape& shape);
   std::string rows_at(const partition::Manifest& manifest) const;
-  void fail(const char* property, std::string sentence);
 
   std::map<std::uint32_t, Seen> groups_;
   std::map<Bytes, std::uint64_t> decisions_;

@@ -55,7 +55,25 @@ class KeysClient : public ClientLoop {
   RecordedPartitions store_;
 };
 
+class ExpiryClient : public ClientLoop {
+ public:
+  explicit ExpiryClient(ClientContext context)
+      : ClientLoop(context, Pace::kAfterAnswer), store_(context) {}
+
+ private:
+  void operate(Yield& yield, std::uint64_t n) override {
+    store_.write_and_outlive(yield, pick_key(n) + "e" + std::to_string(unique_value(n)),
+                             unique_value(n));
+  }
+
+  RecordedPartitions store_;
+};
+
 }  // namespace
+
+std::unique_ptr<Node> make_partition_expiry_client(ClientContext context) {
+  return std::make_unique<ExpiryClient>(context);
+}
 
 std::unique_ptr<Node> make_partition_keys_client(ClientContext context) {
   return std::make_unique<KeysClient>(context);

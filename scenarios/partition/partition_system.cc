@@ -50,6 +50,8 @@ System partition_system() {
        "writes, removals and writes by etag of single keys, which are read by Get, by Scan and "
        "from the binlog",
        make_partition_keys_client},
+      {"partition-expiry", "writes with a short time to live, which must be gone a second later",
+       make_partition_expiry_client},
       {"partition-batches", "atomic writes of several keys, some by etag, and reads of single keys",
        make_partition_batches_client},
       {"partition-append", "transactions that read lists and append to them",
@@ -72,6 +74,7 @@ System partition_system() {
        {0, 3}},
       {"store", "0: memory; 1: RocksDB; 2: RocksDB with a write-through cache", 1, {0, 2}},
       {"gateway", "1: nodes forward requests", 0},
+      {"ttl_s", "time to live of written values, longer than the run; 0: none", 0, {0, 1'000'000}},
       {"queue", "open requests of a partition", 4096, {2, 1'000'000}},
       {"data_rate", "calls a second that the data service takes", 200'000, {1, 1'000'000}},
       {"binlog", "changes that a partition's binlog keeps", 0, {0, 1'000'000}},

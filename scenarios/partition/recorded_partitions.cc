@@ -36,6 +36,8 @@ RecordedPartitions::RecordedPartitions(const ClientContext& context)
       recorder_(context.recorder),
       process_(context.slot.id),
       timeout_(milliseconds(context.slot.spec.timeout_ms)),
+      ttl_seconds_(context.scenario.options.contains("ttl_s") ? context.scenario.option("ttl_s")
+                                                              : 0),
       numbers_(static_cast<std::uint64_t>(context.slot.spec.value_bytes.low)) {}
 
 Instant RecordedPartitions::deadline() const { return world_.clock.now() + timeout_; }
@@ -44,6 +46,7 @@ mkv::Item RecordedPartitions::item(const std::string& key, std::int64_t value) c
   mkv::Item item;
   item.set_key(key);
   item.set_value(numbers_.encode(value));
+  item.set_ttl_seconds(static_cast<double>(ttl_seconds_));
   return item;
 }
 
@@ -130,6 +133,26 @@ void RecordedPartitions::write(Yield& yield, const std::string& key, std::int64_
   const Outcome outcome = client_.upsert(yield, request, deadline());
   if (is_done(outcome)) remember(key, value, outcome);
   record(index, outcome, {});
+}
+
+// Time that passes between a step back of the clocks and the next request does not count. So the
+// client waits twice, with a request in between.
+void RecordedPartitions::write_and_outlive(Yield& yield, const std::string& key,
+                                           std::int64_t value) {
+  constexpr double kTtlSeconds = 0.1;
+  constexpr Duration kWait = milliseconds(600);
+  const std::size_t index = recorder_.invoked(process_, Function::kWrite, key, {Value(value)});
+  mkv::UpsertRequest request;
+  (*request.add_items() = item(key, value)).set_ttl_seconds(kTtlSeconds);
+  const Outcome outcome = client_.upsert(yield, request, deadline());
+  record(index, outcome, {});
+  if (!is_done(outcome)) return;
+  const std::size_t expiry = recorder_.invoked(process_, Function::kDelete, key, {});
+  world_.tasks.sleep_until(yield, world_.clock.now() + kWait);
+  wait_for_service(yield, key);
+  world_.tasks.sleep_until(yield, world_.clock.now() + kWait);
+  record(expiry, outcome, {Value(true)});
+  read(yield, key);
 }
 
 void RecordedPartitions::write_too_much(Yield& yield, const std::string& key, std::int64_t value) {

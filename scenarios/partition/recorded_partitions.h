@@ -33,6 +33,9 @@ class RecordedPartitions {
   // Stores the value if the key has the remembered etag.
   void swap(Yield& yield, const std::string& key, std::int64_t value);
 
+  // Stores a value with a short time to live. Waits for much longer, which counts as a removal, and
+  // reads the key. REQUIRES: the key is used for nothing else.
+  void write_and_outlive(Yield& yield, const std::string& key, std::int64_t value);
   // With one byte more than a request may have. It counts as failed, whatever the answer is.
   void write_too_much(Yield& yield, const std::string& key, std::int64_t value);
   // Returns when the key can be read, or belongs to no partition. Nothing is recorded.
@@ -69,6 +72,7 @@ class RecordedPartitions {
   Recorder& recorder_;
   std::int64_t process_;
   Duration timeout_;
+  std::int64_t ttl_seconds_;
   StoredNumbers numbers_;
   std::map<std::string, Seen> seen_;
 };

@@ -20,6 +20,7 @@ Bytes boundary(const Scenario& scenario, std::uint64_t number);
 partition::Client::Options client_options(const ClientContext& context);
 
 std::unique_ptr<Node> make_partition_keys_client(ClientContext context);
+std::unique_ptr<Node> make_partition_expiry_client(ClientContext context);
 std::unique_ptr<Node> make_partition_batches_client(ClientContext context);
 std::unique_ptr<Node> make_partition_append_client(ClientContext context);
 std::unique_ptr<Node> make_partition_bank_client(ClientContext context);

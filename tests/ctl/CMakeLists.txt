@@ -64,6 +64,18 @@ if(PLUMBLINE_CONSOLE)
   plumbline_release_only(ctl_npm)
 endif()
 
+add_library(clock_ahead MODULE clock_ahead.cc)
+target_link_libraries(clock_ahead PRIVATE ${CMAKE_DL_LIBS})
+foreach(part Disks WaysOut Clocks)
+  string(TOLOWER ctl_partition_${part} name)
+  add_test(NAME ${name}
+    COMMAND /usr/bin/python3 -B partition_mistakes_test.py
+      $<TARGET_FILE_DIR:plumbctl> $<TARGET_FILE:clock_ahead> ${part}
+    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(${name} PROPERTIES TIMEOUT 300)
+  plumbline_release_only(${name})
+endforeach()
+
 # In network namespaces, if this user may create them.
 add_library(failing_accept MODULE failing_accept.cc)
 target_link_libraries(failing_accept PRIVATE ${CMAKE_DL_LIBS})

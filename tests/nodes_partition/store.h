@@ -160,6 +160,7 @@ class Partitions : public ::testing::Test {
 
   std::unique_ptr<replica::Replica> make(World& world, replica::ReplicaOptions options) {
     options.other_client_addresses = {{options.client_address.host, kControlPort}};
+    options.empty_disk_is_new = true;
     options.snapshot_log_entries = 20;
     options.raft.trailing_entries = 4;
     options.nodes = [this] {

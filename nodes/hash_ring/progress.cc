@@ -46,6 +46,13 @@ bool Progress::is_step_done(const Layout& layout, const Report& own) const {
   return layout.is_step_done(stored, copied);
 }
 
+bool Progress::all_support(const Record& record, std::uint32_t protocol) const {
+  const std::set<NodeId> nodes = record.nodes();
+  return std::all_of(nodes.begin(), nodes.end(), [&](NodeId node) {
+    return node == self_ || (reports_.contains(node) && reports_.at(node).protocol >= protocol);
+  });
+}
+
 std::int64_t Progress::highest_fence() const {
   std::int64_t fence = 0;
   for (const auto* reports : {&reports_, &pulled_}) {

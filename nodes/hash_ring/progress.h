@@ -16,6 +16,7 @@ struct Report {
   std::int64_t synced = 0;  // it has all earlier versions of its ranges that any owner can have
   // Of the ranges that the receiver copies from the sender. None: the sender is still counting.
   std::optional<std::uint64_t> digest;
+  std::uint32_t protocol = kProtocol;  // the greatest that the sender supports
 
   friend bool operator==(const Report&, const Report&) = default;
 };
@@ -36,6 +37,8 @@ class Progress {
   bool is_refilled(const Layout& layout, bool accepts_loss) const;
   bool has_copied(const Layout& layout) const;
   bool is_step_done(const Layout& layout, const Report& own) const;
+  // Whether all other nodes of the record have announced this protocol.
+  bool all_support(const Record& record, std::uint32_t protocol) const;
 
   std::int64_t highest_fence() const;
   // Whether highest_fence() includes that of a whole member, which is at least any node's floor.

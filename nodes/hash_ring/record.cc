@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
 
 namespace plumbline::hash_ring {
@@ -91,6 +92,15 @@ Record with_next_step(Record record) {
   std::erase_if(record.addresses, [&](const auto& one) { return !nodes.contains(one.first); });
   return record;
 }
+
+Record with_new_protocol(Record record, std::uint64_t identity) {
+  ++record.epoch;
+  record.protocol = kProtocol;
+  record.identity = identity;
+  return record;
+}
+
+std::uint64_t fixed_ring_of(const Record& record) { return hash_name(describe(record)); }
 
 std::optional<std::string> problem_of(const Record& record) {
   const Settings& settings = record.settings;

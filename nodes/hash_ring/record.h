@@ -12,6 +12,9 @@
 
 namespace plumbline::hash_ring {
 
+// The greatest protocol of this release. With 2, a ring has an identity and notices old copies.
+inline constexpr std::uint32_t kProtocol = 2;
+
 // Equal on all nodes, for the life of a ring.
 struct Settings {
   std::uint32_t copies = 3;
@@ -39,7 +42,7 @@ enum class Step : std::uint8_t {
 
 // The state of a ring's membership. A discovery keeps it, and accepts one successor of each epoch.
 struct Record {
-  std::uint64_t ring = 0;   // distinguishes this ring from others
+  std::uint64_t ring = 0;   // random with a discovery; otherwise fixed_ring_of() this record
   std::uint64_t epoch = 0;  // 0: there is no ring
   Settings settings;
   Step step = Step::kStable;
@@ -47,6 +50,8 @@ struct Record {
   std::vector<Member> next;    // empty while stable
   std::vector<Member> wanted;  // when all requested changes are done
   std::map<NodeId, Addresses> addresses;
+  std::uint32_t protocol = 1;  // whose rules all nodes follow
+  std::uint64_t identity = 0;  // random; 0 under protocol 1
 
   // Of all three lists.
   std::set<NodeId> nodes() const;
@@ -63,6 +68,10 @@ Record first_record(std::uint64_t ring, Settings settings, std::vector<Member> m
 Record with_wanted(Record record, std::vector<Member> wanted);
 // The successor after a step. REQUIRES: Layout::is_step_done().
 Record with_next_step(Record record);
+// The successor with which kProtocol begins. REQUIRES: Progress::all_support() it.
+Record with_new_protocol(Record record, std::uint64_t identity);
+// A hash of settings and members.
+std::uint64_t fixed_ring_of(const Record& record);
 
 // A line for the operator when no ring can be like this.
 std::optional<std::string> problem_of(const Record& record);

@@ -41,6 +41,8 @@ class Operation {
   Phase phase() const { return phase_; }
   Outcome outcome() const { return outcome_; }
   bool writes() const { return merger_ == nullptr; }
+  bool writes_value() const { return writes() && (phase_ == Phase::kAsk ? value_ : copy_.value); }
+  const Plan& plan() const { return plan_; }
   // The owners whose answer is missing. Messages may be lost, so ask them again and again.
   std::vector<NodeId> silent() const;
   // kStore: what the owners must store. After a successful read: what it has found.

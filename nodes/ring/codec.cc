@@ -1,5 +1,6 @@
 #include "nodes/ring/codec.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "network/ring/messages.pb.h"
@@ -8,6 +9,7 @@ namespace plumbline::ring {
 namespace {
 
 constexpr std::uint32_t kFormat = 2;
+constexpr std::uint32_t kStateFormatOfProtocol2 = 3;
 constexpr std::uint64_t kSignBit = std::uint64_t{1} << 63;
 
 using WireMembers = google::protobuf::RepeatedPtrField<wire::Member>;
@@ -38,6 +40,14 @@ void to_wire(const quorum::Version& version, wire::Version& out) {
 quorum::Version from_wire(const wire::Version& in) {
   return {in.time(), in.counter(), NodeId(in.node()), Incarnation(in.incarnation())};
 }
+
+void to_wire(const hash_ring::Moment& moment, wire::Moment& out) {
+  out.set_disk(moment.disk);
+  out.set_start(moment.start);
+  out.set_writes(moment.writes);
+}
+
+hash_ring::Moment from_wire(const wire::Moment& in) { return {in.disk(), in.start(), in.writes()}; }
 
 void to_wire(const Entry& entry, wire::Entry& out) {
   const quorum::Copy& copy = entry.copy;
@@ -75,6 +85,8 @@ void to_wire(const hash_ring::Record& record, wire::Record& out) {
   out.set_format(kFormat);
   out.set_ring(record.ring);
   out.set_epoch(record.epoch);
+  if (record.protocol > 1) out.set_protocol(record.protocol);
+  out.set_identity(record.identity);
   out.set_copies(record.settings.copies);
   out.set_read_quorum(record.settings.quorums.read);
   out.set_write_quorum(record.settings.quorums.write);
@@ -106,7 +118,9 @@ std::optional<hash_ring::Record> from_wire(const wire::Record& in) {
                            .step = static_cast<hash_ring::Step>(in.step()),
                            .members = from_wire(in.members()),
                            .next = from_wire(in.next()),
-                           .wanted = from_wire(in.wanted())};
+                           .wanted = from_wire(in.wanted()),
+                           .protocol = std::max(in.protocol(), 1U),
+                           .identity = in.identity()};
   for (const wire::Addresses& one : in.addresses()) {
     record.addresses[NodeId(one.node())] = {one.peers(), one.http()};
   }
@@ -157,7 +171,7 @@ std::optional<hash_ring::Record> decode_record(BytesView bytes) {
 
 Bytes encode(const State& state) {
   wire::State out;
-  out.set_format(kFormat);
+  out.set_format(state.view.record.protocol >= 2 ? kStateFormatOfProtocol2 : kFormat);
   to_wire(state.view, *out.mutable_view());
   out.set_whole(state.whole);
   out.set_joined(state.joined);
@@ -166,19 +180,35 @@ Bytes encode(const State& state) {
   out.set_fence(state.horizon.fence);
   out.set_floor(state.horizon.floor);
   out.set_waited(state.horizon.waited.ns);
+  out.set_disk(state.past.disk);
+  for (const auto& [token, writes] : state.past.starts) {
+    to_wire(hash_ring::Moment{0, token, writes}, *out.add_starts());
+  }
+  for (const auto& [node, moment] : state.seen) {
+    wire::Seen& one = *out.add_seen();
+    one.set_node(node.value);
+    to_wire(moment, *one.mutable_moment());
+  }
+  if (state.old_floor) out.set_old_floor(*state.old_floor);
   return out.SerializeAsString();
 }
 
 std::optional<State> decode_state(BytesView bytes) {
   wire::State in;
-  if (!parse(bytes, in) || in.format() != kFormat) return std::nullopt;
+  if (!parse(bytes, in)) return std::nullopt;
+  if (in.format() != kFormat && in.format() != kStateFormatOfProtocol2) return std::nullopt;
   std::optional<View> view = from_wire(in.view());
   if (!view) return std::nullopt;
-  return State{std::move(*view),
-               in.whole(),
-               in.joined(),
-               in.informed(),
-               {in.mark(), in.fence(), in.floor(), nanoseconds(in.waited())}};
+  State state{std::move(*view),
+              in.whole(),
+              in.joined(),
+              in.informed(),
+              {in.mark(), in.fence(), in.floor(), nanoseconds(in.waited())}};
+  state.past.disk = in.disk();
+  for (const wire::Moment& one : in.starts()) state.past.add_start({one.start(), one.writes()});
+  for (const wire::Seen& one : in.seen()) state.seen[NodeId(one.node())] = from_wire(one.moment());
+  if (in.has_old_floor()) state.old_floor = in.old_floor();
+  return state;
 }
 
 Bytes encode(const Message& message) {
@@ -199,6 +229,15 @@ Bytes encode(const Message& message) {
   out.set_fence(message.report.fence);
   out.set_synced(message.report.synced);
   if (message.report.digest) out.set_digest(*message.report.digest);
+  if (message.report.protocol < 2) return out.SerializeAsString();
+  out.set_protocol(message.report.protocol);
+  if (message.clock) out.set_clock(message.clock->ns);
+  out.set_full(message.full);
+  const hash_ring::Testimony& testimony = message.testimony;
+  if (testimony.own.start != 0) to_wire(testimony.own, *out.mutable_own());
+  if (testimony.seen.start != 0) to_wire(testimony.seen, *out.mutable_seen());
+  if (testimony.checked.start != 0) to_wire(testimony.checked, *out.mutable_checked());
+  out.set_denies(testimony.denies);
   return out.SerializeAsString();
 }
 
@@ -217,6 +256,11 @@ std::optional<Message> decode_message(BytesView bytes) {
                   .digests = {in.digests().begin(), in.digests().end()},
                   .report = {in.whole(), in.copied(), in.fence(), in.synced()}};
   if (in.has_digest()) message.report.digest = in.digest();
+  message.report.protocol = std::max(in.protocol(), 1U);
+  if (in.has_clock()) message.clock = WallTime{in.clock()};
+  message.full = in.full();
+  message.testimony = {from_wire(in.own()), from_wire(in.seen()), from_wire(in.checked()),
+                       in.denies()};
   for (wire::Entry& entry : *in.mutable_entries()) message.entries.push_back(take_from_wire(entry));
   if (in.has_view()) message.view = from_wire(in.view());
   const bool has_one_key = message.kind == Kind::kGet || message.kind == Kind::kGetNoValue ||

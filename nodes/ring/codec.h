@@ -23,6 +23,7 @@ inline constexpr const char* kCopiesEnd = "d";
 inline constexpr const char* kHintsBegin = "h";
 inline constexpr const char* kHintsEnd = "i";
 inline constexpr const char* kStateRow = "s";
+inline constexpr const char* kWritesRow = "w";  // hash_ring::Moment::writes, in decimal digits
 
 Bytes row_of(const hash_ring::Position& position, BytesView key);
 // REQUIRES: row_of() has made the row.

@@ -1,10 +1,13 @@
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
 #include "nodes/base/little_endian.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/log/log.h"
+#include "nodes/log/segment.h"
+#include "nodes/ring/codec.h"
 #include "nodes/ring/storage.h"
 
 namespace plumbline::ring {
@@ -14,6 +17,11 @@ constexpr BytesView kFolderPrefix = "copies-";
 constexpr const char* kAppliedRow = "applied";  // the index of the last entry in the engine
 constexpr GroupId kGroup{1};
 constexpr Term kTerm{1};  // which this log does not need
+constexpr Duration kAskForSpaceEvery = milliseconds(100);
+// One compaction writes about this many tables before it removes the old ones.
+constexpr std::uint64_t kReservedTablesMax = 8;
+
+bool lacks_space(const Status& status) { return !status && status.error().code == Errc::kNoSpace; }
 
 // An entry of the log: the length of the name (4 bytes), 1 if a value follows, name, value.
 constexpr std::size_t kRowHeaderBytes = 5;
@@ -33,8 +41,34 @@ Row decode_row(BytesView bytes) {
   return row;
 }
 
+using Rows = std::map<Bytes, std::optional<Bytes>>;
+
+// Adds the rows before page.until. Those of `newer` replace those of the cursor.
+void fill_page(storage::Cursor& cursor, const Rows& newer, std::size_t bytes, Page& page) {
+  auto next = newer.begin();
+  for (std::size_t taken = 0;;) {
+    const bool has_older = cursor.valid() && cursor.key() < page.until;
+    const bool is_newer = next != newer.end() && (!has_older || next->first <= cursor.key());
+    if (!has_older && !is_newer) return;
+    Row row{is_newer ? next->first : Bytes(cursor.key())};
+    if (taken >= bytes) {
+      page.until = row.name;
+      return;
+    }
+    row.value = is_newer ? (next++)->second : Bytes(cursor.value());
+    if (has_older && cursor.key() == row.name) cursor.next();
+    if (!row.value) continue;
+    taken += row.value->size();
+    page.rows.push_back(std::move(row));
+  }
+}
+
 // A write is first synced in the log and then committed to the engine. Both are in the folder
 // copies-N with the greatest N; the others were abandoned.
+//
+// The log keeps a reserve. When a write finds no space, or the reserve cannot grow with the tables,
+// the storage is full: it gives the reserve up, for tombstones and for tables without the deleted
+// values. It stays full until the reserve is restored.
 class DiskStorage final : public Storage {
  public:
   DiskStorage(World& world, const storage::EngineOptions& options)
@@ -45,15 +79,22 @@ class DiskStorage final : public Storage {
 
   Status open(Yield& yield) override {
     if (Status found = find_folder(yield); !found) return found;
-    auto engine = storage::Engine::open(yield, world_, folder() + "/tables", options_);
-    if (!engine) return engine.error();
-    engine_ = std::move(*engine);
+    if (!engine_) {  // otherwise an earlier call has found no space for the log
+      auto engine = storage::Engine::open(yield, world_, folder() + "/tables", options_);
+      if (!engine && lacks_space(engine.error())) {
+        static_cast<void>(log::remove_reserve(yield, world_.disk, folder() + "/log"));
+      }
+      if (!engine) return engine.error();
+      engine_ = std::move(*engine);
+    }
     const auto applied = read(yield, kAppliedRow);
     if (!applied) return applied.error();
+    tables_need_log_ = applied->has_value();
     return replay_log(yield, LogIndex(*applied ? number_at<std::uint64_t>(**applied, 0) : 0));
   }
 
   Result<std::optional<Bytes>> read(Yield& yield, const Bytes& name) override {
+    if (const auto row = uncommitted_.find(name); row != uncommitted_.end()) return row->second;
     std::unique_ptr<storage::Snapshot> snapshot = engine_->snapshot(storage::ReadFrom::kMemory);
     std::optional<Bytes> found = snapshot->get(name);
     if (snapshot->missed()) {
@@ -68,17 +109,11 @@ class DiskStorage final : public Storage {
                     std::size_t bytes) override {
     const auto snapshot = engine_->snapshot(storage::ReadFrom::kDisk);
     Page page{.until = until};
+    const Rows newer = first_uncommitted(from, page.until, bytes);
     world_.workers.run(yield, [&] {
       const auto cursor = snapshot->cursor();
-      std::size_t taken = 0;
-      for (cursor->seek(from); cursor->valid() && cursor->key() < until; cursor->next()) {
-        if (taken >= bytes) {
-          page.until = cursor->key();
-          return;
-        }
-        page.rows.push_back({Bytes(cursor->key()), Bytes(cursor->value())});
-        taken += cursor->value().size();
-      }
+      cursor->seek(from);
+      fill_page(*cursor, newer, bytes, page);
     });
     if (const Status status = snapshot->status(); !status) return status.error();
     return page;
@@ -86,8 +121,8 @@ class DiskStorage final : public Storage {
 
   Status write(Yield& yield, const std::vector<Row>& rows) override {
     // By then, the engine has written most entries to its tables.
-    if (logged_bytes_ >= 2 * options_.flush_bytes) {
-      if (Status shortened = shorten_log(yield); !shortened) return shortened;
+    if (!is_full_ && logged_bytes_ >= 2 * options_.flush_bytes) {
+      if (Status done = accept_no_space(yield, shorten_log(yield)); !done) return done;
     }
     for (const Row& row : rows) {
       last_ = last_.next();
@@ -95,15 +130,44 @@ class DiskStorage final : public Storage {
       record.payload = Blob(encode_row(row));
       logged_bytes_ += record.payload.size();
       log_->append(record);
+      has_new_copies_ = has_new_copies_ || row.name.starts_with(kCopiesBegin);
     }
-    const Status synced = log_->flush(yield);
+    const Status synced = flush_log(yield);
     return synced ? apply(yield, rows) : synced;
+  }
+
+  bool is_full() const override { return is_full_; }
+
+  Status make_space(Yield& yield) override {
+    Status done = engine_->commit(yield);
+    if (done) uncommitted_.clear();
+    if (done && !rewrite_from_ && (has_new_copies_ || logged_bytes_ >= segment_bytes())) {
+      done = shorten_log(yield);
+      if (done && std::exchange(has_new_copies_, false)) rewrite_from_.emplace();
+    }
+    if (!done) return accept_no_space(yield, done);
+    // One more segment, so that the next write does not make it full again.
+    done = log_->reserve(yield, reserve_bytes() + segment_bytes());
+    if (done) {
+      is_full_ = false;
+      rewrite_from_.reset();
+    } else if (lacks_space(done) && rewrite_from_) {
+      const auto next = engine_->rewrite_tables(yield, *rewrite_from_);
+      rewrite_from_ = next ? *next : std::nullopt;
+      if (!next) done = next.error();
+    }
+    return accept_no_space(yield, done);
   }
 
   Status abandon(Yield& yield) override { return make_folder(yield, *folders_.rbegin() + 1); }
 
   std::string abandoned() const override {
-    return folders_.size() > 1 ? name_of_folder(*folders_.begin()) : "";
+    std::string names;
+    for (const std::uint64_t number : folders_) {
+      if (number == *folders_.rbegin()) break;
+      names.append(names.empty() ? "" : " and ").append(name_of_folder(number));
+    }
+    return names;
   }
 
  private:
@@ -111,6 +175,47 @@ class DiskStorage final : public Storage {
     return std::string(kFolderPrefix) + std::to_string(number);
   }
   std::string folder() const { return name_of_folder(*folders_.rbegin()); }
+
+  std::uint64_t segment_bytes() const {
+    return std::max<std::uint64_t>(options_.flush_bytes / 4, 64 << 10);
+  }
+  std::uint64_t reserve_bytes() const {
+    return segment_bytes() + std::min(engine_->bytes(), kReservedTablesMax * options_.table_bytes);
+  }
+
+  // Passes on any other status.
+  Status accept_no_space(Yield& yield, const Status& status) {
+    if (!lacks_space(status)) return status;
+    is_full_ = true;
+    return log_->release(yield);
+  }
+
+  // The log cannot take records back, so this waits if even the reserve is used up.
+  Status flush_log(Yield& yield) {
+    for (Duration pause;; pause = kAskForSpaceEvery) {
+      Status done = log_->flush(yield);
+      if (done || !log_->is_full()) return done;
+      done = accept_no_space(yield, done);
+      if (!done) return done;
+      world_.tasks.sleep_until(yield, world_.clock.now() + pause);
+    }
+  }
+
+  // About one page of them. Lowers `until` to the first one that is left out.
+  Rows first_uncommitted(const Bytes& from, Bytes& until, std::size_t bytes) const {
+    Rows rows;
+    std::size_t taken = 0;
+    for (auto row = uncommitted_.lower_bound(from); row != uncommitted_.end() && row->first < until;
+         ++row) {
+      if (taken >= bytes) {
+        until = row->first;
+        break;
+      }
+      rows.insert(*row);
+      taken += row->second ? row->second->size() : 0;
+    }
+    return rows;
+  }
 
   Status make_folder(Yield& yield, std::uint64_t number) {
     const Status made = world_.disk.make_directory(yield, name_of_folder(number));
@@ -147,13 +252,14 @@ class DiskStorage final : public Storage {
     };
     log::Options options;
     options.identity.node = world_.self;
-    options.segment_bytes = std::max<std::uint64_t>(options_.flush_bytes / 4, 64 << 10);
+    options.segment_bytes = segment_bytes();
     auto opened =
         log::Log::open(yield, world_.disk, world_.trace, folder() + "/log", options, replay);
     if (!opened) return opened.error();
     if (!opened->damages.empty()) return Error{Errc::kCorrupt, opened->damages.front().where};
     if (applied < base || applied > last_) {
-      return Error{Errc::kCorrupt, "the log and the tables in " + folder() + " do not fit"};
+      return Error{Errc::kCorrupt,
+                   "a file is missing in " + folder() + (applied < base ? "/tables" : "/log")};
     }
     log_ = std::move(opened->log);
     return apply(yield, rows);
@@ -166,7 +272,23 @@ class DiskStorage final : public Storage {
     Bytes index;
     append_number(index, last_.value);
     engine_->put(kAppliedRow, index);
-    return engine_->commit(yield);
+    Status done = uncommitted_.empty() ? engine_->commit(yield) : Status(Errc::kNoSpace);
+    if (lacks_space(done)) {
+      for (const Row& row : rows) uncommitted_[row.name] = row.value;
+    }
+    if (done && !is_full_) done = prepare_for_faults(yield);
+    return accept_no_space(yield, done);
+  }
+
+  Status prepare_for_faults(Yield& yield) {
+    // With tables that have no entry yet, a missing log would look like that of a new node.
+    if (!tables_need_log_ && last_ > LogIndex()) {
+      if (Status flushed = engine_->flush(yield); !flushed) return flushed;
+      tables_need_log_ = true;
+    }
+    const std::uint64_t segments = log_->counters().segments_created;
+    if (std::exchange(segments_at_reserve_, segments) == segments) return {};
+    return log_->reserve(yield, reserve_bytes());
   }
 
   Status shorten_log(Yield& yield) {
@@ -178,7 +300,7 @@ class DiskStorage final : public Storage {
                   .term = kTerm,
                   .index = last_,
                   .keep_tail = true});
-    done = log_->flush(yield);
+    done = flush_log(yield);
     if (!done) return done;
     const Result<std::uint64_t> removed = log_->compact(yield);
     return removed ? Status() : removed.error();
@@ -191,6 +313,12 @@ class DiskStorage final : public Storage {
   std::unique_ptr<log::Log> log_;
   LogIndex last_;                   // in the log
   std::uint64_t logged_bytes_ = 0;  // that only the log makes durable
+  bool tables_need_log_ = false;
+  std::optional<std::uint64_t> segments_at_reserve_;
+  bool is_full_ = false;
+  Rows uncommitted_;            // in the log, while the engine has no space to take them
+  bool has_new_copies_ = true;  // since the tables were last rewritten
+  std::optional<Bytes> rewrite_from_;
 };
 
 }  // namespace

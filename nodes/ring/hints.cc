@@ -58,6 +58,10 @@ void Hints::store_overdue(Yield& yield) {
   while (!expected_.empty() && expected_.begin()->second.due <= now) {
     const auto first = expected_.extract(expected_.begin());
     const auto [call, owner] = first.key();
+    if (local_.is_full()) {  // repair brings the write to its owner
+      bytes_ -= first.mapped().entry.size();
+      continue;
+    }
     rows.push_back({hint_prefix(owner) + hex16(call), std::move(first.mapped().entry)});
     owners_.insert(owner);
   }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "nodes/base/hash.h"
+#include "nodes/base/parse_number.h"
 #include "nodes/ring/codec.h"
 
 namespace plumbline::ring {
@@ -14,16 +15,19 @@ const trace::Probe kFenced{"ring.late_write_refused", trace::Probe::Need::kOptio
 const trace::Probe kTombstoneRemoved{"ring.tombstone_removed", trace::Probe::Need::kOptional};
 const trace::Probe kCopyHandedOver{"ring.copy_handed_over", trace::Probe::Need::kOptional};
 const trace::Probe kAbandoned{"ring.disk_abandoned", trace::Probe::Need::kOptional};
+const trace::Probe kDiskFull{"ring.disk_full", trace::Probe::Need::kOptional};
 
 constexpr std::size_t kWaitingBytesMax = 64u << 20;
 // Three owners may each have accepted other writes up to the limit, and repair must join them. A
 // row must still fit into one record of the log.
 constexpr std::size_t kJoinedBytesMax = 3 * kValueBytesMax + kValueBytesMax / 4;
+constexpr std::size_t kBytesWhileFullMax = 2 * kValueBytesMax;
 constexpr Duration kBetweenPages = microseconds(100);
 
 std::uint64_t stamp_of(const View& view) {
   std::uint64_t stamp = combine(mix(view.record.ring), view.record.epoch);
   for (const auto& [disk, node] : view.disks) stamp = combine(stamp, disk);
+  if (view.record.identity != 0) stamp = combine(stamp, view.record.identity);
   return stamp | 1;
 }
 
@@ -38,13 +42,26 @@ std::size_t bytes_of(const std::vector<Entry>& entries) {
 }  // namespace
 
 LocalKVRepo::LocalKVRepo(World& world, const Options& options, Storage& storage)
-    : world_(world), options_(options), storage_(storage) {}
+    : world_(world),
+      options_(options),
+      storage_(storage),
+      token_(world.random.bits(Key("ring.start")) | 1) {}
 
 Status LocalKVRepo::open(Yield& yield) {
-  if (Status opened = storage_.open(yield); !opened) {
+  Status opened = storage_.open(yield);
+  for (bool has_warned = false; !opened && opened.error().code == Errc::kNoSpace;) {
+    if (!std::exchange(has_warned, true)) {
+      options_.notice(
+          {.text = "waits for disk space to open its data: " + opened.error().message()});
+    }
+    world_.tasks.sleep_until(yield, world_.clock.now() + options_.interval);
+    opened = storage_.open(yield);
+  }
+  if (!opened) {
     if (opened.error().code == Errc::kInvalid) return opened;
     fail(yield, opened.error());
   }
+  writes_ = parse_number<std::uint64_t>(read(yield, kWritesRow).value_or("")).value_or(0);
   if (const std::optional<Bytes> stored = read(yield, kStateRow)) {
     std::optional<State> state = decode_state(*stored);
     if (!state) {
@@ -61,6 +78,7 @@ Status LocalKVRepo::open(Yield& yield) {
   }
   world_.tasks.spawn("ring.write", [this](Yield& own) { run(own); });
   world_.tasks.spawn("ring.count", [this](Yield& own) { count_rows(own); });
+  world_.tasks.spawn("ring.space", [this](Yield& own) { watch_space(own); });
   return {};
 }
 
@@ -188,8 +206,40 @@ bool LocalKVRepo::admit(Yield& yield, const Entry& entry, quorum::Origin origin,
   if (state_.horizon.is_obsolete(entry.copy) && !is_gained && !is_held) return true;
   const std::size_t limit = origin == quorum::Origin::kWriter ? kValueBytesMax : kJoinedBytesMax;
   if (joined.value && joined.value->size() > limit) return false;
+  if (!has_space_for(joined, origin)) return false;
   own = std::move(joined);
   return true;
+}
+
+// A read cannot end before a write quorum has its value. So a full node still takes a few values
+// from other owners: those of the writes that were open when the disks became full.
+bool LocalKVRepo::has_space_for(const quorum::Copy& copy, quorum::Origin origin) {
+  if (!is_full()) bytes_while_full_ = 0;
+  if (!is_full() || !copy.value) return true;
+  if (origin == quorum::Origin::kWriter || bytes_while_full_ >= kBytesWhileFullMax) return false;
+  bytes_while_full_ += kKeyBytesMax + copy.value->size();
+  return true;
+}
+
+// It does not wait for make_space(), because a write before that may wait for space.
+void LocalKVRepo::watch_space(Yield& yield) {
+  const auto is_queued = std::make_shared<bool>(false);
+  for (bool was_full = false;;) {
+    if (is_full() && !was_full) {
+      world_.trace.reached(kDiskFull);
+      options_.notice({.text = "has a full disk, and stores no new values; delete keys, or free"
+                               " space outside of its data directory"});
+    }
+    if (was_full && !is_full()) options_.notice({Notice::Level::kInfo, "has disk space again"});
+    was_full = is_full();
+    if (was_full && !std::exchange(*is_queued, true)) {
+      jobs_.push({.alone = [this, is_queued](Yield& own) {
+        if (const Status made = storage_.make_space(own); !made) fail(own, made.error());
+        *is_queued = false;
+      }});
+    }
+    world_.tasks.sleep_until(yield, world_.clock.now() + options_.interval);
+  }
 }
 
 void LocalKVRepo::commit(Yield& yield, const std::map<Bytes, Edit>& edits) {
@@ -197,7 +247,10 @@ void LocalKVRepo::commit(Yield& yield, const std::map<Bytes, Edit>& edits) {
   for (const auto& [name, edit] : edits) {
     if (edit.after.copy != edit.before) rows.push_back({name, encode(edit.after)});
   }
-  write_now(yield, rows);
+  if (rows.empty()) return;
+  // Under an earlier token, an old copy would repeat moments that other nodes have seen.
+  if (moment().start != token_) update_now(yield, state_);
+  write_counted(yield, rows);
   for (const Row& row : rows) {
     counts_.bytes += row.value->size();
     if (row.name >= digests_.counted_until()) continue;
@@ -213,10 +266,29 @@ void LocalKVRepo::update(Yield& yield, Change change) {
   run_alone(yield, [&](Yield& own) {
     State next = state_;
     change(next);
-    if (next == state_) return;
-    write_now(own, {{kStateRow, encode(next)}});
-    install(std::move(next));
+    update_now(own, std::move(next));
   });
+}
+
+void LocalKVRepo::update_now(Yield& yield, State next) {
+  if (next.view.record.epoch == 0) return;
+  next.past.add_start({token_, writes_});
+  // What the witness has seen does not count. Otherwise idle nodes would keep each other writing.
+  const bool counts = next != state_;
+  if (witness_ != nullptr) next.seen = witness_->seen();
+  if (!counts && next.seen == state_.seen) return;
+  std::vector<Row> rows = {{kStateRow, encode(next)}};
+  if (counts) {
+    write_counted(yield, rows);
+    install(std::move(next));
+  } else {
+    write_now(yield, rows);
+    state_.seen = std::move(next.seen);
+  }
+}
+
+void LocalKVRepo::set_trusted(bool is_trusted) {
+  if (!std::exchange(is_trusted_, is_trusted) && is_trusted) counted_();
 }
 
 void LocalKVRepo::install(State state) {
@@ -290,6 +362,13 @@ void LocalKVRepo::write_now(Yield& yield, const std::vector<Row>& rows) {
   if (const Status written = storage_.write(yield, rows); !written) fail(yield, written.error());
 }
 
+void LocalKVRepo::write_counted(Yield& yield, std::vector<Row>& rows) {
+  rows.push_back({kWritesRow, std::to_string(writes_ + 1)});
+  write_now(yield, rows);
+  rows.pop_back();
+  ++writes_;
+}
+
 Entry LocalKVRepo::decode(Yield& yield, BytesView stored) {
   std::optional<Entry> entry = decode_entry(stored);
   if (!entry) fail(yield, {Errc::kCorrupt, "a row of the storage"});
@@ -297,9 +376,16 @@ Entry LocalKVRepo::decode(Yield& yield, BytesView stored) {
 }
 
 void LocalKVRepo::fail(Yield& yield, const Error& error) {
-  if (error.code == Errc::kCorrupt)
-    abandon(yield, "has lost synced data (" + error.message() + ")");
-  world_.tasks.halt("cannot use its disk: " + error.message());
+  const std::string lost = "has lost synced data (" + error.message() + ")";
+  if (error.code != Errc::kCorrupt) {
+    world_.tasks.halt("cannot use its disk: " + error.message());
+  } else if (halts_on_damage_) {
+    world_.tasks.halt("it " + lost +
+                      ", and is the only node; put the file back, or start it with"
+                      " an empty directory to go on without the data");
+  } else {
+    abandon(yield, lost);
+  }
   for (;;) yield.suspend();  // which does not return
 }
 

@@ -29,7 +29,9 @@ class LocalKVRepo {
 
   // All of them outlive this.
   LocalKVRepo(World& world, const Options& options, Storage& storage);
-  // Comes first. Errors: kInvalid, with a line for the operator.
+  // For a node that no other can refill: damage halts it, and its rows stay where they are.
+  void halt_on_damage() { halts_on_damage_ = true; }
+  // Comes before all calls below. Errors: kInvalid, with a line for the operator.
   Status open(Yield& yield);
 
   quorum::Copy get(Yield& yield, const Bytes& key);
@@ -55,8 +57,19 @@ class LocalKVRepo {
   // REQUIRES: stamp() != 0.
   const quorum::Plan& plan_of(BytesView key) const { return layout_.plan_of(options_.hash(key)); }
   const Digests& digests() const { return digests_; }
+  // Also stores the token of this start, and what the witness has seen.
   void update(Yield& yield, Change change);
-  // `listener` is called when the stamp has changed, or when the digests have become complete.
+  // The witness outlives all updates.
+  void store_seen_from(const hash_ring::Witness& witness) { witness_ = &witness; }
+  std::uint64_t token() const { return token_; }
+  std::uint64_t writes() const { return writes_; }
+  hash_ring::Moment moment() const { return state_.past.now(writes_); }
+  // False while the data may be an old copy. The node then gives no copies to any node.
+  bool is_trusted() const { return is_trusted_; }
+  void set_trusted(bool is_trusted);
+  bool is_full() const { return storage_.is_full(); }
+  // `listener` is called when the stamp has changed, or when the digests have become complete
+  // or trusted.
   void on_view(std::function<void()> listener) { view_listeners_.push_back(std::move(listener)); }
   void on_counted(std::function<void()> listener) { counted_ = std::move(listener); }
 
@@ -91,16 +104,27 @@ class LocalKVRepo {
   void store(Yield& yield, std::vector<Job> jobs);
   bool admit(Yield& yield, const Entry& entry, quorum::Origin origin, std::map<Bytes, Edit>& edits);
   void commit(Yield& yield, const std::map<Bytes, Edit>& edits);
+  bool has_space_for(const quorum::Copy& copy, quorum::Origin origin);
+  void watch_space(Yield& yield);
+  void update_now(Yield& yield, State next);
   void install(State state);
   void count_rows(Yield& yield);
   void count_page(Yield& yield);
   std::optional<Bytes> read(Yield& yield, const Bytes& row);
   void write_now(Yield& yield, const std::vector<Row>& rows);
+  // For rows that other nodes rely on: the moment advances with them.
+  void write_counted(Yield& yield, std::vector<Row>& rows);
   [[noreturn]] void fail(Yield& yield, const Error& error);
 
   World& world_;
   const Options& options_;
   Storage& storage_;
+  const std::uint64_t token_;  // of this start
+  std::uint64_t writes_ = 0;
+  const hash_ring::Witness* witness_ = nullptr;
+  bool is_trusted_ = true;
+  bool halts_on_damage_ = false;
+  std::size_t bytes_while_full_ = 0;
   State state_;
   std::uint64_t stamp_ = 0;
   hash_ring::Layout layout_;

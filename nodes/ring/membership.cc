@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/base/hex.h"
+
 namespace plumbline::ring {
 namespace {
 
@@ -12,6 +14,7 @@ using hash_ring::Record;
 
 const trace::Probe kChangeAmended{"ring.changes_at_once", trace::Probe::Need::kOptional};
 const trace::Probe kDiscoveryFailed{"ring.discovery_failed", trace::Probe::Need::kOptional};
+const trace::Probe kProtocolRaised{"ring.protocol_raised", trace::Probe::Need::kOptional};
 
 // Pushes and other nodes bring a new record sooner.
 constexpr int kIntervalsPerFetch = 10;
@@ -43,10 +46,40 @@ Status Membership::start(Yield& yield) {
   }
   const Record fixed = founding_record(options_);
   if (local_.stamp() == 0) adopt(yield, {fixed});
-  if (local_.record().ring == fixed.ring) return {};
+  if (local_.record().ring == fixed.ring) {
+    // Fixed members have no discovery that could choose between two records, so one node decides.
+    if (fixed.members.front().node == world_.self) {
+      world_.tasks.spawn("ring.protocol", [this](Yield& own) { raise_fixed_protocol(own); });
+    }
+    return {};
+  }
   return Error{Errc::kInvalid, "the data belongs to another ring (" + describe(local_.record()) +
                                    "), not to " + describe(fixed) +
                                    "; start the node with the same members or discovery"};
+}
+
+void Membership::raise_fixed_protocol(Yield& yield) {
+  while (!repair_.may_raise_protocol()) {
+    woken_ = {};
+    woken_.wait(yield);
+  }
+  adopt(yield, {with_new_protocol(local_.record(), world_.random.bits(Key("ring.identity")) | 1)});
+}
+
+void Membership::renew_disk(Yield& yield, std::uint64_t disk) {
+  // Under the copy's own record, the node might own less than it has acknowledged.
+  while (discovery_ != nullptr && !fetch(yield)) {
+    world_.tasks.sleep_until(yield, world_.clock.now() + options_.interval);
+  }
+  local_.update(yield, [&](State& state) {
+    state.view.disks[disk] = world_.self;
+    state.past = {.disk = disk};
+    state.whole = false;
+    state.informed = 0;
+    state.old_floor = state.old_floor.value_or(state.horizon.floor);
+    // With its floor, it would refuse the older values of ranges that it has gained since the copy.
+    state.horizon.floor = 0;
+  });
 }
 
 void Membership::refuse(const Error& error) {
@@ -101,7 +134,14 @@ Status Membership::fetch(Yield& yield) {
   const std::uint64_t known = local_.record().epoch;
   const Result<Record> found = discovery_->get_nodes(yield);
   if (!found) return found.error();
-  if (known != 0 && (found->ring != local_.record().ring || found->epoch < known)) {
+  if (known != 0 && found->epoch != 0 && found->ring != local_.record().ring) {
+    return Error{Errc::kRefused, "the discovery has another ring (" + hex16(found->ring) +
+                                     ") than this node's data (" + hex16(local_.record().ring) +
+                                     "); correct the node's data directory or the discovery's "
+                                     "address. Restore the record only"
+                                     " if the discovery has lost its data"};
+  }
+  if (found->epoch < known) {
     return Error{Errc::kRefused, "the discovery does not have epoch " + std::to_string(known) +
                                      " of this ring; correct its address, or restore the record"};
   }
@@ -155,6 +195,7 @@ Result<std::optional<Record>> Membership::next_record() {
     has_entered_ = next.wanted == record.wanted && next.addresses == record.addresses;
     if (!has_entered_) return std::optional(std::move(next));
   }
+  if (repair_.may_raise_protocol()) return std::optional(with_new_protocol(record, record.ring));
   return repair_.is_step_done() ? std::optional(with_next_step(record)) : std::nullopt;
 }
 
@@ -184,18 +225,9 @@ Status Membership::remove(Yield& yield, NodeId node, std::optional<std::uint64_t
 // ---- other nodes ----
 
 void Membership::receive_view(NodeId from, Message message) {
-  const Record& theirs = message.view->record;
-  if (theirs.ring == local_.record().ring) {
-    if (message.stamp == local_.stamp()) return;
-    views_.insert_or_assign(from, std::move(message));
-    return has_views_.set();
-  }
-  if (!local_.record().nodes().contains(from)) return;
-  const std::string line = "node " + std::to_string(from.value) + " has another ring (" +
-                           describe(theirs) + ") than this one (" + describe(local_.record()) +
-                           "); start all nodes with the same members and settings";
-  if (message.report.whole && !local_.state().whole) return refuse({Errc::kInvalid, line});
-  if (strangers_.insert(from).second) options_.notice({.text = "ignores a member: " + line});
+  if (message.stamp == local_.stamp()) return;
+  views_.insert_or_assign(from, std::move(message));
+  has_views_.set();
 }
 
 void Membership::follow_peers(Yield& yield) {
@@ -203,6 +235,8 @@ void Membership::follow_peers(Yield& yield) {
     has_views_.wait(yield);
     has_views_.clear();
     for (const auto& [from, message] : std::exchange(views_, {})) {
+      // An empty node accepts views of any ring, until it has adopted the first.
+      if (is_other_ring(local_.state().view, *message.view)) continue;
       adopt(yield, *message.view);
       if (message.stamp != local_.stamp()) remote_.send_view(from);
     }
@@ -217,14 +251,26 @@ void Membership::adopt(Yield& yield, const View& view) {
     const bool is_new = own.disks.contains(new_disk_) && state.informed == 0 &&
                         find_member(own.record.members, world_.self) == nullptr;
     // The node has run on another disk meanwhile, and this one lacks what that has acknowledged.
-    is_replaced = state.whole && !is_new &&
-                  std::any_of(view.disks.begin(), view.disks.end(), [&](const auto& disk) {
-                    return disk.second == world_.self && !own.disks.contains(disk.first);
-                  });
+    const bool has_other_disk =
+        std::any_of(view.disks.begin(), view.disks.end(), [&](const auto& disk) {
+          return disk.second == world_.self && !own.disks.contains(disk.first);
+        });
+    is_replaced = state.whole && !is_new && has_other_disk;
     if (is_replaced) return;
-    if (own.disks.empty()) own.disks[new_disk_] = world_.self;
+    // The data may be a copy that was taken during a refill.
+    const bool has_met_others = own.disks.size() > 1 && !own.disks.contains(new_disk_);
+    if (has_other_disk && has_met_others && !state.old_floor) state.old_floor = 0;
+    if (own.disks.empty()) {
+      own.disks[new_disk_] = world_.self;
+      state.past.disk = new_disk_;
+    }
     own.disks.insert(view.disks.begin(), view.disks.end());
-    if (view.record.epoch > own.record.epoch) own.record = view.record;
+    // A node of protocol 1 stores and sends a record without its protocol.
+    const auto rank = [](const Record& record) { return std::pair(record.epoch, record.protocol); };
+    if (rank(view.record) > rank(own.record)) {
+      if (view.record.protocol > own.record.protocol) world_.trace.reached(kProtocolRaised);
+      own.record = view.record;
+    }
     state.joined = state.joined || own.record.nodes().contains(world_.self);
   });
   if (is_replaced)

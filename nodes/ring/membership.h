@@ -3,8 +3,6 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
-#include <string>
 
 #include "nodes/ring/local_repo.h"
 #include "nodes/ring/parts.h"
@@ -23,7 +21,11 @@ class Membership {
   // Errors: kInvalid, when the data belongs to other fixed members.
   Status start(Yield& yield);
 
+  // REQUIRES: the view is of this ring.
   void receive_view(NodeId from, Message message);
+  // The data is an old copy. From now on it counts as a new disk with this number, which has to be
+  // refilled. Waits for the discovery.
+  void renew_disk(Yield& yield, std::uint64_t disk);
   // The discovery may have a new record.
   void refresh();
   // There may be something to propose.
@@ -38,6 +40,7 @@ class Membership {
   Status fetch(Yield& yield);
   Status propose(Yield& yield, const hash_ring::Record& next);
   Result<std::optional<hash_ring::Record>> next_record();
+  void raise_fixed_protocol(Yield& yield);
   void follow_peers(Yield& yield);
   void adopt(Yield& yield, const View& view);
   void refuse(const Error& error);
@@ -54,7 +57,6 @@ class Membership {
   bool has_entered_ = false;         // since its start, the record has had this node's options
   std::map<NodeId, Message> views_;  // received and not yet adopted
   fiber::Event has_views_;
-  std::set<NodeId> strangers_;  // of other rings, which the operator knows of
 };
 
 }  // namespace plumbline::ring

@@ -7,6 +7,7 @@
 
 #include "nodes/hash_ring/progress.h"
 #include "nodes/hash_ring/record.h"
+#include "nodes/hash_ring/witness.h"
 #include "nodes/quorum/horizon.h"
 #include "nodes/quorum/version.h"
 
@@ -27,6 +28,9 @@ struct View {
   friend bool operator==(const View&, const View&) = default;
 };
 
+// Views of different rings must never be joined.
+bool is_other_ring(const View& own, const View& theirs);
+
 // What a node keeps on its disk beside copies and hints.
 struct State {
   View view;
@@ -35,6 +39,10 @@ struct State {
   // The last epoch in which it has taken over the fence of a member, while it was joining.
   std::uint64_t informed = 0;
   quorum::Horizon horizon;
+  hash_ring::Past past;
+  std::map<NodeId, hash_ring::Moment> seen;  // see hash_ring::Witness
+  // Set while an old copy is refilled: the floor of that copy.
+  std::optional<std::int64_t> old_floor;
 
   friend bool operator==(const State&, const State&) = default;
 };
@@ -67,7 +75,10 @@ struct Message {
   Bytes until;
   std::vector<std::uint64_t> digests;
   std::optional<View> view;
-  Report report;
+  Report report;  // its protocol is set in all messages
+  hash_ring::Testimony testimony;
+  std::optional<WallTime> clock;  // of the sender
+  bool full = false;              // the sender has no disk space for values
 
   bool is_answer() const { return kind >= Kind::kCopy; }
 };

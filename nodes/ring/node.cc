@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "nodes/base/hex.h"
 #include "nodes/ring/codec.h"
 
 namespace plumbline::ring {
@@ -30,7 +31,8 @@ Node::Node(World& world, Options options, Parts parts, std::function<void()> rea
       repair_(world, options_, local_, remote_),
       hints_(world, options_, local_, remote_, repair_),
       processor_(world, options_, local_, remote_, hints_),
-      membership_(world, options_, local_, remote_, repair_, parts_.discovery.get()) {
+      membership_(world, options_, local_, remote_, repair_, parts_.discovery.get()),
+      peers_(world, options_, local_, remote_, membership_) {
   PLUMB_ASSERT(!problem_of(options_), *problem_of(options_));
   local_.on_view([this] { announce_view(); });
   world.tasks.spawn("ring", [this, ready = std::move(ready)](Yield& yield) {
@@ -44,8 +46,11 @@ Node::Node(World& world, Options options, Parts parts, std::function<void()> rea
 }
 
 Status Node::start(Yield& yield) {
+  if (!parts_.discovery && options_.founders.size() <= 1) local_.halt_on_damage();
   Status done = local_.open(yield);
-  if (done) done = membership_.start(yield);
+  if (!done) return done;
+  peers_.start();
+  done = membership_.start(yield);
   if (!done) return done;
   repair_.start([this] { membership_.wake(); });
   world_.transport.set_receiver([this](NodeId from, BytesView payload) { receive(from, payload); });
@@ -53,12 +58,17 @@ Status Node::start(Yield& yield) {
 }
 
 void Node::deregister(Yield& yield) {
+  if (!local_.is_full()) local_.update(yield, [](State&) {});  // stores what it has seen of others
   const Status done = parts_.discovery ? parts_.discovery->deregister(yield) : Status();
   if (!done) options_.notice({.text = "could not deregister: " + done.error().detail});
 }
 
 void Node::announce_view() {
   const hash_ring::Record& record = local_.record();
+  if (std::exchange(announced_protocol_, record.protocol) < record.protocol) {
+    options_.notice({Notice::Level::kInfo, "uses protocol " + std::to_string(record.protocol) +
+                                               " in the ring " + hex16(record.identity)});
+  }
   if (std::exchange(announced_epoch_, record.epoch) == record.epoch) return;
   std::map<NodeId, hash_ring::Addresses> book = options_.book;
   book.insert(record.addresses.begin(), record.addresses.end());
@@ -75,13 +85,14 @@ void Node::announce_view() {
   }
   const std::string folder = local_.abandoned();
   if (local_.state().whole || folder.empty()) return;
-  const std::string advice = "to go on without the data in its folder " + folder +
-                             ", remove that folder and start the node again";
+  const std::string advice = "to go on without the data that it has set aside, remove " + folder +
+                             " from its folder store and start the node again";
   // Until the switch, the old owners have all that a joining node had.
   const bool serves = find_member(record.members, world_.self) != nullptr ||
                       record.step == hash_ring::Step::kSwitched;
   if (serves && local_.layout().ranges().front().plan.readers.quorums.write == 1) {
-    return world_.tasks.halt("its copies are damaged, and no other node need have them; " + advice);
+    return world_.tasks.halt("its copies are damaged or old, and no other node need have them; " +
+                             advice);
   }
   options_.notice({.text = "counts in no quorum until it is refilled; if other nodes have lost"
                            " their disks too, that cannot end: " +
@@ -109,7 +120,11 @@ void Node::receive(NodeId from, BytesView payload) {
 }
 
 void Node::dispatch(NodeId from, Message message) {
-  processor_.receive_mark(message.mark);
+  // Under another view, only that view shows to which ring the sender belongs.
+  if (message.view || message.stamp == local_.stamp()) {
+    if (from != world_.self && !peers_.admit(from, message)) return;
+    processor_.receive_mark(message.mark);
+  }
   if (message.kind == Message::Kind::kView)
     return membership_.receive_view(from, std::move(message));
   if (message.is_answer()) {

@@ -9,6 +9,7 @@
 #include "nodes/ring/options.h"
 #include "nodes/ring/owner.h"
 #include "nodes/ring/parts.h"
+#include "nodes/ring/peers.h"
 #include "nodes/ring/processor.h"
 #include "nodes/ring/remote_repo.h"
 #include "nodes/ring/repair.h"
@@ -29,6 +30,7 @@ class Node final : public plumbline::Node {
   const LocalKVRepo& local() const { return local_; }
   Membership& membership() { return membership_; }
   const Repair& repair() const { return repair_; }
+  const Peers& peers() const { return peers_; }
   const Options& options() const { return options_; }
   Metrics metrics() const;
 
@@ -52,7 +54,9 @@ class Node final : public plumbline::Node {
   Hints hints_;
   Processor processor_;
   Membership membership_;
+  Peers peers_;
   std::uint64_t announced_epoch_ = 0;
+  std::uint32_t announced_protocol_ = 1;
 };
 
 }  // namespace plumbline::ring

@@ -28,7 +28,7 @@ hash_ring::Record founding_record(const Options& options) {
   hash_ring::Record record = hash_ring::first_record(
       0, settings_of(options),
       options.founders.empty() ? std::vector{options.self} : options.founders);
-  record.ring = hash_name(describe(record));
+  record.ring = fixed_ring_of(record);
   return record;
 }
 

@@ -45,6 +45,9 @@ struct Options {
   TakeNotice notice = [](const Notice&) {};
   // Called before the node halts because of its configuration.
   std::function<void(const Error&)> refused = [](const Error&) {};
+
+  // The protocol that the node announces. The simulator lowers it to test upgrades.
+  std::uint32_t protocol = hash_ring::kProtocol;
 };
 
 // A line for the operator when no node can have these options.

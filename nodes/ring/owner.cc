@@ -11,6 +11,7 @@ namespace plumbline::ring {
 
 void Owner::receive(NodeId from, Message request) {
   using Kind = Message::Kind;
+  if (!local_.is_trusted()) return;  // the sender asks again
   if (request.kind == Kind::kWrite || request.kind == Kind::kWriteBack) {
     return store(from, std::move(request));
   }

@@ -47,7 +47,8 @@ Answer Processor::remove(Yield& yield, const Bytes& key) {
 Answer Processor::run(Yield& yield, const Bytes& key, Operation operation) {
   ++counts_.requests;
   const Instant begin = world_.clock.now();
-  if (open_.size() < options_.requests_max) coordinate(yield, key, operation);
+  bool has_space = true;
+  if (open_.size() < options_.requests_max) has_space = coordinate(yield, key, operation);
   operation.give_up();
   const std::optional<Bytes>& value = operation.copy().value;
   if (operation.outcome() != quorum::Outcome::kDone) {
@@ -57,10 +58,10 @@ Answer Processor::run(Yield& yield, const Bytes& key, Operation operation) {
     counts_.bytes += value ? value->size() : 0;
   }
   counts_.time = counts_.time + (world_.clock.now() - begin);
-  return {operation.outcome(), operation.copy()};
+  return {operation.outcome(), operation.copy(), !has_space};
 }
 
-void Processor::coordinate(Yield& yield, const Bytes& key, Operation& operation) {
+bool Processor::coordinate(Yield& yield, const Bytes& key, Operation& operation) {
   const Instant end = world_.clock.now() + options_.timeout;
   std::uint64_t stamp = 0;
   RemoteKVRepo::Call call(remote_, [&](NodeId from, Message answer) {
@@ -69,17 +70,20 @@ void Processor::coordinate(Yield& yield, const Bytes& key, Operation& operation)
     if (answer.kind == Message::Kind::kStored) {
       operation.receive_stored(from);
     } else if (answer.kind == Message::Kind::kCopy) {
-      operation.receive_copy(from, answer.entries.front().copy, clock_, world_.clock.wall());
+      operation.receive_copy(from, answer.entries.front().copy, clock_, remote_.time_for_version());
     }
     if (operation.phase() != phase) open_.at(answer.call).set();
   });
   fiber::Event& changed = open_[call.number()];
+  bool has_space = true;
   while (operation.outcome() == quorum::Outcome::kOpen && world_.clock.now() < end) {
     if (stamp != local_.stamp()) {
       if (stamp != 0) world_.trace.reached(kRedirected);
       stamp = local_.stamp();
       operation.follow(local_.plan_of(key));
     }
+    has_space = !operation.writes_value() || !remote_.lacks_space(operation.plan());
+    if (!has_space) break;
     changed.clear();
     ask_silent(call, key, operation);
     changed.wait_until(yield, world_.tasks, std::min(end, world_.clock.now() + kAskAgainAfter));
@@ -88,6 +92,7 @@ void Processor::coordinate(Yield& yield, const Bytes& key, Operation& operation)
   if (operation.writes() && operation.phase() != Operation::Phase::kAsk) {
     hints_.expect(call.number(), operation.silent(), {key, operation.copy()});
   }
+  return has_space;
 }
 
 void Processor::ask_silent(RemoteKVRepo::Call& call, const Bytes& key, const Operation& operation) {

@@ -14,6 +14,7 @@ namespace plumbline::ring {
 struct Answer {
   quorum::Outcome outcome = quorum::Outcome::kUnknown;  // never kOpen
   quorum::Copy copy;                                    // when done: what was read or written
+  bool lacks_space = false;                             // why a write was not done
 };
 
 // Reads and writes keys for clients on the nodes that have their copies. Each node can do it for
@@ -35,7 +36,8 @@ class Processor {
 
  private:
   Answer run(Yield& yield, const Bytes& key, quorum::Operation operation);
-  void coordinate(Yield& yield, const Bytes& key, quorum::Operation& operation);
+  // Returns false if it has stopped because the owners lack space.
+  bool coordinate(Yield& yield, const Bytes& key, quorum::Operation& operation);
   void ask_silent(RemoteKVRepo::Call& call, const Bytes& key, const quorum::Operation& operation);
 
   World& world_;

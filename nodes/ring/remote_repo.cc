@@ -69,6 +69,10 @@ void RemoteKVRepo::send(NodeId to, Message message) {
   if (message.stamp == 0) message.stamp = local_.stamp();
   message.mark = local_.state().horizon.mark;
   if (to == world_.self) return to_self_(to, std::move(message));
+  message.report.protocol = options_.protocol;
+  message.testimony = testify_(to);
+  message.clock = world_.clock.wall();
+  message.full = local_.is_full();
   Bytes bytes = encode(message);
   counts_.bytes += bytes.size();
   carrier_.send(to, {"ring", message.call, static_cast<std::uint64_t>(message.kind)},
@@ -78,6 +82,27 @@ void RemoteKVRepo::send(NodeId to, Message message) {
 void RemoteKVRepo::send_view(NodeId to) {
   const State& state = local_.state();
   send(to, {.kind = Message::Kind::kView, .view = state.view, .report = {.whole = state.whole}});
+}
+
+void RemoteKVRepo::note_sender(NodeId from, const Message& message) {
+  if (message.clock) clocks_.receive(from, *message.clock, world_.clock.now());
+  if (message.full) {
+    full_.insert(from);
+  } else {
+    full_.erase(from);
+  }
+}
+
+WallTime RemoteKVRepo::time_for_version() const {
+  return clocks_.correct(world_.clock.wall(), world_.clock.now());
+}
+
+bool RemoteKVRepo::lacks_space(const quorum::Plan& plan) const {
+  const auto is_full = [this](NodeId node) {
+    return node == world_.self ? local_.is_full() : full_.contains(node);
+  };
+  return plan.readers.count(is_full) >= plan.readers.meeting_writes() ||
+         plan.others.count(is_full) >= plan.others.meeting_writes();
 }
 
 void RemoteKVRepo::receive_answer(NodeId from, Message answer) {

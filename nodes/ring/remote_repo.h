@@ -4,7 +4,10 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
+#include <utility>
 
+#include "nodes/quorum/peer_clocks.h"
 #include "nodes/ring/local_repo.h"
 #include "nodes/ring/message.h"
 #include "nodes/ring/parts.h"
@@ -53,6 +56,14 @@ class RemoteKVRepo {
   void send(NodeId to, Message message);
   void send_view(NodeId to);
   void receive_answer(NodeId from, Message answer);
+  using Testify = std::function<hash_ring::Testimony(NodeId to)>;
+  void testify_by(Testify testify) { testify_ = std::move(testify); }
+
+  // Keeps what a message shows of its sender's clock and disk, for the next two calls.
+  void note_sender(NodeId from, const Message& message);
+  WallTime time_for_version() const;
+  // So many owners have full disks that the others are no write quorum.
+  bool lacks_space(const quorum::Plan& plan) const;
 
  private:
   void request(Call& call, NodeId node, Message message);
@@ -64,6 +75,9 @@ class RemoteKVRepo {
   const Receiver to_self_;
   std::uint64_t last_call_;
   std::map<std::uint64_t, Call*> calls_;
+  Testify testify_ = [](NodeId) { return hash_ring::Testimony(); };
+  quorum::PeerClocks clocks_;
+  std::set<NodeId> full_;
   Counts counts_;
 };
 

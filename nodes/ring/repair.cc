@@ -63,7 +63,14 @@ void Repair::receive(NodeId from, const Report& report) {
     differs_.set();
   }
   // Otherwise the next interval is soon enough.
-  if (!own_.copied || local_.record().step != hash_ring::Step::kStable) news_.set();
+  const bool is_stable = local_.record().step == hash_ring::Step::kStable;
+  if (!own_.copied || !is_stable || may_raise_protocol()) news_.set();
+}
+
+bool Repair::may_raise_protocol() const {
+  const hash_ring::Record& record = local_.record();
+  return record.epoch != 0 && record.protocol < options_.protocol &&
+         progress_.all_support(record, options_.protocol);
 }
 
 bool Repair::is_reachable(NodeId node) const {
@@ -81,7 +88,7 @@ void Repair::report_for_ever(Yield& yield) {
   for (;;) {
     news_ = {};
     const bool had_copied = own_.copied;
-    conclude(yield);
+    if (local_.is_trusted()) conclude(yield);
     if (own_.copied != had_copied || world_.clock.now() >= next_report_) {
       next_report_ = world_.clock.now() + options_.interval;
       for (const NodeId node : local_.record().nodes()) send_report(node);
@@ -96,15 +103,21 @@ void Repair::conclude(Yield& yield) {
   if (elapsed < std::min(options_.tombstone_ttl / kAgeStepsPerTtl, kAgeStepMax)) elapsed = {};
   aged_ = aged_ + elapsed;
   const bool was_whole = local_.state().whole;
+  const bool was_old = local_.state().old_floor.has_value();
   local_.update(yield, [&](State& state) { advance(state, elapsed); });
   const State& state = local_.state();
+  if (may_hold_deleted_values(state)) {
+    local_.abandon(yield,
+                   "has an old copy of its data, which may hold keys that were deleted since");
+  }
   if (!state.whole) return;
-  if (!was_whole && fetched() > 0) {
+  if (!was_whole && (was_old || fetched() > 0)) {
     world_.trace.reached(kRefilled);
     const std::string folder = local_.abandoned();
-    options_.notice({Notice::Level::kInfo,
-                     "is refilled, and counts in quorums" +
-                         (folder.empty() ? "" : "; its folder " + folder + " may be removed")});
+    options_.notice(
+        {Notice::Level::kInfo,
+         "is refilled, and counts in quorums" +
+             (folder.empty() ? "" : "; " + folder + " in its folder store may be removed")});
   }
   // A report may have arrived while the state was written.
   if (state.horizon.fence < progress_.highest_fence()) return news_.set();
@@ -118,7 +131,8 @@ void Repair::advance(State& state, Duration elapsed) const {
   const hash_ring::Record& record = state.view.record;
   quorum::Horizon& horizon = state.horizon;
   horizon.raise_fence(progress_.highest_fence());
-  if (elapsed > Duration()) {
+  if (may_hold_deleted_values(state)) return;
+  if (elapsed > Duration() && !state.old_floor) {
     horizon.pass_time(elapsed, local_.digests().totals().newest_tombstone, options_.tombstone_ttl);
   }
   horizon.floor = std::max(horizon.floor, progress_.floor(record, own_.synced));
@@ -132,14 +146,35 @@ void Repair::advance(State& state, Duration elapsed) const {
   }
   // An abandoned folder may have the only copy of a write. The operator decides by removing it.
   state.whole = state.whole || progress_.is_refilled(local_.layout(), local_.abandoned().empty());
+  if (state.whole) state.old_floor.reset();
+}
+
+// An old copy has all deletes before its floor, and the other owners still have the tombstones
+// from the fence on. A delete between both may have left no trace. If keys have only one owner,
+// the old copy is all that there is.
+bool Repair::may_hold_deleted_values(const State& state) const {
+  return state.old_floor && state.horizon.fence > *state.old_floor && options_.copies > 1;
+}
+
+bool Repair::is_old_copy_usable() const {
+  const hash_ring::Record& record = local_.record();
+  const bool has_all_reports = progress_.reports().size() + 1 >= record.nodes().size();
+  return (has_all_reports || progress_.knows_fence(record)) &&
+         progress_.highest_fence() <= local_.state().old_floor;
 }
 
 void Repair::send_report(NodeId to) {
   if (to == world_.self) return;
-  Report report = own_;
-  report.whole = local_.state().whole;
-  report.fence = local_.state().horizon.fence;
-  report.digest = local_.digests().of_shared(world_.self, to);
+  const State& state = local_.state();
+  Report report;
+  if (local_.is_trusted()) {
+    report = own_;
+    report.whole = state.whole;
+    report.digest = local_.digests().of_shared(world_.self, to);
+  }
+  report.fence = state.horizon.fence;
+  // An empty node must not copy from an old copy before that was compared with a fence.
+  if (state.old_floor && !is_old_copy_usable()) report.digest.reset();
   remote_.send(to, {.kind = Message::Kind::kReport, .report = report});
 }
 
@@ -155,10 +190,13 @@ void Repair::pull_for_ever(Yield& yield) {
     differing_.erase(source);
     const Report report = progress_.reports().at(source);
     const Instant begin = world_.clock.now();
-    if (!is_reachable(source) || !puller_.pull(yield, source)) continue;
-    progress_.note_pulled(source, report);
-    news_.set();
-    if (!own_.copied) continue;
+    const bool has_all = is_reachable(source) && puller_.pull(yield, source);
+    if (has_all) {
+      progress_.note_pulled(source, report);
+      news_.set();
+    }
+    // A full node takes only the tombstones, and would fetch the same values without a pause.
+    if (!(has_all && own_.copied) && !local_.is_full()) continue;
     const Instant now = world_.clock.now();
     new_view_ = {};
     new_view_.wait_until(

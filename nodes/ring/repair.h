@@ -24,6 +24,8 @@ class Repair {
   // REQUIRES: the report was made under this node's view.
   void receive(NodeId from, const Report& report);
   bool is_step_done() const { return progress_.is_step_done(local_.layout(), own_); }
+  // The record has an earlier protocol than all its nodes support.
+  bool may_raise_protocol() const;
   // The other node has reported lately; and it counts in quorums.
   bool is_reachable(NodeId node) const;
   bool is_serving(NodeId node) const;
@@ -34,6 +36,8 @@ class Repair {
   void report_for_ever(Yield& yield);
   void conclude(Yield& yield);
   void advance(State& state, Duration elapsed) const;
+  bool may_hold_deleted_values(const State& state) const;
+  bool is_old_copy_usable() const;
   void send_report(NodeId to);
   void pull_for_ever(Yield& yield);
 

@@ -40,8 +40,12 @@ class Storage {
   virtual Status write(Yield& yield, const std::vector<Row>& rows) = 0;
   // The next open() finds no rows.
   virtual Status abandon(Yield& yield) = 0;
-  // Where abandoned rows are still kept, for the operator. Empty: there are none.
+  // The folders that still keep abandoned rows, for the operator. Empty: there are none.
   virtual std::string abandoned() const { return {}; }
+  // True while there is space only for small writes. The node then stores no new values.
+  virtual bool is_full() const { return false; }
+  // Called at intervals while is_full(), between two writes.
+  virtual Status make_space(Yield& /*yield*/) { return {}; }
 };
 
 // RocksDB, with nodes/log as its write-ahead log (R-ring-5).

@@ -39,10 +39,10 @@ class HttpController final : public Controller {
   using Route = http1::Response (*)(Yield&, Node&, const http1::Request&);
 
   void add_routes() {
-    add_counted("GET", "/kv/*", routes::get_pair, &Counts::hits);
+    add_counted("GET", "/kv/**", routes::get_pair, &Counts::hits);
     add_counted("POST", "/kv", routes::put_pair, &Counts::writes);
-    add_counted("DELETE", "/kv/*", routes::remove_pair, &Counts::writes);
-    add("GET", "/copies/*", routes::get_copy);
+    add_counted("DELETE", "/kv/**", routes::remove_pair, &Counts::writes);
+    add("GET", "/copies/**", routes::get_copy);
     add("GET", "/copies", routes::list_copies);
     add("GET", "/status", routes::get_status);
     add("GET", "/metrics", routes::get_metrics);

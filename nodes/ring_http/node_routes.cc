@@ -17,6 +17,14 @@ using nlohmann::json;
 constexpr std::size_t kListChunkBytes = 64u << 10;
 constexpr const char* kNoRingYet = "this node does not know the ring yet";
 
+bool is_whole(const LocalKVRepo& local) { return local.is_trusted() && local.state().whole; }
+
+const char* describe_disk(const LocalKVRepo& local) {
+  if (local.is_full()) return "full";
+  if (!local.state().whole) return "filling";
+  return local.is_trusted() ? "ok" : "checking";
+}
+
 json describe_member(const Node& node, NodeId id) {
   const hash_ring::Record& record = node.local().record();
   const hash_ring::Member* const wanted = find_member(record.wanted, id);
@@ -30,6 +38,10 @@ json describe_member(const Node& node, NodeId id) {
   object["weight"] = member.weight;
   object["state"] = !wanted ? "leaving" : present ? "member" : "joining";
   object["reachable"] = id == node.options().self.node || node.repair().is_reachable(id);
+  object["whole"] =
+      id == node.options().self.node ? is_whole(node.local()) : node.repair().is_serving(id);
+  object["ignored"] = node.peers().is_ignored(id);
+  if (const std::uint32_t protocol = node.peers().protocol_of(id)) object["protocol"] = protocol;
   return object;
 }
 
@@ -64,9 +76,14 @@ Response get_status(Yield& /*yield*/, Node& node, const Request& /*request*/) {
   object["node"] = node.options().self.node.value;
   object["epoch"] = local.record().epoch;
   object["step"] = name_of(local.record().step);
-  object["disk"] = local.state().whole ? "ok" : "filling";
+  object["disk"] = describe_disk(local);
+  object["whole"] = is_whole(local);
+  object["protocol"] = node.options().protocol;
+  object["ring_protocol"] = local.record().protocol;
+  if (local.record().identity != 0) object["ring"] = hex16(local.record().identity);
   object["joined"] = local.state().joined;
   object["pairs"] = local.digests().totals().pairs;
+  object["counting"] = !local.digests().is_complete();
   object["copies"] = owners.nodes.size();
   object["read_quorum"] = owners.quorums.read;
   object["write_quorum"] = owners.quorums.write;

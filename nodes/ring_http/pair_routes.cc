@@ -38,6 +38,7 @@ std::optional<Response> check_request(const Request& request, const Node& node, 
     return refuse(
         508, "the request has returned to " + node.options().self.name + "; nothing was changed");
   }
+  if (key.empty()) return refuse(400, "the key is empty; write it after /kv/");
   if (key.size() <= kKeyBytesMax) return std::nullopt;
   return refuse(413, "the key has more than " + std::to_string(kKeyBytesMax) + " bytes");
 }
@@ -84,6 +85,11 @@ Response put_pair(Yield& yield, Node& node, const Request& request) {
     return refuse(413, "the value has more than " + std::to_string(kValueBytesMax) + " bytes");
   }
   const Answer answer = node.processor().add_or_update(yield, *key, std::move(*value));
+  if (answer.lacks_space && answer.outcome == quorum::Outcome::kFailed) {
+    return refuse(
+        507,
+        "the disks of the key's nodes are full; nothing was changed. Delete keys, or free space");
+  }
   return refusal_of(answer.outcome).value_or(Response());
 }
 

@@ -86,6 +86,29 @@ std::string text_in(const Json& object, const char* name) {
   return object[name].is_string() ? object[name].get<std::string>() : object[name].dump();
 }
 
+// A node of protocol 1 reports neither a protocol nor `whole`.
+std::string describe_protocol(const Json& status) {
+  if (!status.contains("protocol")) return "1";
+  const std::string own = text_in(status, "protocol");
+  const std::string ring = text_in(status, "ring_protocol");
+  return own == ring ? own : own + " (ring: " + ring + ")";
+}
+
+bool is_whole(const Json& status) {
+  return text_in(status, "whole") == "true" || text_in(status, "disk") == "ok";
+}
+
+std::string describe_ignored(const Json& status) {
+  std::string lines;
+  if (!status.contains("members")) return lines;
+  for (const Json& member : status["members"]) {
+    if (text_in(member, "ignored") != "true") continue;
+    lines += "node " + text_in(status, "node") + " ignores node " + text_in(member, "node") +
+             "; its log has the reason\n";
+  }
+  return lines;
+}
+
 }  // namespace
 
 Answer get(Session& session, const Bytes& key, bool stale) {
@@ -113,9 +136,9 @@ Answer remove(Session& session, const Bytes& key) {
 }
 
 Report status(Session& session) {
-  std::vector<std::vector<std::string>> rows{
-      {"node", "epoch", "step", "disk", "pairs", "members", "copies", "quorums", "server"}};
-  std::string silent;
+  std::vector<std::vector<std::string>> rows{{"node", "epoch", "step", "disk", "pairs", "members",
+                                              "copies", "quorums", "protocol", "whole", "server"}};
+  std::string problems;
   Json servers = Json::array();
   session.run([&](Yield& yield) {
     for (const Address& server : session.servers()) {
@@ -126,24 +149,26 @@ Report status(Session& session) {
       const bool answered = reply.fate == Fate::kAnswered;
       if (!answered || reply.status != 200) {
         const std::string problem = answered ? message_in(reply) : "no answer";
-        silent += address + ": " + problem + "\n";
+        problems += address + ": " + problem + "\n";
         servers.push_back({{"server", address}, {"problem", problem}});
         continue;
       }
       Json object = Json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
       const std::size_t members = object.is_object() ? object["members"].size() : 0;
       rows.push_back({text_in(object, "node"), text_in(object, "epoch"), text_in(object, "step"),
-                      text_in(object, "disk"), text_in(object, "pairs"), std::to_string(members),
-                      text_in(object, "copies"),
+                      text_in(object, "disk"),
+                      text_in(object, "counting") == "true" ? "counting" : text_in(object, "pairs"),
+                      std::to_string(members), text_in(object, "copies"),
                       text_in(object, "read_quorum") + " to read, " +
                           text_in(object, "write_quorum") + " to write",
-                      address});
+                      describe_protocol(object), is_whole(object) ? "yes" : "no", address});
+      problems += describe_ignored(object);
       servers.push_back({{"server", address}, {"status", std::move(object)}});
     }
   });
   const bool any = rows.size() > 1;
   Report report{any ? Outcome::kDone : Outcome::kUnreachable,
-                any ? table(rows) + silent : "no server can be reached"};
+                any ? table(rows) + problems : "no server can be reached"};
   report.fields["servers"] = std::move(servers);
   return report;
 }

@@ -236,8 +236,11 @@ class DiskStorage final : public Storage {
       const auto number = parse_number<std::uint64_t>(name.substr(kFolderPrefix.size()));
       if (number) folders_.insert(*number);
     }
-    if (folders_.empty()) folders_.insert(1);
-    return make_folder(yield, *folders_.rbegin());
+    // The start before may have ended before the name of the folder was durable.
+    if (!folders_.empty()) return world_.disk.sync_directory(yield, "");
+    Status made = make_folder(yield, 1);
+    if (made) folders_.insert(1);
+    return made;
   }
 
   Status replay_log(Yield& yield, LogIndex applied) {

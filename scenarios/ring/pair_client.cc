@@ -92,8 +92,9 @@ class RingClient : public ClientLoop {
 
   Outcome record(std::size_t index, const http1::Reply& reply, const std::vector<Value>& results) {
     checker::Operation answer;
+    const bool is_refused = reply.status == 503 || reply.status == 507;
     const bool failed =
-        reply.fate == Fate::kNotSent || (reply.fate == Fate::kAnswered && reply.status == 503);
+        reply.fate == Fate::kNotSent || (reply.fate == Fate::kAnswered && is_refused);
     const bool done = reply.fate == Fate::kAnswered && (reply.status == 200 || reply.status == 404);
     answer.outcome = failed ? Outcome::kFail : done ? Outcome::kOk : Outcome::kUnknown;
     if (done) answer.results = results;

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "scenarios/ring/node_status.h"
 #include "scenarios/ring/ring_operator.h"
 
 namespace plumbline::scenarios {
@@ -63,12 +64,85 @@ RingCluster::RingCluster(const System& system, const Scenario& scenario, sim::Op
 }
 
 bool RingCluster::can(FaultKind kind) const {
-  return SimCluster::can(kind) || changes_ring(kind, scenario());
+  return SimCluster::can(kind) || kind == FaultKind::kSiblingDisk || changes_ring(kind, scenario());
 }
 
 void RingCluster::wipe(NodeId node) {
   empty_disk(node);
+  may_refill_.insert(node);
   if (operator_ != nullptr) operator_->note_wiped(node);
+}
+
+// Damage is no reason to halt, because the other nodes repair it. Neither is a full disk, unless a
+// damaged node has no space for its new folder.
+bool RingCluster::may_halt(NodeId node, const std::string& reason) const {
+  const bool is_for_space = ring_servers(scenario(), servers()).front().node <= node &&
+                            reason.starts_with("cannot use its disk") &&
+                            reason.find("no space") != std::string::npos;
+  return disk_was_tormented(node) && !is_for_space;
+}
+
+// The ring survives the loss of one disk at a time, and notices old copies from protocol 2 on.
+bool RingCluster::can_afford(FaultKind kind, NodeId node) const {
+  if (ring_node(node) == nullptr || !SimCluster::can_afford(kind, node)) return false;
+  const ring::LocalKVRepo& own = ring_node(node)->local();
+  return std::all_of(nodes().begin(), nodes().end(), [&](NodeId other) {
+    if (ring_node(other) == nullptr) return true;
+    const ring::LocalKVRepo& local = ring_node(other)->local();
+    const bool is_witness = other == node || local.state().seen.contains(node);
+    return local.is_trusted() && local.state().whole && local.stamp() == own.stamp() &&
+           (is_witness || kind != FaultKind::kOldCopy);
+  });
+}
+
+void RingCluster::disk_changed(NodeId node, FaultKind kind, bool /*undone*/) {
+  if (kind == FaultKind::kSiblingDisk) return;
+  may_refill_.insert(node);
+  if (operator_ != nullptr) operator_->note_wiped(node);
+}
+
+// The other ring has the keys of the clients, with a value that none of them writes.
+sim::DiskState RingCluster::sibling_disk(NodeId node, std::uint64_t seed) {
+  sim::Simulation other({.seed = seed});
+  World* own_world = nullptr;
+  for (const NodeId one : nodes()) {
+    other.add_node(one, name_of(one), [&](World& world) {
+      if (world.self == node) own_world = &world;
+      return make_node(world);
+    });
+  }
+  for (const NodeId one : nodes()) {
+    if (one == node || one.value <= scenario().cluster.nodes.low) other.start(one);
+  }
+  other.run_for(seconds(2));
+  own_world->tasks.spawn("sibling", [&](Yield& yield) {
+    auto& sibling = static_cast<ring::Node&>(*other.node(node));
+    for (const ClientSlot& slot : clients()) {
+      sibling.processor().add_or_update(yield, slot.key_prefix + std::to_string(slot.id), "-1");
+    }
+  });
+  other.run_for(seconds(1));
+  other.kill(node);
+  return other.disk(node).copy();
+}
+
+void RingCluster::check_health(NodeId node, const ring::LocalKVRepo& local) {
+  if (local.stamp() == 0) return;
+  if (local.state().whole) {
+    were_whole_.insert(node);
+  } else if (were_whole_.contains(node) && !may_refill_.contains(node) && !disk_was_damaged(node) &&
+             !disk_was_tormented(node)) {
+    fail("healthy-member-stays",
+         name_of(node) + " gives up its data, although nothing has happened to its disk");
+  }
+}
+
+void RingCluster::fail(const char* property, std::string sentence) {
+  violation_ = Violation{.property = property,
+                         .sentence = std::move(sentence),
+                         .at = now(),
+                         .event = simulation().events()};
+  simulation().abort_run(std::string("violation of ") + property);
 }
 
 bool RingCluster::may_start(NodeId node) const {
@@ -83,20 +157,19 @@ const ring::Node* RingCluster::ring_node(NodeId node) const {
 
 void RingCluster::after_event(NodeId node) {
   const ring::Node* const running = ring_node(node);
-  if (running == nullptr || violation_) return;
+  if (running == nullptr || violation_ || !simulation().has_own_disk(node)) return;
+  check_health(node, running->local());
   const hash_ring::Record& record = running->local().record();
   if (std::exchange(checked_epochs_[node], record.epoch) == record.epoch || record.epoch == 0)
     return;
-  const hash_ring::Record& first = records_.try_emplace(record.epoch, record).first->second;
+  hash_ring::Record& first = records_.try_emplace(record.epoch, record).first->second;
+  // A node may lose its disk with an identity that it has drawn and not yet sent.
+  first.identity = record.identity;
   const std::optional<std::string> wrong =
       first == record ? find_misplaced_key(*running) : "has another record than other nodes";
   if (!wrong) return;
-  violation_ = Violation{
-      .property = "same-owners",
-      .sentence = "in epoch " + std::to_string(record.epoch) + ", " + name_of(node) + " " + *wrong,
-      .at = now(),
-      .event = simulation().events()};
-  simulation().abort_run("violation of same-owners");
+  fail("same-owners",
+       "in epoch " + std::to_string(record.epoch) + ", " + name_of(node) + " " + *wrong);
 }
 
 std::string RingCluster::describe(NodeId node) const {

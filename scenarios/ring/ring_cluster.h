@@ -13,6 +13,7 @@ namespace plumbline::scenarios {
 
 // A simulated ring with its discovery, its spares, and the invariant "same-owners": nodes of one
 // epoch have the same record, and name the owners that the definition of the ring gives.
+// Another one is "healthy-member-stays": a node stays whole unless something happens to its disk.
 class RingCluster final : public SimCluster {
  public:
   RingCluster(const System& system, const Scenario& scenario, sim::Options options);
@@ -24,20 +25,24 @@ class RingCluster final : public SimCluster {
   void after_event(NodeId node) override;
   std::optional<Violation> violation() const override { return violation_; }
   std::string describe(NodeId node) const override;
-  // Damage is no reason to halt: the other nodes repair it.
-  bool may_halt(NodeId node, const std::string& /*reason*/) const override {
-    return disk_was_tormented(node);
-  }
+  bool may_halt(NodeId node, const std::string& reason) const override;
   bool has_recovered(const std::set<NodeId>& outside) const override;
   std::string not_recovered(const std::set<NodeId>& outside) const override;
 
  private:
   bool may_start(NodeId node) const override;
+  bool can_afford(FaultKind kind, NodeId node) const override;
+  void disk_changed(NodeId node, FaultKind kind, bool undone) override;
+  sim::DiskState sibling_disk(NodeId node, std::uint64_t seed) override;
+  void check_health(NodeId node, const ring::LocalKVRepo& local);
+  void fail(const char* property, std::string sentence);
   std::set<NodeId> with_spares(std::set<NodeId> outside) const;
   // Null for any other node, and for one that is down.
   const ring::Node* ring_node(NodeId node) const;
 
   GroupObserver* operator_ = nullptr;
+  std::set<NodeId> were_whole_;
+  std::set<NodeId> may_refill_;  // an operator has taken data from their disks
   std::map<NodeId, std::uint64_t> checked_epochs_;
   std::map<std::uint64_t, hash_ring::Record> records_;  // by epoch
   std::optional<Violation> violation_;

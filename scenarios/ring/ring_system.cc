@@ -68,6 +68,8 @@ ring::Options ring_options(const NodeContext& context) {
   options.interval = milliseconds(option("interval_ms"));
   options.page_bytes = kSmallPage;
   options.hint_bytes_max = option("hints") * (16U << 10);
+  const bool is_founder = context.world.self.value <= context.scenario.cluster.nodes.low;
+  if (is_founder && context.world.incarnation.value <= option("old_starts")) options.protocol = 1;
   return options;
 }
 
@@ -151,6 +153,10 @@ System ring_system() {
        1,
        {1, 9}},
       {"coarse_hash", "in the simulator, 1: the hash has 32 values", 0},
+      {"old_starts",
+       "in the simulator, so many starts of each founder announce protocol 1",
+       0,
+       {0, 9}},
       {"hints", "in the simulator, 0: only repair completes the copies", 1},
       {"interval_ms",
        "in the simulator, the time between two reports of a node",

@@ -330,6 +330,7 @@ TEST_F(RingNodes, RequestUnderAnOldRingIsAnsweredWithTheNewRingAndNothingElse) {
 // R-ring-17
 TEST_F(RingNodes, AnotherMergerOrHashIsRefusedAtTheStart) {
   start();
+  const hash_ring::Record before = record_;
   options_.hash = [](BytesView text) { return hash_ring::Position{std::ssize(text)}; };
   kill(3);
   start({3, 4});
@@ -339,7 +340,7 @@ TEST_F(RingNodes, AnotherMergerOrHashIsRefusedAtTheStart) {
   options_.merger = std::make_shared<quorum::CounterMerger>();
   start({5});
   EXPECT_THAT(simulation_.halted(NodeId(5)), HasSubstr("merger counter"));
-  EXPECT_EQ(record_.epoch, 1U);
+  EXPECT_EQ(record_, before);
 }
 
 TEST_F(RingNodes, FixedMemberWithAnotherMergerHalts) {

@@ -83,6 +83,7 @@ class SmallRing : public testing::Test {
   hash_ring::Record record_;
   std::function<bool(std::uint32_t from, std::uint32_t to, const Message&)> drops_;
   std::map<std::uint32_t, World*> worlds_;
+  std::map<std::uint32_t, std::string> logs_;
   sim::Simulation simulation_{{}};
 
  private:
@@ -122,6 +123,9 @@ class SmallRing : public testing::Test {
     Options options = options_;
     options.self = member(world.self.value);
     options.self.weight = weights_.try_emplace(world.self.value, 1).first->second;
+    options.notice = [this, n = world.self.value](const Notice& notice) {
+      logs_[n] += notice.text + "\n";
+    };
     Parts parts{make_disk_storage(world, {.flush_bytes = 16 << 10}),
                 std::make_unique<Links>(*this, world)};
     if (has_discovery_) parts.discovery = std::make_unique<Variable>(*this);

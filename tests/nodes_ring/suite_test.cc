@@ -55,6 +55,11 @@ TEST(RingSuite, MembersChangeDuringFaults) {
   expect_to_pass("ring-discovery/ring-discovery");
 }
 
+TEST(RingSuite, MistakesOfAnOperatorLoseNothing) {
+  for (const char* name : {"old-copy", "old-copy-kept", "wrong-disks", "upgrade"})
+    expect_to_pass(std::string("ring-mistakes/ring-") + name);
+}
+
 TEST(RingSuite, ReadsOfOneCopyAreNotLinearizable) {
   std::set<std::string> violated;
   std::set<std::string> valid;

@@ -89,8 +89,12 @@ class DiskStorage final : public Storage {
     }
     const auto applied = read(yield, kAppliedRow);
     if (!applied) return applied.error();
-    tables_need_log_ = applied->has_value();
-    return replay_log(yield, LogIndex(*applied ? number_at<std::uint64_t>(**applied, 0) : 0));
+    const LogIndex index(*applied ? number_at<std::uint64_t>(**applied, 0) : 0);
+    tables_need_log_ = index > LogIndex();
+    if (tables_need_log_) {
+      if (Status found = find_log(yield); !found) return found;
+    }
+    return replay_log(yield, index);
   }
 
   Result<std::optional<Bytes>> read(Yield& yield, const Bytes& name) override {
@@ -241,6 +245,15 @@ class DiskStorage final : public Storage {
     Status made = make_folder(yield, 1);
     if (made) folders_.insert(1);
     return made;
+  }
+
+  // Log::open() would begin a new log in the place where the operator has to put the old one.
+  Status find_log(Yield& yield) {
+    const auto names = world_.disk.list(yield, folder() + "/log");
+    if (!names && names.error().code != Errc::kNotFound) return names.error();
+    const auto is_segment = [](const std::string& name) { return name.ends_with(".wal"); };
+    if (names && std::any_of(names->begin(), names->end(), is_segment)) return {};
+    return Error{Errc::kCorrupt, folder() + "/log/*.wal is missing"};
   }
 
   Status replay_log(Yield& yield, LogIndex applied) {

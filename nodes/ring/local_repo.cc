@@ -227,10 +227,11 @@ void LocalKVRepo::watch_space(Yield& yield) {
   for (bool was_full = false;;) {
     if (is_full() && !was_full) {
       world_.trace.reached(kDiskFull);
-      options_.notice({.text = "has a full disk, and stores no new values; delete keys, or free"
-                               " space outside of its data directory"});
+      options_.notice({.text = "refuses writes: its disk is full; delete keys, or free space "
+                               "outside of its data directory"});
     }
-    if (was_full && !is_full()) options_.notice({Notice::Level::kInfo, "has disk space again"});
+    if (was_full && !is_full())
+      options_.notice({Notice::Level::kInfo, "accepts writes again: its disk has space"});
     was_full = is_full();
     if (was_full && !std::exchange(*is_queued, true)) {
       jobs_.push({.alone = [this, is_queued](Yield& own) {

@@ -37,6 +37,13 @@ add_test(NAME ctl_discovery
     $<TARGET_FILE_DIR:plumbctl> $<TARGET_FILE:ring-monkey>
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 set_tests_properties(ctl_ring ctl_discovery PROPERTIES TIMEOUT 300)
+foreach(part FixedMembers WithDiscovery OneNode)
+  add_test(NAME ctl_ring_mistakes_${part}
+    COMMAND ${Python3_EXECUTABLE} -B ring_mistakes_test.py $<TARGET_FILE_DIR:plumbctl> ${part}
+    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(ctl_ring_mistakes_${part} PROPERTIES TIMEOUT 300)
+  plumbline_release_only(ctl_ring_mistakes_${part})
+endforeach()
 
 add_test(NAME ctl_maintenance
   COMMAND ${Python3_EXECUTABLE} -B maintenance_test.py $<TARGET_FILE_DIR:plumbctl>

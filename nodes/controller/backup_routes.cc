@@ -22,8 +22,10 @@ void send_file(Yield& yield, Store& store, machine::Capture& file, http1::WriteB
 }
 
 // `place` lives as long as the download.
-http1::Response begin_backup(Yield& yield, Store& store, std::shared_ptr<void> place) {
+http1::Response begin_backup(Yield& yield, Store& store, const Access& access,
+                             std::shared_ptr<void> place) {
   if (const auto failure = store.catch_up(yield)) return refuse(*failure);
+  if (const auto refusal = store.guard().check(access)) return refuse(*refusal);
   const auto file = store.machine().back_up(yield);
   if (!file && file.error().code == Errc::kNoSpace) {
     return refuse({507, "the disk of this member is too full to begin a backup; ask another one"});
@@ -46,8 +48,9 @@ void add_backup_route(Router& router, Store& store) {
               .summary = "The whole store at one revision, as a SQLite file",
               .needs = Needs::kAdmin,
               .content_type = kSqliteType},
-             [&store, places = std::make_shared<bool>()](Yield& yield, const Call&) {
-               if (places.use_count() <= kDownloadsMax) return begin_backup(yield, store, places);
+             [&store, places = std::make_shared<bool>()](Yield& yield, const Call& call) {
+               if (places.use_count() <= kDownloadsMax)
+                 return begin_backup(yield, store, call.access, places);
                return refuse({503, std::to_string(kDownloadsMax) +
                                        " backups are running; repeat the request later"});
              });

@@ -38,6 +38,13 @@ std::optional<Refusal> failure_of_read(const replica::Reply& reply) {
   return failure_of(reply);
 }
 
+// Whether the guard's consent depends on the stored tokens. Requests that any token may make show
+// the public status, or check again when they read.
+bool needs_tokens(const Guard& guard, const Access& access) {
+  if (access.needs == Needs::kNothing) return false;
+  return guard.is_open() ? access.needs != Needs::kToken : !guard.has_all_rights(access.caller);
+}
+
 Store::Written written_by(namespaces::Outcome outcome) {
   const auto refused = [&](int status) {
     return Store::Written{Refusal{status, outcome.text, outcome.revision}};
@@ -82,8 +89,9 @@ forward::Options Store::forwarding() {
 
 std::optional<Refusal> Store::admit(Yield& yield, const Access& access) {
   std::optional<Refusal> refusal = guard_.check(access);
-  if (!refusal || access.caller.empty()) return refusal;
-  // Another member may have granted the right a moment ago.
+  if (refusal ? access.caller.empty() : group_.has_replayed() || !needs_tokens(guard_, access))
+    return refusal;
+  // Another member may have granted the right a moment ago, or a restart has taken the tokens back.
   if (auto failure = reach_leader(yield)) return failure;
   return guard_.check(access);
 }

@@ -18,6 +18,7 @@
 #include "nodes/etcd/node.h"
 #include "nodes/fiber/fiber.h"
 #include "nodes/replica/first_log.h"
+#include "nodes/replica/kinship.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -160,8 +161,10 @@ Result<Revision> restore_store(World& world, const replica::ReplicaOptions& repl
                                      "); for the data of etcd itself, use `etcdctl make-mirror`"};
   }
   if (!loaded) return loaded.error();
-  // Members that were given different files then ignore each other.
-  const raft::GroupIdentity identity(number_at<std::uint64_t>(*hash, 0) | 1);
+  // Members that were given different files then ignore each other. Once they have a leader, so do
+  // clusters that were given the same.
+  const raft::GroupIdentity identity =
+      replica::provisional_identity(number_at<std::uint64_t>(*hash, 0));
   const Status done = replica::write_first_log(
       world, replica, {loaded->applied, identity, Blob(restored_command(first))});
   if (!done) return done.error();

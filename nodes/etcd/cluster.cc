@@ -7,6 +7,7 @@
 
 #include "network/etcd/admin.pb.h"
 #include "nodes/base/hex.h"
+#include "nodes/etcd/guard.h"
 #include "nodes/etcd/member_list.h"
 #include "nodes/etcd/requests.h"
 #include "nodes/etcd/response.h"
@@ -174,7 +175,9 @@ http2::GrpcStatus Cluster::change(Yield& yield, http2::ServerCall& call) {
   if (lacks_leader(group_, call.metadata())) return failure_of({.how = replica::Ended::kNotLeader});
   Request request;
   if (!read_cluster_request(yield, call, request)) return no_cluster_request();
-  const membership::Outcome outcome = changes_.change(yield, change_by(request), call.deadline());
+  membership::Change wanted = change_by(request);
+  wanted.set_origin(Bytes(origin_in(call.metadata())));
+  const membership::Outcome outcome = changes_.change(yield, std::move(wanted), call.deadline());
   if (outcome.code() != 0) return {static_cast<http2::GrpcCode>(outcome.code()), outcome.problem()};
   Response response;
   *response.mutable_members() = outcome.members();
@@ -191,7 +194,8 @@ http2::GrpcStatus Cluster::change(Yield& yield, http2::ServerCall& call) {
 http2::GrpcStatus Cluster::move_leader(Yield& yield, http2::ServerCall& call) {
   pb::MoveLeaderRequest request;
   if (!read_cluster_request(yield, call, request)) return no_cluster_request();
-  http2::GrpcStatus status = changes_.move_leader(yield, request.targetid(), call.deadline());
+  http2::GrpcStatus status = check_root(group_, origin_in(call.metadata()));
+  if (status.ok()) status = changes_.move_leader(yield, request.targetid(), call.deadline());
   if (status.ok()) call.write(yield, header_at(group_, group_.state().revision()));
   return status;
 }

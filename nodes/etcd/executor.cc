@@ -21,6 +21,11 @@ forward::Options forwarding_of(replica::Group& group) {
       .credentials =
           [&group] {
             return member_credentials(static_cast<const Machine&>(group.state()).accounts());
+          },
+      .is_member =
+          [&group](const http2::Metadata& sent) {
+            return are_member_credentials(static_cast<const Machine&>(group.state()).accounts(),
+                                          sent);
           }};
 }
 

@@ -21,14 +21,20 @@ using http2::GrpcCode;
 using http2::GrpcStatus;
 
 constexpr char kTokenName[] = "token";
-// A backup must be possible without a majority.
-constexpr Duration kRootWaitsForLeader = seconds(1);
+constexpr Duration kHashWaitsForLeader = seconds(1);
+constexpr std::string_view kSnapshotMethod = "/etcdserverpb.Maintenance/Snapshot";
+constexpr char kNoSnapshot[] =
+    "this member reaches no leader, so a snapshot could lack acknowledged writes; ask another "
+    "member, or start a majority. If the majority is lost for good, stop the survivors, find the "
+    "latest log with `plumbd inspect DIR`, and run `plumbd recover DIR` on it (with etcd's flags: "
+    "start it with --force-new-cluster)";
 
 enum class Callers : std::uint8_t {
   kAnyone,
   kMembers,
   kWatchers,  // anyone, because each watcher of a stream is refused by itself
   kUsers,
+  kRootHere,  // the method changes nothing and shows no keys, so it needs no leader
   kRoot,
 };
 
@@ -48,6 +54,7 @@ constexpr std::array kMethodRules = {
     MethodRule{"/plumbline.Retries/", Callers::kUsers},
     // Health checks list the alarms. The method itself lets only root change them.
     MethodRule{"/etcdserverpb.Maintenance/Alarm", Callers::kUsers},
+    MethodRule{"/etcdserverpb.Maintenance/Hash", Callers::kRootHere},
     MethodRule{"/etcdserverpb.Auth/UserGet", Callers::kUsers},
     MethodRule{"/etcdserverpb.Auth/RoleGet", Callers::kUsers},
     MethodRule{"/etcdserverpb.Auth/Authenticate", Callers::kAnyone},
@@ -106,6 +113,17 @@ http2::Metadata member_credentials(const access::Accounts& accounts) {
   return {{kTokenName, encode_base64(access::sign(accounts.state().key, "member"))}};
 }
 
+bool are_member_credentials(const access::Accounts& accounts, const http2::Metadata& sent) {
+  return !accounts.enabled() ||
+         access::are_equal_secrets(token_in(sent), token_in(member_credentials(accounts)));
+}
+
+GrpcStatus check_root(const replica::Group& group, BytesView origin) {
+  const access::Accounts& accounts = static_cast<const Machine&>(group.state()).accounts();
+  const access::Denied denial = accounts.check_role(decode_origin(origin).caller, access::kRoot);
+  return denial ? grpc_status(*denial) : GrpcStatus();
+}
+
 Guard::Guard(World& world, const replica::Group& group, Executor& executor, http2::Server& server,
              const AccountOptions& options)
     : world_(world),
@@ -153,13 +171,21 @@ GrpcStatus Guard::identify(Yield& yield, const std::string& token, const std::st
   return {};
 }
 
-bool Guard::is_member(Yield& yield, const std::string& token, Instant deadline) {
-  // A leader that has just started may not have applied the entry that enables the accounts.
-  if (executor_.leads() && executor_.catch_up_once(yield, deadline).how != replica::Ended::kDone) {
-    return false;
+Origin Guard::origin_for(access::Caller caller) const {
+  return {.caller = std::move(caller), .is_binding = group_.protocol() > raft::kFirstProtocol};
+}
+
+// A member that cannot tell whether its accounts are new enough refuses the call.
+GrpcStatus Guard::wait_for_accounts(Yield& yield, const http2::ServerCall& call, bool newest) {
+  if (!newest && group_.has_replayed()) return {};
+  if (!lacks_leader(group_, call.metadata())) {
+    const replica::Reply reply = newest ? executor_.catch_up(yield, call.deadline())
+                                        : executor_.catch_up_once(yield, call.deadline());
+    if (reply.how == replica::Ended::kDone) return {};
   }
-  return !accounts().enabled() ||
-         access::are_equal_secrets(token, token_in(member_credentials(accounts())));
+  // etcdctl would repeat this call for ever after UNAVAILABLE.
+  if (call.method() == kSnapshotMethod) return {GrpcCode::kFailedPrecondition, kNoSnapshot};
+  return failure_of({.how = replica::Ended::kNotLeader});
 }
 
 GrpcStatus Guard::admit(Yield& yield, http2::ServerCall& call) {
@@ -172,26 +198,33 @@ GrpcStatus Guard::admit(Yield& yield, http2::ServerCall& call) {
   }
   const Callers callers = callers_of(call.method());
   if (callers == Callers::kAnyone) return {};
-  const std::string token = token_in(call.metadata());
   if (callers == Callers::kMembers) {
-    if (is_member(yield, token, call.deadline())) return {};
-    return {GrpcCode::kUnauthenticated, "only members of the store may call this method"};
+    // Methods that change something check again, with Executor::admit_member().
+    const bool is_member = wait_for_accounts(yield, call, /*newest=*/false).ok() &&
+                           are_member_credentials(accounts(), call.metadata());
+    return is_member ? GrpcStatus() : forward::only_for_members();
   }
-  if (callers == Callers::kRoot) {
-    // The machine does not decide all of these again, so the newest accounts must.
-    executor_.catch_up(yield, std::min(call.deadline(), world_.clock.now() + kRootWaitsForLeader));
+  const std::string token = token_in(call.metadata());
+  if (callers == Callers::kRootHere) {
+    executor_.catch_up(yield, std::min(call.deadline(), world_.clock.now() + kHashWaitsForLeader));
   }
-  Identity identity;
-  GrpcStatus status =
-      identify(yield, token, peer_name_of(call.stream()), call.deadline(), identity);
+  // A snapshot relies on this too: it has each write that was acknowledged before the call.
+  GrpcStatus status = wait_for_accounts(yield, call, callers == Callers::kRoot);
   if (!status.ok()) return status;
-  if (!identity.denied && callers == Callers::kRoot) {
+  Identity identity;
+  status = identify(yield, token, peer_name_of(call.stream()), call.deadline(), identity);
+  if (!status.ok()) return status;
+  if (!identity.denied && callers >= Callers::kRootHere) {
     identity.denied = accounts().check_role(identity.caller, access::kRoot);
   }
   if (identity.denied && (callers != Callers::kWatchers || !token.empty())) {
     return grpc_status(*identity.denied);
   }
-  Origin origin{.caller = std::move(identity.caller)};
+  Origin origin = origin_for(std::move(identity.caller));
+  // The machine checks requests about keys in any case. So anonymous ones need no origin in the
+  // log.
+  if (callers == Callers::kUsers && call.method().starts_with("/etcdserverpb.KV/"))
+    origin.is_binding = false;
   status = read_attempt(call, origin.attempt);
   call.set_metadata(kOriginName, encode(origin));
   // Locks and elections call other methods with this token.
@@ -211,7 +244,7 @@ Result<Bytes> Guard::authorize(const Stream& client, BytesView token, replica::S
     return Error{Errc::kInvalid, "the store has accounts; name a user, as with plumbctl --user"};
   }
   if (identity.denied) return Error{Errc::kInvalid, grpc_status(*identity.denied).message};
-  return encode(Origin{.caller = std::move(identity.caller)});
+  return identity.caller.user.empty() ? Bytes() : encode(origin_for(std::move(identity.caller)));
 }
 
 }  // namespace plumbline::etcd

@@ -13,8 +13,8 @@
 namespace plumbline::etcd {
 
 // Stands before every gRPC method and every request in a frame. It finds out who calls, refuses
-// methods that are not for this caller, and leaves the origin of the call in its metadata. Which
-// keys the caller may use is decided by the machine.
+// methods that are not for this caller, and leaves the origin of the call in its metadata. Rights
+// may change while a call waits, so the machine or the leader decides again where it takes effect.
 class Guard {
  public:
   // REQUIRES: all of them live as long as the node, as this does.
@@ -41,12 +41,15 @@ class Guard {
   // See ReplicaOptions::authorize.
   Result<Bytes> authorize(const Stream& client, BytesView token, replica::Subject subject);
 
+  // Binding as soon as all members understand that.
+  Origin origin_for(access::Caller caller) const;
+
   const access::Accounts& accounts() const;
   const Tokens& tokens() const { return tokens_; }
 
  private:
   http2::GrpcStatus admit(Yield& yield, http2::ServerCall& call);
-  bool is_member(Yield& yield, const std::string& token, Instant deadline);
+  http2::GrpcStatus wait_for_accounts(Yield& yield, const http2::ServerCall& call, bool newest);
 
   World& world_;
   const replica::Group& group_;
@@ -59,5 +62,9 @@ class Guard {
 std::string token_in(const http2::Metadata& metadata);
 // With which members prove to each other that they have the key of the accounts.
 http2::Metadata member_credentials(const access::Accounts& accounts);
+bool are_member_credentials(const access::Accounts& accounts, const http2::Metadata& sent);
+// For a call that takes effect without a command, at the moment when it does: whether the caller in
+// the encoded origin is root by the accounts that the member has now.
+http2::GrpcStatus check_root(const replica::Group& group, BytesView origin);
 
 }  // namespace plumbline::etcd

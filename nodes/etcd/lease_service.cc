@@ -142,6 +142,8 @@ GrpcStatus LeaseService::answer_member(Yield& yield, http2::ServerCall& call) {
   const std::optional<Bytes> message = call.read(yield);
   forward::LeaseQuestion question;
   if (!message || !question.ParseFromString(*message)) return kNoMessage;
+  if (executor_.admit_member(yield, call) == replica::Ended::kInvalid)
+    return forward::only_for_members();
   // The address of a member may be that of another server by now.
   Standing standing{Standing::Kind::kNotLeading};
   if (question.cluster() == group_.options().log.identity.cluster &&
@@ -161,6 +163,10 @@ GrpcStatus LeaseService::keep_alive(Yield& yield, http2::ServerCall& call) {
   while (const std::optional<Bytes> message = call.read(yield)) {
     pb::LeaseKeepAliveRequest request;
     if (!request.ParseFromString(*message)) return kNoMessage;
+    // The stream may be older than the last change of the accounts.
+    const access::Accounts& accounts = static_cast<const Machine&>(group_.state()).accounts();
+    const access::Caller caller = decode_origin(origin_in(call.metadata())).caller;
+    if (const access::Denied denial = accounts.check_user(caller)) return grpc_status(*denial);
     const Standing standing = ask(yield, LeaseId(request.id()), true);
     if (standing.kind == Standing::Kind::kNotLeading) {
       return failure_of({.how = replica::Ended::kNotLeader});

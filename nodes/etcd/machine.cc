@@ -82,8 +82,8 @@ Result<machine::Answer> Machine::apply(Yield& yield, LogIndex index, BytesView c
   return answer;
 }
 
-// R-raft-25, R-etcd-23. Anyone can guess the number of a session, so a kept answer is given again
-// only to the user that it was for.
+// R-raft-25, R-etcd-23. Anyone can guess the number of a session, so only its owner may use it.
+// If it has none, a kept answer is given again only to the user that it was for.
 Result<machine::Answer> Machine::execute_once(Yield& yield, LogIndex index,
                                               const Request& request) {
   Origin origin = decode_origin(request.origin);
@@ -98,6 +98,11 @@ Result<machine::Answer> Machine::execute_once(Yield& yield, LogIndex index,
   }
   if (!origin.attempt.session) return execute(yield, index, origin.caller, request, command);
   const SessionId owner = fingerprint_of(origin.caller.user);
+  machine::Answer unknown{.outcome = machine::Outcome::kSessionUnknown, .revision = revision()};
+  const SessionId opener(sessions().owner_of(origin.attempt.session));
+  if (opener && accounts_.enabled() && (opener != owner || accounts_.check_user(origin.caller))) {
+    return unknown;
+  }
   Status done;
   std::optional<machine::Answer> answer = sessions().answer_once(index, origin.attempt, [&] {
     Result<machine::Answer> first = execute(yield, index, origin.caller, request, command);
@@ -108,7 +113,7 @@ Result<machine::Answer> Machine::execute_once(Yield& yield, LogIndex index,
   });
   if (!done) return done.error();
   if (answer && std::exchange(answer->session, {}) == owner) return std::move(*answer);
-  return machine::Answer{.outcome = machine::Outcome::kSessionUnknown, .revision = revision()};
+  return unknown;
 }
 
 Result<machine::Answer> Machine::execute(Yield& yield, LogIndex index, const access::Caller& caller,
@@ -130,7 +135,10 @@ Result<machine::Answer> Machine::execute(Yield& yield, LogIndex index, const acc
   } else if (Members::is_changed_by(request.method)) {
     answer = publish(request);
   } else if (command && command->kind == replica::CommandKind::kOpenSession) {
-    answer = {.revision = revision(), .session = sessions().open(index, command->idle_entries)};
+    const bool is_owned = decode_origin(request.origin).is_binding && accounts_.enabled();
+    const std::uint64_t owner = is_owned ? fingerprint_of(caller.user).value : 0;
+    answer = {.revision = revision(),
+              .session = sessions().open(index, command->idle_entries, owner)};
   } else if (is_about_maintenance(request.method)) {
     return maintain(yield, index, request);
   } else if (const auto alarm =

@@ -1,11 +1,13 @@
 #include "nodes/etcd/maintenance.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "network/etcd/admin.pb.h"
 #include "nodes/etcd/backup.h"
+#include "nodes/etcd/guard.h"
 #include "nodes/etcd/maintenance_requests.h"
 #include "nodes/etcd/origin.h"
 #include "nodes/etcd/response.h"
@@ -20,7 +22,7 @@ using http2::GrpcCode;
 using http2::GrpcStatus;
 using mvcc::Refusal;
 
-constexpr Duration kCatchUpForSnapshot = seconds(1);
+constexpr Duration kStatusWaitsForReplay = seconds(1);
 constexpr Duration kLookAtDefragmentEvery = milliseconds(50);
 
 }  // namespace
@@ -50,6 +52,11 @@ Maintenance::Maintenance(World& world, replica::Group& group, LiveState& live, E
 
 GrpcStatus Maintenance::answer_status(Yield& yield, http2::ServerCall& call) {
   const raft::Raft& core = *group_.core();
+  // A member that has never had a leader has no earlier state.
+  const Instant limit = std::min(call.deadline(), world_.clock.now() + kStatusWaitsForReplay);
+  if (group_.identity() && executor_.catch_up_once(yield, limit).how != replica::Ended::kDone) {
+    return failure_of({.how = replica::Ended::kNotLeader});
+  }
   pb::StatusResponse status;
   status.set_version(etcd_version_);
   const auto bytes = static_cast<std::int64_t>(machine().bytes());
@@ -121,12 +128,13 @@ GrpcStatus Maintenance::answer_alarm(Yield& yield, http2::ServerCall& call) {
   const bool lists = request.action() == pb::AlarmRequest::GET;
   replica::Reply reply = executor_.catch_up(yield, call.deadline());
   if (!lists && reply.how == replica::Ended::kDone) {
-    const access::Caller caller = decode_origin(origin_in(call.metadata())).caller;
-    const access::Denied denial = machine().accounts().check_role(caller, access::kRoot);
-    if (denial) return grpc_status(*denial);
-    reply = executor_.execute(yield, Blob(encode({Method::kAlarm, *message})), call.deadline());
+    const BytesView origin = origin_in(call.metadata());
+    if (GrpcStatus status = check_root(group_, origin); !status.ok()) return status;
+    const Blob command(encode({Method::kAlarm, *message, origin}));
+    reply = executor_.execute(yield, command, call.deadline());
   }
   if (reply.how != replica::Ended::kDone) return failure_of(reply);
+  if (const access::Denied denial = denial_in(reply.answer)) return grpc_status(*denial);
   const Bytes response = lists ? machine().alarms().list(request.alarm()).SerializeAsString()
                                : reply.answer.value.value_or(Bytes());
   call.write(yield, header_at(group_, reply.answer.revision) + response);
@@ -134,11 +142,9 @@ GrpcStatus Maintenance::answer_alarm(Yield& yield, http2::ServerCall& call) {
 }
 
 GrpcStatus Maintenance::answer_snapshot(Yield& yield, http2::ServerCall& call) {
-  // A member that has lost its majority sends what it has: that may be all that is left.
-  executor_.catch_up(yield, world_.clock.now() + kCatchUpForSnapshot);
+  // The guard has waited until this member had applied all acknowledged writes.
   storage::Engine* const engine = machine().engine();
   if (engine == nullptr) return {GrpcCode::kUnimplemented, "this member has no storage engine"};
-  if (!group_.applied()) return {GrpcCode::kUnavailable, "this member has no data yet"};
   if (snapshots_ == kSnapshotsMax) return failure_of({.how = replica::Ended::kOverloaded});
   ++snapshots_;
   const auto checkpoint = engine->checkpoint(yield);
@@ -157,7 +163,7 @@ GrpcStatus Maintenance::answer_defragment(Yield& yield, http2::ServerCall& call)
     world_.tasks.sleep_until(yield, world_.clock.now() + kLookAtDefragmentEvery);
   }
   is_defragmenting_ = true;
-  GrpcStatus status = defragment(yield);
+  GrpcStatus status = defragment(yield, Bytes(origin_in(call.metadata())));
   is_defragmenting_ = false;
   if (status.ok()) call.write(yield, header_at(group_, machine().revision()));
   return status;
@@ -165,11 +171,12 @@ GrpcStatus Maintenance::answer_defragment(Yield& yield, http2::ServerCall& call)
 
 // Records are removed through the log, because equal logs must give equal records. Tables are
 // rewritten on this member only.
-GrpcStatus Maintenance::defragment(Yield& yield) {
+GrpcStatus Maintenance::defragment(Yield& yield, const Bytes& origin) {
   for (std::optional<mvcc::Position> from(std::in_place); from;) {
     const replica::Reply swept =
-        executor_.execute(yield, Blob(sweep_command(*from)), Instant::never());
+        executor_.execute(yield, Blob(origin + sweep_command(*from)), Instant::never());
     if (swept.how != replica::Ended::kDone) return failure_of(swept);
+    if (const access::Denied denial = denial_in(swept.answer)) return grpc_status(*denial);
     from = rest_of_sweep(swept.answer);
   }
   if (machine().engine() == nullptr) return {};

@@ -37,7 +37,7 @@ class Maintenance {
   http2::GrpcStatus answer_snapshot(Yield& yield, http2::ServerCall& call);
   http2::GrpcStatus answer_defragment(Yield& yield, http2::ServerCall& call);
 
-  http2::GrpcStatus defragment(Yield& yield);
+  http2::GrpcStatus defragment(Yield& yield, const Bytes& origin);
   http2::GrpcStatus unreadable(const Error& error);
 
   World& world_;

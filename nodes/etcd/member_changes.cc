@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "nodes/etcd/guard.h"
 #include "nodes/etcd/member_list.h"
 #include "nodes/etcd/response.h"
 #include "nodes/etcd/url.h"
@@ -39,6 +40,12 @@ membership::Outcome outcome_of_change(const replica::Reply& reply) {
                         reply.how == replica::Ended::kInvalid ||
                         reply.how == replica::Ended::kNoSpace;
   return is_final ? outcome_with(failure_of(reply)) : outcome_to_repeat(reply.how);
+}
+
+// The client may have lost its role while the change waited for a leader or for its turn.
+membership::Outcome check_caller(const replica::Group& group, const membership::Change& change) {
+  return outcome_with(change.has_origin() ? check_root(group, change.origin())
+                                          : http2::GrpcStatus());
 }
 
 raft::ChangeKind raft_kind_of(membership::Change::Kind kind) {
@@ -92,7 +99,8 @@ membership::Outcome MemberChanges::ask_leader(Yield& yield, membership::Change& 
   change.set_from(group_.options().self.value);
   const http2::Reply reply =
       client->call(yield, kChangeAtLeader, change.SerializeAsString(), {.deadline = deadline});
-  if (reply.unprocessed) return outcome_to_repeat(replica::Ended::kNotLeader);
+  if (reply.unprocessed || reply.status == forward::only_for_members())
+    return outcome_to_repeat(replica::Ended::kNotLeader);
   membership::Outcome outcome;
   if (!reply.status.ok() || !outcome.ParseFromString(reply.message)) {
     return outcome_of_change({.how = replica::Ended::kUnknown});
@@ -110,12 +118,16 @@ http2::GrpcStatus MemberChanges::answer_member(Yield& yield, http2::ServerCall& 
   const std::optional<Bytes> message = call.read(yield);
   membership::Change change;
   if (!message || !change.ParseFromString(*message) ||
-      !membership::Change::Kind_IsValid(change.kind())) {
+      !membership::Change::Kind_IsValid(change.kind()) ||
+      origin_bytes(change.origin()) != change.origin().size()) {
     return {http2::GrpcCode::kInternal, "the request is no message of its method"};
   }
+  const replica::Ended admitted = executor_.admit_member(yield, call);
+  if (admitted == replica::Ended::kInvalid) return forward::only_for_members();
   // The address of a member may be that of another server by now.
   const bool is_meant = change.cluster() == group_.options().log.identity.cluster &&
-                        change.to() == group_.options().self.value && executor_.leads();
+                        change.to() == group_.options().self.value &&
+                        admitted == replica::Ended::kDone;
   const membership::Outcome outcome = is_meant
                                           ? change_here(yield, change, limit_for(call.deadline()))
                                           : outcome_to_repeat(replica::Ended::kNotLeader);
@@ -153,6 +165,7 @@ membership::Outcome MemberChanges::check(Yield& yield, const membership::Change&
     if (core.configuration_index() > group_.applied() || core.configuration().joint()) {
       return outcome_to_repeat(replica::Ended::kChangePending);
     }
+    if (auto refusal = check_caller(group_, change); refusal.code() != 0) return refusal;
     const ChangeVerdict verdict =
         judge_change(change, describe_members(rounds), options_.is_strict);
     const Instant again_at = world_.clock.now() + replica::kAgainEvery;
@@ -182,6 +195,7 @@ membership::Outcome MemberChanges::carry_out(Yield& yield, const membership::Cha
     if (stored.how != replica::Ended::kDone) return outcome_to_repeat(stored.how);
     // Another leader may have given the number to another member meanwhile.
     if (!leads_in(term)) return outcome_to_repeat(replica::Ended::kNotLeader);
+    if (auto refusal = check_caller(group_, change); refusal.code() != 0) return refusal;
   }
   request.changes.push_back(step);
   membership::Outcome outcome =

@@ -100,10 +100,12 @@ void Monitor::report_raft(MetricsText& text) const {
       raft::find_learner(group_.core()->configuration(), group_.options().self) != nullptr);
   text.counter("etcd_server_leader_changes_seen_total", "Leaders that this member has seen.")
       .add(leader_changes_);
-  add("etcd_server_proposals_committed_total", "The last committed index.", status.commit());
-  add("etcd_server_proposals_applied_total", "The last applied index.", status.applied());
-  add("etcd_server_proposals_pending", "Entries of the log that are not applied yet.",
-      status.last_index() - std::min(status.applied(), status.last_index()));
+  if (group_.has_replayed()) {
+    add("etcd_server_proposals_committed_total", "The last committed index.", status.commit());
+    add("etcd_server_proposals_applied_total", "The last applied index.", status.applied());
+    add("etcd_server_proposals_pending", "Entries of the log that are not applied yet.",
+        status.last_index() - std::min(status.applied(), status.last_index()));
+  }
   add("plumbline_raft_term", "The current term.", status.term());
   add("plumbline_raft_snapshot_index", "The index of the last snapshot.", status.snapshot_index());
   text.gauge("plumbline_raft_follower_lag_entries", "At the leader: entries that a member lacks.");
@@ -138,6 +140,7 @@ void Monitor::report_store(MetricsText& text) const {
   text.gauge("etcd_debugging_mvcc_watcher_total", "Watchers.").add(watches.watchers);
   text.counter("etcd_debugging_mvcc_events_total", "Events that were sent to watchers.")
       .add(watches.events);
+  if (!group_.has_replayed()) return;
   text.gauge("etcd_debugging_mvcc_compact_revision", "The revision of the last compaction.")
       .add(static_cast<std::uint64_t>(std::max<std::int64_t>(machine.compacted(), 0)));
   text.gauge("etcd_debugging_mvcc_current_revision", "The revision of the store.")

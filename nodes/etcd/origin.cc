@@ -9,6 +9,7 @@ namespace {
 
 // Like the head of a request, with a number that no method has. FORMAT.md has the rest.
 constexpr BytesView kOriginHead("\0\1\x1e", 3);
+constexpr BytesView kBindingOriginHead("\0\1\x1d", 3);
 constexpr std::size_t kSignedInAt = 3;
 constexpr std::size_t kSessionAt = 11;
 constexpr std::size_t kSequenceAt = 19;
@@ -22,8 +23,8 @@ constexpr unsigned kFirstDenial = 128;
 }  // namespace
 
 Bytes encode(const Origin& origin) {
-  if (origin.caller.user.empty() && !origin.attempt.session) return {};
-  Bytes bytes(kOriginHead);
+  if (origin.caller.user.empty() && !origin.attempt.session && !origin.is_binding) return {};
+  Bytes bytes(origin.is_binding ? kBindingOriginHead : kOriginHead);
   append_number(bytes, origin.caller.signed_in);
   append_number(bytes, origin.attempt.session.value);
   append_number(bytes, origin.attempt.sequence.value);
@@ -37,18 +38,21 @@ Origin decode_origin(BytesView bytes) {
   const auto number = [&](std::size_t at) { return number_at<std::uint64_t>(bytes, at); };
   return {{std::string(bytes.substr(kUserAt)), number(kSignedInAt)},
           {SessionId(number(kSessionAt)), Sequence(number(kSequenceAt)),
-           Sequence(number(kFirstUnfinishedAt))}};
+           Sequence(number(kFirstUnfinishedAt))},
+          bytes.starts_with(kBindingOriginHead)};
 }
 
 std::size_t origin_bytes(BytesView command) {
-  if (command.size() < kUserAt || !command.starts_with(kOriginHead)) return 0;
+  const bool has_head = command.starts_with(kOriginHead) || command.starts_with(kBindingOriginHead);
+  if (command.size() < kUserAt || !has_head) return 0;
   const std::size_t bytes = kUserAt + number_at<std::uint32_t>(command, kUserBytesAt);
   return bytes <= command.size() ? bytes : 0;
 }
 
 BytesView origin_in(const http2::Metadata& metadata) {
   const std::string* const origin = http2::find(metadata, kOriginName);
-  return origin == nullptr ? BytesView() : BytesView(*origin);
+  // On a server without a guard, the client may have sent any bytes.
+  return origin == nullptr ? BytesView() : BytesView(*origin).substr(0, origin_bytes(*origin));
 }
 
 http2::GrpcStatus grpc_status(access::Denial denial) {

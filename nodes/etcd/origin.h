@@ -15,9 +15,12 @@ namespace plumbline::etcd {
 struct Origin {
   access::Caller caller;
   machine::Attempt attempt;  // without a session: the client does not repeat the request
+  // From protocol 2 on: the machine checks the caller also of a request that names no keys, and a
+  // session that the request opens belongs to the caller.
+  bool is_binding = false;
 };
 
-// Empty for an origin without user and session.
+// Empty for an origin without user and session that is not binding.
 Bytes encode(const Origin& origin);
 // REQUIRES: encode() has made the bytes.
 Origin decode_origin(BytesView bytes);

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "network/etcd/messages.pb.h"
+#include "nodes/etcd/origin.h"
 #include "nodes/replica/codec.h"
 
 namespace plumbline::etcd {
@@ -107,11 +108,28 @@ bool names_keys(const Request& request) {
   }
 }
 
+access::Denied check_method(const access::Accounts& accounts, const access::Caller& caller,
+                            Method method) {
+  switch (method) {
+    case Method::kAccounts: return std::nullopt;  // change_accounts() decides
+    case Method::kMapRead:
+    case Method::kLeaseGrant:
+    case Method::kLeaseTimeToLive:
+    case Method::kLeaseLeases: return accounts.check_user(caller);
+    default: return accounts.check_role(caller, access::kRoot);
+  }
+}
+
 }  // namespace
 
 access::Denied check_permissions(const access::Accounts& accounts, const access::Caller& caller,
                                  const Request& request, const mvcc::Store* store) {
-  if (!names_keys(request) || !accounts.check_role(caller, access::kRoot)) return std::nullopt;
+  if (!accounts.check_role(caller, access::kRoot)) return std::nullopt;
+  if (!names_keys(request)) {
+    // Other requests are a member's own, or were proposed before protocol 2.
+    const bool is_binding = decode_origin(request.origin).is_binding;
+    return is_binding ? check_method(accounts, caller, request.method) : std::nullopt;
+  }
   if (const access::Denied denied = accounts.check_user(caller)) return denied;
   if (PermissionCheck(accounts, caller, store).permits(request)) return std::nullopt;
   return access::Denial::kNotPermitted;

@@ -38,7 +38,7 @@ enum class Method : std::uint8_t {
   kCompare = 22,
   kRestored = 23,
 
-  // 30 begins an origin (origin.h).
+  // 29 and 30 begin an origin (origin.h).
   kAccounts = 31,  // account_requests.h
 };
 

@@ -14,7 +14,7 @@ Bytes header_at(const replica::Group& group, Revision revision) {
   etcdserverpb::ResponseHeader& header = *response.mutable_header();
   header.set_cluster_id(group.options().log.identity.cluster);
   header.set_member_id(group.options().self.value);
-  header.set_revision(mvcc::number_of(revision));
+  if (group.has_replayed()) header.set_revision(mvcc::number_of(revision));
   header.set_raft_term(group.core()->term().value);
   return response.SerializeAsString();
 }

@@ -54,6 +54,10 @@ void to_wire(replica::Reply&& reply, Reply& message) {
 
 }  // namespace
 
+http2::GrpcStatus only_for_members() {
+  return {http2::GrpcCode::kUnauthenticated, "only members of the store may call this method"};
+}
+
 Executor::Executor(World& world, replica::Group& group, http2::Server& server, Options options)
     : world_(world), group_(group), options_(std::move(options)) {
   server.add(kMethod,
@@ -62,19 +66,13 @@ Executor::Executor(World& world, replica::Group& group, http2::Server& server, O
 
 replica::Reply Executor::execute(Yield& yield, const Blob& command, Instant deadline) {
   const Instant limit = limit_of(world_.clock.now(), deadline, options_.time_max);
-  replica::Reply reply = try_until(yield, world_, limit, [&] {
+  return try_until(yield, world_, limit, [&] {
     return leads() ? propose(yield, command, limit) : forward(yield, command, limit);
   });
-  caught_up_ |= reply.how == replica::Ended::kDone;
-  return reply;
 }
 
 replica::Reply Executor::read(Yield& yield, const Bytes& request, bool from_here,
                               Instant deadline) {
-  if (from_here) {
-    replica::Reply ready = catch_up_once(yield, deadline);
-    if (ready.how != replica::Ended::kDone) return ready;
-  }
   const Instant limit = limit_of(world_.clock.now(), deadline, options_.time_max);
   const Instant long_limit = limit_of(world_.clock.now(), deadline, kLongReadMax);
   return try_until(yield, world_, limit, [&] {
@@ -95,10 +93,20 @@ replica::Reply Executor::read(Yield& yield, const Bytes& request, bool from_here
 }
 
 replica::Reply Executor::catch_up_once(Yield& yield, Instant deadline) {
-  replica::Reply reply{.how = replica::Ended::kDone};
-  if (!caught_up_) reply = catch_up(yield, deadline);
-  caught_up_ |= reply.how == replica::Ended::kDone;
-  return reply;
+  if (group_.has_replayed()) return {};
+  return read(yield, options_.empty_read, true, deadline);
+}
+
+replica::Ended Executor::admit_member(Yield& yield, const http2::ServerCall& call) {
+  const auto is_current = [this] {
+    const raft::Raft& core = *group_.core();
+    const LogIndex applied = group_.applied();
+    return applied >= core.base().index && applied <= core.commit() &&
+           core.term_at(applied) == core.term();
+  };
+  if (leads() && !is_current()) catch_up(yield, call.deadline());
+  if (options_.is_member && !options_.is_member(call.metadata())) return replica::Ended::kInvalid;
+  return leads() && is_current() ? replica::Ended::kDone : replica::Ended::kNotLeader;
 }
 
 replica::Reply Executor::catch_up(Yield& yield, Instant deadline) {
@@ -226,14 +234,14 @@ std::shared_ptr<http2::Client> Executor::client_of(ReplicaId leader) {
 }
 
 http2::GrpcStatus Executor::answer_member(Yield& yield, http2::ServerCall& call) {
-  if (options_.is_member && !options_.is_member(call.metadata())) {
-    return {http2::GrpcCode::kUnauthenticated, "only members of the store may call this method"};
-  }
+  if (options_.is_member && !options_.is_member(call.metadata())) return only_for_members();
   const std::optional<Bytes> message = call.read(yield);
   Commands commands;
   if (!message || !commands.ParseFromString(*message)) {
     return {http2::GrpcCode::kInternal, "the request is no message of its method"};
   }
+  const replica::Ended admitted = admit_member(yield, call);
+  if (admitted == replica::Ended::kInvalid) return only_for_members();
   struct Batch {
     std::vector<replica::Reply> replies;
     std::size_t open = 0;
@@ -241,7 +249,8 @@ http2::GrpcStatus Executor::answer_member(Yield& yield, http2::ServerCall& call)
   };
   const auto batch = std::make_shared<Batch>();
   // The address of a member may be that of another server by now.
-  const bool is_meant = commands.cluster() == group_.options().log.identity.cluster &&
+  const bool is_meant = admitted == replica::Ended::kDone &&
+                        commands.cluster() == group_.options().log.identity.cluster &&
                         commands.to() == group_.options().self.value;
   const replica::Ended how = is_meant ? replica::Ended::kUnknown : replica::Ended::kNotLeader;
   batch->replies.resize(commands.commands_size(), {.how = how});

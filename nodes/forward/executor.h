@@ -32,6 +32,9 @@ struct Options {
   std::function<bool(const http2::Metadata&)> is_member;
 };
 
+// The answer to a caller without the credentials of a member.
+http2::GrpcStatus only_for_members();
+
 // Executes what the clients of this member ask for, whichever member leads. It waits for a leader
 // if there is none.
 //
@@ -51,9 +54,13 @@ class Executor {
   replica::Reply read(Yield& yield, const Bytes& request, bool from_here, Instant deadline);
   // Ends when this member has applied all commands that were answered before the call.
   replica::Reply catch_up(Yield& yield, Instant deadline);
-  // The same once after each start, so that clients of this member never see an older state than
-  // before.
+  // Ends when Group::has_replayed(). After a crash, that needs a leader once.
   replica::Reply catch_up_once(Yield& yield, Instant deadline);
+
+  // For a request of another member, after it was read. kDone: this member leads, and the
+  // credentials are right by all that it has applied, which includes all earlier terms. kInvalid:
+  // they are wrong. Otherwise kNotLeader.
+  replica::Ended admit_member(Yield& yield, const http2::ServerCall& call);
 
   bool leads() const;
   // What this member must publish, so that others find it.
@@ -75,7 +82,6 @@ class Executor {
   World& world_;
   replica::Group& group_;
   const Options options_;
-  bool caught_up_ = false;  // since the start
   std::vector<replica::Proposal> to_propose_;
   std::deque<replica::Proposal> to_forward_;
   Address leader_;  // of the client

@@ -53,7 +53,9 @@ void Sessions::append(Bytes& into, SessionId id, const Session& session) {
   append_number(into, session.last_used.value);
   append_number(into, session.idle_entries);
   append_number(into, session.first_unfinished.value);
-  append_number(into, std::uint64_t{session.answers.size()});
+  const std::uint64_t answers = session.answers.size();
+  append_number(into, session.owner != 0 ? answers | kSessionHasOwner : answers);
+  if (session.owner != 0) append_number(into, session.owner);
   for (const auto& [sequence, answer] : session.answers) append_answer(into, sequence, answer);
 }
 
@@ -65,7 +67,14 @@ Taken Sessions::take(BytesView bytes) {
                   .first_unfinished = Sequence(number_at<std::uint64_t>(bytes, 24)),
                   .answers = {}};
   std::size_t taken = kSessionHeadBytes;
-  for (auto left = number_at<std::uint64_t>(bytes, 32); left > 0; --left) {
+  const auto answers = number_at<std::uint64_t>(bytes, 32);
+  if ((answers & kSessionHasOwner) != 0) {
+    taken += sizeof(session.owner);
+    if (bytes.size() < taken) return kMoreNeeded;
+    session.owner = number_at<std::uint64_t>(bytes, kSessionHeadBytes);
+    if (session.owner == 0) return corrupt("invalid owner of session " + std::to_string(id.value));
+  }
+  for (auto left = answers & ~kSessionHasOwner; left > 0; --left) {
     const Taken answer = take_answer(bytes.substr(taken), session.answers);
     if (!answer || !*answer) return answer;
     taken += **answer;

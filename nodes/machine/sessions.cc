@@ -19,7 +19,7 @@ std::uint64_t encoded_bytes_of(const Answer& answer) {
 }
 
 std::uint64_t encoded_bytes_of(const Sessions::Session& session) {
-  std::uint64_t bytes = kSessionHeadBytes;
+  std::uint64_t bytes = kSessionHeadBytes + (session.owner != 0 ? sizeof(session.owner) : 0);
   for (const auto& [sequence, answer] : session.answers) bytes += encoded_bytes_of(answer);
   return bytes;
 }
@@ -33,9 +33,18 @@ void Sessions::expire(LogIndex index) {
 }
 
 SessionId Sessions::open(LogIndex index, std::uint64_t idle_entries) {
+  return open(index, idle_entries, 0);
+}
+
+std::uint64_t Sessions::owner_of(SessionId id) const {
+  const auto found = all().find(id);
+  return found == all().end() ? 0 : found->second.owner;
+}
+
+SessionId Sessions::open(LogIndex index, std::uint64_t idle_entries, std::uint64_t owner) {
   if (all().size() >= kSessionsMax) drop(by_use_.begin()->second);
   const SessionId id(index.value);
-  restore(id, {.last_used = index, .idle_entries = idle_entries, .answers = {}});
+  restore(id, {.last_used = index, .idle_entries = idle_entries, .answers = {}, .owner = owner});
   return id;
 }
 

@@ -45,6 +45,8 @@ class Sessions {
     std::uint64_t idle_entries = 0;
     Sequence first_unfinished{1};
     std::map<Sequence, Answer> answers;  // of commands from first_unfinished on
+    // The machine's number for the user who has opened it; zero: none.
+    std::uint64_t owner = 0;
 
     friend bool operator==(const Session&, const Session&) = default;
   };
@@ -52,6 +54,9 @@ class Sessions {
   // Drops those that entry `index` finds idle for too long. Before anything else of that entry.
   void expire(LogIndex index);
   SessionId open(LogIndex index, std::uint64_t idle_entries);
+  SessionId open(LogIndex index, std::uint64_t idle_entries, std::uint64_t owner);
+  // Zero also if the session is not known.
+  std::uint64_t owner_of(SessionId id) const;
   // The answer to a command of a session. `execute()` makes it, unless this command was executed
   // before: then its first answer is given again. None when the session is not known, or when its
   // client has said, or the bounds above have decided, that this answer is not needed any more.

@@ -28,7 +28,9 @@ constexpr Duration kEndAgainEvery = milliseconds(100);
 // committed entries, while a log that lost its end holds others in their places.
 LogIndex Group::last_to_apply() const {
   if (identity_.is_being_written()) return applied_;
-  return machine_->durable() ? std::min(core_->commit(), core_->durable_index()) : core_->commit();
+  const LogIndex last =
+      machine_->durable() ? std::min(core_->commit(), core_->durable_index()) : core_->commit();
+  return replay_.stops_at ? std::min(last, replay_.stops_at) : last;
 }
 
 void Group::apply_loop(Yield& yield) {
@@ -105,7 +107,7 @@ Status Group::end_batch(Yield& yield, LogIndex last) {
 Result<Group::Applied> Group::apply(Yield& yield, LogIndex index) {
   Applied applied{.index = index, .entry = core_->entry(index)};
   const raft::GroupIdentity identity = raft::identity_in(applied.entry);
-  if (identity && !identity_.origin.identity) learn_identity(identity);
+  if (identity && !is_final(identity_.origin.identity)) learn_identity(identity);
   if (applied.entry.kind == raft::EntryKind::kCommand) {
     auto answer = machine_->apply(yield, index, applied.entry.payload.view());
     if (!answer) {
@@ -123,6 +125,7 @@ Result<Group::Applied> Group::apply(Yield& yield, LogIndex index) {
 void Group::publish(const Applied& applied) {
   const raft::Entry& entry = applied.entry;
   applied_ = applied.index;
+  if (replay_.last_term && entry.term > replay_.last_term) limit_replay(applied_);
   snapshots_.applied_bytes += entry.payload.size() + kEntryOverhead;
   world_.trace.emit(kApplied, applied.index.value, entry.term.value, applied.revision.value,
                     applied.digest);
@@ -157,6 +160,7 @@ bool Group::replace_machine(Yield& yield) {
   machine_->begin();
   ++replacements_;
   applied_ = wanted.index;
+  if (replay_.last_term && wanted.term > replay_.last_term) limit_replay(applied_);
   snapshots_.applied_bytes = 0;
   snapshots_.segments = log_.segments_created();
   world_.trace.emit(kTakenUp, applied_.value, before.value, machine_->revision().value,

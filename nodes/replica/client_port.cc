@@ -85,6 +85,10 @@ std::optional<raft::ChangeMembers> from_wire(const wire::ChangeMembers& request)
   return result;
 }
 
+bool is_about_members(const wire::ClientRequest& request) {
+  return request.has_change() || request.has_transfer();
+}
+
 }  // namespace
 
 void ClientPort::start() {
@@ -176,11 +180,35 @@ void ClientPort::handle(const std::shared_ptr<Connection>& client, BytesView byt
   if (found == groups_.end()) return refuse(unknown_group(GroupId(request.group())));
   Group* const group = found->second.get();
   if (request.has_status()) return handle_status(*client, request.id(), *group);
+  if (options_.authorize && (is_about_members(request) || !group->has_replayed())) {
+    return execute_with_current_rights(client, group, std::move(request));
+  }
+  execute(client, group, request);
+}
+
+// The machine decides again on each command. But it never sees a change of members or of the
+// leader, so these wait for all rights that were changed before.
+void ClientPort::execute_with_current_rights(const std::shared_ptr<Connection>& client,
+                                             Group* group, wire::ClientRequest request) {
+  const bool from_here = !is_about_members(request);
+  const auto kept = std::make_shared<wire::ClientRequest>(std::move(request));
+  group->catch_up(from_here, [this, client, group, kept](Reply reply) {
+    if (reply.how != Ended::kDone) return client->reply(to_wire(kept->id(), std::move(reply)));
+    // The group is in the middle of a step.
+    world_.tasks.call_at(world_.clock.now(),
+                         [this, client, group, kept] { execute(client, group, *kept); });
+  });
+}
+
+void ClientPort::execute(const std::shared_ptr<Connection>& client, Group* group,
+                         wire::ClientRequest& request) {
+  const auto refuse = [&](std::string why) {
+    client->reply(invalid(request.id(), std::move(why)));
+  };
   Result<Bytes> caller = Bytes();
   if (options_.authorize) {
-    const bool is_about_members = request.has_change() || request.has_transfer();
     caller = options_.authorize(client->stream(), request.token(),
-                                is_about_members ? Subject::kMembers : Subject::kKeys);
+                                is_about_members(request) ? Subject::kMembers : Subject::kKeys);
     if (!caller) return refuse(caller.error().detail);
   }
   Done done = [client, group, id = request.id()](Reply reply) {

@@ -35,6 +35,10 @@ class ClientPort {
                      Connection::Place place);
   void serve(std::unique_ptr<Stream> stream, Connection::Place place, Bytes received = {});
   void handle(const std::shared_ptr<Connection>& client, BytesView bytes);
+  void execute_with_current_rights(const std::shared_ptr<Connection>& client, Group* group,
+                                   wire::ClientRequest request);
+  void execute(const std::shared_ptr<Connection>& client, Group* group,
+               wire::ClientRequest& request);
   void handle_status(Connection& client, std::uint64_t request, const Group& group);
   std::string unknown_group(GroupId id) const;
 

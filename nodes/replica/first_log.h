@@ -17,7 +17,7 @@ struct FirstLog {
   // each later member receives those files.
   LogIndex applied;
   // Equal for all first members. It must differ from that of the former store, whose members may
-  // still run.
+  // still run. Members that cannot share a random number give a provisional one (kinship.h).
   raft::GroupIdentity identity;
   // The first members may give different commands. The store applies one of them before any other.
   std::optional<Blob> command = std::nullopt;

@@ -50,6 +50,7 @@ bool Group::recover(Yield& yield, const GroupLog& found, const std::vector<log::
   if (!open_machine(yield, found)) return false;
   if (found.empty()) return begin_with_nothing(yield, log_is_empty);
   // A log in memory is found empty, so there is a disk.
+  if (const Status taken = take_stop_note(yield, found); !taken) return halt_on("snapshots", taken);
   if (const Status made = open_snapshots(yield); !made) return halt_on("snapshots", made);
   identity_.origin = found.origin();
   if (identity_.origin.identity) identity_.stage = Identity::Stage::kDurable;
@@ -231,6 +232,7 @@ void Group::start() {
 }
 
 void Group::start_core() {
+  plan_replay(*recovered_);
   const raft::Raft::Recovered& recovered = *recovered_;
   world_.trace.emit(kRecovered, recovered.hard_state.term.value, recovered.entries.size(),
                     recovered.hard_state.commit.value, recovered.base.index.value);
@@ -285,7 +287,8 @@ raft::Update Group::step(const raft::Event& event) {
 void Group::drive(const raft::Event& event) {
   raft::Update update = step(event);
   carry_out(update);
-  if (leading_ && !identity_.origin.identity) propose_identity();
+  if (leading_ && !identity()) propose_identity();
+  ask_for_replay_limit();
 }
 
 bool Group::receive(NodeId from, PeerMessage&& got) {

@@ -58,9 +58,11 @@ class Group {
   void send_commit_index(ReplicaId follower) { drive(raft::SendHeartbeat{follower}); }
   // Linearizable: sees every command that was answered before this call. A follower asks its leader
   // how far it must have applied. With `from_here` it is answered at once from what this replica
-  // has applied, however old that is; a replica that has applied nothing ignores this.
+  // has applied, however old that is. Before has_replayed(), such a read waits or needs a leader.
   // `begun` is called when only the state machine's own work is left.
   void read(Bytes request, bool from_here, Done done, UniqueFunction<void()> begun = {});
+  // Done when such a read could begin.
+  void catch_up(bool from_here, Done done);
   // Done when this replica has applied the entry, or a snapshot that has it.
   void wait_until_applied(LogIndex index, Done done);
   // Done when the new configuration is committed.
@@ -82,12 +84,17 @@ class Group {
     snapshots_.wanted.set();
   }
   LogIndex applied() const { return applied_; }
+  // state() is at least as new as at any time before this start. Until then, it must not be shown
+  // to a client, nor decide on rights.
+  bool has_replayed() const { return replay_.until && applied_ >= replay_.until; }
   // The last entry that the files of the machine hold durably. None: the state is in memory.
   virtual std::optional<LogIndex> saved() const { return machine_->durable(); }
   // Zero: not known. REQUIRES: core() is not null.
   NodeId leader_node() const { return node_of(core_->leader()).value_or(NodeId()); }
-  // Zero: not known yet.
-  raft::GroupIdentity identity() const { return identity_.origin.identity; }
+  // Zero: not known yet, or provisional (kinship.h).
+  raft::GroupIdentity identity() const {
+    return is_final(identity_.origin.identity) ? identity_.origin.identity : raft::GroupIdentity();
+  }
   // The protocol that all members support. Propose a command of a later one only after this has
   // reached it. Hosted groups go by the first group of their node.
   std::uint32_t protocol() const;
@@ -134,6 +141,9 @@ class Group {
   // Before the node ends: has a machine with files make its state durable, so that the next start
   // need not apply the log again. True when that is done, or would take too long.
   bool save_machine();
+  // The last step before the node ends: stops applying, and notes on the disk at which entry. True
+  // when that is done.
+  bool note_stop();
   // All entries that it has accepted are durable.
   bool has_flushed() const { return core_->durable_index() == core_->last_index(); }
 
@@ -148,7 +158,7 @@ class Group {
       Done done;
     };
     struct Read {
-      Bytes request;
+      std::optional<Bytes> request;  // none: of catch_up()
       Done done;
       UniqueFunction<void()> begun;
     };
@@ -163,6 +173,16 @@ class Group {
     std::uint64_t next_cookie = 1;
     std::vector<Change> changes;  // of members, until they are committed
     std::vector<Done> transfers;  // of leadership, until this replica leads no more
+  };
+
+  // How far the log must be applied after a start (replay.cc).
+  struct Replay {
+    LogIndex until;  // zero: only a leader can tell
+    Term last_term;  // of the log at the start, if `until` is the end of that log
+    bool is_asking = false;
+    Instant ask_again_at;
+    LogIndex stops_at;  // no later entry is applied; zero: the node does not stop
+    bool has_noted_stop = false;
   };
 
   // Where the other replicas are.
@@ -279,6 +299,13 @@ class Group {
   void write_identity();
   void propose_identity();
 
+  // replay.cc
+  Status take_stop_note(Yield& yield, const GroupLog& found);
+  void plan_replay(raft::Raft::Recovered& found);
+  void limit_replay(LogIndex index);
+  void ask_for_replay_limit();
+  void withhold_old_state(wire::Status& status) const;
+
   // apply.cc
   virtual bool has_stopped() const { return false; }
   LogIndex last_to_apply() const;
@@ -311,6 +338,7 @@ class Group {
   Reply no_space();
   Reply refused(raft::Refusal why) const;
   Reply not_leader() const;
+  void begin_read(Requests::Read read, bool from_here);
   void finish_read_index(const raft::ReadResult& result);
   void answer_reads_up_to(LogIndex applied);
   void answer_read(Requests::Read read);
@@ -358,6 +386,7 @@ class Group {
   Identity identity_;
   Contacts contacts_;
   Requests requests_;
+  Replay replay_;
   Snapshots snapshots_;
 };
 

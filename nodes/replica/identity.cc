@@ -92,19 +92,23 @@ void Group::write_identity() {
   log_.sync();
 }
 
-// For a group that release 496d5ff has made, and whose first entries are gone. They may have had an
-// identity, which an earlier leader of this release proposed. So all members must have answered in
-// this term that they know none.
+// For a restored group, before its first command. Also for a group that release 496d5ff has made,
+// and whose first entries are gone. They may have had an identity, which an earlier leader of this
+// release proposed. So all members of such a group must have answered in this term that they know
+// none.
 void Group::propose_identity() {
   if (!core_->base().index || identity_.proposed_in == leading_) return;
+  const raft::GroupIdentity provisional = identity_.origin.identity;
   for (const ReplicaId member : raft::members_of(core_->configuration())) {
     const auto found = identity_.unaware.find(member);
     const bool knows_none = found != identity_.unaware.end() && found->second == leading_;
-    if (member != options_.self && !knows_none) return;
+    if (member != options_.self && !knows_none && !provisional) return;
   }
   if (!core_->identity_in_log()) {
     raft::Propose propose;
-    propose.entries.push_back(raft::make_identity_entry(core_->options().new_identity));
+    const raft::GroupIdentity drawn = core_->options().new_identity;
+    propose.entries.push_back(
+        raft::make_identity_entry(provisional ? final_identity(provisional, drawn.value) : drawn));
     raft::Update update = step(propose);
     if (!update.accepted) return;
     carry_out(update);

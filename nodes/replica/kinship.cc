@@ -5,10 +5,13 @@
 
 #include "nodes/replica/kinship.h"
 
+#include <algorithm>
 #include <variant>
 
 namespace plumbline::replica {
 namespace {
+
+constexpr std::uint64_t kDrawnBits = 0xffff'ffff;
 
 bool is_sent_by_leaders(raft::MessageKind kind) {
   return kind == raft::MessageKind::kAppend || kind == raft::MessageKind::kSnapshot ||
@@ -30,9 +33,24 @@ bool is_from_leader(const raft::Raft& receiver, const PeerMessage& got) {
 
 }  // namespace
 
+raft::GroupIdentity provisional_identity(std::uint64_t hash_of_backup) {
+  return raft::GroupIdentity(std::max(hash_of_backup & ~kDrawnBits, kDrawnBits + 1));
+}
+
+raft::GroupIdentity final_identity(raft::GroupIdentity provisional, std::uint64_t random) {
+  return raft::GroupIdentity(provisional.value | std::max<std::uint64_t>(random & kDrawnBits, 1));
+}
+
+bool is_final(raft::GroupIdentity identity) { return (identity.value & kDrawnBits) != 0; }
+
 Kinship judge(const raft::Raft& receiver, raft::GroupIdentity own, const PeerMessage& message) {
   if (!message.identity) return Kinship::kSame;
-  const raft::GroupIdentity senders = *message.identity;
+  raft::GroupIdentity senders = *message.identity;
+  // Between members from the same backup, a provisional identity counts as an unknown one.
+  if ((own.value & ~kDrawnBits) == (senders.value & ~kDrawnBits)) {
+    if (!is_final(own)) own = {};
+    if (!is_final(senders)) senders = {};
+  }
   if (own && senders) return own == senders ? Kinship::kSame : Kinship::kOther;
   if (own) return is_from_leader(receiver, message) ? Kinship::kUnproven : Kinship::kSame;
   if (!senders) return Kinship::kSame;

@@ -18,6 +18,13 @@ enum class Kinship : std::uint8_t {
   kOther,
 };
 
+// The members of a restored store begin with a provisional identity: its upper half comes from the
+// backup, and its lower half is zero. Their first leader draws the lower half.
+raft::GroupIdentity provisional_identity(std::uint64_t hash_of_backup);
+raft::GroupIdentity final_identity(raft::GroupIdentity provisional, std::uint64_t random);
+// Neither unknown nor provisional.
+bool is_final(raft::GroupIdentity identity);
+
 // `own`: what the receiver knows; zero: nothing.
 Kinship judge(const raft::Raft& receiver, raft::GroupIdentity own, const PeerMessage& message);
 

@@ -151,6 +151,7 @@ void Group::describe(wire::Status& status) const {
   }
   describe_members(*status.mutable_members());
   describe_peers(status);
+  withhold_old_state(status);
   if (options_.nodes) {
     for (const auto& [node, addresses] : options_.nodes()) {
       wire::NodeAddresses& known = *status.add_nodes();

@@ -314,6 +314,10 @@ void Replica::wind_down(UniqueFunction<void()> done) {
         &HostedGroups::save_machines);
     wait(
         kFlushLimit, [](Group& group) { return group.has_flushed(); }, &HostedGroups::has_flushed);
+    const Instant end = world_.clock.now() + kSaveLimit;
+    while (!all([](Group& group) { return group.note_stop(); }) && world_.clock.now() < end) {
+      world_.tasks.sleep_until(yield, world_.clock.now() + kPoll);
+    }
     done();
   });
 }

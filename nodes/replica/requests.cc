@@ -139,6 +139,7 @@ void Group::answer_proposal(const Applied& applied) {
     world_.trace.reached(kOverwrittenProposal);
     return proposal.done({.how = Ended::kNotCommitted});
   }
+  limit_replay(applied.index);  // it was proposed after the start
   const machine::Answer& answer = applied.answer;
   if (answer.outcome == machine::Outcome::kSessionUnknown) world_.trace.reached(kSessionRefused);
   world_.trace.emit(kAcknowledged, applied.index.value, term.value, answer.revision.value);
@@ -157,13 +158,24 @@ void Group::abandon_proposals() {
   }
 }
 
+void Group::read(Bytes request, bool from_here, Done done, UniqueFunction<void()> begun) {
+  begin_read({.request = std::move(request), .done = std::move(done), .begun = std::move(begun)},
+             from_here);
+}
+
+void Group::catch_up(bool from_here, Done done) {
+  begin_read({.request = std::nullopt, .done = std::move(done), .begun = {}}, from_here);
+}
+
 // By read index (thesis 6.4; R-raft-3): the core says up to where the state machine must have
 // applied the log. A follower's core asks its leader.
-void Group::read(Bytes request, bool from_here, Done done, UniqueFunction<void()> begun) {
-  if (!core_) return done(not_leader());
-  Requests::Read read{
-      .request = std::move(request), .done = std::move(done), .begun = std::move(begun)};
-  if (from_here && applied_) return answer_read(std::move(read));
+void Group::begin_read(Requests::Read read, bool from_here) {
+  if (!core_) return read.done({.how = Ended::kNotLeader});
+  if (from_here && has_replayed()) return answer_read(std::move(read));
+  if (from_here && replay_.until && replay_.until <= core_->commit()) {
+    requests_.reads_at_index.emplace(replay_.until, std::move(read));
+    return;
+  }
   const std::uint64_t cookie = requests_.next_cookie++;
   requests_.reads[cookie] = std::move(read);
   drive(raft::ReadRequest{cookie});
@@ -175,6 +187,7 @@ void Group::finish_read_index(const raft::ReadResult& result) {
   Requests::Read read = std::move(found->second);
   requests_.reads.erase(found);
   if (!result.ok) return read.done(not_leader());
+  limit_replay(result.index);
   if (result.index > applied_) {
     world_.trace.reached(kReadWaitedForApply);
     requests_.reads_at_index.emplace(result.index, std::move(read));
@@ -203,6 +216,7 @@ void Group::answer_reads_up_to(LogIndex applied) {
 
 // The machine lives until it has answered, also when a leader's snapshot replaces it meanwhile.
 void Group::answer_read(Requests::Read read) {
+  if (!read.request) return read.done({});
   auto answered = [this, machine = machine_,
                    done = std::move(read.done)](Result<machine::Answer> answer) mutable {
     --reads_in_machine_;
@@ -211,7 +225,7 @@ void Group::answer_read(Requests::Read read) {
   };
   ++reads_in_machine_;
   if (read.begun) read.begun();
-  machine_->read(read.request, std::move(answered));
+  machine_->read(*read.request, std::move(answered));
 }
 
 }  // namespace plumbline::replica

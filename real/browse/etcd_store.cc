@@ -114,13 +114,14 @@ class EtcdStore final : public Store {
   }
 
   Written write(Yield& yield, const Access& access, const std::vector<Write>& writes) override {
-    const Bytes origin =
-        etcd::encode(etcd::Origin{.caller = guard().identify(access.caller).caller});
+    if (node_.service().executor().catch_up_once(yield, deadline()).how != replica::Ended::kDone)
+      return {no_leader()};
+    const Bytes origin = etcd::encode(guard().origin_for(guard().identify(access.caller).caller));
     pb::TxnRequest txn;
     std::map<std::int64_t, std::int64_t> leases{{0, 0}};  // by TTL; one that stays unused expires
     for (const Write& write : writes) {
       if (!leases.contains(write.ttl)) {
-        if (auto refusal = grant(yield, write.ttl, leases[write.ttl])) return {refusal};
+        if (auto refusal = grant(yield, origin, write.ttl, leases[write.ttl])) return {refusal};
       }
       add_write(txn, write, leases[write.ttl]);
     }
@@ -165,7 +166,7 @@ class EtcdStore final : public Store {
 
   template <class Request, class Response>
   Written execute(Yield& yield, etcd::Method method, const Request& request, Response& response,
-                  BytesView origin = {}) {
+                  BytesView origin) {
     const auto answer = node_.service().executor().answer(
         yield, {method, request.SerializeAsString(), origin}, deadline());
     if (!answer.status.ok()) return {refusal_of(answer.status)};
@@ -174,11 +175,13 @@ class EtcdStore final : public Store {
     return {.revision = answer.revision};
   }
 
-  std::optional<Refusal> grant(Yield& yield, std::int64_t ttl, std::int64_t& lease) {
+  std::optional<Refusal> grant(Yield& yield, BytesView origin, std::int64_t ttl,
+                               std::int64_t& lease) {
     pb::LeaseGrantRequest request;
     request.set_ttl(ttl);
     pb::LeaseGrantResponse response;
-    const auto refusal = execute(yield, etcd::Method::kLeaseGrant, request, response).refusal;
+    const auto refusal =
+        execute(yield, etcd::Method::kLeaseGrant, request, response, origin).refusal;
     lease = response.id();
     // Even if the lease exists, no key has changed.
     return refusal && refusal->status == 504 ? no_leader() : refusal;

@@ -51,9 +51,10 @@ Json status_json(const Member& member, const Cluster& cluster) {
   object["role"] = status.role();
   object["term"] = status.term();
   object["leader"] = status.leader();
-  object["revision"] = status.revision();
   object["version"] = version_of(status);
   object["protocol"] = protocol_of(status);
+  // A member that has not replayed its log reports no state.
+  if (status.applied() != 0) object["revision"] = status.revision();
   object["disk"] = disk_of(status);
   object["log_bytes"] = status.log_bytes();
   if (status.group_identity() != 0) object["store"] = hex16(status.group_identity());

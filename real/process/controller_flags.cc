@@ -1,5 +1,6 @@
 #include "real/process/controller_flags.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <fstream>
@@ -12,10 +13,21 @@ namespace plumbline::process {
 namespace {
 
 Status add_backup(ReplicaSettings& settings, const std::string& path) {
-  if (settings.options.join || settings.options.members.size() != 1) {
-    return invalid("--restore starts a store of one member; pass --members " +
-                   std::to_string(settings.options.log.identity.node.value) +
-                   " and no --join, and add the others with `plumbctl members add`");
+  if (settings.options.join) {
+    return invalid(
+        "--restore starts a store of one member; a node with --join receives its data from that "
+        "member, so start it without --restore");
+  }
+  if (settings.options.members.size() > 1) {
+    // All nodes must name the same one. Otherwise each would restore a store of its own.
+    const auto& members = settings.options.members;
+    const auto lowest =
+        std::ranges::min_element(members, {}, [](const auto& one) { return one.node.value; });
+    const std::string first = std::to_string(lowest->node.value);
+    return invalid("--restore starts a store of one member; restore only on node " + first +
+                   ", with --members " + first +
+                   ". Add each other node with `plumbctl members add`, "
+                   "and start it with --join and without --restore");
   }
   const auto backup = open_backup(path, "GET /v1/backup");
   if (!backup) return backup.error();

@@ -302,8 +302,11 @@ TEST(Restore, StartsThreeMembersAtOneLaterRevision) {
   ASSERT_TRUE(former.grant(7).ok() && former.put("leased", "v", 7).ok());
   former.change_alarm(pb::AlarmRequest::ACTIVATE, {pb::NOSPACE, 1});
   const auto saved = former.ask<pb::RangeResponse>("KV/Range", every_key());
-  for (const NodeId node : former.cluster.followers()) former.cluster.simulation.kill(node);
   const Bytes file = former.save();
+  for (const NodeId node : former.cluster.followers()) former.cluster.simulation.kill(node);
+  EXPECT_EQ(former.call("Maintenance/Snapshot", pb::SnapshotRequest()).status.code,
+            GrpcCode::kFailedPrecondition)
+      << "the others may have acknowledged later writes";
   EXPECT_EQ(file, test::sealed(file.substr(0, file.size() - 32)));
 
   MaintainedStore store({.compares_at_start = true}, [&](World& world, const auto& options) {

@@ -63,6 +63,21 @@ TEST(Sessions, ComeBackFromTheirBytes) {
   EXPECT_EQ(loaded.encode(), bytes);
 }
 
+TEST(Sessions, KeepTheirOwners) {
+  Sessions sessions;
+  const SessionId owned = sessions.open(LogIndex(1), 0, 77);
+  sessions.answer_once(LogIndex(2), attempt(owned, 1), [] { return made(1); });
+  const Bytes bytes = sessions.encode();
+  EXPECT_EQ(bytes.size(), sessions.encoded_bytes());
+  Sessions loaded;
+  ASSERT_TRUE(loaded.decode(bytes).ok());
+  EXPECT_EQ(loaded.all(), sessions.all());
+  EXPECT_EQ(loaded.owner_of(owned), 77U);
+  for (std::size_t length = 1; length < bytes.size(); ++length) {
+    EXPECT_FALSE(Sessions().decode(bytes.substr(0, length)).ok()) << length;
+  }
+}
+
 TEST(Sessions, BytesThatAreCutShortAreRefused) {
   const Bytes bytes = some_sessions().encode();
   std::size_t whole = 0;  // cuts between two sessions leave whole ones

@@ -324,7 +324,8 @@ Status SimDisk::link(Yield& yield, std::string_view from, std::string_view to) {
 
 Status SimDisk::make_directory(Yield& yield, std::string_view path) {
   const Status done = names_call(yield, Call::kWrite, path, [&] {
-    return full_for_names() ? Status(Errc::kNoSpace) : machine_.disk.make_directory(path);
+    const bool lacks_space = full_for_names() && !machine_.disk.is_directory(path);
+    return lacks_space ? Status(Errc::kNoSpace) : machine_.disk.make_directory(path);
   });
   if (done) tell(kMakeDirectory, engine_.trace.name(path));
   return done;

@@ -15,6 +15,14 @@ namespace {
 constexpr http1::SizeLimits kRequestSize{.head_bytes = 64 << 10, .body_bytes = 8 << 20};
 constexpr std::size_t kMessageBytesMax = Store::kCommandBytesMax + (64 << 10);
 
+// A client may need a session for its deletes. A tick removes expired keys and old history.
+bool removes_data(BytesView bytes) {
+  using Kind = namespaces::Command::Kind;
+  const auto command = namespaces::decode_command(bytes);
+  return command && (command->kind == Kind::kOpenSession || command->kind == Kind::kTick ||
+                     namespaces::only_deletes(*command));
+}
+
 // Frames change members and leadership.
 Result<Bytes> authorize_frame(const Guard& guard, BytesView token) {
   if (guard.has_all_rights(access::digest_of(token))) return Bytes();
@@ -26,6 +34,8 @@ replica::ReplicaOptions with_store(World& world, replica::ReplicaOptions options
                                    const std::shared_ptr<LiveState>& live,
                                    replica::ReplicaOptions::ServeHttp serve) {
   options.store = "controller";
+  options.state_folders = {Node::kDirectory};
+  options.frees_space = removes_data;
   options.make_machine = [&world, live] {
     return std::make_unique<namespaces::Machine>(world, Node::kDirectory, live.get());
   };

@@ -1,5 +1,6 @@
 #include "nodes/controller/timekeeper.h"
 
+#include <algorithm>
 #include <string>
 
 #include "nodes/base/parse_number.h"
@@ -14,6 +15,8 @@ constexpr Duration kLookEvery = milliseconds(100);
 constexpr Duration kLogClockEvery = seconds(4);
 // Before the deadline of tick_if_due(). No encoded command begins with it.
 constexpr char kIfDue = '?';
+// Of the history, by one tick on a full disk.
+constexpr std::uint64_t kDroppedBytes = 2 << 20;
 
 }  // namespace
 
@@ -23,6 +26,9 @@ Timekeeper::Timekeeper(World& world, replica::Group& group, forward::Executor& e
   world.tasks.spawn("controller.tick", [this](Yield& yield) {
     for (;;) {
       world_.tasks.sleep_until(yield, world_.clock.now() + kLookEvery);
+      drops_history_ = drops_history_ && group_.disk_is_full() && executor_.leads();
+      // One step at a time, so that it ends as soon as the disk has space.
+      if (drops_history_ && live_.summary().oldest_change) tick_if_due(yield, Duration());
       while (executor_.leads() && has_work()) {
         if (tick_if_due(yield, Duration()).how != replica::Ended::kDone) break;
       }
@@ -41,8 +47,7 @@ bool Timekeeper::has_work() {
     return true;
   // With some slack, so that a full history does not cost a tick for each batch of writes.
   if (state.oldest_change) {
-    const auto& tables = static_cast<const namespaces::Machine&>(group_.state());
-    const auto bytes = static_cast<std::uint64_t>(tables.history_bytes());
+    const std::uint64_t bytes = history_bytes();
     if (bytes - bytes / 256 > options_.history_bytes) return true;
     if (time - *state.oldest_change - kLookEvery >= options_.history_age) return true;
   }
@@ -51,11 +56,19 @@ bool Timekeeper::has_work() {
          published->second != executor_.own_addresses().for_clients;
 }
 
+std::uint64_t Timekeeper::history_bytes() const {
+  const auto& tables = static_cast<const namespaces::Machine&>(group_.state());
+  return static_cast<std::uint64_t>(tables.history_bytes());
+}
+
 Bytes Timekeeper::tick() const {
+  std::uint64_t kept = options_.history_bytes;
+  if (drops_history_)
+    kept = std::min(kept, std::max(history_bytes(), kDroppedBytes) - kDroppedBytes);
   return namespaces::encode({.kind = namespaces::Command::Kind::kTick,
                              .time = world_.clock.wall().ns / seconds(1).ns,
                              .tick = {group_.options().self, executor_.own_addresses().for_clients,
-                                      options_.history_age, options_.history_bytes}});
+                                      options_.history_age, kept}});
 }
 
 replica::Reply Timekeeper::tick_if_due(Yield& yield, Duration deadline) {
@@ -64,6 +77,10 @@ replica::Reply Timekeeper::tick_if_due(Yield& yield, Duration deadline) {
 
 std::optional<Blob> Timekeeper::prepare(BytesView command) {
   const Duration time = now();
+  if (group_.disk_is_full() && !drops_history_) {
+    const auto decoded = namespaces::decode_command(command);
+    drops_history_ = decoded && namespaces::only_deletes(*decoded);
+  }
   if (!command.starts_with(kIfDue)) return Blob(namespaces::with_clock(command, time));
   const auto deadline = parse_number<std::int64_t>(command.substr(1));
   if (!deadline || time.ns < *deadline) return std::nullopt;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 
 #include "nodes/controller/live_state.h"
@@ -28,6 +29,7 @@ class Timekeeper {
   Duration now();
   bool has_work();
   Bytes tick() const;
+  std::uint64_t history_bytes() const;
 
   World& world_;
   replica::Group& group_;
@@ -35,6 +37,8 @@ class Timekeeper {
   const LiveState& live_;
   const Options& options_;
   lease::LogClock clock_;
+  // A client has deleted keys while the disk is full. Their values are now in the history.
+  bool drops_history_ = false;
 };
 
 }  // namespace plumbline::controller

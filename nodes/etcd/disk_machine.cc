@@ -6,6 +6,7 @@
 #include "nodes/base/little_endian.h"
 #include "nodes/etcd/requests.h"
 #include "nodes/fiber/fiber.h"
+#include "nodes/world/aside.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -57,8 +58,9 @@ Status DiskMachine::open(Yield& yield) {
 }
 
 Status DiskMachine::discard(Yield& yield) {
-  const auto empty = storage::Engine::create(yield, world_, root_, options_);
-  return empty ? Status() : empty.error();
+  Status done;
+  world_.workers.run(yield, [&] { done = set_aside(Yield::never(), world_.disk, root_); });
+  return done;
 }
 
 Status DiskMachine::load(Yield& yield, LogIndex index, machine::Snapshot& from) {

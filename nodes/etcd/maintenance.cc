@@ -17,6 +17,10 @@
 namespace plumbline::etcd {
 namespace {
 
+// A defragmentation that lacks space uses the node's reserve.
+constexpr int kAttemptsWithReserve = 3;
+constexpr Duration kReserveIsFreeAfter = milliseconds(30);
+
 namespace pb = etcdserverpb;
 using http2::GrpcCode;
 using http2::GrpcStatus;
@@ -182,6 +186,11 @@ GrpcStatus Maintenance::defragment(Yield& yield, const Bytes& origin) {
   if (machine().engine() == nullptr) return {};
   for (std::optional<Bytes> from(std::in_place); from;) {
     Result<std::optional<Bytes>> next = machine().engine()->rewrite_tables(yield, *from);
+    for (int i = 0; i < kAttemptsWithReserve && !next && next.error().code == Errc::kNoSpace; ++i) {
+      group_.want_space();
+      world_.tasks.sleep_until(yield, world_.clock.now() + kReserveIsFreeAfter);
+      next = machine().engine()->rewrite_tables(yield, *from);
+    }
     if (!next) return {GrpcCode::kUnavailable, "cannot defragment: " + next.error().message()};
     from = std::move(*next);
     group_.renew_snapshot();

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "nodes/etcd/alarms.h"
 #include "nodes/etcd/disk_machine.h"
 #include "nodes/etcd/memory_machine.h"
 
@@ -19,10 +20,28 @@ replica::MakeMachine machines(World& world, const std::optional<storage::EngineO
   };
 }
 
+bool removes_data(BytesView command) {
+  const std::optional<Request> request = decode(command);
+  if (!request) return false;
+  switch (request->method) {
+    case Method::kMapCommand: return replica::map_command_frees_space(request->message);
+    case Method::kTxn: return !may_add_data(*request);
+    case Method::kDeleteRange:
+    case Method::kCompact:
+    case Method::kSweep:
+    case Method::kLeaseRevoke:
+    case Method::kLeaseExpire: return true;
+    default: return false;
+  }
+}
+
 // `service` does not exist yet.
-replica::ReplicaOptions with_store(replica::ReplicaOptions options,
+replica::ReplicaOptions with_store(replica::ReplicaOptions options, const Options& store,
                                    replica::MakeMachine make_machine, Service* service) {
   options.store = "mvcc";
+  options.state_folders = {Node::kDirectory};
+  options.frees_space = removes_data;
+  if (store.engine) options.rewritten_bytes_max = store.engine->rewritten_bytes_max();
   options.make_machine = std::move(make_machine);
   options.encode_command = [](replica::Command command) {
     return Blob(encode({Method::kMapCommand, replica::encode(std::move(command)).view()}));
@@ -46,8 +65,8 @@ replica::ReplicaOptions with_store(replica::ReplicaOptions options,
 // Clients are served when the log is recovered, long after the constructor.
 Node::Node(World& world, replica::ReplicaOptions replica, const Options& options,
            const std::shared_ptr<LiveState>& live)
-    : Replica(world,
-              with_store(std::move(replica), machines(world, options.engine, live), &service_)),
+    : Replica(world, with_store(std::move(replica), options, machines(world, options.engine, live),
+                                &service_)),
       service_(world, *group(this->options().group), live, options) {}
 
 }  // namespace plumbline::etcd

@@ -8,6 +8,7 @@
 #include "nodes/base/hash.h"
 #include "nodes/base/little_endian.h"
 #include "nodes/log/directory.h"
+#include "nodes/log/newest.h"
 #include "nodes/log/segment.h"
 
 namespace plumbline::log {
@@ -472,7 +473,7 @@ Status Log::begin_segment(Yield& yield, Bytes opening, std::uint64_t room, bool 
   ++counters_.segments_created;
   measure();
   trace_.emit(kSegmentMade, header.first.value, segment_.segment_bytes);
-  return {};
+  return record_newest_segment(yield, disk_, directory_);
 }
 
 void Log::measure() { counters_.bytes_on_disk = uses_.bytes(); }

@@ -5,6 +5,7 @@
 
 #include "nodes/log/directory.h"
 #include "nodes/log/log.h"
+#include "nodes/log/newest.h"
 #include "nodes/log/segment.h"
 
 namespace plumbline::log {
@@ -56,6 +57,7 @@ Status Log::take_up(Yield& yield, Recovered& recovered) {
   const Result<std::uint64_t> leftovers = remove_leftovers(yield, disk_, directory_);
   if (!leftovers) return leftovers.error();
   if (*leftovers > 0) trace_.reached(kRepairedAgain);
+  if (Status status = record_newest_segment(yield, disk_, directory_); !status) return status;
   const Found& found = recovered.found;
   next_ = found.next;
   segment_ = recovered.last.header;

@@ -5,6 +5,7 @@
 
 #include "nodes/log/claim_chain.h"
 #include "nodes/log/history.h"
+#include "nodes/log/newest.h"
 #include "nodes/log/scan.h"
 #include "nodes/world/disk.h"
 
@@ -316,6 +317,10 @@ Result<Found> recover(Yield& yield, Disk& disk, const std::string& directory,
 Result<Recovered> recover_all(Yield& yield, Disk& disk, const std::string& directory,
                               const Options& options) {
   if (options.in_memory) return Recovered{};
+  if (const Status found = check_newest_segment(yield, disk, directory); !found) {
+    if (found.error().code != Errc::kCorrupt) return found.error();
+    return Error{Errc::kCorrupt, found.error().detail + kAdvice};
+  }
   return Reader(disk, directory, options).read(yield);
 }
 

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "nodes/log/claim.h"
+#include "nodes/log/spare.h"
 
 namespace plumbline::log {
 namespace {
@@ -48,8 +49,12 @@ Result<std::unique_ptr<File>> write_temporary(Yield& yield, Disk& disk,
     if (Status status = disk.remove(yield, temporary); !status) return status.error();
     file = disk.open(yield, temporary, OpenMode::kCreate);
   }
-  if (!file) return file;
-  Status status = (*file)->allocate(yield, header.segment_bytes);
+  Status status = file ? (*file)->allocate(yield, header.segment_bytes) : file.error();
+  if (!status && status.error().code == Errc::kNoSpace) {
+    status = take_spare(yield, disk, directory, temporary, header.segment_bytes);
+    if (status) file = disk.open(yield, temporary, OpenMode::kWrite);
+    if (status && !file) return file;
+  }
   if (status) status = write_content(yield, **file, content);
   if (!status) return status.error();
   return file;

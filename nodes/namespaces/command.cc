@@ -96,6 +96,11 @@ Tick from_wire(const wire::Tick& message) {
 
 }  // namespace
 
+bool only_deletes(const Command& command) {
+  const auto deletes = [](const Item& item) { return !item.value && !item.delta && !item.restore; };
+  return command.kind == Command::Kind::kWrite && std::ranges::all_of(command.writes, deletes);
+}
+
 bool is_allowed(const Command& command, const access::Rights& rights) {
   if (command.caller.empty()) return true;
   const access::Token* const token = rights.find(command.caller);

@@ -65,6 +65,8 @@ struct Command {
 
 // The member that took the request may not have known of a revocation yet.
 bool is_allowed(const Command& command, const access::Rights& rights);
+// It deletes keys, and writes none.
+bool only_deletes(const Command& command);
 inline bool may_replace_too_much(const Command& command) {
   return command.writes.size() * kValueBytesMax > kReplacedBytesMax;
 }

@@ -2,6 +2,7 @@
 
 #include "nodes/namespaces/command.h"
 #include "nodes/storage/sqlite_pages.h"
+#include "nodes/world/aside.h"
 
 namespace plumbline::namespaces {
 namespace {
@@ -15,8 +16,8 @@ Status with_advice(const Status& done) {
   if (done || done.error().code != Errc::kCorrupt) return done;
   return Error{Errc::kCorrupt,
                done.error().message() +
-                   " (a store without other members needs its backup: plumbd controller --restore"
-                   " FILE --data NEW_DIRECTORY)",
+                   " (to start from a backup: plumbd controller --restore FILE --data "
+                   "NEW_DIRECTORY)",
                true};
 }
 
@@ -30,8 +31,7 @@ Status Machine::open(Yield& yield) {
 
 Status Machine::discard(Yield& yield) {
   const auto replace = [&world = world_, root = root_] {
-    const auto empty = storage::SqliteStore::create(world, root);
-    return empty ? Status() : empty.error();
+    return set_aside(Yield::never(), world.disk, root);
   };
   // A batch must not find its files removed.
   if (const auto tables = tables_) return tables->store().write(yield, replace);

@@ -1,5 +1,6 @@
 #include "nodes/partition/node.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -15,11 +16,21 @@
 #include "nodes/partition/service.h"
 #include "nodes/partition/steps.h"
 #include "nodes/partition/transactions.h"
+#include "nodes/partition_host/batch.h"
 #include "nodes/partition_host/machine.h"
 #include "nodes/partition_host/registry_machine.h"
 
 namespace plumbline::partition {
 namespace {
+
+bool only_removes_keys(BytesView bytes) {
+  const std::optional<mkv::Command> command = decode_command(bytes);
+  const auto removes = [](const mkv::Operation& one) {
+    return one.kind() == mkv::Operation::REMOVE;
+  };
+  return command && command->kind() == mkv::Command::TXN && !command->operations().empty() &&
+         std::all_of(command->operations().begin(), command->operations().end(), removes);
+}
 
 struct Components {
   Components(World& world, replica::Replica& node, Options options)
@@ -84,6 +95,8 @@ class Node::Host final : public replica::GroupHost {
   std::vector<replica::ReplicaOptions> registry_group(replica::ReplicaOptions options) {
     options.group = kRegistryGroup;
     options.store = "partition";
+    options.state_folders = {state_store::kEngineFolder, state_store::kBackupFolder};
+    options.frees_space = only_removes_keys;
     // No snapshot may replace the source of a merge during the batch that absorbs it.
     options.appliers = 1;
     options.make_machine = [this] {
@@ -102,7 +115,11 @@ class Node::Host final : public replica::GroupHost {
   }
 
   Status open(Yield& yield) override { return parts().open(yield); }
-  Status flush(Yield& yield) override { return parts().storage().flush(yield); }
+  Status flush(Yield& yield) override {
+    Status flushed = parts().storage().flush(yield);
+    if (flushed) parts().storage().free_space([this] { return all->context.node.is_full(); });
+    return flushed;
+  }
   std::uint64_t flush_bytes() const override { return parts().storage().flush_bytes(); }
   std::unique_ptr<machine::Machine> make_machine(GroupId group) override {
     return partition::make_machine(all->context.parts, group);

@@ -3,6 +3,7 @@
 #include <cstddef>
 
 #include "nodes/base/hex.h"
+#include "nodes/replica/lost_files.h"
 #include "nodes/state_store/stores.h"
 
 namespace plumbline::partition {
@@ -98,8 +99,7 @@ Status Storage::erase_page(Yield& yield, Bytes& from) {
 }
 
 void Storage::halt(const Error& error) {
-  const char* const advice =
-      error.code == Errc::kCorrupt ? "; replace this node as a new member" : "";
+  const char* const advice = error.code == Errc::kCorrupt ? replica::kAnyMemberAdvice : "";
   world_.tasks.halt("the state store has failed: " + error.message() + advice);
 }
 

@@ -25,6 +25,7 @@ class Storage {
   // Both cover everything that was staged before the call. After kNoSpace it stays staged.
   Status commit(Yield& yield);
   Status flush(Yield& yield);
+  void free_space(const std::function<bool()>& is_wanted) { store_->free_space(is_wanted); }
   std::uint64_t flush_bytes() const { return store_->flush_bytes(); }
 
   // One under which nothing is stored.

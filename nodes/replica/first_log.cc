@@ -58,17 +58,18 @@ Status write_unfinished_log(Yield& yield, World& world, const ReplicaOptions& op
   return log.flush(yield);
 }
 
-// The log has one file, so the store comes into being in one step.
+// The log has one segment, so the store comes into being in one step.
 Status move_unfinished_log(Yield& yield, Disk& disk) {
   const auto names = disk.list(yield, kUnfinishedLog);
   if (!names) return names.error();
-  PLUMB_ASSERT(names->size() == 1);
+  const auto is_segment = [](const std::string& one) { return one.ends_with(log::kSegmentSuffix); };
+  PLUMB_ASSERT(std::count_if(names->begin(), names->end(), is_segment) == 1);
   const std::string name = "/" + names->front();
   Status done = disk.make_directory(yield, Replica::kLogDirectory);
   if (done || done.error().code == Errc::kExists) done = disk.sync_directory(yield, "");
   if (done) done = disk.rename(yield, kUnfinishedLog + name, Replica::kLogDirectory + name);
   if (done) done = disk.sync_directory(yield, Replica::kLogDirectory);
-  return done ? disk.remove(yield, kUnfinishedLog) : done;
+  return done ? remove_unfinished_log(yield, disk) : done;
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "nodes/raft/describe.h"
 #include "nodes/raft/membership.h"
 #include "nodes/replica/alone.h"
+#include "nodes/replica/lost_files.h"
 
 namespace plumbline::replica {
 namespace {
@@ -62,7 +63,9 @@ bool Group::recover(Yield& yield, const GroupLog& found, const std::vector<log::
 }
 
 bool Group::open_machine(Yield& yield, const GroupLog& found) {
-  Status opened = machine_->open(yield);
+  Status opened =
+      check_state_exists(yield, world_.disk, options_, options_.group, options_.self, found);
+  if (opened) opened = machine_->open(yield);
   while (!opened && opened.error().code == Errc::kNoSpace) {
     log_.wait_to_begin(yield);
     opened = machine_->open(yield);
@@ -79,6 +82,12 @@ bool Group::continue_from(Yield& yield, const GroupLog& found,
   auto loaded =
       open_group(yield, snapshots_.store, found, damages, machine_, options_.make_machine);
   if (!loaded) return halt_on("the state", loaded.error());
+  // No leader would repair this replica, so it must not drop its log.
+  if (loaded->group.core.base.index < found.base().index && is_only_voter(found, options_.self)) {
+    const Error lost{Errc::kCorrupt, describe_lost_state(options_, options_.group, found), true};
+    machine_failed("cannot recover the state: ", lost, found.configuration());
+    return false;
+  }
   const auto alone = continue_alone(world_.disk, options_, found, *loaded);
   if (!alone) return halt_on("the log", alone.error());
   for (const log::Record& record : *alone) append(record);
@@ -103,22 +112,23 @@ bool Group::halt_on(const char* what, const Status& failed) {
   return false;
 }
 
-// A damaged file is never served. When other members have the state, it is dropped here, and a
+// A damaged file is never served. When other members have the state, it is set aside here, and a
 // leader sends it again (recovery.cc).
 void Group::machine_failed(const char* what, const Error& error,
                            const raft::Configuration& members) {
+  if (discards_machine_) return;
   const std::string reason = what + error.message();
   const raft::Voters voters = raft::voters_of(members);
   const bool others = std::any_of(voters.begin(), voters.end(),
                                   [this](ReplicaId voter) { return voter != options_.self; });
   // This may be the only member, and what is left of the state the only copy.
   if (error.code == Errc::kCorrupt && voters.empty()) {
-    return world_.tasks.halt(reason +
-                             "; the log does not name the members any more; if there are "
-                             "others, replace this node as a new member");
+    return world_.tasks.halt(reason + "; the log does not name the members any more" +
+                             kAnyMemberAdvice);
   }
-  if (error.code != Errc::kCorrupt || !others) return world_.tasks.halt(reason);
-  if (std::exchange(discards_machine_, true)) return;
+  if (error.code != Errc::kCorrupt) return world_.tasks.halt(reason);
+  if (!others) return world_.tasks.halt(reason + kSoleMemberAdvice);
+  discards_machine_ = true;
   world_.tasks.spawn("discard", [this, reason](Yield& yield) {
     const Status discarded = machine_->discard(yield);
     if (!discarded) return world_.tasks.halt(reason + "; " + discarded.error().message());

@@ -83,6 +83,9 @@ class Group {
     snapshots_.renew = true;
     snapshots_.wanted.set();
   }
+  bool disk_is_full() const { return log_.is_full(); }
+  // Gives up the reserve for a moment, for work that frees space.
+  void want_space() { log_.want_space(); }
   LogIndex applied() const { return applied_; }
   // state() is at least as new as at any time before this start. Until then, it must not be shown
   // to a client, nor decide on rights.
@@ -128,6 +131,7 @@ class Group {
   void flushed();
   // The log: see NodeLog::Ports.
   std::uint64_t snapshot_bytes() const { return machine_->capture_bytes(); }
+  std::uint64_t reserve_bytes() const;
   void shorten_log();
   bool is_shortening() const { return snapshots_.for_space; }
   void disk_stays_full();
@@ -323,6 +327,7 @@ class Group {
   void snapshot_loop(Yield& yield);
   bool snapshot_is_due() const;
   virtual bool log_is_long() const;
+  void drop_checkpoint();
   Status take_snapshot(Yield& yield);
   Result<bool> write_file(Yield& yield, Taken& taken);
   Status write_chunks(Yield& yield, const Taken& taken, log::SnapshotWriter& file);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "nodes/replica/hosting.h"
+#include "nodes/replica/lost_files.h"
 
 namespace plumbline::replica {
 namespace {
@@ -30,7 +31,8 @@ ReplicaOptions hosted_options(const Hosting& node, GroupId group, ReplicaId self
                     {notice.level, "(group " + std::to_string(group.value) + ") " + notice.text});
               },
           .store = all.store,
-          .make_machine = [&node, group] { return node.host.make_machine(group); }};
+          .make_machine = [&node, group] { return node.host.make_machine(group); },
+          .frees_space = all.frees_space};
 }
 
 raft::SnapshotMeta first_base(std::vector<raft::Seat> members) {
@@ -131,8 +133,7 @@ bool HostedGroup::may_be_destroyed() const {
 // All groups share the engine, so this one cannot discard its files.
 void HostedGroup::machine_failed(const char* what, const Error& error,
                                  const raft::Configuration& /*members*/) {
-  const char* const advice =
-      error.code == Errc::kCorrupt ? "; replace this node as a new member" : "";
+  const char* const advice = error.code == Errc::kCorrupt ? kAnyMemberAdvice : "";
   world_.tasks.halt("group " + std::to_string(options_.group.value) + ": " + what +
                     error.message() + advice);
 }

@@ -7,6 +7,7 @@
 
 #include "nodes/replica/hosted_groups.h"
 #include "nodes/replica/hosting.h"
+#include "nodes/replica/lost_files.h"
 
 namespace plumbline::replica {
 namespace {
@@ -26,6 +27,14 @@ GroupId group_of_directory(std::string_view name) {
   GroupId id;
   std::from_chars(name.data() + (name.rfind('-') + 1), name.data() + name.size(), id.value);
   return Group::snapshot_directory(id) == name ? id : GroupId();
+}
+
+// The engine is not set aside for a leader to repair, because it may hold groups without another
+// replica. Returns false.
+bool halt_for_states(World& world, const Error& error) {
+  world.tasks.halt("cannot recover the states of the groups: " + error.message() +
+                   (error.code == Errc::kCorrupt ? kAnyMemberAdvice : ""));
+  return false;
 }
 
 }  // namespace
@@ -85,6 +94,11 @@ bool HostedGroups::recover(Yield& yield, const std::map<GroupId, GroupLog>& foun
                            const std::vector<log::Damage>& damages) {
   for (const auto& [id, log] : found) note_found(id, log, !damages_of(id, damages).empty());
   const std::map<GroupId, Beginning> in_log = beginning_;
+  for (const auto& [id, member] : in_log) {
+    const Status exists =
+        check_state_exists(yield, node_->world.disk, node_->options, id, member.self, found.at(id));
+    if (!exists) return halt_for_states(node_->world, exists.error());
+  }
   if (!open_host(yield)) return false;
   const Result<std::set<GroupId>> with_files = find_files(yield, found);
   if (!with_files) {
@@ -126,9 +140,7 @@ bool HostedGroups::open_host(Yield& yield) {
     node_->log.wait_to_begin(yield);
     opened = node_->host.open(yield);
   }
-  if (opened) return true;
-  node_->world.tasks.halt("cannot recover the states of the groups: " + opened.error().message());
-  return false;
+  return opened || halt_for_states(node_->world, opened.error());
 }
 
 // The groups that have a directory of snapshots. Removes those that no log needs.

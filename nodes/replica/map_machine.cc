@@ -47,6 +47,12 @@ std::optional<std::string> refusal_of_command(BytesView bytes) {
   return std::nullopt;
 }
 
+bool map_command_frees_space(BytesView bytes) {
+  const std::optional<Command> command = decode_command(bytes);
+  return command &&
+         (command->kind == CommandKind::kDelete || command->kind == CommandKind::kOpenSession);
+}
+
 Result<Answer> MapMachine::apply(Yield& /*yield*/, LogIndex index, BytesView bytes) {
   const std::optional<Command> command = decode_command(bytes);
   if (!command)

@@ -14,6 +14,8 @@ using MakeMachine = std::function<std::unique_ptr<machine::Machine>()>;
 
 // Why no map could execute the encoded command, for a person. None: it may enter the log.
 std::optional<std::string> refusal_of_command(BytesView command);
+// It deletes a key, or opens the session that a client needs for that.
+bool map_command_frees_space(BytesView command);
 
 // The machine of a group that asks for no other: a map in memory (state_machine.h). Its commands
 // are encoded Commands, its reads ask for a key.

@@ -2,6 +2,10 @@
 
 #include <utility>
 
+#include "nodes/log/spare.h"
+#include "nodes/replica/lost_files.h"
+#include "nodes/world/space.h"
+
 namespace plumbline::replica {
 namespace {
 
@@ -14,6 +18,15 @@ const trace::Probe kFullProbe{"replica.disk_full", trace::Probe::Need::kOptional
 // (nodes/log/FORMAT.md).
 constexpr Duration kSettleAfter = milliseconds(20);
 constexpr Duration kAskForSpaceEvery = milliseconds(100);
+// Deletes are accepted while this part of the reserve is free.
+constexpr std::uint64_t kReservePerDeletes = 4;
+
+// The log does not know that there may be no other member.
+Error with_advice(Error error) {
+  const std::size_t advice = error.detail.find("; replace this node");
+  if (advice == std::string::npos) return error;
+  return {error.code, error.detail.substr(0, advice) + kAnyMemberAdvice, true};
+}
 
 }  // namespace
 
@@ -22,16 +35,29 @@ NodeLog::NodeLog(World& world, const log::Options& options, TakeNotice notice, P
 
 Result<log::Opened> NodeLog::open(Yield& yield, const std::string& directory,
                                   const std::function<log::Replay()>& replay) {
-  for (;;) {
+  directory_ = directory;
+  for (bool has_offered = false;; has_offered = true) {
     auto opened = log::Log::open(yield, world_.disk, world_.trace, directory, options_, replay());
     if (opened) log_ = std::move(opened->log);
-    if (opened || opened.error().code != Errc::kNoSpace) return opened;
-    wait_to_begin(yield);
+    if (!opened && opened.error().code != Errc::kNoSpace) return with_advice(opened.error());
+    const Status offered =
+        is_on_disk() ? log::offer_spare(yield, world_.disk, directory) : Status();
+    if (!offered) return offered.error();
+    if (opened) return opened;
+    if (has_offered) wait_to_begin(yield);
   }
 }
 
 Status NodeLog::write_recovered(Yield& yield) {
   if (!appended_) return {};
+  // A replica in doubt drops the entries that it cannot use. They may be the last copy, because
+  // the same file may be missing on all members.
+  while (doubt_appended_) {
+    Status kept = copy_log_aside(yield, world_.disk, directory_);
+    if (kept) break;
+    if (kept.error().code != Errc::kNoSpace) return kept;
+    wait_to_begin(yield);
+  }
   Status written = log_->flush(yield);
   while (!written && log_->is_full()) {
     wait_to_begin(yield);
@@ -51,12 +77,14 @@ void NodeLog::start() {
 
 void NodeLog::append(const log::Record& record) {
   if (record.kind == log::RecordKind::kBase) base_written_ = true;
+  if (record.doubt_until) doubt_appended_ = true;
   appended_ = true;
   log_->append(record);
 }
 
 void NodeLog::want_space() {
   if (full_) ports_.stays_full();
+  has_some_space_ = false;
   space_wanted_ = true;
   to_sync_.set();
 }
@@ -114,22 +142,39 @@ Status NodeLog::keep_reserve(Yield& yield) {
   if (full_ && (ports_.is_shortening() || world_.clock.now() < ask_for_space_at_)) return {};
   const std::uint64_t segments = segments_created();
   if (!full_ && segments == segments_at_reserve_) return {};
-  const std::uint64_t bytes = ports_.snapshot_bytes() + 2 * options_.segment_bytes;
-  const Status kept = log_->reserve(yield, bytes);
+  const Status kept = log_->reserve(yield, reserve_bytes());
   if (!kept && kept.error().code != Errc::kNoSpace) return kept;
   if (!kept) {
     ask_for_space_at_ = world_.clock.now() + kAskForSpaceEvery;
+    if (Status looked = look_for_some_space(yield); !looked) return looked;
     if (!full_) return free_space(yield);
     ports_.stays_full();
     ports_.shorten();
     return {};
   }
-  segments_at_reserve_ = segments;
+  const bool is_first = std::exchange(segments_at_reserve_, segments) == UINT64_MAX;
+  has_some_space_ = false;
+  if (is_on_disk() && (is_first || full_)) {
+    Status spare = log::keep_spare(yield, world_.disk, directory_, options_.segment_bytes);
+    if (!spare) return spare;
+  }
   if (std::exchange(full_, false)) {
     world_.trace.emit(kSpaceAgain);
     if (notice_) notice_({Notice::Level::kInfo, kSpaceAgain.text});
   }
   return {};
+}
+
+std::uint64_t NodeLog::reserve_bytes() {
+  return ports_.snapshot_bytes() + 2 * options_.segment_bytes;
+}
+
+// A delete that cannot be logged or applied would hold up all reads after it.
+Status NodeLog::look_for_some_space(Yield& yield) {
+  Status found = check_space(yield, world_.disk, directory_, reserve_bytes() / kReservePerDeletes);
+  has_some_space_ = found.ok();
+  if (found) return log_->release(yield);  // this allows one more segment
+  return found.error().code == Errc::kNoSpace ? Status() : found;
 }
 
 // Gives up the reserve, and uses it to make the log shorter.

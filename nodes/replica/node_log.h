@@ -61,6 +61,8 @@ class NodeLog {
 
   // No writes are accepted: the disk has no space, or not enough for the reserve.
   bool is_full() const { return full_; }
+  // It is full, but has enough space for commands that remove data.
+  bool has_space_for_deletes() const { return has_some_space_ && !waits_for_space(); }
   // What was appended waits for space.
   bool waits_for_space() const { return log_->is_full(); }
   // A log on the disk; otherwise one in memory, for tests.
@@ -79,17 +81,22 @@ class NodeLog {
   Status wait_for_space(Yield& yield);
   Status keep_reserve(Yield& yield);
   Status free_space(Yield& yield);
+  Status look_for_some_space(Yield& yield);
+  std::uint64_t reserve_bytes();
   void accept_no_writes();
 
   World& world_;
   log::Options options_;
   TakeNotice notice_;
   Ports ports_;
+  std::string directory_;
   std::unique_ptr<log::Log> log_;
   fiber::Event to_sync_;
   bool appended_ = false;     // since the log was opened
   bool base_written_ = true;  // since the last flush
+  bool doubt_appended_ = false;
   bool full_ = false;
+  bool has_some_space_ = false;
   bool space_wanted_ = false;
   Instant ask_for_space_at_;
   // Segments that had been created when the reserve was last checked.

@@ -120,6 +120,14 @@ struct ReplicaOptions {
   std::uint32_t protocol = kLatestProtocol;
   // Node: when its replica has forgotten something, it returns as a new replica. Otherwise it halts.
   bool heals = true;
+  // Node: the folders in which the state machines may keep their files.
+  std::vector<std::string> state_folders;
+  // The machine frees space by writing its files again, at most this much at a time. The node
+  // reserves the space for that.
+  std::uint64_t rewritten_bytes_max = 0;
+  // Whether a command only removes data, or is needed for that. A leader accepts such commands on
+  // a full disk, while some of its reserve is left. Absent: those that delete keys of a map.
+  std::function<bool(BytesView command)> frees_space;
 };
 
 // What `log_bytes_max` asks of the core.

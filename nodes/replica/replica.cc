@@ -7,6 +7,7 @@
 #include "nodes/replica/attendance.h"
 #include "nodes/replica/codec.h"
 #include "nodes/replica/hosted_groups.h"
+#include "nodes/replica/lost_files.h"
 #include "nodes/world/aside.h"
 
 namespace plumbline::replica {
@@ -114,7 +115,7 @@ NodeLog::Ports Replica::log_ports() {
   };
   ports.snapshot_bytes = [this] {
     std::uint64_t bytes = hosted_ ? hosted_->reserve_bytes() : 0;
-    for (const auto& [id, group] : groups_) bytes += group->snapshot_bytes();
+    for (const auto& [id, group] : groups_) bytes += group->reserve_bytes();
     return bytes;
   };
   ports.shorten = [this] {
@@ -173,6 +174,10 @@ bool Replica::recover_groups(Yield& yield) {
     world_.tasks.halt(reason);
     return false;
   };
+  if (log_.is_on_disk()) {
+    const Status exists = check_log_exists(yield, world_.disk, kLogDirectory, options().group);
+    if (!exists) return halt(exists.error().message());
+  }
   std::map<GroupId, GroupLog> found;
   auto opened = log_.open(yield, kLogDirectory, [&]() -> log::Replay {
     found.clear();

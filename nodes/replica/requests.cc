@@ -20,6 +20,10 @@ const trace::Probe kOverwrittenProposal{"replica.proposal_overwritten",
                                         trace::Probe::Need::kOptional};
 const trace::Probe kSessionRefused{"replica.session_refused", trace::Probe::Need::kOptional};
 
+bool frees_space(const ReplicaOptions& options, BytesView command) {
+  return options.frees_space ? options.frees_space(command) : map_command_frees_space(command);
+}
+
 }  // namespace
 
 Ended ended_by(raft::Refusal why) {
@@ -111,7 +115,9 @@ void Group::admit(Proposal proposal, std::vector<Proposal>& admitted) {
   }
   // Before anything that only keeps this replica from accepting it: the leader may have space.
   if (!core_ || core_->role() != raft::Role::kLeader) return done(not_leader());
-  if (log_.is_full()) return done(no_space());
+  if (log_.is_full() && !(log_.has_space_for_deletes() && frees_space(options_, command.view()))) {
+    return done(no_space());
+  }
   if (log_is_long()) {
     snapshots_.wanted.set();
     return done({.how = Ended::kOverloaded});

@@ -56,7 +56,9 @@ void Saver::save(UniqueFunction<void()> done) {
 }
 
 void Saver::free_space() {
-  if (groups_.empty() || node_.log.segments() == 1) return;
+  // Deletes free space only after they have been flushed.
+  const bool has_deletes = applied_entries_ > 0 && node_.log.has_space_for_deletes();
+  if (groups_.empty() || (node_.log.segments() == 1 && !has_deletes)) return;
   for_space_ = true;
   save();
 }

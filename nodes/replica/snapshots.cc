@@ -102,6 +102,7 @@ void Group::snapshot_loop(Yield& yield) {
       snapshots_.for_space = false;
       continue;
     }
+    if (discards_machine_) return;  // its files have been set aside
     const Errc code = taken.error().code;
     if (code != Errc::kNoSpace && code != Errc::kCorrupt) {
       return world_.tasks.halt("cannot write a snapshot: " + taken.error().message());
@@ -113,6 +114,7 @@ void Group::snapshot_loop(Yield& yield) {
         return world_.tasks.halt("cannot remove incomplete snapshots: " +
                                  removed.error().message());
       snapshots_.inbox->partial_removed();
+      if (log_.is_full()) drop_checkpoint();
       log_.want_space();
     }
     // The core was not told of a snapshot that cannot be read again: nothing rests on it yet.
@@ -251,12 +253,33 @@ Result<SnapshotSource> Group::open_snapshot(Yield& yield, log::SnapshotId id) {
   return SnapshotSource{content, std::make_shared<SnapshotFile>(std::move(*file))};
 }
 
+std::uint64_t Group::reserve_bytes() const {
+  if (options_.rewritten_bytes_max == 0) return snapshot_bytes();
+  return std::max(snapshot_bytes(), std::min(machine_->bytes(), options_.rewritten_bytes_max));
+}
+
+// The last checkpoint keeps what the machine has replaced since. Only followers need it, and
+// another one is taken when they do.
+void Group::drop_checkpoint() {
+  const raft::Leader* const leader = core_->leading();
+  const auto needs_it = [this](const raft::Progress& peer) {
+    return !peer.silent && peer.match < core_->snapshot().index;
+  };
+  if (leader != nullptr && std::any_of(leader->peers.begin(), leader->peers.end(), needs_it))
+    return;
+  snapshots_.checkpoint.reset();
+}
+
 // Everything in the log that a snapshot can stand for is to go.
 void Group::shorten_log() {
+  drop_checkpoint();
   if (core_->base().index < core_->snapshot().index) {
     drive(raft::SnapshotTaken{.meta = core_->snapshot(), .keep_trailing = false});
   }
-  if (applied_ <= core_->snapshot().index || log_.segments() == 1) return;
+  // After deletes, the file of a new snapshot is smaller than the last one.
+  const bool may_gain =
+      log_.segments() > 1 || (log_.has_space_for_deletes() && !machine_->durable());
+  if (applied_ <= core_->snapshot().index || !may_gain) return;
   snapshots_.for_space = true;
   snapshots_.wanted.set();
 }

@@ -64,6 +64,9 @@ class CachedStore final : public StateStore {
   }
 
   std::uint64_t flush_bytes() const override { return durable_->flush_bytes(); }
+  void free_space(const std::function<bool()>& is_wanted) override {
+    durable_->free_space(is_wanted);
+  }
 
  private:
   class CachedView final : public View {

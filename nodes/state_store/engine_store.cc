@@ -1,14 +1,18 @@
 #include "nodes/state_store/engine_store.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <utility>
 
 #include "nodes/state_store/stores.h"
+#include "nodes/world/space.h"
 
 namespace plumbline::state_store {
 namespace {
+
+constexpr Duration kRewriteAgainAfter = milliseconds(500);
 
 class EngineView final : public View {
  public:
@@ -65,15 +69,45 @@ class EngineStore final : public StateStore {
 
   std::shared_ptr<View> view() override { return view_of(world_, *engine_); }
   Status commit(Yield& yield, const Writes& writes) override {
+    const auto erases = [](const auto& write) { return !write.second; };
+    has_erased_ = has_erased_ || std::any_of(writes.begin(), writes.end(), erases);
     return commit_to(yield, *engine_, writes);
   }
   Status flush(Yield& yield) override { return engine_->flush(yield); }
-  std::uint64_t flush_bytes() const override { return 2 * options_.flush_bytes; }
+  std::uint64_t flush_bytes() const override {
+    const std::uint64_t tables = engine_ ? engine_->bytes() : 0;
+    return std::max(2 * options_.flush_bytes, std::min(tables, options_.rewritten_bytes_max()));
+  }
+
+  void free_space(const std::function<bool()>& is_wanted) override {
+    if (!is_wanted() || std::exchange(is_rewriting_, true)) return;
+    world_.tasks.spawn("rewrite tables", [this, is_wanted](Yield& yield) {
+      while ((rewrite_from_ || has_erased_) && is_wanted()) {
+        if (rewrite_next_table(yield) && rewrite_from_) continue;
+        world_.tasks.sleep_until(yield, world_.clock.now() + kRewriteAgainAfter);
+      }
+      is_rewriting_ = false;
+    });
+  }
 
  private:
+  // The next commit or flush reports an error other than a lack of space.
+  bool rewrite_next_table(Yield& yield) {
+    // This may flush, and a flush that fails would stop all commits.
+    if (!check_space(yield, world_.disk, kEngineFolder, options_.flush_bytes)) return false;
+    if (!rewrite_from_) has_erased_ = false;
+    const Bytes from = rewrite_from_.value_or(Bytes());
+    const auto next = engine_->rewrite_tables(yield, from);
+    rewrite_from_ = next ? *next : from;
+    return next.ok();
+  }
+
   World& world_;
   storage::EngineOptions options_;
   std::unique_ptr<storage::Engine> engine_;
+  bool has_erased_ = true;  // since the last pass over the tables began
+  bool is_rewriting_ = false;
+  std::optional<Bytes> rewrite_from_;
 };
 
 }  // namespace

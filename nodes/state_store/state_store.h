@@ -45,6 +45,8 @@ class StateStore {
   virtual Status flush(Yield& yield) = 0;
   // The disk space that flush() may need.
   virtual std::uint64_t flush_bytes() const = 0;
+  // Frees the space of erased keys in the background, as long as `is_wanted` returns true.
+  virtual void free_space(const std::function<bool()>& /*is_wanted*/) {}
 };
 
 using MakeStateStore = std::function<std::unique_ptr<StateStore>(World&)>;

@@ -139,16 +139,23 @@ Result<std::shared_ptr<machine::Capture>> make_checkpoint(const std::shared_ptr<
 
   if (const Status made = disk.make_directory(Yield::never(), links); !made) return made.error();
   const auto image = std::make_shared<Checkpoint>(database->world, std::move(links));
+  const std::string folder = path + "/";
+  std::string manifest;
   for (const rocksdb::LiveFileStorageInfo& file : files) {
     if (file.file_type == rocksdb::kTableFile) {
       if (const Status added = image->add_table(file); !added) return added.error();
     } else if (file.file_type == rocksdb::kDescriptorFile) {
-      auto content = read_file(disk, path + "/" + file.relative_filename);
+      manifest = file.relative_filename;
+      auto content = read_file(disk, folder + manifest);
+      if (!content && content.error().code == Errc::kNotFound && !database->old_manifest.empty()) {
+        manifest = database->old_manifest;
+        content = read_file(disk, folder + manifest);
+      }
       if (!content) return content.error();
-      image->add_content(file.relative_filename, std::move(*content));
+      image->add_content(manifest, std::move(*content));
     } else if (file.file_type == rocksdb::kCurrentFile) {
       // RocksDB lists it after tables and manifest.
-      image->add_content(file.relative_filename, file.replacement_contents);
+      image->add_content(file.relative_filename, manifest + "\n");
     }
   }
   image->finish();

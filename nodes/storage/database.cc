@@ -13,6 +13,9 @@
 #include <vector>
 
 #include "nodes/storage/env.h"
+#include "nodes/storage/file_system.h"
+#include "nodes/storage/opening_files.h"
+#include "nodes/storage/states.h"
 #include "nodes/storage/status.h"
 
 namespace plumbline::storage {
@@ -109,7 +112,7 @@ rocksdb::Options options_of(const EngineOptions& given, const Database& database
   options.soft_pending_compaction_bytes_limit = 0;
   options.hard_pending_compaction_bytes_limit = 0;
 
-  options.max_open_files = -1;
+  options.max_open_files = -1;  // file_system.cc limits the descriptors
   options.skip_checking_sst_file_sizes_on_db_open = true;
   options.table_cache_numshardbits = 0;
   options.target_file_size_base = given.table_bytes;
@@ -137,18 +140,11 @@ std::string damaged_tables(Database& database, const rocksdb::Options& options) 
   return found;
 }
 
-}  // namespace
-
-Database::Database(World& its_world, std::string its_path)
-    : world(its_world), path(std::move(its_path)), env(make_env(its_world)) {}
-
-Database::~Database() {
-  world.workers.run(Yield::never(), [this] { rocks.reset(); });
-}
-
-Result<std::shared_ptr<Database>> open_database(World& world, std::string path,
-                                                const EngineOptions& options) {
+Result<std::shared_ptr<Database>> open_on(World& world, std::string path,
+                                          const std::shared_ptr<rocksdb::FileSystem>& files,
+                                          const EngineOptions& options) {
   const auto database = std::make_shared<Database>(world, std::move(path));
+  database->env = make_env(world, files);
   const rocksdb::Options all = options_of(options, *database);
   rocksdb::DB** const opened = database->recovery->place_of_rocks();
   const rocksdb::Status done = rocksdb::DB::Open(all, database->path, opened);
@@ -160,6 +156,31 @@ Result<std::shared_ptr<Database>> open_database(World& world, std::string path,
     if (!tables.empty()) error.detail += "; damaged files:" + tables;
   }
   return error;
+}
+
+}  // namespace
+
+Database::Database(World& its_world, std::string its_path)
+    : world(its_world), path(std::move(its_path)), env(make_env(its_world)) {}
+
+Database::~Database() {
+  world.workers.run(Yield::never(), [this] { rocks.reset(); });
+  if (clean_up) world.workers.post(nullptr, std::move(clean_up));
+}
+
+Result<std::shared_ptr<Database>> open_database(World& world, std::string path,
+                                                const EngineOptions& options) {
+  const auto files = make_file_system(world.disk, options.open_tables_max);
+  auto database = open_on(world, path, files, options);
+  if (database || database.error().code != Errc::kNoSpace) return database;
+  const auto current = read_file(world.disk, path + "/" + kCurrent);
+  if (!current) return database;
+  const std::string manifest = current->substr(0, current->find('\n'));
+  const auto opening = std::make_shared<OpeningFiles>(files, manifest);
+  auto without_space = open_on(world, std::move(path), opening, options);
+  if (!without_space || opening->drops_files()) return database;
+  (*without_space)->old_manifest = manifest;
+  return without_space;
 }
 
 Result<std::optional<Bytes>> rewrite_next_table(const Database& database, const Bytes& from) {

@@ -38,6 +38,10 @@ struct Database {
   std::unique_ptr<rocksdb::Env> env;
   std::shared_ptr<Recovery> recovery = std::make_shared<Recovery>();
   std::unique_ptr<rocksdb::DB> rocks;
+  // If it was opened on a full disk: the manifest that stands for its first one (opening_files.h).
+  std::string old_manifest;
+  // Runs on a worker after RocksDB was closed.
+  UniqueFunction<void()> clean_up;
 };
 
 // Opens the database in `path`, or makes it. Blocks the thread.

@@ -1,14 +1,19 @@
 #include "nodes/storage/engine.h"
 
+#include <algorithm>
+
 #include "nodes/storage/load.h"
 #include "nodes/storage/reads.h"
 #include "nodes/storage/states.h"
 #include "nodes/storage/status.h"
+#include "nodes/world/space.h"
 
 namespace plumbline::storage {
 
 // A longer commit runs on a worker. In the event loop it could outlast an election timeout.
 constexpr std::size_t kCommitBytesInLoop = 4 << 20;
+// A crash loses three write buffers at most, and the log may have one more.
+constexpr std::uint64_t kFlushesRepeatedMax = 4;
 
 // Calls RocksDB on a worker, or at once if `yield` may not suspend. If RocksDB has met a full disk
 // and there is still no space, `call` does not run.
@@ -41,6 +46,22 @@ struct Engine::Parts {
   std::uint64_t unflushed_bytes = 0;
   std::uint64_t checkpoints = 0;
   bool waits_to_take_over = false;
+  // From a start until its first flush. Shared with calls that may outlive the engine.
+  std::shared_ptr<bool> may_lack_space = std::make_shared<bool>(false);
+
+  // After a flush has failed, RocksDB takes no commit. But a node that starts on a full disk must
+  // apply its log again before it serves reads. So the first flush waits for space, unless more is
+  // in memory than a start repeats. The engine may be destroyed during this call.
+  Status check_space_for_flush(Yield& yield) const {
+    const std::shared_ptr<bool> may_lack = may_lack_space;
+    if (unflushed_bytes > kFlushesRepeatedMax * options.flush_bytes) *may_lack = false;
+    if (!*may_lack || unflushed_bytes == 0) return {};
+    const std::shared_ptr<Database> kept = database();
+    Status found = check_space(yield, kept->world.disk, kept->path,
+                               std::min(unflushed_bytes, options.flush_bytes));
+    if (found) *may_lack = false;
+    return found;
+  }
 
   const std::shared_ptr<Database>& database() const { return reads->database; }
   rocksdb::DB& rocks() const { return *reads->database->rocks; }
@@ -57,6 +78,12 @@ Result<std::unique_ptr<Engine::Parts>> Engine::Parts::open(Yield& yield, World& 
   world.workers.run(yield,
                     [&] { database = open_database(world, state_path(root, state), options); });
   if (!database) return database.error();
+  // The files stay until the last reader has ended, because it may have to open tables.
+  (*database)->clean_up = [&disk = world.disk, root, state] {
+    if (!is_obsolete(disk, root, state)) return;
+    // What stays because of an error is removed at the next start.
+    static_cast<void>(remove_folder(Yield::never(), disk, state_path(root, state)));
+  };
   auto parts = std::unique_ptr<Parts>(new Parts{std::move(root), state, options});
   parts->reads = std::make_shared<Reads>(Reads{std::move(*database)});
   return parts;
@@ -71,29 +98,18 @@ static void remove_earlier(World& world, const std::string& root, std::uint64_t 
 
 Engine::Engine(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
 
-// When another state has replaced this one, or this one was loaded for nothing, its files go.
-Engine::~Engine() {
-  World& world = parts_->database()->world;
-  std::string root = std::move(parts_->root);
-  const std::uint64_t state = parts_->state;
-  parts_.reset();
-  world.workers.post(nullptr, [&disk = world.disk, root = std::move(root), state] {
-    const auto newest = newest_state(Yield::never(), disk, root);
-    if (!newest || *newest == state) return;
-    // What stays because of an error is removed at the next start.
-    static_cast<void>(remove_folder(Yield::never(), disk, state_path(root, state)));
-  });
-}
+Engine::~Engine() = default;
 
 Result<std::unique_ptr<Engine>> Engine::open(Yield& yield, World& world, std::string root,
                                              const EngineOptions& options) {
-  const auto state = newest_state(yield, world.disk, root);
+  const auto state = find_state(yield, world.disk, root);
   if (!state) return state.error();
   if (*state == 0) return create(yield, world, std::move(root), options);
   auto parts = Parts::open(yield, world, root, *state, options);
   if (!parts) return parts.error();
   const Status cleaned = remove_others(yield, world.disk, root, *state, Others::kAll);
   if (!cleaned) return cleaned.error();
+  *(*parts)->may_lack_space = true;
   return std::unique_ptr<Engine>(new Engine(std::move(*parts)));
 }
 
@@ -131,7 +147,6 @@ Status Engine::take_over(Yield& yield) {
   const Status done = unmark_loaded(yield, disk, parts_->database()->path);
   if (!done) return done;
   parts_->waits_to_take_over = false;
-  remove_earlier(parts_->database()->world, parts_->root, parts_->state);
   return {};
 }
 
@@ -231,7 +246,8 @@ Status Engine::commit(Yield& yield) {
   if (done.IsNoSpace()) return status_of(done, parts_->database()->path);
   parts_->unflushed_bytes += writes->GetDataSize();
   parts_->writes.Clear();
-  if (done.ok() && parts_->unflushed_bytes >= parts_->options.flush_bytes) {
+  if (done.ok() && parts_->unflushed_bytes >= parts_->options.flush_bytes &&
+      parts_->check_space_for_flush(yield)) {
     parts_->unflushed_bytes = 0;
     done = parts_->database()->run([&] { return parts_->database()->recovery->begin_flush(); });
   }
@@ -239,6 +255,7 @@ Status Engine::commit(Yield& yield) {
 }
 
 Status Engine::flush(Yield& yield) {
+  if (Status found = parts_->check_space_for_flush(yield); !found) return found;
   const Database& database = *parts_->database();
   const rocksdb::Status done =
       with_space(yield, database, [&] { return database.recovery->flush(); });
@@ -249,8 +266,10 @@ Status Engine::flush(Yield& yield) {
 Result<std::shared_ptr<machine::Capture>> Engine::checkpoint(Yield& yield) {
   const std::string links =
       state_path(parts_->root, parts_->state) + "." + std::to_string(++parts_->checkpoints);
+  std::shared_ptr<Database> kept = parts_->database();
+  if (const Status found = parts_->check_space_for_flush(yield); !found) return found.error();
   return result_with_space<std::shared_ptr<machine::Capture>>(
-      yield, parts_->database(),
+      yield, std::move(kept),
       [&](const auto& database) { return make_checkpoint(database, links); });
 }
 

@@ -69,6 +69,11 @@ struct EngineOptions {
   // The first part of a key, if others that begin with it are read together with this one.
   // Otherwise empty. Tables store which groups they have, so this never changes for a directory.
   BytesView (*group_of)(BytesView key) = [](BytesView) { return BytesView(); };
+  // Tables that keep a file descriptor. Each further one is opened for each read from the disk.
+  std::uint64_t open_tables_max = 256;
+
+  // A compaction writes about this much at most before it removes the old tables.
+  std::uint64_t rewritten_bytes_max() const { return 8 * table_bytes; }
 };
 
 // An ordered map of bytes on the node's disk, which may be larger than memory: RocksDB without its

@@ -126,7 +126,12 @@ class PortEnv final : public rocksdb::EnvWrapper {
 }  // namespace
 
 std::unique_ptr<rocksdb::Env> make_env(World& world) {
-  return std::make_unique<PortEnv>(world, make_file_system(world.disk));
+  return make_env(world, make_file_system(world.disk));
+}
+
+std::unique_ptr<rocksdb::Env> make_env(World& world,
+                                       const std::shared_ptr<rocksdb::FileSystem>& files) {
+  return std::make_unique<PortEnv>(world, files);
 }
 
 }  // namespace plumbline::storage

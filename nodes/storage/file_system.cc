@@ -45,9 +45,13 @@ bool is_manifest(std::string_view path) {
   return path.substr(path.rfind('/') + 1).starts_with("MANIFEST-");
 }
 
+// Each table that stays open holds a copy of this pointer, which counts them on all threads.
+using OpenTables = std::shared_ptr<const std::uint64_t>;
+
 class ReadableFile final : public rocksdb::FSRandomAccessFile {
  public:
-  explicit ReadableFile(std::unique_ptr<File> file) : file_(std::move(file)) {}
+  ReadableFile(std::unique_ptr<File> file, OpenTables count)
+      : file_(std::move(file)), count_(std::move(count)) {}
 
   IOStatus Read(std::uint64_t offset, std::size_t size, const IOOptions&, Slice* result,
                 char* scratch, IODebugContext*) const override {
@@ -56,6 +60,23 @@ class ReadableFile final : public rocksdb::FSRandomAccessFile {
 
  private:
   std::unique_ptr<File> file_;
+  OpenTables count_;
+};
+
+// RocksDB's own limit would not do: it does not count the tables that cursors and compactions use.
+class ClosedFile final : public rocksdb::FSRandomAccessFile {
+ public:
+  ClosedFile(Disk& disk, std::string path) : disk_(disk), path_(std::move(path)) {}
+
+  IOStatus Read(std::uint64_t offset, std::size_t size, const IOOptions&, Slice* result,
+                char* scratch, IODebugContext*) const override {
+    const auto file = disk_.open(at_once(), path_, OpenMode::kRead);
+    return file ? read_into(**file, offset, size, result, scratch) : io_status_of(file.error());
+  }
+
+ private:
+  Disk& disk_;
+  std::string path_;
 };
 
 class SequentialFile final : public rocksdb::FSSequentialFile {
@@ -177,7 +198,8 @@ class NoLock final : public rocksdb::FileLock {};
 
 class PortFileSystem final : public rocksdb::FileSystem {
  public:
-  explicit PortFileSystem(Disk& disk) : disk_(disk) {}
+  PortFileSystem(Disk& disk, std::uint64_t open_tables_max)
+      : disk_(disk), open_tables_max_(std::make_shared<std::uint64_t>(open_tables_max)) {}
   const char* Name() const override { return "plumbline"; }
 
   IOStatus NewSequentialFile(const std::string& path, const rocksdb::FileOptions&,
@@ -189,7 +211,14 @@ class PortFileSystem final : public rocksdb::FileSystem {
   IOStatus NewRandomAccessFile(const std::string& path, const rocksdb::FileOptions&,
                                std::unique_ptr<rocksdb::FSRandomAccessFile>* result,
                                IODebugContext*) override {
-    return open<ReadableFile>(path, OpenMode::kRead, result);
+    auto file = disk_.open(at_once(), clean(path), OpenMode::kRead);
+    if (!file) return io_status_of(file.error());
+    if (static_cast<std::uint64_t>(open_tables_max_.use_count()) <= *open_tables_max_) {
+      *result = std::make_unique<ReadableFile>(std::move(*file), open_tables_max_);
+    } else {
+      *result = std::make_unique<ClosedFile>(disk_, clean(path));
+    }
+    return IOStatus::OK();
   }
   IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions&,
                            std::unique_ptr<rocksdb::FSWritableFile>* result,
@@ -315,12 +344,17 @@ class PortFileSystem final : public rocksdb::FileSystem {
   }
 
   Disk& disk_;
+  const OpenTables open_tables_max_;
 };
 
 }  // namespace
 
 std::shared_ptr<rocksdb::FileSystem> make_file_system(Disk& disk) {
-  return std::make_shared<PortFileSystem>(disk);
+  return make_file_system(disk, UINT64_MAX);
+}
+
+std::shared_ptr<rocksdb::FileSystem> make_file_system(Disk& disk, std::uint64_t open_tables_max) {
+  return std::make_shared<PortFileSystem>(disk, open_tables_max);
 }
 
 }  // namespace plumbline::storage

@@ -11,6 +11,8 @@ namespace {
 
 // Connections hold the locks that others wait for only for moments, unless their thread is stopped.
 constexpr int kLockWaitMilliseconds = 600'000;
+// Twice the size at which a state machine makes a checkpoint.
+constexpr std::uint64_t kOverflowBytesMax = 32 << 20;
 
 int bind(sqlite3_stmt* statement, int position, const SqlValue& value) {
   if (const auto* const number = std::get_if<std::int64_t>(&value)) {
@@ -65,6 +67,24 @@ Result<std::unique_ptr<Sqlite>> Sqlite::open_reader(World& world, const Sqlite& 
 }
 
 Result<std::unique_ptr<Sqlite>> Sqlite::open(World& world, std::string path) {
+  auto made = open_writer(world, std::move(path));
+  if (!made) return made;
+  if (const Status done = (*made)->checkpoint(); !done) return done.error();
+  return made;
+}
+
+Result<std::unique_ptr<Sqlite>> Sqlite::reopen(World& world, std::string path) {
+  if (const Status found = check_database_files(world.disk, path); !found) return found.error();
+  auto made = open_writer(world, std::move(path));
+  if (!made) return made;
+  (*made)->vfs_.allow_overflow(kOverflowBytesMax);
+  // A checkpoint that finds no space has synced the log, so the recovered commits are durable too.
+  const Status done = (*made)->checkpoint();
+  if (!done && done.error().code != Errc::kNoSpace) return done.error();
+  return made;
+}
+
+Result<std::unique_ptr<Sqlite>> Sqlite::open_writer(World& world, std::string path) {
   std::unique_ptr<Sqlite> made(new Sqlite(world, std::move(path), nullptr));
   const Status opened = made->connect(SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE);
   if (!opened) return opened.error();
@@ -88,7 +108,6 @@ Result<std::unique_ptr<Sqlite>> Sqlite::open(World& world, std::string path) {
       },
       made.get());
   if (!made->status_) return made->status_.error();
-  if (const Status done = made->checkpoint(); !done) return done.error();
   return made;
 }
 

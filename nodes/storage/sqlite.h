@@ -49,6 +49,9 @@ class Sqlite {
  public:
   // Opens the one connection that writes and checkpoints.
   static Result<std::unique_ptr<Sqlite>> open(World& world, std::string path);
+  // The same for a database that must exist, also on a full disk. Commits then wait in memory, up
+  // to a limit, and checkpoint() reports the lack of space.
+  static Result<std::unique_ptr<Sqlite>> reopen(World& world, std::string path);
   // Opens a connection that reads what `writer` has committed, also while another thread uses that.
   static Result<std::unique_ptr<Sqlite>> open_reader(World& world, const Sqlite& writer);
   ~Sqlite();
@@ -91,6 +94,7 @@ class Sqlite {
 
   Sqlite(World& world, std::string path, const SqliteVfs* writer)
       : path_(std::move(path)), vfs_(world, path_, writer) {}
+  static Result<std::unique_ptr<Sqlite>> open_writer(World& world, std::string path);
   Status connect(int flags);
   sqlite3_stmt* prepare(const char* sql);
   Status status_of(int code, const char* what);

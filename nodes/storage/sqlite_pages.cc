@@ -13,6 +13,9 @@ namespace {
 constexpr std::size_t kHashedBytes = kSqlitePageBytes - kPageHashBytes;
 // SQLite never writes the page at this offset, which it reserves for locks.
 constexpr std::uint64_t kLockPageOffset = 1 << 30;
+constexpr std::size_t kDatabaseHeaderBytes = 100;
+// A file with this suffix exists while the database may have pages of two checkpoints.
+constexpr const char* kChangingSuffix = "-changing";
 
 Result<std::unique_ptr<File>> create_without_name(Disk& disk, const std::string& path) {
   auto file = disk.open(Yield::never(), path, OpenMode::kCreate);
@@ -65,12 +68,52 @@ Status SqliteFile::sync() {
 
 Result<std::uint64_t> SqliteFile::size() { return file_->size(Yield::never()); }
 
-// SQLite reads parts of the header first, and the whole first page before it relies on them.
+// Some versions of SQLite read long values in parts of pages.
 Result<std::size_t> PageFile::read(std::uint64_t offset, std::span<char> into) {
-  const auto count = SqliteFile::read(offset, into);
-  if (!count || into.size() != kSqlitePageBytes || offset + *count == 0) return count;
-  const Status intact = check_pages(path_, offset, {into.data(), into.size()});
-  return intact ? count : intact.error();
+  const std::size_t skipped = offset % kSqlitePageBytes;
+  const std::size_t pages = (skipped + into.size() + kSqlitePageBytes - 1) / kSqlitePageBytes;
+  Bytes around(pages * kSqlitePageBytes == into.size() ? 0 : pages * kSqlitePageBytes, '\0');
+  const std::span<char> whole = around.empty() ? into : std::span<char>(around);
+  auto count = SqliteFile::read(offset - skipped, whole);
+  if (!count) return count;
+  const Status intact = check_pages(path_, offset - skipped, {whole.data(), whole.size()});
+  if (intact) return around.empty() ? *count : around.copy(into.data(), into.size(), skipped);
+  // SQLite looks at the header before it has opened its log, which may replace a torn first page.
+  // It then sees no header, as in a new file, and reads the whole page later.
+  const bool is_new = offset - skipped + *count == 0;
+  if (!is_new && offset + into.size() > kDatabaseHeaderBytes) return intact.error();
+  std::ranges::fill(into, '\0');
+  return std::size_t{0};
+}
+
+Status PageFile::begin_change() {
+  if (is_changing_) return {};
+  const auto made = disk_.open(Yield::never(), path_ + kChangingSuffix, OpenMode::kCreate);
+  if (!made && made.error().code != Errc::kExists) return made.error();
+  Status synced = disk_.sync_directory(Yield::never(), parent_of(path_));
+  is_changing_ = synced.ok();
+  return synced;
+}
+
+Status PageFile::sync() {
+  Status done = SqliteFile::sync();
+  if (!done || !std::exchange(is_changing_, false)) return done;
+  done = disk_.remove(Yield::never(), path_ + kChangingSuffix);
+  return done ? disk_.sync_directory(Yield::never(), parent_of(path_)) : done;
+}
+
+Status check_database_files(Disk& disk, const std::string& path) {
+  std::vector<std::string> needed{path};
+  // Otherwise the Raft log has all that a missing write-ahead log had.
+  if (disk.open(Yield::never(), path + kChangingSuffix, OpenMode::kRead)) {
+    needed.push_back(path + "-wal");
+  }
+  for (const std::string& file : needed) {
+    const auto bytes = file_bytes(Yield::never(), disk, file);
+    if (!bytes) return bytes.error();
+    if (*bytes == 0) return Error{Errc::kCorrupt, file + " is missing or empty", true};
+  }
+  return {};
 }
 
 Status PageFile::write(std::uint64_t offset, BytesView bytes) {
@@ -81,6 +124,7 @@ Status PageFile::write(std::uint64_t offset, BytesView bytes) {
     const std::shared_ptr<Image> image = weak.lock();
     if (Status kept = image ? keep_page(*image, offset) : Status(); !kept) return kept;
   }
+  if (Status begun = begin_change(); !begun) return begun;
   Bytes page(bytes);
   seal_page(offset, page.data());
   return SqliteFile::write(offset, page);

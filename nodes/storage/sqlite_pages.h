@@ -23,6 +23,10 @@ void seal_page(std::uint64_t offset, char* page);
 // Checks whole pages from `offset` on. Errors: kCorrupt, with `path` and the number of the page.
 Status check_pages(const std::string& path, std::uint64_t offset, BytesView pages);
 
+// The database `path` was complete once. Errors: kCorrupt if it is missing or empty, or if its
+// write-ahead log is, and a checkpoint has copied only a part of that.
+Status check_database_files(Disk& disk, const std::string& path);
+
 // A file as SQLite uses it. Its functions block the thread for the disk. Any threads may read while
 // one writes.
 class SqliteFile {
@@ -35,7 +39,7 @@ class SqliteFile {
   virtual Status write(std::uint64_t offset, BytesView bytes);
   virtual Status truncate(std::uint64_t size);
   // Makes the name of the file durable too.
-  Status sync();
+  virtual Status sync();
   Result<std::uint64_t> size();
 
  protected:
@@ -61,6 +65,7 @@ class PageFile final : public SqliteFile {
   using SqliteFile::SqliteFile;
   Result<std::size_t> read(std::uint64_t offset, std::span<char> into) override;
   Status write(std::uint64_t offset, BytesView bytes) override;
+  Status sync() override;
 
   // REQUIRES for both: no checkpoint runs.
   Result<std::shared_ptr<const Image>> make_image();
@@ -68,9 +73,11 @@ class PageFile final : public SqliteFile {
   Result<Bytes> read_image(const Image& image, std::uint64_t offset, std::size_t most);
 
  private:
+  Status begin_change();
   Status keep_page(Image& image, std::uint64_t offset);
 
   std::vector<std::weak_ptr<Image>> images_;
+  bool is_changing_ = false;
 };
 
 }  // namespace plumbline::storage

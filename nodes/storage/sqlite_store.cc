@@ -9,17 +9,12 @@
 namespace plumbline::storage {
 namespace {
 
-constexpr const char* kDatabase = "/state.db";
 constexpr std::size_t kCopiedAtOnce = 1 << 20;
 
-// A folder counts once it has this file.
-Status mark_complete(Yield& yield, Disk& disk, const std::string& path) {
-  const auto made = disk.open(yield, path + "/" + kCurrent, OpenMode::kCreate);
-  return made ? disk.sync_directory(yield, path) : Status(made.error());
-}
+std::string database_in(const std::string& folder) { return folder + "/" + kSqliteDatabase; }
 
 Status write_database(Yield& yield, Disk& disk, const std::string& path, machine::Snapshot& from) {
-  const auto file = disk.open(yield, path + kDatabase, OpenMode::kCreate);
+  const auto file = disk.open(yield, database_in(path), OpenMode::kCreate);
   if (!file) return file.error();
   Bytes pages;
   for (std::uint64_t done = 0; done < from.bytes();) {
@@ -33,7 +28,7 @@ Status write_database(Yield& yield, Disk& disk, const std::string& path, machine
     pages.clear();
   }
   if (Status synced = (*file)->sync(yield); !synced) return synced;
-  return mark_complete(yield, disk, path);
+  return mark_complete(yield, disk, path, kSqliteDatabase);
 }
 
 }  // namespace
@@ -64,18 +59,20 @@ SqliteStore::SqliteStore(World& world, std::string root, std::uint64_t state)
 }
 
 Status SqliteStore::open_database() {
-  auto database = Sqlite::open(world_, state_path(root_, state_) + kDatabase);
+  auto database = Sqlite::open(world_, database_in(state_path(root_, state_)));
   if (!database) return database.error();
   database_ = std::move(*database);
   return {};
 }
 
 Result<std::shared_ptr<SqliteStore>> SqliteStore::open(World& world, const std::string& root) {
-  const auto state = newest_state(Yield::never(), world.disk, root);
+  const auto state = find_state(Yield::never(), world.disk, root);
   if (!state) return state.error();
   if (*state == 0) return create(world, root);
   std::shared_ptr<SqliteStore> store(new SqliteStore(world, root, *state));
-  if (const Status opened = store->open_database(); !opened) return opened.error();
+  auto database = Sqlite::reopen(world, database_in(state_path(root, *state)));
+  if (!database) return database.error();
+  store->database_ = std::move(*database);
   const Status cleaned = remove_others(Yield::never(), world.disk, root, *state, Others::kAll);
   if (!cleaned) return cleaned.error();
   return store;
@@ -86,7 +83,8 @@ Result<std::shared_ptr<SqliteStore>> SqliteStore::create(World& world, const std
   if (!state) return state.error();
   std::shared_ptr<SqliteStore> store(new SqliteStore(world, root, *state));
   Status done = store->open_database();
-  if (done) done = mark_complete(Yield::never(), world.disk, state_path(root, *state));
+  if (done)
+    done = mark_complete(Yield::never(), world.disk, state_path(root, *state), kSqliteDatabase);
   if (done) done = remove_others(Yield::never(), world.disk, root, *state, Others::kEarlier);
   if (!done) return done.error();
   return store;
@@ -129,7 +127,15 @@ SqliteStore::~SqliteStore() {
 Status SqliteStore::write(Yield& yield, const std::function<Status()>& call) {
   const fiber::Lock lock(writing_, yield);
   Status done;
-  world_.workers.run(yield, [&] { done = call(); });
+  std::uint64_t free_pages = free_pages_;
+  world_.workers.run(yield, [&] {
+    done = call();
+    if (!done) return;
+    database_->run("PRAGMA freelist_count", {}, [&](const SqlRow& row) {
+      free_pages = static_cast<std::uint64_t>(row.number(0));
+    });
+  });
+  free_pages_ = free_pages;
   sizes_ = {database_->page_count(), database_->log_pages()};
   return done;
 }

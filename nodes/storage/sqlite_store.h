@@ -21,7 +21,8 @@ namespace plumbline::storage {
 // connection writes while others read, and a checkpoint runs alone.
 class SqliteStore : public std::enable_shared_from_this<SqliteStore> {
  public:
-  // Opens the database in `root`, or makes an empty one. Errors: kCorrupt when it is damaged.
+  // Opens the database in `root`, or makes an empty one. Errors: kCorrupt when it is damaged or
+  // missing.
   static Result<std::shared_ptr<SqliteStore>> open(World& world, const std::string& root);
   // Replaces the database in `root` by an empty one.
   static Result<std::shared_ptr<SqliteStore>> create(World& world, const std::string& root);
@@ -54,6 +55,8 @@ class SqliteStore : public std::enable_shared_from_this<SqliteStore> {
   };
   // After the last write() or checkpoint. For the event loop.
   const Sizes& sizes() const { return sizes_; }
+  // Those of the pages that hold no data.
+  std::uint64_t free_pages() const { return free_pages_; }
 
  private:
   class Captured;
@@ -71,6 +74,7 @@ class SqliteStore : public std::enable_shared_from_this<SqliteStore> {
   const std::uint64_t state_;  // the number of its folder
   std::unique_ptr<Sqlite> database_;
   Sizes sizes_;
+  std::uint64_t free_pages_ = 0;
   fiber::Mutex writing_;
   std::array<Reader, kReaders> readers_;
   fiber::Channel<Reader*> idle_readers_;

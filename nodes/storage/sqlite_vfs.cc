@@ -262,6 +262,10 @@ std::uint64_t SqliteVfs::committed_pages() const {
   return wal ? wal->committed_pages() : 0;
 }
 
+void SqliteVfs::allow_overflow(std::uint64_t bytes) {
+  if (const auto& wal = registered_->shared->wal) wal->allow_overflow(bytes);
+}
+
 PageFile& SqliteVfs::pages() { return *registered_->shared->pages; }
 
 std::optional<Error> SqliteVfs::take_problem() {

@@ -25,6 +25,8 @@ class SqliteVfs {
   const char* name() const;
   // REQUIRES: the database is open.
   PageFile& pages();
+  // See OverflowingFile, for the write-ahead log. REQUIRES: the database is open.
+  void allow_overflow(std::uint64_t bytes);
   // The size of the database that the last commit has written to the log; 0 before the first one.
   std::uint64_t committed_pages() const;
   // What the disk has reported since the last call of this function; SQLite only has a number for

@@ -40,21 +40,24 @@ void WalFile::End::add_to_sum(BytesView bytes) {
 }
 
 Result<std::size_t> WalFile::read(std::uint64_t offset, std::span<char> into) {
-  if (into.size() != kSqlitePageBytes) {
+  const std::size_t in_frame =
+      offset < kWalHeaderBytes ? 0 : (offset - kWalHeaderBytes) % kFrameBytes;
+  if (in_frame < kPageInFrame) {
     // SQLite recovers the log, and checks these bytes itself.
-    const auto count = SqliteFile::read(offset, into);
-    if (count && into.size() == kWalHeaderBytes) salt_ = load<std::uint64_t>(&into[kSaltInHeader]);
+    const auto count = OverflowingFile::read(offset, into);
+    if (count && offset == 0 && into.size() == kWalHeaderBytes)
+      salt_ = load<std::uint64_t>(&into[kSaltInHeader]);
     return count;
   }
   std::array<char, kFrameBytes> frame;
-  if (auto count = SqliteFile::read(offset - kPageInFrame, frame); !count) return count;
+  if (auto count = OverflowingFile::read(offset - in_frame, frame); !count) return count;
   const BytesView page(&frame[kPageInFrame], kSqlitePageBytes);
   if (load<std::uint64_t>(&frame[kSaltInFrame]) != salt_ ||
       !check_pages(path_, page_offset_of(frame.data()), page)) {
-    const std::string number = std::to_string(offset / kFrameBytes + 1);
+    const std::string number = std::to_string((offset - in_frame) / kFrameBytes + 1);
     return Error{Errc::kCorrupt, "page " + number + " of " + path_ + " is damaged", true};
   }
-  return page.copy(into.data(), into.size());
+  return page.copy(into.data(), into.size(), in_frame - kPageInFrame);
 }
 
 Status WalFile::write(std::uint64_t offset, BytesView bytes) {
@@ -62,7 +65,10 @@ Status WalFile::write(std::uint64_t offset, BytesView bytes) {
     salt_ = number_at<std::uint64_t>(bytes, kSaltInHeader);
     committed_ = {.offset = kWalHeaderBytes};
     committed_.add_to_sum(bytes.substr(0, kSumInHeader));
-    return SqliteFile::write(offset, bytes);
+    return OverflowingFile::write(offset, bytes);
+  }
+  if (committed_.offset == 0) {
+    if (Status found = continue_at(offset); !found) return found;
   }
   // The commit before this one may have failed in its middle.
   if (offset == committed_.offset) end_ = committed_;
@@ -73,6 +79,23 @@ Status WalFile::write(std::uint64_t offset, BytesView bytes) {
   }
   unwritten_ += bytes;
   return begun == 0 ? Status() : finish_frame();
+}
+
+// The disk was too full for a checkpoint at the start, so the recovered commits are still here.
+Status WalFile::continue_at(std::uint64_t offset) {
+  std::array<char, kPageInFrame> head;
+  if (const auto count = OverflowingFile::read(offset - kFrameBytes, head); !count) {
+    return count.error();
+  }
+  committed_ = {offset, __builtin_bswap32(load<std::uint32_t>(&head[kSumInFrame])),
+                __builtin_bswap32(load<std::uint32_t>(&head[kSumInFrame + 4]))};
+  return {};
+}
+
+// SQLite syncs a new header, so that no older frame counts. If the header waits for space, all
+// frames wait with it.
+Status WalFile::sync() {
+  return committed_.offset == kWalHeaderBytes ? SqliteFile::sync() : OverflowingFile::sync();
 }
 
 // The hash changes the page, so SQLite's checksum is computed again.
@@ -87,7 +110,7 @@ Status WalFile::finish_frame() {
   const std::uint32_t pages = __builtin_bswap32(load<std::uint32_t>(frame + kCommitInFrame));
   const bool commits = pages != 0;
   if (!commits && unwritten_.size() < kUnwrittenBytesMax) return {};
-  Status written = SqliteFile::write(end_.offset - unwritten_.size(), unwritten_);
+  Status written = OverflowingFile::write(end_.offset - unwritten_.size(), unwritten_);
   unwritten_.clear();
   if (!written || !commits) return written;
   committed_ = end_;
@@ -102,8 +125,8 @@ Status WalFile::truncate(std::uint64_t /*size*/) {
   const auto bytes = size();
   if (!bytes) return bytes.error();
   if (*bytes < kWalHeaderBytes) return {};
-  const Status erased = SqliteFile::write(0, Bytes(kWalHeaderBytes, '\0'));
-  return erased ? sync() : erased;
+  const Status erased = OverflowingFile::write(0, Bytes(kWalHeaderBytes, '\0'));
+  return erased ? OverflowingFile::sync() : erased;
 }
 
 }  // namespace plumbline::storage

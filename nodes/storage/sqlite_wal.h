@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <span>
 
-#include "nodes/storage/sqlite_pages.h"
+#include "nodes/storage/sqlite_overflow.h"
 
 namespace plumbline::storage {
 
@@ -14,13 +14,14 @@ namespace plumbline::storage {
 // Pages get their hashes here already. SQLite checks the log only when it opens the database, and
 // the program `sqlite3` copies the log into the database when it closes that.
 //
-// REQUIRES: SQLite empties the log before its first commit, and writes frames only in commits.
-class WalFile final : public SqliteFile {
+// REQUIRES: SQLite writes frames only in commits.
+class WalFile final : public OverflowingFile {
  public:
-  using SqliteFile::SqliteFile;
+  using OverflowingFile::OverflowingFile;
   Result<std::size_t> read(std::uint64_t offset, std::span<char> into) override;
   // The frames of a small commit reach the disk in one call.
   Status write(std::uint64_t offset, BytesView bytes) override;
+  Status sync() override;
   // Empties the log, durably.
   Status truncate(std::uint64_t size) override;
   std::uint32_t committed_pages() const { return committed_pages_; }
@@ -35,6 +36,7 @@ class WalFile final : public SqliteFile {
     void add_to_sum(BytesView bytes);
   };
 
+  Status continue_at(std::uint64_t offset);
   Status finish_frame();
 
   std::uint64_t salt_ = 0;  // distinguishes frames from those of earlier logs in this file

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <charconv>
 #include <optional>
+#include <vector>
 
 #include "nodes/fiber/fiber.h"
+#include "nodes/storage/sqlite_pages.h"
 
 namespace plumbline::storage {
 namespace {
@@ -22,7 +24,56 @@ bool has(const std::vector<std::string>& names, const char* name) {
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 
+Error missing(const std::string& path) {
+  return {Errc::kCorrupt, path + " is missing or empty", /*by_system=*/true};
+}
+
+// What the files in the folder of a state show.
+struct StateFolder {
+  std::uint64_t number = 0;
+  bool is_loaded = false;
+  bool is_complete = false;
+  bool has_data = false;  // more than an interrupted creation leaves
+  std::vector<std::string> possible_currents = {};
+};
+
+Result<StateFolder> examine(Yield& yield, Disk& disk, std::string_view root, std::uint64_t number) {
+  const std::string path = state_path(root, number);
+  const auto files = disk.list(yield, path);
+  if (!files) return files.error();
+  StateFolder folder{.number = number, .is_loaded = has(*files, kLoaded)};
+  for (const std::string& name : *files) {
+    if (name.ends_with(".sst")) folder.has_data = true;
+    if (name.starts_with("MANIFEST-")) folder.possible_currents.push_back(name + "\n");
+  }
+  // SQLite needs only the name CURRENT, and RocksDB its content.
+  const bool is_rocksdb = folder.has_data || !folder.possible_currents.empty();
+  const auto bytes =
+      file_bytes(yield, disk, path + "/" + (is_rocksdb ? kCurrent : kSqliteDatabase));
+  if (!bytes) return bytes.error();
+  folder.is_complete = is_rocksdb ? *bytes > 0 : has(*files, kCurrent);
+  if (!is_rocksdb && *bytes > kSqlitePageBytes) {
+    folder.has_data = true;
+    folder.possible_currents = {kSqliteDatabase};
+  }
+  return folder;
+}
+
+Result<std::unique_ptr<File>> write_new_file(Yield& yield, Disk& disk, const std::string& path,
+                                             BytesView content) {
+  auto file = disk.open(yield, path, OpenMode::kCreate);
+  if (!file) return file;
+  if (const Status done = (*file)->write(yield, 0, content); !done) return done.error();
+  return file;
+}
+
 }  // namespace
+
+Result<std::uint64_t> file_bytes(Yield& yield, Disk& disk, const std::string& path) {
+  const auto file = disk.open(yield, path, OpenMode::kRead);
+  if (!file && file.error().code == Errc::kNotFound) return std::uint64_t{0};
+  return file ? (*file)->size(yield) : file.error();
+}
 
 std::string_view parent_of(std::string_view path) {
   const std::size_t slash = path.rfind('/');
@@ -62,6 +113,58 @@ Result<std::uint64_t> newest_state(Yield& yield, Disk& disk, std::string_view ro
   return newest;
 }
 
+Result<std::uint64_t> find_state(Yield& yield, Disk& disk, std::string_view root) {
+  const auto names = disk.list(yield, root);
+  if (!names && names.error().code == Errc::kNotFound) return std::uint64_t{0};
+  if (!names) return names.error();
+  StateFolder newest;
+  std::size_t states = 0;
+  std::uint64_t with_checkpoint = 0;
+  for (const std::string& name : *names) {
+    const auto number = number_of_state(name.substr(0, name.find('.')));
+    if (!number) continue;
+    if (!number_of_state(name)) {
+      with_checkpoint = std::max(with_checkpoint, *number);
+      continue;
+    }
+    const auto folder = examine(yield, disk, root, *number);
+    if (!folder) return folder.error();
+    if (folder->is_loaded || !(folder->is_complete || folder->has_data)) continue;
+    ++states;
+    if (*number > newest.number) newest = *folder;
+  }
+  if (states == 0) {
+    if (with_checkpoint != 0) return missing(state_path(root, with_checkpoint) + "/" + kCurrent);
+    // The new state gets the first number, so that it never hides a state that is put back.
+    const Status removed = remove_others(yield, disk, root, 0, Others::kAll);
+    return removed ? Result<std::uint64_t>(0) : removed.error();
+  }
+  if (newest.is_complete) return newest.number;
+  // Beside another state, this one may be half loaded, and have lost the file LOADED.
+  const std::string path = state_path(root, newest.number);
+  if (states > 1 || newest.possible_currents.size() != 1) return missing(path + "/" + kCurrent);
+  const Status marked = mark_complete(yield, disk, path, newest.possible_currents.front());
+  return marked ? Result<std::uint64_t>(newest.number) : marked.error();
+}
+
+Status mark_complete(Yield& yield, Disk& disk, const std::string& path, BytesView content) {
+  const std::string current = path + "/" + kCurrent;
+  Status done = disk.remove(yield, current + ".new");
+  if (!done && done.error().code != Errc::kNotFound) return done;
+  const auto file = write_new_file(yield, disk, current + ".new", content);
+  done = file ? (*file)->sync(yield) : file.error();
+  if (done) done = disk.sync_directory(yield, path);
+  if (done) done = disk.rename(yield, current + ".new", current);
+  return done ? disk.sync_directory(yield, path) : done;
+}
+
+bool is_obsolete(Disk& disk, std::string_view root, std::uint64_t state) {
+  const auto newest = newest_state(Yield::never(), disk, root);
+  if (!newest || *newest == state) return false;
+  const auto files = disk.list(Yield::never(), state_path(root, state));
+  return files && (*newest > state || has(*files, kLoaded));
+}
+
 Result<std::uint64_t> add_state(Yield& yield, Disk& disk, std::string_view root) {
   if (const Status made = disk.make_directory(yield, root); !is_there(made)) return made.error();
   const auto names = disk.list(yield, root);
@@ -78,7 +181,8 @@ Result<std::uint64_t> add_state(Yield& yield, Disk& disk, std::string_view root)
 }
 
 Status mark_loaded(Yield& yield, Disk& disk, const std::string& path) {
-  const auto made = disk.open(yield, path + "/" + kLoaded, OpenMode::kCreate);
+  // Some programs do not copy empty files.
+  const auto made = write_new_file(yield, disk, path + "/" + kLoaded, kLoaded);
   return made ? disk.sync_directory(yield, path) : Status(made.error());
 }
 
@@ -88,7 +192,8 @@ Status unmark_loaded(Yield& yield, Disk& disk, const std::string& path) {
   return disk.sync_directory(yield, path);
 }
 
-// CURRENT goes first, durably: what is left of the folder must not look complete.
+// CURRENT goes first, durably: what is left of the folder must not look complete. LOADED goes last,
+// so that the rest does not look like a state that has lost a file.
 Status remove_folder(Yield& yield, Disk& disk, const std::string& path) {
   const auto names = disk.list(yield, path);
   if (!names) return names.error().code == Errc::kNotFound ? Status() : names.error();
@@ -97,8 +202,12 @@ Status remove_folder(Yield& yield, Disk& disk, const std::string& path) {
     if (Status done = disk.sync_directory(yield, path); !done) return done;
   }
   for (const std::string& name : *names) {
-    if (name == kCurrent) continue;
+    if (name == kCurrent || name == kLoaded) continue;
     if (Status done = disk.remove(yield, path + "/" + name); !done) return done;
+  }
+  if (has(*names, kLoaded)) {
+    if (Status done = disk.sync_directory(yield, path); !done) return done;
+    if (Status done = unmark_loaded(yield, disk, path); !done) return done;
   }
   return disk.remove(yield, path);
 }

@@ -13,16 +13,27 @@ namespace plumbline::storage {
 // before. `<number>.<n>` has the tables of a checkpoint of that state.
 inline constexpr const char* kCurrent = "CURRENT";
 inline constexpr const char* kLoaded = "LOADED";
+inline constexpr const char* kSqliteDatabase = "state.db";
 
 std::string_view parent_of(std::string_view path);
 // A whole file, which is small. Blocks the thread.
 Result<Bytes> read_file(Disk& disk, const std::string& path);
+// 0 if the file is missing.
+Result<std::uint64_t> file_bytes(Yield& yield, Disk& disk, const std::string& path);
 
 std::string state_path(std::string_view root, std::uint64_t number);
 
 // The number of the newest complete state that does not wait to replace another; 0 when there is
 // none. Errors: those of the disk.
 Result<std::uint64_t> newest_state(Yield& yield, Disk& disk, std::string_view root);
+// The state that a start continues with; 0 if no folder has data, and then the folders are removed.
+// If CURRENT is missing or empty, and only one content is possible, it is written again.
+// Errors: kCorrupt, with the name of what is missing, and then nothing was changed.
+Result<std::uint64_t> find_state(Yield& yield, Disk& disk, std::string_view root);
+// Durably writes CURRENT, in one step.
+Status mark_complete(Yield& yield, Disk& disk, const std::string& path, BytesView content);
+// Whether a state was loaded and has not taken over, or a later one has replaced it.
+bool is_obsolete(Disk& disk, std::string_view root, std::uint64_t state);
 // Makes a folder with a number higher than all others, and `root` itself when it is missing.
 Result<std::uint64_t> add_state(Yield& yield, Disk& disk, std::string_view root);
 // Durably marks a state as loaded. Before its CURRENT is written.

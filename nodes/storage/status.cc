@@ -19,11 +19,15 @@ rocksdb::IOStatus io_status_of(const Status& status) {
 Status status_of(const rocksdb::Status& status, const std::string& path) {
   if (status.ok()) return {};
   const auto code = [&] {
-    if (status.IsCorruption()) return Errc::kCorrupt;
+    if (status.IsCorruption() || status.IsPathNotFound()) return Errc::kCorrupt;
     if (status.IsNoSpace()) return Errc::kNoSpace;
     return status.IsIOError() ? Errc::kIo : Errc::kInvalid;
   };
-  return Error{code(), "storage engine in " + path + ": " + status.ToString(), /*by_system=*/true};
+  std::string text = status.ToString();
+  // For a missing table, RocksDB tries the name that LevelDB would use, and reports that one.
+  if (const std::size_t at = text.find(".ldb"); at != std::string::npos)
+    text.replace(at, 4, ".sst");
+  return Error{code(), "storage engine in " + path + ": " + text, /*by_system=*/true};
 }
 
 }  // namespace plumbline::storage

@@ -47,7 +47,42 @@ Result<std::string> make_place_for(Yield& yield, Disk& disk, std::string path) {
   return std::string(kAsideDirectory) + "/" + std::to_string(last + 1) + "-" + path;
 }
 
+Status copy_file(Yield& yield, Disk& disk, const std::string& from, const std::string& to) {
+  const auto source = disk.open(yield, from, OpenMode::kRead);
+  if (!source) return source.error();
+  const auto copy = disk.open(yield, to, OpenMode::kCreate);
+  if (!copy) return copy.error();
+  Bytes piece(std::size_t{256} << 10, '\0');
+  for (std::uint64_t done = 0;; done += piece.size()) {
+    const auto count = (*source)->read(yield, done, piece);
+    if (!count) return count.error();
+    if (*count == 0) return (*copy)->sync(yield);
+    piece.resize(*count);
+    if (Status written = (*copy)->write(yield, done, piece); !written) return written;
+  }
+}
+
 }  // namespace
+
+Status copy_aside(Yield& yield, Disk& disk, const std::string& folder,
+                  const std::vector<std::string>& names) {
+  const auto place = make_place_for(yield, disk, folder);
+  if (!place) return place.error();
+  const std::string from = folder + "/";
+  const std::string to = *place + "/";
+  Status done = disk.make_directory(yield, *place);
+  for (const std::string& name : names) {
+    if (done && (name == names.back() || !disk.link(yield, from + name, to + name))) {
+      done = copy_file(yield, disk, from + name, to + name);
+    }
+  }
+  if (done) done = disk.sync_directory(yield, *place);
+  if (done) return disk.sync_directory(yield, kAsideDirectory);
+  if (sync_tree(yield, disk, *place, Contents::kRemove)) {
+    static_cast<void>(disk.remove(yield, *place));
+  }
+  return done;
+}
 
 Status set_aside(Yield& yield, Disk& disk, const std::string& path) {
   const std::size_t slash = path.rfind('/');

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "nodes/base/result.h"
 #include "nodes/world/disk.h"
@@ -15,6 +16,11 @@ inline constexpr const char* kAsideDirectory = "aside";
 // higher than all others there. A crash leaves all of it in one of the two places. Succeeds if
 // there is nothing at `path`. REQUIRES: no other task changes `path` or the folder meanwhile.
 Status set_aside(Yield& yield, Disk& disk, const std::string& path);
+
+// Durably adds a copy of these files of `folder` in the same way. The last file may be changed
+// afterwards. The others may only be removed, because their copies are hard links.
+Status copy_aside(Yield& yield, Disk& disk, const std::string& folder,
+                  const std::vector<std::string>& names);
 
 // Durably removes all that was set aside, if there is anything.
 Status remove_set_aside(Yield& yield, Disk& disk);

@@ -98,6 +98,9 @@ struct Options {
   // See docs/tls.md. start() reads the files. With peers_by_http, nodes are clients of each other.
   tls::Options tls;
   std::vector<int> reload_signals;  // that make the node read these files again
+
+  // Tables on the disk that keep a file descriptor. Further ones are opened for each read.
+  std::uint64_t open_tables_max = 256;
 };
 
 }  // namespace plumbline::embed

@@ -113,7 +113,9 @@ ring::Parts make_parts(const Options& options, const Setup& setup, real::AsioWor
   World& world = asio.world();
   ring::Parts parts;
   if (options.make_storage) parts.storage = options.make_storage(world);
-  if (!parts.storage) parts.storage = ring::make_disk_storage(world);
+  if (!parts.storage) {
+    parts.storage = ring::make_disk_storage(world, {.open_tables_max = options.open_tables_max});
+  }
   if (options.make_carrier) parts.carrier = options.make_carrier(world);
   if (!parts.carrier) {
     World& caller = setup.carrier_has_tls ? asio.tls_world() : world;

@@ -7,18 +7,32 @@
 namespace plumbline::process {
 namespace {
 
-// For the log, snapshots and connections to peers, with plenty to spare.
+// For the log, snapshots, tables and connections to peers.
 constexpr std::uint64_t kOwnDescriptors = 256;
+// Of these, tables never get the first ones.
+constexpr std::uint64_t kDescriptorsWithoutTables = 32;
+// Of the rest, half is for tables. A node has two engines while it loads a state, or with a cache.
+constexpr std::uint64_t kDescriptorsPerTable = 4;
 
-}  // namespace
-
-std::uint64_t descriptors_for_clients() {
+std::uint64_t take_all_descriptors() {
   rlimit files{};
   ::getrlimit(RLIMIT_NOFILE, &files);
   files.rlim_cur = files.rlim_max;
   ::setrlimit(RLIMIT_NOFILE, &files);
   ::getrlimit(RLIMIT_NOFILE, &files);
-  const std::uint64_t all = files.rlim_cur;
+  return files.rlim_cur;
+}
+
+}  // namespace
+
+std::uint64_t descriptors_for_tables(std::uint64_t clients_max) {
+  const std::uint64_t own =
+      take_all_descriptors() - std::min(clients_max, descriptors_for_clients());
+  return (own - std::min(own, kDescriptorsWithoutTables)) / kDescriptorsPerTable;
+}
+
+std::uint64_t descriptors_for_clients() {
+  const std::uint64_t all = take_all_descriptors();
   return std::max<std::uint64_t>(all - std::min(kOwnDescriptors, all / 2), 1);
 }
 

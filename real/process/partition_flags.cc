@@ -5,6 +5,7 @@
 #include "nodes/placement/policy.h"
 #include "nodes/placement/registry.h"
 #include "real/process/controller_flags.h"
+#include "real/process/descriptors.h"
 #include "real/process/node_flags.h"
 
 namespace plumbline::process {
@@ -38,10 +39,16 @@ Result<partition::Options> partition_options(const PartitionFlags& flags) {
   options.data_rate.burst = options.data_rate.per_second;
   options.patience =
       std::max(options.patience, milliseconds(flags.replica.election_timeout_ms) * 4);
+  const storage::EngineOptions engine{
+      .open_tables_max = descriptors_for_tables(replica::ReplicaOptions().clients_max)};
+  options.make_store = [engine](World& world) {
+    return state_store::make_engine_store(world, engine);
+  };
   if (flags.state_store == "memory") options.make_store = state_store::make_memory_store;
   if (flags.cache_mib == 0) return options;
-  options.make_store = [durable = options.make_store, bytes = flags.cache_mib << 20](World& world) {
-    return state_store::make_cached_store(world, durable(world), bytes);
+  options.make_store = [durable = options.make_store, bytes = flags.cache_mib << 20,
+                        engine](World& world) {
+    return state_store::make_cached_store(world, durable(world), bytes, engine);
   };
   return options;
 }

@@ -250,6 +250,7 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
   options.nodes = [this] { return nodes(); };
   if (settings_.store == "mvcc") {
     etcd::Options mvcc = settings_.mvcc;
+    if (mvcc.engine) mvcc.engine->open_tables_max = descriptors_for_tables(options.clients_max);
     if (settings_.tls.peers.has_certificate()) mvcc.members.peer_scheme = "https://";
     if (settings_.tls.clients.has_certificate() &&
         std::ranges::count(settings_.plain_client_addresses, options.client_address) == 0) {

@@ -145,6 +145,7 @@ Exit run_ring(const RingFlags& flags) {
   if (flags.trace) options->trace = &trace;
   const NodeId self(flags.options.node);
   options->clients_max = std::min(kRingClientsMax, descriptors_for_clients());
+  options->open_tables_max = descriptors_for_tables(options->clients_max);
   options->ready = [self](const std::string& address) {
     announce_ready(self, address);
     log_notice(self, {Notice::Level::kInfo, "runs version " PLUMBLINE_VERSION});

@@ -62,6 +62,14 @@ add_test(NAME ctl_gateway
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 set_tests_properties(ctl_gateway PROPERTIES TIMEOUT 300)
 
+foreach(check missing_files full_volume open_tables)
+  add_test(NAME ctl_${check}
+    COMMAND ${Python3_EXECUTABLE} -B ${check}_test.py $<TARGET_FILE_DIR:plumbctl>
+    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(ctl_${check} PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
+  plumbline_release_only(ctl_${check})
+endforeach()
+
 # It needs npm, as the console does.
 if(PLUMBLINE_CONSOLE)
   add_test(NAME ctl_npm

@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "nodes/base/hash.h"
+#include "nodes/log/newest.h"
 
 namespace plumbline::log::test {
 namespace {
@@ -275,7 +276,9 @@ void MemoryDisk::drop(const std::string& path) {
 
 std::vector<std::string> MemoryDisk::paths() const {
   std::vector<std::string> result;
-  for (const auto& [name, inode] : now_) result.push_back(name);
+  for (const auto& [name, inode] : now_) {
+    if (name.find(kNewestPrefix) == std::string::npos) result.push_back(name);
+  }
   return result;
 }
 

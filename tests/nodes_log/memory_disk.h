@@ -76,6 +76,7 @@ class MemoryDisk : public Disk {
   Bytes bytes(const std::string& path) const;
   void set_bytes(const std::string& path, Bytes bytes);
   void drop(const std::string& path);
+  // Without the empty file that names the newest segment.
   std::vector<std::string> paths() const;
 
  private:

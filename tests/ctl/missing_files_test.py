@@ -1,0 +1,187 @@
+"""Nodes that start without some of their files: missing_files_test.py PROGRAMS."""
+
+import random
+import shutil
+import sys
+import unittest
+
+import store
+from disk_node import DiskNode, wait_until
+
+PROGRAMS = ""  # set by main
+FLAGS = ["--snapshot-log-kib=128", "--segment-kib=64", "--trailing-entries=1"]
+KEYS = [f"key{i}" for i in range(6)]
+SIZE = 40_000
+
+
+def data_files(node):
+    """Without those that only reserve space, or that each start writes."""
+    return {path: path.read_bytes() for path in node.files.rglob("*")
+            if path.suffix in (".wal", ".snap", ".sst", ".db")}
+
+
+def remove(path):
+    if path.is_dir():
+        shutil.rmtree(path)
+    else:
+        path.unlink()
+
+
+class WithNodes(unittest.TestCase):
+    def stopped_nodes(self, kind, count=1, flags=()):
+        place = store.Store(PROGRAMS)
+        self.addCleanup(place.close)
+        nodes = [DiskNode(place, kind, [*FLAGS, *flags], n + 1, count) for n in range(count)]
+        for node in nodes:
+            self.addCleanup(node.kill)
+            node.launch()
+        nodes[0].put(KEYS, SIZE)
+        for node in nodes:
+            node.expect(KEYS[-1:], SIZE)
+            first = node.files / "log/0000000000000001.wal"
+            if kind != "partition":
+                wait_until(lambda first=first: not first.exists(), node.said)
+        for node in nodes:
+            node.kill()
+        return nodes
+
+
+class SoleNode(WithNodes):
+    def lose_each_file(self, kind, *flags):
+        node, = self.stopped_nodes(kind, flags=flags)
+        whole = shutil.copytree(node.data, node.place.path / "whole",
+                                ignore=shutil.ignore_patterns("reserve")) / "store"
+        halts = 0
+        for original in sorted(whole.rglob("*")):
+            name = original.relative_to(whole)
+            has_bytes = original.is_file() and original.stat().st_size > 0
+            for empties in (False, True) if has_bytes else (False,):
+                with self.subTest(name=str(name), empties=empties):
+                    node.kill()
+                    shutil.rmtree(node.data)
+                    shutil.copytree(whole.parent, node.data)
+                    remove(node.files / name)
+                    if empties:
+                        (node.files / name).touch()
+                    before = data_files(node)
+                    if not node.start():
+                        halts += 1
+                        self.follow_advice(node, original, name, before)
+                    node.expect(KEYS, SIZE)
+        self.assertGreater(halts, 2)
+
+    def follow_advice(self, node, original, name, before):
+        self.assertIn("plumbd recover", node.said())
+        # No other file has the name of a snapshot, or of an older segment.
+        is_known = name.suffix in (".sst", ".db") or name.name.startswith("MANIFEST")
+        self.assertIn(name.name if is_known else name.parts[0], node.said())
+        self.assertTrue(before.items() <= data_files(node).items(), "data has changed")
+        if original.is_dir():
+            shutil.copytree(original, node.files / name, dirs_exist_ok=True)
+        else:
+            shutil.copy(original, node.files / name)
+        self.assertTrue(node.start(), node.said())
+
+    def test_map(self):
+        self.lose_each_file("map")
+
+    def test_mvcc(self):
+        self.lose_each_file("mvcc")
+
+    def test_controller(self):
+        self.lose_each_file("controller")
+
+    def test_partitions(self):
+        self.lose_each_file("partition")
+
+    def test_partitions_in_memory(self):
+        self.lose_each_file("partition", "--state-store=memory")
+
+    def test_recover_does_not_hide_a_missing_newest_segment(self):
+        node, = self.stopped_nodes("mvcc")
+        node.start()
+        node.put([f"later{i}" for i in range(3)], SIZE)
+        node.kill()
+        newest = max(node.files.glob("log/*.wal"))
+        newest.unlink()
+        self.assertFalse(node.start())
+        self.assertIn(newest.name, node.said())
+        recover = [node.command[0], "recover", node.data]
+        self.assertNotEqual(node.place.run(*recover).returncode, 0)
+        node.place.run(*recover, "--accept-loss").check_returncode()
+        self.assertTrue(node.start(), node.said())
+        node.expect(KEYS, SIZE)
+
+    def test_a_flipped_bit_in_a_long_value_is_not_served(self):
+        """SQLite 3.45 and 3.46 read it in parts of pages. LD_LIBRARY_PATH may name such a one."""
+        node, = self.stopped_nodes("controller")
+        value = random.Random(1).randbytes(100_000)
+        node.start()
+        node.insist("put", "--type=bytes", "long", "-", input=value)
+        node.stop()
+        node.start()  # this makes a checkpoint, if the stop had no time for it
+        node.kill()
+        database, = node.files.glob("namespaces/*/state.db")
+        content = bytearray(database.read_bytes())
+        content[max(content.find(value[at:at + 16]) for at in (50_000, 50_100))] ^= 1
+        database.write_bytes(content)
+        node.start()
+        self.assertNotEqual(node.ctl("get", "long", seconds=2).returncode, 0)
+        node.wait_for("state.db is damaged")
+
+
+class ThreeNodes(WithNodes):
+    def test_all_go_on_without_current_and_empty_files(self):
+        for kind in ("controller", "mvcc"):
+            nodes = self.stopped_nodes(kind, 3)
+            for node in nodes:
+                for path in list(node.files.rglob("*")):
+                    if path.is_file() and (path.name == "CURRENT" or path.stat().st_size == 0):
+                        path.unlink()
+                node.launch()
+            nodes[0].wait_for("ready: ")
+            nodes[0].expect(KEYS, SIZE)
+
+    def test_a_leader_repairs_a_missing_manifest(self):
+        nodes = self.stopped_nodes("mvcc", 3)
+        last = nodes[-1]
+        for path in list(last.files.glob("mvcc/*/MANIFEST-*")):
+            path.unlink()
+        last.launch()
+        last.wait_for("has lost synced data")
+        self.assertIn("MANIFEST-", last.said())
+        self.assertTrue(list(last.files.glob("aside/*/*/*.sst")))
+        for node in nodes[:-1]:
+            node.launch()
+        last.wait_for("is repaired")
+        last.expect(KEYS, SIZE)
+        wait_until(lambda: not (last.files / "aside").exists(), last.said)
+
+    def test_what_all_have_set_aside_can_be_moved_back(self):
+        nodes = self.stopped_nodes("controller", 3)
+        taken = {}
+        for node in nodes:
+            for path in list(node.files.glob("namespaces/*/state.db")):
+                taken[path] = path.read_bytes()
+                path.unlink()
+            node.launch()
+        for node in nodes:
+            node.wait_for("has lost synced data")
+            node.wait_for("ready: ")
+        for node in nodes:
+            node.kill()
+            for kept in list(node.files.glob("aside/*")):
+                place = node.files / kept.name.split("-", 1)[1]
+                shutil.rmtree(place)
+                kept.rename(place)
+        for path, content in taken.items():
+            path.write_bytes(content)
+        for node in nodes:
+            node.launch()
+        nodes[0].wait_for("ready: ")
+        nodes[0].expect(KEYS, SIZE)
+
+
+if __name__ == "__main__":
+    PROGRAMS = sys.argv.pop(1)
+    unittest.main()

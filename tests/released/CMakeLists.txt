@@ -14,3 +14,9 @@ add_test(NAME released
     $<TARGET_FILE:released_client> $<TARGET_FILE:released_simulation>
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 set_tests_properties(released PROPERTIES TIMEOUT 300)
+
+add_test(NAME released_data
+  COMMAND ${Python3_EXECUTABLE} -B data_test.py $<TARGET_FILE_DIR:plumbctl>
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+set_tests_properties(released_data PROPERTIES TIMEOUT 600)
+plumbline_release_only(released_data)

@@ -1,0 +1,79 @@
+"""Data directories and backups of release 1ec4098 open whole: data_test.py PROGRAMS."""
+
+import contextlib
+import json
+import pathlib
+import shutil
+import sys
+import tarfile
+import unittest
+
+from five_stores import JOINED, NODES, RAFT_STORES, STORES, nodes_of, until
+
+PROGRAMS = ""  # set by main
+DATA = pathlib.Path(__file__).parent / "testdata"
+ARCHIVES = {"map": "map-1ec4098.tar.gz", "mvcc": "mvcc-1ec4098.tar.gz",
+            "controller": "controller-1ec4098.tar.gz", "partition": "partition-1ec4098.tar.gz",
+            "ring": "ring-1ec4098.tar.gz"}
+WITH_JOINED_MEMBER = ("map", "mvcc", "controller")
+
+
+@contextlib.contextmanager
+def unpacked(kind):
+    with nodes_of(kind, PROGRAMS) as nodes:
+        with tarfile.open(DATA / ARCHIVES[kind]) as archive:
+            archive.extractall(nodes.path)
+        if kind in WITH_JOINED_MEMBER:
+            nodes.own_flags[3] = JOINED
+        yield nodes
+
+
+class Data(unittest.TestCase):
+    def check_values(self, nodes, file):
+        def get(key):
+            got = until(lambda: (done := nodes.ctl("get", key)).returncode in (0, 1) and done)
+            return None if got.returncode else got.stdout.decode()
+
+        values = json.loads((nodes.path / file).read_text("utf-8"))
+        self.assertEqual(len(values), 40)
+        self.assertEqual({key: get(key) for key in values}, values)
+
+    def test_each_killed_node_has_all_values_and_deletes(self):
+        """Node 2 lacks the last changes, so they come from the other node."""
+        for kind in STORES:
+            for killed in (1, 3):
+                with self.subTest(kind, node=killed), unpacked(kind) as nodes:
+                    nodes.environment["PLUMBCTL_SERVERS"] = ",".join(map(nodes.server, (killed, 2)))
+                    nodes.start(killed, 2)
+                    self.check_values(nodes, "values.json")
+                    self.assertEqual(set(until(nodes.protocols)), {1})
+
+    def test_members_keep_their_replicas_and_begin_the_new_protocol(self):
+        for kind in STORES:
+            with self.subTest(kind), unpacked(kind) as nodes:
+                nodes.start(*NODES)
+                until(lambda: nodes.protocols() == [2, 2, 2])
+                nodes.fill("new")
+                self.assertNotIn("aside", "".join(map(nodes.log, NODES)))
+                nodes.stop(*NODES)
+                nodes.start(*NODES)
+                self.check_values(nodes, "values.json")
+                self.assertEqual(nodes.lost(), [])
+                if kind in RAFT_STORES:
+                    self.assertEqual(until(nodes.replicas),
+                                     {1: 1, 2: 2, 3: 4 if kind in WITH_JOINED_MEMBER else 3})
+
+    def test_backups_are_restored_with_all_values_and_deletes(self):
+        for kind in ("mvcc", "controller"):
+            with self.subTest(kind), unpacked(kind) as nodes:
+                shutil.rmtree(nodes.path / "n1")
+                words = [word for word in map(str, nodes.command(1)[0]) if "--peer" not in word]
+                peer = f"--peer=1=127.0.0.1:{nodes.base - 999}"
+                nodes.spawn(1, [*words, peer, "--restore=backup.db"], {})
+                nodes.fill("new")
+                self.check_values(nodes, "backup.json")
+
+
+if __name__ == "__main__":
+    PROGRAMS = sys.argv.pop(1)
+    unittest.main()

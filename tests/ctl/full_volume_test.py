@@ -110,6 +110,10 @@ class Partitions(EachStore, unittest.TestCase):
     kind = "partition"
 
 
+class Ring(EachStore, unittest.TestCase):
+    kind = "ring"
+
+
 class Mvcc(EachStore, unittest.TestCase):
     kind = "mvcc"
 

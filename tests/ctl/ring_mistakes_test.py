@@ -177,7 +177,7 @@ class OneNode(Ring):
         self.assertEqual(self.ask(1, "DELETE", "/kv/")[0], 400)
 
     def test_it_halts_until_a_missing_file_is_back(self):
-        for pattern in ("log/*.wal", "log", "tables/*/*.sst"):
+        for pattern in ("log/*.wal", "log", "tables/*/*.sst", "tables/*/MANIFEST*"):
             self.stop(1)
             missing = max((self.store.path / "n1/store/copies-1").glob(pattern))
             self.move(missing, "missing")

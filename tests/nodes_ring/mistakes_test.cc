@@ -248,7 +248,7 @@ TEST_F(RingMistakes, ClockFarAheadIsReportedAndDatesNoWrite) {
   EXPECT_EQ(node(2).metrics().tombstones, 0U);
 }
 
-TEST_F(RingMistakes, FullDisksServeReadsAndDeletes) {
+TEST_F(RingMistakes, FullDisksServeReadsAndDeletesAlsoAfterARestart) {
   start();
   write("kept", "v");
   write("gone", "v");
@@ -259,6 +259,7 @@ TEST_F(RingMistakes, FullDisksServeReadsAndDeletes) {
   EXPECT_EQ(put(1, "new", "v"), kFailed);
   write("gone", std::nullopt);
   EXPECT_EQ(get(2, "gone"), "absent");
+  for (const std::uint32_t n : {1, 2, 3}) restart(n);
   EXPECT_EQ(get(2, "kept"), "v") << logs_[2];
   EXPECT_EQ(get(2, "gone"), "absent");
   EXPECT_EQ(node(2).metrics().pairs, 2U);

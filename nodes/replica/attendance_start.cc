@@ -1,10 +1,13 @@
 // Which replica a node is when it starts, and what becomes of the data of one that has forgotten
 // something.
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "nodes/replica/attendance.h"
 #include "nodes/replica/member_file.h"
+#include "nodes/replica/replica.h"
 #include "nodes/replica/stamp_codec.h"
 #include "nodes/world/aside.h"
 
@@ -21,6 +24,17 @@ constexpr int kLeaderIsDueAfter = 6;
 constexpr Duration kConnectWithin = seconds(2);
 
 constexpr const char* kReplaceIt = "; replace this node as a new member";
+
+// An operator's exports and mounts stay. A machine that names no folders may have files anywhere.
+bool is_of_replica(const std::string& name, const ReplicaOptions& options) {
+  const std::vector<std::string>& folders = options.state_folders;
+  if (folders.empty()) {
+    return name != kMemberFile && name != kAsideDirectory && name != "lost+found" &&
+           !name.starts_with("IDENTITY");
+  }
+  return name == Replica::kLogDirectory || name.starts_with(Replica::kSnapshotDirectory) ||
+         std::find(folders.begin(), folders.end(), name) != folders.end();
+}
 
 }  // namespace
 
@@ -59,7 +73,7 @@ Status Attendance::set_data_aside(Yield& yield) {
   const auto names = world_.disk.list(yield, "");
   if (!names) return names.error();
   for (const std::string& name : *names) {
-    if (name == kMemberFile || name == kAsideDirectory) continue;
+    if (!is_of_replica(name, options())) continue;
     if (Status moved = set_aside(yield, world_.disk, name); !moved) return moved;
   }
   past_ = {.replica = past_.replica, .stage = Stage::kReturning};

@@ -29,6 +29,7 @@ class Nodes(store.Store):
     def __init__(self, kind, *flags):
         super().__init__(PROGRAMS)
         self.kind, self.flags = kind, flags
+        self.namespace = ["-n", "app"] if kind == "controller" else []
         self.processes, self.stored = {}, []
         (self.path / "dkv").symlink_to(self.programs / "plumbd")
 
@@ -98,7 +99,7 @@ class Nodes(store.Store):
         until(lambda: self.ctl("members", "add", added).returncode in (0, 1))
 
     def put(self, key):
-        if acknowledged := self.ctl("put", key, key).returncode == 0:
+        if acknowledged := self.ctl("put", key, key, *self.namespace).returncode == 0:
             self.stored.append(key)
         return acknowledged
 
@@ -124,7 +125,8 @@ class Nodes(store.Store):
 
     def lost(self):
         def get(key):
-            return until(lambda: (got := self.ctl("get", key)).returncode < 2 and got).stdout
+            words = ("get", key, *self.namespace)
+            return until(lambda: (got := self.ctl(*words)).returncode < 2 and got).stdout
 
         return [key for key in self.stored if get(key).decode() != key]
 
@@ -170,11 +172,14 @@ class Healing(unittest.TestCase):
                 nodes.fill("later")
                 nodes.start(2)
                 nodes.put_back(3)
+                (nodes.path / "n3/store/exports/mine").mkdir(parents=True)
                 nodes.start(3)
                 nodes.await_healing(3, 3)
                 self.assertIn(FORGOTTEN, nodes.log(3))
                 self.assertIn("no longer counts node 3", nodes.log(1) + nodes.log(2))
                 until(lambda: not (nodes.path / "n3/store/aside").exists())
+                if kind == "partition":
+                    self.assertTrue((nodes.path / "n3/store/exports/mine").exists())
 
     def test_recorded_start_outlasts_a_restart_of_all(self):
         with self.running("map") as nodes:

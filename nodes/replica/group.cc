@@ -261,6 +261,11 @@ void Group::start_core() {
 }
 
 void Group::start_applying() {
+  // A crash may have kept the machine's files, and lost the identity from an entry that they hold.
+  const LogIndex held = std::min(applied_, core_->commit());
+  for (LogIndex i = core_->base().index.next(); i <= held && !identity(); i = i.next()) {
+    if (const raft::GroupIdentity found = raft::identity_in(core_->entry(i))) learn_identity(found);
+  }
   machine_->begin();
   world_.tasks.spawn("apply", [this](Yield& yield) { apply_loop(yield); });
   to_apply_.set();

@@ -302,12 +302,13 @@ class FaultDraw {
 
   // Damage waits for a write and a change for its turn, so they do not begin at the very end.
   std::int64_t draw_time(FaultKind kind) {
+    // Mistakes strike one at a time, and only a whole store, so each may wait for long.
+    if (family_of(kind) == FaultFamily::kOperator) return std::max(first_us_, draw_time() / 2);
     return std::min(draw_time(), std::max(first_us_, end_us_ - patience_us(kind)));
   }
   std::int64_t patience_us(FaultKind kind) const {
     if (needs_a_working_group(kind)) return kOnceUs;
-    if (family_of(kind) == FaultFamily::kMembership || family_of(kind) == FaultFamily::kOperator)
-      return kChangeUs;
+    if (family_of(kind) == FaultFamily::kMembership) return kChangeUs;
     if (!damages_writes(kind)) return 0;
     return swarm_.damage_once ? kOnceUs : kWriteUs;
   }
@@ -338,8 +339,8 @@ class FaultDraw {
     if (shape.family == FaultFamily::kMembership)
       range = {range.low + kChangeUs, range.high + kChangeUs};
     if (damages_writes(shape.kind)) range = {range.low + kWriteUs, range.high + kWriteUs};
-    // It strikes at its end, and may have to wait for its turn then.
-    if (shape.kind == FaultKind::kOldCopy) left_us = (left_us + 1) / 2;
+    // Other mistakes wait for its end, and an old copy strikes only then.
+    if (shape.family == FaultFamily::kOperator) left_us = (left_us + 5) / 6;
     // Several leaders in a row.
     if (shape.kind == FaultKind::kLeaderHunt)
       range = {range.low + 4 * timeout_us_, range.high + 4 * timeout_us_};

@@ -152,6 +152,8 @@ void RecordedPartitions::write_and_outlive(Yield& yield, const std::string& key,
   wait_for_service(yield, key);
   world_.tasks.sleep_until(yield, world_.clock.now() + kWait);
   record(expiry, outcome, {Value(true)});
+  // Operations that touch in time count as concurrent.
+  world_.tasks.sleep_until(yield, world_.clock.now() + milliseconds(1));
   read(yield, key);
 }
 

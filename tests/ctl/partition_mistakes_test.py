@@ -182,6 +182,24 @@ class WaysOut(OnNodes):
         eventually(self.is_whole)
         self.assertEqual(self.scan(), VALUES)
 
+    def test_a_recovered_node_serves_and_grows_again(self):
+        self.found()
+        eventually(lambda: self.has_applied(1, b"a") and self.has_applied(2, b"z"))
+        self.kill(1)
+        self.lose_disks(2, 3)
+        result = self.store.run(self.store.programs / "plumbd", "recover", "n1", "--accept-loss")
+        self.assertEqual(result.returncode, 0, result.stderr)
+        self.start(1)
+        self.assertEqual(self.scan(), VALUES)
+        self.assertIn("missing its replicas on nodes 2,3", self.ctl("partition", "list"))
+        self.assertIn("until they are rebuilt", self.refusal("partition", "split", 2, "t"))
+        for node in (2, 3):
+            self.join(node, "add", f"{node}=127.0.0.1:{self.store.base - 1000 + node}")
+        eventually(self.is_whole)
+        self.ctl("partition", "split", 2, "t")
+        self.kill(1)
+        self.assertEqual(self.scan(), VALUES)
+
 
 class Clocks(OnNodes):
     def put_for(self, key, seconds):

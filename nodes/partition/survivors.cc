@@ -166,12 +166,17 @@ mkv::Reply Survivors::drop_lost(Yield& yield, GroupId group, bool accepts_loss) 
   std::uint64_t term = own.term();
   for (std::size_t i = 0; i < calls.size(); ++i) {
     if (replies[i].fate() != mkv::Reply::DONE) return make_reply(mkv::Reply::ELSEWHERE);
-    if (yields_to(own, replies[i].standing(), accepts_loss)) {
+    // A replica that a move has just removed cannot lead. Since that change began, nothing was
+    // committed without a majority of the remaining voters, so its log is not needed.
+    const mkv::Standing& other = replies[i].standing();
+    const bool has_left =
+        !other.is_voter() && !raft::contains(members.voters, ReplicaId(other.replica()));
+    if (!has_left && yields_to(own, other, accepts_loss)) {
       const std::string node = std::to_string(calls[i].node());
       return make_reply(mkv::Reply::INVALID,
                         "another replica has more writes; promote that one, with --node " + node);
     }
-    term = std::max(term, replies[i].standing().term());
+    term = std::max(term, other.term());
   }
   const raft::Configuration next = configuration_without(members, lost, ReplicaId(own.replica()));
   if (standing_in(group).SerializeAsString() != own.SerializeAsString() ||

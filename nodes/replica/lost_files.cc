@@ -5,6 +5,7 @@
 
 #include "nodes/log/newest.h"
 #include "nodes/raft/membership.h"
+#include "nodes/raft/quorum.h"
 #include "nodes/replica/group.h"
 #include "nodes/world/aside.h"
 
@@ -17,6 +18,16 @@ Result<bool> has_name(Yield& yield, Disk& disk, const std::string& folder, const
   if (!names) return names.error();
   return std::any_of(names->begin(), names->end(),
                      [&](const std::string& name) { return name.ends_with(suffix); });
+}
+
+// Without its state a replica does not vote, so no leader could be elected to repair it.
+bool is_needed_for_majority(const GroupLog& found, ReplicaId self) {
+  const raft::Configuration& members = found.configuration();
+  raft::Voters others;
+  for (const ReplicaId id : raft::voters_of(members)) {
+    if (id != self) others.push_back(id);
+  }
+  return raft::is_voter(members, self) && !raft::is_quorum(members, others);
 }
 
 }  // namespace
@@ -36,7 +47,8 @@ std::string describe_lost_state(const ReplicaOptions& options, GroupId group,
 
 Status check_state_exists(Yield& yield, Disk& disk, const ReplicaOptions& options, GroupId group,
                           ReplicaId self, const GroupLog& found) {
-  if (options.state_folders.empty() || !found.base().index || !is_only_voter(found, self)) {
+  if (options.state_folders.empty() || !found.base().index ||
+      !is_needed_for_majority(found, self)) {
     return {};
   }
   Result<bool> exists = false;

@@ -25,8 +25,9 @@ bool is_only_voter(const GroupLog& found, ReplicaId self);
 std::string describe_lost_state(const ReplicaOptions& options, GroupId group,
                                 const GroupLog& found);
 
-// For the time before a state machine makes empty files. Errors: kCorrupt if `self` is the only
-// voter, its log needs a state, and there are neither state files nor snapshots; those of the disk.
+// For the time before a state machine makes empty files. Errors: kCorrupt if each majority needs
+// `self`, its log needs a state, and there are neither state files nor snapshots; those of the
+// disk.
 Status check_state_exists(Yield& yield, Disk& disk, const ReplicaOptions& options, GroupId group,
                           ReplicaId self, const GroupLog& found);
 

@@ -1,10 +1,13 @@
 #include "scenarios/controller/controller_system.h"
 
+#include <functional>
 #include <memory>
 #include <utility>
 
 #include "nodes/controller/node.h"
+#include "scenarios/controller/backup_workload.h"
 #include "scenarios/controller/workloads.h"
+#include "scenarios/raft/raft_cluster.h"
 #include "scenarios/raft/replica_system.h"
 
 namespace plumbline::scenarios {
@@ -25,7 +28,11 @@ std::unique_ptr<replica::Replica> make_member(const Scenario& scenario, World& w
 }  // namespace
 
 System controller_system() {
-  System controller = replica_system("controller", make_member, {"--store", "controller"});
+  System controller = replica_system("controller", {}, {"--store", "controller"});
+  controller.make_cluster = [](const System& self, const Scenario& scenario, sim::Options options) {
+    return std::make_unique<WithBackups<RaftCluster, check_controller_backups>>(
+        self, scenario, std::move(options), std::bind_front(make_member, std::cref(scenario)));
+  };
   controller.workloads = {
       {"value", "reads, writes and deletes of single keys with all types and awkward names",
        make_value_client},
@@ -50,6 +57,10 @@ System controller_system() {
        make_exists_put_lock_client},
       {"rights", "tokens are used in other namespaces and after their revocation",
        make_rights_client},
+      {"unauthorised",
+       "makes each request without a token, with a revoked one, and in the session of another",
+       make_unauthorised_http_client},
+      controller_backup_workload(),
   };
   controller.options = {
       {.name = "tokens", .description = "in the simulator, 1: each request needs a token"},

@@ -35,9 +35,10 @@ class HttpStore {
   checker::Operation record(Yield& yield, checker::Function function, const std::string& key,
                             std::vector<checker::Value> arguments, http1::Request request,
                             const Results& results = nullptr);
+  // Without the token, and records nothing.
+  http1::Reply ask(Yield& yield, const http1::Request& request);
 
  private:
-  http1::Reply ask(Yield& yield, const http1::Request& request);
   const Address& server() const;
 
   const ClientContext& context_;

@@ -21,5 +21,6 @@ std::unique_ptr<Node> make_get_put_counter_client(ClientContext context);
 std::unique_ptr<Node> make_fenced_lock_client(ClientContext context);
 std::unique_ptr<Node> make_exists_put_lock_client(ClientContext context);
 std::unique_ptr<Node> make_rights_client(ClientContext context);
+std::unique_ptr<Node> make_unauthorised_http_client(ClientContext context);
 
 }  // namespace plumbline::scenarios

@@ -101,6 +101,15 @@ void RaftInvariants::observe_matches(Mirror& mirror, const raft::Raft& core) {
 void RaftInvariants::observe_applied(Mirror& mirror, const replica::Group& member) {
   mirror.kept_state = member.saved();
   const LogIndex applied = member.applied();
+  if (member.has_replayed()) {
+    // A damaged disk may lose its last batch unnoticed.
+    if (applied < mirror.shown && damages_(mirror.node) == 0) {
+      return fail("a restart never takes a member back",
+                  name(mirror.node) + " serves stale reads at entry " + at(applied) +
+                      ", but served them at entry " + at(mirror.shown) + " before its restart");
+    }
+    mirror.shown = applied;
+  }
   if (applied == mirror.applied) return;
   // The files of a machine may hold more than a damaged log knows to be committed.
   const LogIndex committed =

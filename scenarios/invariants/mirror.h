@@ -51,6 +51,7 @@ struct Mirror {
   raft::HardState promised;            // term and vote as they were last known to be synced
   LogIndex commit;
   LogIndex applied;
+  LogIndex shown;  // the latest state that clients could read here, over all starts
   Term led;  // the last term that it was seen to lead
   std::optional<raft::StateBefore> before;
   // Damages before the life that is told of here began, and before the one that is running did.

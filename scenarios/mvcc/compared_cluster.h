@@ -20,7 +20,7 @@ etcd::MaintenanceOptions maintenance_of(const Scenario& scenario);
 //
 //  1. CORRUPT is raised only after a change, and names no other member than the changed one.
 //  2. After a change, the cluster has not recovered until it has raised CORRUPT.
-class ComparedCluster final : public RaftCluster {
+class ComparedCluster : public RaftCluster {
  public:
   using RaftCluster::RaftCluster;
 

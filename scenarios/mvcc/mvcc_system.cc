@@ -7,6 +7,7 @@
 #include "nodes/access/secrets.h"
 #include "nodes/base/little_endian.h"
 #include "nodes/etcd/node.h"
+#include "scenarios/mvcc/backup_workload.h"
 #include "scenarios/mvcc/compared_cluster.h"
 #include "scenarios/mvcc/members_workload.h"
 #include "scenarios/mvcc/status_observer.h"
@@ -48,7 +49,7 @@ std::unique_ptr<replica::Replica> make_mvcc_member(const Scenario& scenario, Wor
 System mvcc_system() {
   System mvcc = replica_system("mvcc", {}, {"--store", "mvcc"});
   mvcc.make_cluster = [](const System& self, const Scenario& scenario, sim::Options options) {
-    return std::make_unique<ComparedCluster>(
+    return std::make_unique<WithBackups<ComparedCluster, check_etcd_backups>>(
         self, scenario, std::move(options), std::bind_front(make_mvcc_member, std::cref(scenario)));
   };
   if (mvcc.program) mvcc.program->make_observer = make_status_observer;
@@ -69,6 +70,10 @@ System mvcc_system() {
        make_lock_client},
       {"believed-lock", "the same, judged as if no two clients could believe that they hold a lock",
        make_believed_lock_client},
+      {"unauthorised",
+       "calls each method without a user, as a deleted user, and with the client id of another",
+       make_unauthorised_etcd_client},
+      etcd_backup_workload(),
       operator_workload(),
       members_workload(),
   };

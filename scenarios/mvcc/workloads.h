@@ -7,6 +7,7 @@
 namespace plumbline::scenarios {
 
 std::unique_ptr<Node> make_auth_client(ClientContext context);
+std::unique_ptr<Node> make_unauthorised_etcd_client(ClientContext context);
 std::unique_ptr<Node> make_mvcc_client(ClientContext context);
 std::unique_ptr<Node> make_watch_client(ClientContext context);
 std::unique_ptr<Node> make_lease_client(ClientContext context);

@@ -150,6 +150,7 @@ std::unique_ptr<replica::Replica> PartitionCluster::make(World& world,
   options.data_rate = {.burst = scenario().option("data_rate"),
                        .per_second = scenario().option("data_rate")};
   options.patience = kPatience;
+  if (scenario().option("token") != 0) options.token = kControlToken;
   options.make_store = [kind = scenario().option("store")](World& own) {
     return make_store(own, kind);
   };

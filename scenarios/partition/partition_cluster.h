@@ -13,7 +13,7 @@
 namespace plumbline::scenarios {
 
 // Simulated nodes of a partitioned store, with the invariants of partitions beside those of Raft.
-class PartitionCluster final : public RaftCluster {
+class PartitionCluster : public RaftCluster {
  public:
   PartitionCluster(const System& system, const Scenario& scenario, sim::Options options);
 

@@ -7,6 +7,7 @@
 
 #include "nodes/placement/policy.h"
 #include "nodes/world/address.h"
+#include "scenarios/partition/backup_workload.h"
 #include "scenarios/partition/partition_cluster.h"
 #include "scenarios/partition/workloads.h"
 
@@ -37,7 +38,8 @@ void add_partition_flags(const ProcessContext& process, std::vector<std::string>
 System partition_system() {
   System partition = replica_system("partition", {});
   partition.make_cluster = [](const System& self, const Scenario& scenario, sim::Options options) {
-    return std::make_unique<PartitionCluster>(self, scenario, std::move(options));
+    return std::make_unique<WithBackups<PartitionCluster, check_partition_backups>>(
+        self, scenario, std::move(options));
   };
   partition.program->arguments = [replica =
                                       partition.program->arguments](const ProcessContext& process) {
@@ -62,6 +64,9 @@ System partition_system() {
        "splits, merges, moves, removes and adds the partitions of the first workload's keys",
        make_partition_operator},
       {"partition-exports", "asks for snapshots of partitions", make_partition_exporter},
+      partition_backup_workload(),
+      {"unauthorised", "calls each method of the control service without its token",
+       make_unauthorised_control_client},
       {"partition-flood", "calls the control service of one node without a pause",
        make_partition_flood},
   };
@@ -75,6 +80,7 @@ System partition_system() {
       {"store", "0: memory; 1: RocksDB; 2: RocksDB with a write-through cache", 1, {0, 2}},
       {"gateway", "1: nodes forward requests", 0},
       {"ttl_s", "time to live of written values, longer than the run; 0: none", 0, {0, 1'000'000}},
+      {"token", "in the simulator, 1: the control service needs a token", 0},
       {"queue", "open requests of a partition", 4096, {2, 1'000'000}},
       {"data_rate", "calls a second that the data service takes", 200'000, {1, 1'000'000}},
       {"binlog", "changes that a partition's binlog keeps", 0, {0, 1'000'000}},

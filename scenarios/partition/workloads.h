@@ -10,6 +10,9 @@
 
 namespace plumbline::scenarios {
 
+// Of simulated nodes with the option `token`.
+inline constexpr const char* kControlToken = "simulated-administrator";
+
 // How a scenario's store begins.
 std::vector<Bytes> first_splits(const Scenario& scenario);
 mkv::Policy policy_of(const Scenario& scenario);
@@ -19,6 +22,7 @@ Bytes boundary(const Scenario& scenario, std::uint64_t number);
 
 partition::Client::Options client_options(const ClientContext& context);
 
+std::unique_ptr<Node> make_unauthorised_control_client(ClientContext context);
 std::unique_ptr<Node> make_partition_keys_client(ClientContext context);
 std::unique_ptr<Node> make_partition_expiry_client(ClientContext context);
 std::unique_ptr<Node> make_partition_batches_client(ClientContext context);

@@ -51,6 +51,15 @@ add_test(NAME ctl_maintenance
 set_tests_properties(ctl_maintenance PROPERTIES TIMEOUT 300)
 plumbline_release_only(ctl_maintenance)
 
+foreach(cases Restarts ClientIds Restores)
+  string(TOLOWER ctl_${cases} name)
+  add_test(NAME ${name}
+    COMMAND ${Python3_EXECUTABLE} -B restarts_test.py $<TARGET_FILE_DIR:plumbctl> ${cases}
+    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(${name} PROPERTIES TIMEOUT 300)
+  plumbline_release_only(${name})
+endforeach()
+
 add_test(NAME ctl_stores
   COMMAND ${Python3_EXECUTABLE} -B stores_test.py $<TARGET_FILE_DIR:plumbctl>
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})

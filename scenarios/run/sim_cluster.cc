@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "scenarios/run/sim_directory.h"
 #include "scenarios/spec/fault_kinds.h"
 
 namespace plumbline::scenarios {
@@ -34,7 +35,12 @@ SimCluster::SimCluster(const System& system, const Scenario& scenario, sim::Opti
     const NodeId node(static_cast<std::uint32_t>(i));
     nodes_.push_back(node);
     servers_.push_back({node, {name_of(node), kClientPort}});
-    simulation_.add_node(node, name_of(node), [this](World& world) { return make_node(world); });
+    simulation_.add_node(node, name_of(node), [this](World& world) {
+      if (keeps_identity(system_.name, scenario_)) {
+        open_directory(world, *simulation_.current_image(world.self), system_.name);
+      }
+      return make_node(world);
+    });
   }
   add_clients();
 }

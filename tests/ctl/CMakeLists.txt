@@ -60,6 +60,14 @@ foreach(cases Restarts ClientIds Restores)
   plumbline_release_only(${name})
 endforeach()
 
+foreach(part LostMajority SoleMember Directories)
+  add_test(NAME ctl_recovery_${part}
+    COMMAND ${Python3_EXECUTABLE} -B recovery_test.py $<TARGET_FILE_DIR:plumbctl> ${part}
+    WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(ctl_recovery_${part} PROPERTIES TIMEOUT 300)
+  plumbline_release_only(ctl_recovery_${part})
+endforeach()
+
 add_test(NAME ctl_stores
   COMMAND ${Python3_EXECUTABLE} -B stores_test.py $<TARGET_FILE_DIR:plumbctl>
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})

@@ -1,0 +1,1 @@
+plumbline_tests(test_nodes_salvage DEPS nodes_salvage plumbline_sim)

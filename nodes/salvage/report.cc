@@ -95,7 +95,8 @@ Status Report::read_ring(Yield& yield, World& world) {
     std::string members;
     for (const NodeId node : record.nodes())
       members += (members.empty() ? "node " : ", node ") + known(node.value);
-    add_line("identity", hex16(record.ring));
+    add_line("identity", record.identity != 0 ? hex16(record.identity) : "unknown");
+    add_line("protocol", std::to_string(record.protocol));
     add_line("members", members);
     add_line("settings", describe(record.settings));
     add_line("epoch", std::to_string(record.epoch));

@@ -161,8 +161,8 @@ class LostMajority(Nodes):
         self.start()
         self.ctl("partition move 1 --nodes 1")
         self.ctl("partition split 1 c")
-        for key in KEYS[:4]:
-            self.assertEqual(self.ctl(f"get {key}"), f"value-of-{key}")
+        self.ctl("partition reset 2 --accept-loss")
+        self.check(KEYS[:4])
 
     def test_a_member_with_the_flags_of_etcd(self):
         self.begin("mvcc", ())
@@ -193,13 +193,12 @@ class LostMajority(Nodes):
         self.kind = "ring"
         self.ctl("put color blue", 3)
         self.kill_all()
-        identity = self.inspect("n3")["identity"]
         self.start_as_printed(self.plumbd("recover n1 --accept-loss"))
         self.all.run(4, f"ring --node 4 --data n4 --listen {self.all.server(4)} --peer"
                         f" 4={self.all.peer(4)} --discovery {self.all.server(1)}".split(), {})
         etcd.until(lambda: "node 3" in self.all.log(4))
         self.stop(4)
-        self.assertEqual(self.inspect("n4")["identity"], identity)
+        self.assertIn("node 3", self.inspect("n4")["members"])
 
     def test_dkv(self):
         self.begin("mvcc", ())

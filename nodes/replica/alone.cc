@@ -15,17 +15,21 @@ bool knows_other_nodes(const ReplicaOptions& options) {
   return options.nodes ? options.nodes().size() > 1 : options.join || options.members.size() != 1;
 }
 
+// With the last configuration up to there that is readable.
+raft::SnapshotMeta readable_meta_at(LogIndex index, Remnant left) {
+  const Term term = left.term_at(index);
+  left.entries.erase(left.entries.upper_bound(index), left.entries.end());
+  const raft::SnapshotMeta latest = left.latest();
+  return {index, term, latest.configuration, latest.configuration_index};
+}
+
 // The log begins anew after the state.
-std::vector<log::Record> restart_after_state(GroupId id, const Remnant& left,
-                                             const raft::Configuration& members,
-                                             OpenedGroup& opened) {
+std::vector<log::Record> restart_after_state(GroupId id, const Remnant& left, OpenedGroup& opened) {
   raft::Raft::Recovered& core = opened.group.core;
   // A damaged log takes no flush without the doubt.
   std::vector<log::Record> records{record_of(id, core.hard_state)};
   LogIndex index = opened.applied;
-  const raft::SnapshotMeta base =
-      opened.group.load ? core.snapshot
-                        : raft::SnapshotMeta{index, left.term_at(index), members, index};
+  const raft::SnapshotMeta base = opened.group.load ? core.snapshot : readable_meta_at(index, left);
   core.base = core.snapshot = index ? base : raft::SnapshotMeta{};
   core.entries = left.entries_after(index);
   core.hard_state.commit = index;
@@ -72,12 +76,16 @@ Result<std::vector<log::Record>> continue_alone(Disk& disk, const ReplicaOptions
   const LogIndex alone_at = std::max(latest.index, latest.configuration_index);
   const bool is_surely_alone =
       !has_peers || (is_whole_after(alone_at) && !found.hard_state().doubt);
-  const bool has_all = opened.applied >= found.base().index && is_whole_after(opened.applied) &&
+  // Otherwise the first segment is missing, and the operator may be able to put it back.
+  const bool has_beginning =
+      left.entries.upper_bound(found.base().index.next()) != left.entries.begin();
+  const bool has_all = has_beginning && opened.applied >= found.base().index &&
+                       is_whole_after(opened.applied) &&
                        (left.uncertain <= opened.applied || left.uncertain >= alone_at);
   std::string& where = opened.group.doubt;
   if (where.empty()) where = "found at an earlier start";
   if (is_surely_alone && has_all && votes_alone && members.learners.empty()) {
-    return restart_after_state(options.group, left, members, opened);
+    return restart_after_state(options.group, left, opened);
   }
   // An earlier start has seen more of the log, and has chosen to wait. And one hosted group must
   // not stop a node whose other groups have members elsewhere.

@@ -42,6 +42,8 @@ class WithNodes(unittest.TestCase):
             if kind != "partition":
                 wait_until(lambda first=first: not first.exists(), node.said)
         for node in nodes:
+            if count > 1:
+                node.stop()  # a kill may leave two manifests, and then CURRENT is needed
             node.kill()
         return nodes
 
@@ -75,6 +77,9 @@ class SoleNode(WithNodes):
         # No other file has the name of a snapshot, or of an older segment.
         is_known = name.suffix in (".sst", ".db") or name.name.startswith("MANIFEST")
         self.assertIn(name.name if is_known else name.parts[0], node.said())
+        if name.suffix in (".wal", ".snap"):
+            # An engine that is whole may have opened, and so have removed its leftovers.
+            before = {path: one for path, one in before.items() if path.suffix in (".wal", ".snap")}
         self.assertTrue(before.items() <= data_files(node).items(), "data has changed")
         if original.is_dir():
             shutil.copytree(original, node.files / name, dirs_exist_ok=True)

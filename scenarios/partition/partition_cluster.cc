@@ -83,7 +83,8 @@ void PartitionCluster::ask(const MemberWish& wish, WishDone done) {
 }
 
 bool PartitionCluster::can_afford(FaultKind kind, NodeId node) const {
-  return RaftCluster::can_afford(kind, node) && can_lose_a_disk();
+  // The only node can afford just a missing file, which it gets back.
+  return RaftCluster::can_afford(kind, node) && (nodes().size() == 1 || can_lose_a_disk());
 }
 
 sim::DiskState PartitionCluster::sibling_disk(NodeId node, std::uint64_t seed) {

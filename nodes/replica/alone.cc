@@ -11,10 +11,6 @@
 namespace plumbline::replica {
 namespace {
 
-bool knows_other_nodes(const ReplicaOptions& options) {
-  return options.nodes ? options.nodes().size() > 1 : options.join || options.members.size() != 1;
-}
-
 // With the last configuration up to there that is readable.
 raft::SnapshotMeta readable_meta_at(LogIndex index, Remnant left) {
   const Term term = left.term_at(index);
@@ -44,6 +40,10 @@ std::vector<log::Record> restart_after_state(GroupId id, const Remnant& left, Op
 }
 
 }  // namespace
+
+bool knows_other_nodes(const ReplicaOptions& options) {
+  return options.nodes ? options.nodes().size() > 1 : options.join || options.members.size() != 1;
+}
 
 raft::Configuration alone_after(const raft::Configuration& before, ReplicaId self, NodeId node) {
   ReplicaId next = std::max(before.next_id, self.next());

@@ -8,6 +8,9 @@
 // The only member of a group, whose log no leader can repair.
 namespace plumbline::replica {
 
+// By its options. Otherwise no leader can reach this node.
+bool knows_other_nodes(const ReplicaOptions& options);
+
 // The successor of `before` in which `self` is the only member, without a recorded start.
 raft::Configuration alone_after(const raft::Configuration& before, ReplicaId self, NodeId node);
 

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/replica/alone.h"
 #include "nodes/replica/attendance.h"
 #include "nodes/replica/member_file.h"
 #include "nodes/replica/replica.h"
@@ -81,7 +82,7 @@ Status Attendance::set_data_aside(Yield& yield) {
 }
 
 void Attendance::give_up_log(Yield& yield, const std::string& reason) {
-  if (past_.replica && options().heals) {
+  if (past_.replica && options().heals && knows_other_nodes(options())) {
     const Duration timeout = options().raft.election_timeout;
     const Instant now = world_.clock.now();
     world_.transport.set_receiver(

@@ -118,7 +118,8 @@ struct ReplicaOptions {
   ServeHttp serve_other_http;
   // Node: the latest protocol that it announces. With the first, it behaves as release 1ec4098.
   std::uint32_t protocol = kLatestProtocol;
-  // Node: when its replica has forgotten something, it returns as a new replica. Otherwise it halts.
+  // Node: when its replica has forgotten something, it returns as a new replica. Otherwise it
+  // halts.
   bool heals = true;
   // Node: the folders in which the state machines may keep their files.
   std::vector<std::string> state_folders;

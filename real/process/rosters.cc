@@ -82,6 +82,7 @@ void Rosters::update() {
 
 // A node of an earlier store with the same flags may still run. It must not change anything here.
 void Rosters::receive(NodeId from, const membership::RosterMessage& message) {
+  if (group_->core() == nullptr) return;  // its log is incomplete, and it listens for a leader
   const membership::Roster& roster = message.roster();
   const std::uint64_t identity = group_->identity().value;
   if (identity != 0 && roster.identity() != 0 && identity != roster.identity()) return;

@@ -14,8 +14,8 @@ class UnauthorisedControlClient final : public UnauthorisedLoop {
  public:
   explicit UnauthorisedControlClient(ClientContext context)
       : UnauthorisedLoop(context), connections_(context.world) {
-    for (const std::string name :
-         {"ListPart", "AddPartition", "RmPart", "Split", "Merge", "Move", "Promote", "Snapshot"}) {
+    for (const std::string name : {"ListPart", "AddPartition", "RmPart", "Split", "Merge", "Move",
+                                   "Promote", "Snapshot", "Drain", "Reset"}) {
       add(&control_, "/mkv.ControlPlane/" + name);
     }
     add(&server().address, "/mkv.Peer/Call");

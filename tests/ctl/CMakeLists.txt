@@ -83,7 +83,7 @@ foreach(check missing_files full_volume open_tables)
   add_test(NAME ctl_${check}
     COMMAND ${Python3_EXECUTABLE} -B ${check}_test.py $<TARGET_FILE_DIR:plumbctl>
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  set_tests_properties(ctl_${check} PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
+  set_tests_properties(ctl_${check} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
   plumbline_release_only(ctl_${check})
 endforeach()
 

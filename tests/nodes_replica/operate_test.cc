@@ -142,7 +142,9 @@ TEST(Notices, TellThatANodeCannotStartForLackOfSpace) {
   const NodeId node = cluster.followers().front();
   cluster.simulation.set_disk_faults(node, {.full = true});
   ASSERT_NO_FATAL_FAILURE(damage(cluster, node, /*has_space=*/false));
-  EXPECT_EQ(told, std::vector<std::string>{"refuses writes: its disk is full"});
+  ASSERT_EQ(told.size(), 2U);
+  EXPECT_TRUE(told[0].starts_with("has lost synced data: log/")) << told[0];
+  EXPECT_EQ(told[1], "refuses writes: its disk is full");
   cluster.simulation.set_disk_faults(node, {});
   cluster.isolate(node, false);
   cluster.simulation.run_for(seconds(2));

@@ -38,7 +38,7 @@ find_package(nlohmann_json REQUIRED)
 if(PLUMBLINE_CLIENT_ONLY)
   find_package(Boost 1.81 REQUIRED COMPONENTS context)
   foreach(module nodes/base nodes/trace nodes/world nodes/fiber nodes/cache nodes/cache_client
-      network/http1 real/asio real/sdk)
+      nodes/directory network/http1 real/asio real/sdk)
     add_subdirectory(${module})
   endforeach()
   return()

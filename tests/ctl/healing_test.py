@@ -29,7 +29,6 @@ class Nodes(store.Store):
     def __init__(self, kind, *flags):
         super().__init__(PROGRAMS)
         self.kind, self.flags = kind, flags
-        self.namespace = ["-n", "app"] if kind == "controller" else []
         self.processes, self.stored = {}, []
         (self.path / "dkv").symlink_to(self.programs / "plumbd")
 
@@ -47,6 +46,11 @@ class Nodes(store.Store):
         peers = ",".join(f"{n}=127.0.0.1:{self.base - 1000 + n}" for n in NODES)
         return [self.programs / "plumbd", *program, f"--node={node}", f"--data=n{node}",
                 f"--listen={self.servers[node - 1]}", f"--peer={peers}", *self.flags], {}
+
+    def ctl(self, *words, **options):
+        if self.kind == "controller" and words[0] in ("put", "get", "delete"):
+            words += ("--namespace=app",)
+        return super().ctl(*words, **options)
 
     def spawn(self, name, words, variables):
         with open(self.path / f"n{name}.log", "wb") as log:
@@ -99,7 +103,7 @@ class Nodes(store.Store):
         until(lambda: self.ctl("members", "add", added).returncode in (0, 1))
 
     def put(self, key):
-        if acknowledged := self.ctl("put", key, key, *self.namespace).returncode == 0:
+        if acknowledged := self.ctl("put", key, key).returncode == 0:
             self.stored.append(key)
         return acknowledged
 
@@ -125,8 +129,7 @@ class Nodes(store.Store):
 
     def lost(self):
         def get(key):
-            words = ("get", key, *self.namespace)
-            return until(lambda: (got := self.ctl(*words)).returncode < 2 and got).stdout
+            return until(lambda: (got := self.ctl("get", key)).returncode < 2 and got).stdout
 
         return [key for key in self.stored if get(key).decode() != key]
 

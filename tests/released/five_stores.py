@@ -37,11 +37,6 @@ class Nodes(healing_test.Nodes):
         return [self.programs / "plumbd", "ring", f"--node={node}", f"--data=n{node}",
                 f"--listen={self.servers[node - 1]}", f"--peer={peers}"], {}
 
-    def ctl(self, *words, **options):
-        if self.kind == "controller" and words[0] in ("put", "get", "delete"):
-            words += ("--namespace=app",)
-        return self.run(self.programs / "plumbctl", *words, **options)
-
     def statuses(self):
         """By node, for those that answer `plumbctl status`."""
         report = self.json("status")[1]

@@ -168,7 +168,7 @@ class WitnessState final : public ValueState {
 Core witness_core() {
   const std::vector<std::string> small{"writes=1 copies=1 losses=1 doubles=1", "losses=2 old=1",
                                        "elections=1 losses=1"};
-  return with_values(
+  Core core = with_values(
       {.name = "witness",
        .summary = "three nodes, of which one loses its disk and returns as a new replica",
        .scopes = {"elections=1 writes=1 copies=1 losses=1", "elections=2 copies=1 losses=1",
@@ -188,6 +188,11 @@ Core witness_core() {
        {"old", "nodes that have the first protocol until they are upgraded", 0, 3},
        {"unseen", "1: also losses that no answering node has seen, which lose writes", 0, 1}},
       [](const Bounds& bounds) { return std::make_unique<WitnessState>(bounds); });
+  // Results are filed under the full form of a scope.
+  for (auto* const list : {&core.scopes, &core.small_scopes, &core.plant_scopes}) {
+    for (std::string& scope : *list) scope = *core.parse(scope);
+  }
+  return core;
 }
 
 }  // namespace plumbline::model

@@ -95,6 +95,7 @@ Status WalFile::continue_at(std::uint64_t offset) {
 // SQLite syncs a new header, so that no older frame counts. If the header waits for space, all
 // frames wait with it.
 Status WalFile::sync() {
+  // NOLINTNEXTLINE(bugprone-parent-virtual-call): the bytes that wait must stay in memory
   return committed_.offset == kWalHeaderBytes ? SqliteFile::sync() : OverflowingFile::sync();
 }
 

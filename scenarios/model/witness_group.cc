@@ -159,7 +159,7 @@ void WitnessGroup::deliver_all(Nodes reached, bool only_votes) {
 }
 
 void WitnessGroup::deliver(const Packet& packet) {
-  using enum WitnessNode::Verdict;
+  using enum witness::Witness::Verdict;
   const Number to = packet.to.value;
   if (finding_ || is_seated(to)) return;
   if (packet.from.value == kVictim) observe_victim(packet);

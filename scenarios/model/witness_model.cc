@@ -98,9 +98,8 @@ class WitnessState final : public ValueState {
 
   bool step_start(Choice& choice, Number number) {
     const bool is_upgraded = group_->node(number).is_upgraded();
-    if (group_->is_seated(number) && choice.offer("node % starts as its new replica", number)) {
-      group_->restart(number, is_upgraded, WitnessGroup::kAll);
-    } else if (!is_upgraded && choice.offer("node % is upgraded", number)) {
+    if ((group_->is_seated(number) && choice.offer("node % starts as its new replica", number)) ||
+        (!is_upgraded && choice.offer("node % is upgraded", number))) {
       group_->restart(number, /*upgraded=*/true, WitnessGroup::kAll);
     } else if (spend(restarts_, choice, "node % restarts, and all answer", number)) {
       group_->restart(number, is_upgraded, WitnessGroup::kAll);

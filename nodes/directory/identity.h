@@ -19,7 +19,7 @@ struct Owner {
   std::string store = "map";  // the kind of store: a word of at most 15 letters
 };
 
-// Whose data directory this is, and how often it was opened.
+// The owner of a data directory, and the number of times that it was opened.
 struct Identity {
   Owner owner;
   Incarnation incarnation;

@@ -54,6 +54,7 @@ void Raft::start_pre_vote(Step& s) {
     ask.index = last_index();
     ask.log_term = persistent_.log.last_term();
     ask.round = volatile_.attempt;
+    ask.in_every_majority = is_in_every_majority();
     send(s, ask, Ticket());
   }
   count_pre_vote(s, self());
@@ -76,6 +77,7 @@ void Raft::start_election(Step& s, bool transfer) {
     call.log_term = persistent_.log.last_term();
     call.round = volatile_.attempt;
     call.transfer = transfer;
+    call.in_every_majority = is_in_every_majority();
     // Else a crash could let it call for votes of this term again, or give its own to another.
     send(s, call, volatile_.durability.of_hard_state());
   }

@@ -13,9 +13,28 @@ const trace::Probe kIdleDoubt{"raft.idle_doubt_ended", trace::Probe::Need::kOpti
 
 }  // namespace
 
+// With two voters, each commit needs both. Voters change only through a joint configuration, so
+// that also holds for the configuration before this one, and for any that can follow without this
+// replica having it.
+bool Raft::is_in_every_majority() const {
+  const auto needs_self = [this](const Voters& voters) {
+    return voters.size() <= 2 && contains(voters, self());
+  };
+  const Configuration& members = configuration();
+  return needs_self(members.voters) && (!members.joint() || needs_self(members.outgoing));
+}
+
+// A vote attests that the candidate lacks no committed entry, which a damaged log cannot do. But a
+// candidate that is in every majority has them all, even if the damaged log is longer. Without
+// this vote a group of two would never have a leader again. The candidate decides whether it is in
+// every majority, because this replica may have lost the latest configuration.
+bool Raft::may_vote_in_doubt(const Message& m) const {
+  return in_doubt() && m.in_every_majority && m.index >= commit();
+}
+
 // This replica agrees with a leader up to `verified`. That repairs it
 // - when nothing that it may have acknowledged lies behind: who leads holds all of that which is
-//   committed, for it was elected without the vote of this replica as it is now;
+//   committed, for its election did not rely on the log of this replica as it is now;
 // - or when the leader's own entries are among it, and it came to lead after the damage was found:
 //   then everything of earlier terms that is committed lies before those.
 void Raft::note_repair(const Message& m, LogIndex verified) {

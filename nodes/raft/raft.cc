@@ -31,6 +31,7 @@ Raft::Raft(const Options& options, Recovered recovered, Instant now) : options_(
   if (in_doubt()) written = base().index;
   PLUMB_ASSERT(written <= last_index());
   volatile_.commit = std::max({written, base().index, recovered.snapshot.index});
+  if (!in_doubt()) volatile_.commit = std::max(volatile_.commit, recovered.known_commit);
   volatile_.durability = Durability(last_index());
   const SnapshotMeta last = meta_at(last_index());
   volatile_.configuration = last.configuration;

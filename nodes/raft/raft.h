@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -40,6 +41,11 @@ class Raft {
     std::vector<Entry> entries = {};  // from behind the base
     // The newest state of the state machine that is whole, in the log or at its base.
     SnapshotMeta snapshot = {};
+    // An index in the log that is known to be committed from another source than the hard state.
+    // A later start may not have that source.
+    LogIndex known_commit = {};
+
+    LogIndex commit() const { return std::max(hard_state.commit, known_commit); }
   };
   // Survives a crash, once every ticket handed out is synced. `hard_state.commit` is what was last
   // written, and lags behind `commit()`: it is written only beside a term or a vote.
@@ -255,6 +261,8 @@ class Raft {
   void wait_for_answer(Progress& peer) const;
 
   // doubt.cc
+  bool is_in_every_majority() const;
+  bool may_vote_in_doubt(const Message& m) const;
   void note_repair(const Message& m, LogIndex verified);
   void settle_doubt(Step& s);
   void end_idle_doubt(Step& s);  // REQUIRES: leads

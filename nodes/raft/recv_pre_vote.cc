@@ -32,10 +32,10 @@ void Raft::receive_pre_vote(Step& s, const Message& m) {
     reply.reject = true;
     s.sink.reached(kRefusedBySticky);
     s.sink.emit(kRefusedLeader, m.term.value, m.from.value, leader().value);
-  } else if (in_doubt()) {
+  } else if (in_doubt() && !may_vote_in_doubt(m)) {
     reply.reject = true;
     s.sink.emit(kPreVoteRefusedDoubt, m.term.value, m.from.value);
-  } else if (!is_up_to_date(m)) {
+  } else if (!is_up_to_date(m) && !may_vote_in_doubt(m)) {
     reply.reject = true;
     s.sink.emit(kPreVoteRefusedLog, m.term.value, m.from.value, m.index.value, m.log_term.value);
   } else {

@@ -34,10 +34,10 @@ void Raft::receive_vote(Step& s, const Message& m) {
     s.sink.emit(kRefusedTerm, m.term.value, m.from.value, term().value);
   } else if (!vote_is_free) {
     s.sink.emit(kRefusedGiven, m.term.value, m.from.value, voted_for().value);
-  } else if (in_doubt()) {
+  } else if (in_doubt() && !may_vote_in_doubt(m)) {
     s.sink.reached(kDoubtful);
     s.sink.emit(kRefusedDoubt, m.term.value, m.from.value);
-  } else if (!is_up_to_date(m)) {
+  } else if (!is_up_to_date(m) && !may_vote_in_doubt(m)) {
     s.sink.reached(kRefusedByLog);
     s.sink.emit(kRefusedLog, m.term.value, m.from.value, m.index.value, m.log_term.value);
   } else {

@@ -185,6 +185,8 @@ struct Message {
   Term hint_term;
   // kSnapshot: one, the configuration.
   Entries entries;
+  // kVote, kPreVote: no entry can have been committed without the candidate.
+  bool in_every_majority = false;
 
   friend bool operator==(const Message&, const Message&) = default;
 };

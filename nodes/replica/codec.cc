@@ -28,6 +28,7 @@ void to_wire(GroupId group, const raft::Message& message, wire::RaftMessage& out
   out.set_doubt(message.doubt);
   out.set_promise_ns(message.promise.ns);
   out.set_transfer(message.transfer);
+  out.set_in_every_majority(message.in_every_majority);
   out.set_sleep(message.sleep);
   out.set_hint(message.hint.value);
   out.set_hint_term(message.hint_term.value);
@@ -65,6 +66,7 @@ bool message_from_wire(wire::RaftMessage& in, raft::Message& message) {
   message.doubt = in.doubt();
   message.promise = Duration{in.promise_ns()};
   message.transfer = in.transfer();
+  message.in_every_majority = in.in_every_majority();
   message.sleep = in.sleep();
   message.hint = LogIndex(in.hint());
   message.hint_term = Term(in.hint_term());

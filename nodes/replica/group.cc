@@ -245,7 +245,7 @@ void Group::start_core() {
   plan_replay(*recovered_);
   const raft::Raft::Recovered& recovered = *recovered_;
   world_.trace.emit(kRecovered, recovered.hard_state.term.value, recovered.entries.size(),
-                    recovered.hard_state.commit.value, recovered.base.index.value);
+                    recovered.commit().value, recovered.base.index.value);
   raft::Options tuning = options_.raft;
   tuning.self = options_.self;
   // A hosted group may return as another replica while the node runs.

@@ -214,8 +214,7 @@ static RecoveredGroup continue_machine(const GroupLog& log, const std::vector<lo
   RecoveredGroup group = recover_group(log, damages, own);
   group.load.reset();
   // Applied entries are committed. But a damaged log may hold others in their places.
-  LogIndex& commit = group.core.hard_state.commit;
-  if (damages.empty()) commit = std::max(commit, std::min(reached, log.last_index()));
+  if (damages.empty()) group.core.known_commit = std::min(reached, log.last_index());
   return group;
 }
 

@@ -44,7 +44,7 @@ bool holds_for_members(const raft::Raft::Recovered& found, const Condition& cond
     index = index.next();
     if (entry.kind != raft::EntryKind::kConfiguration) continue;
     const auto members = raft::decode_configuration(entry.payload.view());
-    holds = (holds || index <= found.hard_state.commit) && members && condition(*members);
+    holds = (holds || index <= found.commit()) && members && condition(*members);
   }
   return holds;
 }
@@ -100,8 +100,8 @@ void Group::plan_replay(raft::Raft::Recovered& found) {
   // No entry in the log of a sole voter can ever be replaced.
   const LogIndex committed = holds_for_members(found, votes_alone) ? last : noted;
   if (committed && committed <= last) {
-    found.hard_state.commit = std::max(found.hard_state.commit, committed);
-    replay_.until = std::max(found.hard_state.commit, found.snapshot.index);
+    found.known_commit = std::max(found.known_commit, committed);
+    replay_.until = std::max(found.commit(), found.snapshot.index);
   } else if (machine_->durable() && !is_new) {
     replay_.until = last;
     replay_.last_term = found.entries.empty() ? found.base.term : found.entries.back().term;

@@ -28,6 +28,7 @@ raft::Message arbitrary_message() {
   message.reject = *rc::gen::arbitrary<bool>();
   message.doubt = *rc::gen::arbitrary<bool>();
   message.promise = Duration{*rc::gen::arbitrary<std::int64_t>()};
+  message.in_every_majority = *rc::gen::arbitrary<bool>();
   message.transfer = *rc::gen::arbitrary<bool>();
   message.hint = LogIndex(number());
   message.hint_term = Term(number());

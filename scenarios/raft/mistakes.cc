@@ -32,8 +32,9 @@ raft::Start recorded_start(const raft::Configuration& configuration, ReplicaId i
 
 void RaftCluster::plan_upgrade() {
   const auto span = static_cast<std::uint64_t>(scenario().duration_ms - scenario().quiet_ms) / 3;
-  for (const auto& [id, identity] : identities_) {
+  for (auto& [id, identity] : identities_) {
     const NodeId node = id;
+    identity.looks_emptied = true;
     outdated_.insert(node);
     const std::uint64_t at_ms = random().below(Key("upgrade.at").with(node), span + 1);
     simulation().schedule(TrueTime{} + milliseconds(static_cast<std::int64_t>(at_ms)),
@@ -138,8 +139,12 @@ void RaftCluster::follow_healing(NodeId node) {
   Identity& identity = found->second;
   const auto* const running = static_cast<const replica::Replica*>(simulation().node(node));
   if (running == nullptr) return;
+  if (running->core() != nullptr && running->core()->durable_index() > LogIndex(1)) {
+    identity.looks_emptied = false;
+  }
   if (running->has_forgotten()) {
-    if (!is_forgetful(node) && !disk_was_damaged(node) && !disk_was_tormented(node)) {
+    if (!is_forgetful(node) && !identity.looks_emptied && !disk_was_damaged(node) &&
+        !disk_was_tormented(node)) {
       fail("healthy-member-stays", name_of(node) + " gives up the data of " +
                                        raft::describe(identity.replica) +
                                        ", although nothing has happened to its disk");

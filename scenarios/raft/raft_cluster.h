@@ -87,6 +87,9 @@ class RaftCluster : public SimCluster, public Group {
     ReplicaId in_options = {};  // if the node has returned as another replica by itself
     ReplicaId forgetful = {};   // its last replica that has forgotten something
     std::uint64_t missed_files = 0;
+    // In a store that began without recorded starts, a founder that has synced no entry of a leader
+    // has the same disk as an emptied member. It has no data to give up, and must be treated alike.
+    bool looks_emptied = false;
   };
   // What an operator has copied.
   struct Copy {

@@ -32,13 +32,14 @@ else()
 endif()
 
 include(cmake/rooms.cmake)
+include(cmake/moves.cmake)
 # Another project that includes this one (docs/own-system.md) links what is found here.
 set(CMAKE_FIND_PACKAGE_TARGETS_GLOBAL ON)
 find_package(nlohmann_json REQUIRED)
 if(PLUMBLINE_CLIENT_ONLY)
   find_package(Boost 1.81 REQUIRED COMPONENTS context)
-  foreach(module nodes/base nodes/trace nodes/world nodes/fiber nodes/cache nodes/cache_client
-      nodes/directory network/http1 real/asio real/sdk)
+  foreach(module nodes/base nodes/trace nodes/world nodes/fiber nodes/controller/cache
+      nodes/controller/cache_client nodes/service/directory network/http1 real/asio real/sdk)
     add_subdirectory(${module})
   endforeach()
   return()

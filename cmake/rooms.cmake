@@ -69,9 +69,22 @@ if(PLUMBLINE_PLANTS)
   target_compile_definitions(plumbline_flags INTERFACE PLUMBLINE_PLANTS=1)
 endif()
 
-# The sources of the current folder. In the plants build, copies with plants replace some of them.
+# The files of the module in `folder` whose names match `pattern`. A subfolder belongs to the module
+# unless it has a CMakeLists.txt of its own.
+function(plumbline_module_files out folder pattern)
+  file(GLOB_RECURSE found CONFIGURE_DEPENDS RELATIVE ${folder} ${folder}/${pattern})
+  file(GLOB_RECURSE modules RELATIVE ${folder} ${folder}/*/CMakeLists.txt)
+  list(TRANSFORM modules REPLACE "CMakeLists.txt$" "")
+  foreach(module IN LISTS modules)
+    list(FILTER found EXCLUDE REGEX "^${module}")
+  endforeach()
+  list(TRANSFORM found PREPEND ${folder}/)
+  set(${out} ${found} PARENT_SCOPE)
+endfunction()
+
+# The sources of the current module. In the plants build, copies with plants replace some of them.
 function(plumbline_sources out)
-  file(GLOB found CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
+  plumbline_module_files(found ${CMAKE_CURRENT_SOURCE_DIR} *.cc)
   set(result "")
   foreach(file IN LISTS found)
     file(RELATIVE_PATH relative ${plumbline_SOURCE_DIR} ${file})

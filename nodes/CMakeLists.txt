@@ -1,7 +1,11 @@
-foreach(room base trace world fiber storage machine mvcc lease watch hash_ring quorum raft log
-    witness ring_http discovery
-    cache cache_client client replica forward gateway locks etcd ring access namespaces controller
-    placement two_phase pipeline state_store partition_host partition_client partition
-    directory salvage)
-  add_subdirectory(${room})
+foreach(module
+    base trace world fiber
+    raft raft/witness log machine storage replica client
+    service/access service/directory service/forward service/lease service/salvage service/watch
+    etcd etcd/gateway etcd/locks etcd/mvcc
+    controller controller/cache controller/cache_client controller/namespaces
+    partition partition/client partition/host partition/pipeline partition/placement
+      partition/state_store partition/two_phase
+    ring ring/discovery ring/hash_ring ring/http ring/quorum)
+  add_subdirectory(${module})
 endforeach()

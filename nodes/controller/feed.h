@@ -7,14 +7,14 @@
 #include <vector>
 
 #include "nodes/controller/store.h"
-#include "nodes/watch/watches.h"
+#include "nodes/service/watch/watches.h"
 
 namespace plumbline::controller {
 
 // The streams and long polls of one protocol. docs/controller.md describes events and ids.
 //
 // A stream holds a position and no events: the newest ones are encoded once for all streams
-// (nodes/watch), and older ones are read from the history, a page at a time.
+// (nodes/service/watch), and older ones are read from the history, a page at a time.
 class Feed final : public namespaces::Follower {
  public:
   // The data of an event "kv".

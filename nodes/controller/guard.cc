@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "nodes/access/rights.h"
 #include "nodes/base/base64.h"
+#include "nodes/service/access/rights.h"
 
 namespace plumbline::controller {
 

@@ -6,7 +6,7 @@
 
 #include "nodes/base/bytes.h"
 #include "nodes/base/result.h"
-#include "nodes/namespaces/command.h"
+#include "nodes/controller/namespaces/command.h"
 
 // The JSON of requests and responses, as docs/controller.md shows it.
 namespace plumbline::controller {

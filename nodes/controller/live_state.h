@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "nodes/controller/hot_keys.h"
+#include "nodes/controller/namespaces/follower.h"
 #include "nodes/fiber/sync.h"
-#include "nodes/namespaces/follower.h"
 
 namespace plumbline::controller {
 

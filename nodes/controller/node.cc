@@ -2,11 +2,11 @@
 
 #include <utility>
 
-#include "nodes/access/rights.h"
 #include "nodes/controller/grpc_service.h"
 #include "nodes/controller/intake.h"
 #include "nodes/controller/json.h"
 #include "nodes/controller/routes.h"
+#include "nodes/service/access/rights.h"
 
 namespace plumbline::controller {
 namespace {

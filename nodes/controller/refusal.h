@@ -4,7 +4,7 @@
 #include <string>
 
 #include "nodes/base/ids.h"
-#include "nodes/namespaces/command.h"
+#include "nodes/controller/namespaces/command.h"
 
 namespace plumbline::controller {
 

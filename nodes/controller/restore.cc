@@ -1,7 +1,7 @@
 #include "nodes/controller/restore.h"
 
+#include "nodes/controller/namespaces/backup.h"
 #include "nodes/controller/node.h"
-#include "nodes/namespaces/backup.h"
 #include "nodes/replica/first_log.h"
 
 namespace plumbline::controller {

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "nodes/controller/guard.h"
+#include "nodes/controller/namespaces/machine.h"
 #include "nodes/controller/timekeeper.h"
-#include "nodes/namespaces/machine.h"
 
 namespace plumbline::controller {
 

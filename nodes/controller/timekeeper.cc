@@ -4,8 +4,8 @@
 #include <string>
 
 #include "nodes/base/parse_number.h"
-#include "nodes/namespaces/command.h"
-#include "nodes/namespaces/machine.h"
+#include "nodes/controller/namespaces/command.h"
+#include "nodes/controller/namespaces/machine.h"
 
 namespace plumbline::controller {
 namespace {

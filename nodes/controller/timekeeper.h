@@ -5,8 +5,8 @@
 
 #include "nodes/controller/live_state.h"
 #include "nodes/controller/options.h"
-#include "nodes/forward/executor.h"
-#include "nodes/lease/log_clock.h"
+#include "nodes/service/forward/executor.h"
+#include "nodes/service/lease/log_clock.h"
 
 namespace plumbline::controller {
 

@@ -1,10 +1,10 @@
 #pragma once
 
 #include "network/etcd/messages.pb.h"
-#include "nodes/mvcc/request.h"
-#include "nodes/mvcc/response.h"
+#include "nodes/etcd/mvcc/request.h"
+#include "nodes/etcd/mvcc/response.h"
 
-// Between the messages of etcd and the values of nodes/mvcc. Messages give their bytes away.
+// Between the messages of etcd and the values of nodes/etcd/mvcc. Messages give their bytes away.
 namespace plumbline::etcd {
 
 mvcc::RangeRequest from_wire(etcdserverpb::RangeRequest&& message);

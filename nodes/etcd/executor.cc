@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "nodes/etcd/guard.h"
+#include "nodes/etcd/auth/guard.h"
 #include "nodes/etcd/response.h"
 
 namespace plumbline::etcd {

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "nodes/etcd/machine.h"
-#include "nodes/etcd/member_options.h"
+#include "nodes/etcd/members/member_options.h"
 #include "nodes/etcd/requests.h"
-#include "nodes/forward/executor.h"
+#include "nodes/etcd/state/machine.h"
+#include "nodes/service/forward/executor.h"
 
 namespace plumbline::etcd {
 

@@ -3,9 +3,9 @@
 #include <memory>
 #include <utility>
 
-#include "nodes/etcd/alarms.h"
-#include "nodes/etcd/disk_machine.h"
-#include "nodes/etcd/memory_machine.h"
+#include "nodes/etcd/maintenance/alarms.h"
+#include "nodes/etcd/state/disk_machine.h"
+#include "nodes/etcd/state/memory_machine.h"
 
 namespace plumbline::etcd {
 namespace {

@@ -3,9 +3,9 @@
 #include <memory>
 #include <utility>
 
-#include "nodes/etcd/live_state.h"
 #include "nodes/etcd/options.h"
 #include "nodes/etcd/service.h"
+#include "nodes/etcd/state/live_state.h"
 #include "nodes/replica/replica.h"
 
 namespace plumbline::etcd {

@@ -4,12 +4,12 @@
 #include <optional>
 
 #include "network/http2/session.h"
-#include "nodes/etcd/account_options.h"
-#include "nodes/etcd/maintenance_options.h"
-#include "nodes/etcd/member_options.h"
-#include "nodes/etcd/metrics_text.h"
+#include "nodes/etcd/auth/account_options.h"
+#include "nodes/etcd/maintenance/maintenance_options.h"
+#include "nodes/etcd/members/member_options.h"
+#include "nodes/etcd/monitor/metrics_text.h"
+#include "nodes/service/watch/watches.h"
 #include "nodes/storage/engine.h"
-#include "nodes/watch/watches.h"
 
 namespace plumbline::etcd {
 

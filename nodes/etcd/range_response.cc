@@ -7,8 +7,8 @@
 
 #include "network/etcd/forward.pb.h"
 #include "network/etcd/messages.pb.h"
+#include "nodes/etcd/mvcc/key_scan.h"
 #include "nodes/etcd/requests.h"
-#include "nodes/mvcc/key_scan.h"
 
 namespace plumbline::etcd {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <cstdint>
 
+#include "nodes/etcd/mvcc/store.h"
 #include "nodes/machine/answer.h"
-#include "nodes/mvcc/store.h"
 
 // Responses to reads within a limit of memory.
 namespace plumbline::etcd {

@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <utility>
 
-#include "nodes/etcd/account_requests.h"
+#include "nodes/etcd/auth/account_requests.h"
+#include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/convert.h"
-#include "nodes/etcd/lease_requests.h"
-#include "nodes/etcd/maintenance_requests.h"
-#include "nodes/etcd/origin.h"
+#include "nodes/etcd/lease/lease_requests.h"
+#include "nodes/etcd/maintenance/maintenance_requests.h"
+#include "nodes/etcd/mvcc/validate.h"
 #include "nodes/etcd/range_response.h"
-#include "nodes/mvcc/validate.h"
 
 namespace plumbline::etcd {
 namespace {

@@ -6,8 +6,8 @@
 
 #include "network/http2/status.h"
 #include "nodes/base/bytes.h"
+#include "nodes/etcd/mvcc/store.h"
 #include "nodes/machine/answer.h"
-#include "nodes/mvcc/store.h"
 
 // Requests to etcd's services KV and Lease, from the bytes of a client to those of its answer.
 namespace plumbline::etcd {

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "network/etcd/messages.pb.h"
-#include "nodes/mvcc/request.h"
+#include "nodes/etcd/mvcc/request.h"
 
 namespace plumbline::etcd {
 

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "network/etcd/auth.pb.h"
+#include "nodes/etcd/gateway/gateway.h"
+#include "nodes/etcd/locks/services.h"
 #include "nodes/etcd/response.h"
-#include "nodes/gateway/gateway.h"
-#include "nodes/locks/services.h"
 
 namespace plumbline::etcd {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "nodes/pipeline/timestamps.h"
+#include "nodes/partition/pipeline/timestamps.h"
 
 namespace plumbline::partition {
 namespace {

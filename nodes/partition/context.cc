@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "nodes/partition_host/registry_machine.h"
-#include "nodes/pipeline/timestamps.h"
-#include "nodes/placement/policy.h"
+#include "nodes/partition/host/registry_machine.h"
+#include "nodes/partition/pipeline/timestamps.h"
+#include "nodes/partition/placement/policy.h"
 #include "nodes/raft/membership.h"
 #include "nodes/replica/attempts.h"
 #include "nodes/replica/hosted_groups.h"

@@ -7,9 +7,9 @@
 #include <tuple>
 
 #include "nodes/partition/options.h"
-#include "nodes/placement/members.h"
-#include "nodes/placement/registry.h"
-#include "nodes/placement/shape.h"
+#include "nodes/partition/placement/members.h"
+#include "nodes/partition/placement/registry.h"
+#include "nodes/partition/placement/shape.h"
 
 namespace plumbline::partition {
 

@@ -3,7 +3,7 @@
 #include <array>
 #include <set>
 
-#include "nodes/placement/life_cycle.h"
+#include "nodes/partition/placement/life_cycle.h"
 
 namespace plumbline::partition {
 namespace {

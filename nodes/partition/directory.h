@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "nodes/partition/context.h"
-#include "nodes/placement/map.h"
+#include "nodes/partition/placement/map.h"
 
 namespace plumbline::partition {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "nodes/placement/step_run.h"
+#include "nodes/partition/placement/step_run.h"
 
 namespace plumbline::partition {
 namespace {

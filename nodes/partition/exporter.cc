@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "nodes/base/crc32c.h"
-#include "nodes/partition_host/reader.h"
-#include "nodes/state_store/files.h"
+#include "nodes/partition/host/reader.h"
+#include "nodes/partition/state_store/files.h"
 #include "nodes/storage/states.h"
 
 namespace plumbline::partition {

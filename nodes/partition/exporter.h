@@ -3,8 +3,8 @@
 #include <set>
 #include <string>
 
+#include "nodes/partition/client/backup.h"
 #include "nodes/partition/reads.h"
-#include "nodes/partition_client/backup.h"
 
 namespace plumbline::partition {
 

@@ -12,13 +12,13 @@
 #include "nodes/partition/driver.h"
 #include "nodes/partition/exporter.h"
 #include "nodes/partition/healer.h"
+#include "nodes/partition/host/batch.h"
+#include "nodes/partition/host/machine.h"
+#include "nodes/partition/host/registry_machine.h"
 #include "nodes/partition/keeper.h"
 #include "nodes/partition/service.h"
 #include "nodes/partition/steps.h"
 #include "nodes/partition/transactions.h"
-#include "nodes/partition_host/batch.h"
-#include "nodes/partition_host/machine.h"
-#include "nodes/partition_host/registry_machine.h"
 
 namespace plumbline::partition {
 namespace {

@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "nodes/partition/options.h"
-#include "nodes/placement/registry.h"
+#include "nodes/partition/placement/registry.h"
 #include "nodes/replica/replica.h"
 
 namespace plumbline::partition {

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "network/http2/rate_limit.h"
-#include "nodes/partition_host/parts.h"
-#include "nodes/pipeline/stages.h"
-#include "nodes/state_store/stores.h"
+#include "nodes/partition/host/parts.h"
+#include "nodes/partition/pipeline/stages.h"
+#include "nodes/partition/state_store/stores.h"
 
 namespace plumbline::partition {
 

@@ -4,9 +4,9 @@
 #include <string>
 #include <utility>
 
-#include "nodes/partition_host/reader.h"
-#include "nodes/pipeline/timestamps.h"
-#include "nodes/two_phase/ledger.h"
+#include "nodes/partition/host/reader.h"
+#include "nodes/partition/pipeline/timestamps.h"
+#include "nodes/partition/two_phase/ledger.h"
 
 namespace plumbline::partition {
 namespace {

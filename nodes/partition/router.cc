@@ -5,9 +5,9 @@
 #include <optional>
 #include <utility>
 
-#include "nodes/access/rights.h"
 #include "nodes/base/hash.h"
 #include "nodes/replica/hosted_groups.h"
+#include "nodes/service/access/rights.h"
 #include "nodes/world/address.h"
 #include "nodes/world/node_streams.h"
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "network/http2/server.h"
+#include "nodes/partition/client/connections.h"
 #include "nodes/partition/directory.h"
-#include "nodes/partition_client/connections.h"
 
 namespace plumbline::partition {
 

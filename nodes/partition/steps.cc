@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "nodes/partition_host/batch.h"
+#include "nodes/partition/host/batch.h"
 #include "nodes/raft/membership.h"
 
 namespace plumbline::partition {

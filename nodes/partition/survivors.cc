@@ -7,7 +7,7 @@
 #include <string>
 #include <tuple>
 
-#include "nodes/partition_host/batch.h"
+#include "nodes/partition/host/batch.h"
 #include "nodes/raft/membership.h"
 #include "nodes/raft/quorum.h"
 #include "nodes/replica/hosted_group.h"

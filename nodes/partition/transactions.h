@@ -7,7 +7,7 @@
 
 #include "nodes/partition/reads.h"
 #include "nodes/partition/router.h"
-#include "nodes/two_phase/coordinator.h"
+#include "nodes/partition/two_phase/coordinator.h"
 
 namespace plumbline::partition {
 

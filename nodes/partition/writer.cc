@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "nodes/partition_host/batch.h"
-#include "nodes/placement/policy.h"
+#include "nodes/partition/host/batch.h"
+#include "nodes/partition/placement/policy.h"
 #include "nodes/raft/membership.h"
 #include "nodes/replica/attempts.h"
 #include "nodes/replica/hosted_groups.h"

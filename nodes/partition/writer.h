@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "nodes/partition/context.h"
-#include "nodes/pipeline/window.h"
+#include "nodes/partition/pipeline/window.h"
 
 namespace plumbline::partition {
 

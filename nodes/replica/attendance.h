@@ -8,15 +8,16 @@
 #include <vector>
 
 #include "nodes/fiber/sync.h"
+#include "nodes/raft/witness/witness.h"
 #include "nodes/replica/group.h"
 #include "nodes/replica/node_log.h"
-#include "nodes/witness/witness.h"
 #include "nodes/world/world.h"
 
 namespace plumbline::replica {
 
-// Whether a node may take part in its groups, and as which replica: the shell of nodes/witness.
-// It is the Transport of all groups of the node, so no message passes without a stamp.
+// Whether a node may take part in its groups, and as which replica: the shell of
+// nodes/raft/witness. It is the Transport of all groups of the node, so no message passes without a
+// stamp.
 class Attendance : public Transport {
  public:
   Attendance(World& world, NodeLog& log);

@@ -4,7 +4,7 @@
 
 #include "nodes/base/bytes.h"
 #include "nodes/base/result.h"
-#include "nodes/witness/past.h"
+#include "nodes/raft/witness/past.h"
 #include "nodes/world/disk.h"
 
 namespace plumbline::replica {

@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "nodes/base/bytes.h"
-#include "nodes/witness/stamp.h"
+#include "nodes/raft/witness/stamp.h"
 
 namespace plumbline::replica {
 

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "nodes/hash_ring/layout.h"
-#include "nodes/quorum/version.h"
+#include "nodes/ring/hash_ring/layout.h"
+#include "nodes/ring/quorum/version.h"
 
 namespace plumbline::ring {
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "nodes/fiber/sync.h"
-#include "nodes/hash_ring/layout.h"
 #include "nodes/ring/digests.h"
+#include "nodes/ring/hash_ring/layout.h"
 #include "nodes/ring/message.h"
 #include "nodes/ring/metrics.h"
 #include "nodes/ring/options.h"

@@ -5,11 +5,11 @@
 #include <optional>
 #include <vector>
 
-#include "nodes/hash_ring/progress.h"
-#include "nodes/hash_ring/record.h"
-#include "nodes/hash_ring/witness.h"
-#include "nodes/quorum/horizon.h"
-#include "nodes/quorum/version.h"
+#include "nodes/ring/hash_ring/progress.h"
+#include "nodes/ring/hash_ring/record.h"
+#include "nodes/ring/hash_ring/witness.h"
+#include "nodes/ring/quorum/horizon.h"
+#include "nodes/ring/quorum/version.h"
 
 namespace plumbline::ring {
 

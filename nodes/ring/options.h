@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "nodes/base/result.h"
-#include "nodes/hash_ring/record.h"
-#include "nodes/quorum/merger.h"
+#include "nodes/ring/hash_ring/record.h"
+#include "nodes/ring/quorum/merger.h"
 #include "nodes/world/notice.h"
 
 namespace plumbline::ring {

@@ -3,7 +3,7 @@
 #include <functional>
 #include <memory>
 
-#include "nodes/hash_ring/record.h"
+#include "nodes/ring/hash_ring/record.h"
 #include "nodes/ring/metrics.h"
 #include "nodes/ring/storage.h"
 #include "nodes/world/world.h"

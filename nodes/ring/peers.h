@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "nodes/hash_ring/witness.h"
+#include "nodes/ring/hash_ring/witness.h"
 #include "nodes/ring/local_repo.h"
 #include "nodes/ring/membership.h"
 #include "nodes/ring/remote_repo.h"

@@ -4,9 +4,9 @@
 #include <map>
 
 #include "nodes/fiber/sync.h"
-#include "nodes/quorum/operation.h"
 #include "nodes/ring/hints.h"
 #include "nodes/ring/local_repo.h"
+#include "nodes/ring/quorum/operation.h"
 #include "nodes/ring/remote_repo.h"
 
 namespace plumbline::ring {

@@ -7,10 +7,10 @@
 #include <set>
 #include <utility>
 
-#include "nodes/quorum/peer_clocks.h"
 #include "nodes/ring/local_repo.h"
 #include "nodes/ring/message.h"
 #include "nodes/ring/parts.h"
+#include "nodes/ring/quorum/peer_clocks.h"
 
 namespace plumbline::ring {
 

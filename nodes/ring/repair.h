@@ -5,7 +5,7 @@
 #include <map>
 #include <set>
 
-#include "nodes/hash_ring/progress.h"
+#include "nodes/ring/hash_ring/progress.h"
 #include "nodes/ring/local_repo.h"
 #include "nodes/ring/puller.h"
 #include "nodes/ring/remote_repo.h"

@@ -5,7 +5,7 @@
 
 #include "nodes/base/ids.h"
 #include "nodes/base/result.h"
-#include "nodes/directory/start.h"
+#include "nodes/service/directory/start.h"
 
 namespace plumbline::real {
 
@@ -45,7 +45,7 @@ class DataDirectory {
     // A file in the store that holds nothing but space. It is removed when there is no other space
     // for IDENTITY: a file system that copies on write needs some also to write over a file.
     std::string spare = {};
-    // See nodes/directory/start.h.
+    // See nodes/service/directory/start.h.
     bool accepts_later_replica = false;
     directory::ReadLogOwner read_log_owner = nullptr;
   };

@@ -3,11 +3,11 @@
 #include <memory>
 #include <string>
 
-#include "nodes/directory/start.h"
+#include "nodes/service/directory/start.h"
 
 namespace plumbline::real {
 
-// A data directory for the functions of nodes/directory, before the node has a world.
+// A data directory for the functions of nodes/service/directory, before the node has a world.
 class DirectoryView {
  public:
   // Creates and locks nothing. Errors: kNotFound; those of the disk.

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "nodes/base/little_endian.h"
-#include "nodes/mvcc/change_scan.h"
+#include "nodes/etcd/mvcc/change_scan.h"
 #include "real/browse/level.h"
 
 namespace plumbline::browse {
@@ -26,8 +26,8 @@ std::uint64_t MvccView::count(const KeyRange& keys) const {
   return mvcc::KeyCounts(const_cast<mvcc::Backend&>(backend_)).count(keys);
 }
 
-// Moves the beginning of the range by whole segments (nodes/mvcc/FORMAT.md), and subtracts their
-// keys from `skip`.
+// Moves the beginning of the range by whole segments (nodes/etcd/mvcc/FORMAT.md), and subtracts
+// their keys from `skip`.
 void MvccView::pass_segments(KeyRange& keys, std::uint64_t& skip) const {
   const std::unique_ptr<mvcc::Cursor> record = backend_.cursor();
   std::optional<std::uint64_t> of_segment;  // if one begins where the range does

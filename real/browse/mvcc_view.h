@@ -1,7 +1,7 @@
 #pragma once
 
-#include "nodes/mvcc/key_scan.h"
-#include "nodes/mvcc/store.h"
+#include "nodes/etcd/mvcc/key_scan.h"
+#include "nodes/etcd/mvcc/store.h"
 #include "real/browse/store.h"
 
 namespace plumbline::browse {

@@ -12,7 +12,7 @@
 #include "nodes/controller/guard.h"
 #include "nodes/controller/hot_keys.h"
 #include "nodes/controller/refusal.h"
-#include "nodes/watch/event.h"
+#include "nodes/service/watch/event.h"
 
 // What the routes need of a store. A store without namespaces has one whose name is empty.
 namespace plumbline::browse {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "nodes/placement/policy.h"
-#include "nodes/placement/range.h"
+#include "nodes/partition/placement/policy.h"
+#include "nodes/partition/placement/range.h"
 #include "real/ctl/commands.h"
 #include "real/ctl/partition_files.h"
 #include "real/ctl/partitions.h"

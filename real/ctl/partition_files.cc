@@ -10,8 +10,8 @@
 #include <cstring>
 #include <filesystem>
 #include "nodes/base/crc32c.h"
-#include "nodes/partition_client/backup.h"
-#include "nodes/placement/range.h"
+#include "nodes/partition/client/backup.h"
+#include "nodes/partition/placement/range.h"
 #include "real/ctl/partitions.h"
 
 namespace plumbline::ctl {

@@ -7,8 +7,8 @@
 #include <string>
 #include <utility>
 
-#include "nodes/placement/members.h"
-#include "nodes/placement/policy.h"
+#include "nodes/partition/placement/members.h"
+#include "nodes/partition/placement/policy.h"
 #include "real/ctl/table.h"
 #include "real/ctl/text.h"
 

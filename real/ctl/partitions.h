@@ -5,7 +5,7 @@
 #include <set>
 #include <vector>
 
-#include "nodes/partition_client/client.h"
+#include "nodes/partition/client/client.h"
 #include "real/ctl/keys.h"
 #include "real/ctl/report.h"
 #include "real/ctl/session.h"

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "nodes/base/result.h"
-#include "nodes/hash_ring/hash_ring.h"
-#include "nodes/quorum/merger.h"
+#include "nodes/ring/hash_ring/hash_ring.h"
 #include "nodes/ring/parts.h"
+#include "nodes/ring/quorum/merger.h"
 #include "nodes/world/notice.h"
 #include "real/tls/options.h"
 

@@ -2,8 +2,8 @@
 
 #include <vector>
 
+#include "nodes/ring/http/http.h"
 #include "nodes/ring/options.h"
-#include "nodes/ring_http/http.h"
 #include "real/asio/asio_world.h"
 #include "real/embed/options.h"
 

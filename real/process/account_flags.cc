@@ -6,7 +6,7 @@
 #include <sstream>
 #include <utility>
 
-#include "nodes/access/secrets.h"
+#include "nodes/service/access/secrets.h"
 #include "real/process/etcd_option.h"
 #include "real/process/go_flags.h"
 #include "real/process/jwt_signer.h"

@@ -5,7 +5,7 @@
 #include <cstring>
 #include <fstream>
 
-#include "nodes/access/rights.h"
+#include "nodes/service/access/rights.h"
 #include "real/process/backup_file.h"
 #include "real/process/node_flags.h"
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "nodes/etcd/url.h"
+#include "nodes/etcd/members/url.h"
 #include "nodes/log/owner.h"
 #include "nodes/raft/membership.h"
 #include "real/asio/directory_view.h"

@@ -11,7 +11,7 @@
 #include <optional>
 #include <sstream>
 
-#include "nodes/access/secrets.h"
+#include "nodes/service/access/secrets.h"
 
 namespace plumbline::process {
 namespace {

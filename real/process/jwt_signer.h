@@ -3,7 +3,7 @@
 #include <string>
 
 #include "nodes/base/result.h"
-#include "nodes/etcd/account_options.h"
+#include "nodes/etcd/auth/account_options.h"
 
 namespace plumbline::process {
 

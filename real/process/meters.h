@@ -5,7 +5,7 @@
 #include <memory>
 #include <mutex>
 
-#include "nodes/etcd/metrics_text.h"
+#include "nodes/etcd/monitor/metrics_text.h"
 #include "nodes/world/world.h"
 
 namespace plumbline::process {

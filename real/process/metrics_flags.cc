@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "nodes/etcd/url.h"
+#include "nodes/etcd/members/url.h"
 #include "real/asio/address.h"
 #include "real/process/etcd_option.h"
 #include "real/process/node_flags.h"

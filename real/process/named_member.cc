@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "nodes/base/hash.h"
-#include "nodes/etcd/url.h"
+#include "nodes/etcd/members/url.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/loop.h"
 #include "real/asio/transport_format.h"

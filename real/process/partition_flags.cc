@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "nodes/placement/policy.h"
-#include "nodes/placement/registry.h"
+#include "nodes/partition/placement/policy.h"
+#include "nodes/partition/placement/registry.h"
 #include "real/process/controller_flags.h"
 #include "real/process/descriptors.h"
 #include "real/process/node_flags.h"

@@ -10,8 +10,8 @@
 
 #include "nodes/base/result.h"
 #include "nodes/controller/options.h"
+#include "nodes/etcd/members/url.h"
 #include "nodes/etcd/options.h"
-#include "nodes/etcd/url.h"
 #include "nodes/machine/machine.h"
 #include "nodes/partition/options.h"
 #include "nodes/replica/replica.h"

@@ -10,12 +10,12 @@
 #include <vector>
 
 #include "nodes/controller/restore.h"
-#include "nodes/discovery/node.h"
-#include "nodes/etcd/backup.h"
+#include "nodes/etcd/maintenance/backup.h"
+#include "nodes/etcd/members/sole_member.h"
 #include "nodes/etcd/node.h"
-#include "nodes/etcd/sole_member.h"
 #include "nodes/log/owner.h"
 #include "nodes/partition/node.h"
+#include "nodes/ring/discovery/node.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
 #include "real/asio/loop.h"

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "nodes/etcd/member_list.h"
-#include "nodes/etcd/url.h"
+#include "nodes/etcd/members/member_list.h"
+#include "nodes/etcd/members/url.h"
 #include "real/process/log_line.h"
 #include "real/process/membership_file.h"
 

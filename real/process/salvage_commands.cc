@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "nodes/log/owner.h"
-#include "nodes/salvage/recover.h"
-#include "nodes/salvage/report.h"
+#include "nodes/service/salvage/recover.h"
+#include "nodes/service/salvage/report.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
 #include "real/asio/directory_view.h"

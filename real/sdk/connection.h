@@ -3,7 +3,7 @@
 #include <memory>
 #include <thread>
 
-#include "nodes/cache_client/cached_namespace.h"
+#include "nodes/controller/cache_client/cached_namespace.h"
 #include "real/sdk/published_view.h"
 #include "real/sdk/runtime.h"
 #include "real/sdk/settings.h"

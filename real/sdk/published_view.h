@@ -4,7 +4,7 @@
 #include <memory>
 #include <vector>
 
-#include "nodes/cache/cache.h"
+#include "nodes/controller/cache/cache.h"
 
 namespace plumbline::sdk {
 

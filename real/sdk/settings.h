@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "nodes/cache_client/cached_namespace.h"
+#include "nodes/controller/cache_client/cached_namespace.h"
 #include "real/sdk/plumkv/DistributedMemory.hpp"
 
 namespace plumbline::sdk {

@@ -5,7 +5,7 @@
 #include <memory>
 #include <mutex>
 
-#include "nodes/cache/change.h"
+#include "nodes/controller/cache/change.h"
 #include "real/sdk/plumkv/DistributedMemory.hpp"
 
 namespace plumbline::sdk {

@@ -7,7 +7,7 @@
 
 #include "nodes/base/base64.h"
 #include "nodes/base/parse_number.h"
-#include "nodes/cache_client/namespace_json.h"
+#include "nodes/controller/cache_client/namespace_json.h"
 
 namespace plumbline::sdk {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "nodes/cache/change.h"
+#include "nodes/controller/cache/change.h"
 #include "real/sdk/plumkv/DistributedMemory.hpp"
 
 // Between the types of C++ and the texts of the controller.

@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "nodes/cache_client/cached_namespace.h"
+#include "nodes/controller/cache_client/cached_namespace.h"
 #include "scenarios/controller/http_store.h"
 #include "scenarios/workload/client_loop.h"
 

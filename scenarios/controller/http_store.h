@@ -10,7 +10,7 @@
 #include "checker/history/operation.h"
 #include "checker/history/value.h"
 #include "network/http1/client.h"
-#include "nodes/cache/change.h"
+#include "nodes/controller/cache/change.h"
 #include "scenarios/workload/workload.h"
 
 namespace plumbline::scenarios {

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "checker/history/value.h"
-#include "nodes/cache/change.h"
+#include "nodes/controller/cache/change.h"
 
 // Values of the controller in histories are numbers. In requests, numbers have different types and
 // lengths, so that a value that has lost a byte or has another one's type is found.

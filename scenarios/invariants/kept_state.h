@@ -9,7 +9,7 @@
 namespace plumbline::scenarios {
 
 // Stands for a machine with files of its own, where only its log is asked for: it says up to which
-// entry those files would survive a loss of power. tests/nodes_etcd checks that they do.
+// entry those files would survive a loss of power. tests/nodes/etcd checks that they do.
 class KeptState final : public machine::Machine {
  public:
   explicit KeptState(LogIndex durable) : durable_(durable) {}

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "nodes/base/hash.h"
-#include "nodes/placement/registry.h"
-#include "nodes/placement/shape.h"
-#include "nodes/placement/step_run.h"
+#include "nodes/partition/placement/registry.h"
+#include "nodes/partition/placement/shape.h"
+#include "nodes/partition/placement/step_run.h"
 #include "scenarios/model/partition_replica.h"
 #include "scenarios/model/value_model.h"
 

@@ -1,7 +1,7 @@
 #include "scenarios/model/partition_replica.h"
 
 #include "nodes/base/hash.h"
-#include "nodes/placement/range.h"
+#include "nodes/partition/placement/range.h"
 
 namespace plumbline::model {
 

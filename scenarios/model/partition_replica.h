@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "nodes/pipeline/apply.h"
+#include "nodes/partition/pipeline/apply.h"
 
 namespace plumbline::model {
 

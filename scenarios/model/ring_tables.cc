@@ -4,7 +4,7 @@
 #include <set>
 #include <tuple>
 
-#include "nodes/hash_ring/layout.h"
+#include "nodes/ring/hash_ring/layout.h"
 
 namespace plumbline::model {
 namespace {

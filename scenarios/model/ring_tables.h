@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "nodes/quorum/operation.h"
+#include "nodes/ring/quorum/operation.h"
 
 namespace plumbline::model {
 

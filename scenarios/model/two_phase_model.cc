@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "nodes/base/hash.h"
-#include "nodes/two_phase/coordinator.h"
+#include "nodes/partition/two_phase/coordinator.h"
 #include "scenarios/model/partition_replica.h"
 #include "scenarios/model/value_model.h"
 

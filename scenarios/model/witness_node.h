@@ -6,7 +6,7 @@
 
 #include "nodes/base/hash.h"
 #include "nodes/raft/raft.h"
-#include "nodes/witness/witness.h"
+#include "nodes/raft/witness/witness.h"
 
 namespace plumbline::model {
 

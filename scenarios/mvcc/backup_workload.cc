@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "network/etcd/admin.pb.h"
-#include "nodes/etcd/backup.h"
+#include "nodes/etcd/maintenance/backup.h"
 #include "nodes/etcd/node.h"
 #include "scenarios/mvcc/store_client.h"
 

@@ -1,8 +1,8 @@
 #include "scenarios/mvcc/compared_cluster.h"
 
-#include "nodes/etcd/engine_backend.h"
-#include "nodes/etcd/machine.h"
 #include "nodes/etcd/node.h"
+#include "nodes/etcd/state/engine_backend.h"
+#include "nodes/etcd/state/machine.h"
 #include "scenarios/raft/replica_of.h"
 
 namespace plumbline::scenarios {

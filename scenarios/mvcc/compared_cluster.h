@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-#include "nodes/etcd/maintenance_options.h"
+#include "nodes/etcd/maintenance/maintenance_options.h"
 #include "scenarios/raft/raft_cluster.h"
 
 namespace plumbline::scenarios {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "nodes/etcd/member_options.h"
+#include "nodes/etcd/members/member_options.h"
 #include "scenarios/workload/workload.h"
 
 namespace plumbline::scenarios {

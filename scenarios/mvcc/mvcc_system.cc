@@ -4,9 +4,9 @@
 #include <memory>
 #include <utility>
 
-#include "nodes/access/secrets.h"
 #include "nodes/base/little_endian.h"
 #include "nodes/etcd/node.h"
+#include "nodes/service/access/secrets.h"
 #include "scenarios/mvcc/backup_workload.h"
 #include "scenarios/mvcc/compared_cluster.h"
 #include "scenarios/mvcc/members_workload.h"

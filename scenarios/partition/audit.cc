@@ -6,7 +6,7 @@
 
 #include "nodes/base/crc32c.h"
 #include "nodes/fiber/fiber.h"
-#include "nodes/placement/policy.h"
+#include "nodes/partition/placement/policy.h"
 #include "nodes/storage/states.h"
 
 namespace plumbline::scenarios {

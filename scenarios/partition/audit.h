@@ -6,9 +6,9 @@
 #include <set>
 #include <string>
 
-#include "nodes/partition_client/backup.h"
-#include "nodes/pipeline/apply.h"
-#include "nodes/placement/registry.h"
+#include "nodes/partition/client/backup.h"
+#include "nodes/partition/pipeline/apply.h"
+#include "nodes/partition/placement/registry.h"
 #include "nodes/world/disk.h"
 #include "scenarios/run/violation.h"
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "nodes/fiber/fiber.h"
-#include "nodes/partition_client/backup.h"
+#include "nodes/partition/client/backup.h"
 #include "nodes/storage/states.h"
 #include "scenarios/partition/workloads.h"
 

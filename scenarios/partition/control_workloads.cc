@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "nodes/placement/policy.h"
-#include "nodes/placement/range.h"
+#include "nodes/partition/placement/policy.h"
+#include "nodes/partition/placement/range.h"
 #include "nodes/world/address.h"
 #include "scenarios/partition/workloads.h"
 #include "scenarios/workload/client_loop.h"

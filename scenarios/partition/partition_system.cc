@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "nodes/placement/policy.h"
+#include "nodes/partition/placement/policy.h"
 #include "nodes/world/address.h"
 #include "scenarios/partition/backup_workload.h"
 #include "scenarios/partition/partition_cluster.h"

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "nodes/pipeline/operations.h"
-#include "nodes/placement/range.h"
+#include "nodes/partition/pipeline/operations.h"
+#include "nodes/partition/placement/range.h"
 #include "scenarios/partition/workloads.h"
 
 namespace plumbline::scenarios {

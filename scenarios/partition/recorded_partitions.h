@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "nodes/partition_client/client.h"
+#include "nodes/partition/client/client.h"
 #include "scenarios/client/recorder.h"
 #include "scenarios/client/stored_numbers.h"
 #include "scenarios/workload/workload.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "nodes/base/parse_number.h"
-#include "nodes/placement/policy.h"
+#include "nodes/partition/placement/policy.h"
 #include "scenarios/partition/recorded_partitions.h"
 #include "scenarios/partition/workloads.h"
 #include "scenarios/workload/client_loop.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "nodes/placement/policy.h"
+#include "nodes/partition/placement/policy.h"
 
 namespace plumbline::scenarios {
 

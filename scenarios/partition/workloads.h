@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "nodes/partition_client/client.h"
+#include "nodes/partition/client/client.h"
 #include "scenarios/workload/workload.h"
 
 namespace plumbline::scenarios {

@@ -9,7 +9,7 @@
 #include "network/http1/client.h"
 #include "network/http1/path.h"
 #include "nodes/base/base64.h"
-#include "nodes/quorum/merger.h"
+#include "nodes/ring/quorum/merger.h"
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/ring/node_status.h"
 #include "scenarios/ring/workloads.h"

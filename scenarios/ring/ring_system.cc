@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "nodes/discovery/node.h"
+#include "nodes/ring/discovery/node.h"
+#include "nodes/ring/http/http.h"
 #include "nodes/ring/node.h"
-#include "nodes/ring_http/http.h"
 #include "nodes/world/address.h"
 #include "scenarios/ring/node_status.h"
 #include "scenarios/ring/ring_cluster.h"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "nodes/directory/start.h"
 #include "nodes/fiber/fiber.h"
+#include "nodes/service/directory/start.h"
 #include "scenarios/cluster/cluster.h"
 
 namespace plumbline::scenarios {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "nodes/partition_client/client.h"
+#include "nodes/partition/client/client.h"
 #include "tests/bench/store_load.h"
 #include "tests/bench/store_servers.h"
 

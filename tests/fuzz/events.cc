@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "nodes/cache_client/stream_reader.h"
+#include "nodes/controller/cache_client/stream_reader.h"
 
 namespace {
 

@@ -1,6 +1,6 @@
 // No content of the file IDENTITY crashes a start, and what is accepted can be written again.
 
-#include "nodes/directory/identity.h"
+#include "nodes/service/directory/identity.h"
 
 #include <cstddef>
 #include <cstdint>

@@ -7,11 +7,11 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "nodes/access/secrets.h"
 #include "nodes/base/base64.h"
+#include "nodes/etcd/auth/tokens.h"
+#include "nodes/etcd/mvcc/memory_backend.h"
 #include "nodes/etcd/requests.h"
-#include "nodes/etcd/tokens.h"
-#include "nodes/mvcc/memory_backend.h"
+#include "nodes/service/access/secrets.h"
 
 namespace plumbline::etcd {
 namespace {

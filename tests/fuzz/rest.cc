@@ -6,9 +6,9 @@
 #include <cstdlib>
 
 #include "nodes/base/base64.h"
-#include "nodes/etcd/dkv_json.h"
-#include "nodes/gateway/from_json.h"
-#include "nodes/gateway/to_json.h"
+#include "nodes/etcd/dkv/dkv_json.h"
+#include "nodes/etcd/gateway/from_json.h"
+#include "nodes/etcd/gateway/to_json.h"
 
 namespace {
 

@@ -8,10 +8,10 @@
 #include <memory>
 #include <vector>
 
-#include "nodes/etcd/backup.h"
+#include "nodes/etcd/maintenance/backup.h"
 #include "nodes/etcd/node.h"
 #include "nodes/replica/first_log.h"
-#include "tests/nodes_etcd/sealed.h"
+#include "tests/nodes/etcd/sealed.h"
 #include "tests/nodes_replica/cluster.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -13,9 +13,8 @@ import tree
 
 ALLOWED = f"{tree.HERE}/banned_calls_allowed.txt"
 SIMULATED = ("nodes", "network", "sim")
-CORES = ("nodes/raft", "nodes/mvcc", "nodes/lease", "nodes/watch", "nodes/two_phase",
-         "nodes/witness",
-         "nodes/hash_ring")
+CORES = ("nodes/raft", "nodes/etcd/mvcc", "nodes/service/lease", "nodes/service/watch",
+         "nodes/partition/two_phase", "nodes/ring/hash_ring")
 # Variables, not functions: what follows the name is no list of parameters.
 STATIC_MEMBER = (r"^\s*(?:inline\s+)?static\s+(?!.*\boperator)[\w:<>,*&\s]*?\b\w+\s*"
                  r"(?:=|;|\{|\((?=[^()]*\)\s*;)(?=[^()]*\b(?:nullptr|\d+)))")

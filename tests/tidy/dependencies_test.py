@@ -21,6 +21,13 @@ class Rules:
     modules: list    # (pattern of modules, patterns of modules that it may include)
     forbidden: list  # (patterns, patterns that nothing in the first may include)
     headers: list    # (pattern of headers, patterns of folders, Debian package or "")
+    shared: list     # folders of nodes/ that are no stores
+    exceptions: list  # (module, a store that it may include although it is no part of it)
+
+    def store_of(self, module):
+        if not module.startswith("nodes/") or tree.matches(module, self.shared or ["nodes"]):
+            return None
+        return "/".join(module.split("/")[:2])
 
     def allowed_modules(self, module):
         for pattern, allowed in self.modules:
@@ -29,6 +36,9 @@ class Rules:
         return None
 
     def forbids(self, module, other):
+        store = self.store_of(other)
+        if module.startswith("nodes/") and store not in (None, self.store_of(module)):
+            return (module, store) not in self.exceptions
         return any(tree.matches(module, a) and tree.matches(other, b) for a, b in self.forbidden)
 
     def owners_of(self, header):
@@ -39,7 +49,7 @@ class Rules:
 
 
 def parse_rules(text):
-    rules = Rules([], [], [])
+    rules = Rules([], [], [], [], [])
     text = re.sub(r"\n[ \t]+(?=\S)", " ", text)  # a line that is indented goes on
     for _, line in tree.rows(text):
         if line.startswith("forbid "):
@@ -47,6 +57,11 @@ def parse_rules(text):
             if not bar:
                 raise RulesError(f"forbid needs modules on both sides of a |: {line}")
             rules.forbidden.append((a.split(), b.split()))
+        elif line.startswith("shared "):
+            rules.shared += line.split()[1:]
+        elif line.startswith("except "):
+            module, *stores = line.split()[1:]
+            rules.exceptions += [(module, store) for store in stores]
         elif line.startswith("<"):
             name, folders = line[1:].split(">", 1)
             folders, _, package = folders.partition("package")
@@ -59,10 +74,6 @@ def parse_rules(text):
     return rules
 
 
-def module_of(path):
-    return path.rpartition("/")[0]
-
-
 def includes(tree_, path):
     """(line number, bracket, header), comments left out."""
     for number, line in enumerate(tree_.lines(path), 1):
@@ -72,13 +83,13 @@ def includes(tree_, path):
 
 def is_one_of(module, patterns):
     """A folder's name stands for that folder alone, not for those below it."""
-    return any(tree.matches(module, [one]) and one.count("/") == module.count("/")
+    return any(tree.matches(module, [one[:-3]]) if one.endswith("/**") else
+               tree.matches(module, [one]) and one.count("/") == module.count("/")
                for one in patterns)
 
 
-def check_ours(rules, module, header):
-    """What is wrong when a source of `module` includes a header of the tree; "" for nothing."""
-    other = module_of(header)
+def check_ours(rules, module, other):
+    """What is wrong when a source of `module` includes a header of `other`; "" for nothing."""
     if other == module:
         return ""
     if rules.forbids(module, other):
@@ -97,7 +108,8 @@ def check_foreign(rules, module, header):
         if "/" in header or "." in header:
             return f"{RULES} has no line for <{header}>: add one with the module that needs it"
         return ""
-    if not tree.matches(module, owners):
+    # The cores below a store do not share its libraries.
+    if not (is_one_of if module.startswith("nodes/") else tree.matches)(module, owners):
         return f"<{header}> is for {', '.join(owners)}, not for {module}"
     return ""
 
@@ -105,18 +117,19 @@ def check_foreign(rules, module, header):
 def check_includes(rules, tree_):
     findings = []
     for path in tree_.sources(*tree.MODULES, "tests"):
-        module = module_of(path)
+        module = tree_.module_of(path)
         for number, bracket, header in includes(tree_, path):
+            other = tree_.module_of(header)
             if bracket == "<":
                 wrong = check_foreign(rules, module, header)
             elif header.endswith(".pb.h"):
-                wrong = check_foreign(rules, module, header) or check_ours(rules, module, header)
+                wrong = check_foreign(rules, module, header) or check_ours(rules, module, other)
             elif header == "plumbline_plants.h":
                 wrong = ""  # made by the plants build
             elif header not in tree_.texts:
                 wrong = f'"{header}" is no file of this tree (paths begin at its root)'
             else:
-                wrong = check_ours(rules, module, header)
+                wrong = check_ours(rules, module, other)
             if wrong:
                 findings.append(f"{path}:{number}: {wrong}")
     return findings
@@ -128,13 +141,13 @@ def check_links(rules, tree_):
     for path in tree_.paths("CMakeLists.txt", below=tree.MODULES):
         for _, name, arguments in LIBRARY_CALL.findall(tree_.texts[path]):
             calls.append((path, name, arguments.split()))
-    folders = {name: module_of(path) for path, name, _ in calls}
+    folders = {name: tree_.module_of(path) for path, name, _ in calls}
     findings = []
     for path, name, arguments in calls:
         for other in arguments:
             if other not in folders or folders[other] == folders[name]:
                 continue
-            if wrong := check_ours(rules, folders[name], folders[other] + "/x.h"):
+            if wrong := check_ours(rules, folders[name], folders[other]):
                 findings.append(f"{path}: linked with {other}: {wrong}")
     return findings
 
@@ -142,7 +155,7 @@ def check_links(rules, tree_):
 def check_rules(rules, tree_):
     """The rules themselves: no line allows what is forbidden, no cycle, no unknown folder."""
     findings = []
-    modules = sorted({module_of(path) for path in tree_.sources(*tree.MODULES)})
+    modules = sorted({tree_.module_of(path) for path in tree_.sources(*tree.MODULES)})
     graph = {}
     for module in modules:
         allowed = rules.allowed_modules(module) or []
@@ -229,6 +242,24 @@ class BadSamples(unittest.TestCase):
         self.refused(raft, "#include <unistd.h>\n", "no line for <unistd.h>")
         self.refused(raft, '#include "network/wire/m.pb.h"\n', "is for network")
         self.refused("nodes/new/new.h", '#include "nodes/base/ids.h"\n', "no line for nodes/new")
+
+    def test_no_line_lets_a_module_include_another_store(self):
+        rules = parse_rules("shared nodes/base\nexcept nodes/b/finder nodes/a\n"
+                            "nodes/** : nodes/**\nsim : nodes/**\n")
+        for module, other in [("nodes/b", "nodes/a"), ("nodes/b/core", "nodes/a/core"),
+                              ("nodes/base", "nodes/a"), ("nodes/b/finder", "nodes/c")]:
+            self.assertIn("never includes", check_ours(rules, module, other))
+        for module, other in [("nodes/a", "nodes/a/core"), ("nodes/a", "nodes/base"),
+                              ("nodes/b/finder", "nodes/a/core"), ("sim", "nodes/a")]:
+            self.assertEqual(check_ours(rules, module, other), "")
+
+    def test_a_subfolder_without_a_build_file_belongs_to_its_library(self):
+        sample = tree.Tree({"nodes/a/CMakeLists.txt": "plumbline_room(a)",
+                            "nodes/a/core/CMakeLists.txt": "plumbline_room(core)"})
+        self.assertEqual(sample.module_of("nodes/a/topic/x.h"), "nodes/a")
+        self.assertEqual(sample.module_of("nodes/a/core/x.h"), "nodes/a/core")
+        rules = parse_rules("<json/*> nodes/a")
+        self.assertIn("not for", check_foreign(rules, "nodes/a/core", "json/x.h"))
 
     def test_findings_have_line_numbers(self):
         findings = self.findings("nodes/raft/raft.cc", '\n\n#include "sim/net.h"\n')

@@ -160,7 +160,7 @@ def check_dead_files(tree_):
             findings.append(f"{path}: no test names it")
     with_cmake = {path.rpartition("/")[0] for path in tree_.paths("CMakeLists.txt")}
     for path in tree_.paths(".cc"):
-        if path.rpartition("/")[0] not in with_cmake:
+        if tree_.module_of(path) not in with_cmake:
             findings.append(f"{path}: no CMakeLists.txt beside it, so nobody builds it")
     return findings
 

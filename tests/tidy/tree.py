@@ -70,6 +70,15 @@ class Tree:
     def code_lines(self, path):
         return code_of(self.texts[path]).splitlines()
 
+    def module_of(self, path):
+        """The folder of a file. But a subfolder of a library or program that has no CMakeLists.txt
+        belongs to that library or program."""
+        own = folder = path.rpartition("/")[0]
+        while folder and f"{folder}/CMakeLists.txt" not in self.texts:
+            folder = folder.rpartition("/")[0]
+        build = self.texts.get(f"{folder}/CMakeLists.txt", "")
+        return folder if re.search(r"\bplumbline_(?:room|sources)\(", build) else own
+
     def has_folder(self, folder):
         return any(path.startswith(folder.rstrip("/") + "/") for path in self.texts)
 

@@ -63,7 +63,7 @@ export function indentJson(json: string): string {
   });
 }
 
-/** The rules of nodes/namespaces/entry.cc. */
+/** The rules of nodes/controller/namespaces/entry.cc. */
 export const TYPES = {
   string: (value: Bytes) => fromUtf8(value) !== undefined,
   int: (value: Bytes) => /^-?0*\d{1,19}$/.test(value) && BigInt.asIntN(64, BigInt(value)) === BigInt(value),

@@ -1,0 +1,48 @@
+#include "nodes/controller/cache/backlog.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+
+namespace plumbline::cache {
+namespace {
+
+// Not sizeof: a run must be the same with every standard library.
+constexpr std::size_t kUpdateBytes = 200;
+
+std::size_t size_of(const std::optional<Value>& value) { return value ? value->text.size() : 0; }
+
+}  // namespace
+
+void Backlog::add(Update update) {
+  append(std::move(update));
+  if (bytes_ > std::max(bytes_max_, 2 * bytes_after_merge_)) merge_by_key();
+}
+
+void Backlog::append(Update update) {
+  if (update.value == update.previous) return;
+  bytes_ += kUpdateBytes + update.key.size() + size_of(update.value) + size_of(update.previous);
+  updates_.push_back(std::move(update));
+}
+
+std::vector<Update> Backlog::take() {
+  bytes_ = 0;
+  bytes_after_merge_ = 0;
+  return std::exchange(updates_, {});
+}
+
+void Backlog::merge_by_key() {
+  std::vector<Update> all = take();
+  std::map<std::string, Update*> last;
+  for (Update& update : all) {
+    Update* const before = std::exchange(last[update.key], &update);
+    if (before != nullptr) update.previous = std::move(before->previous);
+  }
+  for (Update& update : all) {
+    if (last[update.key] == &update) append(std::move(update));
+  }
+  bytes_after_merge_ = bytes_;
+}
+
+}  // namespace plumbline::cache

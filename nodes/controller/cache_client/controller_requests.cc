@@ -1,0 +1,146 @@
+#include "nodes/controller/cache_client/controller_requests.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "nodes/base/assert.h"
+#include "nodes/base/attempt_limit.h"
+#include "nodes/controller/cache_client/namespace_json.h"
+
+namespace plumbline::client {
+namespace {
+
+constexpr std::size_t kIdleConnectionsMax = 16;
+constexpr std::size_t kProblemBytesMax = 300;
+// From the oldest open write of a session to the newest; a limit of the controller.
+constexpr std::uint64_t kSessionWindow = 1'024;
+constexpr Duration kFirstPause = milliseconds(20);
+constexpr int kPauseDoublingsMax = 4;
+
+constexpr int kCannotIncrement = 409;
+constexpr int kSessionGone = 410;
+constexpr int kConditionFailed = 412;
+constexpr int kUnavailable = 503;
+constexpr int kDiskFull = 507;
+
+// A proxy in front of the controller may report any error of the class 500 for a request that it
+// has passed on.
+bool leaves_doubt(const http1::Reply& reply) {
+  if (reply.status == 0) return reply.fate != http1::Reply::Fate::kNotSent;
+  return ending_of(reply) == Ending::kUnreachable && reply.status != kUnavailable;
+}
+
+// The session stores these answers, so they hold for all attempts of a write.
+bool was_executed(const http1::Reply& reply) {
+  return ending_of(reply) == Ending::kOk || reply.status == kConditionFailed ||
+         reply.status == kCannotIncrement;
+}
+
+}  // namespace
+
+std::string ControllerAnswer::problem() const {
+  if (!reply.problem.empty()) return reply.problem;
+  return "status " + std::to_string(reply.status) + ": " +
+         reply.body.substr(0, std::min(reply.body.find('\n'), kProblemBytesMax));
+}
+
+Ending ending_of(const http1::Reply& reply) {
+  if (reply.status / 100 == 2) return Ending::kOk;
+  if (reply.status == kConditionFailed) return Ending::kConflict;
+  const bool may_pass = reply.status == 0 || (reply.status / 100 == 5 && reply.status != kDiskFull);
+  return may_pass ? Ending::kUnreachable : Ending::kRefused;
+}
+
+Duration pause_after(int failures) {
+  return kFirstPause * (std::int64_t{1} << std::min(failures, kPauseDoublingsMax));
+}
+
+void authorize(http1::Request& request, const ControllerOptions& options) {
+  if (options.token.empty()) return;
+  request.headers.emplace_back("authorization", "Bearer " + options.token);
+}
+
+ControllerRequests::ControllerRequests(World& world, ControllerOptions options)
+    : world_(world), options_(std::move(options)) {
+  PLUMB_ASSERT(!options_.members.empty());
+}
+
+http1::Reply ControllerRequests::attempt(Yield& yield, const http1::Request& request,
+                                         Instant deadline) {
+  const std::size_t asked = current_;
+  std::unique_ptr<http1::Client> client;
+  if (idle_.empty()) {
+    client = std::make_unique<http1::Client>(world_, options_.members[asked]);
+  } else {
+    client = std::move(idle_.back());
+    idle_.pop_back();
+  }
+  http1::Reply reply = client->call(yield, request, deadline);
+  if (asked != current_) return reply;
+  if (ending_of(reply) == Ending::kUnreachable) {
+    current_ = (current_ + 1) % options_.members.size();
+    idle_.clear();
+  } else if (idle_.size() < kIdleConnectionsMax) {
+    idle_.push_back(std::move(client));
+  }
+  return reply;
+}
+
+ControllerRequests::Attempts ControllerRequests::repeat(Yield& yield, http1::Request request,
+                                                        Instant deadline) {
+  authorize(request, options_);
+  if (!request.body.empty()) request.headers.emplace_back("content-type", "application/json");
+  Attempts attempts;
+  AttemptLimit limit(options_.attempt, deadline);
+  for (int failures = 0;; ++failures) {
+    attempts.last = attempt(yield, request, limit.begin(world_.clock.now()));
+    limit.end(world_.clock.now());
+    attempts.in_doubt = attempts.in_doubt || leaves_doubt(attempts.last);
+    const Instant again_at = world_.clock.now() + pause_after(failures);
+    if (ending_of(attempts.last) != Ending::kUnreachable || again_at >= deadline) return attempts;
+    world_.tasks.sleep_until(yield, again_at);
+  }
+}
+
+ControllerAnswer ControllerRequests::read(Yield& yield, http1::Request request, Instant deadline) {
+  Attempts attempts = repeat(yield, std::move(request), deadline);
+  return {ending_of(attempts.last), std::move(attempts.last)};
+}
+
+ControllerAnswer ControllerRequests::ensure_session(Yield& yield, Instant deadline) {
+  const fiber::Lock lock(opening_session_, yield);
+  if (session_ &&
+      (session_->open.empty() || session_->next - *session_->open.begin() < kSessionWindow)) {
+    return {Ending::kOk};
+  }
+  ControllerAnswer answer = read(yield, {.method = "POST", .path = "/v1/sessions"}, deadline);
+  if (answer.ending != Ending::kOk) return answer;
+  std::optional<std::string> id = session_from_json(answer.reply.body);
+  if (!id) return {Ending::kUnreachable, {.problem = "the server is no controller; check the URL"}};
+  session_ = std::make_shared<Session>(Session{.id = *std::move(id)});
+  return answer;
+}
+
+ControllerAnswer ControllerRequests::write(Yield& yield, const http1::Request& request,
+                                           Instant deadline) {
+  for (;;) {
+    ControllerAnswer opened = ensure_session(yield, deadline);
+    if (opened.ending != Ending::kOk) return opened;
+    const std::shared_ptr<Session> session = session_;
+    const std::uint64_t number = session->next++;
+    session->open.insert(number);
+    http1::Request numbered = request;
+    numbered.headers.emplace_back("plum-session", session->id + "," + std::to_string(number) + "," +
+                                                      std::to_string(*session->open.begin()));
+    Attempts attempts = repeat(yield, std::move(numbered), deadline);
+    session->open.erase(number);
+    const bool is_gone = attempts.last.status == kSessionGone;
+    if (is_gone && session_ == session) session_ = nullptr;
+    if (attempts.in_doubt && !was_executed(attempts.last)) {
+      return {Ending::kUnknown, std::move(attempts.last)};
+    }
+    if (!is_gone) return {ending_of(attempts.last), std::move(attempts.last)};
+  }
+}
+
+}  // namespace plumbline::client

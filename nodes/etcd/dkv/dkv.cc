@@ -1,0 +1,146 @@
+#include "nodes/etcd/dkv/dkv.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "network/etcd/messages.pb.h"
+#include "nodes/base/base64.h"
+#include "nodes/etcd/dkv/dkv_json.h"
+#include "nodes/raft/membership.h"
+
+namespace plumbline::etcd {
+namespace {
+
+namespace v0 = dkv::v0;
+using http2::GrpcCode;
+using http2::GrpcStatus;
+
+// Those of grpc-gateway.
+int http_status_of(GrpcCode code) {
+  switch (code) {
+    case GrpcCode::kInvalidArgument:
+    case GrpcCode::kFailedPrecondition:
+    case GrpcCode::kOutOfRange: return 400;
+    case GrpcCode::kPermissionDenied: return 403;
+    case GrpcCode::kNotFound: return 404;
+    case GrpcCode::kResourceExhausted: return 429;
+    case GrpcCode::kUnavailable: return 503;
+    default: return 500;
+  }
+}
+
+// A body has room for the largest request as Base64.
+http1::Limits http_limits_for(const RequestLimits& requests) {
+  http1::Limits limits;
+  limits.body_bytes = std::max(limits.body_bytes, requests.bytes / 3 * 4);
+  return limits;
+}
+
+http1::Response response_to(const GrpcStatus& failure) {
+  return {.status = http_status_of(failure.code),
+          .content_type = "application/json",
+          .body = to_json(failure)};
+}
+
+}  // namespace
+
+Dkv::Dkv(World& world, replica::Group& group, Executor& executor, http2::Server& grpc,
+         const RequestLimits& limits)
+    : group_(group), executor_(executor), rest_(world, http_limits_for(limits)) {
+  add(grpc, "/dkv.v0.KVStore/Put", &Dkv::put);
+  add(grpc, "/dkv.v0.KVStore/Get", &Dkv::get);
+  add(grpc, "/dkv.v0.ClusterService/Status", &Dkv::describe);
+  rest_.add("POST", "/v0/kv", [this](Yield& yield, const http1::Request& request) {
+    // A browser lets any website send this request without asking the server first.
+    if (http2::find(request.headers, "origin") != nullptr) {
+      return response_to({GrpcCode::kPermissionDenied,
+                          "web pages may not write keys here; send no Origin header"});
+    }
+    return answer(yield, put_from_json(request.body), &Dkv::put);
+  });
+  rest_.add("GET", "/v0/kv/key/*", [this](Yield& yield, const http1::Request& request) {
+    std::optional<v0::GetRequest> message;
+    if (std::optional<Bytes> key = decode_base64(request.arguments[0])) {
+      message.emplace().set_key(std::move(*key));
+    }
+    return answer(yield, message, &Dkv::get);
+  });
+  rest_.add("GET", "/v0/cluster/status", [this](Yield& yield, const http1::Request&) {
+    return answer(yield, std::optional(v0::StatusRequest()), &Dkv::describe);
+  });
+}
+
+template <class Request, class Reply>
+void Dkv::add(http2::Server& grpc, const char* name, Run<Request, Reply> run) {
+  grpc.add(name, [this, run](Yield& yield, http2::ServerCall call) -> GrpcStatus {
+    const std::optional<Bytes> message = call.read(yield);
+    Request request;
+    if (!message || !request.ParseFromString(*message)) {
+      return {GrpcCode::kInternal, "the request is no message of its method"};
+    }
+    Reply reply;
+    GrpcStatus status = (this->*run)(yield, request, call.deadline(), reply);
+    if (status.ok()) call.write(yield, reply.SerializeAsString());
+    return status;
+  });
+}
+
+template <class Request, class Reply>
+http1::Response Dkv::answer(Yield& yield, const std::optional<Request>& request,
+                            Run<Request, Reply> run) {
+  Reply reply;
+  const GrpcStatus status =
+      request ? (this->*run)(yield, *request, Instant::never(), reply)
+              : GrpcStatus{GrpcCode::kInvalidArgument,
+                           "send a JSON object; keys and values are Base64, as aGVsbG8= for hello"};
+  if (!status.ok()) return response_to(status);
+  return {.content_type = "application/json", .body = to_json(reply)};
+}
+
+GrpcStatus Dkv::put(Yield& yield, const v0::PutRequest& request, Instant deadline,
+                    v0::PutReply& reply) {
+  etcdserverpb::PutRequest put;
+  put.set_key(request.key());
+  put.set_value(request.value());
+  reply.set_message("success");
+  return executor_.answer(yield, {Method::kPut, put.SerializeAsString()}, deadline).status;
+}
+
+GrpcStatus Dkv::get(Yield& yield, const v0::GetRequest& request, Instant deadline,
+                    v0::GetReply& reply) {
+  etcdserverpb::RangeRequest range;
+  range.set_key(request.key());
+  const Executor::Answer answer =
+      executor_.answer(yield, {Method::kRange, range.SerializeAsString()}, deadline);
+  if (!answer.status.ok()) return answer.status;
+  etcdserverpb::RangeResponse found;
+  if (!found.ParseFromString(answer.response) || found.kvs().empty()) {
+    return {GrpcCode::kNotFound, "key not found"};
+  }
+  reply.set_key(request.key());
+  reply.set_value(std::move(*found.mutable_kvs(0)->mutable_value()));
+  return {};
+}
+
+GrpcStatus Dkv::describe(Yield& /*yield*/, const v0::StatusRequest& /*request*/,
+                         Instant /*deadline*/, v0::StatusReply& reply) {
+  const raft::Raft& core = *group_.core();
+  const Members& members = static_cast<const Machine&>(group_.state()).members();
+  for (const ReplicaId id : raft::members_of(core.configuration())) {
+    v0::Node node;
+    const etcdserverpb::Member* const member = members.find(id);
+    node.set_id(member == nullptr ? std::to_string(id.value) : member->name());
+    if (const auto address = members.client_address_of(id)) node.set_addr(text_of(*address));
+    if (id == group_.options().self) reply.set_node_id(node.id());
+    if (id == core.leader()) {
+      *reply.mutable_cluster()->mutable_leader() = std::move(node);
+    } else {
+      v0::Follower& follower = *reply.mutable_cluster()->add_followers();
+      follower.set_key(node.id());
+      *follower.mutable_value() = std::move(node);
+    }
+  }
+  return {};
+}
+
+}  // namespace plumbline::etcd

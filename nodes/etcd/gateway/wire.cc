@@ -1,0 +1,59 @@
+#include "nodes/etcd/gateway/wire.h"
+
+namespace plumbline::gateway {
+namespace {
+
+// A tag is the number of a field, followed by three bits for its encoding.
+constexpr int kEncodingBits = 3;
+constexpr std::uint64_t kVarint = 0;
+constexpr std::uint64_t kWithLength = 2;
+
+std::optional<std::uint64_t> take_varint(BytesView& bytes) {
+  std::uint64_t number = 0;
+  for (int shift = 0; shift < 64 && !bytes.empty(); shift += 7) {
+    const std::uint64_t byte = static_cast<unsigned char>(bytes.front());
+    bytes.remove_prefix(1);
+    number |= (byte & 0x7f) << shift;
+    if (byte < 0x80) return number;
+  }
+  return std::nullopt;
+}
+
+void append_varint(Bytes& bytes, std::uint64_t number) {
+  for (; number >= 0x80; number >>= 7) bytes += static_cast<char>(number | 0x80);
+  bytes += static_cast<char>(number);
+}
+
+}  // namespace
+
+std::optional<std::vector<Piece>> split_message(BytesView message) {
+  std::vector<Piece> pieces;
+  while (!message.empty()) {
+    const std::optional<std::uint64_t> tag = take_varint(message);
+    const std::optional<std::uint64_t> number = take_varint(message);
+    if (!tag || !number) return std::nullopt;
+    const std::uint64_t encoding = *tag % (1U << kEncodingBits);
+    if (encoding == kVarint) {
+      pieces.push_back({.field = *tag >> kEncodingBits, .number = *number});
+    } else if (encoding == kWithLength && *number <= message.size()) {
+      pieces.push_back({.field = *tag >> kEncodingBits, .bytes = message.substr(0, *number)});
+      message.remove_prefix(*number);
+    } else {
+      return std::nullopt;
+    }
+  }
+  return pieces;
+}
+
+void append_number(Bytes& message, std::uint64_t field, std::uint64_t number) {
+  append_varint(message, field << kEncodingBits | kVarint);
+  append_varint(message, number);
+}
+
+void append_bytes(Bytes& message, std::uint64_t field, BytesView bytes) {
+  append_varint(message, field << kEncodingBits | kWithLength);
+  append_varint(message, bytes.size());
+  message.append(bytes);
+}
+
+}  // namespace plumbline::gateway

@@ -1,0 +1,69 @@
+#include "nodes/etcd/locks/caller.h"
+
+#include <optional>
+#include <utility>
+
+namespace plumbline::locks {
+namespace {
+
+constexpr Duration kAfterFailedWatch = milliseconds(100);
+
+// False if the watch has ended before `take` was satisfied.
+bool take_events(Yield& yield, http2::ClientCall& watch, const Caller::TakeEvent& take) {
+  while (const std::optional<Bytes> message = watch.read(yield)) {
+    etcdserverpb::WatchResponse response;
+    if (!response.ParseFromString(*message) || response.canceled()) return false;
+    for (const Bytes& bytes : response.events()) {
+      etcdserverpb::Event event;
+      if (!event.ParseFromString(bytes)) return false;
+      if (!take(response.header(), event)) return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace
+
+Caller::Caller(World& world, http2::LocalClient& server, const http2::ServerCall& call)
+    : world_(world), server_(server), call_(call) {
+  if (const std::string* const token = http2::find(call.metadata(), "token")) {
+    options_.metadata.emplace_back("token", *token);
+  }
+}
+
+http2::Reply Caller::call(Yield& yield, const std::string& method, Bytes request) {
+  return server_.call(yield, "/etcdserverpb." + method, std::move(request), options_);
+}
+
+void Caller::watch(Yield& yield, const std::vector<KeyRange>& ranges, std::int64_t after,
+                   const TakeEvent& take) {
+  http2::CallOptions options = options_;
+  // Otherwise a member that is cut off would let its clients wait for ever.
+  options.metadata.emplace_back("hasleader", "true");
+  const auto watch = server_.begin(yield, "/etcdserverpb.Watch/Watch", options);
+  if (has_left()) return;
+  cancel_on_leaving(watch);
+  for (const KeyRange& keys : ranges) {
+    etcdserverpb::WatchRequest request;
+    request.mutable_create_request()->set_key(keys.key);
+    request.mutable_create_request()->set_range_end(keys.end);
+    request.mutable_create_request()->set_start_revision(after + 1);
+    watch->write(yield, request.SerializeAsString());
+  }
+  if (take_events(yield, *watch, take) || has_left()) return;
+  world_.tasks.sleep_until(yield, world_.clock.now() + kAfterFailedWatch);
+}
+
+// The fiber ends with the client's call.
+void Caller::cancel_on_leaving(const std::shared_ptr<http2::ClientCall>& watch) {
+  if (watch_ == nullptr) {
+    watch_ = std::make_shared<std::weak_ptr<http2::ClientCall>>();
+    world_.tasks.spawn("lock.caller", [call = call_, open = watch_](Yield& yield) mutable {
+      call.wait_until_over(yield);
+      if (const auto last = open->lock()) last->cancel();
+    });
+  }
+  *watch_ = watch;
+}
+
+}  // namespace plumbline::locks

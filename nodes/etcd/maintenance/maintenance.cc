@@ -1,0 +1,201 @@
+#include "nodes/etcd/maintenance/maintenance.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "network/etcd/admin.pb.h"
+#include "nodes/etcd/auth/guard.h"
+#include "nodes/etcd/auth/origin.h"
+#include "nodes/etcd/maintenance/backup.h"
+#include "nodes/etcd/maintenance/maintenance_requests.h"
+#include "nodes/etcd/mvcc/history_hash.h"
+#include "nodes/etcd/response.h"
+#include "nodes/raft/membership.h"
+
+namespace plumbline::etcd {
+namespace {
+
+// A defragmentation that lacks space uses the node's reserve.
+constexpr int kAttemptsWithReserve = 3;
+constexpr Duration kReserveIsFreeAfter = milliseconds(30);
+
+namespace pb = etcdserverpb;
+using http2::GrpcCode;
+using http2::GrpcStatus;
+using mvcc::Refusal;
+
+constexpr Duration kStatusWaitsForReplay = seconds(1);
+constexpr Duration kLookAtDefragmentEvery = milliseconds(50);
+
+}  // namespace
+
+Maintenance::Maintenance(World& world, replica::Group& group, LiveState& live, Executor& executor,
+                         http2::Server& server, const MaintenanceOptions& options)
+    : world_(world),
+      group_(group),
+      executor_(executor),
+      etcd_version_(options.etcd_version),
+      quota_(world, group, executor, options.quota_bytes),
+      compactor_(world, group, executor, options),
+      comparison_(world, group, live, executor, server, options) {
+  const auto add = [&](const std::string& name, auto answer) {
+    server.add("/etcdserverpb.Maintenance/" + name,
+               [this, answer](Yield& yield, http2::ServerCall call) {
+                 return (this->*answer)(yield, call);
+               });
+  };
+  add("Status", &Maintenance::answer_status);
+  add("Hash", &Maintenance::answer_hash);
+  add("HashKV", &Maintenance::answer_hash_kv);
+  add("Alarm", &Maintenance::answer_alarm);
+  add("Snapshot", &Maintenance::answer_snapshot);
+  add("Defragment", &Maintenance::answer_defragment);
+}
+
+GrpcStatus Maintenance::answer_status(Yield& yield, http2::ServerCall& call) {
+  const raft::Raft& core = *group_.core();
+  // A member that has never had a leader has no earlier state.
+  const Instant limit = std::min(call.deadline(), world_.clock.now() + kStatusWaitsForReplay);
+  if (group_.identity() && executor_.catch_up_once(yield, limit).how != replica::Ended::kDone) {
+    return failure_of({.how = replica::Ended::kNotLeader});
+  }
+  pb::StatusResponse status;
+  status.set_version(etcd_version_);
+  const auto bytes = static_cast<std::int64_t>(machine().bytes());
+  status.set_dbsize(bytes);
+  status.set_dbsizeinuse(bytes);
+  status.set_leader(core.leader().value);
+  status.set_raftindex(core.commit().value);
+  status.set_raftterm(core.term().value);
+  status.set_raftappliedindex(group_.applied().value);
+  status.set_islearner(raft::find_learner(core.configuration(), group_.options().self) != nullptr);
+  if (!core.leader()) status.add_errors(failure_of({.how = replica::Ended::kNotLeader}).message);
+  for (const Alarm& alarm : machine().alarms().all()) status.add_errors(text_of(alarm));
+  call.write(yield, header_at(group_, machine().revision()) + status.SerializeAsString());
+  return {};
+}
+
+GrpcStatus Maintenance::unreadable(const Error& error) {
+  group_.report_damage(error);
+  return {GrpcCode::kUnavailable, "the history cannot be read"};
+}
+
+// Of what this member has, as the next one.
+GrpcStatus Maintenance::answer_hash(Yield& yield, http2::ServerCall& call) {
+  Revision last;
+  pb::HashResponse response;
+  const auto hash = [&](const mvcc::Store& store, const mvcc::Backend& backend) {
+    last = store.revision();
+    mvcc::StateHash state(store.compacted(), last);
+    state.advance(backend, UINT64_MAX);
+    response.set_hash(static_cast<std::uint32_t>(state.value()));
+  };
+  if (const Status read = machine().show(yield, hash); !read) return unreadable(read.error());
+  call.write(yield, header_at(group_, last) + response.SerializeAsString());
+  return {};
+}
+
+GrpcStatus Maintenance::answer_hash_kv(Yield& yield, http2::ServerCall& call) {
+  const std::optional<Bytes> message = call.read(yield);
+  pb::HashKVRequest request;
+  if (!message || !request.ParseFromString(*message)) {
+    return {GrpcCode::kInternal, "the request is no message of its method"};
+  }
+  std::optional<Refusal> refusal;
+  Revision last;
+  pb::HashKVResponse response;
+  const auto hash = [&](const mvcc::Store& store, const mvcc::Backend& backend) {
+    last = store.revision();
+    const std::int64_t wanted = request.revision() > 0 ? request.revision() : mvcc::number_of(last);
+    refusal.reset();
+    if (request.revision() > 0 && wanted <= store.compacted()) refusal = Refusal::kCompacted;
+    if (wanted > mvcc::number_of(last)) refusal = Refusal::kFutureRevision;
+    if (refusal) return;
+    response.set_hash(mvcc::hash_of_history(backend, store.compacted(),
+                                            Revision(static_cast<std::uint64_t>(wanted))));
+    response.set_compact_revision(store.compacted());
+  };
+  if (const Status read = machine().show(yield, hash); !read) return unreadable(read.error());
+  if (refusal) return grpc_status(*refusal);
+  call.write(yield, header_at(group_, last) + response.SerializeAsString());
+  return {};
+}
+
+GrpcStatus Maintenance::answer_alarm(Yield& yield, http2::ServerCall& call) {
+  const std::optional<Bytes> message = call.read(yield);
+  pb::AlarmRequest request;
+  if (!message || !request.ParseFromString(*message)) {
+    return {GrpcCode::kInternal, "the request is no message of its method"};
+  }
+  const bool lists = request.action() == pb::AlarmRequest::GET;
+  replica::Reply reply = executor_.catch_up(yield, call.deadline());
+  if (!lists && reply.how == replica::Ended::kDone) {
+    const BytesView origin = origin_in(call.metadata());
+    if (GrpcStatus status = check_root(group_, origin); !status.ok()) return status;
+    const Blob command(encode({Method::kAlarm, *message, origin}));
+    reply = executor_.execute(yield, command, call.deadline());
+  }
+  if (reply.how != replica::Ended::kDone) return failure_of(reply);
+  if (const access::Denied denial = denial_in(reply.answer)) return grpc_status(*denial);
+  const Bytes response = lists ? machine().alarms().list(request.alarm()).SerializeAsString()
+                               : reply.answer.value.value_or(Bytes());
+  call.write(yield, header_at(group_, reply.answer.revision) + response);
+  return {};
+}
+
+GrpcStatus Maintenance::answer_snapshot(Yield& yield, http2::ServerCall& call) {
+  // The guard has waited until this member had applied all acknowledged writes.
+  storage::Engine* const engine = machine().engine();
+  if (engine == nullptr) return {GrpcCode::kUnimplemented, "this member has no storage engine"};
+  if (snapshots_ == kSnapshotsMax) return failure_of({.how = replica::Ended::kOverloaded});
+  ++snapshots_;
+  const auto checkpoint = engine->checkpoint(yield);
+  const Status sent =
+      checkpoint ? send_backup(yield, world_, **checkpoint, call) : checkpoint.error();
+  --snapshots_;
+  if (sent) return {};
+  if (checkpoint && sent.error().code == Errc::kCorrupt) return unreadable(sent.error());
+  return {GrpcCode::kUnavailable, "the snapshot cannot be read: " + sent.error().message()};
+}
+
+// It goes on when its client gives up, as etcdctl does after five seconds.
+GrpcStatus Maintenance::answer_defragment(Yield& yield, http2::ServerCall& call) {
+  while (is_defragmenting_) {
+    if (call.over()) return {};
+    world_.tasks.sleep_until(yield, world_.clock.now() + kLookAtDefragmentEvery);
+  }
+  is_defragmenting_ = true;
+  GrpcStatus status = defragment(yield, Bytes(origin_in(call.metadata())));
+  is_defragmenting_ = false;
+  if (status.ok()) call.write(yield, header_at(group_, machine().revision()));
+  return status;
+}
+
+// Records are removed through the log, because equal logs must give equal records. Tables are
+// rewritten on this member only.
+GrpcStatus Maintenance::defragment(Yield& yield, const Bytes& origin) {
+  for (std::optional<mvcc::Position> from(std::in_place); from;) {
+    const replica::Reply swept =
+        executor_.execute(yield, Blob(origin + sweep_command(*from)), Instant::never());
+    if (swept.how != replica::Ended::kDone) return failure_of(swept);
+    if (const access::Denied denial = denial_in(swept.answer)) return grpc_status(*denial);
+    from = rest_of_sweep(swept.answer);
+  }
+  if (machine().engine() == nullptr) return {};
+  for (std::optional<Bytes> from(std::in_place); from;) {
+    Result<std::optional<Bytes>> next = machine().engine()->rewrite_tables(yield, *from);
+    for (int i = 0; i < kAttemptsWithReserve && !next && next.error().code == Errc::kNoSpace; ++i) {
+      group_.want_space();
+      world_.tasks.sleep_until(yield, world_.clock.now() + kReserveIsFreeAfter);
+      next = machine().engine()->rewrite_tables(yield, *from);
+    }
+    if (!next) return {GrpcCode::kUnavailable, "cannot defragment: " + next.error().message()};
+    from = std::move(*next);
+    group_.renew_snapshot();
+  }
+  return {};
+}
+
+}  // namespace plumbline::etcd

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstdint>
+
+#include "network/http2/server.h"
+#include "nodes/etcd/executor.h"
+#include "nodes/etcd/maintenance/compactor.h"
+#include "nodes/etcd/maintenance/comparison.h"
+#include "nodes/etcd/maintenance/maintenance_options.h"
+#include "nodes/etcd/maintenance/quota.h"
+#include "nodes/etcd/state/live_state.h"
+#include "nodes/replica/group.h"
+#include "nodes/world/world.h"
+
+namespace plumbline::etcd {
+
+// etcd's service Maintenance without MoveLeader, and what a member does by itself to stay healthy.
+class Maintenance {
+ public:
+  // Snapshots that a member sends at a time. Each keeps the tables of its checkpoint on the disk.
+  static constexpr std::uint32_t kSnapshotsMax = 4;
+
+  // REQUIRES: all but the options live as long as the node, as this does.
+  Maintenance(World& world, replica::Group& group, LiveState& live, Executor& executor,
+              http2::Server& server, const MaintenanceOptions& options);
+
+  Quota& quota() { return quota_; }
+
+ private:
+  // Another one after each suspension, possibly.
+  const Machine& machine() const { return static_cast<const Machine&>(group_.state()); }
+
+  http2::GrpcStatus answer_status(Yield& yield, http2::ServerCall& call);
+  http2::GrpcStatus answer_hash(Yield& yield, http2::ServerCall& call);
+  http2::GrpcStatus answer_hash_kv(Yield& yield, http2::ServerCall& call);
+  http2::GrpcStatus answer_alarm(Yield& yield, http2::ServerCall& call);
+  http2::GrpcStatus answer_snapshot(Yield& yield, http2::ServerCall& call);
+  http2::GrpcStatus answer_defragment(Yield& yield, http2::ServerCall& call);
+
+  http2::GrpcStatus defragment(Yield& yield, const Bytes& origin);
+  http2::GrpcStatus unreadable(const Error& error);
+
+  World& world_;
+  replica::Group& group_;
+  Executor& executor_;
+  const std::string etcd_version_;
+  Quota quota_;
+  Compactor compactor_;
+  Comparison comparison_;
+  bool is_defragmenting_ = false;
+  std::uint32_t snapshots_ = 0;
+};
+
+}  // namespace plumbline::etcd

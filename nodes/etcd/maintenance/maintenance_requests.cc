@@ -1,0 +1,92 @@
+#include "nodes/etcd/maintenance/maintenance_requests.h"
+
+#include <utility>
+
+#include "network/etcd/admin.pb.h"
+#include "network/etcd/forward.pb.h"
+#include "nodes/etcd/state/machine.h"
+
+namespace plumbline::etcd {
+namespace {
+
+// Other commands wait while a sweep is applied.
+constexpr std::uint64_t kSweptChangesMax = 256;
+// Each keeps old records on the disk until it is hashed.
+constexpr std::size_t kFrozenStatesMax = 8;
+
+template <class Message>
+std::optional<Message> message_in(const Request& request) {
+  Message message;
+  const auto size = static_cast<int>(request.message.size());
+  if (!message.ParseFromArray(request.message.data(), size)) return std::nullopt;
+  return message;
+}
+
+Bytes encode_sweep(const std::optional<mvcc::Position>& from) {
+  forward::Sweep sweep;
+  sweep.set_revision(from ? from->revision.value : 0);
+  sweep.set_sub(from ? from->sub : 0);
+  sweep.set_done(!from);
+  return sweep.SerializeAsString();
+}
+
+bool is_maintenance_message(const Request& request) {
+  switch (request.method) {
+    case Method::kAlarm: return message_in<etcdserverpb::AlarmRequest>(request).has_value();
+    case Method::kSweep: return message_in<forward::Sweep>(request).has_value();
+    case Method::kRestored: return message_in<forward::Restored>(request).has_value();
+    default: return request.message.empty();
+  }
+}
+
+}  // namespace
+
+bool is_about_maintenance(Method method) {
+  return method >= Method::kAlarm && method <= Method::kRestored;
+}
+
+Review review_maintenance_request(const Request& request) {
+  if (is_maintenance_message(request)) return {};
+  return {.refusal = http2::GrpcStatus{http2::GrpcCode::kInternal,
+                                       "the request is no message of its method"}};
+}
+
+Bytes sweep_command(mvcc::Position from) { return encode({Method::kSweep, encode_sweep(from)}); }
+
+std::optional<mvcc::Position> rest_of_sweep(const machine::Answer& answer) {
+  forward::Sweep rest;
+  if (!rest.ParseFromString(answer.value.value_or(Bytes())) || rest.done()) return std::nullopt;
+  return mvcc::Position{Revision(rest.revision()), rest.sub()};
+}
+
+Bytes restored_command(Revision revision) {
+  forward::Restored restored;
+  restored.set_revision(revision.value);
+  return encode({Method::kRestored, restored.SerializeAsString()});
+}
+
+Result<machine::Answer> Machine::maintain(Yield& yield, LogIndex index, const Request& request) {
+  if (!is_maintenance_message(request)) return Error{Errc::kInvalid, "a malformed command"};
+  Bytes response;
+  Status done;
+  if (request.method == Method::kAlarm) {
+    const auto alarm = *message_in<etcdserverpb::AlarmRequest>(request);
+    response = alarms_.apply(alarm, backend()).SerializeAsString();
+  } else if (request.method == Method::kSweep) {
+    const auto sweep = *message_in<forward::Sweep>(request);
+    const mvcc::Position from{Revision(sweep.revision()), sweep.sub()};
+    done = change(yield, [&](mvcc::Store& store) {
+      response = encode_sweep(store.sweep(from, kSweptChangesMax));
+    });
+  } else if (request.method == Method::kRestored) {
+    const Revision first(message_in<forward::Restored>(request)->revision());
+    done = change(yield, [&](mvcc::Store& store) { store.skip_to(first); });
+  } else if (live_ != nullptr) {
+    if (live_->to_hash.size() == kFrozenStatesMax) live_->to_hash.try_pop();
+    live_->to_hash.push({index, revision(), store().compacted(), freeze()});
+  }
+  if (!done) return done.error();
+  return machine::Answer{.revision = revision(), .value = std::move(response)};
+}
+
+}  // namespace plumbline::etcd

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <optional>
+
+#include "nodes/etcd/mvcc/store.h"
+#include "nodes/etcd/requests.h"
+#include "nodes/machine/answer.h"
+
+// The commands of maintenance. Machine::maintain() executes them.
+//
+//   kAlarm     raises or clears an alarm
+//   kSweep     removes some records that a compaction has made unreadable
+//   kCompare   has each member hash its state at this entry
+//   kRestored  gives a restored store its first revision
+namespace plumbline::etcd {
+
+bool is_about_maintenance(Method method);
+Review review_maintenance_request(const Request& request);
+
+Bytes sweep_command(mvcc::Position from);
+// Where the next sweep begins. Nothing: all is removed.
+std::optional<mvcc::Position> rest_of_sweep(const machine::Answer& answer);
+Bytes restored_command(Revision revision);
+
+}  // namespace plumbline::etcd

@@ -1,0 +1,289 @@
+#include "nodes/etcd/members/member_changes.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "nodes/etcd/auth/guard.h"
+#include "nodes/etcd/members/member_list.h"
+#include "nodes/etcd/members/url.h"
+#include "nodes/etcd/response.h"
+#include "nodes/raft/membership.h"
+#include "nodes/replica/attempts.h"
+
+namespace plumbline::etcd {
+namespace {
+
+constexpr char kChangeAtLeader[] = "/plumbline.Member/Change";
+constexpr Duration kChangeWithin = seconds(7);  // as in etcd, with its defaults
+// A transfer stops writes for an election timeout, so one to a dead member is not repeated for
+// long.
+constexpr int kTransfersMax = 3;
+
+membership::Outcome outcome_with(const http2::GrpcStatus& status) {
+  membership::Outcome outcome;
+  outcome.set_code(static_cast<std::uint32_t>(status.code));
+  outcome.set_problem(status.message);
+  return outcome;
+}
+
+membership::Outcome outcome_to_repeat(replica::Ended how) {
+  membership::Outcome outcome = outcome_with(failure_of({.how = how}));
+  outcome.set_may_repeat(true);
+  return outcome;
+}
+
+membership::Outcome outcome_of_change(const replica::Reply& reply) {
+  if (reply.how == replica::Ended::kDone) return {};
+  const bool is_final = reply.how == replica::Ended::kUnknown ||
+                        reply.how == replica::Ended::kInvalid ||
+                        reply.how == replica::Ended::kNoSpace;
+  return is_final ? outcome_with(failure_of(reply)) : outcome_to_repeat(reply.how);
+}
+
+// The client may have lost its role while the change waited for a leader or for its turn.
+membership::Outcome check_caller(const replica::Group& group, const membership::Change& change) {
+  return outcome_with(change.has_origin() ? check_root(group, change.origin())
+                                          : http2::GrpcStatus());
+}
+
+raft::ChangeKind raft_kind_of(membership::Change::Kind kind) {
+  switch (kind) {
+    case membership::Change::ADD_VOTER: return raft::ChangeKind::kAddVoter;
+    case membership::Change::ADD_LEARNER: return raft::ChangeKind::kAddLearner;
+    case membership::Change::PROMOTE: return raft::ChangeKind::kPromote;
+    default: return raft::ChangeKind::kRemove;
+  }
+}
+
+}  // namespace
+
+MemberChanges::MemberChanges(World& world, replica::Group& group, Executor& executor,
+                             http2::Server& server, const MemberOptions& options)
+    : world_(world), group_(group), executor_(executor), options_(options) {
+  server.add(kChangeAtLeader,
+             [this](Yield& yield, http2::ServerCall call) { return answer_member(yield, call); });
+}
+
+// A little earlier than the caller gives up, so that it learns the reason.
+Instant MemberChanges::limit_for(Instant deadline) const {
+  const Instant now = world_.clock.now();
+  return deadline > now + kChangeWithin ? now + kChangeWithin : now + (deadline - now) * 9 / 10;
+}
+
+// For a member that runs to answer.
+Duration MemberChanges::patience() const {
+  return std::max(seconds(1), group_.options().raft.election_timeout);
+}
+
+membership::Outcome MemberChanges::change(Yield& yield, membership::Change change,
+                                          Instant deadline) {
+  const Instant limit = limit_for(deadline);
+  for (;;) {
+    membership::Outcome outcome =
+        executor_.leads() ? change_here(yield, change, limit) : ask_leader(yield, change, limit);
+    const Instant again_at = world_.clock.now() + replica::kAgainEvery;
+    if (!outcome.may_repeat() || again_at >= limit) return outcome;
+    world_.tasks.sleep_until(yield, again_at);
+  }
+}
+
+membership::Outcome MemberChanges::ask_leader(Yield& yield, membership::Change& change,
+                                              Instant deadline) {
+  const ReplicaId leader = group_.core()->leader();
+  const std::shared_ptr<http2::Client> client = executor_.client_of(leader);
+  if (client == nullptr) return outcome_to_repeat(replica::Ended::kNotLeader);
+  change.set_cluster(group_.options().log.identity.cluster);
+  change.set_to(leader.value);
+  change.set_from(group_.options().self.value);
+  const http2::Reply reply =
+      client->call(yield, kChangeAtLeader, change.SerializeAsString(), {.deadline = deadline});
+  if (reply.unprocessed || reply.status == forward::only_for_members())
+    return outcome_to_repeat(replica::Ended::kNotLeader);
+  membership::Outcome outcome;
+  if (!reply.status.ok() || !outcome.ParseFromString(reply.message)) {
+    return outcome_of_change({.how = replica::Ended::kUnknown});
+  }
+  // So that the client of this member finds the change in its next list. A member that the change
+  // has removed may never receive the entry.
+  const Instant until = std::min(deadline, world_.clock.now() + patience());
+  replica::wait_for(yield, world_, until, [&](replica::Done done) {
+    group_.wait_until_applied(LogIndex(outcome.index()), std::move(done));
+  });
+  return outcome;
+}
+
+http2::GrpcStatus MemberChanges::answer_member(Yield& yield, http2::ServerCall& call) {
+  const std::optional<Bytes> message = call.read(yield);
+  membership::Change change;
+  if (!message || !change.ParseFromString(*message) ||
+      !membership::Change::Kind_IsValid(change.kind()) ||
+      origin_bytes(change.origin()) != change.origin().size()) {
+    return {http2::GrpcCode::kInternal, "the request is no message of its method"};
+  }
+  const replica::Ended admitted = executor_.admit_member(yield, call);
+  if (admitted == replica::Ended::kInvalid) return forward::only_for_members();
+  // The address of a member may be that of another server by now.
+  const bool is_meant = change.cluster() == group_.options().log.identity.cluster &&
+                        change.to() == group_.options().self.value &&
+                        admitted == replica::Ended::kDone;
+  const membership::Outcome outcome = is_meant
+                                          ? change_here(yield, change, limit_for(call.deadline()))
+                                          : outcome_to_repeat(replica::Ended::kNotLeader);
+  if (is_meant) group_.send_commit_index(ReplicaId(change.from()));
+  call.write(yield, outcome.SerializeAsString());
+  return {};
+}
+
+membership::Outcome MemberChanges::change_here(Yield& yield, const membership::Change& change,
+                                               Instant deadline) {
+  if (std::exchange(is_changing_, true)) return outcome_to_repeat(replica::Ended::kOverloaded);
+  membership::Outcome outcome = check(yield, change, deadline);
+  if (outcome.code() == 0) outcome = carry_out(yield, change, deadline);
+  is_changing_ = false;
+  if (outcome.code() != 0) return outcome;
+  if (options_.changed) options_.changed();
+  outcome.set_index(group_.applied().value);
+  for (etcdserverpb::Member& member : list_members(group_, group_.core()->configuration())) {
+    *outcome.add_members() = std::move(member);
+  }
+  return outcome;
+}
+
+// After a success this member leads, and has applied its configuration and all earlier records.
+membership::Outcome MemberChanges::check(Yield& yield, const membership::Change& change,
+                                         Instant deadline) {
+  const raft::Raft& core = *group_.core();
+  const Term term = core.term();
+  if (executor_.catch_up(yield, deadline).how != replica::Ended::kDone || !leads_in(term)) {
+    return outcome_to_repeat(replica::Ended::kNotLeader);
+  }
+  const Rounds rounds = send_heartbeats();
+  const Instant until = std::min(deadline, world_.clock.now() + patience());
+  while (leads_in(term)) {
+    if (core.configuration_index() > group_.applied() || core.configuration().joint()) {
+      return outcome_to_repeat(replica::Ended::kChangePending);
+    }
+    if (auto refusal = check_caller(group_, change); refusal.code() != 0) return refusal;
+    const ChangeVerdict verdict =
+        judge_change(change, describe_members(rounds), options_.is_strict);
+    const Instant again_at = world_.clock.now() + replica::kAgainEvery;
+    if (!verdict.may_improve || again_at >= until) return outcome_with(verdict.status);
+    world_.tasks.sleep_until(yield, again_at);
+  }
+  return outcome_to_repeat(replica::Ended::kNotLeader);
+}
+
+membership::Outcome MemberChanges::carry_out(Yield& yield, const membership::Change& change,
+                                             Instant deadline) {
+  raft::MemberChange step{.kind = raft_kind_of(change.kind()),
+                          .id = ReplicaId(static_cast<std::uint32_t>(change.member()))};
+  if (change.kind() == membership::Change::UPDATE) {
+    return outcome_of_change(store_record(yield, Method::kUpdateMember, step.id, change, deadline));
+  }
+  const Term term = group_.core()->term();
+  raft::ChangeMembers request{.changes = {},
+                              .if_configuration = group_.core()->configuration_index()};
+  const bool adds =
+      step.kind == raft::ChangeKind::kAddVoter || step.kind == raft::ChangeKind::kAddLearner;
+  if (adds) {
+    step.id = unused_number();
+    const std::optional<Url> url = parse_url(change.peer_urls(0));
+    step.node = options_.node_at && url ? options_.node_at(url->address) : NodeId(step.id.value);
+    const replica::Reply stored = store_record(yield, Method::kPublish, step.id, change, deadline);
+    if (stored.how != replica::Ended::kDone) return outcome_to_repeat(stored.how);
+    // Another leader may have given the number to another member meanwhile.
+    if (!leads_in(term)) return outcome_to_repeat(replica::Ended::kNotLeader);
+    if (auto refusal = check_caller(group_, change); refusal.code() != 0) return refusal;
+  }
+  request.changes.push_back(step);
+  membership::Outcome outcome =
+      outcome_of_change(replica::wait_for(yield, world_, deadline, [&](replica::Done done) {
+        group_.change_members(request, std::move(done));
+      }));
+  if (adds) outcome.set_added(step.id.value);
+  return outcome;
+}
+
+replica::Reply MemberChanges::store_record(Yield& yield, Method method, ReplicaId id,
+                                           const membership::Change& change, Instant deadline) {
+  etcdserverpb::Member record;
+  record.set_id(id.value);
+  *record.mutable_peerurls() = change.peer_urls();
+  return replica::wait_for(yield, world_, deadline, [&](replica::Done done) {
+    group_.propose(Blob(encode({method, record.SerializeAsString()})), std::move(done));
+  });
+}
+
+// REQUIRES: this member leads.
+MemberChanges::Rounds MemberChanges::send_heartbeats() {
+  Rounds rounds;
+  for (const raft::Progress& peer : group_.core()->leading()->peers) rounds[peer.id] = peer.round;
+  for (const auto& [id, round] : rounds) group_.send_commit_index(id);
+  return rounds;
+}
+
+// REQUIRES: this member leads.
+std::vector<MemberState> MemberChanges::describe_members(const Rounds& rounds) const {
+  const raft::Raft& core = *group_.core();
+  std::vector<MemberState> members;
+  for (const etcdserverpb::Member& listed : list_members(group_, core.configuration())) {
+    const ReplicaId id(static_cast<std::uint32_t>(listed.id()));
+    MemberState member{.id = id.value,
+                       .has_started = !listed.name().empty(),
+                       .is_active = id == core.self(),
+                       .peer_urls = {listed.peerurls().begin(), listed.peerurls().end()}};
+    if (!raft::is_voter(core.configuration(), id)) {
+      member.role = listed.islearner() ? MemberState::Role::kLearner : MemberState::Role::kJoining;
+    }
+    for (const raft::Progress& peer : core.leading()->peers) {
+      if (peer.id != id || peer.in_doubt || !rounds.contains(id)) continue;
+      member.is_active = peer.acked_round > rounds.at(id);
+      member.has_caught_up = peer.caught_up;
+    }
+    members.push_back(std::move(member));
+  }
+  return members;
+}
+
+// Neither a replica nor a node has it. Operators choose the numbers of nodes that `plumbctl` adds.
+ReplicaId MemberChanges::unused_number() const {
+  const raft::Configuration& configuration = group_.core()->configuration();
+  std::uint32_t number = configuration.next_id.value;
+  const auto is_node = [&] {
+    return std::any_of(configuration.seats.begin(), configuration.seats.end(),
+                       [&](const raft::Seat& seat) { return seat.node == NodeId(number); }) ||
+           (group_.options().nodes && group_.options().nodes().contains(NodeId(number)));
+  };
+  while (is_node()) ++number;
+  return ReplicaId(number);
+}
+
+http2::GrpcStatus MemberChanges::move_leader(Yield& yield, std::uint64_t to, Instant deadline) {
+  if (!executor_.leads()) return {http2::GrpcCode::kFailedPrecondition, "etcdserver: not leader"};
+  const raft::Raft& core = *group_.core();
+  const std::vector<etcdserverpb::Member> members = list_members(group_, core.configuration());
+  const auto is_target = [to](const etcdserverpb::Member& member) {
+    return member.id() == to && !member.islearner();
+  };
+  if (std::none_of(members.begin(), members.end(), is_target)) {
+    return {http2::GrpcCode::kFailedPrecondition, "etcdserver: bad leader transferee"};
+  }
+  const ReplicaId target(static_cast<std::uint32_t>(to));
+  const Instant limit = limit_for(deadline);
+  for (int transfers = 0; core.leader() != target;) {
+    if (transfers == kTransfersMax || world_.clock.now() >= limit) {
+      return {http2::GrpcCode::kUnknown,
+              "etcdserver: request timed out, leader transfer took too long"};
+    }
+    const replica::Reply reply = replica::wait_for(yield, world_, limit, [&](replica::Done done) {
+      group_.transfer_leadership(target, std::move(done));
+    });
+    if (reply.how == replica::Ended::kNotCaughtUp) ++transfers;
+    world_.tasks.sleep_until(yield, world_.clock.now() + replica::kAgainEvery);
+  }
+  return {};
+}
+
+}  // namespace plumbline::etcd

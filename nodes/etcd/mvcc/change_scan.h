@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "nodes/etcd/mvcc/backend.h"
+#include "nodes/etcd/mvcc/layout.h"
+#include "nodes/etcd/mvcc/response.h"
+
+namespace plumbline::mvcc {
+
+// The changes of a store in their order, as watches report them. Like a cursor, it must not be used
+// after a write.
+class ChangeScan {
+ public:
+  // Begins at `from`. REQUIRES: its revision is not compacted.
+  ChangeScan(const Backend& backend, Position from);
+
+  // Goes to the next change; false when there is none.
+  bool next();
+
+  // REQUIRES: next() has returned true, as for all below.
+  Position position() const { return position_of_change(cursor_->key()); }
+  BytesView key() const { return decode_change(cursor_->value()).key; }
+
+  // The key after the change. Of a delete, only the key and mod_revision are set, and no version.
+  KeyValue key_value() const;
+  // The key in the revision before that of `changed`, which key_value() has returned. Nothing if it
+  // did not exist, or if `compacted`, the store's first revision, is later.
+  std::optional<KeyValue> before(const KeyValue& changed, std::int64_t compacted) const;
+
+ private:
+  const Backend& backend_;
+  std::unique_ptr<Cursor> cursor_;
+  bool began_ = false;
+};
+
+}  // namespace plumbline::mvcc

@@ -1,0 +1,98 @@
+#include "nodes/etcd/mvcc/key_scan.h"
+
+#include <utility>
+
+namespace plumbline::mvcc {
+namespace {
+
+// A key has few versions, or many. So a few are passed one by one before the backend has to search.
+constexpr int kStepsBeforeSeek = 4;
+
+// A backend may keep erased versions for a while, so that one step passes thousands. A key that was
+// deleted and put again shows nothing of them, so the first keys of a range are left by a search.
+constexpr std::uint64_t kKeysWithoutSteps = 32;
+
+bool may_have_many_older(BytesView record) {
+  const std::optional<Version> version = decode_version(record);
+  return !version || version->version > kStepsBeforeSeek;
+}
+
+// From the first version that can matter.
+Span versions_at(const KeyRange& keys, Revision at) {
+  Span versions = versions_in(keys);
+  if (keys.single()) versions.begin = version_key(keys.key, {at, ~std::uint32_t{0}});
+  return versions;
+}
+
+}  // namespace
+
+KeyScan::KeyScan(std::unique_ptr<Cursor> cursor, Span versions, Revision at)
+    : cursor_(std::move(cursor)), end_(std::move(versions.end)), at_(at) {
+  cursor_->seek(versions.begin);
+}
+
+KeyScan::KeyScan(const Backend& backend, Span versions, Revision at)
+    : KeyScan(backend.cursor(), std::move(versions), at) {}
+
+KeyScan::KeyScan(const Backend& backend, const KeyRange& keys, Revision at)
+    : KeyScan(keys.single() ? backend.cursor_in_group() : backend.cursor(), versions_at(keys, at),
+              at) {}
+
+bool KeyScan::next() {
+  if (!group_.empty()) leave_group();
+  while (cursor_->valid() && cursor_->key() < end_) {
+    group_ = group_of(cursor_->key());
+    if (find_version()) return true;
+    leave_group();
+  }
+  group_.clear();
+  return false;
+}
+
+std::uint64_t KeyScan::count() {
+  std::uint64_t keys = 0;
+  while (next()) ++keys;
+  return keys;
+}
+
+KeyValue KeyScan::key_value(bool with_value) const {
+  return {.key = key(),
+          .value = Bytes(with_value ? version_.value : BytesView()),
+          .create_revision = version_.create_revision,
+          .mod_revision = mod_revision(),
+          .version = version_.version,
+          .lease = version_.lease};
+}
+
+bool KeyScan::in_group() const { return cursor_->valid() && cursor_->key().starts_with(group_); }
+
+// Goes to the newest version that is not newer than the revision. False if there is none, or the
+// key was deleted with it.
+bool KeyScan::find_version() {
+  for (int steps = 0; in_group() && position_of(cursor_->key()).revision > at_; ++steps) {
+    if (steps < kStepsBeforeSeek) {
+      cursor_->next();
+    } else {
+      cursor_->seek(version_key(key(), {at_, ~std::uint32_t{0}}));
+    }
+  }
+  if (!in_group()) return false;
+  const std::optional<Version> version = decode_version(cursor_->value());
+  if (version) version_ = *version;
+  return version.has_value();
+}
+
+void KeyScan::leave_group() {
+  const int steps_max = ++groups_passed_ <= kKeysWithoutSteps ? 0 : kStepsBeforeSeek;
+  for (int steps = 0; in_group(); ++steps) {
+    if (steps < steps_max && !may_have_many_older(cursor_->value())) {
+      cursor_->next();
+    } else {
+      Bytes behind = group_;
+      behind.back() = '\x01';
+      cursor_->seek(behind.append(kPositionBytes, '\0'));  // before each version of the next key
+    }
+  }
+}
+
+}  // namespace plumbline::mvcc

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <memory>
+
+#include "nodes/etcd/mvcc/backend.h"
+#include "nodes/etcd/mvcc/layout.h"
+#include "nodes/etcd/mvcc/response.h"
+
+namespace plumbline::mvcc {
+
+// The keys of a range as they were at one revision, in their order. Like a cursor, it must not be
+// used after a write.
+class KeyScan {
+ public:
+  static constexpr Revision kNewest{~std::uint64_t{0}};
+
+  KeyScan(const Backend& backend, Span versions, Revision at);
+  KeyScan(const Backend& backend, const KeyRange& keys, Revision at);
+
+  // Goes to the next key that existed; false when there is none.
+  bool next();
+  // How many more there are.
+  std::uint64_t count();
+
+  // REQUIRES: next() has returned true, as for all below.
+  Bytes key() const { return key_of_group(group_); }
+  const Version& version() const { return version_; }
+  Position position() const { return position_of(cursor_->key()); }
+  Revision mod_revision() const { return position().revision; }
+  KeyValue key_value(bool with_value = true) const;
+
+ private:
+  KeyScan(std::unique_ptr<Cursor> cursor, Span versions, Revision at);
+
+  bool in_group() const;
+  bool find_version();
+  void leave_group();
+
+  std::unique_ptr<Cursor> cursor_;
+  Bytes end_;
+  Revision at_;
+  Bytes group_;  // of the key that the cursor is at; empty before the first
+  Version version_;
+  std::uint64_t groups_passed_ = 0;
+};
+
+}  // namespace plumbline::mvcc

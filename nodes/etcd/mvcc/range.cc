@@ -1,0 +1,158 @@
+#include <algorithm>
+#include <compare>
+#include <limits>
+#include <utility>
+
+#include "nodes/etcd/mvcc/key_scan.h"
+#include "nodes/etcd/mvcc/store.h"
+
+namespace plumbline::mvcc {
+namespace {
+
+// Of a bound, 0 means that there is none.
+bool within(Revision revision, std::int64_t min, std::int64_t max) {
+  return (min == 0 || number_of(revision) >= min) && (max == 0 || number_of(revision) <= max);
+}
+
+bool passes(const RangeRequest& request, const KeyScan& scan) {
+  return within(scan.mod_revision(), request.min_mod_revision, request.max_mod_revision) &&
+         within(scan.version().create_revision, request.min_create_revision,
+                request.max_create_revision);
+}
+
+std::strong_ordering order_of(const KeyValue& a, const KeyValue& b, SortTarget target) {
+  switch (target) {
+    case SortTarget::kKey: return a.key <=> b.key;
+    case SortTarget::kVersion: return a.version <=> b.version;
+    case SortTarget::kCreate: return a.create_revision <=> b.create_revision;
+    case SortTarget::kMod: return a.mod_revision <=> b.mod_revision;
+    case SortTarget::kValue: return a.value <=> b.value;
+  }
+  return std::strong_ordering::equal;
+}
+
+// Without an order, all targets but the key are sorted in ascending order. Keys that are equal in
+// the target stay in order of keys.
+void sort(const RangeRequest& request, std::vector<KeyValue>& kvs) {
+  std::stable_sort(kvs.begin(), kvs.end(), [&](const KeyValue& a, const KeyValue& b) {
+    const auto order = order_of(a, b, request.target);
+    return request.order == SortOrder::kDescend ? order > 0 : order < 0;
+  });
+}
+
+std::size_t limit_of(const RangeRequest& request) {
+  return request.limit > 0 ? request.limit : std::numeric_limits<std::int64_t>::max();
+}
+
+// A key that is returned in a response is copied once more into a message.
+std::uint64_t memory_of(const KeyValue& kv) { return 2 * (kv.key.size() + kv.value.size()) + 256; }
+// The numbers of a key in a message, at most.
+constexpr std::uint64_t kTakenKeyBytes = 64;
+
+}  // namespace
+
+Answer<OperationResponse> Store::read(const Operation& operation, const Reading& reading) {
+  reading_ = &reading;
+  read_bytes_ = 0;
+  Answer<OperationResponse> answer = apply(operation);
+  if (is_over_limit()) answer = Refusal::kResponseTooLarge;
+  reading_ = nullptr;
+  return answer;
+}
+
+std::optional<Refusal> Store::refusal_of(const RangeRequest& range) const {
+  if (range.revision > number_of(revision_)) return Refusal::kFutureRevision;
+  if (range.revision > 0 && range.revision < compacted_) return Refusal::kCompacted;
+  return std::nullopt;
+}
+
+RangeResponse Store::execute(const RangeRequest& request) {
+  counts_.settle();
+  RangeResponse response;
+  response.revision = present();
+  const Revision at = request.revision > 0 ? Revision(request.revision) : present();
+  if (request.count_only) {
+    response.count = count(request.keys, at);
+  } else if (request.in_order_of_keys()) {
+    read_in_order(request, at, response);
+  } else {
+    read_sorted(request, at, response);
+  }
+  return response;
+}
+
+void Store::read_in_order(const RangeRequest& request, Revision at, RangeResponse& response) {
+  const bool is_taken = reading_ != nullptr && reading_->take;
+  std::size_t returned = 0;
+  Bytes last;                // that was returned
+  std::uint64_t passed = 0;  // keys up to that one
+  for (KeyScan scan(backend_, request.keys, at); scan.next();) {
+    ++response.count;
+    if (!passes(request, scan)) continue;
+    response.more = returned == limit_of(request);
+    if (response.more) break;
+    if (is_taken) {
+      Bytes key = scan.key();
+      const std::uint64_t bytes =
+          kTakenKeyBytes + key.size() + (request.keys_only ? 0 : scan.version().value.size());
+      read_bytes_ += bytes;
+      if (is_over_limit() && !reading_->ends_early) return;
+      response.more = is_over_limit() && returned > 0;
+      if (response.more) break;
+      reading_->take(key, scan);
+      last = std::move(key);
+    } else {
+      response.kvs.push_back(scan.key_value(!request.keys_only));
+      read_bytes_ += memory_of(response.kvs.back());
+      if (is_over_limit()) return;
+    }
+    ++returned;
+    passed = response.count;
+  }
+  if (is_taken) read_bytes_ = 0;  // what was taken has fitted
+  if (!response.more) return;
+  response.count = count_page(request.keys, at, is_taken ? last : response.kvs.back().key, passed);
+}
+
+// With a limit, it holds at most twice as many keys.
+void Store::read_sorted(const RangeRequest& request, Revision at, RangeResponse& response) {
+  const bool by_value = request.target == SortTarget::kValue;
+  const std::size_t limit = limit_of(request);
+  std::vector<KeyValue>& kvs = response.kvs;
+  const auto keep_first = [&] {
+    sort(request, kvs);
+    for (; kvs.size() > limit; kvs.pop_back()) {
+      read_bytes_ -= memory_of(kvs.back());
+      response.more = true;
+    }
+  };
+  for (KeyScan scan(backend_, request.keys, at); scan.next();) {
+    ++response.count;
+    if (!passes(request, scan)) continue;
+    kvs.push_back(scan.key_value(!request.keys_only || by_value));
+    read_bytes_ += memory_of(kvs.back());
+    if (is_over_limit()) return;
+    if (kvs.size() / 2 >= limit) keep_first();
+  }
+  keep_first();
+  if (request.keys_only && by_value) {
+    for (KeyValue& kv : kvs) kv.value.clear();
+  }
+}
+
+std::uint64_t Store::count(const KeyRange& keys, Revision at) const {
+  if (at == present()) return counts_.count(keys);
+  if (const auto known = pages_.find(keys, at)) return *known;
+  if (const auto known = known_ ? known_->find(keys, at) : std::nullopt) return *known;
+  return KeyScan(backend_, keys, at).count();
+}
+
+// A page ends with the key `last`. Up to there, the range has `passed` keys.
+std::uint64_t Store::count_page(const KeyRange& keys, Revision at, BytesView last,
+                                std::uint64_t passed) {
+  const std::uint64_t all = count(keys, at);
+  pages_.remember({Bytes(last) + '\0', keys.end}, at, all - passed);  // the usual next request
+  return all;
+}
+
+}  // namespace plumbline::mvcc

@@ -1,0 +1,207 @@
+#include "nodes/etcd/mvcc/store.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "nodes/base/assert.h"
+#include "nodes/base/hash.h"
+#include "nodes/base/little_endian.h"
+#include "nodes/etcd/mvcc/key_scan.h"
+#include "nodes/etcd/mvcc/layout.h"
+
+namespace plumbline::mvcc {
+namespace {
+
+constexpr std::uint32_t kStateVersion = 1;
+constexpr std::size_t kStateBytes = 40;
+
+// For how many earlier changes a request removes what they have made unreadable: for more than it
+// makes itself, so that this does not pile up, and for few enough to not delay it.
+constexpr std::uint64_t kDropsPerChange = 4;
+
+bool is_known_state(BytesView state) {
+  return state.size() == kStateBytes && number_at<std::uint32_t>(state, 0) == kStateVersion;
+}
+
+}  // namespace
+
+Store::Store(Backend& backend, const PageCounts* known)
+    : backend_(backend), counts_(backend), known_(known) {
+  const std::optional<Bytes> state = backend.get(kStateKey);
+  if (!state) return;
+  PLUMB_ASSERT(is_known_state(*state), "the store was written by a later version of this program");
+  revision_ = Revision(number_at<std::uint64_t>(*state, 4));
+  compacted_ = number_at<std::int64_t>(*state, 12);
+  digest_ = number_at<std::uint64_t>(*state, 20);
+  dropped_ = {Revision(number_at<std::uint64_t>(*state, 28)), number_at<std::uint32_t>(*state, 36)};
+}
+
+bool Store::is_saved_in(const Backend& backend) {
+  return is_known_state(backend.get(kStateKey).value_or(Bytes()));
+}
+
+void Store::save() {
+  Bytes state;
+  append_number(state, kStateVersion);
+  append_number(state, revision_.value);
+  append_number(state, compacted_);
+  append_number(state, digest_);
+  append_number(state, dropped_.revision.value);
+  append_number(state, dropped_.sub);
+  backend_.put(kStateKey, state);
+}
+
+// Decides everything by the state before the first change, as etcd does: the branches of nested
+// transactions too, and whether all can be executed (R-etcd-7, R-etcd-8).
+Answer<OperationResponse> Store::apply(const Operation& operation) {
+  Branches branches;
+  choose(operation, branches);
+  auto branch = branches.cbegin();
+  if (const auto refusal = refusal_of(operation, branch)) return *refusal;
+  branch = branches.cbegin();
+  OperationResponse response = execute(operation, branch);
+  finish_request();
+  if (auto* txn = std::get_if<TxnResponse>(&response.response)) txn->revision = revision_;
+  return response;
+}
+
+Answer<Revision> Store::compact(std::int64_t revision) {
+  if (revision <= compacted_) return Refusal::kCompacted;
+  if (revision > number_of(revision_)) return Refusal::kFutureRevision;
+  compacted_ = revision;
+  digest_ = combine(digest_, static_cast<std::uint64_t>(revision));
+  return revision_;
+}
+
+void Store::skip_to(Revision revision) {
+  revision_ = std::max(revision_.next(), revision);
+  (void)compact(number_of(revision_));
+}
+
+// The changes of the compacted revision stay, for watchers. The versions that they have replaced
+// can go, and these are all the data if that revision has deleted all keys.
+std::optional<Position> Store::sweep(Position from, std::uint64_t changes_max) {
+  if (number_of(dropped_.revision) < compacted_) {
+    drop_unreadable(changes_max);
+    return Position();
+  }
+  if (compacted_ <= 0) return std::nullopt;
+  const Revision kept(static_cast<std::uint64_t>(compacted_));
+  const Bytes end = change_key({kept.next(), 0});
+  std::vector<Bytes> replaced;
+  std::optional<Position> next;
+  const std::unique_ptr<Cursor> cursor = backend_.cursor();
+  cursor->seek(change_key({kept, from.revision == kept ? from.sub : 0}));
+  for (std::uint64_t seen = 0; cursor->valid() && cursor->key() < end; cursor->next()) {
+    if (seen++ == changes_max) {
+      next = position_of_change(cursor->key());
+      break;
+    }
+    const Change change = decode_change(cursor->value());
+    if (change.before && change.before.revision < kept) {
+      replaced.push_back(version_key(change.key, change.before));
+    }
+  }
+  for (const Bytes& record : replaced) backend_.erase(record);
+  return next;
+}
+
+std::optional<Refusal> Store::refusal_of(const PutRequest& put) const {
+  if (put.lease && !ttl_of(put.lease)) return Refusal::kLeaseNotFound;
+  const bool keeps = put.ignore_value || put.ignore_lease;
+  if (keeps && !KeyScan(backend_, KeyRange{put.key, {}}, KeyScan::kNewest).next()) {
+    return Refusal::kKeyNotFound;
+  }
+  return std::nullopt;
+}
+
+PutResponse Store::execute(const PutRequest& request) {
+  PutResponse response;
+  Version next{.create_revision = revision_.next(),
+               .version = 1,
+               .lease = request.lease,
+               .value = request.value};
+  KeyScan scan(backend_, KeyRange{request.key, {}}, KeyScan::kNewest);
+  Position position_before;
+  LeaseId lease_before;
+  if (scan.next()) {
+    const Version& before = scan.version();
+    next.create_revision = before.create_revision;
+    next.version = before.version + 1;
+    if (request.ignore_value) next.value = before.value;
+    if (request.ignore_lease) next.lease = before.lease;
+    if (request.prev_kv) response.prev_kv = scan.key_value();
+    position_before = scan.position();
+    lease_before = before.lease;
+  }
+  const Bytes record = encode(next);
+  attach(request.key, lease_before, next.lease);
+  change(request.key, position_before, record);
+  response.revision = present();
+  return response;
+}
+
+DeleteResponse Store::execute(const DeleteRequest& request) {
+  DeleteResponse response;
+  struct Deleted {
+    Bytes key;
+    Position position;
+    LeaseId lease;
+  };
+  std::vector<Deleted> all;
+  for (KeyScan scan(backend_, request.keys, KeyScan::kNewest); scan.next();) {
+    all.push_back({scan.key(), scan.position(), scan.version().lease});
+    if (request.prev_kv) response.prev_kvs.push_back(scan.key_value());
+  }
+  for (const Deleted& deleted : all) {
+    attach(deleted.key, deleted.lease, {});
+    change(deleted.key, deleted.position, {});
+  }
+  response.deleted = all.size();
+  response.revision = present();
+  return response;
+}
+
+// `before` is the key's present version, if it exists. An empty record deletes it.
+void Store::change(BytesView key, Position before, const Bytes& record) {
+  if (record.empty()) {
+    counts_.remove(key);
+  } else if (!before) {
+    counts_.add(key);
+  }
+  // A request with one change then reads before it writes. A backend can repeat that cheaply.
+  if (changes_ == 0) counts_.settle();
+  const Position at{revision_.next(), changes_++};
+  const Bytes version = version_key(key, at);
+  backend_.put(version, record);
+  backend_.put(change_key(at), encode(Change{before, record.empty(), key}));
+  digest_ = combine(digest_, hash_bytes(record, hash_bytes(version)));
+}
+
+void Store::finish_request() {
+  if (changes_ == 0) return;
+  counts_.settle();
+  revision_ = revision_.next();
+  drop_unreadable(kDropsPerChange * std::exchange(changes_, 0));
+}
+
+// Removes the first changes before the compacted revision, and what each of them has made
+// unreadable: the version before it, and its own if it has deleted the key. No request sees whether
+// this has happened yet.
+void Store::drop_unreadable(std::uint64_t changes_max) {
+  if (number_of(dropped_.revision) >= compacted_) return;
+  std::vector<Bytes> unreadable;
+  const std::unique_ptr<Cursor> cursor = backend_.cursor();
+  for (cursor->seek(change_key(dropped_));; cursor->next()) {
+    const bool is_change = cursor->valid() && cursor->key().starts_with(kChanges);
+    dropped_ = is_change ? position_of_change(cursor->key()) : Position{revision_.next(), 0};
+    if (changes_max-- == 0 || number_of(dropped_.revision) >= compacted_) break;
+    const Change change = decode_change(cursor->value());
+    unreadable.emplace_back(cursor->key());
+    if (change.before) unreadable.push_back(version_key(change.key, change.before));
+    if (change.deletes) unreadable.push_back(version_key(change.key, dropped_));
+  }
+  for (const Bytes& record : unreadable) backend_.erase(record);
+}
+
+}  // namespace plumbline::mvcc

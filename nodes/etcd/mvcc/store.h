@@ -1,0 +1,125 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "nodes/base/bytes.h"
+#include "nodes/base/ids.h"
+#include "nodes/etcd/mvcc/backend.h"
+#include "nodes/etcd/mvcc/key_counts.h"
+#include "nodes/etcd/mvcc/layout.h"
+#include "nodes/etcd/mvcc/request.h"
+#include "nodes/etcd/mvcc/response.h"
+
+namespace plumbline::mvcc {
+
+class KeyScan;
+
+// How an operation that only reads returns its keys.
+struct Reading {
+  static constexpr std::uint64_t kUnlimited = std::numeric_limits<std::uint64_t>::max();
+
+  // Receives the keys of ranges that are in the order of keys, which then are not in the response.
+  std::function<void(BytesView key, const KeyScan& scan)> take = nullptr;
+  // The memory for keys and values. An operation that needs more is refused.
+  std::uint64_t bytes_max = kUnlimited;
+  // Instead, the keys for `take` end there as they would at a limit, but not before the first.
+  bool ends_early = false;
+};
+
+// A flat space of binary keys with its history, as etcd 3.4 to 3.7 have it (R-etcd-1, R-etcd-2).
+//
+//  1. A request that changes something makes one revision, whatever the number of keys; any other
+//     makes none. The empty store has revision 1.
+//  2. Each revision from the last compaction on can be read, and what it shows never changes.
+//  3. A refused request has changed nothing.
+//  4. Equal requests in equal order give equal answers and equal records in the backend.
+//
+// Operations must have passed validate().
+class Store {
+ public:
+  // Continues with what the backend holds. `known` has page counts of earlier stores, if given.
+  // REQUIRES: the backend and `known` outlive it.
+  explicit Store(Backend& backend, const PageCounts* known = nullptr);
+  // Whether the backend holds a store that this version can continue with.
+  static bool is_saved_in(const Backend& backend);
+
+  Answer<OperationResponse> apply(const Operation& operation);
+  // REQUIRES: the operation only reads.
+  Answer<OperationResponse> read(const Operation& operation, const Reading& reading);
+  // No revision before this one can be read any more. Returns the present revision.
+  Answer<Revision> compact(std::int64_t revision);
+  // Removes what up to `changes_max` compacted changes have made unreadable, without waiting for
+  // later writes to do that. Returns `from` of the next call, or nothing when all is removed.
+  std::optional<Position> sweep(Position from, std::uint64_t changes_max);
+  // Makes a revision without changes, at least this one, and compacts all before it.
+  void skip_to(Revision revision);
+
+  // A lease has a time to live of `ttl` seconds, which somebody else counts (nodes/service/lease).
+  // Puts attach keys to it.
+  Answer<Revision> grant(LeaseId lease, std::int64_t ttl);
+  // Deletes the lease and its keys, these in one revision (R-etcd-6).
+  Answer<Revision> revoke(LeaseId lease);
+  std::optional<std::int64_t> ttl_of(LeaseId lease) const;
+  std::vector<std::pair<LeaseId, std::int64_t>> leases() const;  // with their times to live
+  std::vector<Bytes> keys_of(LeaseId lease) const;
+
+  // Writes to the backend what the next Store on it needs.
+  void save();
+  // The page counts that this store has found itself, which it then forgets.
+  PageCounts take_pages() { return std::exchange(pages_, {}); }
+
+  Revision revision() const { return revision_; }
+  // The first that can be read; -1: there was no compaction.
+  std::int64_t compacted() const { return compacted_; }
+  // Of all changes and compactions in their order.
+  std::uint64_t digest() const { return digest_; }
+
+ private:
+  // Which branch each transaction takes, nested ones included, in the order in which they are met.
+  using Branches = std::vector<bool>;
+
+  void choose(const Operation& operation, Branches& branches) const;
+  bool holds(const Compare& compare) const;
+
+  std::optional<Refusal> refusal_of(const RangeRequest& range) const;
+  std::optional<Refusal> refusal_of(const PutRequest& put) const;
+  std::optional<Refusal> refusal_of(const Operation& operation,
+                                    Branches::const_iterator& branch) const;
+
+  RangeResponse execute(const RangeRequest& request);
+  PutResponse execute(const PutRequest& request);
+  DeleteResponse execute(const DeleteRequest& request);
+  TxnResponse execute(const TxnRequest& request, Branches::const_iterator& branch);
+  OperationResponse execute(const Operation& operation, Branches::const_iterator& branch);
+
+  std::uint64_t count(const KeyRange& keys, Revision at) const;
+  void read_in_order(const RangeRequest& request, Revision at, RangeResponse& response);
+  void read_sorted(const RangeRequest& request, Revision at, RangeResponse& response);
+  bool is_over_limit() const { return reading_ != nullptr && read_bytes_ > reading_->bytes_max; }
+  std::uint64_t count_page(const KeyRange& keys, Revision at, BytesView last, std::uint64_t passed);
+  // What a request sees that has made changes already: their revision.
+  Revision present() const { return changes_ == 0 ? revision_ : revision_.next(); }
+  void change(BytesView key, Position before, const Bytes& record);
+  void attach(BytesView key, LeaseId before, LeaseId after);
+  void finish_request();
+  void drop_unreadable(std::uint64_t changes_max);
+
+  Backend& backend_;
+  KeyCounts counts_;
+  const PageCounts* known_;
+  PageCounts pages_;
+  Revision revision_{1};
+  std::int64_t compacted_ = -1;
+  Position dropped_;  // what the changes before it have made unreadable is removed
+  std::uint64_t digest_ = 0;
+  std::uint32_t changes_ = 0;         // of the request that is being executed
+  const Reading* reading_ = nullptr;  // during read()
+  std::uint64_t read_bytes_ = 0;
+};
+
+}  // namespace plumbline::mvcc

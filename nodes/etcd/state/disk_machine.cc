@@ -1,0 +1,225 @@
+#include "nodes/etcd/state/disk_machine.h"
+
+#include <utility>
+
+#include "nodes/base/hex.h"
+#include "nodes/base/little_endian.h"
+#include "nodes/etcd/requests.h"
+#include "nodes/fiber/fiber.h"
+#include "nodes/world/aside.h"
+
+namespace plumbline::etcd {
+namespace {
+
+// Records beside those of nodes/etcd/mvcc, as FORMAT.md describes them.
+constexpr BytesView kPositionKey = "p";
+constexpr char kSessions = 'i';
+constexpr BytesView kAfterSessions = "j";
+constexpr std::uint32_t kPositionVersion = 1;
+constexpr std::size_t kPositionBytes = 20;
+
+constexpr std::uint32_t kReadsAhead = 100;
+
+Bytes session_key(SessionId id) { return kSessions + hex16(id.value); }
+
+bool is_known_position(BytesView position) {
+  return position.size() == kPositionBytes &&
+         number_at<std::uint32_t>(position, 0) == kPositionVersion;
+}
+
+class FrozenEngine final : public FrozenRecords {
+ public:
+  explicit FrozenEngine(const storage::Engine& engine)
+      : snapshot_(engine.snapshot_with_writes()), backend_(*snapshot_) {}
+  const mvcc::Backend& backend() const override { return backend_; }
+  Status status() const override { return snapshot_->status(); }
+
+ private:
+  std::unique_ptr<storage::Snapshot> snapshot_;
+  EngineBackend backend_;
+};
+
+}  // namespace
+
+std::optional<LogIndex> DiskMachine::applied_in(storage::Engine& engine) {
+  const Bytes position = engine.get(kPositionKey).value_or(Bytes());
+  const bool is_known =
+      is_known_position(position) && mvcc::Store::is_saved_in(EngineBackend(engine));
+  return is_known ? std::optional(LogIndex(number_at<std::uint64_t>(position, 4))) : std::nullopt;
+}
+
+std::unique_ptr<FrozenRecords> DiskMachine::freeze() const {
+  return std::make_unique<FrozenEngine>(*engine_);
+}
+
+Status DiskMachine::open(Yield& yield) {
+  auto engine = storage::Engine::open(yield, world_, root_, options_);
+  return engine ? use(yield, std::move(*engine)) : Status(engine.error());
+}
+
+Status DiskMachine::discard(Yield& yield) {
+  Status done;
+  world_.workers.run(yield, [&] { done = set_aside(Yield::never(), world_.disk, root_); });
+  return done;
+}
+
+Status DiskMachine::load(Yield& yield, LogIndex index, machine::Snapshot& from) {
+  auto engine = storage::Engine::load(yield, world_, root_, from, options_);
+  if (!engine) return engine.error();
+  if (Status done = use(yield, std::move(*engine)); !done) return done;
+  if (applied_ == index) return {};
+  return Error{Errc::kInvalid, "the snapshot has the state after entry " +
+                                   std::to_string(applied_.value) + ", not after entry " +
+                                   std::to_string(index.value)};
+}
+
+Status DiskMachine::use(Yield& yield, std::unique_ptr<storage::Engine> engine) {
+  engine_ = std::move(engine);
+  backend_.emplace(*engine_);
+  Status restored;
+  const Status read = engine_->attempt(yield, [&] { restored = restore(); });
+  durable_ = applied_;
+  return read ? restored : read;
+}
+
+// Repeatable, because the engine may at first miss something.
+Status DiskMachine::restore() {
+  sessions_ = {};
+  applied_ = {};
+  digest_ = 0;
+  if (const std::optional<Bytes> position = engine_->get(kPositionKey)) {
+    if (!is_known_position(*position)) {
+      return Error{Errc::kInvalid, root_ + " was written by a later version of this program"};
+    }
+    applied_ = LogIndex(number_at<std::uint64_t>(*position, 4));
+    digest_ = number_at<std::uint64_t>(*position, 12);
+  }
+  store_.emplace(*backend_);
+  restore_caches();
+  const auto session = engine_->cursor();
+  for (session->seek(Bytes(1, kSessions)); session->valid() && session->key() < kAfterSessions;
+       session->next()) {
+    const auto taken = sessions_.take(session->value());
+    if (!taken) return taken.error();
+  }
+  sessions_.take_changed();
+  return {};
+}
+
+// What fails here fails again when the command is applied.
+void DiskMachine::expect(Yield& yield, const std::vector<Blob>& commands) {
+  if (reads_ahead_ == 0 || commands.size() < 2) return;
+  --reads_ahead_;
+  const auto snapshot = engine_->snapshot(storage::ReadFrom::kDisk);
+  NewestVersions newest;
+  world_.workers.run(yield, [&] {
+    const EngineBackend backend(*snapshot);
+    for (const Blob& command : commands) {
+      const std::optional<Request> request = decode(command.view());
+      const auto key = request ? key_put_by(*request) : std::nullopt;
+      if (key) read_newest(backend, *key, newest);
+    }
+  });
+  if (snapshot->status()) backend_->begin_batch(std::move(newest));
+}
+
+Status DiskMachine::change(Yield& yield, const Call& call) {
+  std::optional<mvcc::Store> next;
+  int attempts = 0;
+  const Status done = engine_->attempt(yield, [&] {
+    if (++attempts > 1) reads_ahead_ = kReadsAhead;
+    next.emplace(*store_);
+    call(*next);
+  });
+  if (!done) return done;
+  pages_.remember(next->take_pages());
+  store_.emplace(std::move(*next));
+  return {};
+}
+
+Status DiskMachine::save_batch(Yield& yield, LogIndex applied) {
+  if (Status done = engine_->take_over(yield); !done) return done;
+  backend_->begin_batch({});
+  applied_ = applied;
+  Bytes position;
+  append_number(position, kPositionVersion);
+  append_number(position, applied.value);
+  append_number(position, digest_);
+  engine_->put(kPositionKey, position);
+  store_->save();
+  for (const SessionId id : sessions_.take_changed()) {
+    const auto session = sessions_.all().find(id);
+    if (session == sessions_.all().end()) {
+      engine_->erase(session_key(id));
+      continue;
+    }
+    Bytes record;
+    machine::Sessions::append(record, id, session->second);
+    engine_->put(session_key(id), record);
+  }
+  return engine_->commit(yield);
+}
+
+Result<std::shared_ptr<machine::Capture>> DiskMachine::capture(Yield& yield) {
+  if (const Status done = engine_->take_over(yield); !done) return done.error();
+  auto checkpoint = engine_->checkpoint(yield);
+  if (checkpoint) durable_ = applied_;
+  return checkpoint;
+}
+
+Status DiskMachine::show(Yield& yield, const View& view) const {
+  const auto show = [&](const storage::Snapshot& snapshot) {
+    EngineBackend backend(snapshot);
+    const mvcc::Store store(backend);
+    view(store, backend);
+    return snapshot.status();
+  };
+  const auto memory = engine_->snapshot(storage::ReadFrom::kMemory);
+  Status shown = show(*memory);
+  if (!memory->missed()) return shown;
+  // This machine may be replaced meanwhile, but the snapshot stays.
+  const auto disk = engine_->snapshot(storage::ReadFrom::kDisk);
+  world_.workers.run(yield, [&] { shown = show(*disk); });
+  return shown;
+}
+
+// Page counts that were known before, and those that this read has found.
+struct DiskMachine::Pages {
+  const mvcc::PageCounts& known;
+  mvcc::PageCounts found = {};
+};
+
+Result<machine::Answer> DiskMachine::read_from(const storage::Snapshot& snapshot, BytesView request,
+                                               Pages& pages) {
+  EngineBackend backend(snapshot);
+  mvcc::Store store(backend, &pages.known);
+  machine::Answer answer = answer_read(store, request);
+  if (const Status read = snapshot.status(); !read) return read.error();
+  pages.found = store.take_pages();
+  return answer;
+}
+
+void DiskMachine::read_store(BytesView request, Answered done) {
+  Pages pages{pages_};
+  const auto snapshot = engine_->snapshot(storage::ReadFrom::kMemory);
+  auto answer = read_from(*snapshot, request, pages);
+  if (snapshot->missed()) return read_on_worker(Bytes(request), std::move(done));
+  pages_.remember(std::move(pages.found));
+  done(std::move(answer));
+}
+
+void DiskMachine::read_on_worker(Bytes request, Answered done) {
+  auto read = [this, request = std::move(request), done = std::move(done)](Yield& yield) mutable {
+    const mvcc::PageCounts known = pages_;  // which change meanwhile
+    Pages pages{known};
+    Result<machine::Answer> answer = Errc::kCrashed;
+    world_.workers.run(yield, [&] {
+      answer = read_from(*engine_->snapshot(storage::ReadFrom::kDisk), request, pages);
+    });
+    pages_.remember(std::move(pages.found));
+    done(std::move(answer));
+  };
+  world_.tasks.spawn("read", std::move(read));
+}
+
+}  // namespace plumbline::etcd

@@ -1,0 +1,85 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "nodes/etcd/mvcc/layout.h"
+#include "nodes/etcd/state/machine.h"
+#include "nodes/etcd/state/read_ahead.h"
+#include "nodes/storage/engine.h"
+#include "nodes/world/world.h"
+
+namespace plumbline::etcd {
+
+// Keeps all records in a storage engine on the node's disk. Only client sessions are in memory too.
+//
+// Invariants
+//  1. The engine's commits are the ends of batches. Each has the records, the sessions, the digest
+//     and the index of the last applied entry (FORMAT.md).
+//  2. The event loop never waits for the disk: what is not in memory is read on a worker. After a
+//     command that needed this, the following batches are read together, in one visit.
+class DiskMachine final : public Machine {
+ public:
+  // REQUIRES: `root` is a directory for this machine alone, or not there.
+  DiskMachine(World& world, std::string root, const storage::EngineOptions& options,
+              std::shared_ptr<LiveState> live = nullptr)
+      : Machine(std::move(live)), world_(world), root_(std::move(root)), options_(options) {
+    options_.group_of = mvcc::group_in;
+  }
+
+  Status open(Yield& yield) override;
+  Status discard(Yield& yield) override;
+  Status load(Yield& yield, LogIndex index, machine::Snapshot& from) override;
+  std::optional<LogIndex> durable() const override { return durable_; }
+  Status show(Yield& yield, const View& view) const override;
+  std::uint64_t digest() const override { return digest_; }
+  void expect(Yield& yield, const std::vector<Blob>& commands) override;
+  Result<std::shared_ptr<machine::Capture>> capture(Yield& yield) override;
+  // A capture writes only what is not in tables yet.
+  std::uint64_t capture_bytes() const override { return 2 * options_.flush_bytes; }
+  std::uint64_t bytes() const override { return engine_->bytes(); }
+  storage::Engine* engine() const override { return engine_.get(); }
+  // The last entry whose effects the records have. Nothing: they are not of a store that this
+  // version can continue with.
+  static std::optional<LogIndex> applied_in(storage::Engine& engine);
+
+ private:
+  mvcc::Backend& backend() override { return *backend_; }
+  const mvcc::Store& store() const override { return *store_; }
+  machine::Sessions& sessions() override { return sessions_; }
+  void set_digest(std::uint64_t digest) override { digest_ = digest; }
+  Status change(Yield& yield, const Call& call) override;
+  Status attempt(Yield& yield, const std::function<void()>& call) override {
+    return engine_->attempt(yield, call);
+  }
+  void read_store(BytesView request, Answered done) override;
+  std::unique_ptr<FrozenRecords> freeze() const override;
+  Status save_batch(Yield& yield, LogIndex applied) override;
+
+  struct Pages;
+
+  Status use(Yield& yield, std::unique_ptr<storage::Engine> engine);
+  Status restore();
+  static Result<machine::Answer> read_from(const storage::Snapshot& snapshot, BytesView request,
+                                           Pages& pages);
+  void read_on_worker(Bytes request, Answered done);
+
+  World& world_;
+  const std::string root_;
+  storage::EngineOptions options_;
+  std::unique_ptr<storage::Engine> engine_;
+  std::optional<BatchBackend> backend_;  // on engine_
+  std::optional<mvcc::Store> store_;     // on backend_
+  mvcc::PageCounts pages_;               // of reads
+  std::uint32_t reads_ahead_ = 0;        // for so many batches
+  machine::Sessions sessions_;
+  std::uint64_t digest_ = 0;
+  LogIndex applied_;
+  LogIndex durable_;
+};
+
+}  // namespace plumbline::etcd

@@ -1,0 +1,69 @@
+#include "nodes/etcd/state/live_state.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "nodes/etcd/watch/events.h"
+
+namespace plumbline::etcd {
+namespace {
+
+// Events of one revision that are kept in memory for all watchers. A revision with more, such as
+// the deletion of a large range, is read from the history, one page after the other.
+constexpr std::size_t kSharedRevisionBytes = 1 << 20;
+
+Revision compacted_by(const mvcc::Store& store) {
+  return Revision(static_cast<std::uint64_t>(std::max<std::int64_t>(store.compacted(), 0)));
+}
+
+}  // namespace
+
+void LiveState::begin(const mvcc::Store& store,
+                      const std::vector<std::pair<LeaseId, std::int64_t>>& leases_of_store) {
+  watches.compacted(compacted_by(store));
+  watches.changed_up_to(store.revision());
+  watches_woken.set();
+  leases = lease::Leases();
+  for (const auto& [lease, ttl] : leases_of_store) {
+    leases.granted(clock_.now(), lease, seconds(ttl));
+  }
+}
+
+LiveState::Change LiveState::read_change(const mvcc::Store& store, const mvcc::Backend& backend,
+                                         Revision before, const std::vector<LeaseId>& changed,
+                                         bool is_watched) {
+  Change change{.revision = store.revision(), .compacted = compacted_by(store)};
+  for (const LeaseId lease : changed) change.leases.emplace_back(lease, store.ttl_of(lease));
+  const KeyRange every_key{Bytes(1, '\0'), Bytes(1, '\0')};
+  for (Revision at = before.next(); at <= change.revision; at = at.next()) {
+    watch::Page page;
+    if (is_watched) {
+      page = read_events(backend, store.compacted(),
+                         {.selection = {.keys = every_key, .previous = true},
+                          .from = {at, 0},
+                          .until = at,
+                          .bytes = kSharedRevisionBytes,
+                          .splits_revisions = true});
+    }
+    change.is_in_history = page.events.empty() || page.ends_within_revision();
+    if (change.is_in_history) break;
+    change.events.push_back(std::move(page.events));
+  }
+  return change;
+}
+
+void LiveState::follow(Change change) {
+  watches.compacted(change.compacted);
+  for (std::vector<watch::Event>& events : change.events) watches.changed(std::move(events));
+  if (change.is_in_history) watches.changed_up_to(change.revision);
+  if (watches.has_watchers()) watches_woken.set();
+  for (const auto& [lease, ttl] : change.leases) {
+    if (ttl) {
+      leases.granted(clock_.now(), lease, seconds(*ttl));
+    } else {
+      leases.ended(lease);
+    }
+  }
+}
+
+}  // namespace plumbline::etcd

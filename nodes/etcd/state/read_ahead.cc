@@ -1,0 +1,82 @@
+#include "nodes/etcd/state/read_ahead.h"
+
+#include <utility>
+
+#include "nodes/etcd/mvcc/key_scan.h"
+#include "nodes/etcd/mvcc/layout.h"
+
+namespace plumbline::etcd {
+
+void read_newest(const mvcc::Backend& from, BytesView client_key, NewestVersions& into) {
+  const Bytes first = mvcc::version_key(client_key, {mvcc::KeyScan::kNewest, ~std::uint32_t{0}});
+  const BytesView group = mvcc::group_of(first);
+  const std::unique_ptr<mvcc::Cursor> cursor = from.cursor_in_group();
+  cursor->seek(first);
+  std::optional<KnownRecord>& newest = into[Bytes(group)];
+  if (cursor->valid() && cursor->key().starts_with(group)) {
+    newest = {Bytes(cursor->key()), Bytes(cursor->value())};
+  }
+}
+
+// At the newest version of a key, as long as it need not go elsewhere.
+class BatchBackend::KnownCursor final : public mvcc::Cursor {
+ public:
+  explicit KnownCursor(const BatchBackend& backend) : backend_(backend) {}
+
+  void seek(BytesView key) override {
+    const auto found = backend_.newest_.find(mvcc::group_in(key));
+    const bool known =
+        found != backend_.newest_.end() && (!found->second || key <= BytesView(found->second->key));
+    newest_ = known ? &found->second : nullptr;
+    if (!known) searched().seek(key);
+  }
+  void seek_before(BytesView key) override {
+    newest_ = nullptr;
+    searched().seek_before(key);
+  }
+  void next() override {
+    if (newest_ != nullptr) searched().seek(std::exchange(newest_, nullptr)->value().key);
+    if (cursor_->valid()) cursor_->next();  // it may have missed the record in memory
+  }
+  bool valid() const override {
+    return newest_ != nullptr ? newest_->has_value() : cursor_ != nullptr && cursor_->valid();
+  }
+  BytesView key() const override {
+    return newest_ != nullptr ? BytesView((*newest_)->key) : cursor_->key();
+  }
+  BytesView value() const override {
+    return newest_ != nullptr ? BytesView((*newest_)->value) : cursor_->value();
+  }
+
+ private:
+  mvcc::Cursor& searched() {
+    if (cursor_ == nullptr) cursor_ = backend_.EngineBackend::cursor_in_group();
+    return *cursor_;
+  }
+
+  const BatchBackend& backend_;
+  const std::optional<KnownRecord>* newest_ = nullptr;
+  std::unique_ptr<mvcc::Cursor> cursor_;
+};
+
+std::unique_ptr<mvcc::Cursor> BatchBackend::cursor_in_group() const {
+  if (newest_.empty()) return EngineBackend::cursor_in_group();
+  return std::make_unique<KnownCursor>(*this);
+}
+
+void BatchBackend::put(BytesView key, BytesView value) {
+  forget(key);
+  EngineBackend::put(key, value);
+}
+
+void BatchBackend::erase(BytesView key) {
+  forget(key);
+  EngineBackend::erase(key);
+}
+
+void BatchBackend::forget(BytesView written) {
+  const auto found = newest_.find(mvcc::group_in(written));
+  if (found != newest_.end()) newest_.erase(found);
+}
+
+}  // namespace plumbline::etcd

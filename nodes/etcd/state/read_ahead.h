@@ -1,0 +1,41 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "nodes/etcd/state/engine_backend.h"
+
+namespace plumbline::etcd {
+
+// The newest versions of single keys, read from the disk together, before the commands that need
+// them. By the groups of their records (nodes/etcd/mvcc/layout.h); nothing: the key has no version.
+struct KnownRecord {
+  Bytes key;
+  Bytes value;
+};
+using NewestVersions = std::map<Bytes, std::optional<KnownRecord>, std::less<>>;
+
+void read_newest(const mvcc::Backend& from, BytesView client_key, NewestVersions& into);
+
+// The records of an engine during one batch. What was read ahead is not searched again, unless the
+// batch has written the key.
+class BatchBackend final : public EngineBackend {
+ public:
+  using EngineBackend::EngineBackend;
+
+  void begin_batch(NewestVersions newest) { newest_ = std::move(newest); }
+
+  std::unique_ptr<mvcc::Cursor> cursor_in_group() const override;
+  void put(BytesView key, BytesView value) override;
+  void erase(BytesView key) override;
+
+ private:
+  class KnownCursor;
+  void forget(BytesView written);
+
+  NewestVersions newest_;
+};
+
+}  // namespace plumbline::etcd

@@ -1,0 +1,59 @@
+#include "nodes/etcd/watch/events.h"
+
+#include <utility>
+
+#include "network/etcd/messages.pb.h"
+#include "nodes/etcd/convert.h"
+#include "nodes/etcd/mvcc/change_scan.h"
+
+namespace plumbline::etcd {
+namespace {
+
+namespace pb = etcdserverpb;
+
+// Changes of other keys that are passed for one page, so that nothing else waits for long.
+constexpr int kPassedMax = 10'000;
+
+// Two parts of one message, which are one when they are put together.
+watch::Event event_of(mvcc::KeyValue&& kv, std::optional<mvcc::KeyValue>&& before) {
+  watch::Event event{.revision = kv.mod_revision, .deleted = kv.version == 0, .key = Blob(kv.key)};
+  pb::Event now;
+  if (event.deleted) now.set_type(pb::Event::DELETE);
+  etcd::to_wire(std::move(kv), *now.mutable_kv());
+  event.value = Blob(now.SerializeAsString());
+  if (before) {
+    pb::Event then;
+    etcd::to_wire(*std::move(before), *then.mutable_prev_kv());
+    event.previous = Blob(then.SerializeAsString());
+  }
+  return event;
+}
+
+}  // namespace
+
+watch::Page read_events(const mvcc::Backend& backend, std::int64_t compacted,
+                        const watch::Reading& reading) {
+  watch::PageBuilder page(reading);
+  int passed = 0;
+  Revision last;  // of an event in the page, which may end only after that revision
+  for (mvcc::ChangeScan scan(backend, {reading.from.revision, reading.from.sub}); scan.next();) {
+    const mvcc::Position at = scan.position();
+    if (at.revision > reading.until) break;
+    if (passed >= kPassedMax && at.revision != last) return page.end({at.revision, at.sub});
+    if (!reading.selection.keys.contains(scan.key())) {
+      ++passed;
+      continue;
+    }
+    mvcc::KeyValue kv = scan.key_value();
+    if (!reading.selection.selects(kv.key, kv.version == 0)) continue;
+    std::optional<mvcc::KeyValue> before;
+    if (reading.selection.previous) before = scan.before(kv, compacted);
+    if (!page.add(event_of(std::move(kv), std::move(before)))) {
+      return page.end({at.revision, at.sub});
+    }
+    last = at.revision;
+  }
+  return page.end({reading.until.next(), 0});
+}
+
+}  // namespace plumbline::etcd

@@ -1,0 +1,15 @@
+#pragma once
+
+#include <cstdint>
+
+#include "nodes/etcd/mvcc/backend.h"
+#include "nodes/service/watch/page.h"
+
+namespace plumbline::etcd {
+
+// Reads events from the history of a store, as etcd's messages. `compacted` is the store's first
+// revision. REQUIRES: it is not later than reading.from.
+watch::Page read_events(const mvcc::Backend& backend, std::int64_t compacted,
+                        const watch::Reading& reading);
+
+}  // namespace plumbline::etcd

@@ -1,0 +1,239 @@
+#include "nodes/etcd/watch/watch_service.h"
+
+#include <utility>
+
+#include "nodes/etcd/auth/origin.h"
+#include "nodes/etcd/response.h"
+#include "nodes/etcd/state/machine.h"
+#include "nodes/etcd/watch/events.h"
+
+namespace plumbline::etcd {
+namespace {
+
+namespace pb = etcdserverpb;
+
+// Three times without a leader end a stream, as in etcd.
+constexpr Duration kLeaderCheckEvery = seconds(1);
+constexpr int kChecksWithoutLeader = 3;
+constexpr std::int64_t kNoWatcher = -1;
+const http2::GrpcStatus kNoLeader = failure_of({.how = replica::Ended::kNotLeader});
+
+watch::Request from_wire(pb::WatchCreateRequest&& message) {
+  watch::Request request;
+  watch::Selection& selection = request.selection;
+  selection.keys = {std::move(*message.mutable_key()), std::move(*message.mutable_range_end())};
+  if (selection.keys.key.empty()) selection.keys.key.push_back('\0');  // the first key
+  for (const int filter : message.filters()) {
+    if (filter == pb::WatchCreateRequest::NOPUT) selection.puts = false;
+    if (filter == pb::WatchCreateRequest::NODELETE) selection.deletes = false;
+  }
+  selection.previous = message.prev_kv();
+  if (message.start_revision() > 0) {
+    request.from = Revision(static_cast<std::uint64_t>(message.start_revision()));
+  }
+  request.splits_revisions = message.fragment();
+  request.progress = message.progress_notify();
+  request.id = watch::WatcherId(message.watch_id());
+  return request;
+}
+
+const char* text_of(watch::Response::Refusal refusal) {
+  switch (refusal) {
+    case watch::Response::Refusal::kNone: break;
+    case watch::Response::Refusal::kEmptyRange: return "mvcc: watcher range is empty";
+    case watch::Response::Refusal::kDuplicateId:
+      return "mvcc: duplicate watch ID provided on the WatchStream";
+    case watch::Response::Refusal::kTooManyWatchers: return "too many watchers on this stream";
+    case watch::Response::Refusal::kNotPermitted:
+      return "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
+  }
+  return "";
+}
+
+}  // namespace
+
+WatchService::WatchService(World& world, replica::Group& group, LiveState& live, Executor& executor,
+                           http2::Server& server, Duration progress_interval)
+    : world_(world), group_(group), live_(live), executor_(executor) {
+  server.add("/etcdserverpb.Watch/Watch",
+             [this](Yield& yield, http2::ServerCall call) { return serve(yield, call); });
+  world_.tasks.spawn("watch.wake", [this](Yield& yield) { wake_streams(yield); });
+  world_.tasks.spawn("watch.progress", [this, progress_interval](Yield& yield) {
+    report_progress(yield, progress_interval);
+  });
+  world_.tasks.spawn("watch.leader", [this](Yield& yield) { end_without_leader(yield); });
+}
+
+void WatchService::wake_streams(Yield& yield) {
+  for (std::uint64_t accounts_revision = 0;;) {
+    live_.watches_woken.wait(yield);
+    live_.watches_woken.clear();
+    if (!streams_.empty() && accounts_revision != accounts().state().revision) {
+      accounts_revision = accounts().state().revision;
+      for (const auto& [id, stream] : streams_) follow_accounts(*stream);
+    }
+    for (const watch::StreamId id : live_.watches.woken()) {
+      const auto stream = streams_.find(id);
+      if (stream != streams_.end()) stream->second->to_send.set();
+    }
+  }
+}
+
+void WatchService::report_progress(Yield& yield, Duration interval) {
+  for (;;) {
+    world_.tasks.sleep_until(yield, world_.clock.now() + interval);
+    live_.watches.report_progress();
+    live_.watches_woken.set();
+  }
+}
+
+// A member without a leader may lag for as long as it has none. Clients that do not accept this get
+// an error, and go to another member.
+void WatchService::end_without_leader(Yield& yield) {
+  int checks = 0;
+  for (;;) {
+    world_.tasks.sleep_until(yield, world_.clock.now() + kLeaderCheckEvery);
+    const bool has_leader = group_.core() != nullptr && group_.core()->leader();
+    checks = has_leader ? 0 : checks + 1;
+    if (checks < kChecksWithoutLeader) continue;
+    for (const auto& [id, stream] : streams_) {
+      if (lacks_leader(group_, stream->metadata)) stream->end(kNoLeader);
+    }
+  }
+}
+
+http2::GrpcStatus WatchService::serve(Yield& yield, http2::ServerCall& call) {
+  if (lacks_leader(group_, call.metadata())) return kNoLeader;
+  const replica::Reply ready = executor_.catch_up_once(yield, call.deadline());
+  if (ready.how != replica::Ended::kDone) return failure_of(ready);
+  const auto stream = std::make_shared<Stream>();
+  stream->id = live_.watches.open();
+  stream->metadata = call.metadata();
+  stream->caller = decode_origin(origin_in(call.metadata())).caller;
+  streams_.emplace(stream->id, stream);
+  world_.tasks.spawn("watch.read", [this, call, stream](Yield& reader) mutable {
+    read_requests(reader, call, *stream);
+  });
+  while (!stream->status) {
+    follow_accounts(*stream);
+    watch::Watches::Next next = live_.watches.next(stream->id);
+    std::optional<watch::Response> response;
+    if (auto* answer = std::get_if<watch::Response>(&next)) {
+      response = std::move(*answer);
+    } else if (const auto* reading = std::get_if<watch::Reading>(&next)) {
+      response = read_history(yield, *stream, *reading);
+    } else {
+      stream->to_send.clear();
+      stream->to_send.wait(yield);
+    }
+    if (response) count(*stream, *response);
+    if (response && !call.write(yield, encode(*std::move(response)))) stream->end();
+    stream->sent.set();
+  }
+  streams_.erase(stream->id);
+  live_.watches.close(stream->id);
+  return *stream->status;
+}
+
+void WatchService::read_requests(Yield& yield, http2::ServerCall& call, Stream& stream) {
+  while (std::optional<Bytes> message = call.read(yield)) {
+    if (stream.status) return;
+    pb::WatchRequest request;
+    if (!request.ParseFromString(*message)) {
+      return stream.end({http2::GrpcCode::kInternal, "the request is no message of its method"});
+    }
+    if (request.has_create_request()) {
+      create(yield, stream, from_wire(std::move(*request.mutable_create_request())));
+    } else if (request.has_cancel_request()) {
+      live_.watches.cancel(stream.id, watch::WatcherId(request.cancel_request().watch_id()));
+    } else if (request.has_progress_request()) {
+      live_.watches.request_progress(stream.id);
+    }
+    live_.watches_woken.set();
+    while (!stream.status && !live_.watches.takes_requests(stream.id)) {
+      stream.sent.clear();
+      stream.sent.wait(yield);
+    }
+  }
+  call.wait_until_over(yield);  // a client that has sent its last request still gets events
+  stream.end();
+}
+
+void WatchService::create(Yield& yield, Stream& stream, watch::Request request) {
+  // A member that lags may not know of a permission yet.
+  if (!may_read(stream, request.selection.keys)) executor_.catch_up(yield, Instant::never());
+  request.permitted = may_read(stream, request.selection.keys);
+  if (!stream.status) live_.watches.create(stream.id, std::move(request));
+}
+
+const access::Accounts& WatchService::accounts() const {
+  return static_cast<const Machine&>(group_.state()).accounts();
+}
+
+bool WatchService::may_read(const Stream& stream, const KeyRange& keys) const {
+  return !accounts().check(stream.caller, access::Right::kRead, keys);
+}
+
+// Before each response, so that none has an event from after a revocation.
+void WatchService::follow_accounts(Stream& stream) {
+  const std::uint64_t revision = accounts().state().revision;
+  if (std::exchange(stream.accounts_revision, revision) == revision) return;
+  live_.watches.revoke(stream.id, [&](const KeyRange& keys) { return may_read(stream, keys); });
+}
+
+std::optional<watch::Response> WatchService::read_history(Yield& yield, Stream& stream,
+                                                          const watch::Reading& reading) {
+  const auto& machine = static_cast<const Machine&>(group_.state());
+  watch::Page page;
+  std::int64_t compacted = 0;
+  const Status read =
+      machine.show(yield, [&](const mvcc::Store& store, const mvcc::Backend& backend) {
+        compacted = store.compacted();
+        if (mvcc::number_of(reading.from.revision) < compacted) return;
+        page = read_events(backend, compacted, reading);
+      });
+  if (!read) {
+    group_.report_damage(read.error());
+    stream.end({http2::GrpcCode::kUnavailable, "the history cannot be read"});
+    return std::nullopt;
+  }
+  if (mvcc::number_of(reading.from.revision) < compacted) {
+    live_.watches.compacted(Revision(static_cast<std::uint64_t>(compacted)));
+    return std::nullopt;
+  }
+  follow_accounts(stream);
+  auto response = live_.watches.finish(stream.id, std::move(page));
+  if (!response) world_.tasks.sleep_until(yield, world_.clock.now());  // others have their turn
+  return response;
+}
+
+void WatchService::count(Stream& stream, const watch::Response& response) {
+  using Kind = watch::Response::Kind;
+  if (response.kind == Kind::kCreated) ++stream.watchers;
+  if (response.kind == Kind::kCanceled || response.kind == Kind::kCompacted) --stream.watchers;
+  events_ += response.events.size();
+}
+
+WatchService::Counts WatchService::counts() const {
+  Counts counts{.streams = streams_.size(), .events = events_};
+  for (const auto& [id, stream] : streams_) counts.watchers += stream->watchers;
+  return counts;
+}
+
+Bytes WatchService::encode(watch::Response&& response) const {
+  using Kind = watch::Response::Kind;
+  pb::WatchResponse message;
+  message.set_watch_id(response.watcher ? response.watcher->value : kNoWatcher);
+  message.set_created(response.kind == Kind::kCreated || response.kind == Kind::kRefused);
+  message.set_canceled(response.kind == Kind::kRefused || response.kind == Kind::kCanceled ||
+                       response.kind == Kind::kCompacted);
+  message.set_compact_revision(mvcc::number_of(response.compacted));
+  message.set_cancel_reason(text_of(response.refusal));
+  message.set_fragment(response.is_fragment);
+  for (const watch::Event& event : response.events) {
+    message.add_events(Bytes(event.value.view()).append(event.previous.view()));
+  }
+  return header_at(group_, response.revision) + message.SerializeAsString();
+}
+
+}  // namespace plumbline::etcd

@@ -1,0 +1,146 @@
+#include "nodes/partition/client/backup.h"
+
+#include <optional>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+#include "nodes/base/base64.h"
+#include "nodes/base/crc32c.h"
+#include "nodes/base/utf8.h"
+#include "nodes/partition/placement/range.h"
+
+namespace plumbline::partition {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+constexpr std::uint64_t kManifestFormat = 1;
+
+void put_bytes(Json& object, const std::string& name, const Bytes& bytes) {
+  const bool is_text = is_utf8(bytes);
+  object[is_text ? name : name + "_base64"] = is_text ? bytes : encode_base64(bytes);
+}
+
+std::optional<Bytes> bytes_in(const Json& object, const std::string& name) {
+  if (object.contains(name) && object[name].is_string()) return object[name].get<Bytes>();
+  const auto encoded = object.find(name + "_base64");
+  return encoded != object.end() && encoded->is_string() ? decode_base64(encoded->get<Bytes>())
+                                                         : std::nullopt;
+}
+
+std::uint64_t number_in(const Json& object, const char* name) {
+  return object.contains(name) && object[name].is_number_unsigned()
+             ? object[name].get<std::uint64_t>()
+             : 0;
+}
+
+Json json_of(const mkv::Row& row) {
+  Json object;
+  put_bytes(object, "key", row.key());
+  if (row.absent()) {
+    object["removed"] = true;
+  } else {
+    put_bytes(object, "value", row.value());
+  }
+  object["etag"] = row.etag();
+  if (row.expires() != 0) object["expires"] = row.expires();
+  return object;
+}
+
+Json json_of(const Manifest& manifest) {
+  Json object{{"format", kManifestFormat}, {"partition", manifest.partition}};
+  put_bytes(object, "start", manifest.start);
+  put_bytes(object, "end", manifest.end);
+  object["position"] = manifest.position;
+  object["timestamp"] = manifest.timestamp;
+  object["rows_bytes"] = manifest.bytes;
+  object["rows_crc32c"] = manifest.crc32c;
+  const std::uint32_t own = crc32c(object.dump());
+  object["crc32c"] = own;
+  return object;
+}
+
+Result<mkv::Row> row_in(const Json& object) {
+  const auto key = bytes_in(object, "key");
+  const auto value = bytes_in(object, "value");
+  if (!key || key->empty() || value.has_value() == object.contains("removed")) {
+    return Error{Errc::kInvalid, R"(a row needs "key", and either "value" or "removed")"};
+  }
+  mkv::Row row;
+  row.set_key(*key);
+  row.set_value(value.value_or(""));
+  row.set_absent(!value);
+  row.set_etag(number_in(object, "etag"));
+  row.set_expires(number_in(object, "expires"));
+  return row;
+}
+
+}  // namespace
+
+std::string to_line(const Manifest& manifest) { return json_of(manifest).dump() + "\n"; }
+
+std::string to_line(const mkv::Row& row) { return json_of(row).dump() + "\n"; }
+
+std::string to_line(std::uint64_t partition, const mkv::Change& change) {
+  Json object{{"partition", partition},
+              {"position", change.position()},
+              {"timestamp", change.timestamp()},
+              {"rows", Json::array()}};
+  for (const mkv::Row& row : change.rows()) object["rows"].push_back(json_of(row));
+  if (change.has_end()) put_bytes(object, "end", change.end());
+  return object.dump() + "\n";
+}
+
+Result<Manifest> parse_manifest(std::string_view line) {
+  const Json object = Json::parse(line, nullptr, false);
+  if (number_in(object, "format") != kManifestFormat)
+    return Error{Errc::kInvalid, "it is no manifest of a snapshot, or one of a later version"};
+  const Manifest manifest{.partition = number_in(object, "partition"),
+                          .start = bytes_in(object, "start").value_or(""),
+                          .end = bytes_in(object, "end").value_or(""),
+                          .position = number_in(object, "position"),
+                          .timestamp = number_in(object, "timestamp"),
+                          .bytes = number_in(object, "rows_bytes"),
+                          .crc32c = static_cast<std::uint32_t>(number_in(object, "rows_crc32c"))};
+  if (number_in(json_of(manifest), "crc32c") != number_in(object, "crc32c"))
+    return Error{Errc::kCorrupt, "its checksum differs; use another copy"};
+  return manifest;
+}
+
+Result<mkv::Row> parse_row(std::string_view line) {
+  return row_in(Json::parse(line, nullptr, false));
+}
+
+Result<mkv::Change> continue_with(Manifest& reached, std::string_view line) {
+  const auto invalid = [](std::string why) { return Error{Errc::kInvalid, std::move(why)}; };
+  const Json object = Json::parse(line, nullptr, false);
+  const std::uint64_t position = number_in(object, "position");
+  if (position == 0 || !object.contains("rows") || !object["rows"].is_array())
+    return invalid("it is no complete line of plumbctl binlog in UTF-8");
+  if (const std::uint64_t own = number_in(object, "partition"); own != reached.partition) {
+    return invalid("it belongs to partition " + std::to_string(own) +
+                   ", and the snapshot to partition " + std::to_string(reached.partition));
+  }
+  mkv::Change change;
+  if (position <= reached.position) return change;
+  if (position != reached.position + 1)
+    return invalid("the change at position " + std::to_string(reached.position + 1) +
+                   " is missing before it");
+  for (const Json& one : object["rows"]) {
+    Result<mkv::Row> row = row_in(one);
+    if (!row) return row.error();
+    *change.add_rows() = std::move(*row);
+  }
+  if (const auto end = bytes_in(object, "end")) {
+    if (end->empty() || !placement::Range{reached.start, reached.end}.contains(*end)) {
+      return invalid(
+          "a merge has added keys that the snapshot lacks; use a later snapshot, or only the lines "
+          "before this one");
+    }
+    reached.end = *end;
+  }
+  reached.position = position;
+  return change;
+}
+
+}  // namespace plumbline::partition

@@ -1,0 +1,215 @@
+#include "nodes/partition/client/client.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "nodes/base/assert.h"
+#include "nodes/base/attempt_limit.h"
+#include "nodes/base/hash.h"
+#include "nodes/world/address.h"
+
+namespace plumbline::partition {
+namespace {
+
+using Fate = Outcome::Fate;
+using http2::GrpcCode;
+
+constexpr Duration kFirstPause = milliseconds(2);
+constexpr int kDoublingsMax = 5;
+
+// network/partition/messages.proto says so.
+bool has_done_nothing(const http2::Reply& reply) {
+  return reply.unprocessed || reply.status.code == GrpcCode::kInvalidArgument ||
+         reply.status.code == GrpcCode::kResourceExhausted;
+}
+
+// A loopback address of another machine could lead to another store on this one.
+Result<Address> control_address(const std::string& announced, const Address& server) {
+  const auto is_local = [](const Address& one) {
+    return one.host.starts_with("127.") || one.host == "::1" || one.host == "localhost";
+  };
+  Result<Address> address = parse_address(announced);
+  if (!address) return address;
+  if (address->host == "0.0.0.0" || address->host == "::") address->host = server.host;
+  if (!is_local(*address) || is_local(server)) return address;
+  return Error{
+      Errc::kRefused,
+      server.host + " has its control service on " + announced +
+          "; name the node by a loopback address on its machine, or change --listen-control"};
+}
+
+const char* reason_of(const mkv::Response& response) {
+  if (response.status() == mkv::TRY_AGAIN)
+    return "another transaction holds a key, or a partition cannot vote";
+  return response.has_partition() && response.partition().id() == 0 ? "no partition has the key"
+                                                                    : "no node serves the key";
+}
+
+}  // namespace
+
+Client::Client(World& world, Options options)
+    : world_(world), options_(std::move(options)), connections_(world) {
+  PLUMB_ASSERT(!options_.servers.empty());
+}
+
+Outcome Client::upsert(Yield& yield, const mkv::UpsertRequest& request, Instant deadline) {
+  const Bytes key = request.items().empty() ? Bytes() : request.items(0).key();
+  return call(yield, "/mkv.DataPlane/Upsert", key, request.SerializeAsString(), Effect::kWrites,
+              deadline);
+}
+
+Outcome Client::get(Yield& yield, const Bytes& key, Instant deadline) {
+  mkv::GetRequest request;
+  request.set_key(key);
+  return call(yield, "/mkv.DataPlane/Get", key, request.SerializeAsString(), Effect::kReads,
+              deadline);
+}
+
+Outcome Client::remove(Yield& yield, const mkv::RemoveRequest& request, Instant deadline) {
+  return call(yield, "/mkv.DataPlane/Remove", request.key(), request.SerializeAsString(),
+              Effect::kWrites, deadline);
+}
+
+Outcome Client::txn(Yield& yield, const mkv::TxnRequest& request, Instant deadline) {
+  const auto& all = request.operations();
+  const bool writes = std::any_of(all.begin(), all.end(), [](const mkv::Operation& one) {
+    return one.kind() != mkv::Operation::GET;
+  });
+  return call(yield, "/mkv.DataPlane/Txn", all.empty() ? Bytes() : all[0].key(),
+              request.SerializeAsString(), writes ? Effect::kWrites : Effect::kReads, deadline);
+}
+
+Outcome Client::scan(Yield& yield, const mkv::ScanRequest& request, Instant deadline) {
+  return call(yield, "/mkv.DataPlane/Scan", request.start(), request.SerializeAsString(),
+              Effect::kReads, deadline);
+}
+
+Outcome Client::binlog(Yield& yield, const mkv::BinlogRequest& request, Instant deadline) {
+  return call(yield, "/mkv.DataPlane/Binlog", request.key(), request.SerializeAsString(),
+              Effect::kReads, deadline);
+}
+
+std::optional<mkv::Partitions> Client::locate(Yield& yield, const Bytes& key, Instant deadline) {
+  mkv::GetRequest request;
+  request.set_key(key);
+  AttemptLimit limit(options_.attempt, deadline);
+  for (int failures = 0;; ++failures) {
+    const http2::Reply reply =
+        connections_.call(yield, any_server(), "/mkv.DataPlane/Locate", request.SerializeAsString(),
+                          {.deadline = limit.begin(world_.clock.now())});
+    limit.end(world_.clock.now());
+    mkv::Partitions found;
+    if (reply.status.ok() && found.ParseFromString(reply.message) && !found.partitions().empty())
+      return found;
+    ++next_;
+    if (!pause(yield, failures, deadline)) return std::nullopt;
+  }
+}
+
+std::vector<mkv::Partition> Client::list(Yield& yield, Instant deadline) {
+  std::vector<mkv::Partition> all = list_ranges(yield, deadline);
+  std::erase_if(all, [](const mkv::Partition& one) { return one.id() == 0; });
+  return all;
+}
+
+std::vector<mkv::Partition> Client::list_ranges(Yield& yield, Instant deadline) {
+  std::vector<mkv::Partition> all;
+  Bytes key;
+  while (const auto page = locate(yield, key, deadline)) {
+    for (const mkv::Partition& one : page->partitions()) {
+      map_.take(one);
+      all.push_back(one);
+      key = one.end();
+    }
+    if (key.empty()) break;
+  }
+  return all;
+}
+
+http2::Reply Client::control(Yield& yield, const std::string& method, const Bytes& request,
+                             Instant deadline) {
+  http2::Reply reply{
+      .status = {GrpcCode::kUnavailable, "no node of a partitioned store has answered"},
+      .unprocessed = true};
+  // A late key makes the answer short.
+  for (std::size_t unreached = 0; unreached < 2 * options_.servers.size();
+       unreached += reply.unprocessed ? 1 : 0) {
+    const auto found = locate(yield, "\xff", deadline);
+    if (!found) break;
+    if (const Result<Address> address = control_address(found->control(), any_server()); !address) {
+      reply = {.status = {GrpcCode::kUnavailable, address.error().detail}, .unprocessed = true};
+    } else {
+      reply = connections_.call(yield, *address, "/mkv.ControlPlane/" + method, request,
+                                {deadline, credentials_of(options_.token)});
+    }
+    if (reply.status.ok()) break;
+    ++next_;
+    const bool may_repeat = reply.unprocessed || reply.status.code == GrpcCode::kResourceExhausted;
+    if (!may_repeat || !pause(yield, kDoublingsMax, deadline)) break;
+  }
+  return reply;
+}
+
+// Without a leader, the replicas of the partition take turns with the servers of the options.
+Address Client::server_for(BytesView key) const {
+  const mkv::Partition* const partition = map_.find(key);
+  if (partition == nullptr) return any_server();
+  if (const auto leader = parse_address(placement::address_of_leader(*partition))) return *leader;
+  const std::size_t known = options_.servers.size();
+  const std::size_t turn = next_ % (known + partition->nodes().size());
+  if (turn < known) return options_.servers[turn];
+  const auto replica = parse_address(partition->nodes(static_cast<int>(turn - known)).address());
+  return replica ? *replica : any_server();
+}
+
+// Pauses differ, so that two transactions do not refuse each other again and again.
+bool Client::pause(Yield& yield, int failures, Instant deadline) {
+  const Instant now = world_.clock.now();
+  const std::uint64_t longest = kFirstPause.ns << std::min(failures, kDoublingsMax);
+  const Instant end =
+      now +
+      nanoseconds(static_cast<std::int64_t>(combine(mix(world_.self.value), now.ns) % longest));
+  if (end + kFirstPause * (1 << kDoublingsMax) >= deadline) return false;
+  world_.tasks.sleep_until(yield, end);
+  return true;
+}
+
+Outcome Client::ask(Yield& yield, const Address& server, const char* method, const Bytes& request,
+                    Instant deadline) {
+  Outcome outcome{.server = server};
+  const http2::Reply reply =
+      connections_.call(yield, server, method, request, {.deadline = deadline});
+  if (!reply.status.ok() || !outcome.response.ParseFromString(reply.message)) {
+    outcome.fate = has_done_nothing(reply) ? Fate::kFailed : Fate::kUnknown;
+    outcome.detail = reply.status.message;
+    outcome.is_invalid = reply.status.code == GrpcCode::kInvalidArgument;
+    return outcome;
+  }
+  if (outcome.response.has_partition()) map_.take(outcome.response.partition());
+  if (outcome.response.status() == mkv::BAD_NODE || outcome.response.status() == mkv::TRY_AGAIN) {
+    outcome.detail = reason_of(outcome.response);
+  } else {
+    outcome.fate = Fate::kAnswered;
+  }
+  return outcome;
+}
+
+Outcome Client::call(Yield& yield, const char* method, const Bytes& key, const Bytes& request,
+                     Effect effect, Instant deadline) {
+  AttemptLimit limit(options_.attempt, deadline);
+  for (int failures = 0;; ++failures) {
+    Outcome outcome = ask(yield, server_for(key), method, request, limit.begin(world_.clock.now()));
+    limit.end(world_.clock.now());
+    if (outcome.fate == Fate::kAnswered || outcome.is_invalid) return outcome;
+    const bool knows_another = server_for(key) != outcome.server;
+    if (!knows_another && outcome.response.status() != mkv::TRY_AGAIN) {
+      map_.forget_leader(key);
+      ++next_;
+    }
+    if (outcome.fate == Fate::kUnknown && effect == Effect::kWrites) return outcome;
+    if (knows_another && failures == 0 && world_.clock.now() < deadline) continue;
+    if (!pause(yield, knows_another ? failures / 4 : failures, deadline)) return outcome;
+  }
+}
+
+}  // namespace plumbline::partition

@@ -1,0 +1,114 @@
+#include "nodes/partition/host/image.h"
+
+#include <cstddef>
+#include <iterator>
+#include <map>
+#include <utility>
+
+#include "nodes/partition/state_store/records.h"
+
+namespace plumbline::partition {
+namespace {
+
+// The first byte of a key in an image.
+constexpr char kStateTag = 's';
+constexpr char kRowTag = 'r';
+constexpr char kChangeTag = 'b';
+
+Bytes encode_page(char tag, const state_store::Page& page) {
+  Bytes bytes;
+  for (const auto& [key, value] : page)
+    state_store::append_record(bytes, tag + key.substr(kPrefixBytes), value);
+  return bytes;
+}
+
+class Image final : public machine::Capture {
+ public:
+  Image(std::shared_ptr<state_store::View> view, const mkv::GroupState& state)
+      : view_(std::move(view)) {
+    state_store::append_record(head_, Bytes(1, kStateTag), state.SerializeAsString());
+    bytes_ = head_.size();
+  }
+
+  Status add(Yield& yield, char tag, Span span) {
+    return for_pages(yield, *view_, std::move(span), [&](const state_store::Page& page) {
+      pages_[bytes_] = {
+          tag, {page.front().first, placement::key_after(page.back().first)}, page.size()};
+      bytes_ += encode_page(tag, page).size();
+      return Status();
+    });
+  }
+
+  bool is_checkpoint() const override { return true; }
+  std::uint64_t bytes() const override { return bytes_; }
+
+  Result<Bytes> read(Yield& yield, std::uint64_t offset, std::size_t most) override {
+    if (offset < head_.size()) return head_.substr(offset, most);
+    const auto& [begin, place] = *std::prev(pages_.upper_bound(offset));
+    if (begin != last_begin_) {
+      const auto page = view_->scan(yield, place.span.from, place.span.to, place.count);
+      if (!page) return page.error();
+      last_ = encode_page(place.tag, *page);
+      last_begin_ = begin;
+    }
+    return last_.substr(offset - begin, most);
+  }
+
+ private:
+  struct Place {
+    char tag = kRowTag;
+    Span span;
+    std::size_t count = 0;
+  };
+
+  std::shared_ptr<state_store::View> view_;
+  Bytes head_;
+  std::map<std::uint64_t, Place> pages_;  // by offset
+  std::uint64_t bytes_ = 0;
+  Bytes last_;  // the page that was read last
+  std::uint64_t last_begin_ = 0;
+};
+
+}  // namespace
+
+Result<std::shared_ptr<machine::Capture>> capture_image(
+    Yield& yield, const std::shared_ptr<state_store::View>& view, const mkv::Record& record) {
+  const auto image = std::make_shared<Image>(view, record.state());
+  for (const mkv::Extent& extent : record.extents()) {
+    if (const Status added = image->add(yield, kRowTag, span_of(extent)); !added)
+      return added.error();
+  }
+  if (const Status added = image->add(yield, kChangeTag, span_of(record.binlog())); !added)
+    return added.error();
+  return std::shared_ptr<machine::Capture>(image);
+}
+
+Result<mkv::Record> load_image(Yield& yield, Storage& storage, machine::Snapshot& from,
+                               std::uint64_t number) {
+  const Error foreign{Errc::kInvalid,
+                      "the snapshot is not that of a partition, or of a later version"};
+  mkv::Record record;
+  Bytes pending;
+  for (std::uint64_t offset = 0; offset < from.bytes();) {
+    const Result<Bytes> piece = from.read(yield, offset, state_store::kPageBytes);
+    if (!piece) return piece.error();
+    offset += piece->size();
+    state_store::Writes writes;
+    for (auto& [key, value] : state_store::take_records(pending += *piece)) {
+      if (key.starts_with(kRowTag) || key.starts_with(kChangeTag)) {
+        writes[stored_key(number + (key[0] == kChangeTag ? 1 : 0), BytesView(key).substr(1))] =
+            std::move(value);
+      } else if (!key.starts_with(kStateTag) || !record.mutable_state()->ParseFromString(value)) {
+        return foreign;
+      }
+    }
+    storage.stage(std::move(writes));
+    if (const Status committed = storage.commit(yield); !committed) return committed.error();
+  }
+  if (!pending.empty() || !record.has_state()) return foreign;
+  set_extent(record, number);
+  record.set_binlog(number + 1);
+  return record;
+}
+
+}  // namespace plumbline::partition

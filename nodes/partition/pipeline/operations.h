@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "network/partition/command.pb.h"
+#include "nodes/partition/pipeline/functions.h"
+
+namespace plumbline::pipeline {
+
+// Of an encoded request of a client.
+inline constexpr std::size_t kRequestBytesMax = 1 << 20;
+
+using Rows = std::map<Bytes, mkv::Row, std::less<>>;
+
+// Why no partition could execute the operations, for a person.
+std::optional<std::string> problem_of(const mkv::Command& command, const Functions& functions);
+bool only_reads(const mkv::Command& command);
+// The keys whose rows evaluate() needs, and whether it needs their values too.
+std::map<BytesView, bool> keys_to_read(const mkv::Command& command);
+bool has_expired(const mkv::Row& row, std::uint64_t timestamp);
+
+struct Evaluation {
+  mkv::Reply reply;              // with the results if its status is SUCCESS
+  std::vector<mkv::Row> writes;  // sorted by key, without etags
+};
+
+// Executes the operations on those rows of keys_to_read() that exist. REQUIRES: no problem_of().
+Evaluation evaluate(const mkv::Command& command, Rows rows, std::uint64_t timestamp,
+                    const Functions& functions);
+
+}  // namespace plumbline::pipeline

@@ -1,0 +1,31 @@
+#include "nodes/partition/pipeline/timestamps.h"
+
+#include <algorithm>
+
+namespace plumbline::pipeline {
+namespace {
+
+// Two leaders that both agree with the median differ by at most this.
+constexpr std::uint64_t kLeadersApart = 2 * kClockTolerance;
+
+}  // namespace
+
+std::uint64_t agreed_time(std::uint64_t own, std::vector<std::uint64_t> others) {
+  others.push_back(own);
+  std::sort(others.begin(), others.end());
+  const std::uint64_t median = others[(others.size() - 1) / 2];
+  return std::max(own, median) - std::min(own, median) > kClockTolerance ? median : own;
+}
+
+bool is_stalled(const mkv::GroupState& state, std::uint64_t time) {
+  return time + state.ahead() + 2 * kLeadersApart < state.timestamp();
+}
+
+std::uint64_t time_in(const mkv::GroupState& state, std::uint64_t time) {
+  if (is_stalled(state, time)) return state.timestamp();
+  // The clocks have reached the timestamp again: it was the step back that was wrong.
+  if (time + kLeadersApart >= state.timestamp()) return time;
+  return time + state.ahead();
+}
+
+}  // namespace plumbline::pipeline

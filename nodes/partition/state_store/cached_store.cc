@@ -1,0 +1,133 @@
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "nodes/base/hex.h"
+#include "nodes/fiber/sync.h"
+#include "nodes/partition/state_store/engine_store.h"
+#include "nodes/partition/state_store/stores.h"
+
+namespace plumbline::state_store {
+namespace {
+
+const trace::Probe kCacheKept{"partition.cache_kept", trace::Probe::Need::kOptional};
+const trace::Probe kCacheHit{"partition.cache_hit", trace::Probe::Need::kOptional};
+
+// Each key of the cache has the value that the durable store had at the cache's version. After an
+// error of the cache, the store goes on without it until the next start.
+class CachedStore final : public StateStore {
+ public:
+  CachedStore(World& world, std::unique_ptr<StateStore> durable, std::uint64_t bytes_max,
+              const storage::EngineOptions& options)
+      : world_(world),
+        durable_(std::move(durable)),
+        bytes_max_(bytes_max),
+        options_(with_key_filter(options)),
+        start_(hex16(world.random.bits(Key("cache.start")))) {}
+
+  Status open(Yield& yield) override {
+    if (Status opened = durable_->open(yield); !opened) return opened;
+    const auto version = durable_->view()->get(yield, kCacheVersionKey);
+    if (!version) return version.error();
+    if (auto found = storage::Engine::open(yield, world_, kCacheFolder, options_)) {
+      const auto own = view_of(world_, **found)->get(yield, kCacheVersionKey);
+      if (own && own->has_value() && *own == *version) cache_ = std::move(*found);
+    }
+    cache_ == nullptr ? empty_cache(yield) : world_.trace.reached(kCacheKept);
+    return {};
+  }
+
+  std::shared_ptr<View> view() override {
+    if (cache_ == nullptr || lags_) return durable_->view();
+    return std::make_shared<CachedView>(*this);
+  }
+
+  Status commit(Yield& yield, const Writes& writes) override {
+    const fiber::Lock lock(writing_, yield);
+    Writes versioned = writes;
+    versioned[Bytes(kCacheVersionKey)] = start_ + hex16(++commits_);
+    lags_ = true;
+    if (Status done = durable_->commit(yield, versioned); !done) return done;
+    write_cache(yield, versioned);
+    lags_ = false;
+    return {};
+  }
+
+  Status flush(Yield& yield) override {
+    const Status flushed = durable_->flush(yield);
+    // A cache that is not flushed has another version at the next start.
+    if (const auto cache = cache_; flushed && cache != nullptr)
+      static_cast<void>(cache->flush(yield));
+    return flushed;
+  }
+
+  std::uint64_t flush_bytes() const override { return durable_->flush_bytes(); }
+  void free_space(const std::function<bool()>& is_wanted) override {
+    durable_->free_space(is_wanted);
+  }
+
+ private:
+  class CachedView final : public View {
+   public:
+    explicit CachedView(CachedStore& store)
+        : store_(store),
+          commits_(store.commits_),
+          fast_(view_of(store.world_, *store.cache_)),
+          slow_(store.durable_->view()) {}
+
+    Result<std::optional<Bytes>> get(Yield& yield, BytesView key) override {
+      if (auto cached = fast_->get(yield, key); cached && cached->has_value()) {
+        store_.world_.trace.reached(kCacheHit);
+        return cached;
+      }
+      auto value = slow_->get(yield, key);
+      if (!value || !value->has_value()) return value;
+      const fiber::Lock lock(store_.writing_, yield);
+      if (store_.commits_ == commits_) store_.write_cache(yield, {{Bytes(key), *value}});
+      return value;
+    }
+
+    Result<Page> scan(Yield& yield, BytesView from, BytesView to, std::size_t count) override {
+      return slow_->scan(yield, from, to, count);
+    }
+
+   private:
+    CachedStore& store_;
+    std::uint64_t commits_;
+    std::shared_ptr<View> fast_;
+    std::shared_ptr<View> slow_;
+  };
+
+  void empty_cache(Yield& yield) {
+    cache_ = nullptr;
+    if (auto made = storage::Engine::create(yield, world_, kCacheFolder, options_))
+      cache_ = std::move(*made);
+  }
+
+  void write_cache(Yield& yield, const Writes& writes) {
+    if (cache_ != nullptr && cache_->bytes() > bytes_max_) empty_cache(yield);
+    if (cache_ != nullptr && !commit_to(yield, *cache_, writes)) cache_ = nullptr;
+  }
+
+  World& world_;
+  std::unique_ptr<StateStore> durable_;
+  std::uint64_t bytes_max_;
+  storage::EngineOptions options_;
+  Bytes start_;  // makes the versions of this start differ from all others
+  std::shared_ptr<storage::Engine> cache_;
+  fiber::Mutex writing_;
+  std::uint64_t commits_ = 0;
+  bool lags_ = false;  // the durable store may have a commit that the cache lacks
+};
+
+}  // namespace
+
+std::unique_ptr<StateStore> make_cached_store(World& world, std::unique_ptr<StateStore> durable,
+                                              std::uint64_t bytes_max,
+                                              const storage::EngineOptions& options) {
+  return std::make_unique<CachedStore>(world, std::move(durable), bytes_max, options);
+}
+
+}  // namespace plumbline::state_store

@@ -1,0 +1,133 @@
+#include "nodes/partition/state_store/engine_store.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "nodes/partition/state_store/stores.h"
+#include "nodes/world/space.h"
+
+namespace plumbline::state_store {
+namespace {
+
+constexpr Duration kRewriteAgainAfter = milliseconds(500);
+
+class EngineView final : public View {
+ public:
+  EngineView(World& world, const storage::Engine& engine)
+      : workers_(world.workers),
+        memory_(engine.snapshot(storage::ReadFrom::kMemory)),
+        disk_(engine.snapshot(storage::ReadFrom::kDisk)) {}
+
+  Result<std::optional<Bytes>> get(Yield& yield, BytesView key) override {
+    std::optional<Bytes> value = memory_->get(key);
+    if (value || memory_->status()) return value;
+    workers_.run(yield, [&] { value = disk_->get(key); });
+    if (const Status read = disk_->status(); !read) return read.error();
+    return value;
+  }
+
+  // Even a short page may need a long walk over erased keys.
+  Result<Page> scan(Yield& yield, BytesView from, BytesView to, std::size_t count) override {
+    Page page;
+    workers_.run(yield, [&] {
+      std::size_t bytes = 0;
+      const auto cursor = disk_->cursor();
+      for (cursor->seek(from); cursor->valid() && cursor->key() < to; cursor->next()) {
+        page.emplace_back(cursor->key(), cursor->value());
+        bytes += cursor->key().size() + cursor->value().size();
+        if (page.size() >= count || bytes >= kPageBytes) break;
+      }
+    });
+    if (const Status read = disk_->status(); !read) return read.error();
+    return page;
+  }
+
+ private:
+  Workers& workers_;
+  std::unique_ptr<storage::Snapshot> memory_;
+  std::unique_ptr<storage::Snapshot> disk_;
+};
+
+class EngineStore final : public StateStore {
+ public:
+  EngineStore(World& world, const storage::EngineOptions& options)
+      : world_(world), options_(with_key_filter(options)) {}
+
+  Status open(Yield& yield) override {
+    if (world_.disk.list(yield, kBackupFolder))
+      return Error{Errc::kInvalid,
+                   "this node keeps its state in memory; start it with --state-store memory"};
+    engine_.reset();
+    auto engine = storage::Engine::open(yield, world_, kEngineFolder, options_);
+    if (!engine) return engine.error();
+    engine_ = std::move(*engine);
+    return {};
+  }
+
+  std::shared_ptr<View> view() override { return view_of(world_, *engine_); }
+  Status commit(Yield& yield, const Writes& writes) override {
+    const auto erases = [](const auto& write) { return !write.second; };
+    has_erased_ = has_erased_ || std::any_of(writes.begin(), writes.end(), erases);
+    return commit_to(yield, *engine_, writes);
+  }
+  Status flush(Yield& yield) override { return engine_->flush(yield); }
+  std::uint64_t flush_bytes() const override {
+    const std::uint64_t tables = engine_ ? engine_->bytes() : 0;
+    return std::max(2 * options_.flush_bytes, std::min(tables, options_.rewritten_bytes_max()));
+  }
+
+  void free_space(const std::function<bool()>& is_wanted) override {
+    if (!is_wanted() || std::exchange(is_rewriting_, true)) return;
+    world_.tasks.spawn("rewrite tables", [this, is_wanted](Yield& yield) {
+      while ((rewrite_from_ || has_erased_) && is_wanted()) {
+        if (rewrite_next_table(yield) && rewrite_from_) continue;
+        world_.tasks.sleep_until(yield, world_.clock.now() + kRewriteAgainAfter);
+      }
+      is_rewriting_ = false;
+    });
+  }
+
+ private:
+  // The next commit or flush reports an error other than a lack of space.
+  bool rewrite_next_table(Yield& yield) {
+    // This may flush, and a flush that fails would stop all commits.
+    if (!check_space(yield, world_.disk, kEngineFolder, options_.flush_bytes)) return false;
+    if (!rewrite_from_) has_erased_ = false;
+    const Bytes from = rewrite_from_.value_or(Bytes());
+    const auto next = engine_->rewrite_tables(yield, from);
+    rewrite_from_ = next ? *next : from;
+    return next.ok();
+  }
+
+  World& world_;
+  storage::EngineOptions options_;
+  std::unique_ptr<storage::Engine> engine_;
+  bool has_erased_ = true;  // since the last pass over the tables began
+  bool is_rewriting_ = false;
+  std::optional<Bytes> rewrite_from_;
+};
+
+}  // namespace
+
+storage::EngineOptions with_key_filter(storage::EngineOptions options) {
+  options.group_of = [](BytesView key) { return key; };
+  return options;
+}
+
+std::shared_ptr<View> view_of(World& world, const storage::Engine& engine) {
+  return std::make_shared<EngineView>(world, engine);
+}
+
+Status commit_to(Yield& yield, storage::Engine& engine, const Writes& writes) {
+  for (const auto& [key, value] : writes) value ? engine.put(key, *value) : engine.erase(key);
+  return engine.commit(yield);
+}
+
+std::unique_ptr<StateStore> make_engine_store(World& world, const storage::EngineOptions& options) {
+  return std::make_unique<EngineStore>(world, options);
+}
+
+}  // namespace plumbline::state_store

@@ -1,0 +1,137 @@
+#include "nodes/partition/two_phase/coordinator.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "nodes/base/hash.h"
+#include "nodes/partition/placement/shape.h"
+
+namespace plumbline::two_phase {
+
+using placement::make_reply;
+
+mkv::Reply refuse_long_answer() {
+  return make_reply(
+      mkv::Reply::INVALID,
+      "the results have more than " + std::to_string(kAnswerBytesMax) + " bytes; use fewer keys");
+}
+
+Coordinator::Coordinator(Bytes id, std::uint64_t round, mkv::Command request)
+    : request_(std::move(request)) {
+  txn_.set_id(std::move(id));
+  txn_.set_primary(request_.operations(0).key());
+  txn_.set_round(round);
+}
+
+Coordinator::Coordinator(mkv::Transaction entry)
+    : txn_(std::move(entry)),
+      locked_(txn_.keys().begin(), txn_.keys().end()),
+      has_all_keys_(txn_.etag() != 0) {
+  phase_ = has_all_keys_ ? Phase::kFinish : Phase::kDecide;
+  txn_.clear_keys();
+  txn_.clear_writes();
+}
+
+mkv::Call Coordinator::make_call(mkv::Command::Kind kind, const Bytes& key) const {
+  mkv::Call call;
+  call.set_key(key);
+  call.mutable_command()->set_kind(kind);
+  *call.mutable_command()->mutable_txn() = txn_;
+  return call;
+}
+
+std::vector<mkv::Call> Coordinator::calls(const GroupOf& group_of) {
+  std::vector<mkv::Call> calls;
+  std::map<GroupId, std::size_t> places;
+  const auto place_of = [&](mkv::Command::Kind kind, const Bytes& key) {
+    const auto [place, is_new] = places.emplace(group_of(key), calls.size());
+    if (is_new) calls.push_back(make_call(kind, key));
+    return place->second;
+  };
+  switch (phase_) {
+    case Phase::kPrepare:
+      for (const mkv::Operation& operation : request_.operations()) {
+        voters_.push_back(place_of(mkv::Command::PREPARE, operation.key()));
+        *calls[voters_.back()].mutable_command()->add_operations() = operation;
+      }
+      break;
+    case Phase::kDecide:
+      calls.push_back(make_call(mkv::Command::DECIDE, txn_.primary()));
+      for (const Bytes& key : locked_) calls[0].mutable_command()->mutable_txn()->add_keys(key);
+      break;
+    case Phase::kFinish:
+      for (const Bytes& key : locked_) place_of(mkv::Command::FINISH, key);
+      break;
+    default: calls.push_back(make_call(mkv::Command::FORGET, txn_.primary()));
+  }
+  return calls;
+}
+
+void Coordinator::take(const std::vector<mkv::Reply>& replies) {
+  if (phase_ == Phase::kForget) {
+    if (replies.front().fate() == mkv::Reply::DONE) phase_ = Phase::kDone;
+    return;
+  }
+  if (phase_ == Phase::kPrepare) {
+    count_votes(replies);
+  } else {
+    if (phase_ == Phase::kDecide) take_decision(replies.front());
+    for (const mkv::Reply& reply : replies) {
+      if (reply.fate() != mkv::Reply::DONE) continue;
+      std::erase_if(locked_, [&](const Bytes& key) {
+        return placement::range_of(reply.shape()).contains(key);
+      });
+    }
+  }
+  if (phase_ != Phase::kFinish || !locked_.empty()) return;
+  phase_ = txn_.etag() != 0 && has_all_keys_ ? Phase::kForget : Phase::kDone;
+}
+
+// Only this coordinator could propose a commit, so its abort needs no entry at the primary key.
+void Coordinator::count_votes(const std::vector<mkv::Reply>& votes) {
+  results_ = make_reply(mkv::SUCCESS);
+  std::uint64_t etag = 0;
+  std::vector<int> taken(votes.size());
+  auto voter = voters_.begin();
+  for (const mkv::Operation& operation : request_.operations()) {
+    const mkv::Reply& vote = votes[*voter];
+    int& row = taken[*voter++];
+    const bool is_yes = vote.response().status() == mkv::SUCCESS;
+    if (is_yes || vote.fate() == mkv::Reply::UNKNOWN) locked_.insert(operation.key());
+    if (is_yes) {
+      etag = std::max(etag, vote.response().etag());
+      if (operation.kind() != mkv::Operation::PUT)
+        *results_.mutable_response()->add_rows() = vote.response().rows(row++);
+    } else if (vote.fate() == mkv::Reply::INVALID || vote.response().status() == mkv::CONFLICT) {
+      answer_ = vote;
+    } else if (!answer_) {
+      answer_ = make_reply(mkv::TRY_AGAIN);
+    }
+  }
+  if (results_.ByteSizeLong() > kAnswerBytesMax) answer_ = refuse_long_answer();
+  txn_.set_etag(answer_ ? 0 : etag);
+  results_.mutable_response()->set_etag(etag);
+  phase_ = answer_ ? Phase::kFinish : Phase::kDecide;
+}
+
+void Coordinator::take_decision(const mkv::Reply& reply) {
+  may_have_committed_ |= reply.fate() == mkv::Reply::UNKNOWN;
+  if (reply.fate() != mkv::Reply::DONE) return;
+  txn_.set_etag(reply.response().etag());
+  phase_ = Phase::kFinish;
+  // A commit that others have finished and forgotten looks like an abort.
+  const mkv::Reply aborted =
+      may_have_committed_ ? make_reply(mkv::Reply::UNKNOWN) : make_reply(mkv::TRY_AGAIN);
+  answer_ = txn_.etag() != 0 ? results_ : aborted;
+}
+
+std::uint64_t Coordinator::hash() const {
+  std::uint64_t hash = hash_bytes(txn_.SerializeAsString(), static_cast<std::uint64_t>(phase_));
+  for (const Bytes& key : locked_) hash = hash_bytes(key, hash);
+  if (phase_ == Phase::kDecide)
+    hash = hash_bytes(results_.SerializeAsString(), combine(hash, may_have_committed_));
+  return combine(hash, has_all_keys_);
+}
+
+}  // namespace plumbline::two_phase

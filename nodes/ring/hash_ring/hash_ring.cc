@@ -1,0 +1,49 @@
+#include "nodes/ring/hash_ring/hash_ring.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "nodes/base/assert.h"
+#include "nodes/base/little_endian.h"
+#include "nodes/ring/hash_ring/md5.h"
+
+namespace plumbline::hash_ring {
+
+Position position_of(BytesView text) {
+  const auto digest = md5(text);
+  return {load<std::int64_t>(digest.data()), load<std::int64_t>(digest.data() + 8)};
+}
+
+HashRing::HashRing(const std::vector<Member>& members, std::uint32_t copies,
+                   std::uint32_t points_per_weight, HashFunc hash)
+    : hash_(std::move(hash)), owners_(std::min<std::size_t>(copies, members.size())) {
+  for (const Member& member : members) {
+    PLUMB_ASSERT(member.weight > 0, member.name + " has weight 0");
+    for (std::uint64_t i = 0; i < std::uint64_t{member.weight} * points_per_weight; ++i) {
+      points_.push_back({hash_(member.name + "-" + std::to_string(i)), member.node});
+    }
+  }
+  std::sort(points_.begin(), points_.end());
+}
+
+std::vector<NodeId> HashRing::owners_of(const Position& position) const {
+  std::vector<NodeId> owners;
+  auto point = std::upper_bound(
+      points_.begin(), points_.end(), position,
+      [](const Position& key, const Point& other) { return key < other.position; });
+  for (std::size_t seen = 0; seen < points_.size() && owners.size() < owners_; ++seen) {
+    if (point == points_.end()) point = points_.begin();
+    const bool is_new = std::find(owners.begin(), owners.end(), point->node) == owners.end();
+    if (is_new) owners.push_back(point->node);
+    ++point;
+  }
+  return owners;
+}
+
+std::vector<Position> HashRing::positions() const {
+  std::vector<Position> positions;
+  for (const Point& point : points_) positions.push_back(point.position);
+  return positions;
+}
+
+}  // namespace plumbline::hash_ring

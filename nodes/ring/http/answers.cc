@@ -1,0 +1,58 @@
+#include "nodes/ring/http/answers.h"
+
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "network/http1/path.h"
+
+namespace plumbline::ring {
+
+using nlohmann::json;
+
+http1::Response answer_json(std::string text, int status) {
+  return {.status = status, .content_type = "application/json", .body = std::move(text) + "\n"};
+}
+
+http1::Response refuse(int status, const std::string& message) {
+  const json object = {{"message", message}};
+  return answer_json(object.dump(-1, ' ', false, json::error_handler_t::replace), status);
+}
+
+std::string message_in(const http1::Reply& reply) {
+  if (reply.status == 0) return reply.problem;
+  const json object = json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
+  const auto message = object.find("message");
+  if (message != object.end() && message->is_string()) return message->get<std::string>();
+  return "HTTP status " + std::to_string(reply.status);
+}
+
+std::string header_of(const http1::Request& request, BytesView name) {
+  for (const auto& header : request.headers) {
+    if (header.first == name) return header.second;
+  }
+  return {};
+}
+
+std::optional<std::string> parameter_of(const http1::Request& request, BytesView name) {
+  for (const auto& parameter : http1::parse_query(request.query).value_or(http1::Headers())) {
+    if (parameter.first == name) return parameter.second;
+  }
+  return std::nullopt;
+}
+
+std::optional<http1::Response> check_access(const http1::Request& request,
+                                            const std::string& api_key) {
+  // Any website can make its visitor's browser send a POST here. Browsers add this header to it.
+  if (!header_of(request, "origin").empty()) {
+    return refuse(403, "requests of web pages are refused; send it without the header Origin");
+  }
+  if (api_key.empty()) return std::nullopt;
+  // The time of the comparison must not show how much of a guess is right.
+  const std::string sent = header_of(request, "x-api-key");
+  int difference = sent.size() == api_key.size() ? 0 : 1;
+  for (std::size_t i = 0; i < sent.size(); ++i) difference |= sent[i] ^ api_key[i % api_key.size()];
+  if (difference == 0) return std::nullopt;
+  return refuse(403, "the header X-Api-Key is missing or wrong");
+}
+
+}  // namespace plumbline::ring

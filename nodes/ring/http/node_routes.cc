@@ -1,0 +1,128 @@
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
+
+#include "network/http1/path.h"
+#include "nodes/base/hex.h"
+#include "nodes/base/parse_number.h"
+#include "nodes/ring/codec.h"
+#include "nodes/ring/http/answers.h"
+#include "nodes/ring/http/routes.h"
+
+namespace plumbline::ring::routes {
+namespace {
+
+using nlohmann::json;
+
+constexpr std::size_t kListChunkBytes = 64u << 10;
+constexpr const char* kNoRingYet = "this node does not know the ring yet";
+
+bool is_whole(const LocalKVRepo& local) { return local.is_trusted() && local.state().whole; }
+
+const char* describe_disk(const LocalKVRepo& local) {
+  if (local.is_full()) return "full";
+  if (!local.state().whole) return "filling";
+  return local.is_trusted() ? "ok" : "checking";
+}
+
+json describe_member(const Node& node, NodeId id) {
+  const hash_ring::Record& record = node.local().record();
+  const hash_ring::Member* const wanted = find_member(record.wanted, id);
+  const hash_ring::Member* const present = find_member(record.members, id);
+  const hash_ring::Member& member = wanted    ? *wanted
+                                    : present ? *present
+                                              : *find_member(record.next, id);
+  json object;
+  object["node"] = id.value;
+  object["name"] = member.name;
+  object["weight"] = member.weight;
+  object["state"] = !wanted ? "leaving" : present ? "member" : "joining";
+  object["reachable"] = id == node.options().self.node || node.repair().is_reachable(id);
+  object["whole"] =
+      id == node.options().self.node ? is_whole(node.local()) : node.repair().is_serving(id);
+  object["ignored"] = node.peers().is_ignored(id);
+  if (const std::uint32_t protocol = node.peers().protocol_of(id)) object["protocol"] = protocol;
+  return object;
+}
+
+std::string describe_copy(const Node& node, const Entry& entry, std::uint64_t digest) {
+  json object;
+  object["key"] = http1::encode_percent(entry.key);
+  object["deleted"] = !entry.copy.value;
+  object["digest"] = hex16(digest);
+  for (const NodeId owner : node.local().plan_of(entry.key).readers.nodes) {
+    object["owners"].push_back(owner.value);
+  }
+  return object.dump() + "\n";
+}
+
+int status_of(Errc code) {
+  switch (code) {
+    case Errc::kNotFound: return 404;
+    case Errc::kInvalid:
+    case Errc::kExists: return 409;
+    case Errc::kRefused: return 503;
+    default: return 504;
+  }
+}
+
+}  // namespace
+
+Response get_status(Yield& /*yield*/, Node& node, const Request& /*request*/) {
+  const LocalKVRepo& local = node.local();
+  if (local.stamp() == 0) return refuse(503, kNoRingYet);
+  const quorum::Owners& owners = local.layout().ranges().front().plan.readers;
+  json object;
+  object["node"] = node.options().self.node.value;
+  object["epoch"] = local.record().epoch;
+  object["step"] = name_of(local.record().step);
+  object["disk"] = describe_disk(local);
+  object["whole"] = is_whole(local);
+  object["protocol"] = node.options().protocol;
+  object["ring_protocol"] = local.record().protocol;
+  if (local.record().identity != 0) object["ring"] = hex16(local.record().identity);
+  object["joined"] = local.state().joined;
+  object["pairs"] = local.digests().totals().pairs;
+  object["counting"] = !local.digests().is_complete();
+  object["copies"] = owners.nodes.size();
+  object["read_quorum"] = owners.quorums.read;
+  object["write_quorum"] = owners.quorums.write;
+  for (const NodeId id : local.record().nodes())
+    object["members"].push_back(describe_member(node, id));
+  return answer_json(object.dump(-1, ' ', false, json::error_handler_t::replace));
+}
+
+Response get_metrics(Yield& /*yield*/, Node& node, const Request& /*request*/) {
+  return {.content_type = "text/plain; version=0.0.4", .body = to_text(node.metrics())};
+}
+
+Response get_record(Yield& /*yield*/, Node& node, const Request& /*request*/) {
+  if (node.local().stamp() == 0) return refuse(503, kNoRingYet);
+  return {.content_type = "application/x-protobuf", .body = encode(node.local().record())};
+}
+
+Response list_copies(Yield& /*yield*/, Node& node, const Request& /*request*/) {
+  const auto list = [&node](Yield& yield, http1::WriteBody write) {
+    std::string lines;
+    bool is_open = true;
+    node.local().get_all_no_value(yield, [&](const Entry& entry, std::uint64_t digest) {
+      lines += describe_copy(node, entry, digest);
+      if (lines.size() >= kListChunkBytes) is_open = write(std::exchange(lines, {}));
+      return is_open;
+    });
+    return is_open && write(lines);
+  };
+  return {.content_type = "application/x-ndjson", .chunks = list};
+}
+
+Response remove_member(Yield& yield, Node& node, const Request& request) {
+  const auto member = parse_number<std::uint32_t>(request.arguments[0]);
+  const auto epoch = parse_number<std::uint64_t>(parameter_of(request, "epoch").value_or(""));
+  if (!member || (!request.query.empty() && !epoch)) {
+    return refuse(400, "write it as /members/NODE or /members/NODE?epoch=EPOCH, with numbers");
+  }
+  const Status begun = node.membership().remove(yield, NodeId(*member), epoch);
+  return begun ? Response() : refuse(status_of(begun.error().code), begun.error().detail);
+}
+
+}  // namespace plumbline::ring::routes

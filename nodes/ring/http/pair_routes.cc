@@ -1,0 +1,110 @@
+#include <algorithm>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
+
+#include "nodes/base/base64.h"
+#include "nodes/ring/http/answers.h"
+#include "nodes/ring/http/routes.h"
+
+namespace plumbline::ring::routes {
+namespace {
+
+using nlohmann::json;
+
+// Nothing when the operation was done.
+std::optional<Response> refusal_of(quorum::Outcome outcome) {
+  switch (outcome) {
+    case quorum::Outcome::kDone: return std::nullopt;
+    case quorum::Outcome::kFailed:
+      return refuse(503, "too few of the key's nodes have answered; nothing was changed");
+    default:
+      return refuse(504,
+                    "the write was begun, but too few of the key's nodes have confirmed it: it"
+                    " may have taken effect, or may yet");
+  }
+}
+
+// Nodes pass no request on, but a proxy or an application may (R-ring-29).
+bool has_visited(const Request& request, const Node& node) {
+  std::string visited = header_of(request, "x-processed-on");
+  std::erase(visited, ' ');
+  return !visited.empty() &&
+         ("," + visited + ",").find("," + node.options().self.name + ",") != std::string::npos;
+}
+
+std::optional<Response> check_request(const Request& request, const Node& node, const Bytes& key) {
+  if (has_visited(request, node)) {
+    return refuse(
+        508, "the request has returned to " + node.options().self.name + "; nothing was changed");
+  }
+  if (key.empty()) return refuse(400, "the key is empty; write it after /kv/");
+  if (key.size() <= kKeyBytesMax) return std::nullopt;
+  return refuse(413, "the key has more than " + std::to_string(kKeyBytesMax) + " bytes");
+}
+
+// A field that is there and is text.
+const std::string* text_in(const json& object, const char* name) {
+  const auto field = object.find(name);
+  return field == object.end() ? nullptr : field->get_ptr<const std::string*>();
+}
+
+Response answer_with(const Request& request, const quorum::Copy& copy) {
+  if (!copy.value) return refuse(404, "the key has no value");
+  const json key = request.arguments[0];
+  std::string text = R"({"key":)" + key.dump(-1, ' ', false, json::error_handler_t::replace) +
+                     R"(,"modified":)" + std::to_string(copy.version.time / seconds(1).ns);
+  if (parameter_of(request, "no-value") != "true") {
+    text += R"(,"value":")" + encode_base64(*copy.value) + '"';
+  }
+  return answer_json(std::move(text) + "}");
+}
+
+}  // namespace
+
+Response get_pair(Yield& yield, Node& node, const Request& request) {
+  const Bytes& key = request.arguments[0];
+  if (auto refusal = check_request(request, node, key)) return *refusal;
+  const Answer answer = node.processor().get(yield, key);
+  if (auto refusal = refusal_of(answer.outcome)) return *refusal;
+  return answer_with(request, answer.copy);
+}
+
+Response put_pair(Yield& yield, Node& node, const Request& request) {
+  // What lies deeper has no meaning here, and could take much memory.
+  const auto keep = [](int depth, json::parse_event_t, json&) { return depth <= 1; };
+  const json object = json::parse(request.body, keep, /*allow_exceptions=*/false);
+  const std::string* const key = text_in(object, "key");
+  const std::string* const text = text_in(object, "value");
+  std::optional<Bytes> value = text == nullptr ? std::nullopt : decode_base64(*text);
+  if (key == nullptr || key->empty() || !value) {
+    return refuse(400, R"(send {"key": "color", "value": "Ymx1ZQ=="}, with the value in Base64)");
+  }
+  if (auto refusal = check_request(request, node, *key)) return *refusal;
+  if (value->size() > kValueBytesMax) {
+    return refuse(413, "the value has more than " + std::to_string(kValueBytesMax) + " bytes");
+  }
+  const Answer answer = node.processor().add_or_update(yield, *key, std::move(*value));
+  if (answer.lacks_space && answer.outcome == quorum::Outcome::kFailed) {
+    return refuse(
+        507,
+        "the disks of the key's nodes are full; nothing was changed. Delete keys, or free space");
+  }
+  return refusal_of(answer.outcome).value_or(Response());
+}
+
+Response remove_pair(Yield& yield, Node& node, const Request& request) {
+  const Bytes& key = request.arguments[0];
+  if (auto refusal = check_request(request, node, key)) return *refusal;
+  return refusal_of(node.processor().remove(yield, key).outcome).value_or(Response());
+}
+
+Response get_copy(Yield& yield, Node& node, const Request& request) {
+  const Bytes& key = request.arguments[0];
+  if (const auto removed = node.local().check_tombstone(yield, key)) {
+    return refuse(404, "the key was deleted at " + std::to_string(removed->time / seconds(1).ns));
+  }
+  return answer_with(request, node.local().get(yield, key));
+}
+
+}  // namespace plumbline::ring::routes

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "nodes/service/directory/start.h"
+#include "nodes/service/salvage/survey.h"
+
+namespace plumbline::salvage {
+
+// What `plumbd inspect` prints (docs/recovery.md).
+class Report {
+ public:
+  explicit Report(const directory::Contents& contents);
+
+  void add(const Survey& survey);
+  // Reads every row of a ring node. As for take_survey(), `world` has a copy of the disk. Errors:
+  // those of the disk; kInvalid for files of another node or version.
+  Status add_ring(Yield& yield, World& world);
+  void add_line(const std::string& name, const std::string& value);
+  void add_damage(const std::string& what) { damages_.push_back(what); }
+
+  std::string text() const;
+
+ private:
+  void add_group(const GroupSurvey& group, bool knows_end);
+  Status read_ring(Yield& yield, World& world);
+
+  std::string lines_;
+  std::vector<std::string> damages_;
+};
+
+}  // namespace plumbline::salvage

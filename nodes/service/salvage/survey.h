@@ -1,0 +1,55 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "nodes/replica/remnant.h"
+#include "nodes/service/directory/identity.h"
+#include "nodes/world/world.h"
+
+namespace plumbline::salvage {
+
+// The only group of a store, or the registry of partitions.
+inline constexpr GroupId kMainGroup{1};
+
+struct GroupSurvey {
+  // The last entry that the engine or a snapshot covers.
+  LogIndex state() const;
+  // The last entry that follows from the state and the log without a gap.
+  LogIndex reach() const;
+  // The latest that are readable, committed or not.
+  raft::Configuration members() const;
+
+  std::string name;  // for people; empty in a store of one group
+  ReplicaId replica;
+  replica::Remnant log;
+  // The last entry that the log is known to have had.
+  LogIndex end;
+  Term end_term;
+  std::optional<LogIndex> applied;  // by a readable engine
+  raft::SnapshotMeta snapshot;      // the newest whole one
+};
+
+// What the disk of a stopped member of a Raft store has.
+struct Survey {
+  directory::Owner owner;
+  std::map<GroupId, GroupSurvey> groups;  // always with kMainGroup
+  std::vector<log::Record> ended;         // the hard states of hosted replicas that have ended
+  bool knows_end = true;                  // otherwise the log may have been longer
+  bool has_forgotten = false;             // other members have seen a later state of this disk
+  std::string damaged_engine;             // its folder
+  std::vector<std::string> damages;
+  std::vector<std::string> lacking;  // partitions of which this node has no readable replica
+  std::vector<std::string> aside;    // names in the folder of what was set aside
+};
+
+// Reads every byte that a start could use. Engines write when they are opened, so `world` must have
+// a copy of the disk if that is to stay as it is. Damage is a finding. Errors: those of the disk;
+// kInvalid for files of another node or version.
+Result<Survey> take_survey(Yield& yield, World& world, const directory::Owner& owner);
+
+log::Options log_options_of(const directory::Owner& owner);
+
+}  // namespace plumbline::salvage

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <vector>
+
+#include "nodes/base/ids.h"
+#include "nodes/service/watch/event.h"
+#include "nodes/service/watch/page.h"
+
+namespace plumbline::watch {
+
+// The newest events of a store, which all watchers share.
+class RecentEvents {
+ public:
+  // `bytes_max`: older events are dropped when all exceed this.
+  explicit RecentEvents(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+
+  // The events of one revision, in their order. REQUIRES: it is later than last().
+  void add(std::vector<Event> events);
+  // Drops all. The events up to this revision are only in the store's history.
+  void restart_after(Revision revision);
+
+  Revision first() const { return first_; }  // all events from this revision on are here
+  Revision last() const { return last_; }
+  // REQUIRES: first() <= from.revision, until <= last().
+  Page read(const Reading& reading) const;
+
+ private:
+  void drop_first_revision();
+
+  std::size_t bytes_max_;
+  std::size_t bytes_ = 0;
+  std::deque<Event> events_;
+  Revision first_{1};
+  Revision last_;
+};
+
+}  // namespace plumbline::watch

@@ -1,0 +1,52 @@
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "scenarios/controller/controller_system.h"
+#include "scenarios/explore/seed_job.h"
+#include "scenarios/spec/scenario_file.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+RunResult run_first_seed(const std::string& name) {
+  const Systems systems("plumbline", {controller_system()});
+  Result<Scenario> scenario = load_scenario("../../../scenarios/suites/" + name + ".json");
+  PLUMB_ASSERT(scenario.ok(), scenario.error().detail);
+  const Status known = systems.complete(*scenario, scenario->name);
+  PLUMB_ASSERT(known.ok(), known.error().detail);
+  const RunRequest request = draw_request(systems, *scenario, 1);
+  SimRun run(request);
+  run.run();
+  return run.judge();
+}
+
+class ControllerSuite : public ::testing::TestWithParam<const char*> {};
+
+// R-plum-32, R-plum-39, R-plum-43, R-plum-48, R-plum-50, R-plum-51, R-plum-52, R-plum-62
+TEST_P(ControllerSuite, IsConsistentWithAllKindsOfFaults) {
+  const RunResult result = run_first_seed(std::string("controller/controller-") + GetParam());
+  EXPECT_EQ(result.verdict, RunVerdict::kPass) << result.property << ": " << result.sentence;
+}
+
+INSTANTIATE_TEST_SUITE_P(, ControllerSuite,
+                         ::testing::Values("values", "batches", "caches", "many-caches",
+                                           "hand-over", "crash", "ttl", "counter", "lock", "rights",
+                                           "races"));
+
+// R-plum-45
+TEST(ControllerControl, ACounterByGetAndPutLosesUpdates) {
+  const RunResult result = run_first_seed("control/get-put-counter");
+  EXPECT_EQ(result.verdict, RunVerdict::kViolation);
+  EXPECT_EQ(result.property, "counter");
+}
+
+// R-plum-47
+TEST(ControllerControl, ALockByExistsAndPutHasTwoHolders) {
+  const RunResult result = run_first_seed("control/exists-put-lock");
+  EXPECT_EQ(result.verdict, RunVerdict::kViolation);
+  EXPECT_EQ(result.property, "lock-exclusion");
+}
+
+}  // namespace
+}  // namespace plumbline::scenarios

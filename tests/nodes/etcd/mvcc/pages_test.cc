@@ -1,0 +1,158 @@
+// Ranges that are read in pages, and how much of the backend that takes.
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <functional>
+#include <iterator>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "nodes/etcd/mvcc/memory_backend.h"
+#include "nodes/etcd/mvcc/store.h"
+
+namespace plumbline::mvcc {
+namespace {
+
+// Counts the records that are visited, and the erased ones that RocksDB would have to pass.
+class CountingBackend final : public Backend {
+ public:
+  std::optional<Bytes> get(BytesView key) const override { return backend_.get(key); }
+  std::unique_ptr<Cursor> cursor() const override {
+    return std::make_unique<CountingCursor>(*this);
+  }
+  void put(BytesView key, BytesView value) override { backend_.put(key, value); }
+  void erase(BytesView key) override { backend_.erase(key), erased_.emplace(key); }
+
+  std::uint64_t take_visited() const { return std::exchange(visited_, 0); }
+  void begin_to_count_erased() { erased_passed_ = 0; }  // which is slow
+  std::int64_t erased_passed() const { return erased_passed_.value(); }
+
+ private:
+  class CountingCursor final : public Cursor {
+   public:
+    explicit CountingCursor(const CountingBackend& owner)
+        : owner_(owner), cursor_(owner.backend_.cursor()) {}
+    void seek(BytesView key) override { cursor_->seek(key), came_from(key); }
+    void seek_before(BytesView key) override { cursor_->seek_before(key), ++owner_.visited_; }
+    void next() override {
+      const Bytes from(key());
+      cursor_->next();
+      came_from(from);
+    }
+    bool valid() const override { return cursor_->valid(); }
+    BytesView key() const override { return cursor_->key(); }
+    BytesView value() const override { return cursor_->value(); }
+
+   private:
+    void came_from(BytesView from) {
+      ++owner_.visited_;
+      if (!owner_.erased_passed_) return;
+      const auto& erased = owner_.erased_;
+      *owner_.erased_passed_ += std::distance(erased.lower_bound(from),
+                                              valid() ? erased.lower_bound(key()) : erased.end());
+    }
+
+    const CountingBackend& owner_;
+    std::unique_ptr<Cursor> cursor_;
+  };
+
+  MemoryBackend backend_;
+  std::set<Bytes, std::less<>> erased_;
+  mutable std::uint64_t visited_ = 0;
+  mutable std::optional<std::int64_t> erased_passed_;
+};
+
+class Pages : public ::testing::Test {
+ protected:
+  static constexpr int kKeys = 50'000;
+  static constexpr int kLimit = 1000;
+
+  Pages() {
+    for (int i = 0; i < kKeys; ++i) put(i, "old");
+    backend_.take_visited();
+  }
+
+  void put(int key, const char* value) {
+    store_.apply({PutRequest{.key = std::to_string(key), .value = value}});
+  }
+  void erase(int key) { store_.apply({DeleteRequest{.keys = {std::to_string(key), {}}}}); }
+  RangeResponse get(const RangeRequest& request) {
+    return std::get<RangeResponse>(std::get<OperationResponse>(store_.apply({request})).response);
+  }
+
+  CountingBackend backend_;
+  Store store_{backend_};
+};
+
+// R-etcd-3, R-etcd-4: all pages at one revision are one state, whatever is written meanwhile.
+TEST_F(Pages, ShowOneStateAndCostWhatTheyReturn) {
+  RangeRequest next{.keys = {"0", ":"}, .limit = kLimit};
+  for (int read = 0; read < kKeys; read += kLimit) {
+    backend_.take_visited();
+    const RangeResponse page = get(next);
+    EXPECT_LT(backend_.take_visited(), 8 * kLimit) << "at key " << read;
+    ASSERT_EQ(page.kvs.size(), kLimit);
+    EXPECT_EQ(page.count, kKeys - read);
+    EXPECT_EQ(page.more, read + kLimit < kKeys);
+    for (const KeyValue& kv : page.kvs) ASSERT_EQ(kv.value, "old") << kv.key;
+    if (read == 0) next.revision = number_of(page.revision);
+    next.keys.key = page.kvs.back().key + '\0';
+    for (int i = read; i < read + 100; ++i) {
+      put(kKeys - 1 - i, "new");
+      erase(i);
+      put(kKeys + i, "new");
+    }
+  }
+}
+
+TEST_F(Pages, OfThePresentCostLittleAnywhere) {
+  for (int i = 0; i < 10; ++i) {
+    const RangeResponse page = get({.keys = {std::to_string(i), ":"}, .limit = 1});
+    EXPECT_EQ(page.count,
+              kKeys - get({.keys = {"0", std::to_string(i)}, .count_only = true}).count);
+    EXPECT_LT(backend_.take_visited(), kKeys / 5) << i;
+    erase(i);
+    put(i, "new");
+  }
+}
+
+// R-etcd-19: what a compaction has made unreadable disappears as requests go on.
+TEST_F(Pages, AfterACompactionLeaveNoOldVersionsBehind) {
+  for (int round = 0; round < 3; ++round) {
+    for (int i = 0; i < kKeys; i += 2) erase(i), put(i, "new");
+    store_.compact(number_of(store_.revision()));
+  }
+  for (int i = 0; i < kKeys; i += 2) put(i, "newer");
+  backend_.take_visited();
+  EXPECT_EQ(get({.keys = {"0", ":"}}).kvs.size(), kKeys);
+  EXPECT_LT(backend_.take_visited(), 2 * kKeys);
+}
+
+TEST_F(Pages, DoNotPassTheErasedVersionsOfBusyKeys) {
+  constexpr int kRecreated = 1;  // among the first keys
+  constexpr int kChanged = 7;    // far behind them
+  constexpr int kRounds = 1000;
+  for (int round = 0; round < kRounds; ++round) {
+    erase(kRecreated), put(kRecreated, "new");
+    put(kChanged, "new");
+  }
+  store_.compact(number_of(store_.revision()));
+  for (std::optional<Position> from = Position(); from;) from = store_.sweep(*from, kLimit);
+  backend_.begin_to_count_erased();
+  EXPECT_EQ(get({.keys = {"0", ":"}}).kvs.size(), kKeys);
+  EXPECT_LT(backend_.erased_passed(), kRounds / 10);
+}
+
+// The keys of one request share the search for their count.
+TEST_F(Pages, ADeleteOfAllKeysCostsWhatItDeletes) {
+  backend_.begin_to_count_erased();
+  store_.apply({DeleteRequest{.keys = {"0", ":"}}});
+  EXPECT_LT(backend_.take_visited(), kKeys + kKeys / 10);
+  EXPECT_LT(backend_.erased_passed(), kKeys / 100);
+}
+
+}  // namespace
+}  // namespace plumbline::mvcc

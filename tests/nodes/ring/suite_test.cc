@@ -1,0 +1,97 @@
+#include <gtest/gtest.h>
+
+#include <set>
+#include <string>
+
+#include "scenarios/explore/seed_job.h"
+#include "scenarios/model/engine.h"
+#include "scenarios/model/ring_model.h"
+#include "scenarios/ring/ring_system.h"
+#include "scenarios/spec/scenario_file.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+constexpr std::uint64_t kSeeds = 2;
+
+RunResult run_seed(const std::string& name, std::uint64_t seed) {
+  const Systems systems("plumbline", {ring_system()});
+  Scenario scenario = *load_scenario("../../../scenarios/suites/" + name + ".json");
+  EXPECT_TRUE(systems.complete(scenario, name).ok());
+  SimRun run(draw_request(systems, scenario, seed));
+  run.run();
+  return run.judge();
+}
+
+void expect_to_pass(const std::string& name) {
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    const RunResult result = run_seed(name, seed);
+    EXPECT_EQ(result.verdict, RunVerdict::kPass)
+        << name << " " << seed << ": " << result.property << ": " << result.sentence;
+  }
+}
+
+// R-ring-5, R-ring-13, R-ring-24, R-ring-25
+TEST(RingSuite, FixedMembersAreLinearizableAndConverge) {
+  for (const char* name : {"ring/ring", "ring/ring-counter", "ring/ring-disks"})
+    expect_to_pass(name);
+}
+
+// R-ring-26
+TEST(RingSuite, ClocksMayBeHoursApart) {
+  for (const char* name : {"ring-skew/ring-skew", "ring-skew/ring-skew-five"}) expect_to_pass(name);
+}
+
+// R-ring-15
+TEST(RingSuite, DeletedValuesDoNotReturn) {
+  expect_to_pass("ring-delete/ring-delete-return");
+  expect_to_pass("ring-delete/ring-delete-late");
+}
+
+// R-ring-9, R-ring-20, R-ring-23
+TEST(RingSuite, MembersChangeDuringFaults) {
+  expect_to_pass("ring-membership/ring-changes");
+  expect_to_pass("ring-membership/ring-at-once");
+  expect_to_pass("ring-discovery/ring-discovery");
+}
+
+TEST(RingSuite, MistakesOfAnOperatorLoseNothing) {
+  for (const char* name : {"old-copy", "old-copy-kept", "wrong-disks", "upgrade"})
+    expect_to_pass(std::string("ring-mistakes/ring-") + name);
+}
+
+TEST(RingSuite, ReadsOfOneCopyAreNotLinearizable) {
+  std::set<std::string> violated;
+  std::set<std::string> valid;
+  for (const checker::Report& report : run_seed("control/ring-one-copy", 1).checked.reports) {
+    if (report.verdict == checker::Verdict::kInvalid) violated.insert(report.property);
+    if (report.verdict == checker::Verdict::kValid) valid.insert(report.property);
+  }
+  EXPECT_TRUE(violated.contains("linearizability"));
+  EXPECT_TRUE(valid.contains("convergence"));
+}
+
+TEST(RingModel, SmallScopesHaveNoViolation) {
+  const model::Core core = model::ring_core();
+  for (const std::string& scope : core.small_scopes) {
+    const model::Exploration done = model::explore(*core.model(scope), {}, [](const auto&) {});
+    EXPECT_EQ(done.end, model::End::kExhausted) << scope;
+    EXPECT_GT(done.states, 1000U) << scope;
+  }
+  EXPECT_FALSE(core.parse("W3").ok());
+}
+
+TEST(RingModel, OneSourceIsNotEnoughForTheSwitch) {
+  const auto story = model::ring_core().story("W1 R1 C0 X1");
+  const char* const advance = "the discovery stores the next epoch";
+  for (const char* step : {advance, "n1 learns epoch 2", "n2 learns epoch 2", "n4 learns epoch 2",
+                           "n4 copies from n1"}) {
+    ASSERT_EQ(story->make(step), std::nullopt) << step;
+  }
+  EXPECT_NE(story->make(advance), std::nullopt);
+  EXPECT_EQ(story->make("n4 copies from n2"), std::nullopt);
+  EXPECT_EQ(story->make(advance), std::nullopt);
+}
+
+}  // namespace
+}  // namespace plumbline::scenarios

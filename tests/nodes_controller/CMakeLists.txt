@@ -1,9 +1,0 @@
-plumbline_tests(test_nodes_controller
-  DEPS nodes_controller nodes_client scenarios_controller scenarios_explore scenarios_run
-    plumbline_sim
-    sim_tripwire sim_rocksdb
-  LIBS ${CMAKE_DL_LIBS})
-if(TARGET test_nodes_controller)
-  target_sources(test_nodes_controller PRIVATE ../nodes_replica/cluster.cc)
-  set_target_properties(test_nodes_controller PROPERTIES ENABLE_EXPORTS ON)
-endif()

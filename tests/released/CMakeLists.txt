@@ -20,3 +20,16 @@ add_test(NAME released_data
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 set_tests_properties(released_data PROPERTIES TIMEOUT 600)
 plumbline_release_only(released_data)
+
+add_executable(released_manual manual.cc)
+target_link_libraries(released_manual PRIVATE nodes_partition nodes_partition_client nodes_raft
+  nodes_replica scenarios_model plumbline::checker plumbline::testbed plumbline::embed
+  plumkv::plumkv)
+target_compile_options(released_manual PRIVATE -O0)
+add_test(NAME released_manual COMMAND released_manual)
+
+add_test(NAME released_interface
+  COMMAND ${Python3_EXECUTABLE} -B interface_test.py ${plumbline_BINARY_DIR}
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+set_tests_properties(released_interface PROPERTIES TIMEOUT 900 RESOURCE_LOCK install)
+plumbline_release_only(released_manual released_interface PROGRAMS released_manual)

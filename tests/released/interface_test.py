@@ -1,0 +1,83 @@
+"""The headers and targets of release 1ec4098 still work: interface_test.py BUILD [CASE]."""
+
+import configparser
+import pathlib
+import re
+import sys
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent / "packaging"))
+
+import installed
+
+RELEASE = configparser.ConfigParser()
+RELEASE.read(HERE / "testdata/interface-1ec4098.ini")
+# In the release, too, it includes a header that is not installed.
+INCOMPLETE = "scenarios/cli/model_plants.h"
+# These need a source file of their own, because checker/subject.h also defines checker::Subject.
+APART = {"checker/explain/glossary.h", "checker/explain/glossary_entries.h"}
+
+PROJECT = """cmake_minimum_required(VERSION 3.25)
+project(consumer CXX)
+find_package(plumkv 0.1 REQUIRED)
+{}
+add_executable(consumer main.cc apart.cc)
+target_link_libraries(consumer PRIVATE plumkv::plumkv)
+"""
+COMPONENT = """find_package(plumbline 0.1 REQUIRED COMPONENTS {})
+foreach(name {})
+  get_target_property(must_exist plumbline::${{name}} TYPE)
+  link_libraries(plumbline::${{name}})
+endforeach()
+"""
+MAIN = """#include <plumkv/DistributedMemory.hpp>
+int main(int argc, char** argv) {
+  if (argc == 1) return static_cast<int>(plumbline::checker::check_history({}, {}).operations);
+  // The rest is only linked.
+  plum::kv::DistributedMemory::create(argv[1]);
+  return plumbline::embed::Client({}).start() ? plumbline::testbed::run(argc, argv, {}) : 1;
+}
+"""
+
+
+def headers(section):
+    return [f"{folder}/{name}.h" for folder, names in RELEASE[section].items()
+            for name in names.split()]
+
+
+def includes(paths):
+    return "".join(f'#include "{path}"\n' for path in sorted(paths))
+
+
+class Sources(installed.Case):
+    def resolves(self, header):
+        if (installed.ROOT / re.sub(r"\.pb\.h$", ".proto", header)).exists():
+            return True
+        forwarding = self.build / "generated" / header
+        return forwarding.exists() and self.resolves(forwarding.read_text("utf-8").split('"')[1])
+
+    def test_each_header_is_found_at_its_path(self):
+        lost = [one for one in headers("installed") + headers("not installed")
+                if not self.resolves(one)]
+        self.assertFalse(lost, "enter these headers in cmake/moves.txt")
+
+
+class Installed(installed.Case):
+    def test_a_program_includes_each_header_and_links_each_target(self):
+        self.install("libraries", "plumkv")
+        # Otherwise the compiler could find a header in another installation.
+        self.assertFalse([one for one in headers("installed")
+                          if not (self.prefix / "include/plumbline" / one).exists()])
+        together = set(headers("installed")) - APART - {INCOMPLETE}
+        (self.folder / "main.cc").write_text(includes(together) + MAIN, "utf-8")
+        (self.folder / "apart.cc").write_text(includes(APART), "utf-8")
+        components = "".join(COMPONENT.format(name, RELEASE["targets"][name])
+                             for name in ("checker", "testbed", "embed"))
+        (self.folder / "CMakeLists.txt").write_text(PROJECT.format(components), "utf-8")
+        self.call("cmake", "-GNinja", "-B", "build")
+        self.call("cmake", "--build", "build")
+        self.call("build/consumer")
+
+
+if __name__ == "__main__":
+    installed.main()

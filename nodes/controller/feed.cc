@@ -1,3 +1,13 @@
+// A stream of changes. Over HTTP these are server-sent events (HTML Living Standard), with a
+// revision as the id, so that a client resumes with Last-Event-ID on any member.
+//
+// 1. Listen for the changes after the present revision.
+// 2. Bring the client to that revision: from the history if it resumes, and otherwise with "reset"
+//    and, if it has asked for that, the state.
+// 3. Send "synced", and then each commit when it is applied.
+//
+// If the history lacks a revision that the client needs, the stream begins again with "reset".
+
 #include "nodes/controller/feed.h"
 
 #include <string>
@@ -23,6 +33,7 @@ KeyRange watched_range(const std::string& space, const KeyRange& keys) {
 void keep_last_ids(std::vector<Feed::Event>& events, bool is_fragment) {
   for (std::size_t i = 0; i < events.size(); ++i) {
     const bool continues = i + 1 == events.size() ? is_fragment : events[i + 1].id == events[i].id;
+    // A client takes an id as the end of a commit, and would otherwise show half of a batch.
     if (continues) events[i].id.reset();
   }
 }
@@ -43,6 +54,8 @@ class Feed::Sender {
 
   // True: the history lacks changes that the client needs.
   bool run(std::optional<Revision> since, bool state) {
+    // Nothing has suspended since listen(), so the listener has exactly the changes after `now`.
+    // The state is read at `now` too, however long that takes, so no change falls between the two.
     const Revision now = revision();
     if (since > now) return true;  // of another store
     const bool has_begun = since ? replay({access_.space, {since->next(), 0}, now})
@@ -61,6 +74,7 @@ class Feed::Sender {
     if (!listener_.ended) listener_.ended = feed_.store_.guard().check(access_);
     return !listener_.ended;
   }
+  // The right is checked before each send, because a stream may outlive its token.
   bool emit(const std::vector<Event>& events) {
     return may_go_on() && (events.empty() || send_(events));
   }
@@ -69,6 +83,7 @@ class Feed::Sender {
   // Shows the tables if they still know revision `at`.
   bool show(Revision at, const namespaces::Machine::View& view) {
     const auto failure = feed_.store_.show(yield_, access_, [&](const Tables& tables) {
+      // Retention goes on between two pages, so each page checks again.
       has_gap_ = !tables.knows(at);
       if (!has_gap_) view(tables);
     });
@@ -193,6 +208,7 @@ void Feed::wake_listeners() {
     if (const auto found = listeners_.find(id); found != listeners_.end())
       found->second.woken.set();
   }
+  // An idle stream must also end when its token is revoked.
   if (rights_ == store_.live().summary().rights) return;
   rights_ = store_.live().summary().rights;
   for (auto& [id, listener] : listeners_) listener.woken.set();
@@ -237,6 +253,8 @@ std::optional<Refusal> Feed::check_room() const {
 }
 
 std::optional<Refusal> Feed::accept(Yield& yield, Subscription& subscription) {
+  // On a member that lags, the client's revision would look like that of another store, and the
+  // reset would take its cache back in time.
   if (auto failure = store_.catch_up(yield)) return failure;
   if (auto refusal = store_.guard().check(subscription.access)) return refusal;
   if (!subscription.state && !subscription.since)
@@ -261,6 +279,7 @@ std::optional<Refusal> Feed::wait(Yield& yield, const Access& access, const KeyR
                                   Revision since, Duration most) {
   if (auto refusal = check_room()) return refusal;
   const Instant end = world_.clock.now() + most;
+  // The listener comes first. Otherwise a change just after the read would wake no poll.
   const watch::StreamId id = listen(watched_range(access.space, keys));
   Listener& listener = listeners_.at(id);
   bool is_over = false;

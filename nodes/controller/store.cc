@@ -99,6 +99,7 @@ std::optional<Refusal> Store::admit(Yield& yield, const Access& access) {
 Store::Written Store::write(Yield& yield, const Access& access, namespaces::Command command) {
   if (const auto problem = namespaces::problem_of(command)) return {refusal_of(*problem)};
   command.time = world_.clock.wall().ns / seconds(1).ns;
+  // The state machine checks the caller again, because a revocation may enter the log first.
   if (!guard_.has_all_rights(access.caller)) command.caller = access.caller;
   const Blob encoded(namespaces::encode(command));
   if (encoded.size() > kCommandBytesMax) {
@@ -179,6 +180,7 @@ Store::Found Store::find(Yield& yield, const Access& access, const std::string& 
   if (auto failure = show(yield, access, view)) return {failure};
   live_->reads.count(access.space, key);
   if (at || !found.entry || found.entry->ttl == Duration()) return found;
+  // The key may be due before its tick. The expiry is then committed, and the key is read again.
   const Duration deadline = found.entry->expires_at;
   if (auto failure = expire(yield, deadline)) return {failure};
   if (live_->summary().clock < deadline) return found;

@@ -1,3 +1,9 @@
+// Expiry without a clock in the state machine.
+//
+// 1. The leader writes its reading of the log's clock into each command.
+// 2. Each member advances its state to that reading, so a key expires at the same entry on all.
+// 3. When a key or a part of the history is due, the leader proposes a tick, which removes it.
+
 #include "nodes/controller/timekeeper.h"
 
 #include <algorithm>
@@ -36,6 +42,8 @@ Timekeeper::Timekeeper(World& world, replica::Group& group, forward::Executor& e
   });
 }
 
+// A leader continues from the last applied reading, by its monotonic clock. So an election can
+// delay an expiry, but a step in the time of day cannot bring one forward.
 Duration Timekeeper::now() {
   return clock_.read(world_.clock.now(), group_.core()->term(), live_.summary().clock);
 }
@@ -51,6 +59,7 @@ bool Timekeeper::has_work() {
     if (bytes - bytes / 256 > options_.history_bytes) return true;
     if (time - *state.oldest_change - kLookEvery >= options_.history_age) return true;
   }
+  // A tick also publishes the leader's address for clients.
   const auto published = state.addresses->find(group_.options().self);
   return published == state.addresses->end() ||
          published->second != executor_.own_addresses().for_clients;
@@ -61,6 +70,7 @@ std::uint64_t Timekeeper::history_bytes() const {
   return static_cast<std::uint64_t>(tables.history_bytes());
 }
 
+// The limits of the history are in the command, so members with other options drop the same rows.
 Bytes Timekeeper::tick() const {
   std::uint64_t kept = options_.history_bytes;
   if (drops_history_)
@@ -83,6 +93,7 @@ std::optional<Blob> Timekeeper::prepare(BytesView command) {
   }
   if (!command.starts_with(kIfDue)) return Blob(namespaces::with_clock(command, time));
   const auto deadline = parse_number<std::int64_t>(command.substr(1));
+  // Only the leader's clock decides what is due. If nothing is, the question costs no log entry.
   if (!deadline || time.ns < *deadline) return std::nullopt;
   return Blob(namespaces::with_clock(tick(), time));
 }

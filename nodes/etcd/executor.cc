@@ -40,6 +40,8 @@ Executor::Answer Executor::answer(Yield& yield, const Request& request, Instant 
   if (!reviewed.read_only && request.message.size() > limits_.bytes) {
     return {.status = {http2::GrpcCode::kInvalidArgument, "etcdserver: request is too large"}};
   }
+  // A transaction that may write enters the log with both branches. If this member chose the
+  // branch, another write could come between the comparison and its effect.
   replica::Reply reply = reviewed.read_only
                              ? read(yield, encode(request), reviewed.serializable, deadline)
                              : execute(yield, Blob(encode(request)), deadline);

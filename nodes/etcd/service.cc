@@ -1,3 +1,11 @@
+// The gRPC services of etcd's v3 API (rpc.proto of etcd); docs/etcd.md lists the differences. A
+// request about keys takes these steps, on any member.
+//
+// 1. The guard finds the caller (auth/guard.cc).
+// 2. The executor refuses a request that no state could execute.
+// 3. A write goes to the leader's log, and is answered when this member has applied it. A read is
+//    answered here: unless it is serializable, after this member has caught up with the leader.
+
 #include "nodes/etcd/service.h"
 
 #include <functional>

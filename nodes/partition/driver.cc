@@ -1,3 +1,12 @@
+// The registry's leader carries out splits, merges and moves.
+//
+// 1. The registry's log has the next step of each job before any group receives it.
+// 2. The driver repeats the calls of placement::StepRun until the step has an ending.
+// 3. It logs END_STEP, with which the registry updates its placements and plans the next step.
+//
+// The driver stores nothing. A new leader runs each open step from its beginning, perhaps while the
+// former leader still runs it. That is safe because a repeated command has no effect.
+
 #include "nodes/partition/driver.h"
 
 #include <algorithm>
@@ -42,6 +51,7 @@ void Driver::run(Yield& yield) {
 
 void Driver::found_store(Yield& yield) {
   const Instant deadline = context_.after(context_.options.patience);
+  // The registry of a new leader may look empty only because its log is not applied yet.
   if (!context_.catch_up(yield, kRegistryGroup, deadline) ||
       !context_.registry().placements().empty())
     return;
@@ -66,6 +76,8 @@ void Driver::carry_out(Yield& yield, const mkv::Step& step) {
     const auto phase = run.phase();
     if (run.take(router_.send_all(yield, run.calls())))
       give_up_at = std::min(latest, context_.after(patience));
+    // A timeout does not end the step, which may have taken effect. It only makes the run ask the
+    // group to call a merge or a move off, and the group's log decides.
     if (context_.world.clock.now() >= give_up_at) run.give_up();
     const bool may_end = step.kind() == mkv::Step::MOVE || context_.has_protocol_2();
     if (!run.ending() && may_end && context_.committed_members().is_lost(step.add()))
@@ -78,6 +90,7 @@ void Driver::carry_out(Yield& yield, const mkv::Step& step) {
   mkv::Command command;
   command.set_kind(mkv::Command::END_STEP);
   *command.mutable_ending() = *run.ending();
+  // If this call is lost, the step stays open, and run() begins it again.
   router_.send_to_registry(yield, std::move(command), context_.after(context_.options.patience));
 }
 

@@ -100,6 +100,7 @@ Status Exporter::write(Yield& yield, const Reading& at, const std::string& name)
   if (!manifest) return manifest.error();
   done = state_store::write_file(yield, disk, folder + "/" + kManifestFile, to_line(*manifest));
   if (done) done = disk.sync_directory(yield, folder);
+  // The snapshot gets its name only when it is durable, so no reader takes a part for the whole.
   if (done) done = disk.rename(yield, folder, export_path(name));
   if (done) done = disk.sync_directory(yield, "");
   if (done) done = disk.sync_directory(yield, kExportsFolder);
@@ -118,6 +119,7 @@ Result<Manifest> Exporter::write_rows(Yield& yield, const Reading& at,
   const auto file = context_.world.disk.open(yield, path, OpenMode::kCreate);
   if (!file) return file.error();
   for (Bytes from;;) {
+    // All pages come from one view, so the rows are exactly those at the manifest's position.
     const auto rows = scan_rows(yield, *at.view, *at.record, {from, {}}, kExportedAtOnce);
     if (!rows) return rows.error();
     if (rows->empty()) break;

@@ -30,6 +30,7 @@ void Healer::run(Yield& yield) {
 
 void Healer::find_damaged() {
   const placement::Registry& registry = context_.registry();
+  // A removal that is not committed may be undone, and its member would then still have replicas.
   const placement::Members members = context_.committed_members();
   damaged_.clear();
   for (const auto& [start, one] : registry.placements()) {
@@ -96,6 +97,7 @@ void Healer::rebuild(Yield& yield, GroupId group) {
        router_.send_all(yield, {ping_of(group), ping_of(*job->replicas().rbegin())})) {
     if (reply.fate() != mkv::Reply::DONE) return;
   }
+  // The registry may have changed during the pings.
   job = plan(group, context_.committed_members());
   if (!job) return;
   ++load_[job->replicas().rbegin()->node()];

@@ -65,6 +65,8 @@ void Keeper::examine(GroupId id) {
   const replica::Group* const group = context_.node.group(id);
   if (group == nullptr || !context_.registry().has_ended(id, group->options().self)) return;
   if (const std::shared_ptr<Part> part = context_.parts->find(id)) {
+    // The registry may record a merge before the target on this node has applied it. The source
+    // must stay until then, because the target takes its rows and locks from it.
     const std::shared_ptr<Part> target = context_.parts->find(GroupId(part->shape().frozen_for()));
     if (placement::awaits_merge(part->shape(), target == nullptr ? nullptr : &target->shape())) {
       to_examine_.insert(id);
@@ -80,6 +82,8 @@ void Keeper::examine(GroupId id) {
 bool Keeper::may_join(GroupId group, ReplicaId self) const {
   const placement::Registry& registry = context_.registry();
   const mkv::Replica* const listed = registry.find_replica(group, self);
+  // A node with a new disk is another member. Under the id of its former replica, it could vote a
+  // second time in a term, and would lack entries that this replica has acknowledged.
   if (listed == nullptr || listed->member() != context_.node.options().self.value) return false;
   const mkv::Replica* const founder = context_.parts->own_of(registry.state().founders());
   if (group == placement::kFirstGroup && founder != nullptr && founder->id() == self.value)

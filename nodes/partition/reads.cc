@@ -1,3 +1,10 @@
+// A read of one partition.
+//
+// 1. Wait until the replica has applied all committed entries (Raft thesis, section 6.4).
+// 2. Wait until no prepared transaction may write the keys.
+// 3. Take the replica's record and a view of its rows at one instant, and read them.
+// 4. If a row is due to expire, make an empty write, and read once more.
+
 #include "nodes/partition/reads.h"
 
 #include <algorithm>
@@ -75,13 +82,19 @@ bool meets_lock(const mkv::Ledger& ledger, const mkv::Call& call) {
 
 std::optional<Reading> Reads::settle(Yield& yield, GroupId group, Instant deadline,
                                      const MustWait& must_wait) {
+  // Without step 1, a leader that was deposed and has not noticed it would answer with old rows.
   if (!context_.catch_up(yield, group, deadline)) return std::nullopt;
   const std::shared_ptr<Part> part = context_.parts->find(group);
+  // A frozen source must not answer: on another node, the target of the merge may have absorbed its
+  // keys and accepted writes to them.
   const auto is_gone = [&] {
     return part == nullptr || part->has_ended() || !placement::is_serving(part->shape());
   };
   const auto is_settled = [&] {
+    // During a batch, the record and the stored rows may not match.
     if (is_gone() || part->busy) return is_gone();
+    // A prepared write may be committed already, and visible in another partition. To return the
+    // old value here would show half of a transaction.
     if (!must_wait(part->state().ledger())) return true;
     context_.world.trace.reached(kReadWaited);
     return false;
@@ -89,6 +102,7 @@ std::optional<Reading> Reads::settle(Yield& yield, GroupId group, Instant deadli
   if (is_gone() || !part->changed.wait(yield, context_.world, deadline, is_settled) || is_gone())
     return std::nullopt;
   Reading reading{part->record, context_.parts->storage().view()};
+  // Without a log, rows are visible before they are durable, and a crash could take them back.
   if (writer_.is_saving(group) && !context_.save(yield, deadline)) return std::nullopt;
   return reading;
 }
@@ -118,6 +132,7 @@ mkv::Reply Reads::read(Yield& yield, GroupId group, const mkv::Call& call, Insta
                      [&](const mkv::Ledger& ledger) { return meets_lock(ledger, call); });
     if (!at) break;
     const mkv::Shape& shape = at->record->state().shape();
+    // A split may have taken the keys away during the wait.
     if (!range_of(shape).contains(call.key()) || !pipeline::serves(shape, call.command())) break;
     std::uint64_t first_expiry = UINT64_MAX;
     Result<mkv::Reply> reply =

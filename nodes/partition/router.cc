@@ -99,6 +99,7 @@ mkv::Reply Router::send(Yield& yield, const mkv::Call& call, Instant deadline) {
     leaders_.erase(group);
     if (reply.fate() == mkv::Reply::DONE && !directory_.leader_of(group)) leaders_[group] = node;
     if (reply.has_shape()) directory_.learn(reply.shape());
+    // Only ELSEWHERE is tried again. After UNKNOWN, a second attempt could apply a write twice.
     if (reply.fate() != mkv::Reply::ELSEWHERE) return reply;
     const mkv::Partition& found = reply.response().partition();
     if (found.group() != 0) directory_.learn(found);

@@ -45,12 +45,15 @@ mkv::Reply advance_move(Yield& yield, Context& context, Writer& writer, const mk
   replica::Group& group = *context.node.group(id);
   const raft::Raft& core = *group.core();
   const raft::Configuration& members = core.configuration();
+  // A configuration that is not committed may still be replaced, so it proves no ending.
   if (members.joint() || core.configuration_index() > core.commit()) return in_progress();
 
   const mkv::Step& step = call.command().step();
   const ReplicaId added(step.add().id());
   const ReplicaId removed(step.remove().id());
   mkv::Reply done = make_reply(mkv::Reply::DONE);
+  // The move is done when the new replica votes, not when it is listed. The registry then ends the
+  // old replica, which the group needs for its quorum until that moment.
   if (added ? raft::is_voter(members, added) : !raft::is_member(members, removed)) {
     context.world.trace.reached(kMoved);
     return done;
@@ -96,6 +99,7 @@ mkv::Reply check_promotion(Yield& yield, Context& context, const mkv::Shape& sha
                            Instant deadline) {
   const GroupId id(shape.group());
   const std::string name = "partition " + std::to_string(shape.id());
+  // A promotion may lose acknowledged writes, so it is only for a group that cannot go on.
   if (context.catch_up(yield, id, context.after(context.options.patience)))
     return make_reply(mkv::Reply::INVALID, name + " has a leader; move it instead");
   const std::shared_ptr<Part> part = context.parts->find(id);

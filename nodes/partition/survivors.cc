@@ -1,3 +1,11 @@
+// Raft cannot change the members of a group that has no majority, so a survivor does it without
+// a vote. It acts only on replicas that are lost for good, never on silent ones.
+//
+// 1. A survivor finds from the registry that the remaining voters are no quorum.
+// 2. It asks each replica that is not lost for the end of its log.
+// 3. If its own log is the newest, it forces a configuration without the lost replicas, in a term
+//    after all that were reported.
+
 #include "nodes/partition/survivors.h"
 
 #include <algorithm>
@@ -165,6 +173,7 @@ mkv::Reply Survivors::drop_lost(Yield& yield, GroupId group, bool accepts_loss) 
   const std::vector<mkv::Reply> replies = router_.send_all(yield, calls);
   std::uint64_t term = own.term();
   for (std::size_t i = 0; i < calls.size(); ++i) {
+    // A silent survivor may have the only copy of an acknowledged write.
     if (replies[i].fate() != mkv::Reply::DONE) return make_reply(mkv::Reply::ELSEWHERE);
     // A replica that a move has just removed cannot lead. Since that change began, nothing was
     // committed without a majority of the remaining voters, so its log is not needed.
@@ -179,6 +188,7 @@ mkv::Reply Survivors::drop_lost(Yield& yield, GroupId group, bool accepts_loss) 
     term = std::max(term, other.term());
   }
   const raft::Configuration next = configuration_without(members, lost, ReplicaId(own.replica()));
+  // The survey has suspended. If this replica has changed meanwhile, the comparison is void.
   if (standing_in(group).SerializeAsString() != own.SerializeAsString() ||
       !raft::is_voter(next, ReplicaId(own.replica())))
     return make_reply(mkv::Reply::ELSEWHERE);

@@ -1,3 +1,8 @@
+// The leader of the group that has a request's first key runs its two_phase::Coordinator. If that
+// node fails, entries stay in the ledgers of the participants. The leader of each such group then
+// starts a coordinator from its entry. Several coordinators of one transaction do no harm, because
+// only the first DECIDE in the primary key's group counts.
+
 #include "nodes/partition/transactions.h"
 
 #include <algorithm>
@@ -22,6 +27,7 @@ Transactions::Transactions(Context& context, Directory& directory, Router& route
                            Reads& reads)
     : context_(context), directory_(directory), router_(router), writer_(writer), reads_(reads) {
   append_number(id_prefix_, context_.world.self.value);
+  // The count begins again at each start, but ledgers may still have ids of an earlier one.
   append_number(id_prefix_, context_.world.random.bits(Key("partition.transactions")));
 }
 
@@ -34,6 +40,8 @@ mkv::Reply Transactions::execute(Yield& yield, GroupId group, const mkv::Call& c
   const auto is_own = [&](const mkv::Operation& one) {
     return one.key() == call.key() || directory_.group_of(one.key()) == group;
   };
+  // Within one group, one log entry or one read is atomic without votes. If the directory is out of
+  // date, the group refuses the keys that it does not have.
   if (std::all_of(command.operations().begin(), command.operations().end(), is_own)) {
     return pipeline::only_reads(command) ? reads_.read(yield, group, call, deadline)
                                          : writer_.write(yield, group, command, deadline);
@@ -46,6 +54,8 @@ mkv::Reply Transactions::execute(Yield& yield, GroupId group, const mkv::Call& c
   append_number(id, ++count_);
   two_phase::Coordinator coordinator(id, part->state().ledger().round(), command);
   run(yield, coordinator, deadline, /*until_answered=*/true);
+  // The client does not wait for FINISH. Until then the keys are locked, so no read returns their
+  // old values. Without a decision in time, the transaction may still commit.
   mkv::Reply answer = coordinator.answer().value_or(make_reply(mkv::Reply::UNKNOWN));
   complete(group, std::move(id), std::move(coordinator));
   return answer;
@@ -99,6 +109,8 @@ std::set<Bytes> Transactions::resume(GroupId group, const std::set<Bytes>& seen)
        {&part->state().ledger().committed(), &part->state().ledger().prepared()}) {
     for (const mkv::Transaction& entry : *entries) {
       ids.insert(entry.id());
+      // Resuming aborts a transaction that is undecided. So an entry must have been there at the
+      // last look too, which gives its own coordinator at least `patience` to end it.
       if (!seen.contains(entry.id()) || !context_.parts->leads(group)) continue;
       context_.world.trace.reached(kResumed);
       complete(group, entry.id(), two_phase::Coordinator(entry));

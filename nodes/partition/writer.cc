@@ -1,3 +1,10 @@
+// A write to one partition, at its leader.
+//
+// 1. Run the partition's stages, which may refuse the write or change its values.
+// 2. Add the leader's time to the command, so that no replica needs its own clock to apply it.
+// 3. Propose the command to the group. Under a policy without a log, apply it directly.
+// 4. Wait for what the policy promises, and answer.
+
 #include "nodes/partition/writer.h"
 
 #include <algorithm>
@@ -74,6 +81,7 @@ mkv::Reply Writer::write(Yield& yield, GroupId group, mkv::Command command, Inst
     shape = part->shape();
   }
   ++queue.writes;
+  // Stages may suspend. The ticket keeps a later write from overtaking this one meanwhile.
   const std::uint64_t ticket = queue.window.take_ticket();
   Staged staged{.status = run_stages(yield, shape, command),
                 .is_logged = !placement::is_unlogged(shape)};
@@ -101,6 +109,7 @@ mkv::Reply Writer::write(Yield& yield, GroupId group, mkv::Command command, Inst
     if (must_save) is_safe = context_.save_once(yield, command, mkv::Call::EXECUTE, deadline);
   }
   --queue.writes;
+  // A command that was applied, but is not as safe as promised, has neither succeeded nor failed.
   return is_safe ? reply : make_reply(mkv::Reply::UNKNOWN);
 }
 
@@ -112,6 +121,7 @@ Status Writer::run_stages(Yield& yield, const mkv::Shape& shape, mkv::Command& c
       if (operation.kind() == mkv::Operation::GET) continue;
       const auto before = std::pair(operation.key(), operation.kind());
       if (Status passed = stage(yield, operation); !passed) return passed;
+      // The request was routed and checked with these keys.
       if (before != std::pair(operation.key(), operation.kind()))
         return Error{Errc::kInvalid, "a stage has changed the key or the kind of a write"};
     }
@@ -178,6 +188,7 @@ void Writer::apply_unlogged(Yield& yield, GroupId group, Queue& queue) {
   if (may_lose && queue.is_saving)
     state.set_reserved(state.timestamp() + kBackupEvery.ns / microseconds(1).ns);
   batch.commit_or_halt(yield);
+  // No log has these writes. If the policy survives a restart, the answer must wait for the disk.
   if (queue.is_saving) {
     context_.save(yield, Instant::never());
     queue.is_saving = false;

@@ -1,3 +1,9 @@
+// Hinted handoff. A hint only shortens the time for which an owner is stale.
+//
+// 1. When a write ends, its copy waits in memory for each owner that has not confirmed it.
+// 2. After one interval without a confirmation, the copy is stored on this node's disk.
+// 3. When the owner serves again, the copy is sent to it and removed.
+
 #include "nodes/ring/hints.h"
 
 #include "nodes/base/hex.h"
@@ -21,6 +27,7 @@ Bytes hint_prefix(NodeId owner) {
 void Hints::expect(std::uint64_t call, const std::vector<NodeId>& owners, const Entry& entry) {
   for (const NodeId owner : owners) {
     if (owner == world_.self) continue;
+    // A hint is the whole copy with its version, so a late or repeated delivery does no harm.
     Bytes encoded = encode(entry);
     if (bytes_ + encoded.size() > options_.hint_bytes_max) return;
     bytes_ += encoded.size();
@@ -73,9 +80,11 @@ bool Hints::deliver(Yield& yield, NodeId owner) {
   const bool is_member = local_.record().nodes().contains(owner);
   const Bytes end = hint_prefix(owner) + '~';
   for (Bytes from = hint_prefix(owner); from != end;) {
+    // An owner that is being refilled refuses all writes, and the hints would be removed unused.
     if (is_member && !repair_.is_serving(owner)) return false;
     Page page = local_.scan(yield, from, end);
     if (is_member) {
+      // Perhaps no owner has seen this version, so it is sent as a write, which the fence checks.
       Message request{.kind = Message::Kind::kWrite};
       for (const Row& row : page.rows) request.entries.push_back(local_.decode(yield, *row.value));
       if (!remote_.ask(yield, owner, request)) return false;

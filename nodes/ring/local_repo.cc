@@ -165,6 +165,8 @@ void LocalKVRepo::store(Yield& yield, std::vector<Job> jobs) {
   for (const Job& job : jobs) {
     bool all = true;
     for (const Entry& entry : job.entries) {
+      // The view may have changed while the job waited. A new owner may have copied the range
+      // since, and would lack a write that is acknowledged under the former view.
       all = job.stamp == stamp_ && admit(yield, entry, job.origin, edits) && all;
     }
     stored.push_back(all);
@@ -194,8 +196,10 @@ bool LocalKVRepo::admit(Yield& yield, const Entry& entry, quorum::Origin origin,
     edit.after = {entry.key, edit.before};
   }
   quorum::Copy& own = edit.after.copy;
+  // Copies arrive in any order, so they are joined: a late one must not replace a newer one.
   quorum::Copy joined = join(entry.key, own, entry.copy, *options_.merger);
   if (joined == own) return true;
+  // The tombstone that outweighs a write from before the fence may be gone already.
   if (state_.horizon.refuses(entry.copy, origin)) {
     world_.trace.reached(kFenced);
     return false;
@@ -325,6 +329,7 @@ void LocalKVRepo::count_page(Yield& yield) {
   for (const Row& row : page.rows) {
     const quorum::Copy copy = decode(yield, *row.value).copy;
     const std::size_t range = layout_.index_of(position_in(row.name));
+    // The plan names old and new owners, so an old owner keeps its copies until the change ends.
     const bool is_owned = layout_.ranges()[range].plan.has(world_.self);
     if (is_owned && (copy.value || !state_.horizon.is_obsolete(copy))) {
       digests_.add(range, copy, *row.value);

@@ -1,3 +1,12 @@
+// A change of members is a series of records, each with the next epoch.
+//
+// 1. Copying: writes go to the old and the new owners, and the new ones pull the earlier data.
+// 2. Switched: reads go to the new owners. Writes still go to both.
+// 3. Stable: the old owners remove the copies that are no longer theirs.
+//
+// Any node proposes the next record when the reports show that a step is done (hash_ring::Layout).
+// The discovery accepts one record for each epoch, and the nodes pass it on to each other.
+
 #include "nodes/ring/membership.h"
 
 #include <algorithm>
@@ -118,6 +127,7 @@ void Membership::follow_discovery(Yield& yield) {
     }
     next_fetch_ = world_.clock.now();
     if (done.error().code == Errc::kExists) continue;  // another node was faster
+    // Only a node without a view stops here. The others can serve without the discovery.
     if (done.error().code == Errc::kInvalid && local_.stamp() == 0) return refuse(done.error());
     world_.trace.reached(kDiscoveryFailed);
     if (!std::exchange(has_warned, true)) {
@@ -133,6 +143,8 @@ Status Membership::fetch(Yield& yield) {
   next_fetch_ = world_.clock.now() + options_.interval * kIntervalsPerFetch;
   const std::uint64_t known = local_.record().epoch;
   const Result<Record> found = discovery_->get_nodes(yield);
+  // Without an answer, the view stays. A node that concluded anything about the members from
+  // silence would compute other owners than the rest of the ring.
   if (!found) return found.error();
   if (known != 0 && found->epoch != 0 && found->ring != local_.record().ring) {
     return Error{Errc::kRefused, "the discovery has another ring (" + hex16(found->ring) +
@@ -141,6 +153,7 @@ Status Membership::fetch(Yield& yield) {
                                      "address. Restore the record only"
                                      " if the discovery has lost its data"};
   }
+  // A discovery that has lost records could accept a second, different record for an epoch.
   if (found->epoch < known) {
     return Error{Errc::kRefused, "the discovery does not have epoch " + std::to_string(known) +
                                      " of this ring; correct its address, or restore the record"};
@@ -169,6 +182,8 @@ Status Membership::propose(Yield& yield, const Record& next) {
   if (local_.record().step != hash_ring::Step::kStable && next.wanted != local_.record().wanted) {
     world_.trace.reached(kChangeAmended);
   }
+  // The record is adopted only after the discovery has accepted it, because another node may have
+  // proposed a different one for this epoch.
   Status stored = discovery_->propose(yield, next);
   if (!stored) return stored;
   adopt(yield, {next});
@@ -238,6 +253,7 @@ void Membership::follow_peers(Yield& yield) {
       // An empty node accepts views of any ring, until it has adopted the first.
       if (is_other_ring(local_.state().view, *message.view)) continue;
       adopt(yield, *message.view);
+      // The stamps still differ if this node has something that the sender's view lacks.
       if (message.stamp != local_.stamp()) remote_.send_view(from);
     }
   }
@@ -264,6 +280,8 @@ void Membership::adopt(Yield& yield, const View& view) {
       own.disks[new_disk_] = world_.self;
       state.past.disk = new_disk_;
     }
+    // The union of the disks and the later record do not depend on the order in which views arrive.
+    // So all nodes reach the same view, and the same stamp.
     own.disks.insert(view.disks.begin(), view.disks.end());
     // A node of protocol 1 stores and sends a record without its protocol.
     const auto rank = [](const Record& record) { return std::pair(record.epoch, record.protocol); };

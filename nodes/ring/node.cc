@@ -1,3 +1,8 @@
+// The ring has the parts of Dynamo (DeCandia et al., SOSP 2007): consistent hashing, N copies of
+// each key, quorums of R and W, hinted handoff and anti-entropy. Unlike Dynamo, it has strict
+// quorums, totally ordered versions in place of vector clocks, and one agreed list of members for
+// each epoch. processor.cc has the path of a request.
+
 #include "nodes/ring/node.h"
 
 #include <string>

@@ -50,6 +50,7 @@ void Owner::store(NodeId from, Message request) {
 }
 
 Message Owner::get(Yield& yield, const Message& request) {
+  // An empty disk would answer "absent" for a key that the node has acknowledged on its lost disk.
   Message answer{.kind = Message::Kind::kCopy, .refused = !local_.state().whole};
   if (answer.refused) return answer;
   const Bytes& key = request.entries.front().key;
@@ -73,6 +74,7 @@ Message Owner::pull(Yield& yield, const Message& request) {
   const Page page = local_.scan(yield, std::max<Bytes>(request.from, kCopiesBegin),
                                 std::min<Bytes>(request.until, kCopiesEnd));
   Message answer{.kind = Message::Kind::kPage, .until = page.until};
+  // Tombstones are sent like values. Otherwise an owner that has missed a delete keeps the value.
   for (const Row& row : page.rows) {
     if (known.contains(hash_bytes(*row.value))) continue;
     answer.entries.push_back(local_.decode(yield, *row.value));

@@ -1,3 +1,11 @@
+// A node may be started on an old copy of its directory, which looks intact but lacks writes that
+// the node has acknowledged. Only the other nodes can notice that.
+//
+// 1. After a start, the node answers no request for its copies, and sends its view to the others.
+// 2. Their messages have the last moment of its data that they have seen (hash_ring::Witness).
+// 3. If its data has all these moments, it serves. It waits two intervals for silent nodes.
+// 4. If its data lacks one, then or later, it takes a new disk number and is refilled.
+
 #include "nodes/ring/peers.h"
 
 #include <cstdlib>
@@ -69,6 +77,7 @@ std::uint32_t Peers::protocol_of(NodeId node) const {
 bool Peers::admit(NodeId from, const Message& message) {
   Peer& peer = peers_[from];
   peer.protocol = message.report.protocol;
+  // Repair would mix the keys of two rings, and nothing could separate them again.
   if (message.view && is_other_ring(local_.state().view, *message.view)) {
     ignore_stranger(from, message);
     return false;
@@ -150,6 +159,7 @@ void Peers::ignore_stranger(NodeId from, const Message& message) {
 void Peers::begin_anew(NodeId witness, const hash_ring::Moment& lost) {
   if (std::exchange(has_forgotten_, true)) return;
   world_.trace.reached(kOldCopyNoticed);
+  // The node stops answering at once, because the new disk number is durable only later.
   local_.set_trusted(false);
   options_.notice({.text = "runs on an old copy of its data: " + name_node(witness) +
                            " has seen a later state of it. It counts in no quorum until it is"

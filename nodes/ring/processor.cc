@@ -1,3 +1,13 @@
+// One quorum round, at the node that the client has asked. quorum::Operation decides; this file
+// sends and waits.
+//
+// 1. Ask the owners of the key for their copies, until R have answered.
+// 2. Send the new copy of a write, or the joined copy of a read, until W owners have it on disk.
+// 3. After a write, prepare a hint for each owner that has not confirmed it.
+//
+// Each message has the stamp of its sender's view of the ring. Quorums of different views need not
+// overlap, so a quorum consists of answers with one stamp.
+
 #include "nodes/ring/processor.h"
 
 #include <algorithm>
@@ -49,6 +59,7 @@ Answer Processor::run(Yield& yield, const Bytes& key, Operation operation) {
   const Instant begin = world_.clock.now();
   bool has_space = true;
   if (open_.size() < options_.requests_max) has_space = coordinate(yield, key, operation);
+  // An operation that is still open fails here, or its outcome is unknown if it may be stored.
   operation.give_up();
   const std::optional<Bytes>& value = operation.copy().value;
   if (operation.outcome() != quorum::Outcome::kDone) {
@@ -65,6 +76,8 @@ bool Processor::coordinate(Yield& yield, const Bytes& key, Operation& operation)
   const Instant end = world_.clock.now() + options_.timeout;
   std::uint64_t stamp = 0;
   RemoteKVRepo::Call call(remote_, [&](NodeId from, Message answer) {
+    // A refusal is no vote: the owner stays silent() and is asked again. An answer under another
+    // view may come from a disk that has been lost since, or from a former owner.
     if (answer.refused || answer.stamp != stamp) return;
     const Operation::Phase phase = operation.phase();
     if (answer.kind == Message::Kind::kStored) {
@@ -77,18 +90,24 @@ bool Processor::coordinate(Yield& yield, const Bytes& key, Operation& operation)
   fiber::Event& changed = open_[call.number()];
   bool has_space = true;
   while (operation.outcome() == quorum::Outcome::kOpen && world_.clock.now() < end) {
+    // Under a new view, the operation counts its quorum again, among the owners of that view.
     if (stamp != local_.stamp()) {
       if (stamp != 0) world_.trace.reached(kRedirected);
       stamp = local_.stamp();
       operation.follow(local_.plan_of(key));
     }
+    // If full disks are known before step 2, the write fails without leaving a copy. Deletes go on,
+    // because they free space.
     has_space = !operation.writes_value() || !remote_.lacks_space(operation.plan());
     if (!has_space) break;
+    // Messages may be lost, and owners join copies, so a request is simply repeated. No other node
+    // stands in for a silent owner (a sloppy quorum), because a read quorum could miss that node.
     changed.clear();
     ask_silent(call, key, operation);
     changed.wait_until(yield, world_.tasks, std::min(end, world_.clock.now() + kAskAgainAfter));
   }
   open_.erase(call.number());
+  // A write that ends in step 1 is reported as failed, so no hint may make it take effect later.
   if (operation.writes() && operation.phase() != Operation::Phase::kAsk) {
     hints_.expect(call.number(), operation.silent(), {key, operation.copy()});
   }
@@ -100,6 +119,7 @@ void Processor::ask_silent(RemoteKVRepo::Call& call, const Bytes& key, const Ope
   if (stores && !operation.writes()) world_.trace.reached(kSentOn);
   for (const NodeId owner : operation.silent()) {
     if (stores) {
+      // The fence applies only to writers. A read must be able to send on a copy of any age.
       const auto origin = operation.writes() ? quorum::Origin::kWriter : quorum::Origin::kOwner;
       remote_.add_or_update(call, owner, {key, operation.copy()}, origin);
     } else if (operation.writes()) {

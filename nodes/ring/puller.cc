@@ -1,3 +1,9 @@
+// One pull from one source. The digests form a flat list, with one for each range, and no tree.
+//
+// 1. Compare the digests of the ranges that both nodes own.
+// 2. For each range that differs, send the hashes of the own rows, a page at a time.
+// 3. The source answers with its other rows, and this node joins them with its own.
+
 #include "nodes/ring/puller.h"
 
 #include <numeric>
@@ -33,6 +39,8 @@ bool Puller::pull(Yield& yield, NodeId source) {
   for (const auto& [from, until] : spans) {
     fetched_all = fetched_all && pull_rows(yield, source, from, until);
   }
+  // The caller takes success as proof that this node has the source's copies. So all pages must be
+  // durable, and all must come from one view.
   stored_.wait(yield);
   return fetched_all && stored_all_ && stamp_ == local_.stamp();
 }
@@ -45,8 +53,10 @@ std::optional<std::vector<std::size_t>> Puller::find_differences(Yield& yield, N
     if (i > 0) world_.tasks.sleep_until(yield, world_.clock.now() + kBetweenComparisons);
     const auto answer = ask(yield, source, {.kind = Message::Kind::kCompare});
     const Digests& own = local_.digests();
+    // While the rows are still being counted, a digest covers only some of them.
     if (!answer || answer->digests.size() != shared.size() || !own.is_complete())
       return std::nullopt;
+    // One match is enough: at that moment, this node had all that the source had in the range.
     std::erase_if(differing,
                   [&](std::size_t at) { return answer->digests[at] == own.of_range(shared[at]); });
   }
@@ -62,6 +72,7 @@ bool Puller::pull_rows(Yield& yield, NodeId source, Bytes from, const Bytes& unt
     for (const Row& row : own.rows) request.digests.push_back(hash_bytes(*row.value));
     std::optional<Message> page = ask(yield, source, request);
     if (!page || page->until <= from) return false;
+    // The source's page may end before the own one. The next request continues from there.
     from = page->until;
     if (page->entries.empty()) continue;
     world_.trace.reached(kCopyFetched);

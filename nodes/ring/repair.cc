@@ -1,3 +1,11 @@
+// Anti-entropy. Refills, changes of members and the removal of tombstones all wait for it.
+//
+// 1. At each interval, a node sends each other node a report with a digest of their shared ranges.
+// 2. If the digest differs from its own, the receiver pulls from the sender.
+// 3. From the sources whose copies it has, the node concludes whether it is refilled, whether it
+//    has the ranges that it gains, and how far the floor may rise.
+// 4. It stores its new state, and only then reports these conclusions.
+
 #include "nodes/ring/repair.h"
 
 #include <algorithm>
@@ -41,6 +49,8 @@ void Repair::start(std::function<void()> progressed) {
   world_.tasks.spawn("ring.pull", [this](Yield& yield) { pull_for_ever(yield); });
 }
 
+// A pull under an earlier view proves nothing: its source may have accepted more writes under that
+// view afterwards.
 void Repair::begin_view() {
   progress_ = hash_ring::Progress(world_.self);
   own_ = {};
@@ -56,6 +66,8 @@ void Repair::receive(NodeId from, const Report& report) {
   if (heard_.insert_or_assign(from, world_.clock.now()).second) send_report(from);
   progress_.receive(from, report);
   differing_.erase(from);
+  // Equal digests count as a complete pull. A whole node does not pull from one that is not whole,
+  // which may run on an old copy with deleted values.
   if (report.digest && report.digest == local_.digests().of_shared(from, world_.self)) {
     progress_.note_pulled(from, report);
   } else if (report.digest && (report.whole || !local_.state().whole)) {
@@ -136,6 +148,7 @@ void Repair::advance(State& state, Duration elapsed) const {
     horizon.pass_time(elapsed, local_.digests().totals().newest_tombstone, options_.tombstone_ttl);
   }
   horizon.floor = std::max(horizon.floor, progress_.floor(record, own_.synced));
+  // A joining node accepts writes only after it has stored the fence of a whole member.
   if (find_member(record.members, world_.self) == nullptr && progress_.knows_fence(record)) {
     state.informed = record.epoch;
   }
@@ -188,6 +201,8 @@ void Repair::pull_for_ever(Yield& yield) {
     const auto next = differing_.upper_bound(source);
     source = next == differing_.end() ? *differing_.begin() : *next;
     differing_.erase(source);
+    // The pull proves only what the source had reported before it began. A report that arrives
+    // meanwhile may have a later fence, so this is a copy.
     const Report report = progress_.reports().at(source);
     const Instant begin = world_.clock.now();
     const bool has_all = is_reachable(source) && puller_.pull(yield, source);

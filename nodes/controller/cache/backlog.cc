@@ -17,6 +17,7 @@ std::size_t size_of(const std::optional<Value>& value) { return value ? value->t
 
 void Backlog::add(Update update) {
   append(std::move(update));
+  // One update for each key may exceed the limit already. Doubling avoids a merge at each call.
   if (bytes_ > std::max(bytes_max_, 2 * bytes_after_merge_)) merge_by_key();
 }
 
@@ -37,6 +38,7 @@ void Backlog::merge_by_key() {
   std::map<std::string, Update*> last;
   for (Update& update : all) {
     Update* const before = std::exchange(last[update.key], &update);
+    // The subscriber misses the values in between, so `previous` must be the last one that it got.
     if (before != nullptr) update.previous = std::move(before->previous);
   }
   for (Update& update : all) {

@@ -1,3 +1,7 @@
+// The view is the namespace at one revision. Events collect beside it, and complete() moves it to
+// the next revision in one step, so a reader never sees a part of a batch or of a new state. The
+// client's own writes lie over the view until the stream reaches them.
+
 #include "nodes/controller/cache/cache.h"
 
 #include <algorithm>
@@ -26,6 +30,7 @@ std::optional<Value> value_of(const Change* change) {
 }  // namespace
 
 const Change* View::find(std::string_view key) const {
+  // An own delete hides the value that the stream has not removed yet.
   if (const Change* const own = own_.find(key)) return own->value ? own : nullptr;
   return state_.find(key);
 }
@@ -51,6 +56,7 @@ std::vector<Change> View::read_all() const {
 }
 
 void Cache::begin_state() {
+  // A state has no events for deleted keys. If it began as the present one, they would stay.
   next_ = Table();
   incomplete_.clear();
 }
@@ -65,6 +71,7 @@ void Cache::receive(Change change) {
 }
 
 std::vector<Update> Cache::complete(Revision revision) {
+  // Only a whole new state may take the view back to an earlier revision.
   if (!next_ && revision < view_.revision_) return {};
   std::vector<Update> updates =
       next_ ? replace_state(*std::exchange(next_, std::nullopt), revision) : apply_changes();
@@ -72,6 +79,7 @@ std::vector<Update> Cache::complete(Revision revision) {
                    [](const Update& a, const Update& b) { return a.revision < b.revision; });
   view_.loaded_ = true;
   view_.revision_ = revision;
+  // The state now includes these writes. If they stayed, they would hide later changes of others.
   for (const Change* const own : view_.own_.all()) {
     if (own->revision <= revision) view_.own_.erase(own->key);
   }
@@ -110,6 +118,7 @@ void Cache::interrupt() {
 }
 
 void Cache::wrote(Change change) {
+  // The stream, or the answer to a later write, may have overtaken this answer with a newer value.
   if (change.revision <= view_.revision_ || is_outdated(change, view_.own_)) return;
   view_.own_.put(std::move(change));
 }

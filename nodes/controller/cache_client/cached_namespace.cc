@@ -85,6 +85,7 @@ void CachedNamespace::follow(Yield& yield) {
 http1::Request CachedNamespace::stream_request() const {
   http1::Request request{.method = "GET", .path = "/v1/stream"};
   request.query = "state=1&namespace=" + http1::encode_percent(options_.name);
+  // The stream resumes after the last complete revision, so no change is lost between two streams.
   if (view().loaded()) {
     request.headers.emplace_back("last-event-id", std::to_string(view().revision().value));
   }
@@ -98,6 +99,7 @@ bool CachedNamespace::read_stream(Yield& yield, const Address& member) {
   http1::Reply reply = client.begin(yield, stream_request(), opened_by);
   if (ending_of(reply) != Ending::kOk) {
     reply.body = client.read(yield, opened_by);
+    // A client that has lost its right must not go on reading from its copy.
     if (reply.status == kNoToken || reply.status == kNoRight) cache_ = {};
     stream_failure_ = failure_of({ending_of(reply), reply});
     publish_view();
@@ -162,6 +164,7 @@ NamespaceOutcome CachedNamespace::refresh(Yield& yield, Instant deadline) {
 }
 
 NamespaceOutcome CachedNamespace::get(Yield& yield, const std::string& key, Instant deadline) {
+  // Without a copy, the result is an error. "Absent" would make the caller use a default value.
   if (NamespaceOutcome loaded = wait_until_loaded(yield, deadline); !loaded.ok()) return loaded;
   if (const cache::Change* const known = view().find(key)) return outcome_of_read(*known);
   const std::string query = "values=length&key=" + http1::encode_percent(key);
@@ -192,6 +195,7 @@ NamespaceOutcome CachedNamespace::write(Yield& yield, std::vector<KeyWrite> writ
       .method = "POST", .path = path("/v1/kv/") + "/batch", .body = *std::move(body)};
   NamespaceOutcome outcome = outcome_of_write(requests_.write(yield, request, deadline));
   if (outcome.ok()) {
+    // The client reads its own writes, also before the stream has them.
     for (KeyWrite& done : writes) {
       cache_.wrote({std::move(done.key), std::move(done.value), outcome.revision});
     }

@@ -18,6 +18,8 @@ StreamReader::StreamReader(cache::Cache& cache) : cache_(cache), events_(kEventB
 }
 
 bool StreamReader::take(const http1::ServerEvent& event) {
+  // A loaded cache accepts a reset too. The member cannot continue from the cache's revision, so to
+  // ask for it again would never succeed.
   if (event.name == "reset") cache_.begin_state();
   if (event.name != "kv") return true;
   std::optional<cache::Change> change = change_from_json(event.data);

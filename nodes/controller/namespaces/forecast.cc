@@ -1,3 +1,7 @@
+// Answers a put from memory, before SQLite has it. Writer executes the same command later, and
+// other members may use only Writer for it. So the forecast declines each command whose answer or
+// revision could depend on a stored row.
+
 #include "nodes/controller/namespaces/forecast.h"
 
 #include <algorithm>

@@ -74,6 +74,8 @@ void Machine::expect(Yield& yield, const std::vector<Blob>& commands) {
   first_ = position_.applied.next();
   if (forecast_) forecast_batch();
   const std::size_t known = batch_.executed.size();
+  // A batch is answered before SQLite has it only if the forecast has every answer. The commands
+  // are durable in the Raft log, which repeats them after a crash.
   is_forecast_ = forecast_ && known == commands.size();
   done_ = is_forecast_ ? Status() : tables_->execute(yield, batch_);
   if (!forecast_ || (!done_ && !lacks_space())) return;
@@ -128,6 +130,7 @@ Status Machine::end_batch(Yield& yield, LogIndex applied) {
     forecast_.emplace(batch_.changes.summary, tables_->writer().sessions());
   }
   position_.applied = applied;
+  // Streams are woken only here, when a change is committed and each new read will see it.
   if (follower_ != nullptr) follower_->follow(batch_.changes);
   batch_ = {};
   return {};

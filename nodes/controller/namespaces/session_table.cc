@@ -6,6 +6,8 @@
 namespace plumbline::namespaces {
 namespace {
 
+// The id of a session can be guessed, and a restored store gives the same ids again. The nonce and
+// the caller keep a client from getting the stored answers of another one.
 Bytes owner_of(const Command& command) { return hex16(command.nonce) + command.caller; }
 
 }  // namespace

@@ -102,6 +102,8 @@ Change Tables::find_last_change(const std::string& space, const std::string& key
 Past Tables::find_at(std::string_view space, std::string_view key, Revision at) const {
   if (at > revision()) return {};
   Row row = find_row(database_, space, key);
+  // A change in the history holds the version that it has replaced. So the first change after `at`
+  // has the value at `at`.
   if (!row.revision || row.revision > at) {
     const std::int64_t id = find_next_change(space, key, at, revision());
     if (id != 0) row = find_replaced_row(database_, id);
@@ -114,6 +116,7 @@ Past Tables::find_at(std::string_view space, std::string_view key, Revision at) 
 // The first kKeysAtOnce keys after `after` that may have existed at the revision.
 std::set<std::string> Tables::next_keys(const Listing& listing, const std::string& after,
                                         bool is_past) const {
+  // A prefix is a range of keys. With LIKE, the characters % and _ in it would match other keys.
   KeyRange range = names_with(listing.prefix);
   range.key = std::max(range.key, name_after(after));
   std::set<std::string> keys;
@@ -122,6 +125,7 @@ std::set<std::string> Tables::next_keys(const Listing& listing, const std::strin
       "SELECT key FROM entries WHERE namespace=? AND key>=? AND key<? ORDER BY key LIMIT ?",
       {SqlText{listing.space}, SqlText{range.key}, SqlText{range.end}, kKeysAtOnce}, add);
   if (!is_past) return keys;
+  // Keys that were deleted after the revision are only in the history.
   const std::int64_t from = ids_.first_after(listing.at);
   const std::int64_t last = period_from(ids_.first_after(revision()));
   for (std::int64_t period = period_from(from); period <= last; ++period) {
@@ -229,6 +233,7 @@ Page<Change, watch::Position> Tables::changes(const Replay& replay, PageSize siz
 bool Tables::has_changed(const std::string& space, const KeyRange& keys, Revision since) const {
   if (since > revision()) return true;
   if (usage(space).revision <= since) return false;
+  // Without the history, a change cannot be ruled out, and the poll must not sleep through it.
   if (!knows(since)) return true;
   if (keys.single()) return is_replaced({space, {keys.key, std::nullopt}, since}, revision());
   bool found = false;

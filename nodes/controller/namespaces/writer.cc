@@ -1,3 +1,10 @@
+// Executes a committed command, with the same result on each member. A write takes these steps.
+//
+// 1. Advance the clock to the leader's reading, and check the caller's rights.
+// 2. If the session has executed this write before, return that answer (Raft thesis, section 6.3).
+// 3. Delete those of its keys that have expired, in a revision of their own.
+// 4. Check all conditions, and then change all keys in one revision.
+
 #include "nodes/controller/namespaces/writer.h"
 
 #include <algorithm>
@@ -134,6 +141,7 @@ machine::Answer Writer::answer(Outcome outcome) const {
 }
 
 machine::Answer Writer::execute(LogIndex index, const Command& command) {
+  // The clock never goes back, even if a new leader's reading is earlier than an applied one.
   summary_.clock = std::max(summary_.clock, command.clock);
   if (!is_allowed(command, *summary_.rights)) {
     return answer({Verdict::kDenied,
@@ -154,6 +162,7 @@ machine::Answer Writer::write_once(LogIndex index, const Command& command) {
   const auto run = [&] { return answer(write(command)); };
   if (!command.attempt.session) return run();
   if (auto first = sessions_.answer_once(index, command, run)) return std::move(*first);
+  // The first attempt may have taken effect. To execute this one could apply the write twice.
   return answer({Verdict::kForgotten,
                  "the session, or this write of it, is no longer known; open another session"});
 }
@@ -177,6 +186,7 @@ Outcome Writer::write(const Command& command) {
   expire_keys_of(command);
   Outcome outcome;
   Updates updates;
+  // No item is written before all have passed, so one failed condition refuses the whole batch.
   for (const Item& item : command.writes) {
     outcome = plan(command.space, item, updates[item.key]);
     if (outcome.verdict != Verdict::kDone) return outcome;
@@ -186,6 +196,7 @@ Outcome Writer::write(const Command& command) {
 }
 
 Outcome Writer::plan(const std::string& space, const Item& item, Update& update) const {
+  // A put replaces the TTL too. With the old deadline, a value without a TTL would expire.
   update = {.value = item.value, .ttl = milliseconds(item.ttl_ms)};
   if (item.ttl_ms != 0) update.expires_at = summary_.clock + update.ttl;
   if (!item.reads()) return {};
@@ -195,6 +206,7 @@ Outcome Writer::plan(const std::string& space, const Item& item, Update& update)
   if (item.delta) {
     const Entry old = entry.value_or(Entry{.value = {Type::kInt, "0"}});
     Outcome sum = add_to(old, *item.delta);
+    // An increment keeps the deadline, so a counter expires however often it is raised.
     update = {Value{Type::kInt, sum.text}, old.ttl, old.expires_at};
     return sum;
   }
@@ -203,6 +215,7 @@ Outcome Writer::plan(const std::string& space, const Item& item, Update& update)
     const std::string revision = "revision " + std::to_string(item.restore->value);
     if (!past.is_known) return {Verdict::kForgotten, "the history does not have " + revision};
     if (!past.entry) return {Verdict::kAbsent, "key " + item.key + " was absent at " + revision};
+    // Only the value returns. It gets a new revision, because caches ignore an earlier one.
     update.value = std::move(past.entry->value);
   }
   return {};
@@ -306,6 +319,7 @@ void Writer::expire_keys_of(const Command& command) {
 void Writer::expire_oldest(std::int64_t time) {
   std::map<std::string, Updates> deletes;
   std::int64_t bytes = 0;
+  // The order is total, so all members stop at the same key when a tick reaches its limit.
   database_.run(
       "SELECT namespace, key, size FROM entries WHERE expires_at>0 AND expires_at<=?"
       " ORDER BY expires_at, namespace, key LIMIT ?",
@@ -330,6 +344,7 @@ void Writer::forget_history(const Tick& tick) {
                   last = row.number(0);
                   history_bytes_ -= history_bytes_of(row.bytes(2), row.bytes(3), row.number(4));
                 });
+  // A revision counts as forgotten as soon as one of its changes is, so no stream replays a part.
   summary_.forgotten = ids_.position_of(last).revision;
   database_.run("DELETE FROM history WHERE id<=?", {last});
   save_usage();

@@ -64,6 +64,8 @@ GrpcStatus AuthService::answer(Yield& yield, http2::ServerCall& call, AccountMet
   return answer.status;
 }
 
+// The signing key and salts are random, so they are drawn before the log, and all members store the
+// same ones. A password is replaced by its hash here, and never enters the log.
 GrpcStatus AuthService::prepare(Yield& yield, const http2::ServerCall& call, AccountMethod method,
                                 Bytes& message) {
   if (method == AccountMethod::kDisable && options_.are_required) {
@@ -115,6 +117,7 @@ GrpcStatus AuthService::authenticate(Yield& yield, http2::ServerCall& call) {
   const std::optional<Bytes> message = call.read(yield);
   pb::AuthenticateRequest request;
   if (!message || !request.ParseFromString(*message)) return kNoAuthMessage;
+  // A member that lags could accept a password that has been changed.
   const replica::Reply reply = executor_.catch_up(yield, call.deadline());
   if (reply.how != replica::Ended::kDone) return failure_of(reply);
   if (!guard_.accounts().enabled()) return grpc_status(Denial::kNotEnabled);

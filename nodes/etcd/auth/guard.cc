@@ -1,3 +1,8 @@
+// The first of two checks of a call. The guard finds the user by token or certificate, checks that
+// the method is for this user, and attaches the user to the call as its origin. The state machine
+// checks again at the command's place in the log (permissions.cc), because the accounts may change
+// between the two.
+
 #include "nodes/etcd/auth/guard.h"
 
 #include <algorithm>
@@ -177,6 +182,7 @@ Origin Guard::origin_for(access::Caller caller) const {
 
 // A member that cannot tell whether its accounts are new enough refuses the call.
 GrpcStatus Guard::wait_for_accounts(Yield& yield, const http2::ServerCall& call, bool newest) {
+  // Until a restarted member has replayed its log, its accounts may have rights that were revoked.
   if (!newest && group_.has_replayed()) return {};
   if (!lacks_leader(group_, call.metadata())) {
     const replica::Reply reply = newest ? executor_.catch_up(yield, call.deadline())
@@ -189,6 +195,7 @@ GrpcStatus Guard::wait_for_accounts(Yield& yield, const http2::ServerCall& call,
 }
 
 GrpcStatus Guard::admit(Yield& yield, http2::ServerCall& call) {
+  // The services trust this entry, so a value that the client has sent must not reach them.
   call.set_metadata(kOriginName, {});
   // The node's own calls have no origin. It makes them for clients that it has admitted.
   if (shuts_out(call.stream()) && dynamic_cast<const KnowsOrigin*>(&call.stream()) != nullptr) {

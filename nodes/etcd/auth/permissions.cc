@@ -1,3 +1,7 @@
+// The permissions of etcd's v3 API: roles grant reading or writing of key ranges. The state machine
+// calls this for a command when it applies it. So all members decide alike, and no write takes
+// effect after the entry that has revoked its permission.
+
 #include "nodes/etcd/auth/permissions.h"
 
 #include <algorithm>
@@ -38,9 +42,12 @@ class PermissionCheck {
   bool may(Right right, const KeyRange& keys) const {
     return !accounts_.check(caller_, right, keys);
   }
+  // A write that returns or compares the previous value reveals it, and so needs both rights.
   bool may_change(const KeyRange& keys, bool also_reads) const {
     return may(Right::kWrite, keys) && (!also_reads || may(Right::kRead, keys));
   }
+  // Revoking a lease deletes its keys, so it needs the right to write all of them. A put with a
+  // lease needs the same: its key could otherwise keep the lease's holder from revoking it.
   bool may_end(LeaseId lease) {
     if (!lease || !checked_.insert(lease).second) return true;
     const std::vector<Bytes> keys = store_->keys_of(lease);
@@ -74,6 +81,7 @@ class PermissionCheck {
   }
   bool permits(const pb::LeaseRevokeRequest& revoke) { return may_end(LeaseId(revoke.id())); }
   bool permits(const pb::TxnRequest& txn) {
+    // Both branches are checked, so the verdict does not depend on which of them would run.
     return permits_all(txn.compare()) && permits_all(txn.success()) && permits_all(txn.failure());
   }
   bool permits(const pb::RequestOp& one) {

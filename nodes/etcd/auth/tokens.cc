@@ -1,3 +1,6 @@
+// A token is a JSON Web Token (RFC 7519) with the user and the revision of the accounts at the
+// sign-in. It has no permissions, so a revocation also applies to tokens that exist already.
+
 #include "nodes/etcd/auth/tokens.h"
 
 #include <algorithm>

@@ -112,6 +112,8 @@ machine::Answer execute_lease_request(mvcc::Store& store, const Request& request
       return look_up(store, *parsed<pb::LeaseTimeToLiveRequest>(request));
     case Method::kLeaseLeases: return list(store);
     default:
+      // The order is that of the command, so the deletes get the same revisions on all members. A
+      // client may have revoked one of the leases since the leader found it expired.
       for (const LeaseId lease : leases_changed_by(request, {})) (void)store.revoke(lease);
       return {.revision = store.revision(), .value = Bytes()};
   }

@@ -1,3 +1,12 @@
+// The service Lease of etcd's v3 API. The log grants and ends leases. Only the leader has their
+// deadlines, in memory.
+//
+// 1. A member passes each keep-alive to the leader.
+// 2. The leader has a majority confirm that it still leads, and then moves the deadline.
+// 3. When a deadline has passed, the leader proposes the revocation, which deletes the keys.
+//
+// Without the confirmation, a deposed leader would promise time that its successor does not grant.
+
 #include "nodes/etcd/lease/lease_service.h"
 
 #include <utility>
@@ -70,6 +79,8 @@ void LeaseService::follow_role() {
   const raft::Raft* const core = group_.core();
   const bool leads = core != nullptr && core->role() == raft::Role::kLeader;
   const Term term = leads ? core->term() : Term();
+  // Deadlines hold for one term. Between two terms of this member, another leader may have renewed
+  // any lease.
   if (term == live_.leases.leading()) return;
   term ? live_.leases.lead(world_.clock.now(), term) : live_.leases.follow();
 }
@@ -82,6 +93,7 @@ void LeaseService::revoke_expired(Yield& yield) {
     const auto revocation = live_.leases.revoke_expired(world_.clock.now());
     if (revocation) {
       idle_.clear();
+      // The executor would forward the command to a new leader, which may have renewed the leases.
       propose_in_this_term(yield, world_, group_, Blob(revoke_command(revocation->leases)));
       live_.leases.revocation_ended(world_.clock.now());
       idle_.set();
@@ -115,6 +127,8 @@ Standing LeaseService::ask_here(Yield& yield, LeaseId lease, bool keep_alive, In
     const Instant now = world_.clock.now();
     const Standing standing = keep_alive ? live_.leases.keep_alive(now, term, lease)
                                          : live_.leases.look_up(now, term, lease);
+    // A revocation that is proposed may or may not commit. Neither "alive" nor "gone" is a safe
+    // answer before that is decided.
     if (standing.kind != Standing::Kind::kEnding) return standing;
     if (!idle_.wait_until(yield, world_.tasks, deadline)) return {Standing::Kind::kNotLeading};
   }
@@ -192,6 +206,7 @@ GrpcStatus LeaseService::look_up(Yield& yield, http2::ServerCall& call) {
   if (known.how != replica::Ended::kDone) return failure_of(known);
   pb::LeaseTimeToLiveResponse response;
   const access::Accounts& accounts = static_cast<const Machine&>(group_.state()).accounts();
+  // The response names the keys of the lease, so the caller must be allowed to read each of them.
   if (accounts.enabled() && response.ParseFromString(*known.answer.value)) {
     const access::Caller caller = decode_origin(origin_in(call.metadata())).caller;
     for (const Bytes& key : response.keys()) {

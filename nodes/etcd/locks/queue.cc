@@ -1,3 +1,11 @@
+// The lock recipe of etcd's client (the package clientv3/concurrency), run by the server.
+//
+// 1. Create the key NAME/LEASE, attached to the lease, unless it exists.
+// 2. If no key of that name has an earlier create revision, the caller has the lock.
+// 3. Otherwise wait until the key just before it is deleted, and continue with step 2.
+//
+// A waiter watches only its predecessor and itself, so a release wakes one waiter and not all.
+
 #include "nodes/etcd/locks/queue.h"
 
 #include <array>
@@ -46,6 +54,7 @@ pb::RangeRequest one_of(const Bytes& name, pb::RangeRequest::SortOrder order) {
 
 pb::TxnRequest removal_of(const Entry& entry) {
   pb::TxnRequest txn;
+  // The same lease may have entered the queue again. A late removal must not delete that entry.
   require_created(txn, entry.key, entry.created);
   txn.add_success()->mutable_request_delete_range()->set_key(entry.key);
   return txn;
@@ -99,6 +108,7 @@ class Waiter {
 
   GrpcStatus enter(Yield& yield) {
     pb::TxnRequest txn;
+    // A repeated call finds the key of the first one, and keeps its place in the queue.
     require_created(txn, entry_.key, 0);
     pb::PutRequest& put = *txn.add_success()->mutable_request_put();
     put.set_key(entry_.key);
@@ -126,6 +136,8 @@ class Waiter {
 
   // If there is a key before the entry, suspends until one of the two is deleted.
   GrpcStatus look_ahead(Yield& yield) {
+    // One transaction checks the own key and looks for an earlier one. If the lease has ended
+    // during the wait, the next waiter may hold the lock already, although no earlier key is left.
     pb::TxnRequest txn;
     require_created(txn, entry_.key, entry_.created);  // its lease is still alive
     pb::RangeRequest& range = *txn.add_success()->mutable_request_range();
@@ -141,6 +153,8 @@ class Waiter {
     } else if (const auto& ahead = response.responses(0).response_range().kvs(); ahead.empty()) {
       state_ = State::kFirst;
     } else {
+      // The watch continues from the revision of the read, so it misses no delete. A delete does
+      // not grant the lock: the predecessor may have been a waiter that has left.
       caller_.watch(yield, {{ahead[0].key(), {}}, {entry_.key, {}}}, header_.revision(),
                     [](const pb::ResponseHeader&, const pb::Event& event) {
                       return event.type() != pb::Event::DELETE;

@@ -97,8 +97,10 @@ bool Alarms::has(pb::AlarmType type) const {
 }
 
 std::optional<mvcc::Refusal> Alarms::refusal_of(const Request& request) const {
+  // Leases expire under any alarm, so the lock of a client that has failed is still released.
   if (all_.empty() || request.method == Method::kLeaseExpire) return std::nullopt;
   if (has(pb::CORRUPT)) return mvcc::Refusal::kCorrupt;
+  // Under NOSPACE, deletes and compactions pass, because the operator needs them to free space.
   return may_add_data(request) ? std::optional(mvcc::Refusal::kNoSpace) : std::nullopt;
 }
 

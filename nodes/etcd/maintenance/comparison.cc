@@ -1,3 +1,11 @@
+// Finds a member whose data differs from that of the others.
+//
+// 1. A member commits a command that marks a place in the log.
+// 2. Each member freezes its state when it applies that entry, and hashes it on a worker.
+// 3. The first member collects the hashes, and raises the alarm CORRUPT for those that differ.
+//
+// All hashes belong to one log index, so a member that only lags raises no alarm.
+
 #include "nodes/etcd/maintenance/comparison.h"
 
 #include <algorithm>
@@ -94,6 +102,7 @@ http2::GrpcStatus Comparison::answer_member(Yield& yield, http2::ServerCall& cal
   if (!message || !question.ParseFromString(*message) || call.deadline() == Instant::never()) {
     return {http2::GrpcCode::kInvalidArgument, "the call needs a HashQuestion and a time limit"};
   }
+  // The hash of another server at this address would raise a false alarm.
   if (question.cluster() != group_.options().log.identity.cluster ||
       question.to() != group_.options().self.value) {
     return {http2::GrpcCode::kFailedPrecondition, "its address is that of another server"};
@@ -146,6 +155,8 @@ Comparison::Round Comparison::run_round(Yield& yield) {
   for (const ReplicaId member : members) {
     const bool is_self = member == group_.options().self;
     const Result<std::uint64_t> hash = is_self ? *own : ask_member(yield, member, entry.index);
+    // A member without an answer may be the damaged one. It does not count as agreeing, and the
+    // round stays incomplete.
     if (hash) {
       hashes[member] = *hash;
       continue;

@@ -79,6 +79,8 @@ Result<machine::Answer> Machine::maintain(Yield& yield, LogIndex index, const Re
       response = encode_sweep(store.sweep(from, kSweptChangesMax));
     });
   } else if (request.method == Method::kRestored) {
+    // Clients may have seen revisions that the backup lacks. The store skips ahead and compacts, so
+    // that a watch from before `first` fails, and does not continue in another history.
     const Revision first(message_in<forward::Restored>(request)->revision());
     done = change(yield, [&](mvcc::Store& store) { store.skip_to(first); });
   } else if (live_ != nullptr) {

@@ -1,3 +1,7 @@
+// The size of the data differs between members, so the state machine must not refuse a write by it.
+// A member that reaches its quota commits the alarm NOSPACE instead. From that entry on, all
+// members refuse the same writes.
+
 #include "nodes/etcd/maintenance/quota.h"
 
 #include <string>

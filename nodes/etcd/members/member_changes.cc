@@ -1,3 +1,11 @@
+// The changes of etcd's service Cluster, on top of Raft's (Raft thesis, chapter 4).
+//
+// 1. A member passes the change to the leader, which handles one at a time.
+// 2. The leader catches up, sends heartbeats, and judges the change by the members that answer
+//    (member_rules.cc).
+// 3. For a new member, it first logs a record with the URLs, so that the others can reach it.
+// 4. It proposes the new configuration.
+
 #include "nodes/etcd/members/member_changes.h"
 
 #include <algorithm>
@@ -36,6 +44,7 @@ membership::Outcome outcome_to_repeat(replica::Ended how) {
 
 membership::Outcome outcome_of_change(const replica::Reply& reply) {
   if (reply.how == replica::Ended::kDone) return {};
+  // A change with an unknown outcome is not repeated, because it may have taken effect.
   const bool is_final = reply.how == replica::Ended::kUnknown ||
                         reply.how == replica::Ended::kInvalid ||
                         reply.how == replica::Ended::kNoSpace;
@@ -138,6 +147,7 @@ http2::GrpcStatus MemberChanges::answer_member(Yield& yield, http2::ServerCall& 
 
 membership::Outcome MemberChanges::change_here(Yield& yield, const membership::Change& change,
                                                Instant deadline) {
+  // Two changes that are each safe for the present members may together cost the quorum.
   if (std::exchange(is_changing_, true)) return outcome_to_repeat(replica::Ended::kOverloaded);
   membership::Outcome outcome = check(yield, change, deadline);
   if (outcome.code() == 0) outcome = carry_out(yield, change, deadline);
@@ -168,6 +178,7 @@ membership::Outcome MemberChanges::check(Yield& yield, const membership::Change&
     if (auto refusal = check_caller(group_, change); refusal.code() != 0) return refusal;
     const ChangeVerdict verdict =
         judge_change(change, describe_members(rounds), options_.is_strict);
+    // Answers to the heartbeats may be on their way, so a refusal that they could lift waits.
     const Instant again_at = world_.clock.now() + replica::kAgainEvery;
     if (!verdict.may_improve || again_at >= until) return outcome_with(verdict.status);
     world_.tasks.sleep_until(yield, again_at);
@@ -183,6 +194,7 @@ membership::Outcome MemberChanges::carry_out(Yield& yield, const membership::Cha
     return outcome_of_change(store_record(yield, Method::kUpdateMember, step.id, change, deadline));
   }
   const Term term = group_.core()->term();
+  // The verdict holds for this configuration. Raft refuses the change if another one came first.
   raft::ChangeMembers request{.changes = {},
                               .if_configuration = group_.core()->configuration_index()};
   const bool adds =
@@ -239,6 +251,7 @@ std::vector<MemberState> MemberChanges::describe_members(const Rounds& rounds) c
     }
     for (const raft::Progress& peer : core.leading()->peers) {
       if (peer.id != id || peer.in_doubt || !rounds.contains(id)) continue;
+      // Only an answer to a heartbeat sent for this change counts: the member may just have failed.
       member.is_active = peer.acked_round > rounds.at(id);
       member.has_caught_up = peer.caught_up;
     }

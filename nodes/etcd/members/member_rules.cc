@@ -1,3 +1,6 @@
+// The checks of etcd's --strict-reconfig-check, with its error texts. They protect availability: a
+// group that has lost its quorum by a change cannot commit the change that would undo it.
+
 #include "nodes/etcd/members/member_rules.h"
 
 #include <algorithm>
@@ -67,6 +70,7 @@ ChangeVerdict judge_addition(const membership::Change& change, const MemberState
   const VoterCount voters = count_voters(members, 0, true);
   // A single member could otherwise never get a second one.
   const bool has_quorum = voters.all == 1 || 2 * voters.started > voters.all + 1;
+  // The started members must be a majority of the larger group, without the help of the new one.
   if (is_strict && !adds_learner && !has_quorum) return refuse_as_unstarted();
   if (is_strict && voters.active < voters.all) return refuse_as_unhealthy();
   if (ChangeVerdict urls = judge_urls(change, members); !urls.status.ok()) return urls;
@@ -77,6 +81,8 @@ ChangeVerdict judge_addition(const membership::Change& change, const MemberState
 
 ChangeVerdict judge_removal(const MemberState& member, const MemberStates& members,
                             bool is_strict) {
+  // A member that does not vote is in no quorum. If a voter leaves, a majority of the rest must
+  // answer. The last voter stays even if the checks are off.
   if (member.role != MemberRole::kVoter) return {};
   const VoterCount rest = count_voters(members, member.id, true);
   const VoterCount voting = count_voters(members, member.id, false);
@@ -91,6 +97,7 @@ ChangeVerdict judge_promotion(const MemberState& member, const MemberStates& mem
   }
   const VoterCount voters = count_voters(members, 0, true);
   if (is_strict && 2 * (voters.started + 1) <= voters.all + 1) return refuse_as_unstarted();
+  // A voter that lags may be needed for the quorum, and commits would wait until it has caught up.
   if (member.is_active && member.has_caught_up) return {};
   return refuse_change_for_now("can only promote a learner member which is in sync with leader");
 }

@@ -31,6 +31,7 @@ Answer<Revision> Store::grant(LeaseId lease, std::int64_t ttl) {
 
 Answer<Revision> Store::revoke(LeaseId lease) {
   if (!ttl_of(lease)) return Refusal::kLeaseNotFound;
+  // All keys of the lease are deleted in one revision, so no client sees only some of them gone.
   for (const Bytes& key : keys_of(lease)) execute(DeleteRequest{.keys = {key, {}}});
   finish_request();
   backend_.erase(lease_key(lease));
@@ -62,6 +63,7 @@ std::vector<Bytes> Store::keys_of(LeaseId lease) const {
 
 void Store::attach(BytesView key, LeaseId before, LeaseId after) {
   if (before == after) return;
+  // A key has at most one lease. With the old attachment, the end of that lease would delete it.
   if (before) backend_.erase(attachment_key(before, key));
   if (after) backend_.put(attachment_key(after, key), {});
 }

@@ -1,3 +1,7 @@
+// The data model of etcd's v3 API: each request that changes keys makes one revision, and earlier
+// revisions can be read until a compaction. etcd keeps an index of all keys in memory. Here the
+// backend has two records for each change, one ordered by key and one by revision (FORMAT.md).
+
 #include "nodes/etcd/mvcc/store.h"
 
 #include <algorithm>
@@ -30,6 +34,7 @@ Store::Store(Backend& backend, const PageCounts* known)
   const std::optional<Bytes> state = backend.get(kStateKey);
   if (!state) return;
   PLUMB_ASSERT(is_known_state(*state), "the store was written by a later version of this program");
+  // The revision is stored, and not derived from the newest key: deletes take revisions too.
   revision_ = Revision(number_at<std::uint64_t>(*state, 4));
   compacted_ = number_at<std::int64_t>(*state, 12);
   digest_ = number_at<std::uint64_t>(*state, 20);
@@ -57,6 +62,7 @@ Answer<OperationResponse> Store::apply(const Operation& operation) {
   Branches branches;
   choose(operation, branches);
   auto branch = branches.cbegin();
+  // Nothing can be rolled back, so each refusal must be found before the first change.
   if (const auto refusal = refusal_of(operation, branch)) return *refusal;
   branch = branches.cbegin();
   OperationResponse response = execute(operation, branch);
@@ -68,6 +74,7 @@ Answer<OperationResponse> Store::apply(const Operation& operation) {
 Answer<Revision> Store::compact(std::int64_t revision) {
   if (revision <= compacted_) return Refusal::kCompacted;
   if (revision > number_of(revision_)) return Refusal::kFutureRevision;
+  // From here on, earlier revisions are refused. Their records are removed later, a few at a time.
   compacted_ = revision;
   digest_ = combine(digest_, static_cast<std::uint64_t>(revision));
   return revision_;
@@ -107,6 +114,7 @@ std::optional<Position> Store::sweep(Position from, std::uint64_t changes_max) {
 }
 
 std::optional<Refusal> Store::refusal_of(const PutRequest& put) const {
+  // No revocation would ever delete a key that is attached to a lease that has ended.
   if (put.lease && !ttl_of(put.lease)) return Refusal::kLeaseNotFound;
   const bool keeps = put.ignore_value || put.ignore_lease;
   if (keeps && !KeyScan(backend_, KeyRange{put.key, {}}, KeyScan::kNewest).next()) {
@@ -124,6 +132,7 @@ PutResponse Store::execute(const PutRequest& request) {
   KeyScan scan(backend_, KeyRange{request.key, {}}, KeyScan::kNewest);
   Position position_before;
   LeaseId lease_before;
+  // Only a key that exists continues its count. After a delete, it begins again with version 1.
   if (scan.next()) {
     const Version& before = scan.version();
     next.create_revision = before.create_revision;
@@ -195,6 +204,7 @@ void Store::drop_unreadable(std::uint64_t changes_max) {
   for (cursor->seek(change_key(dropped_));; cursor->next()) {
     const bool is_change = cursor->valid() && cursor->key().starts_with(kChanges);
     dropped_ = is_change ? position_of_change(cursor->key()) : Position{revision_.next(), 0};
+    // The changes of the compacted revision stay, because a watch may still begin there.
     if (changes_max-- == 0 || number_of(dropped_.revision) >= compacted_) break;
     const Change change = decode_change(cursor->value());
     unreadable.emplace_back(cursor->key());

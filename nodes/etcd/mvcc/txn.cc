@@ -49,6 +49,7 @@ void Store::choose(const Operation& operation, Branches& branches) const {
 bool Store::holds(const Compare& compare) const {
   KeyScan scan(backend_, compare.keys, KeyScan::kNewest);
   if (!scan.next()) {
+    // As in etcd, the numbers of an absent key are 0, and each comparison of its value fails.
     return compare.target != CompareTarget::kValue &&
            related(compared(Version(), Revision(), compare), compare.relation);
   }
@@ -74,6 +75,7 @@ std::optional<Refusal> Store::refusal_of(const Operation& operation,
 TxnResponse Store::execute(const TxnRequest& request, Branches::const_iterator& branch) {
   TxnResponse response;
   response.succeeded = *branch++;
+  // All operations share one revision, so no read and no watcher sees a part of the transaction.
   for (const Operation& operation : operations(request, response.succeeded)) {
     response.responses.push_back(execute(operation, branch));
   }

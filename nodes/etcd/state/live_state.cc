@@ -21,6 +21,7 @@ Revision compacted_by(const mvcc::Store& store) {
 void LiveState::begin(const mvcc::Store& store,
                       const std::vector<std::pair<LeaseId, std::int64_t>>& leases_of_store) {
   watches.compacted(compacted_by(store));
+  // A snapshot brings no events. Watchers read the revisions that it has skipped from the history.
   watches.changed_up_to(store.revision());
   watches_woken.set();
   leases = lease::Leases();

@@ -36,6 +36,7 @@ SessionId fingerprint_of(const std::string& user) {
 
 Status Machine::end_batch(Yield& yield, LogIndex applied) {
   if (Status saved = save_batch(yield, applied); !saved) return saved;
+  // Watches and leases follow only after the batch is saved, so a read sees what an event reports.
   for (LiveState::Change& change : std::exchange(changes_, {})) live_->follow(std::move(change));
   return {};
 }
@@ -48,6 +49,7 @@ void Machine::restore_caches() {
   members_ = Members(backend());
   accounts_ = load_accounts(backend());
   alarms_ = Alarms(backend());
+  // Without these, a leader would neither renew nor revoke the leases from before its restart.
   leases_ = store().leases();
 }
 
@@ -66,6 +68,7 @@ Result<machine::Answer> Machine::apply(Yield& yield, LogIndex index, BytesView c
   const std::optional<Request> request = decode(command);
   if (!request) return kForeignCommand;
   const Revision before = revision();
+  // Sessions expire by the log index and not by a clock, so all members drop them at one entry.
   sessions().expire(index);
   Result<machine::Answer> answer = execute_once(yield, index, *request);
   if (!answer) return answer;

@@ -1,3 +1,9 @@
+// The service Watch of etcd's v3 API. A watcher gets its events in the order of their revisions,
+// each once and without a gap. They come from what this member has applied, so they may be late.
+//
+// Each stream has two fibers. One reads the requests. The other takes the next response from
+// watch::Watches, or reads a page of the history for a watcher that lags, and sends it.
+
 #include "nodes/etcd/watch/watch_service.h"
 
 #include <utility>
@@ -28,6 +34,7 @@ watch::Request from_wire(pb::WatchCreateRequest&& message) {
     if (filter == pb::WatchCreateRequest::NODELETE) selection.deletes = false;
   }
   selection.previous = message.prev_kv();
+  // The start is inclusive: a client resumes with the revision after the last one that it has seen.
   if (message.start_revision() > 0) {
     request.from = Revision(static_cast<std::uint64_t>(message.start_revision()));
   }
@@ -104,6 +111,7 @@ void WatchService::end_without_leader(Yield& yield) {
 
 http2::GrpcStatus WatchService::serve(Yield& yield, http2::ServerCall& call) {
   if (lacks_leader(group_, call.metadata())) return kNoLeader;
+  // After a restart, the member may not have applied all that it had shown to clients before.
   const replica::Reply ready = executor_.catch_up_once(yield, call.deadline());
   if (ready.how != replica::Ended::kDone) return failure_of(ready);
   const auto stream = std::make_shared<Stream>();
@@ -150,6 +158,7 @@ void WatchService::read_requests(Yield& yield, http2::ServerCall& call, Stream& 
       live_.watches.request_progress(stream.id);
     }
     live_.watches_woken.set();
+    // A client that sends requests and reads no responses must not make them pile up in memory.
     while (!stream.status && !live_.watches.takes_requests(stream.id)) {
       stream.sent.clear();
       stream.sent.wait(yield);
@@ -197,10 +206,13 @@ std::optional<watch::Response> WatchService::read_history(Yield& yield, Stream& 
     stream.end({http2::GrpcCode::kUnavailable, "the history cannot be read"});
     return std::nullopt;
   }
+  // Events that the watcher needs are gone. It is cancelled with the compacted revision, because
+  // its client would not notice a gap. The events of that revision itself still exist.
   if (mvcc::number_of(reading.from.revision) < compacted) {
     live_.watches.compacted(Revision(static_cast<std::uint64_t>(compacted)));
     return std::nullopt;
   }
+  // The read may have suspended, and a permission may have been revoked meanwhile.
   follow_accounts(stream);
   auto response = live_.watches.finish(stream.id, std::move(page));
   if (!response) world_.tasks.sleep_until(yield, world_.clock.now());  // others have their turn

@@ -1,3 +1,7 @@
+// A batch applies commands to a copy of the replica's record, and collects their rows. It then
+// commits both to the state store at once, with the replicas that a split begins or a merge ends.
+// So after a crash, the rows match the applied index, and the log has the entries after it.
+
 #include "nodes/partition/host/batch.h"
 
 #include <cstddef>
@@ -59,6 +63,8 @@ Result<mkv::Reply> Batch::apply(Yield& yield, LogIndex index, const mkv::Command
     return Error{Errc::kCorrupt, "the source of a merge is missing"};
   Result<pipeline::Rows> rows = pipeline::Rows();
   if (!pipeline::keys_to_read(command).empty() && pipeline::serves(state.shape(), command)) {
+    // A command must see the earlier writes of its batch. Replicas cut the log into different
+    // batches, and would otherwise decide a comparison differently.
     rows = read_rows(yield, *parts_.storage().view(), record_, command, writes_);
     if (!rows) return rows.error();
   }
@@ -153,6 +159,7 @@ Status Batch::sweep(Yield& yield) {
                               2 * part_->unswept_writes);
   if (!rows) return rows.error();
   for (const mkv::Row& row : *rows) {
+    // try_emplace() keeps a new value that this batch has written to the key.
     if (pipeline::has_expired(row, record_.state().timestamp()))
       writes_.try_emplace(row_key(record_, row.key()));
   }
@@ -170,6 +177,7 @@ void Batch::publish() {
 }
 
 Status Batch::commit(Yield& yield) {
+  // On a full disk the caller repeats the commit, but children and sources are staged only once.
   if (!std::exchange(published_, true)) {
     if (Status swept = sweep(yield); !swept) return swept;
     if (!part_->has_ended()) publish();

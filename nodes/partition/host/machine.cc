@@ -29,6 +29,8 @@ class PartMachine final : public machine::Machine {
 
   Status load(Yield& yield, LogIndex index, machine::Snapshot& from) override {
     Storage& storage = parts_->storage();
+    // The snapshot is loaded under new numbers, beside the present rows. A crash before end_batch()
+    // leaves the former state whole, and the loaded part as garbage.
     const std::uint64_t rows = storage.make_number();
     const std::uint64_t binlog = storage.make_number();
     loaded_ = std::make_unique<Loaded>(Loaded{{span_of(rows).from, span_of(binlog).to}, {}});
@@ -62,6 +64,7 @@ class PartMachine final : public machine::Machine {
       part_ = parts_->replace(std::move(std::exchange(loaded_, nullptr)->record));
     }
     mkv::Record& next = batch(yield).record();
+    // The index is in the same commit as the rows. Otherwise a restart could apply an entry twice.
     next.set_applied(applied.value);
     next.clear_founders();
     const Status committed = batch_->commit(yield);

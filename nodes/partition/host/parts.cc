@@ -30,6 +30,8 @@ Status Parts::restore(BytesView stored) {
     return Error{Errc::kInvalid, "the state was written by another version of this program"};
   }
   mkv::GroupState& state = *record->mutable_state();
+  // A partition in memory may have lost writes with etags up to `reserved`. A client may still hold
+  // such an etag, and it must not match another value.
   state.set_timestamp(std::max(state.timestamp(), state.reserved()));
   const GroupId group = group_of(*record);
   const Part& part = *(all_[group] = std::make_shared<Part>(Part{.record = record}));
@@ -37,6 +39,7 @@ Status Parts::restore(BytesView stored) {
     node_.hosted()->end(group, ReplicaId(record->ended()));
     return {};
   }
+  // The node may have crashed after it stored the record, and before the group had a log.
   if (!record->founders().empty()) start_group(*record, /*campaigns=*/false);
   ports_.on_change(part);
   return {};
@@ -117,6 +120,7 @@ void Parts::end(GroupId group, ReplicaId up_to) {
   if (const std::shared_ptr<Part> part = find(group)) {
     mkv::Record record = *part->record;
     record.set_ended(up_to.value);
+    // The rows of a dissolved group belong to its successor now, and must not become garbage.
     if (up_to == replica::kAllReplicas) record.clear_extents();
     update(*part, std::move(record));
     part->changed.notify();

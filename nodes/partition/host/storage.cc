@@ -52,6 +52,7 @@ Status Storage::commit(Yield& yield) {
   if (staged_.empty()) return {};
   state_store::Writes writes = std::exchange(staged_, {});
   const Status done = store_->commit(yield, writes);
+  // After a failure the writes stay staged, except where a newer value was staged meanwhile.
   if (!done) staged_.merge(writes);
   return done;
 }
@@ -90,6 +91,7 @@ void Storage::collect(Yield& yield) {
 
 // Moves `from` on, and clears it at the end.
 Status Storage::erase_page(Yield& yield, Bytes& from) {
+  // The record that gives up these rows is committed before the first of them is erased.
   if (Status committed = commit(yield); !committed) return committed;
   const auto page = view()->scan(yield, from, garbage_.front().to, kPageRecords);
   if (!page) return page.error();

@@ -1,3 +1,7 @@
+// The state machine of a group. Each replica applies the same commands with the same results, so
+// each rule that protects a key is checked here, at the command's place in the log. The
+// leader's check of the range before the log only saves work.
+
 #include "nodes/partition/pipeline/apply.h"
 
 #include <algorithm>
@@ -52,6 +56,8 @@ bool vote(mkv::GroupState& state, const mkv::Command& command, std::vector<mkv::
 Effects apply_operations(mkv::GroupState& state, const mkv::Command& command, Rows rows,
                          const Functions& functions) {
   const mkv::Shape& shape = state.shape();
+  // A step may have entered the log since the leader checked the command. The keys may now belong
+  // to another group, or to a new partition with other stages.
   if (!serves(shape, command) || command.staged_for() != shape.version())
     return {make_reply(mkv::Reply::ELSEWHERE)};
   const bool prepares = command.kind() == mkv::Command::PREPARE;
@@ -60,6 +66,7 @@ Effects apply_operations(mkv::GroupState& state, const mkv::Command& command, Ro
                                                 " has the policy " + policy.name +
                                                 "; send its keys in a request of their own")};
   }
+  // A command cannot wait for a lock, because the entry that releases it comes later in this log.
   if (is_blocked(state.ledger(), command)) return {make_reply(mkv::TRY_AGAIN)};
 
   const std::uint64_t now = stamp(state, follow_clock(state, command));
@@ -68,6 +75,7 @@ Effects apply_operations(mkv::GroupState& state, const mkv::Command& command, Ro
   if (effects.reply.response().status() != mkv::SUCCESS) return effects;
   effects.reply.mutable_response()->set_etag(now);
   if (prepares) {
+    // A vote keeps the evaluated rows in the ledger, so a later commit cannot fail on a condition.
     if (!vote(state, command, std::move(result.writes))) effects.reply = make_reply(mkv::TRY_AGAIN);
   } else if (!result.writes.empty()) {
     for (mkv::Row& row : result.writes) row.set_etag(now);
@@ -79,6 +87,8 @@ Effects apply_operations(mkv::GroupState& state, const mkv::Command& command, Ro
 // A vacant group still ends the transactions that its partition has voted for.
 Effects apply_decision(mkv::GroupState& state, const mkv::Command& command) {
   const mkv::Transaction& txn = command.txn();
+  // A group without the primary key lacks the record of a commit, and would answer "aborted". A
+  // frozen ledger must not change, because each replica of the target absorbs it at another time.
   const bool is_meant =
       command.kind() == mkv::Command::FINISH || range_of(state.shape()).contains(txn.primary());
   if (!is_meant || state.shape().frozen_for() != 0) return {make_reply(mkv::Reply::ELSEWHERE)};
@@ -94,6 +104,7 @@ Effects apply_decision(mkv::GroupState& state, const mkv::Command& command) {
   effects.reply.mutable_response()->set_etag(decision);
   std::vector<mkv::Row> rows = two_phase::finish(ledger, txn.id(), decision);
   if (rows.empty()) return effects;
+  // The etag of the commit may come from another group. Later writes here must get greater ones.
   stamp(state, std::max(follow_clock(state, command), decision));
   effects.change = make_change(state, std::move(rows));
   return effects;
@@ -103,6 +114,7 @@ std::vector<mkv::GroupState> split(mkv::GroupState& state, const mkv::Step& step
   const mkv::Ledger whole = std::exchange(*state.mutable_ledger(), {});
   std::vector<mkv::GroupState> children;
   for (mkv::Shape& shape : placement::children_of(step)) {
+    // A child inherits the timestamp, so etags keep rising, and the locks, so votes stay binding.
     mkv::GroupState& child = children.emplace_back(state);
     *child.mutable_ledger() = two_phase::part_of(whole, range_of(shape));
     *child.mutable_shape() = std::move(shape);
@@ -114,6 +126,7 @@ std::vector<mkv::GroupState> split(mkv::GroupState& state, const mkv::Step& step
 }
 
 void absorb(mkv::GroupState& state, const mkv::GroupState& source) {
+  // With a lower timestamp, the source's keys could get an etag again, or return after expiry.
   state.set_timestamp(std::max(state.timestamp(), source.timestamp()));
   state.set_has_expiry(state.has_expiry() || source.has_expiry());
   two_phase::merge(*state.mutable_ledger(), source.ledger());
@@ -125,6 +138,7 @@ Effects apply_step(mkv::GroupState& state, const mkv::Command& command,
   effects.reshaped = placement::reshape(*state.mutable_shape(), command.kind(), command.step());
   *effects.reply.mutable_shape() = state.shape();
   if (!effects.reshaped) return effects;
+  // A transaction that commits after a purge must not bring rows back.
   if (command.step().purge()) {
     for (mkv::Transaction& txn : *state.mutable_ledger()->mutable_prepared()) txn.clear_writes();
   }

@@ -87,7 +87,9 @@ bool has_expired(const mkv::Row& row, std::uint64_t timestamp) {
 
 Evaluation evaluate(const mkv::Command& command, Rows rows, std::uint64_t timestamp,
                     const Functions& functions) {
+  // Replicas erase expired rows at different times, so a row that is still stored must not count.
   std::erase_if(rows, [timestamp](const auto& one) { return has_expired(one.second, timestamp); });
+  // All conditions refer to the state before the command, and one that fails refuses all of it.
   for (const mkv::Operation& operation : command.operations()) {
     if (!holds(operation, rows)) return conflict();
   }

@@ -10,6 +10,8 @@ constexpr std::uint64_t kLeadersApart = 2 * kClockTolerance;
 
 }  // namespace
 
+// Timestamps never fall, so one leader whose clock is far ahead would expire rows early and for
+// good. The median outvotes it. Of two middle clocks, the earlier one counts.
 std::uint64_t agreed_time(std::uint64_t own, std::vector<std::uint64_t> others) {
   others.push_back(own);
   std::sort(others.begin(), others.end());
@@ -22,6 +24,8 @@ bool is_stalled(const mkv::GroupState& state, std::uint64_t time) {
 }
 
 std::uint64_t time_in(const mkv::GroupState& state, std::uint64_t time) {
+  // If the clocks were set back, time continues from the timestamp, because no row would otherwise
+  // expire until the clocks had reached it again.
   if (is_stalled(state, time)) return state.timestamp();
   // The clocks have reached the timestamp again: it was the step back that was wrong.
   if (time + kLeadersApart >= state.timestamp()) return time;

@@ -109,6 +109,8 @@ mkv::Ending Registry::begin(mkv::Job job) {
   if (Refusal refusal = find_range(job)) return *refusal;
   if (job.kind() == mkv::Job::RESET)
     end_job_that_needs(GroupId(find(job.start())->shape().group()));
+  // The placements change only when a step ends, so check() cannot see what an open job will do.
+  // Without this rule, two jobs could both find a range free, or reshape the same group.
   const auto is_in_the_way = [&](const mkv::Job& other) {
     return range_of(other).overlaps(range_of(job));
   };
@@ -166,6 +168,7 @@ Registry::Refusal Registry::find_range(mkv::Job& job) const {
                      " ends; name the first of two neighbours");
     wanted.set_end(next.end());
   }
+  // A job reserves whole groups, because two jobs on different keys of one group would collide.
   const auto groups = overlapping(range_of(wanted));
   set_range(job, {groups.front()->shape().start(), groups.back()->shape().end()});
   return std::nullopt;
@@ -189,6 +192,7 @@ Registry::Refusal Registry::check(const mkv::Job& job) const {
                      " has no log, so it cannot move while it serves; remove it, and add it on the "
                      "other node");
     case mkv::Job::PROMOTE:
+      // The replica was examined before the job entered the log. That holds only for this version.
       if (shape.version() == job.shape().version() &&
           first_not_in(job.replicas(), first.replicas()) == nullptr)
         return std::nullopt;
@@ -204,6 +208,7 @@ Registry::Refusal Registry::check_add(const mkv::Job& job) const {
   }
   const std::uint64_t id = job.shape().id();
   bool is_taken = find_partition(id) != nullptr;
+  // Open jobs have taken ids that no placement shows yet.
   for (const mkv::Job& other : state_.jobs()) {
     is_taken |= other.shape().id() == id;
     for (const mkv::Shape& made : other.step().others()) is_taken |= made.id() == id;

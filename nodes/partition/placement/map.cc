@@ -29,6 +29,8 @@ void Map::take(mkv::Partition partition) {
   if (range.empty()) return;
   const auto end =
       range.end.empty() ? pieces_.end() : pieces_.emplace(range.end, at(range.end)).first;
+  // Answers arrive in any order, so each piece of the range keeps the newer of both. After a merge,
+  // the range covers several pieces, and one that was skipped would point to an ended group.
   bool continues = false;
   for (auto piece = pieces_.emplace(range.start, at(range.start)).first; piece != end;) {
     const bool is_older = piece->second == nullptr || replaces(*news, *piece->second);

@@ -42,6 +42,8 @@ mkv::Job exchange_replica(const mkv::Placement& group, std::uint32_t node,
 
 }  // namespace
 
+// Numbers of members are not used again, so a loss is final. A number from `next` on belongs to a
+// member that this configuration does not have yet.
 bool Members::is_lost(const mkv::Replica& replica) const {
   return replica.member() != 0 && replica.member() < next && !nodes.contains(replica.member());
 }

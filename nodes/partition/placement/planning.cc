@@ -37,6 +37,7 @@ std::optional<mkv::Step> Registry::plan(const mkv::Job& job) {
       mkv::Step step = make_step(mkv::Step::PROMOTE, first);
       step.set_purge(resets);
       *step.mutable_add() = make_replica(job.replicas(0));
+      // The keys go to a new group, so that old replicas that return take no part in its log.
       (*step.add_others() = first.shape()).set_group(make_group());
       return step;
     }
@@ -74,6 +75,7 @@ std::optional<mkv::Step> Registry::plan_move(const mkv::Placement& from, const R
 
 mkv::Step Registry::plan_merge(const mkv::Placement& target) {
   const mkv::Placement& source = *find(target.shape().end());
+  // A merge copies no rows, so the source first moves to the nodes of the target.
   if (auto move = plan_move(source, target.replicas())) return *move;
   mkv::Step step = make_step(mkv::Step::MERGE, target);
   *step.add_others() = source.shape();

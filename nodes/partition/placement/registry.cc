@@ -1,3 +1,7 @@
+// The registry is the replicated list of all groups and of the open jobs. A job, such as a merge,
+// is admitted (admission.cc) and then runs as a series of steps (planning.cc). A placement changes
+// only after the groups have carried out a step, so the registry may lag behind them.
+
 #include "nodes/partition/placement/registry.h"
 
 #include <algorithm>
@@ -91,6 +95,7 @@ std::vector<const mkv::Placement*> Registry::overlapping(Range range) const {
 }
 
 bool Registry::has_ended(GroupId group, ReplicaId id) const {
+  // This copy of the registry may lag. A number that it has not given yet is of a new replica.
   if (group.value > state_.last_group() || id.value > state_.last_replica()) return false;
   if (starts_.contains(group)) return find_replica(group, id) == nullptr;
   // The groups that a step makes have consecutive numbers.
@@ -104,6 +109,7 @@ bool Registry::has_ended(GroupId group, ReplicaId id) const {
 void Registry::end_step(const mkv::Ending& ending) {
   for (int job = 0; job < state_.jobs_size(); ++job) {
     const mkv::Step& step = state_.jobs(job).step();
+    // Two drivers may report the same step. The second report matches no job, and has no effect.
     if (step.number() != ending.number()) continue;
     record(step, ending.kind() == mkv::Ending::DONE);
     return advance(job, ending);
@@ -139,6 +145,7 @@ void Registry::record(const mkv::Step& step, bool done) {
       }
       break;
     case mkv::Step::MERGE: {
+      // A merge that was given up also raises the versions of both groups, as it has in their logs.
       reshape(shape, done ? mkv::Command::ABSORB : mkv::Command::REFUSE, step);
       mkv::Placement source = extract(step.others(0).start());
       reshape(*source.mutable_shape(), mkv::Command::THAW, step);

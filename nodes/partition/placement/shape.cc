@@ -14,6 +14,8 @@ bool is_unlogged(const mkv::Shape& shape) {
 }
 
 bool reshape(mkv::Shape& shape, mkv::Command::Kind kind, const mkv::Step& step) {
+  // A group takes each step once, so a late or repeated command has no effect. Only THAW may follow
+  // a command of the same step, its FREEZE.
   const bool thaws = kind == mkv::Command::THAW && step.number() == shape.version();
   if (step.number() <= shape.version() && !thaws) return false;
   switch (kind) {
@@ -25,6 +27,8 @@ bool reshape(mkv::Shape& shape, mkv::Command::Kind kind, const mkv::Step& step) 
     case mkv::Command::CLOSE: shape.set_id(0); break;
     default: break;
   }
+  // This is all that REFUSE does, and it shuts out the ABSORB of the same step. In the same way, a
+  // THAW shuts out a FREEZE that arrives after it.
   shape.set_version(step.number());
   return true;
 }

@@ -1,3 +1,14 @@
+// A split is one entry in the log of one group. A merge needs two logs to agree, and both groups
+// have their replicas on the same nodes for it.
+//
+// 1. Check: each node has both replicas, with all their earlier steps applied.
+// 2. Freeze: the source logs that it serves no more.
+// 3. Confirm: each node has the frozen source on its disk.
+// 4. Absorb: the target logs the merge, and each of its replicas takes over the source beside it.
+//
+// To give up, the target logs REFUSE, and then the source logs THAW. ABSORB and REFUSE have the
+// same step number, so the first of them in the target's log decides.
+
 #include "nodes/partition/placement/step_run.h"
 
 #include <algorithm>
@@ -82,6 +93,8 @@ bool StepRun::take_merge(const std::vector<mkv::Reply>& replies) {
     phase_ = Phase::kThaw;
     return true;
   }
+  // A majority is not enough. Each replica of the target absorbs the source on its own node, and
+  // would diverge if that one lacked a write.
   if (!std::all_of(replies.begin(), replies.end(), is_done)) {
     // A replica that is still saving its state makes progress.
     const auto is_there = [](const mkv::Reply& one) {
@@ -104,6 +117,7 @@ bool StepRun::take_merge(const std::vector<mkv::Reply>& replies) {
 
 void StepRun::give_up() {
   if (phase_ == Phase::kMove) phase_ = Phase::kCancel;
+  // An ABSORB may be on its way. If the source thawed at once, two groups could serve its keys.
   if (step_.kind() == mkv::Step::MERGE && phase_ != Phase::kThaw) phase_ = Phase::kRefuse;
 }
 

@@ -1,3 +1,12 @@
+// Two-phase commit with presumed abort (Mohan, Lindsay and Obermarck, "Transaction Management in
+// the R* Distributed Database Management System", TODS 1986). Unlike there, the coordinator has no
+// log. The decision is an entry in a participant's Raft group, so it outlives the coordinator.
+//
+// 1. PREPARE: each group evaluates its operations, locks their keys, and logs its vote.
+// 2. DECIDE: the group of the primary key logs the decision. The client can now be answered.
+// 3. FINISH: the other groups write their rows if it is a commit, and release their locks.
+// 4. FORGET: the group of the primary key drops the record of the commit.
+
 #include "nodes/partition/two_phase/coordinator.h"
 
 #include <algorithm>
@@ -28,6 +37,8 @@ Coordinator::Coordinator(mkv::Transaction entry)
     : txn_(std::move(entry)),
       locked_(txn_.keys().begin(), txn_.keys().end()),
       has_all_keys_(txn_.etag() != 0) {
+  // An entry without an etag is only a vote, and the transaction may have ended either way. The
+  // participant must not decide alone: it proposes an abort, and follows the answer.
   phase_ = has_all_keys_ ? Phase::kFinish : Phase::kDecide;
   txn_.clear_keys();
   txn_.clear_writes();
@@ -58,6 +69,7 @@ std::vector<mkv::Call> Coordinator::calls(const GroupOf& group_of) {
       break;
     case Phase::kDecide:
       calls.push_back(make_call(mkv::Command::DECIDE, txn_.primary()));
+      // The record of a commit lists all keys, so that another coordinator can finish it.
       for (const Bytes& key : locked_) calls[0].mutable_command()->mutable_txn()->add_keys(key);
       break;
     case Phase::kFinish:
@@ -77,6 +89,8 @@ void Coordinator::take(const std::vector<mkv::Reply>& replies) {
     count_votes(replies);
   } else {
     if (phase_ == Phase::kDecide) take_decision(replies.front());
+    // A reply covers only the range that its group had when it applied the command. Keys that a
+    // split has taken away stay in `locked_`, and the next round finds their group.
     for (const mkv::Reply& reply : replies) {
       if (reply.fate() != mkv::Reply::DONE) continue;
       std::erase_if(locked_, [&](const Bytes& key) {
@@ -85,6 +99,8 @@ void Coordinator::take(const std::vector<mkv::Reply>& replies) {
     }
   }
   if (phase_ != Phase::kFinish || !locked_.empty()) return;
+  // A forgotten commit looks like an abort. So only a coordinator that has seen all keys finished
+  // may forget it, and one that was resumed from a vote has just the keys of that vote.
   phase_ = txn_.etag() != 0 && has_all_keys_ ? Phase::kForget : Phase::kDone;
 }
 
@@ -98,8 +114,10 @@ void Coordinator::count_votes(const std::vector<mkv::Reply>& votes) {
     const mkv::Reply& vote = votes[*voter];
     int& row = taken[*voter++];
     const bool is_yes = vote.response().status() == mkv::SUCCESS;
+    // A PREPARE without an answer may have taken its locks, so the abort goes there too.
     if (is_yes || vote.fate() == mkv::Reply::UNKNOWN) locked_.insert(operation.key());
     if (is_yes) {
+      // The greatest timestamp of the votes exceeds the etag of each row that is replaced.
       etag = std::max(etag, vote.response().etag());
       if (operation.kind() != mkv::Operation::PUT)
         *results_.mutable_response()->add_rows() = vote.response().rows(row++);
@@ -110,6 +128,8 @@ void Coordinator::count_votes(const std::vector<mkv::Reply>& votes) {
     }
   }
   if (results_.ByteSizeLong() > kAnswerBytesMax) answer_ = refuse_long_answer();
+  // A commit needs a yes from every group. It must be logged before any group finishes it: after a
+  // crash of this coordinator, the other groups would otherwise abort.
   txn_.set_etag(answer_ ? 0 : etag);
   results_.mutable_response()->set_etag(etag);
   phase_ = answer_ ? Phase::kFinish : Phase::kDecide;
@@ -118,6 +138,7 @@ void Coordinator::count_votes(const std::vector<mkv::Reply>& votes) {
 void Coordinator::take_decision(const mkv::Reply& reply) {
   may_have_committed_ |= reply.fate() == mkv::Reply::UNKNOWN;
   if (reply.fate() != mkv::Reply::DONE) return;
+  // The logged decision counts, not the proposed one. Another coordinator may have been first.
   txn_.set_etag(reply.response().etag());
   phase_ = Phase::kFinish;
   // A commit that others have finished and forgotten looks like an abort.

@@ -40,6 +40,8 @@ bool is_blocked(const mkv::Ledger& ledger, const mkv::Operation& operation) {
 }
 
 bool prepare(mkv::Ledger& ledger, mkv::Transaction txn) {
+  // decide() may have answered "aborted" before this PREPARE arrived. With the lock on its primary
+  // key, the transaction could still commit, although a participant has dropped its writes.
   if (locks(txn, txn.primary()) && txn.round() < ledger.round()) return false;
   if (ledger.prepared_size() + ledger.committed_size() >= kOpenMax ||
       ledger.ByteSizeLong() >= kLedgerBytesMax)
@@ -62,6 +64,7 @@ std::uint64_t decide(mkv::Ledger& ledger, const mkv::Transaction& txn) {
     ledger.set_round(std::max(ledger.round(), txn.round() + 1));
     return 0;
   }
+  // Without this record, a participant that asks later would get "aborted" for a commit.
   if (txn.etag() != 0) *ledger.add_committed() = txn;
   return txn.etag();
 }
@@ -82,6 +85,7 @@ void forget(mkv::Ledger& ledger, BytesView id) { erase(*ledger.mutable_committed
 
 mkv::Ledger part_of(const mkv::Ledger& ledger, placement::Range range) {
   mkv::Ledger part;
+  // Each part keeps the round, or a split would admit a PREPARE that the whole has shut out.
   part.set_round(ledger.round());
   for (const mkv::Transaction& whole : ledger.prepared()) {
     mkv::Transaction own;
@@ -96,6 +100,7 @@ mkv::Ledger part_of(const mkv::Ledger& ledger, placement::Range range) {
     }
     if (!own.keys().empty()) *part.add_prepared() = std::move(own);
   }
+  // Participants ask for a decision by the primary key, so the record follows that key.
   for (const mkv::Transaction& decision : ledger.committed()) {
     if (range.contains(decision.primary())) *part.add_committed() = decision;
   }

@@ -48,6 +48,7 @@ Result<std::vector<Table::Row>> Table::list(Yield& yield, const Bytes& prefix) {
 
 Status Table::replace(Yield& yield, const Row& read, const std::optional<Bytes>& value) {
   pb::TxnRequest request;
+  // Of two nodes that have read the same record and propose a successor, only one may succeed.
   pb::Compare& unchanged = *request.add_compare();
   unchanged.set_key(read.key);
   unchanged.set_target(pb::Compare::MOD);

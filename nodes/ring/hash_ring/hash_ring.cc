@@ -1,3 +1,6 @@
+// Consistent hashing (Karger et al., STOC 1997). As in Dynamo's preference list, a member has many
+// points, and the copies of a key are on the next distinct members.
+
 #include "nodes/ring/hash_ring/hash_ring.h"
 
 #include <algorithm>
@@ -23,6 +26,7 @@ HashRing::HashRing(const std::vector<Member>& members, std::uint32_t copies,
       points_.push_back({hash_(member.name + "-" + std::to_string(i)), member.node});
     }
   }
+  // Points at the same position all stay, ordered by node, so the order of `members` has no effect.
   std::sort(points_.begin(), points_.end());
 }
 
@@ -33,6 +37,7 @@ std::vector<NodeId> HashRing::owners_of(const Position& position) const {
       [](const Position& key, const Point& other) { return key < other.position; });
   for (std::size_t seen = 0; seen < points_.size() && owners.size() < owners_; ++seen) {
     if (point == points_.end()) point = points_.begin();
+    // Two points of one node are one disk, and must not count as two copies.
     const bool is_new = std::find(owners.begin(), owners.end(), point->node) == owners.end();
     if (is_new) owners.push_back(point->node);
     ++point;

@@ -39,6 +39,7 @@ bool Progress::is_step_done(const Layout& layout, const Report& own) const {
   std::set<NodeId> stored = {self_};
   std::set<NodeId> copied;
   if (own.copied) copied.insert(self_);
+  // A node reports only under a view that is on its disk, so any report shows that it is stored.
   for (const auto& [node, report] : reports_) {
     stored.insert(node);
     if (report.copied) copied.insert(node);
@@ -48,6 +49,7 @@ bool Progress::is_step_done(const Layout& layout, const Report& own) const {
 
 bool Progress::all_support(const Record& record, std::uint32_t protocol) const {
   const std::set<NodeId> nodes = record.nodes();
+  // A node without a report may run an earlier release, which could not follow the new protocol.
   return std::all_of(nodes.begin(), nodes.end(), [&](NodeId node) {
     return node == self_ || (reports_.contains(node) && reports_.at(node).protocol >= protocol);
   });
@@ -79,11 +81,13 @@ std::int64_t Progress::floor(const Record& record, std::int64_t own_synced) cons
 std::int64_t Progress::least_of_members(const Record& record,
                                         const std::map<NodeId, Report>& reports,
                                         std::int64_t Report::*field, std::int64_t own) const {
+  // During a change, nodes outside of `members` hold copies too, and this minimum would miss them.
   if (record.step != Step::kStable) return 0;
   std::int64_t least = own;
   for (const Member& member : record.members) {
     if (member.node == self_) continue;
     const auto found = reports.find(member.node);
+    // One silent member stops the floor: it may hold a value whose tombstone it has not received.
     least = found == reports.end() ? 0 : std::min(least, found->second.*field);
   }
   return least;

@@ -76,6 +76,7 @@ Record with_wanted(Record record, std::vector<Member> wanted) {
   ++record.epoch;
   sort_by_node(wanted);
   record.wanted = std::move(wanted);
+  // After the switch, reads go to `next`. A further change waits in `wanted` until this one ends.
   if (record.step != Step::kSwitched) aim_at_wanted(record);
   return record;
 }

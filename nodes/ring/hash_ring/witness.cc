@@ -23,6 +23,7 @@ bool Past::lacks(const Moment& moment, std::uint64_t writes) const {
     if (start->token == moment.start) return moment.writes > end;
     end = start->writes;
   }
+  // An unknown start came after this data was copied, unless it is too old to be in the list.
   const bool may_be_dropped = starts.size() >= kStartsMax && moment.writes <= end;
   return !may_be_dropped;
 }
@@ -41,6 +42,8 @@ Witness::Result Witness::receive(NodeId from, const Testimony& theirs, const Pas
   const bool is_checked = known.start == 0 || is_same_start || theirs.checked == known;
   const bool names_this_start = theirs.seen.has_start_of(past.now(writes));
   Exchange& exchange = exchanges_[from];
+  // The sender has seen a durable moment of this node. If the data lacks that moment, it may also
+  // lack writes that the node has acknowledged, and must not count in a quorum.
   exchange.denies = past.lacks(theirs.seen, writes);
   if (exchange.denies) {
     // A sender that has forgotten something too, or that contradicts itself, proves nothing.
@@ -50,6 +53,8 @@ Witness::Result Witness::receive(NodeId from, const Testimony& theirs, const Pas
   const Moment checked = names_this_start ? Moment() : theirs.seen;
   Result result{.has_news = checked.start != 0 && checked != exchange.checked};
   exchange.checked = checked;
+  // The remembered moment is the evidence against an old copy. A new start of the sender must not
+  // replace it before the sender has compared it with its data.
   if (!is_checked || theirs.denies) return {Verdict::kUnchecked, result.has_news};
   exchange.has_vouched = exchange.has_vouched || (names_this_start && theirs.seen.start != 0);
   if (theirs.own.start == 0 || !watched_.contains(from)) return result;

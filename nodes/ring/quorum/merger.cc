@@ -26,6 +26,7 @@ void raise_counts(Counts& counts, BytesView value) {
 }  // namespace
 
 Bytes LastTsMerger::merge(const PairView& own, const PairView& incoming) const {
+  // Whole versions are compared. If arrival decided between equal times, owners would diverge.
   return Bytes(incoming.modified > own.modified ? incoming.value : own.value);
 }
 
@@ -52,6 +53,7 @@ Copy join(BytesView key, const Copy& own, const Copy& incoming, const Merger& me
   if (own == incoming) return own;
   Copy joined{.version = std::max(own.version, incoming.version),
               .removed = std::max(own.removed, incoming.removed)};
+  // A value from before the latest delete must not reach the merger, which could bring it back.
   const auto lives = [&](const Copy& copy) { return copy.value && copy.version > joined.removed; };
   if (lives(own) && lives(incoming)) {
     joined.value =

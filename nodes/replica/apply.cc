@@ -1,4 +1,4 @@
-// Applying, apart from appending: in a fiber of its own, in batches.
+// Applying, apart from appending: in batches, when the scheduler of the group calls for them.
 
 #include <algorithm>
 #include <string>
@@ -30,27 +30,7 @@ LogIndex Group::last_to_apply() const {
   if (identity_.is_being_written()) return applied_;
   const LogIndex last =
       machine_->durable() ? std::min(core_->commit(), core_->durable_index()) : core_->commit();
-  return replay_.stops_at ? std::min(last, replay_.stops_at) : last;
-}
-
-void Group::apply_loop(Yield& yield) {
-  for (;;) {
-    to_apply_.wait(yield);
-    to_apply_.clear();
-    while (applied_ < last_to_apply()) {
-      // Between two batches, so that a batch never meets another state than it began with.
-      if (applied_ < core_->base().index && !continue_from_snapshot(yield)) return;
-      if (const Status applied = apply_batch(yield); !applied) {
-        return machine_failed("cannot apply the log: ", applied.error(), core_->configuration());
-      }
-      answer_reads_up_to(applied_);
-      if (snapshot_is_due()) snapshots_.wanted.set();
-      const bool backlog = applied_ < last_to_apply();
-      if (backlog || options_.apply_pause > Duration{}) {
-        world_.tasks.sleep_until(yield, world_.clock.now() + options_.apply_pause);
-      }
-    }
-  }
+  return replay_.stops_at() ? std::min(last, replay_.stops_at()) : last;
 }
 
 // One for each entry of the next batch; empty if the entry is no command.
@@ -104,7 +84,7 @@ Status Group::end_batch(Yield& yield, LogIndex last) {
   return ended;
 }
 
-Result<Group::Applied> Group::apply(Yield& yield, LogIndex index) {
+Result<Applied> Group::apply(Yield& yield, LogIndex index) {
   Applied applied{.index = index, .entry = core_->entry(index)};
   const raft::GroupIdentity identity = raft::identity_in(applied.entry);
   if (identity && !is_final(identity_.origin.identity)) learn_identity(identity);
@@ -125,27 +105,24 @@ Result<Group::Applied> Group::apply(Yield& yield, LogIndex index) {
 void Group::publish(const Applied& applied) {
   const raft::Entry& entry = applied.entry;
   applied_ = applied.index;
-  if (replay_.last_term && entry.term > replay_.last_term) limit_replay(applied_);
-  snapshots_.applied_bytes += entry.payload.size() + kEntryOverhead;
+  replay_.note_applied(applied_, entry.term);
+  snapshots_.note_applied(entry.payload.size() + kEntryOverhead);
   world_.trace.emit(kApplied, applied.index.value, entry.term.value, applied.revision.value,
                     applied.digest);
-  answer_proposal(applied);
-  if (entry.kind == raft::EntryKind::kConfiguration) answer_changes(applied);
-}
-
-// The state was loaded and checked when it arrived. It is not read again, because the disk may have
-// damaged the file since.
-Result<std::shared_ptr<machine::Machine>> Group::state_of(Yield& yield, log::SnapshotId id) {
-  auto incoming = std::exchange(snapshots_.incoming, std::nullopt);
-  if (incoming && incoming->first == id) return std::move(incoming->second);
-  return load_machine(yield, snapshots_.store, id, options_.make_machine);
+  requests_.answer_proposal(applied);
+  if (entry.kind != raft::EntryKind::kConfiguration) return;
+  // A change is made when a configuration is committed that has no old voters beside it.
+  const auto configuration = raft::decode_configuration(entry.payload.view());
+  if (!configuration || configuration->joint()) return;
+  forget_departed(*configuration);
+  requests_.answer_changes(applied.index);
 }
 
 // The log begins after entries that were not applied here: a leader has sent a snapshot of them.
 // False when this node is to stop.
 bool Group::replace_machine(Yield& yield) {
   const raft::SnapshotMeta wanted = core_->snapshot();
-  auto machine = state_of(yield, {wanted.index, wanted.term});
+  auto machine = snapshots_.state_of(yield, {wanted.index, wanted.term});
   if (core_->snapshot() != wanted) {
     world_.trace.reached(kOvertaken);
     return true;
@@ -158,34 +135,25 @@ bool Group::replace_machine(Yield& yield) {
   const LogIndex before = applied_;
   machine_ = std::move(*machine);
   machine_->begin();
-  ++replacements_;
   applied_ = wanted.index;
-  if (replay_.last_term && wanted.term > replay_.last_term) limit_replay(applied_);
-  snapshots_.applied_bytes = 0;
-  snapshots_.segments = log_.segments_created();
+  replay_.note_applied(applied_, wanted.term);
+  snapshots_.note_replaced();
   world_.trace.emit(kTakenUp, applied_.value, before.value, machine_->revision().value,
                     machine_->digest());
   // The answers to commands before that entry are not known here.
-  abandon_proposals();
+  requests_.abandon_proposals();
   return true;
 }
 
-// The same, and removes older snapshots.
-bool Group::continue_from_snapshot(Yield& yield) {
-  const raft::SnapshotMeta wanted = core_->snapshot();
-  if (!replace_machine(yield)) return false;
-  if (applied_ != wanted.index) return true;
-  const log::SnapshotId kept{wanted.index, wanted.term};
-  const auto removed = snapshots_.store.remove_older(yield, kept, wanted.index);
-  if (removed) return true;
-  if (removed.error().code != Errc::kCorrupt) {
-    world_.tasks.halt("cannot remove old snapshots: " + removed.error().message());
-    return false;
-  }
-  // The file was good a moment ago. The older ones stay until one is written that can be read.
-  snapshots_.renew = true;
-  snapshots_.wanted.set();
-  return true;
+Status Group::replace_state_in_engine(Yield& yield) {
+  const fiber::Lock lock(applying_, yield);
+  const LogIndex before = applied_;
+  if (!replace_machine(yield)) return Errc::kInvalid;
+  // Reads of later entries wait until the engine has the new state.
+  const LogIndex loaded = std::exchange(applied_, before);
+  Status ended = end_batch(yield, loaded);
+  applied_ = loaded;
+  return ended;
 }
 
 }  // namespace plumbline::replica

@@ -15,7 +15,7 @@ struct Hosting;
 // A group of which a node can have thousands. While it is idle it has no fiber, timer or file: it
 // puts its number into the queues of the node when it needs something (hosting.h). These functions
 // are for the node.
-class HostedGroup final : public Group {
+class HostedGroup final : private Scheduler, public Group {
  public:
   HostedGroup(Hosting& node, GroupId group, ReplicaId self);
 
@@ -36,7 +36,7 @@ class HostedGroup final : public Group {
   // replica `lost` had led `term`. REQUIRES: no surviving voter has that term, or a newer log.
   void force_members(const raft::Configuration& members, ReplicaId lost, Term term);
   // Grows whenever the core, the applied index or the saved index may have changed.
-  std::uint64_t changes() const { return changes_; }
+  std::uint64_t changes() const { return steps() + changes_; }
 
   // hosted_sleep.cc
   void on_deadline();
@@ -44,12 +44,11 @@ class HostedGroup final : public Group {
   void wake_early();
   // Its turn in the queue of wake-ups. False: it needs none any more.
   bool wake_in_turn();
-  bool awaits_leader() const { return !sleep_.parked && !core_->leader(); }
+  bool awaits_leader() const { return !sleep_.parked && !core()->leader(); }
 
   // hosted_snapshots.cc
   // A flush of the engine that begins now covers the entries up to this one.
   LogIndex in_engine() const { return in_engine_; }
-  std::optional<LogIndex> saved() const override { return saved_; }
   void note_saved(LogIndex index);
   // Drops the entries that are saved.
   void cut_log(bool keep_for_followers);
@@ -77,23 +76,22 @@ class HostedGroup final : public Group {
     friend bool operator==(const Reported&, const Reported&) = default;
   };
 
-  raft::Update step(const raft::Event& event) override;
-  void carry_out(raft::Update& update) override;
-  void append(const log::Record& record) override;
-  void send(const raft::Message& message) override;
-  void set_deadline() override;
-  bool has_stopped() const override { return stopped_; }
-  bool log_is_long() const override;
-  void tell_leader() override;
-  void machine_failed(const char* what, const Error& error,
-                      const raft::Configuration& members) override;
+  void begin_update(const raft::Update& update) override;
+  void send_message(const raft::Message& message) override;
+  void write_record(const log::Record& record) override;
+  void end_update() override;
+  bool is_over_limit() const override;
+  std::optional<LogIndex> last_saved() const override { return saved_; }
+  void give_up_machine(const char* what, const Error& error,
+                       const raft::Configuration& members) override;
 
+  void tell_leader();
   bool can_apply() const;
   void queue_to_apply();
   Status apply_or_replace(Yield& yield);
   void count_entries(LogIndex from);
-  void end_requests();
 
+  void set_deadline_unless_parked();
   void queue_wake_up();
   void wake_for(NodeId from, PeerMessage& message);
   void wake(bool first, bool leader_is_gone = false);
@@ -111,6 +109,7 @@ class HostedGroup final : public Group {
   std::vector<ReplicaId> unsent_snapshots_;  // the node was sending too many others
   std::pair<Term, std::uint64_t> transfer_;  // for which the inbox was made
   std::uint64_t changes_ = 0;
+  std::uint64_t captures_ = 0;
   std::uint64_t entry_bytes_ = 0;
   LogIndex counted_;  // the last entry in entry_bytes_
   LogIndex in_engine_;
@@ -119,7 +118,6 @@ class HostedGroup final : public Group {
   Files files_ = Files::kNone;
   bool to_be_applied_ = false;  // it is in the queue, or is being applied
   bool is_applying_ = false;
-  bool stopped_ = false;
 };
 
 }  // namespace plumbline::replica

@@ -23,21 +23,21 @@ void HostedGroup::note_saved(LogIndex index) {
 
 void HostedGroup::cut_log(bool keep_for_followers) {
   // The state may be ahead of a damaged log.
-  LogIndex end = std::min({saved_, core_->commit(), core_->durable_index()});
+  LogIndex end = std::min({saved_, core()->commit(), core()->durable_index()});
   if (keep_for_followers) end = needed_by_followers(end);
-  if (end <= core_->base().index) return;
-  drive(raft::SnapshotTaken{.meta = core_->meta_at(end), .keep_trailing = false});
+  if (end <= core()->base().index) return;
+  drive(raft::SnapshotTaken{.meta = core()->meta_at(end), .keep_trailing = false});
 }
 
 // They need the entries after the result. A follower that answers may lag by any number of them:
 // otherwise a large state under steady writes would be sent again and again.
 LogIndex HostedGroup::needed_by_followers(LogIndex saved) const {
-  if (core_->leading() == nullptr) return saved;
+  if (core()->leading() == nullptr) return saved;
   const std::uint64_t lag_max =
-      std::max(options_.raft.trailing_entries, options_.raft.catch_up_entries);
+      std::max(options().raft.trailing_entries, options().raft.catch_up_entries);
   LogIndex end = saved;
-  for (const raft::Progress& peer : core_->leading()->peers) {
-    const LogIndex has = std::max(peer.match, core_->base().index);
+  for (const raft::Progress& peer : core()->leading()->peers) {
+    const LogIndex has = std::max(peer.match, core()->base().index);
     const bool answers =
         !peer.silent && node_.neighbours.is_alive(node_of(peer.id).value_or(NodeId()));
     if (!peer.departing && (answers || has.plus(lag_max) >= saved)) end = std::min(end, has);
@@ -46,49 +46,46 @@ LogIndex HostedGroup::needed_by_followers(LogIndex saved) const {
 }
 
 void HostedGroup::send_snapshot(const raft::Message& message) {
-  if (node_.sending.size() >= kSendingMax && !node_.sending.contains(options_.group)) {
+  if (node_.sending.size() >= kSendingMax && !node_.sending.contains(options().group)) {
     return unsent_snapshots_.push_back(message.to);
   }
-  if (!snapshots_.outbox) {
-    SnapshotOutbox::Ports ports = outbox_ports();
+  if (!snapshots().outbox()) {
+    SnapshotOutbox::Ports ports = snapshots().outbox_ports();
     ports.open = [this](Yield& yield, raft::Message& sent) { return capture(yield, sent); };
-    ports.leads = [this](Term term) { return !stopped_ && leading_ == term; };
+    ports.leads = [this](Term term) { return !has_stopped() && leading_term() == term; };
     ports.unreadable = [this](const Error& why) {
-      if (why.code == Errc::kCorrupt) machine_failed("cannot send the state: ", why, {});
+      if (why.code == Errc::kCorrupt) give_up_machine("cannot send the state: ", why, {});
     };
-    ports.idle = [this] { node_.sending.erase(options_.group); };
-    snapshots_.outbox =
-        std::make_unique<SnapshotOutbox>(world_, options_.snapshot_send, std::move(ports));
+    ports.idle = [this] { node_.sending.erase(options().group); };
+    snapshots().open_outbox(std::move(ports));
   }
-  node_.sending.insert(options_.group);
-  snapshots_.outbox->start(message);
+  node_.sending.insert(options().group);
+  snapshots().outbox()->start(message);
 }
 
 // The core has asked for the state at the base of the log, and accepts a later one.
 Result<SnapshotSource> HostedGroup::capture(Yield& yield, raft::Message& message) {
-  { const fiber::Lock between_batches(applying_, yield); }
-  const bool is_in_log = applied_ >= core_->base().index && applied_ <= core_->commit();
-  if (stopped_ || leading_ != message.term || !is_in_log || in_engine_ != applied_)
+  { const fiber::Lock between_batches(applying(), yield); }
+  const bool is_in_log = applied() >= core()->base().index && applied() <= core()->commit();
+  if (has_stopped() || leading_term() != message.term || !is_in_log || in_engine_ != applied())
     return Errc::kNotFound;
-  const raft::SnapshotMeta meta = core_->meta_at(applied_);
+  const raft::SnapshotMeta meta = core()->meta_at(applied());
   // A new member applies no entry from before it was added: such an entry may need other groups
   // that only the nodes of the earlier members have.
   if (!raft::is_member(meta.configuration, message.to)) return Errc::kNotFound;
   message.index = meta.index;
   message.log_term = meta.term;
-  message.commit = core_->commit();
+  message.commit = core()->commit();
   message.hint = meta.configuration_index;
   message.entries = {{meta.term, raft::EntryKind::kConfiguration, encode(meta.configuration)}};
-  const Key edition = Key("replica.capture")
-                          .with(options_.group)
-                          .with(options_.self)
-                          .with(++snapshots_.checkpoints);
+  const Key edition =
+      Key("replica.capture").with(options().group).with(options().self).with(++captures_);
   const auto taken = std::make_shared<Checkpoint>(Checkpoint{
       .content = {.index = meta.index,
                   .term = meta.term,
-                  .digest = machine_->digest(),
-                  .edition = static_cast<std::uint32_t>(world_.random.bits(edition)) | 1},
-      .machine = machine_});
+                  .digest = machine()->digest(),
+                  .edition = static_cast<std::uint32_t>(node_.world.random.bits(edition)) | 1},
+      .machine = machine()});
   auto state = taken->machine->capture(yield);
   if (!state) return state.error();
   taken->state = std::move(*state);
@@ -100,28 +97,26 @@ Result<SnapshotSource> HostedGroup::capture(Yield& yield, raft::Message& message
 void HostedGroup::open_inbox(const SnapshotChunk& chunk) {
   const std::pair transfer(chunk.term, chunk.transfer);
   if (files_ == Files::kBeingRemoved) return;
-  if (snapshots_.inbox && (transfer <= transfer_ || snapshots_.inbox->is_running())) return;
+  if (snapshots().inbox() && (transfer <= transfer_ || snapshots().inbox()->is_running())) return;
   transfer_ = transfer;
   files_ = Files::kSome;
-  node_.saver.include(options_.group);
-  SnapshotInbox::Ports ports = inbox_ports();
+  node_.saver.include(options().group);
+  SnapshotInbox::Ports ports = snapshots().inbox_ports();
   ports.prepare = [this](Yield& yield) {
-    const Status opened = snapshots_.store.open(yield);
-    return opened ? snapshots_.store.remove_partial(yield) : opened;
+    const Status opened = snapshots().store().open(yield);
+    return opened ? snapshots().store().remove_partial(yield) : opened;
   };
-  snapshots_.inbox =
-      std::make_unique<SnapshotInbox>(world_, snapshots_.store, options_.self, std::move(ports));
+  snapshots().open_inbox(std::move(ports));
 }
 
 Status HostedGroup::remove_needless_files(Yield& yield) {
-  if (!has_files() || saved_ < core_->snapshot().index) return {};
-  auto& inbox = snapshots_.inbox;
+  if (!has_files() || saved_ < core()->snapshot().index) return {};
+  const SnapshotInbox* const inbox = snapshots().inbox();
   if (inbox && (inbox->is_running() || inbox->index() > saved_)) return {};
-  inbox.reset();
-  snapshots_.incoming.reset();
+  snapshots().close_inbox();
   files_ = Files::kBeingRemoved;
   ++users_;
-  Status removed = node_.remove_files(yield, options_.group);
+  Status removed = node_.remove_files(yield, options().group);
   --users_;
   files_ = removed ? Files::kNone : Files::kSome;
   return removed;

@@ -73,6 +73,11 @@ void Group::send_identity(NodeId node, ReplicaId replica) {
                         encode(options_.group, answer, identity_.origin.identity));
 }
 
+void Group::set_origin(const GroupOrigin& origin) {
+  identity_.origin = origin;
+  if (origin.identity) identity_.stage = Identity::Stage::kDurable;
+}
+
 void Group::learn_identity(raft::GroupIdentity identity) {
   world_.trace.emit(kLearned, identity.value);
   identity_.origin.identity = identity;

@@ -1,4 +1,4 @@
-// What operators ask of a replica: its state, other members, another leader.
+// What operators ask of a replica: its status, and that it hands leadership over before it stops.
 
 #include <algorithm>
 #include <utility>
@@ -21,32 +21,6 @@ const char* name_of(raft::Progress::Pace pace) {
 
 }  // namespace
 
-void Group::change_members(const raft::ChangeMembers& change, Done done) {
-  if (!core_) return done(not_leader());
-  if (log_.is_full() && core_->role() == raft::Role::kLeader) return done(no_space());
-  raft::Update update = step(change);
-  if (update.accepted) {
-    requests_.changes.push_back({.index = update.accepted, .done = std::move(done)});
-  } else {
-    done(refused(update.refusal));
-  }
-  carry_out(update);
-}
-
-// A change is made when a configuration is committed that has no old voters beside it.
-void Group::answer_changes(const Applied& applied) {
-  const auto configuration = raft::decode_configuration(applied.entry.payload.view());
-  if (!configuration || configuration->joint()) return;
-  forget_departed(*configuration);
-  for (Requests::Change& change : std::exchange(requests_.changes, {})) {
-    if (change.index > applied.index) {
-      requests_.changes.push_back(std::move(change));
-    } else {
-      change.done({.how = Ended::kDone});
-    }
-  }
-}
-
 // No number is given twice, so who has left does not come back under it. But a leader's status
 // names those whom it has yet to tell that they have left.
 void Group::forget_departed(const raft::Configuration& committed) {
@@ -59,54 +33,12 @@ void Group::forget_departed(const raft::Configuration& committed) {
   });
 }
 
-// A leader that removes itself gives up its term when that change is committed. Of other changes a
-// deposed leader does not know whether they were made.
-void Group::abandon_changes() {
-  const LogIndex commit = core_->commit();
-  for (Requests::Change& change : std::exchange(requests_.changes, {})) {
-    const bool committed = change.index > core_->base().index && change.index <= commit &&
-                           core_->term_at(change.index) == leading_;
-    const bool made = committed && !core_->meta_at(commit).configuration.joint();
-    change.done({.how = made ? Ended::kDone : Ended::kUnknown});
-  }
-}
-
-void Group::transfer_leadership(ReplicaId to, Done done) {
-  if (!core_) return done(not_leader());
-  raft::Update update = step(raft::TransferLeadership{to});
-  if (update.refusal == raft::Refusal::kNone) {
-    requests_.transfers.push_back(std::move(done));
-  } else {
-    done(refused(update.refusal));
-  }
-  carry_out(update);
-}
-
-// The transfer has ended when this replica leads no more, or no longer hands over.
-void Group::answer_transfers() {
-  const raft::Leader* const leader = core_->leading();
-  if (leader != nullptr && leader->transfer.to) return;
-  const Ended how = leader == nullptr ? Ended::kDone : Ended::kNotCaughtUp;
-  for (Done& done : std::exchange(requests_.transfers, {})) {
-    done({.how = how, .leader = leader_node()});
-  }
-}
-
 // The member that was chosen may be down. The core gives up after an election time-out, and then
 // chooses another here.
 bool Group::hand_over() {
   if (core_->role() != raft::Role::kLeader || core_->leading()->peers.empty()) return true;
   if (!core_->leading()->transfer.to) drive(raft::TransferLeadership{});
   return false;
-}
-
-void Group::tell_leader() {
-  const ReplicaId leader = core_->leader();
-  if (std::exchange(told_leader_, leader) == leader) return;
-  const std::string term = " in term " + std::to_string(core_->term().value);
-  if (!leader) return notice("has no leader" + term);
-  if (leader == options_.self) return notice("leads" + term, Notice::Level::kInfo);
-  notice("follows node " + std::to_string(leader_node().value) + term, Notice::Level::kInfo);
 }
 
 std::string Group::describe() const {
@@ -116,8 +48,8 @@ std::string Group::describe() const {
   const std::string waits = raft::waits_for(*core_);
   if (!waits.empty()) text += "; waits " + waits;
   if (log_.is_full()) text += "; its disk is full";
-  text += "; pending: " + std::to_string(requests_.proposals.size()) + " commands, ";
-  text += std::to_string(requests_.reads.size() + requests_.reads_at_index.size()) + " reads, ";
+  text += "; pending: " + std::to_string(requests_.waiting_commands()) + " commands, ";
+  text += std::to_string(requests_.waiting_reads()) + " reads, ";
   return text + std::to_string(held_.size()) + " messages that wait for a sync";
 }
 
@@ -196,11 +128,23 @@ void Group::describe_peers(wire::Status& status) const {
       const Duration silent = world_.clock.now() - heard->second;
       peer.set_silent_ms(static_cast<std::uint64_t>(silent.ns / 1'000'000));
     }
-    if (!snapshots_.outbox) continue;
-    const SnapshotOutbox::State snapshot = snapshots_.outbox->state_of(progress.id);
+    if (!snapshots_.outbox()) continue;
+    const SnapshotOutbox::State snapshot = snapshots_.outbox()->state_of(progress.id);
     peer.set_snapshot_sent(snapshot.sent);
     peer.set_snapshot_total(snapshot.total);
   }
+}
+
+void Group::withhold_old_state(wire::Status& status) const {
+  if (has_replayed()) return;
+  status.clear_commit();
+  status.clear_applied();
+  status.clear_revision();
+  if (!identity() || core_->in_doubt()) return;
+  const std::string others = status.waits_for().empty() ? "" : status.waits_for() + ", and ";
+  status.set_waits_for(others + "to replay its log, which ends at entry " +
+                       std::to_string(core_->last_index().value) + " of term " +
+                       std::to_string(core_->term_at(core_->last_index()).value));
 }
 
 }  // namespace plumbline::replica

@@ -1,10 +1,4 @@
-// A restart never takes a member back. The state machine starts from its last snapshot or flush,
-// and the commit index is not synced with each write. So after a start, the member shows its state
-// only when it has applied an entry that is not before any which it had applied earlier:
-//   - after an orderly stop, the entry that its note names;
-//   - if it applies only what is durable in its log, the last entry of that log. An entry of a
-//     later term will do too, because it comes after all committed entries of that log;
-//   - in any case, a read index that it has obtained since the start.
+#include "nodes/replica/replay.h"
 
 #include <algorithm>
 #include <optional>
@@ -51,22 +45,28 @@ bool holds_for_members(const raft::Raft::Recovered& found, const Condition& cond
 
 }  // namespace
 
-bool Group::note_stop() {
-  if (replay_.stops_at) return replay_.has_noted_stop;
-  if (!log_.is_on_disk() || !has_replayed() || applied_ > core_->commit()) return true;
-  replay_.stops_at = core_->commit();
-  const std::string path = snapshot_directory(options_.group) + "/" +
-                           stop_note_for(core_->commit(), core_->term_at(core_->commit()));
+Replay::Replay(Group& group, World& world, NodeLog& log)
+    : group_(group), world_(world), log_(log), options_(group.options()) {}
+
+const raft::Raft& Replay::core() const { return *group_.core(); }
+
+bool Replay::note_stop() {
+  if (stops_at_) return has_noted_stop_;
+  if (!log_.is_on_disk() || !group_.has_replayed() || group_.applied() > core().commit())
+    return true;
+  stops_at_ = core().commit();
+  const std::string path = Group::snapshot_directory(options_.group) + "/" +
+                           stop_note_for(core().commit(), core().term_at(core().commit()));
   world_.tasks.spawn("note stop", [this, path](Yield& yield) {
     static_cast<void>(world_.disk.open(yield, path, OpenMode::kCreate));
-    replay_.has_noted_stop = true;
+    has_noted_stop_ = true;
   });
   return false;
 }
 
-// A note holds for one start. open_snapshots() follows, and makes its removal durable.
-Status Group::take_stop_note(Yield& yield, const GroupLog& found) {
-  const std::string directory = snapshot_directory(options_.group);
+// A note holds for one start. Snapshots::open() follows, and makes its removal durable.
+Status Replay::take_stop_note(Yield& yield, const GroupLog& found) {
+  const std::string directory = Group::snapshot_directory(options_.group);
   const auto names = world_.disk.list(yield, directory);
   if (!names) return names.error().code == Errc::kNotFound ? Status() : names.error();
   for (const std::string& name : *names) {
@@ -78,13 +78,13 @@ Status Group::take_stop_note(Yield& yield, const GroupLog& found) {
       removed = world_.disk.remove(yield, path);
     }
     if (!removed) return removed;
-    replay_.until = std::max(replay_.until, entry_named_by(name, found));
+    until_ = std::max(until_, entry_named_by(name, found));
   }
   return {};
 }
 
-void Group::plan_replay(raft::Raft::Recovered& found) {
-  const LogIndex noted = std::exchange(replay_.until, {});
+void Replay::plan(raft::Raft::Recovered& found) {
+  const LogIndex noted = std::exchange(until_, {});
   if (found.hard_state.doubt) return;
   const LogIndex last = found.base.index.plus(found.entries.size());
   const auto votes = [this](const raft::Configuration& members) {
@@ -101,37 +101,26 @@ void Group::plan_replay(raft::Raft::Recovered& found) {
   const LogIndex committed = holds_for_members(found, votes_alone) ? last : noted;
   if (committed && committed <= last) {
     found.known_commit = std::max(found.known_commit, committed);
-    replay_.until = std::max(found.commit(), found.snapshot.index);
-  } else if (machine_->durable() && !is_new) {
-    replay_.until = last;
-    replay_.last_term = found.entries.empty() ? found.base.term : found.entries.back().term;
+    until_ = std::max(found.commit(), found.snapshot.index);
+  } else if (group_.machine()->durable() && !is_new) {
+    until_ = last;
+    last_term_ = found.entries.empty() ? found.base.term : found.entries.back().term;
   }
 }
 
-// REQUIRES: no earlier start has applied an entry after this one.
-void Group::limit_replay(LogIndex index) {
-  replay_.until = replay_.until ? std::min(replay_.until, index) : index;
+void Replay::note_applied(LogIndex index, Term term) {
+  if (last_term_ && term > last_term_) limit(index);
 }
+
+void Replay::limit(LogIndex index) { until_ = until_ ? std::min(until_, index) : index; }
 
 // Without waiting for a client, so that this member can go on with stale reads if it is cut off.
-void Group::ask_for_replay_limit() {
-  if (replay_.until || replay_.is_asking || world_.clock.now() < replay_.ask_again_at) return;
-  if (!core_->leader() || core_->term_at(core_->commit()) != core_->term()) return;
-  replay_.is_asking = true;
-  replay_.ask_again_at = world_.clock.now() + options_.raft.heartbeat_interval;
-  catch_up(/*from_here=*/false, [this](const Reply&) { replay_.is_asking = false; });
-}
-
-void Group::withhold_old_state(wire::Status& status) const {
-  if (has_replayed()) return;
-  status.clear_commit();
-  status.clear_applied();
-  status.clear_revision();
-  if (!identity() || core_->in_doubt()) return;
-  const std::string others = status.waits_for().empty() ? "" : status.waits_for() + ", and ";
-  status.set_waits_for(others + "to replay its log, which ends at entry " +
-                       std::to_string(core_->last_index().value) + " of term " +
-                       std::to_string(core_->term_at(core_->last_index()).value));
+void Replay::ask_for_limit() {
+  if (until_ || is_asking_ || world_.clock.now() < ask_again_at_) return;
+  if (!core().leader() || core().term_at(core().commit()) != core().term()) return;
+  is_asking_ = true;
+  ask_again_at_ = world_.clock.now() + options_.raft.heartbeat_interval;
+  group_.catch_up(/*from_here=*/false, [this](const Reply&) { is_asking_ = false; });
 }
 
 }  // namespace plumbline::replica

@@ -320,7 +320,8 @@ void Replica::wind_down(UniqueFunction<void()> done) {
     wait(
         kFlushLimit, [](Group& group) { return group.has_flushed(); }, &HostedGroups::has_flushed);
     const Instant end = world_.clock.now() + kSaveLimit;
-    while (!all([](Group& group) { return group.note_stop(); }) && world_.clock.now() < end) {
+    while (!all([](Group& group) { return group.replay().note_stop(); }) &&
+           world_.clock.now() < end) {
       world_.tasks.sleep_until(yield, world_.clock.now() + kPoll);
     }
     done();

@@ -1,5 +1,4 @@
-// Commands and reads: what is refused, what waits, and how each ends. A command whose fate is open
-// ends with "unknown", never as a failure.
+#include "nodes/replica/requests.h"
 
 #include <algorithm>
 #include <utility>
@@ -19,6 +18,9 @@ const trace::Probe kCommandsAbandoned{"replica.commands_abandoned"};
 const trace::Probe kOverwrittenProposal{"replica.proposal_overwritten",
                                         trace::Probe::Need::kOptional};
 const trace::Probe kSessionRefused{"replica.session_refused", trace::Probe::Need::kOptional};
+
+// Election time-outs between two attempts to hand over leadership because of this node's disk.
+constexpr int kMakeWayEvery = 10;
 
 bool frees_space(const ReplicaOptions& options, BytesView command) {
   return options.frees_space ? options.frees_space(command) : map_command_frees_space(command);
@@ -41,19 +43,25 @@ Ended ended_by(raft::Refusal why) {
   return Ended::kUnknown;
 }
 
+Requests::Requests(Group& group, World& world, NodeLog& log)
+    : group_(group), world_(world), log_(log), options_(group.options()) {}
+
+const raft::Raft& Requests::core() const { return *group_.core(); }
+
 // Before its log is recovered a replica knows no leader.
-Reply Group::not_leader() const {
-  return {.how = Ended::kNotLeader, .leader = core_ ? leader_node() : NodeId()};
+Reply Requests::not_leader() const {
+  return {.how = Ended::kNotLeader,
+          .leader = group_.core() != nullptr ? group_.leader_node() : NodeId()};
 }
 
-Reply Group::refused(raft::Refusal why) const {
+Reply Requests::refused(raft::Refusal why) const {
   if (why == raft::Refusal::kNotLeader) return not_leader();
   return {.how = ended_by(why), .detail = raft::name_of(why)};
 }
 
 // Entries that others have made durable and this disk has not need memory, and space once the disk
 // is full. But a slow disk must not hold up fast followers, so a lot may wait.
-bool Group::disk_is_behind() const {
+bool Requests::disk_is_behind() const {
   const std::uint64_t lot = 2 * options_.log.segment_bytes;
   return log_.bytes_buffered() > std::max(options_.raft.uncommitted_bytes_max, lot);
 }
@@ -61,31 +69,32 @@ bool Group::disk_is_behind() const {
 // Hands leadership over, but not again and again: another member's disk may accept what this one
 // refuses. A replica whose disk writes nothing does not vote for anybody either. REQUIRES: it
 // leads.
-void Group::make_way() {
+void Requests::make_way() {
   const Instant now = world_.clock.now();
-  if (core_->leading()->transfer.to || now < make_way_again_at_) return;
-  if (!core_->others_can_lead(!log_.waits_for_space() && !disk_is_behind())) return;
+  if (core().leading()->transfer.to || now < make_way_again_at_) return;
+  if (!core().others_can_lead(!log_.waits_for_space() && !disk_is_behind())) return;
   make_way_again_at_ = now + options_.raft.election_timeout * kMakeWayEvery;
-  drive(raft::TransferLeadership{});
+  group_.drive(raft::TransferLeadership{});
 }
 
 // Without writes any member may lead.
-void Group::disk_stays_full() {
+void Requests::disk_stays_full() {
   if (needs_space_) make_way();
 }
 
-Reply Group::no_space() {
+void Requests::leadership_changed() {
+  needs_space_ = false;
+  // The leader before may have had a full disk, too.
+  if (log_.is_full())
+    make_way_again_at_ = world_.clock.now() + options_.raft.election_timeout * kMakeWayEvery;
+}
+
+Reply Requests::no_space() {
   needs_space_ = true;
   return {.how = Ended::kNoSpace};
 }
 
-void Group::propose(Blob command, Done done) {
-  std::vector<Proposal> one;
-  one.push_back({std::move(command), std::move(done)});
-  propose(std::move(one));
-}
-
-void Group::propose(std::vector<Proposal> commands) {
+void Requests::propose(std::vector<Proposal> commands) {
   std::vector<Proposal> admitted;
   for (Proposal& proposal : commands) admit(std::move(proposal), admitted);
   if (admitted.empty()) return;
@@ -94,58 +103,58 @@ void Group::propose(std::vector<Proposal> commands) {
     propose.entries.push_back(
         {.term = {}, .kind = raft::EntryKind::kCommand, .payload = std::move(proposal.command)});
   }
-  raft::Update update = step(propose);
+  raft::Update update = group_.step(propose);
   LogIndex index = update.accepted;
   for (Proposal& proposal : admitted) {
     if (index) {
-      requests_.proposals[index] = {.term = core_->term(), .done = std::move(proposal.done)};
+      proposals_[index] = {.term = core().term(), .done = std::move(proposal.done)};
       index = index.next();
     } else {
       proposal.done(refused(update.refusal));
     }
   }
-  carry_out(update);
+  group_.carry_out(update);
 }
 
 // Ends the proposal if it must not enter the log.
-void Group::admit(Proposal proposal, std::vector<Proposal>& admitted) {
+void Requests::admit(Proposal proposal, std::vector<Proposal>& admitted) {
   auto& [command, done] = proposal;
-  if (auto why = machine_->refusal(command.view())) {
+  if (auto why = group_.machine()->refusal(command.view())) {
     return done({.how = Ended::kInvalid, .detail = std::move(*why)});
   }
   // Before anything that only keeps this replica from accepting it: the leader may have space.
-  if (!core_ || core_->role() != raft::Role::kLeader) return done(not_leader());
+  if (group_.core() == nullptr || core().role() != raft::Role::kLeader) return done(not_leader());
   if (log_.is_full() && !(log_.has_space_for_deletes() && frees_space(options_, command.view()))) {
     return done(no_space());
   }
-  if (log_is_long()) {
-    snapshots_.wanted.set();
+  if (group_.log_is_long()) {
+    group_.snapshots().wake();
     return done({.how = Ended::kOverloaded});
   }
-  if (requests_.proposals.size() + admitted.size() >= options_.open_proposals_max) {
+  if (proposals_.size() + admitted.size() >= options_.open_proposals_max) {
     return done({.how = Ended::kOverloaded});
   }
   if (disk_is_behind()) {
     // Entries that are committed and not on this disk are on a quorum of the others. Otherwise the
     // others are as slow.
-    if (core_->commit() > core_->durable_index()) make_way();
+    if (core().commit() > core().durable_index()) make_way();
     return done({.how = Ended::kOverloaded});
   }
   admitted.push_back(std::move(proposal));
 }
 
-void Group::answer_proposal(const Applied& applied) {
-  const auto found = requests_.proposals.find(applied.index);
-  if (found == requests_.proposals.end()) return;
-  Requests::Open proposal = std::move(found->second);
-  requests_.proposals.erase(found);
+void Requests::answer_proposal(const Applied& applied) {
+  const auto found = proposals_.find(applied.index);
+  if (found == proposals_.end()) return;
+  Open proposal = std::move(found->second);
+  proposals_.erase(found);
   const Term term = applied.entry.term;
   if (proposal.term != term) {
     // Another leader's entry is committed in its place, so it never will be: definite.
     world_.trace.reached(kOverwrittenProposal);
     return proposal.done({.how = Ended::kNotCommitted});
   }
-  limit_replay(applied.index);  // it was proposed after the start
+  group_.replay().limit(applied.index);  // it was proposed after the start
   const machine::Answer& answer = applied.answer;
   if (answer.outcome == machine::Outcome::kSessionUnknown) world_.trace.reached(kSessionRefused);
   world_.trace.emit(kAcknowledged, applied.index.value, term.value, answer.revision.value);
@@ -154,84 +163,140 @@ void Group::answer_proposal(const Applied& applied) {
 
 // A replica that no longer leads cannot know what becomes of its proposals: the new leader may hold
 // them or not.
-void Group::abandon_proposals() {
+void Requests::abandon_proposals() {
   abandon_changes();
-  if (requests_.proposals.empty()) return;
+  if (proposals_.empty()) return;
   world_.trace.reached(kCommandsAbandoned);
-  world_.trace.emit(kAbandoned, leading_.value, requests_.proposals.size());
-  for (auto& [index, proposal] : std::exchange(requests_.proposals, {})) {
+  world_.trace.emit(kAbandoned, group_.leading_term().value, proposals_.size());
+  for (auto& [index, proposal] : std::exchange(proposals_, {})) {
     proposal.done({.how = Ended::kUnknown});
   }
 }
 
-void Group::read(Bytes request, bool from_here, Done done, UniqueFunction<void()> begun) {
-  begin_read({.request = std::move(request), .done = std::move(done), .begun = std::move(begun)},
-             from_here);
-}
-
-void Group::catch_up(bool from_here, Done done) {
-  begin_read({.request = std::nullopt, .done = std::move(done), .begun = {}}, from_here);
-}
-
 // By read index (thesis 6.4; R-raft-3): the core says up to where the state machine must have
 // applied the log. A follower's core asks its leader.
-void Group::begin_read(Requests::Read read, bool from_here) {
-  if (!core_) return read.done({.how = Ended::kNotLeader});
-  if (from_here && has_replayed()) return answer_read(std::move(read));
-  if (from_here && replay_.until && replay_.until <= core_->commit()) {
-    requests_.reads_at_index.emplace(replay_.until, std::move(read));
+void Requests::begin_read(Read read, bool from_here) {
+  if (group_.core() == nullptr) return read.done({.how = Ended::kNotLeader});
+  const LogIndex replayed_at = group_.replay().until();
+  if (from_here && group_.has_replayed()) return answer_read(std::move(read));
+  if (from_here && replayed_at && replayed_at <= core().commit()) {
+    reads_at_index_.emplace(replayed_at, std::move(read));
     return;
   }
-  const std::uint64_t cookie = requests_.next_cookie++;
-  requests_.reads[cookie] = std::move(read);
-  drive(raft::ReadRequest{cookie});
+  const std::uint64_t cookie = next_cookie_++;
+  reads_[cookie] = std::move(read);
+  group_.drive(raft::ReadRequest{cookie});
 }
 
-void Group::finish_read_index(const raft::ReadResult& result) {
-  const auto found = requests_.reads.find(result.cookie);
-  if (found == requests_.reads.end()) return;
-  Requests::Read read = std::move(found->second);
-  requests_.reads.erase(found);
+void Requests::finish_read_index(const raft::ReadResult& result) {
+  const auto found = reads_.find(result.cookie);
+  if (found == reads_.end()) return;
+  Read read = std::move(found->second);
+  reads_.erase(found);
   if (!result.ok) return read.done(not_leader());
-  limit_replay(result.index);
-  if (result.index > applied_) {
+  group_.replay().limit(result.index);
+  if (result.index > group_.applied()) {
     world_.trace.reached(kReadWaitedForApply);
-    requests_.reads_at_index.emplace(result.index, std::move(read));
+    reads_at_index_.emplace(result.index, std::move(read));
     return;
   }
   answer_read(std::move(read));
 }
 
-void Group::wait_until_applied(LogIndex index, Done done) {
-  if (index <= applied_) return done({});
-  requests_.waits.emplace(index, std::move(done));
+void Requests::wait_until_applied(LogIndex index, Done done) {
+  if (index <= group_.applied()) return done({});
+  waits_.emplace(index, std::move(done));
 }
 
-void Group::answer_reads_up_to(LogIndex applied) {
-  auto& waits = requests_.waits;
-  while (!waits.empty() && waits.begin()->first <= applied) {
-    waits.extract(waits.begin()).mapped()({});
+void Requests::answer_reads_up_to(LogIndex applied) {
+  while (!waits_.empty() && waits_.begin()->first <= applied) {
+    waits_.extract(waits_.begin()).mapped()({});
   }
-  auto& waiting = requests_.reads_at_index;
+  auto& waiting = reads_at_index_;
   while (!waiting.empty() && waiting.begin()->first <= applied) {
-    Requests::Read read = std::move(waiting.begin()->second);
+    Read read = std::move(waiting.begin()->second);
     waiting.erase(waiting.begin());
     answer_read(std::move(read));
   }
 }
 
 // The machine lives until it has answered, also when a leader's snapshot replaces it meanwhile.
-void Group::answer_read(Requests::Read read) {
+void Requests::answer_read(Read read) {
   if (!read.request) return read.done({});
-  auto answered = [this, machine = machine_,
+  auto answered = [this, machine = group_.machine(),
                    done = std::move(read.done)](Result<machine::Answer> answer) mutable {
     --reads_in_machine_;
     if (answer) return done({.answer = std::move(*answer)});
-    machine_failed("cannot read from the state machine: ", answer.error(), core_->configuration());
+    group_.machine_failed("cannot read from the state machine: ", answer.error(),
+                          core().configuration());
   };
   ++reads_in_machine_;
   if (read.begun) read.begun();
-  machine_->read(*read.request, std::move(answered));
+  group_.machine()->read(*read.request, std::move(answered));
+}
+
+void Requests::change_members(const raft::ChangeMembers& change, Done done) {
+  if (group_.core() == nullptr) return done(not_leader());
+  if (log_.is_full() && core().role() == raft::Role::kLeader) return done(no_space());
+  raft::Update update = group_.step(change);
+  if (update.accepted) {
+    changes_.push_back({.index = update.accepted, .done = std::move(done)});
+  } else {
+    done(refused(update.refusal));
+  }
+  group_.carry_out(update);
+}
+
+void Requests::answer_changes(LogIndex applied) {
+  for (Change& change : std::exchange(changes_, {})) {
+    if (change.index > applied) {
+      changes_.push_back(std::move(change));
+    } else {
+      change.done({.how = Ended::kDone});
+    }
+  }
+}
+
+// A leader that removes itself gives up its term when that change is committed. Of other changes a
+// deposed leader does not know whether they were made.
+void Requests::abandon_changes() {
+  const LogIndex commit = core().commit();
+  for (Change& change : std::exchange(changes_, {})) {
+    const bool committed = change.index > core().base().index && change.index <= commit &&
+                           core().term_at(change.index) == group_.leading_term();
+    const bool made = committed && !core().meta_at(commit).configuration.joint();
+    change.done({.how = made ? Ended::kDone : Ended::kUnknown});
+  }
+}
+
+void Requests::transfer_leadership(ReplicaId to, Done done) {
+  if (group_.core() == nullptr) return done(not_leader());
+  raft::Update update = group_.step(raft::TransferLeadership{to});
+  if (update.refusal == raft::Refusal::kNone) {
+    transfers_.push_back(std::move(done));
+  } else {
+    done(refused(update.refusal));
+  }
+  group_.carry_out(update);
+}
+
+// The transfer has ended when this replica leads no more, or no longer hands over.
+void Requests::answer_transfers() {
+  const raft::Leader* const leader = core().leading();
+  if (transfers_.empty() || (leader != nullptr && leader->transfer.to)) return;
+  const Ended how = leader == nullptr ? Ended::kDone : Ended::kNotCaughtUp;
+  for (Done& done : std::exchange(transfers_, {})) {
+    done({.how = how, .leader = group_.leader_node()});
+  }
+}
+
+void Requests::end_all() {
+  abandon_proposals();
+  for (auto& [cookie, read] : std::exchange(reads_, {})) read.done({.how = Ended::kNotLeader});
+  for (auto& [index, read] : std::exchange(reads_at_index_, {}))
+    read.done({.how = Ended::kNotLeader});
+  for (auto& [index, done] : std::exchange(waits_, {})) done({.how = Ended::kUnknown});
+  for (Done& done : std::exchange(transfers_, {})) done({.how = Ended::kUnknown});
 }
 
 }  // namespace plumbline::replica

@@ -1,5 +1,4 @@
-// Snapshots: when one is taken, how it is written while commands are applied, and how it reaches
-// other members.
+#include "nodes/replica/snapshots.h"
 
 #include <algorithm>
 #include <optional>
@@ -61,88 +60,112 @@ ReplicaOptions with_bounded_log(ReplicaOptions options) {
   return options;
 }
 
-// The space that is left is needed for entries that are not committed yet.
-bool Group::log_is_long() const {
-  const std::uint64_t most = options_.log_bytes_max;
-  return most != 0 && log_.bytes() >= most - most / 8;
+Snapshots::Snapshots(Group& group, World& world, NodeLog& log)
+    : group_(group),
+      world_(world),
+      log_(log),
+      options_(group.options()),
+      store_(world.disk, world.trace, Group::snapshot_directory(options_.group),
+             options_.log.identity) {}
+
+const raft::Raft& Snapshots::core() const { return *group_.core(); }
+
+Status Snapshots::open(Yield& yield) {
+  Status opened = store_.open(yield);
+  while (!opened && opened.error().code == Errc::kNoSpace) {
+    log_.wait_to_begin(yield);
+    opened = store_.open(yield);
+  }
+  return opened;
+}
+
+void Snapshots::start() {
+  world_.tasks.spawn("snapshot", [this](Yield& yield) { snapshot_loop(yield); });
+}
+
+void Snapshots::renew() {
+  renew_ = true;
+  wake();
 }
 
 // The size of payloads does not tell the size of the log: on the disk each sync begins a sector.
-bool Group::snapshot_is_due() const {
-  const std::uint64_t entries = applied_.value - std::min(core_->snapshot().index, applied_).value;
+bool Snapshots::is_due() const {
+  const std::uint64_t entries =
+      group_.applied().value - std::min(core().snapshot().index, group_.applied()).value;
   const bool bytes_due =
-      options_.snapshot_log_bytes != 0 && snapshots_.applied_bytes >= options_.snapshot_log_bytes;
+      options_.snapshot_log_bytes != 0 && applied_bytes_ >= options_.snapshot_log_bytes;
   const bool entries_due =
       options_.snapshot_log_entries != 0 && entries >= options_.snapshot_log_entries;
-  const std::uint64_t segments = log_.segments_created() - snapshots_.segments;
+  const std::uint64_t segments = log_.segments_created() - segments_;
   const bool log_due = options_.log_bytes_max != 0 &&
                        segments * options_.log.segment_bytes >= options_.log_bytes_max / 4;
-  const bool stop_due = core_->snapshot().index < snapshots_.for_stop;
-  return entries > 0 && (bytes_due || entries_due || log_due || stop_due || log_is_long() ||
-                         snapshots_.for_space || snapshots_.for_segment);
+  const bool stop_due = core().snapshot().index < for_stop_;
+  return entries > 0 && (bytes_due || entries_due || log_due || stop_due || group_.log_is_long() ||
+                         for_space_ || for_segment_);
 }
 
-bool Group::save_machine() {
-  if (!machine_->durable() || log_.is_full() || snapshot_bytes() > kSavedAtStopMax) return true;
-  if (!snapshots_.for_stop) {
-    if (applied_ > core_->commit()) return true;  // its files are ahead of the log
-    snapshots_.for_stop = applied_;
-    snapshots_.wanted.set();
+bool Snapshots::save_machine() {
+  if (!group_.machine()->durable() || log_.is_full() || group_.snapshot_bytes() > kSavedAtStopMax)
+    return true;
+  if (!for_stop_) {
+    if (group_.applied() > core().commit()) return true;  // its files are ahead of the log
+    for_stop_ = group_.applied();
+    wake();
   }
-  return core_->snapshot().index >= snapshots_.for_stop;
+  return core().snapshot().index >= for_stop_;
 }
 
-void Group::snapshot_loop(Yield& yield) {
+void Snapshots::snapshot_loop(Yield& yield) {
   for (;;) {
-    snapshots_.wanted.wait(yield);
-    snapshots_.wanted.clear();
-    const bool due = snapshot_is_due() || std::exchange(snapshots_.renew, false);
+    wanted_.wait(yield);
+    wanted_.clear();
+    const bool due = is_due() || std::exchange(renew_, false);
     const Status taken = due ? take_snapshot(yield) : Status();
     if (taken) {
-      snapshots_.for_space = false;
+      for_space_ = false;
       continue;
     }
-    if (discards_machine_) return;  // its files have been set aside
+    if (is_discarded_) return;
     const Errc code = taken.error().code;
     if (code != Errc::kNoSpace && code != Errc::kCorrupt) {
       return world_.tasks.halt("cannot write a snapshot: " + taken.error().message());
     }
     // Parts of other snapshots, arriving or left over, must not keep this one from being written.
     if (code == Errc::kNoSpace) {
-      const auto removed = snapshots_.store.remove_partial(yield);
+      const auto removed = store_.remove_partial(yield);
       if (!removed)
         return world_.tasks.halt("cannot remove incomplete snapshots: " +
                                  removed.error().message());
-      snapshots_.inbox->partial_removed();
+      inbox_->partial_removed();
       if (log_.is_full()) drop_checkpoint();
       log_.want_space();
     }
     // The core was not told of a snapshot that cannot be read again: nothing rests on it yet.
     if (code == Errc::kCorrupt) {
       world_.trace.reached(kSpoilt);
-      snapshots_.renew = true;
+      renew_ = true;
     }
-    const Duration pause = snapshots_.for_space ? kTryForSpaceEvery : kTryAgainAfter;
+    const Duration pause = for_space_ ? kTryForSpaceEvery : kTryAgainAfter;
     world_.tasks.sleep_until(yield, world_.clock.now() + pause);
-    snapshots_.wanted.set();
+    wake();
   }
 }
 
-Status Group::take_snapshot(Yield& yield) {
-  std::optional<fiber::Lock> lock(std::in_place, applying_, yield);
+Status Snapshots::take_snapshot(Yield& yield) {
+  std::optional<fiber::Lock> lock(std::in_place, group_.applying(), yield);
   // A leader's snapshot is about to replace this state; or the machine's own files hold more than
   // the log, whose end was lost.
-  if (applied_ < core_->base().index || applied_ > core_->commit()) return {};
-  Taken taken{.meta = core_->meta_at(applied_),
-              .digest = machine_->digest(),
-              .applied_bytes = snapshots_.applied_bytes,
+  if (group_.applied() < core().base().index || group_.applied() > core().commit()) return {};
+  Taken taken{.meta = core().meta_at(group_.applied()),
+              .digest = group_.machine()->digest(),
+              .applied_bytes = applied_bytes_,
               .segments = log_.segments_created(),
               .replacements = replacements_,
-              .machine = machine_};
-  auto capture = machine_->capture(yield);
+              .machine = group_.machine()};
+  auto capture = group_.machine()->capture(yield);
   lock.reset();
   if (!capture && capture.error().code == Errc::kCorrupt) {
-    machine_failed("cannot capture the state: ", capture.error(), core_->configuration());
+    group_.machine_failed("cannot capture the state: ", capture.error(), core().configuration());
     return {};
   }
   if (!capture) return capture.error();
@@ -152,19 +175,20 @@ Status Group::take_snapshot(Yield& yield) {
       taken.capture->is_checkpoint() ? keep_checkpoint(yield, taken) : write_file(yield, taken);
   if (!kept) return kept.error();
   if (!*kept) return {};
-  if (applied_ > taken.meta.index) world_.trace.reached(kChangedMeanwhile);
+  if (group_.applied() > taken.meta.index) world_.trace.reached(kChangedMeanwhile);
   world_.trace.reached(kTakes);
   world_.trace.emit(kTaken, taken.meta.index.value, bytes);
-  snapshots_.applied_bytes -= taken.applied_bytes;
-  snapshots_.segments = taken.segments;
-  const bool for_segment = std::exchange(snapshots_.for_segment, false);
-  drive(raft::SnapshotTaken{.meta = taken.meta, .keep_trailing = !log_.is_full() && !for_segment});
+  applied_bytes_ -= taken.applied_bytes;
+  segments_ = taken.segments;
+  const bool for_segment = std::exchange(for_segment_, false);
+  group_.drive(
+      raft::SnapshotTaken{.meta = taken.meta, .keep_trailing = !log_.is_full() && !for_segment});
   return {};
 }
 
 // False when a leader's snapshot has replaced the state meanwhile: then nothing may rest on this
 // one.
-Result<bool> Group::write_file(Yield& yield, Taken& taken) {
+Result<bool> Snapshots::write_file(Yield& yield, Taken& taken) {
   const raft::SnapshotMeta& meta = taken.meta;
   const log::SnapshotHeader header{
       .id = {meta.index, meta.term},
@@ -174,10 +198,10 @@ Result<bool> Group::write_file(Yield& yield, Taken& taken) {
       .bytes = taken.capture->bytes()};
   // A leader's snapshot of this entry has the same partial file. Two writers would remove or rename
   // each other's. The inbox takes no further chunk of it, because the entry is committed here.
-  while (snapshots_.inbox->is_running() && snapshots_.inbox->index() == meta.index) {
+  while (inbox_->is_running() && inbox_->index() == meta.index) {
     world_.tasks.sleep_until(yield, world_.clock.now() + kLookAtInboxEvery);
   }
-  auto file = snapshots_.store.create(yield, header);
+  auto file = store_.create(yield, header);
   const Status written = file ? write_chunks(yield, taken, **file) : Status(file.error());
   taken.capture.reset();
   if (taken.replacements != replacements_ || !written) {
@@ -189,7 +213,7 @@ Result<bool> Group::write_file(Yield& yield, Taken& taken) {
   Status done = (*file)->finish(yield);
   // Reads the file back. Only then the core is told, and drops log entries for it.
   if (done) {
-    const auto removed = snapshots_.store.remove_older(yield, header.id, core_->base().index);
+    const auto removed = store_.remove_older(yield, header.id, core().base().index);
     if (!removed) done = removed.error();
   }
   if (!done && done.error().code == Errc::kNotFound) {
@@ -203,7 +227,7 @@ Result<bool> Group::write_file(Yield& yield, Taken& taken) {
 }
 
 // Lets others run after each chunk. Stops early when the state machine is replaced.
-Status Group::write_chunks(Yield& yield, const Taken& taken, log::SnapshotWriter& file) {
+Status Snapshots::write_chunks(Yield& yield, const Taken& taken, log::SnapshotWriter& file) {
   while (taken.replacements == replacements_ && file.bytes() < taken.capture->bytes()) {
     const Result<Bytes> chunk = read_chunk(yield, *taken.capture, file.bytes());
     if (!chunk) return chunk.error();
@@ -217,11 +241,11 @@ Status Group::write_chunks(Yield& yield, const Taken& taken, log::SnapshotWriter
 }
 
 // The machine's own files hold this state, so that files of earlier snapshots are not needed.
-Result<bool> Group::keep_checkpoint(Yield& yield, Taken& taken) {
+Result<bool> Snapshots::keep_checkpoint(Yield& yield, Taken& taken) {
   if (taken.replacements != replacements_) return false;
   const raft::SnapshotMeta& meta = taken.meta;
-  const Key edition = Key("replica.checkpoint").with(options_.group).with(++snapshots_.checkpoints);
-  snapshots_.checkpoint = std::make_shared<Checkpoint>(Checkpoint{
+  const Key edition = Key("replica.checkpoint").with(options_.group).with(++checkpoints_);
+  checkpoint_ = std::make_shared<Checkpoint>(Checkpoint{
       .content = {.index = meta.index,
                   .term = meta.term,
                   .digest = taken.digest,
@@ -229,19 +253,19 @@ Result<bool> Group::keep_checkpoint(Yield& yield, Taken& taken) {
                   .edition = static_cast<std::uint32_t>(world_.random.bits(edition)) | 1},
       .machine = taken.machine,
       .state = taken.capture});
-  const auto removed = snapshots_.store.remove_before(yield, {meta.index, meta.term});
+  const auto removed = store_.remove_before(yield, {meta.index, meta.term});
   if (!removed) return removed.error();
   return taken.replacements == replacements_;
 }
 
 // The state that a snapshot's message stands for, from a checkpoint or a file.
-Result<SnapshotSource> Group::open_snapshot(Yield& yield, log::SnapshotId id) {
-  const std::shared_ptr<Checkpoint> checkpoint = snapshots_.checkpoint;
+Result<SnapshotSource> Snapshots::open_snapshot(Yield& yield, log::SnapshotId id) {
+  const std::shared_ptr<Checkpoint> checkpoint = checkpoint_;
   if (checkpoint && log::SnapshotId{checkpoint->content.index, checkpoint->content.term} == id) {
     // The pointer keeps the whole checkpoint, with its machine.
     return SnapshotSource{checkpoint->content, {checkpoint, checkpoint->state.get()}};
   }
-  auto file = snapshots_.store.read(yield, id);
+  auto file = store_.read(yield, id);
   if (!file) return file.error();
   const auto meta = decode_stored_meta((*file)->header().meta.view());
   if (!meta) return Errc::kCorrupt;
@@ -253,90 +277,102 @@ Result<SnapshotSource> Group::open_snapshot(Yield& yield, log::SnapshotId id) {
   return SnapshotSource{content, std::make_shared<SnapshotFile>(std::move(*file))};
 }
 
-std::uint64_t Group::reserve_bytes() const {
-  if (options_.rewritten_bytes_max == 0) return snapshot_bytes();
-  return std::max(snapshot_bytes(), std::min(machine_->bytes(), options_.rewritten_bytes_max));
-}
-
 // The last checkpoint keeps what the machine has replaced since. Only followers need it, and
 // another one is taken when they do.
-void Group::drop_checkpoint() {
-  const raft::Leader* const leader = core_->leading();
+void Snapshots::drop_checkpoint() {
+  const raft::Leader* const leader = core().leading();
   const auto needs_it = [this](const raft::Progress& peer) {
-    return !peer.silent && peer.match < core_->snapshot().index;
+    return !peer.silent && peer.match < core().snapshot().index;
   };
   if (leader != nullptr && std::any_of(leader->peers.begin(), leader->peers.end(), needs_it))
     return;
-  snapshots_.checkpoint.reset();
+  checkpoint_.reset();
 }
 
 // Everything in the log that a snapshot can stand for is to go.
-void Group::shorten_log() {
+void Snapshots::shorten_log() {
   drop_checkpoint();
-  if (core_->base().index < core_->snapshot().index) {
-    drive(raft::SnapshotTaken{.meta = core_->snapshot(), .keep_trailing = false});
+  if (core().base().index < core().snapshot().index) {
+    group_.drive(raft::SnapshotTaken{.meta = core().snapshot(), .keep_trailing = false});
   }
   // After deletes, the file of a new snapshot is smaller than the last one.
   const bool may_gain =
-      log_.segments() > 1 || (log_.has_space_for_deletes() && !machine_->durable());
-  if (applied_ <= core_->snapshot().index || !may_gain) return;
-  snapshots_.for_space = true;
-  snapshots_.wanted.set();
+      log_.segments() > 1 || (log_.has_space_for_deletes() && !group_.machine()->durable());
+  if (group_.applied() <= core().snapshot().index || !may_gain) return;
+  for_space_ = true;
+  wake();
 }
 
-// Groups that write a lot take their snapshots before that.
-std::uint64_t Group::shared_log_bytes_max() const {
-  const std::uint64_t by_snapshots =
-      options_.snapshot_log_bytes == 0 ? UINT64_MAX : 4 * options_.snapshot_log_bytes;
-  return options_.log_bytes_max == 0 ? by_snapshots
-                                     : std::min(by_snapshots, options_.log_bytes_max / 2);
-}
-
-void Group::leave_oldest_segment() {
-  if (core_->base().index < core_->snapshot().index) {
-    drive(raft::SnapshotTaken{.meta = core_->snapshot(), .keep_trailing = false});
+void Snapshots::leave_oldest_segment() {
+  if (core().base().index < core().snapshot().index) {
+    group_.drive(raft::SnapshotTaken{.meta = core().snapshot(), .keep_trailing = false});
   }
-  if (applied_ <= core_->snapshot().index) return;
-  snapshots_.for_segment = true;
-  snapshots_.wanted.set();
+  if (group_.applied() <= core().snapshot().index) return;
+  for_segment_ = true;
+  wake();
 }
 
-SnapshotOutbox::Ports Group::outbox_ports() {
+// The state was loaded and checked when it arrived. It is not read again, because the disk may have
+// damaged the file since.
+Result<std::shared_ptr<machine::Machine>> Snapshots::state_of(Yield& yield, log::SnapshotId id) {
+  auto incoming = std::exchange(incoming_, std::nullopt);
+  if (incoming && incoming->first == id) return std::move(incoming->second);
+  return load_machine(yield, store_, id, options_.make_machine);
+}
+
+void Snapshots::note_replaced() {
+  ++replacements_;
+  applied_bytes_ = 0;
+  segments_ = log_.segments_created();
+}
+
+void Snapshots::open_outbox(SnapshotOutbox::Ports ports) {
+  outbox_ = std::make_unique<SnapshotOutbox>(world_, options_.snapshot_send, std::move(ports));
+}
+
+void Snapshots::open_inbox(SnapshotInbox::Ports ports) {
+  inbox_ = std::make_unique<SnapshotInbox>(world_, store_, options_.self, std::move(ports));
+}
+
+void Snapshots::close_inbox() {
+  inbox_.reset();
+  incoming_.reset();
+}
+
+SnapshotOutbox::Ports Snapshots::outbox_ports() {
   SnapshotOutbox::Ports out;
   out.open = [this](Yield& yield, const raft::Message& message) {
     return open_snapshot(yield, {message.index, message.log_term});
   };
-  out.send = [this](const SnapshotChunk& chunk) { send(chunk); };
+  out.send = [this](const SnapshotChunk& chunk) { group_.send(chunk); };
   out.leads = [this](Term term) {
-    return core_->role() == raft::Role::kLeader && core_->term() == term;
+    return core().role() == raft::Role::kLeader && core().term() == term;
   };
-  out.ended = [this](ReplicaId to) { drive(raft::SnapshotFailed{to}); };
+  out.ended = [this](ReplicaId to) { group_.drive(raft::SnapshotFailed{to}); };
   out.unreadable = [this](const Error& why) {
-    if (snapshots_.checkpoint && why.code == Errc::kCorrupt) {
-      return machine_failed("cannot send the state: ", why, core_->configuration());
+    if (checkpoint_ && why.code == Errc::kCorrupt) {
+      return group_.machine_failed("cannot send the state: ", why, core().configuration());
     }
-    snapshots_.renew = true;
-    snapshots_.wanted.set();
+    renew();
   };
   return out;
 }
 
-SnapshotInbox::Ports Group::inbox_ports() {
+SnapshotInbox::Ports Snapshots::inbox_ports() {
   SnapshotInbox::Ports in;
-  in.send = [this](const SnapshotAck& ack) { send(ack); };
-  in.has = [this](LogIndex index) { return core_->commit() >= index; };
-  in.term = [this] { return core_->term(); };
+  in.send = [this](const SnapshotAck& ack) { group_.send(ack); };
+  in.has = [this](LogIndex index) { return core().commit() >= index; };
+  in.term = [this] { return core().term(); };
   in.load = [this](Yield& yield, log::SnapshotId id) {
-    auto machine = load_machine(yield, snapshots_.store, id, options_.make_machine);
+    auto machine = load_machine(yield, store_, id, options_.make_machine);
     if (!machine) return Status(machine.error());
-    snapshots_.incoming.emplace(id, std::move(*machine));
+    incoming_.emplace(id, std::move(*machine));
     return Status();
   };
   in.deliver = [this](raft::Message message) {
-    drive(raft::Receive{std::move(message)});
-    const raft::SnapshotMeta& now = core_->snapshot();
-    auto& incoming = snapshots_.incoming;
-    if (incoming && incoming->first != log::SnapshotId{now.index, now.term}) incoming.reset();
+    group_.drive(raft::Receive{std::move(message)});
+    const raft::SnapshotMeta& now = core().snapshot();
+    if (incoming_ && incoming_->first != log::SnapshotId{now.index, now.term}) incoming_.reset();
   };
   in.no_space = [this] { log_.want_space(); };
   in.failed = [this](const Error& error) {

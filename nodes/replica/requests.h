@@ -1,0 +1,100 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "nodes/raft/raft.h"
+#include "nodes/replica/node_log.h"
+#include "nodes/replica/options.h"
+#include "nodes/replica/reply.h"
+
+namespace plumbline::replica {
+
+class Group;
+
+// An entry that the state machine has executed.
+struct Applied {
+  LogIndex index;
+  raft::Entry entry;
+  machine::Answer answer = {};  // of a command
+  Revision revision = {};       // of the state after it, as is the digest
+  std::uint64_t digest = 0;
+};
+
+// The requests of one group: what is refused, what waits, and how each ends. A command whose fate
+// is open ends with "unknown", never as a failure. No function suspends.
+class Requests {
+ public:
+  struct Read {
+    std::optional<Bytes> request;  // none: it only waits until a read could begin
+    Done done;
+    UniqueFunction<void()> begun;
+  };
+
+  Requests(Group& group, World& world, NodeLog& log);
+
+  // These begin a request. group.h describes them.
+  void propose(std::vector<Proposal> commands);
+  void begin_read(Read read, bool from_here);
+  void wait_until_applied(LogIndex index, Done done);
+  void change_members(const raft::ChangeMembers& change, Done done);
+  void transfer_leadership(ReplicaId to, Done done);
+
+  // These end the requests that have waited for an event.
+  void finish_read_index(const raft::ReadResult& result);
+  void answer_proposal(const Applied& applied);
+  void answer_reads_up_to(LogIndex applied);
+  // REQUIRES: the entry is a configuration that is not joint.
+  void answer_changes(LogIndex applied);
+  void answer_transfers();
+  void abandon_proposals();
+  void end_all();
+
+  // A leader whose disk refuses writes lets another member lead.
+  void disk_stays_full();
+  void leadership_changed();
+
+  std::size_t waiting_commands() const { return proposals_.size(); }
+  std::size_t waiting_reads() const { return reads_.size() + reads_at_index_.size(); }
+  bool has_reads_in_machine() const { return reads_in_machine_ != 0; }
+
+ private:
+  struct Open {
+    Term term;
+    Done done;
+  };
+  struct Change {
+    LogIndex index;
+    Done done;
+  };
+
+  const raft::Raft& core() const;
+  void admit(Proposal proposal, std::vector<Proposal>& admitted);
+  bool disk_is_behind() const;
+  void make_way();
+  Reply no_space();
+  Reply refused(raft::Refusal why) const;
+  Reply not_leader() const;
+  void answer_read(Read read);
+  void abandon_changes();
+
+  Group& group_;
+  World& world_;
+  NodeLog& log_;
+  const ReplicaOptions& options_;
+  std::map<LogIndex, Open> proposals_;   // until their entry is applied
+  std::map<std::uint64_t, Read> reads_;  // by cookie, until the core knows their read index
+  std::multimap<LogIndex, Read> reads_at_index_;  // until the state machine has applied it
+  std::multimap<LogIndex, Done> waits_;           // until the entry is applied
+  std::vector<Change> changes_;                   // of members, until they are committed
+  std::vector<Done> transfers_;                   // of leadership, until this replica leads no more
+  std::uint64_t next_cookie_ = 1;
+  std::uint32_t reads_in_machine_ = 0;  // that it has not answered yet
+  Instant make_way_again_at_;
+  bool needs_space_ = false;  // as a leader it has refused a write, and still leads
+};
+
+}  // namespace plumbline::replica

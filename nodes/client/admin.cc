@@ -1,8 +1,7 @@
 #include "nodes/client/admin.h"
 
-#include <algorithm>
-
 #include "nodes/base/assert.h"
+#include "nodes/base/retry.h"
 
 namespace plumbline::client {
 namespace {
@@ -92,14 +91,6 @@ AdminOutcome Admin::transfer_leadership(Yield& yield, ReplicaId to, Instant dead
   return ask_leader(yield, std::move(asked), deadline);
 }
 
-void Admin::go_to(NodeId hint) {
-  const auto hinted = std::find_if(options_.servers.begin(), options_.servers.end(),
-                                   [&](const Server& server) { return server.node == hint; });
-  current_ = hint && hinted != options_.servers.end()
-                 ? static_cast<std::size_t>(hinted - options_.servers.begin())
-                 : (current_ + 1) % options_.servers.size();
-}
-
 // A server that is off does not answer the call for a connection: the next is tried soon. Once
 // sent, a try waits as long as the deadline allows: a change is answered when it is committed,
 // which may take as long as a voter that is added at once needs to catch up. Any other begins as a
@@ -108,29 +99,32 @@ AdminOutcome Admin::ask_leader(Yield& yield, wire::ClientRequest request, Instan
   AdminOutcome outcome;
   outcome.fate = Fate::kFailed;
   outcome.detail = "no server accepted the request before the deadline";
-  while (world_.clock.now() < deadline) {
-    Channel channel(world_, options_.servers[current_]);
-    const Attempt attempt =
-        channel.call(yield, request, deadline, world_.clock.now() + options_.attempt_timeout);
+  const Retry retry{.server = current_,
+                    .servers = options_.servers.size(),
+                    .deadline = deadline,
+                    .patience = options_.attempt_timeout,
+                    .pause = Retry::always(options_.pause_between_attempts),
+                    .waits_for_deadline = true};
+  std::optional<Channel> channel;
+  retry.run(yield, world_, [&](Instant connect_by) -> Retry::Attempt {
+    channel.emplace(world_, options_.servers[current_]);
+    const Attempt attempt = channel->call(yield, request, deadline, connect_by);
+    const Reply& reply = attempt.reply;
     if (attempt.result == Attempt::Result::kSilent) {
-      return {.fate = Fate::kUnknown,
-              .detail = "the request was sent, but no reply says whether it took effect"};
+      outcome = {.fate = Fate::kUnknown,
+                 .detail = "the request was sent, but no reply says whether it took effect"};
+      return {Retry::kUnknown, current_};
     }
-    NodeId hint;
     if (attempt.result == Attempt::Result::kReplied) {
-      const Reply& reply = attempt.reply;
       outcome = {.fate = fate_of(reply.result()),
                  .result = reply.result(),
                  .detail = reply.detail(),
-                 .server = channel.server().node};
-      if (!may_be_tried_again(reply.result())) return outcome;
-      hint = NodeId(reply.leader());
+                 .server = channel->server().node};
+      if (!may_be_tried_again(reply.result())) return {Retry::kAnswered};
     }
-    go_to(hint);
     request.set_id(next_request_++);
-    world_.tasks.sleep_until(
-        yield, std::min(deadline, world_.clock.now() + options_.pause_between_attempts));
-  }
+    return {Retry::kFailed, leader_in(reply, options_.servers)};
+  });
   return outcome;
 }
 

@@ -64,7 +64,6 @@ class Admin {
  private:
   wire::ClientRequest request();
   AdminOutcome ask_leader(Yield& yield, wire::ClientRequest request, Instant deadline);
-  void go_to(NodeId hint);
 
   World& world_;
   Options options_;

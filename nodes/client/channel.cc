@@ -7,6 +7,13 @@
 
 namespace plumbline::client {
 
+std::optional<std::size_t> leader_in(const wire::ClientReply& reply,
+                                     const std::vector<Server>& servers) {
+  const auto leader = std::ranges::find(servers, NodeId(reply.leader()), &Server::node);
+  if (reply.leader() == 0 || leader == servers.end()) return std::nullopt;
+  return static_cast<std::size_t>(leader - servers.begin());
+}
+
 Channel::Channel(World& world, Server server) : world_(world), server_(std::move(server)) {}
 
 Channel::~Channel() { drop(); }

@@ -3,6 +3,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "network/wire/messages.pb.h"
 #include "nodes/base/ids.h"
@@ -23,6 +24,10 @@ struct Attempt {
   wire::ClientReply reply;
   std::string problem;  // kNotSent: why there is no connection; empty after a timeout
 };
+
+// The position in `servers` of the leader that the reply names, if the list has that node.
+std::optional<std::size_t> leader_in(const wire::ClientReply& reply,
+                                     const std::vector<Server>& servers);
 
 // A connection to one server, with one request at a time.
 class Channel {

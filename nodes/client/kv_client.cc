@@ -1,9 +1,7 @@
 #include "nodes/client/kv_client.h"
 
-#include <algorithm>
-
 #include "network/wire/frame.h"
-#include "nodes/base/attempt_limit.h"
+#include "nodes/base/retry.h"
 
 namespace plumbline::client {
 namespace {
@@ -35,6 +33,24 @@ Outcome final_outcome(const wire::ClientReply& reply, NodeId server) {
   outcome.detail = reply.detail();
   outcome.result = reply.result();
   return outcome;
+}
+
+Retry::Verdict verdict_on(const Attempt& attempt) {
+  if (attempt.result == Attempt::Result::kNotSent) return Retry::kFailed;
+  if (attempt.result == Attempt::Result::kSilent) return Retry::kUnknown;
+  switch (attempt.reply.result()) {
+    case wire::ClientReply::OK:
+    case wire::ClientReply::MISMATCH: return Retry::kAnswered;
+    case wire::ClientReply::INVALID:
+    case wire::ClientReply::SESSION_UNKNOWN: return Retry::kRefused;
+    case wire::ClientReply::NOT_LEADER:
+    case wire::ClientReply::NOT_COMMITTED:
+    case wire::ClientReply::OVERLOADED:
+    case wire::ClientReply::TRANSFERRING:
+    case wire::ClientReply::NOT_READY:
+    case wire::ClientReply::NO_SPACE: return Retry::kFailed;
+    default: return Retry::kUnknown;
+  }
 }
 
 constexpr char kNoSession[] = "no session was opened before the deadline";
@@ -131,17 +147,6 @@ void KvClient::forget_session() {
   session_loaded_ = true;
 }
 
-void KvClient::choose_next_server(NodeId hint) {
-  const auto hinted = std::find_if(options_.servers.begin(), options_.servers.end(),
-                                   [&](const Server& server) { return server.node == hint; });
-  channel_ = nullptr;
-  if (hint && hinted != options_.servers.end()) {
-    current_ = static_cast<std::size_t>(hinted - options_.servers.begin());
-  } else {
-    current_ = (current_ + 1) % options_.servers.size();
-  }
-}
-
 Outcome KvClient::attempt_until(Yield& yield, wire::ClientRequest request, bool may_repeat,
                                 Instant deadline) {
   request.set_version(1);
@@ -154,53 +159,44 @@ Outcome KvClient::attempt_until(Yield& yield, wire::ClientRequest request, bool 
     outcome.result = wire::ClientReply::INVALID;
     return outcome;
   }
-  const bool is_read = request.has_get();
-  bool may_have_happened = false;
-  wire::ClientReply::Result last = wire::ClientReply::UNSPECIFIED;
-  AttemptLimit limit(options_.attempt_timeout, deadline);
-  while (world_.clock.now() < deadline) {
+  const Retry retry{.server = current_,
+                    .servers = options_.servers.size(),
+                    .may_repeat = may_repeat,
+                    .deadline = deadline,
+                    .patience = options_.attempt_timeout,
+                    .patience_grows = true,
+                    .pause = Retry::always(options_.pause_between_attempts),
+                    .waits_for_deadline = true};
+  wire::ClientReply last;
+  const Retry::Verdict ended = retry.run(yield, world_, [&](Instant limit) -> Retry::Attempt {
     request.set_id(next_request_++);
     if (channel_ == nullptr)
       channel_ = std::make_unique<Channel>(world_, options_.servers[current_]);
-    const Attempt attempt = channel_->call(yield, request, limit.begin(world_.clock.now()));
-    limit.end(world_.clock.now());
-    const wire::ClientReply& reply = attempt.reply;
-    NodeId hint;
-    if (attempt.result == Attempt::Result::kReplied) {
-      last = reply.result();
-      switch (reply.result()) {
-        case wire::ClientReply::OK:
-        case wire::ClientReply::MISMATCH:
-          opened_ = SessionId(reply.session());
-          return final_outcome(reply, channel_->server().node);
-        // This server's refusal says nothing about an earlier try that another one may have taken.
-        case wire::ClientReply::INVALID:
-          if (may_have_happened && !is_read) return unknown(reply.detail());
-          return final_outcome(reply, channel_->server().node);
-        case wire::ClientReply::SESSION_UNKNOWN:
-          forget_session();
-          return unknown("the server has dropped this session, so the outcome is unknown");
-        case wire::ClientReply::NOT_LEADER:
-        case wire::ClientReply::NOT_COMMITTED:
-        case wire::ClientReply::OVERLOADED:
-        case wire::ClientReply::TRANSFERRING:
-        case wire::ClientReply::NOT_READY:
-        case wire::ClientReply::NO_SPACE: hint = NodeId(reply.leader()); break;
-        default: may_have_happened = true;
-      }
-    } else if (attempt.result == Attempt::Result::kSilent) {
-      may_have_happened = true;
-    }
-    if (may_have_happened && !may_repeat)
-      return unknown("the request was sent, but no reply says whether it took effect");
-    choose_next_server(hint);
-    world_.tasks.sleep_until(
-        yield, std::min(deadline, world_.clock.now() + options_.pause_between_attempts));
+    Attempt attempt = channel_->call(yield, request, limit);
+    const Retry::Verdict verdict = verdict_on(attempt);
+    const auto hint =
+        verdict == Retry::kFailed ? leader_in(attempt.reply, options_.servers) : std::nullopt;
+    if (attempt.result == Attempt::Result::kReplied) last = std::move(attempt.reply);
+    // This client leaves a server and its connection only to repeat a request.
+    const bool leaves = verdict == Retry::kFailed || (verdict == Retry::kUnknown && may_repeat);
+    if (!leaves) return {verdict, current_};
+    channel_ = nullptr;
+    return {verdict, hint};
+  });
+  if (last.result() == wire::ClientReply::SESSION_UNKNOWN) {
+    forget_session();
+    return unknown("the server has dropped this session, so the outcome is unknown");
   }
-  if (may_have_happened && !is_read)
-    return unknown("no reply before the deadline, so the outcome is unknown");
+  const bool is_invalid = last.result() == wire::ClientReply::INVALID;
+  if (ended == Retry::kUnknown && !request.has_get()) {
+    if (is_invalid) return unknown(last.detail());
+    return unknown(may_repeat ? "no reply before the deadline, so the outcome is unknown"
+                              : "the request was sent, but no reply says whether it took effect");
+  }
+  if (ended == Retry::kAnswered) opened_ = SessionId(last.session());
+  if (ended == Retry::kAnswered || is_invalid) return final_outcome(last, channel_->server().node);
   Outcome outcome = failed("no server accepted the request before the deadline");
-  outcome.result = last;
+  outcome.result = last.result();
   return outcome;
 }
 

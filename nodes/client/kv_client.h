@@ -85,7 +85,6 @@ class KvClient {
   // may be sent twice.
   Outcome attempt_until(Yield& yield, wire::ClientRequest request, bool may_repeat,
                         Instant deadline);
-  void choose_next_server(NodeId hint);
   void forget_session();
 
   World& world_;

@@ -1,11 +1,11 @@
 #include "scenarios/controller/http_store.h"
 
-#include <algorithm>
 #include <cstdlib>
 #include <nlohmann/json.hpp>
 #include <utility>
 
 #include "network/http1/path.h"
+#include "nodes/base/retry.h"
 #include "scenarios/controller/typed_number.h"
 
 namespace plumbline::scenarios {
@@ -89,17 +89,18 @@ const Address& HttpStore::server() const {
 http1::Reply HttpStore::ask(Yield& yield, const http1::Request& request) {
   World& world = context_.world;
   const WorkloadSpec& spec = context_.slot.spec;
-  const Instant deadline = world.clock.now() + milliseconds(spec.timeout_ms);
-  for (;;) {
-    const Instant limit = std::min(deadline, world.clock.now() + milliseconds(spec.attempt_ms.low));
-    http1::Reply reply = http1::ask(yield, world, server(), request, limit);
-    if (reply.status != 0 && reply.status < 500) return reply;
-    ++at_;
-    const bool may_repeat = outcome_of(request, reply) == Outcome::kFail || request.method == "GET";
-    const Instant again_at = world.clock.now() + kAgainAfter;
-    if (!may_repeat || again_at >= deadline) return reply;
-    world.tasks.sleep_until(yield, again_at);
-  }
+  const Retry retry{.server = at_,
+                    .may_repeat = request.method == "GET",
+                    .deadline = world.clock.now() + milliseconds(spec.timeout_ms),
+                    .patience = milliseconds(spec.attempt_ms.low),
+                    .pause = Retry::always(kAgainAfter)};
+  http1::Reply reply;
+  retry.run(yield, world, [&](Instant limit) -> Retry::Attempt {
+    reply = http1::ask(yield, world, server(), request, limit);
+    if (reply.status != 0 && reply.status < 500) return {Retry::kAnswered};
+    return {outcome_of(request, reply) == Outcome::kFail ? Retry::kFailed : Retry::kUnknown};
+  });
+  return reply;
 }
 
 checker::Operation HttpStore::record(Yield& yield, checker::Function function,

@@ -1,10 +1,10 @@
 #include "scenarios/mvcc/store_client.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "network/etcd/auth.pb.h"
 #include "nodes/base/assert.h"
+#include "nodes/base/retry.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -71,19 +71,20 @@ http2::Metadata StoreClient::number_call(Yield& yield, const std::string& method
 CallResult StoreClient::call(Yield& yield, const std::string& method, const std::string& request,
                              bool only_reads) {
   const http2::Metadata number = only_reads ? http2::Metadata() : number_call(yield, method);
-  const Instant deadline = world_.clock.now() + options_.timeout;
-  for (bool may_have_happened = false;;) {
-    const Instant limit = std::min(deadline, world_.clock.now() + options_.attempt);
-    CallResult result = attempt(yield, server(), method, request, limit, number);
-    if (result.fate == Fate::kOk || result.fate == Fate::kRefused) return result;
-    move_to(at_ + 1);
-    const bool may_repeat = result.fate == Fate::kFailed || only_reads || !number.empty();
-    may_have_happened |= result.fate == Fate::kUnknown && !only_reads;
-    if (may_have_happened) result.fate = Fate::kUnknown;
-    const Instant again_at = world_.clock.now() + kAgainAfter;
-    if (!may_repeat || again_at >= deadline) return result;
-    world_.tasks.sleep_until(yield, again_at);
-  }
+  const Retry retry{.server = at_,
+                    .servers = options_.servers.size(),
+                    .may_repeat = only_reads || !number.empty(),
+                    .deadline = world_.clock.now() + options_.timeout,
+                    .patience = options_.attempt,
+                    .pause = Retry::always(kAgainAfter)};
+  CallResult result;
+  const Retry::Verdict ended = retry.run(yield, world_, [&](Instant limit) -> Retry::Attempt {
+    result = attempt(yield, server(), method, request, limit, number);
+    if (result.fate == Fate::kOk || result.fate == Fate::kRefused) return {Retry::kAnswered};
+    return {result.fate == Fate::kFailed ? Retry::kFailed : Retry::kUnknown};
+  });
+  if (ended == Retry::kUnknown && !only_reads) result.fate = Fate::kUnknown;
+  return result;
 }
 
 CallResult StoreClient::call_at(Yield& yield, const client::Server& server,

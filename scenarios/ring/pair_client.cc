@@ -9,6 +9,7 @@
 #include "network/http1/client.h"
 #include "network/http1/path.h"
 #include "nodes/base/base64.h"
+#include "nodes/base/retry.h"
 #include "nodes/ring/quorum/merger.h"
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/ring/node_status.h"
@@ -74,19 +75,21 @@ class RingClient : public ClientLoop {
   // Asks one node after the other until one may have received it and done something.
   http1::Reply ask(Yield& yield, const http1::Request& request) {
     const WorkloadSpec& spec = context_.slot.spec;
-    const Instant end = context_.world.clock.now() + milliseconds(spec.timeout_ms);
+    const Retry retry{.server = server_,
+                      .servers = servers_.size(),
+                      .may_repeat = request.method == "GET",
+                      .deadline = context_.world.clock.now() + milliseconds(spec.timeout_ms),
+                      .patience = milliseconds(spec.attempt_ms.low)};
     http1::Reply reply;
-    for (std::size_t tries = 0; tries < servers_.size(); ++tries) {
-      const Instant limit =
-          std::min(end, context_.world.clock.now() + milliseconds(spec.attempt_ms.low));
+    retry.run(yield, context_.world, [&](Instant limit) -> Retry::Attempt {
       const Server& server = servers_[server_];
       reply = http1::ask(yield, context_.world, server.address, request, limit);
       asked_ = server.node;
-      const bool repeatable = request.method == "GET" && reply.fate == Fate::kSilent;
-      const bool failed = reply.fate == Fate::kNotSent || reply.status == 503;
-      if (!failed && !repeatable) break;
-      server_ = (server_ + 1) % servers_.size();
-    }
+      if (reply.fate == Fate::kNotSent || reply.status == 503) return {Retry::kFailed};
+      if (reply.fate == Fate::kAnswered) return {Retry::kAnswered};
+      // This client leaves a silent node only to repeat a request.
+      return {Retry::kUnknown, retry.may_repeat ? std::nullopt : std::optional(server_)};
+    });
     return reply;
   }
 

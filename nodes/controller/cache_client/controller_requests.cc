@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "nodes/base/assert.h"
-#include "nodes/base/attempt_limit.h"
+#include "nodes/base/retry.h"
 #include "nodes/controller/cache_client/namespace_json.h"
 
 namespace plumbline::client {
@@ -23,17 +23,17 @@ constexpr int kConditionFailed = 412;
 constexpr int kUnavailable = 503;
 constexpr int kDiskFull = 507;
 
-// A proxy in front of the controller may report any error of the class 500 for a request that it
-// has passed on.
-bool leaves_doubt(const http1::Reply& reply) {
-  if (reply.status == 0) return reply.fate != http1::Reply::Fate::kNotSent;
-  return ending_of(reply) == Ending::kUnreachable && reply.status != kUnavailable;
-}
-
-// The session stores these answers, so they hold for all attempts of a write.
-bool was_executed(const http1::Reply& reply) {
-  return ending_of(reply) == Ending::kOk || reply.status == kConditionFailed ||
-         reply.status == kCannotIncrement;
+Retry::Verdict verdict_on(const http1::Reply& reply) {
+  // The session stores these answers, so they hold for all attempts of a write.
+  if (ending_of(reply) == Ending::kOk || reply.status == kConditionFailed ||
+      reply.status == kCannotIncrement)
+    return Retry::kAnswered;
+  if (ending_of(reply) != Ending::kUnreachable) return Retry::kRefused;
+  // A proxy in front of the controller may report any other error of the class 500 for a request
+  // that it has passed on.
+  const bool has_failed =
+      reply.fate == http1::Reply::Fate::kNotSent || reply.status == kUnavailable;
+  return has_failed ? Retry::kFailed : Retry::kUnknown;
 }
 
 }  // namespace
@@ -78,7 +78,6 @@ http1::Reply ControllerRequests::attempt(Yield& yield, const http1::Request& req
   http1::Reply reply = client->call(yield, request, deadline);
   if (asked != current_) return reply;
   if (ending_of(reply) == Ending::kUnreachable) {
-    current_ = (current_ + 1) % options_.members.size();
     idle_.clear();
   } else if (idle_.size() < kIdleConnectionsMax) {
     idle_.push_back(std::move(client));
@@ -90,16 +89,19 @@ ControllerRequests::Attempts ControllerRequests::repeat(Yield& yield, http1::Req
                                                         Instant deadline) {
   authorize(request, options_);
   if (!request.body.empty()) request.headers.emplace_back("content-type", "application/json");
-  Attempts attempts;
-  AttemptLimit limit(options_.attempt, deadline);
-  for (int failures = 0;; ++failures) {
-    attempts.last = attempt(yield, request, limit.begin(world_.clock.now()));
-    limit.end(world_.clock.now());
-    attempts.in_doubt = attempts.in_doubt || leaves_doubt(attempts.last);
-    const Instant again_at = world_.clock.now() + pause_after(failures);
-    if (ending_of(attempts.last) != Ending::kUnreachable || again_at >= deadline) return attempts;
-    world_.tasks.sleep_until(yield, again_at);
-  }
+  const Retry retry{.server = current_,
+                    .servers = options_.members.size(),
+                    .may_repeat = true,
+                    .deadline = deadline,
+                    .patience = options_.attempt,
+                    .patience_grows = true,
+                    .pause = pause_after};
+  http1::Reply last;
+  const Retry::Verdict ended = retry.run(yield, world_, [&](Instant limit) -> Retry::Attempt {
+    last = attempt(yield, request, limit);
+    return {verdict_on(last)};
+  });
+  return {std::move(last), ended == Retry::kUnknown};
 }
 
 ControllerAnswer ControllerRequests::read(Yield& yield, http1::Request request, Instant deadline) {
@@ -136,9 +138,7 @@ ControllerAnswer ControllerRequests::write(Yield& yield, const http1::Request& r
     session->open.erase(number);
     const bool is_gone = attempts.last.status == kSessionGone;
     if (is_gone && session_ == session) session_ = nullptr;
-    if (attempts.in_doubt && !was_executed(attempts.last)) {
-      return {Ending::kUnknown, std::move(attempts.last)};
-    }
+    if (attempts.in_doubt) return {Ending::kUnknown, std::move(attempts.last)};
     if (!is_gone) return {ending_of(attempts.last), std::move(attempts.last)};
   }
 }

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "nodes/base/assert.h"
-#include "nodes/base/attempt_limit.h"
 #include "nodes/base/hash.h"
+#include "nodes/base/retry.h"
 #include "nodes/world/address.h"
 
 namespace plumbline::partition {
@@ -16,6 +16,14 @@ using http2::GrpcCode;
 
 constexpr Duration kFirstPause = milliseconds(2);
 constexpr int kDoublingsMax = 5;
+constexpr Duration kLongestPause = kFirstPause * (1 << kDoublingsMax);
+
+// Pauses differ, so that two transactions do not refuse each other again and again.
+Duration pause_after(World& world, int failures) {
+  const std::uint64_t longest = kFirstPause.ns << std::min(failures, kDoublingsMax);
+  const std::uint64_t drawn = combine(mix(world.self.value), world.clock.now().ns);
+  return nanoseconds(static_cast<std::int64_t>(drawn % longest));
+}
 
 // network/partition/messages.proto says so.
 bool has_done_nothing(const http2::Reply& reply) {
@@ -92,18 +100,20 @@ Outcome Client::binlog(Yield& yield, const mkv::BinlogRequest& request, Instant 
 std::optional<mkv::Partitions> Client::locate(Yield& yield, const Bytes& key, Instant deadline) {
   mkv::GetRequest request;
   request.set_key(key);
-  AttemptLimit limit(options_.attempt, deadline);
-  for (int failures = 0;; ++failures) {
-    const http2::Reply reply =
-        connections_.call(yield, any_server(), "/mkv.DataPlane/Locate", request.SerializeAsString(),
-                          {.deadline = limit.begin(world_.clock.now())});
-    limit.end(world_.clock.now());
-    mkv::Partitions found;
-    if (reply.status.ok() && found.ParseFromString(reply.message) && !found.partitions().empty())
-      return found;
-    ++next_;
-    if (!pause(yield, failures, deadline)) return std::nullopt;
-  }
+  const Retry retry{.server = next_,
+                    .deadline = deadline,
+                    .patience = options_.attempt,
+                    .patience_grows = true,
+                    .pause = [&](int failures) { return pause_after(world_, failures); },
+                    .reserve = kLongestPause};
+  mkv::Partitions found;
+  const Retry::Verdict ended = retry.run(yield, world_, [&](Instant limit) -> Retry::Attempt {
+    const http2::Reply reply = connections_.call(yield, any_server(), "/mkv.DataPlane/Locate",
+                                                 request.SerializeAsString(), {.deadline = limit});
+    const bool is_read = reply.status.ok() && found.ParseFromString(reply.message);
+    return {is_read && !found.partitions().empty() ? Retry::kAnswered : Retry::kFailed};
+  });
+  return ended == Retry::kAnswered ? std::optional(std::move(found)) : std::nullopt;
 }
 
 std::vector<mkv::Partition> Client::list(Yield& yield, Instant deadline) {
@@ -131,22 +141,28 @@ http2::Reply Client::control(Yield& yield, const std::string& method, const Byte
   http2::Reply reply{
       .status = {GrpcCode::kUnavailable, "no node of a partitioned store has answered"},
       .unprocessed = true};
-  // A late key makes the answer short.
-  for (std::size_t unreached = 0; unreached < 2 * options_.servers.size();
-       unreached += reply.unprocessed ? 1 : 0) {
+  const Retry retry{.server = next_,
+                    .deadline = deadline,
+                    .pause = [&](int) { return pause_after(world_, kDoublingsMax); },
+                    .reserve = kLongestPause};
+  std::size_t unreached = 0;
+  retry.run(yield, world_, [&](Instant) -> Retry::Attempt {
+    if (unreached == 2 * options_.servers.size()) return {Retry::kRefused};
+    // A late key makes the answer short.
     const auto found = locate(yield, "\xff", deadline);
-    if (!found) break;
+    if (!found) return {Retry::kRefused};
     if (const Result<Address> address = control_address(found->control(), any_server()); !address) {
       reply = {.status = {GrpcCode::kUnavailable, address.error().detail}, .unprocessed = true};
     } else {
       reply = connections_.call(yield, *address, "/mkv.ControlPlane/" + method, request,
                                 {deadline, credentials_of(options_.token)});
     }
-    if (reply.status.ok()) break;
-    ++next_;
-    const bool may_repeat = reply.unprocessed || reply.status.code == GrpcCode::kResourceExhausted;
-    if (!may_repeat || !pause(yield, kDoublingsMax, deadline)) break;
-  }
+    if (reply.status.ok()) return {Retry::kAnswered};
+    unreached += reply.unprocessed ? 1 : 0;
+    const bool has_failed = reply.unprocessed || reply.status.code == GrpcCode::kResourceExhausted;
+    // The next server is the one after that which locate() has found.
+    return {has_failed ? Retry::kFailed : Retry::kUnknown, next_ + 1};
+  });
   return reply;
 }
 
@@ -160,18 +176,6 @@ Address Client::server_for(BytesView key) const {
   if (turn < known) return options_.servers[turn];
   const auto replica = parse_address(partition->nodes(static_cast<int>(turn - known)).address());
   return replica ? *replica : any_server();
-}
-
-// Pauses differ, so that two transactions do not refuse each other again and again.
-bool Client::pause(Yield& yield, int failures, Instant deadline) {
-  const Instant now = world_.clock.now();
-  const std::uint64_t longest = kFirstPause.ns << std::min(failures, kDoublingsMax);
-  const Instant end =
-      now +
-      nanoseconds(static_cast<std::int64_t>(combine(mix(world_.self.value), now.ns) % longest));
-  if (end + kFirstPause * (1 << kDoublingsMax) >= deadline) return false;
-  world_.tasks.sleep_until(yield, end);
-  return true;
 }
 
 Outcome Client::ask(Yield& yield, const Address& server, const char* method, const Bytes& request,
@@ -196,20 +200,30 @@ Outcome Client::ask(Yield& yield, const Address& server, const char* method, con
 
 Outcome Client::call(Yield& yield, const char* method, const Bytes& key, const Bytes& request,
                      Effect effect, Instant deadline) {
-  AttemptLimit limit(options_.attempt, deadline);
-  for (int failures = 0;; ++failures) {
-    Outcome outcome = ask(yield, server_for(key), method, request, limit.begin(world_.clock.now()));
-    limit.end(world_.clock.now());
-    if (outcome.fate == Fate::kAnswered || outcome.is_invalid) return outcome;
-    const bool knows_another = server_for(key) != outcome.server;
-    if (!knows_another && outcome.response.status() != mkv::TRY_AGAIN) {
-      map_.forget_leader(key);
-      ++next_;
-    }
-    if (outcome.fate == Fate::kUnknown && effect == Effect::kWrites) return outcome;
-    if (knows_another && failures == 0 && world_.clock.now() < deadline) continue;
-    if (!pause(yield, knows_another ? failures / 4 : failures, deadline)) return outcome;
-  }
+  bool knows_another = false;
+  const auto pause = [&](int failures) -> std::optional<Duration> {
+    if (knows_another && failures == 0) return std::nullopt;
+    return pause_after(world_, knows_another ? failures / 4 : failures);
+  };
+  const Retry retry{.server = next_,
+                    .may_repeat = effect == Effect::kReads,
+                    .deadline = deadline,
+                    .patience = options_.attempt,
+                    .patience_grows = true,
+                    .pause = pause,
+                    .reserve = kLongestPause};
+  Outcome outcome;
+  retry.run(yield, world_, [&](Instant limit) -> Retry::Attempt {
+    outcome = ask(yield, server_for(key), method, request, limit);
+    if (outcome.fate == Fate::kAnswered) return {Retry::kAnswered};
+    if (outcome.is_invalid) return {Retry::kRefused};
+    const auto verdict = outcome.fate == Fate::kUnknown ? Retry::kUnknown : Retry::kFailed;
+    knows_another = server_for(key) != outcome.server;
+    if (knows_another || outcome.response.status() == mkv::TRY_AGAIN) return {verdict, next_};
+    map_.forget_leader(key);
+    return {verdict};
+  });
+  return outcome;
 }
 
 }  // namespace plumbline::partition

@@ -65,8 +65,6 @@ class Client {
   std::optional<mkv::Partitions> locate(Yield& yield, const Bytes& key, Instant deadline);
   const Address& any_server() const { return options_.servers[next_ % options_.servers.size()]; }
   Address server_for(BytesView key) const;
-  // False if no time would be left after it.
-  bool pause(Yield& yield, int failures, Instant deadline);
 
   World& world_;
   Options options_;

@@ -3,6 +3,7 @@
 
 #include "network/http1/client.h"
 #include "network/http1/path.h"
+#include "nodes/base/retry.h"
 #include "nodes/ring/codec.h"
 #include "nodes/ring/http/answers.h"
 #include "nodes/ring/http/http.h"
@@ -87,20 +88,22 @@ class HttpDiscovery final : public Discovery {
                                  .headers = {{"x-api-key", api_key_}},
                                  .body = std::move(body)};
     http1::Reply reply;
-    bool may_be_done = false;
-    const std::size_t first = server_;
-    for (std::size_t i = 0; i < servers_.size(); ++i) {
-      server_ = (first + i) % servers_.size();
-      reply = http1::ask(yield, world_, servers_[server_], request,
-                         world_.clock.now() + kDiscoveryPatience);
-      if (reply.status == 409 && may_be_done) {
-        return {.fate = http1::Reply::Fate::kSilent,
-                .problem = "an earlier attempt at another server may have made the change"};
-      }
-      if (reply.status != 0 && reply.status < 500) break;
-      may_be_done = may_be_done || reply.fate != http1::Reply::Fate::kNotSent;
-    }
-    return reply;
+    // Concurrent requests each make a whole round, so each has a position of its own.
+    std::size_t next = server_;
+    const Retry retry{.server = next,
+                      .servers = servers_.size(),
+                      .may_repeat = true,
+                      .patience = kDiscoveryPatience};
+    const Retry::Verdict ended = retry.run(yield, world_, [&](Instant limit) -> Retry::Attempt {
+      server_ = next;
+      reply = http1::ask(yield, world_, servers_[next], request, limit);
+      if (reply.status == 409) return {Retry::kRefused};
+      if (reply.status != 0 && reply.status < 500) return {Retry::kAnswered};
+      return {reply.fate == http1::Reply::Fate::kNotSent ? Retry::kFailed : Retry::kUnknown};
+    });
+    if (reply.status != 409 || ended == Retry::kRefused) return reply;
+    return {.fate = http1::Reply::Fate::kSilent,
+            .problem = "an earlier attempt at another server may have made the change"};
   }
 
   Error error_of(const http1::Reply& reply) const {

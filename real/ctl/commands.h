@@ -20,8 +20,8 @@ struct CommonFlags {
   std::string format = "text";
   TlsFlags tls;
   bool hex = false;
-  std::optional<std::string> space;  // a namespace of a controller
-  bool tries_controller = false;     // the default servers include that of `plumbd controller`
+  std::optional<std::string> space;  // a namespace
+  bool tries_all_defaults = false;   // the default servers include those of the table of stores
 };
 
 void add_common_flags(CLI::App& command, CommonFlags& flags);
@@ -29,18 +29,14 @@ void add_namespace_flag(CLI::App& command, CommonFlags& flags);
 // Checks an option: a decimal number of 64 bits.
 CLI::Validator at_least(std::int64_t least);
 // Runs `command` with the servers and the time that the flags name. Reports a wrong list of servers
-// instead.
+// instead, or a Failure that the command throws.
 Report with_session(const CommonFlags& flags, UniqueFunction<Report(Session&)> command);
-
-// The table of `plumbctl members`.
-Report list_members(Session& session);
 
 // Each adds its commands. The one that is called leaves its report in `report`. All arguments
 // outlive the parsing.
 void add_key_commands(CLI::App& app, CommonFlags& flags, Report& report);
 void add_line_commands(CLI::App& app, CommonFlags& flags, Report& report);
 void add_file_commands(CLI::App& app, CommonFlags& flags, Report& report);
-void add_partition_commands(CLI::App& app, CommonFlags& flags, Report& report);
 void add_token_command(CLI::App& app, CommonFlags& flags, Report& report);
 void add_status_command(CLI::App& app, CommonFlags& flags, Report& report);
 void add_member_commands(CLI::App& app, CommonFlags& flags, Report& report);

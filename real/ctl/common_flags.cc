@@ -6,6 +6,8 @@
 #include "real/asio/address.h"
 #include "real/ctl/commands.h"
 #include "real/ctl/sign_in.h"
+#include "real/ctl/stores/table.h"
+#include "real/ctl/stores/wording.h"
 
 namespace plumbline::ctl {
 namespace {
@@ -13,15 +15,13 @@ namespace {
 constexpr const char* kVariable = "PLUMBCTL_SERVERS";
 // Those of `./dev cluster`.
 constexpr const char* kDefaultServers = "127.0.0.1:8001,127.0.0.1:8002,127.0.0.1:8003";
-// That of `plumbd controller`.
-constexpr const char* kDefaultController = ",127.0.0.1:8080";
 
 constexpr std::string_view kHttp = "http://";
 constexpr std::string_view kHttps = "https://";
 
 struct Servers {
   std::vector<Address> addresses;
-  std::string_view scheme;  // nodes of a hash ring have one
+  std::string_view scheme;  // empty unless they are URLs
 };
 
 std::string_view scheme_of(const std::string& server) {
@@ -55,8 +55,12 @@ Result<Servers> servers_of(const CommonFlags& flags) {
   if (!flags.servers.empty()) return parse_servers(flags.servers, "--servers");
   const char* const variable = std::getenv(kVariable);
   if (variable != nullptr) return parse_servers(variable, kVariable);
-  return parse_servers(
-      std::string(kDefaultServers) + (flags.tries_controller ? kDefaultController : ""), "default");
+  std::string defaults = kDefaultServers;
+  for (const StoreKind& kind : store_kinds()) {
+    if (flags.tries_all_defaults && kind.default_server != nullptr)
+      defaults += std::string(",") + kind.default_server;
+  }
+  return parse_servers(defaults, "default");
 }
 
 Result<std::string> token_of_variable() {
@@ -71,14 +75,10 @@ Result<std::string> token_of_variable() {
 }  // namespace
 
 void add_common_flags(CLI::App& command, CommonFlags& flags) {
-  command.add_option("--servers", flags.servers,
-                     std::string("client addresses of the members, HOST:PORT,..., or"
-                                 " http[s]://HOST:PORT,... for a hash ring (default: ") +
-                         kVariable + ", or those of ./dev cluster)");
-  command
-      .add_option("--user", flags.user,
-                  "NAME:PASSWORD of a user of an MVCC store, or NAME with PLUMBCTL_PASSWORD")
-      ->envname("PLUMBCTL_USER");
+  command.add_option(
+      "--servers", flags.servers,
+      std::string(kServersHelp) + " (default: " + kVariable + ", or those of ./dev cluster)");
+  command.add_option("--user", flags.user, kUserHelp)->envname("PLUMBCTL_USER");
   command.add_option("--timeout", flags.timeout_seconds, "seconds until the command gives up")
       ->check(CLI::Range(0.001, 86400.0))
       ->capture_default_str();
@@ -91,7 +91,7 @@ void add_common_flags(CLI::App& command, CommonFlags& flags) {
 
 void add_namespace_flag(CLI::App& command, CommonFlags& flags) {
   // An empty name, as from a variable that a script has not set, must not count as no flag.
-  command.add_option("-n,--namespace", flags.space, "a namespace of a controller")
+  command.add_option("-n,--namespace", flags.space, kNamespaceHelp)
       ->check([](const std::string& name) { return name.empty() ? "the name is empty" : ""; });
 }
 
@@ -140,8 +140,10 @@ Report with_session(const CommonFlags& flags, UniqueFunction<Report(Session&)> c
                   microseconds(static_cast<std::int64_t>(flags.timeout_seconds * 1e6)),
                   !servers->scheme.empty(), std::move(*ciphers));
   session.set_token(std::move(*token));
-  Report report = flags.user.empty() ? Report() : sign_in(session, *user);
-  if (report.outcome == Outcome::kDone) report = command(session);
+  Report report = reported([&] {
+    if (!flags.user.empty()) sign_in(session, *user);
+    return command(session);
+  });
   // Clients know only that a connection has broken.
   const bool is_lost =
       report.outcome == Outcome::kUnreachable || report.outcome == Outcome::kUnknown;

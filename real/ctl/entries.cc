@@ -1,8 +1,8 @@
 #include "real/ctl/entries.h"
 
-#include "network/http1/path.h"
+#include <utility>
+
 #include "nodes/base/base64.h"
-#include "nodes/base/parse_number.h"
 
 namespace plumbline::ctl::entries {
 
@@ -22,7 +22,9 @@ Json to_json(const Bytes& key, const std::optional<Bytes>& value, const Options&
   return object;
 }
 
-Answer get(Remote& remote, const Bytes& key, std::optional<std::int64_t> revision) {
+namespace {
+
+Answer read(Remote& remote, const Bytes& key, std::optional<std::int64_t> revision) {
   Json arguments = {{"key", encode_base64(key)}};
   if (revision) arguments["revision"] = *revision;
   const Json entry = remote.read("entry", arguments);
@@ -42,40 +44,51 @@ Answer write(Remote& remote, const Bytes& key, const std::optional<Bytes>& value
                                  "; `plumbctl history` shows what has changed"};
 }
 
-Answer compare_and_swap(Remote& remote, const Bytes& key, const std::optional<Bytes>& expected,
-                        const Bytes& value, Options options) {
-  const bool keeps_type = options.type.empty();
-  for (;;) {
-    const Answer present = get(remote, key);
-    if (present.value != expected) {
-      return {Outcome::kRefused, "the key has another value", present.revision, present.value};
-    }
-    if (keeps_type) options.type = present.type;
-    options.if_revision = static_cast<std::int64_t>(present.revision);
-    const Answer written = write(remote, key, value, options);
-    if (written.outcome == Outcome::kDone) return written;
+class EntryKeys final : public Keys {
+ public:
+  EntryKeys(Remote& remote, Options options, std::optional<std::int64_t> revision)
+      : remote_(remote), options_(std::move(options)), revision_(revision) {}
+
+  Answer get(const Bytes& key, bool /*stale*/) override { return read(remote_, key, revision_); }
+  Answer put(const Bytes& key, const Bytes& value) override {
+    return write(remote_, key, value, options_);
   }
+  Answer remove(const Bytes& key) override { return write(remote_, key, std::nullopt, options_); }
+  Answer compare_and_swap(const Bytes& key, const std::optional<Bytes>& expected,
+                          const Bytes& value) override {
+    Options options = options_;
+    for (;;) {
+      const Answer present = read(remote_, key, std::nullopt);
+      if (present.value != expected) {
+        return {Outcome::kRefused, "the key has another value", present.revision, present.value};
+      }
+      if (options_.type.empty()) options.type = present.type;
+      options.if_revision = static_cast<std::int64_t>(present.revision);
+      const Answer written = write(remote_, key, value, options);
+      if (written.outcome == Outcome::kDone) return written;
+    }
+  }
+
+ private:
+  Remote& remote_;
+  const Options options_;
+  const std::optional<std::int64_t> revision_;
+};
+
+}  // namespace
+
+std::unique_ptr<Keys> keys(Remote& remote, const Options& options,
+                           std::optional<std::int64_t> revision) {
+  return std::make_unique<EntryKeys>(remote, options, revision);
 }
 
 Answer restore(Remote& remote, const Bytes& key, std::int64_t revision, Options options) {
-  const Answer old = get(remote, key, revision);
+  const Answer old = read(remote, key, revision);
   if (!old.value) {
     return {Outcome::kAbsent, "the key had no value at revision " + std::to_string(revision)};
   }
   options.type = old.type;
   return write(remote, key, old.value, options);
-}
-
-Answer increment(Remote& remote, const std::optional<std::string>& space, const Bytes& key,
-                 std::int64_t delta) {
-  if (!remote.is_controller())
-    return {Outcome::kRefused, "only a controller can increment; use cas"};
-  if (!space) return {Outcome::kUsage, kNeedsNamespace};
-  const http1::Reply reply = remote.change_controller(
-      "/v1/increment/" + http1::encode_percent(*space) + "/" + http1::encode_percent(key),
-      {{"delta", delta}});
-  return {.revision = parse_number<std::uint64_t>(reply.header("plum-revision")).value_or(0),
-          .value = Json::parse(reply.body).at("value").get<std::string>()};
 }
 
 Report remove_prefix(Remote& remote, const Bytes& prefix) {

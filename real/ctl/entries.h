@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -22,16 +23,12 @@ struct Options {
 // One element of the member "writes". No value: the key is deleted.
 Remote::Json to_json(const Bytes& key, const std::optional<Bytes>& value, const Options& options);
 
-// The revision of the answer is the one that wrote the value.
-Answer get(Remote& remote, const Bytes& key, std::optional<std::int64_t> revision = {});
-Answer write(Remote& remote, const Bytes& key, const std::optional<Bytes>& value,
-             const Options& options);
-Answer compare_and_swap(Remote& remote, const Bytes& key, const std::optional<Bytes>& expected,
-                        const Bytes& value, Options options);
+// Writes have the `options`. Reads are of the state at `revision`, and the revision of their answer
+// is the one that wrote the value.
+std::unique_ptr<Keys> keys(Remote& remote, const Options& options,
+                           std::optional<std::int64_t> revision);
 // Writes the value that the key had at `revision` again.
 Answer restore(Remote& remote, const Bytes& key, std::int64_t revision, Options options);
-Answer increment(Remote& remote, const std::optional<std::string>& space, const Bytes& key,
-                 std::int64_t delta);
 Report remove_prefix(Remote& remote, const Bytes& prefix);
 
 }  // namespace plumbline::ctl::entries

@@ -11,6 +11,8 @@
 #include <span>
 
 #include "real/ctl/import_file.h"
+#include "real/ctl/stores/table.h"
+#include "real/ctl/stores/wording.h"
 #include "real/ctl/text.h"
 
 namespace plumbline::ctl {
@@ -131,15 +133,14 @@ class NewFile {
 };
 
 Report run_backup(Remote& remote, const FileFlags& asked) {
-  if (!remote.is_controller())
-    return {Outcome::kRefused, "only a controller has backups; use export"};
+  if (remote.kind().backup == nullptr) return {Outcome::kRefused, kNoBackup};
   if (asked.path == "-") {
-    remote.download_backup(print_now);
+    remote.kind().backup(remote, print_now);
     return {.is_printed = true};
   }
   NewFile file(asked.path);
   std::uint64_t bytes = 0;
-  remote.download_backup([&](BytesView piece) {
+  remote.kind().backup(remote, [&](BytesView piece) {
     file.append(piece);
     bytes += piece.size();
   });
@@ -164,8 +165,7 @@ void add_file_commands(CLI::App& app, CommonFlags& flags, Report& report) {
                                 "JSON lines; - reads standard input", run_import);
   add_namespace_flag(*imports, flags);
   imports->add_flag("--dry-run", asked->is_dry_run, "only count new, changed and unchanged keys");
-  add("backup", "Save a whole controller, for plumbd controller --restore",
-      "the file to write; - is standard output", run_backup);
+  add("backup", kBackupHelp, "the file to write; - is standard output", run_backup);
 }
 
 }  // namespace plumbline::ctl

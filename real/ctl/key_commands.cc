@@ -9,6 +9,8 @@
 #include "real/ctl/commands.h"
 #include "real/ctl/entries.h"
 #include "real/ctl/keys.h"
+#include "real/ctl/stores/table.h"
+#include "real/ctl/stores/wording.h"
 #include "real/ctl/text.h"
 
 namespace plumbline::ctl {
@@ -62,29 +64,37 @@ struct KeyCall {
   Bytes key;
 };
 
-// `plain` works on each store. `rich` is for options that only a controller or an MVCC store has.
-Answer ask_store(const KeyCall& call, const std::function<Answer(Session&)>& plain,
-                 const std::function<Answer(Remote&)>& rich) {
-  const bool is_plain =
-      plain && !call.flags.space && !call.asked.revision && call.asked.entry == entries::Options();
+// `with` is with_session() or with_remote(), which may fail before `ask` or add to its message.
+Answer answer_from(const auto& with, const KeyCall& call, const auto& ask) {
   Answer answer;
-  const auto keep = [&](Answer given) {
-    answer = std::move(given);
+  const Report ended = with(call.flags, [&](auto& servers) {
+    answer = ask(servers);
     return Report{answer.outcome, answer.message};
-  };
-  const Report ended =
-      is_plain ? with_session(call.flags, [&](Session& session) { return keep(plain(session)); })
-               : with_remote(call.flags, [&](Remote& remote) { return keep(rich(remote)); });
-  if (ended.outcome != answer.outcome) return {ended.outcome, ended.text};
+  });
+  answer.outcome = ended.outcome;
   answer.message = ended.text;
   return answer;
 }
 
+// Picks the adapter: that of the store's row, unless an option needs the requests of `Remote`.
+Answer ask_keys(const KeyCall& call, Need need, const std::function<Answer(Keys&)>& ask) {
+  const KeyFlags& asked = call.asked;
+  if (call.flags.space || asked.revision || asked.entry != entries::Options()) {
+    return answer_from(with_remote, call, [&](Remote& remote) {
+      return ask(*entries::keys(remote, asked.entry, asked.revision));
+    });
+  }
+  return answer_from(with_session, call, [&](Session& session) {
+    const Store store = find_store(session, need);
+    return ask(*store.kind->keys(store));
+  });
+}
+
 Report run_get(const KeyCall& call) {
   const bool hex = call.flags.hex;
-  const Answer answer = ask_store(
-      call, [&](Session& session) { return get(session, call.key, call.asked.stale); },
-      [&](Remote& remote) { return entries::get(remote, call.key, call.asked.revision); });
+  Answer answer = ask_keys(call, Need::kAnyServer,
+                           [&](Keys& keys) { return keys.get(call.key, call.asked.stale); });
+  if (answer.outcome == Outcome::kDone && !answer.value) answer.outcome = Outcome::kAbsent;
   Report report = report_of(answer, call.key, call.flags);
   if (answer.outcome == Outcome::kAbsent) report.text = shown(call.key, hex) + " has no value";
   if (answer.outcome != Outcome::kDone) return report;
@@ -93,10 +103,7 @@ Report run_get(const KeyCall& call) {
   return report;
 }
 
-Report run_write(const KeyCall& call, const char* done,
-                 const std::function<Answer(Session&)>& plain,
-                 const std::function<Answer(Remote&)>& rich) {
-  const Answer answer = ask_store(call, plain, rich);
+Report report_write(const KeyCall& call, const char* done, const Answer& answer) {
   Report report = report_of(answer, call.key, call.flags);
   if (answer.outcome == Outcome::kDone) {
     const bool known = answer.revision != 0;
@@ -105,12 +112,14 @@ Report run_write(const KeyCall& call, const char* done,
   return report;
 }
 
+Report run_write(const KeyCall& call, const char* done, const std::function<Answer(Keys&)>& write) {
+  return report_write(call, done, ask_keys(call, Need::kLeader, write));
+}
+
 Report run_put(const KeyCall& call) {
   const auto value = value_of(call.asked.value, call.flags.hex, "VALUE");
   if (!value) return {Outcome::kUsage, value.error().detail};
-  return run_write(
-      call, "stored", [&](Session& session) { return put(session, call.key, *value); },
-      [&](Remote& remote) { return entries::write(remote, call.key, *value, call.asked.entry); });
+  return run_write(call, "stored", [&](Keys& keys) { return keys.put(call.key, *value); });
 }
 
 Report run_delete(const KeyCall& call) {
@@ -118,9 +127,7 @@ Report run_delete(const KeyCall& call) {
     return with_remote(call.flags,
                        [&](Remote& remote) { return entries::remove_prefix(remote, call.key); });
   }
-  return run_write(
-      call, "deleted", [&](Session& session) { return remove(session, call.key); },
-      [&](Remote& remote) { return entries::write(remote, call.key, {}, call.asked.entry); });
+  return run_write(call, "deleted", [&](Keys& keys) { return keys.remove(call.key); });
 }
 
 Report run_cas(const KeyCall& call) {
@@ -139,23 +146,21 @@ Report run_cas(const KeyCall& call) {
     if (!old) return {Outcome::kUsage, old.error().detail};
     expected = *old;
   }
-  return run_write(
-      call, "stored",
-      [&](Session& session) { return compare_and_swap(session, call.key, expected, *value); },
-      [&](Remote& remote) {
-        return entries::compare_and_swap(remote, call.key, expected, *value, asked.entry);
-      });
+  return run_write(call, "stored",
+                   [&](Keys& keys) { return keys.compare_and_swap(call.key, expected, *value); });
 }
 
 Report run_restore(const KeyCall& call) {
-  return run_write(call, "restored", nullptr, [&](Remote& remote) {
+  const Answer answer = answer_from(with_remote, call, [&](Remote& remote) {
     return entries::restore(remote, call.key, *call.asked.revision, call.asked.entry);
   });
+  return report_write(call, "restored", answer);
 }
 
 Report run_increment(const KeyCall& call) {
-  const Answer answer = ask_store(call, nullptr, [&](Remote& remote) {
-    return entries::increment(remote, call.flags.space, call.key, call.asked.delta);
+  const Answer answer = answer_from(with_remote, call, [&](Remote& remote) {
+    if (remote.kind().increment == nullptr) return Answer{Outcome::kRefused, kNoIncrement};
+    return remote.kind().increment(remote, call.key, call.asked.delta);
   });
   Report report = report_of(answer, call.key, call.flags);
   if (answer.outcome == Outcome::kDone) report.text = *answer.value + "\n";
@@ -164,7 +169,7 @@ Report run_increment(const KeyCall& call) {
 
 void add_value_flags(CLI::App& command, KeyFlags& asked) {
   command.add_option("VALUE", asked.value, "the value; - reads it from standard input")->required();
-  command.add_option("--type", asked.entry.type, "the type of the value in a controller")
+  command.add_option("--type", asked.entry.type, kTypeHelp)
       ->check(CLI::IsMember({"string", "int", "double", "bool", "bytes"}))
       ->needs("-n");
   command.add_option("--ttl", asked.entry.ttl, "seconds until the key is deleted")
@@ -215,7 +220,7 @@ void add_key_commands(CLI::App& app, CommonFlags& flags, Report& report) {
   cas.add_option("--old", asked->old, "the value that the key must have; - reads it too");
   cas.add_flag("--absent", asked->absent, "the key must have no value");
 
-  add("increment", "Add to an int of a controller, and print the sum", run_increment)
+  add("increment", kIncrementHelp, run_increment)
       .add_option("DELTA", asked->delta, "what to add (default: 1)")
       ->check(at_least(std::numeric_limits<std::int64_t>::min()));
 

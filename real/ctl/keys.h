@@ -1,11 +1,12 @@
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "nodes/base/bytes.h"
 #include "real/ctl/outcome.h"
-#include "real/ctl/session.h"
+#include "real/ctl/store.h"
 
 // What the commands for keys need of a store. Protocols and retries stay on the other side.
 namespace plumbline::ctl {
@@ -15,15 +16,27 @@ struct Answer {
   std::string message;         // unless done: what failed, and what to do
   std::uint64_t revision = 0;  // of the write, or of the state that was read; zero: not known
   std::optional<Bytes> value;  // get: the value. cas, when refused: the value that was there
-  std::string type;            // of that value, in a controller
+  std::string type;            // of that value, if the store has types
 };
 
-// `stale`: from what one server has, without a majority; the newest writes may be missing.
-Answer get(Session& session, const Bytes& key, bool stale);
-Answer put(Session& session, const Bytes& key, const Bytes& value);
-Answer remove(Session& session, const Bytes& key);
-// Writes only while the key has the value `expected`; none: while it has no value.
-Answer compare_and_swap(Session& session, const Bytes& key, const std::optional<Bytes>& expected,
-                        const Bytes& value);
+// Functions are called outside of fibers, and may throw Failure.
+class Keys {
+ public:
+  virtual ~Keys() = default;
+
+  // An answer that is done and has no value means that the key is absent.
+  // `stale`: from what one server has, without a majority; the newest writes may be missing.
+  virtual Answer get(const Bytes& key, bool stale) = 0;
+  virtual Answer put(const Bytes& key, const Bytes& value) = 0;
+  virtual Answer remove(const Bytes& key) = 0;
+  // Writes only while the key has the value `expected`; none: while it has no value.
+  virtual Answer compare_and_swap(const Bytes& key, const std::optional<Bytes>& expected,
+                                  const Bytes& value) = 0;
+};
+
+// For stores that serve `KvClient`. A write waits for its answer as long as the command may.
+std::unique_ptr<Keys> replica_keys(const Store& store);
+// The same, but a write is repeated at another server when the first one is silent (R-etcd-23).
+std::unique_ptr<Keys> replica_keys_in_session(const Store& store);
 
 }  // namespace plumbline::ctl

@@ -5,6 +5,8 @@
 
 #include "nodes/base/base64.h"
 #include "real/ctl/remote.h"
+#include "real/ctl/stores/table.h"
+#include "real/ctl/stores/wording.h"
 #include "real/ctl/text.h"
 
 namespace plumbline::ctl {
@@ -96,7 +98,7 @@ Remote::Json prefix_of(const CommonFlags& flags, const LineFlags& asked, bool va
 }
 
 Report run_list(Remote& remote, const CommonFlags& flags, const LineFlags& asked) {
-  if (remote.is_controller() && !flags.space && asked.key.empty() && !asked.values) {
+  if (remote.kind().has_namespaces && !flags.space && asked.key.empty() && !asked.values) {
     return print_pages(remote, {flags, asked.limit, {"namespace", "keys", "bytes"}}, "namespaces",
                        Remote::Json::object(), "after");
   }
@@ -122,7 +124,7 @@ Report run_history(Remote& remote, const CommonFlags& flags, const LineFlags& as
 
 Report run_watch(Remote& remote, const CommonFlags& flags, const LineFlags& asked) {
   Lines::Columns columns{"revision", "deleted", "key", "value", "type", "time"};
-  if (remote.is_controller()) columns.insert(columns.begin() + 2, "namespace");
+  if (remote.kind().has_namespaces) columns.insert(columns.begin() + 2, "namespace");
   Lines lines(flags, asked.limit, columns);
   Remote::Json arguments = prefix_of(flags, asked, true);
   const Remote::Json now = remote.read("changes", arguments);
@@ -160,7 +162,7 @@ void add_line_commands(CLI::App& app, CommonFlags& flags, Report& report) {
     });
     return command;
   };
-  CLI::App* const list = add("list", "Print keys, or the namespaces of a controller", run_list);
+  CLI::App* const list = add("list", kListHelp, run_list);
   list->add_flag("--values", asked->values, "add the value and the revision of each key");
   CLI::App* const watch = add("watch", "Print each change as it happens", run_watch);
   watch->add_option("--since", asked->since, "begin after this revision")->check(at_least(0));

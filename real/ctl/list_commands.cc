@@ -4,8 +4,7 @@
 #include "real/asio/address.h"
 #include "real/ctl/commands.h"
 #include "real/ctl/members.h"
-#include "real/ctl/partitions.h"
-#include "real/ctl/ring.h"
+#include "real/ctl/stores/table.h"
 #include "real/ctl/table.h"
 
 namespace plumbline::ctl {
@@ -47,7 +46,7 @@ Json status_json(const Member& member, const Cluster& cluster) {
   if (!member.status) return object;
   const wire::Status& status = *member.status;
   object["server"] = member.server;
-  object["kind"] = status.store().empty() ? "map" : status.store();
+  object["kind"] = kind_name(status);
   object["role"] = status.role();
   object["term"] = status.term();
   object["leader"] = status.leader();
@@ -107,52 +106,43 @@ std::string remarks(const Cluster& cluster) {
   return text;
 }
 
-std::set<NodeId> emptied_nodes(const Cluster& cluster) {
-  std::set<NodeId> nodes;
-  for (const Member& member : cluster.members) {
-    if (member.status && member.status->group_identity() != cluster.identity)
-      nodes.insert(member.node);
-  }
-  return nodes;
-}
-
 Report run_status(Session& session) {
-  if (session.speaks_http()) return ring::status(session);
-  const Seen seen = look(session);
-  Report report{seen.outcome, seen.message};
-  if (seen.outcome != Outcome::kDone) return report;
-  std::vector<std::vector<std::string>> rows{
-      {"node", "replica", "role", "term", "leader", "lag", "disk", "log", "server", "version"}};
-  Json members = Json::array();
-  for (const Member& member : seen.cluster.members) {
-    rows.push_back(status_row(member));
-    members.push_back(status_json(member, seen.cluster));
-  }
-  report.text = table(rows) + remarks(seen.cluster);
-  report.fields["leader"] = seen.cluster.leader.value;
-  report.fields["members"] = std::move(members);
-  Json silent = Json::array();
-  for (const ServerStatus& server : seen.cluster.silent) {
-    silent.push_back({{"server", real::text_of(server.address)}, {"problem", problem_of(server)}});
-  }
-  report.fields["unreachable"] = std::move(silent);
-  if (seen.cluster.is_partitioned()) list_partitions(session, report, emptied_nodes(seen.cluster));
-  return report;
+  const Store store = look(session, Need::kAnyServer);
+  return store.kind->status(store);
 }
 
 }  // namespace
 
-Report list_members(Session& session) {
-  if (session.speaks_http()) return ring::list_members(session);
-  const Seen seen = look(session);
-  Report report{seen.outcome, seen.message};
-  if (seen.outcome != Outcome::kDone) return report;
+Report group_status(const Store& store) {
+  const Cluster cluster = group_of(store);
+  Report report;
+  std::vector<std::vector<std::string>> rows{
+      {"node", "replica", "role", "term", "leader", "lag", "disk", "log", "server", "version"}};
+  Json members = Json::array();
+  for (const Member& member : cluster.members) {
+    rows.push_back(status_row(member));
+    members.push_back(status_json(member, cluster));
+  }
+  report.text = table(rows) + remarks(cluster);
+  report.fields["leader"] = cluster.leader.value;
+  report.fields["members"] = std::move(members);
+  Json silent = Json::array();
+  for (const ServerStatus& server : cluster.silent) {
+    silent.push_back({{"server", real::text_of(server.address)}, {"problem", problem_of(server)}});
+  }
+  report.fields["unreachable"] = std::move(silent);
+  return report;
+}
+
+Report list_group(const Store& store) {
+  const Cluster cluster = group_of(store);
+  Report report;
   std::vector<std::vector<std::string>> rows{{"node", "replica", "kind", "peer address"}};
   Json members = Json::array();
-  for (const Member& member : seen.cluster.members) {
+  for (const Member& member : cluster.members) {
     rows.push_back({std::to_string(member.node.value), std::to_string(member.replica.value),
-                    member.kind, address_of(seen.cluster, member.node)});
-    members.push_back(json_of(member, seen.cluster));
+                    member.kind, address_of(cluster, member.node)});
+    members.push_back(json_of(member, cluster));
   }
   report.text = table(rows);
   report.fields["members"] = std::move(members);

@@ -4,6 +4,7 @@
 #include "real/command_line/manual.h"
 #include "real/command_line/refusal.h"
 #include "real/ctl/commands.h"
+#include "real/ctl/stores/table.h"
 
 namespace {
 
@@ -53,7 +54,9 @@ int main(int argc, char** argv) {
   add_status_command(app, flags, report);
   add_member_commands(app, flags, report);
   add_token_command(app, flags, report);
-  add_partition_commands(app, flags, report);
+  for (const StoreKind& kind : store_kinds()) {
+    if (kind.add_commands != nullptr) kind.add_commands(app, flags, report);
+  }
   plumbline::add_manual_options(app, manual());
   if (argc == 1) {
     std::fputs(plumbline::first_steps(app, manual()).c_str(), stderr);

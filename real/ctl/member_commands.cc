@@ -5,7 +5,7 @@
 #include "real/asio/address.h"
 #include "real/ctl/commands.h"
 #include "real/ctl/members.h"
-#include "real/ctl/ring.h"
+#include "real/ctl/stores/table.h"
 
 namespace plumbline::ctl {
 namespace {
@@ -13,12 +13,15 @@ namespace {
 constexpr Duration kPauseBetweenTries = milliseconds(100);
 
 // Arguments as they were typed.
-struct MemberFlags {
-  std::uint32_t node = 0;
-  std::uint32_t replica = 0;
+struct MemberFlags : MemberName {
   std::string added;  // NODE=HOST:PORT
   bool learner = false;
 };
+
+Cluster find_group(Session& session) {
+  const Store store = look(session, Need::kLeader);
+  return store.kind->group(store);
+}
 
 std::string nodes_of(const Cluster& cluster) {
   std::string text;
@@ -29,7 +32,7 @@ std::string nodes_of(const Cluster& cluster) {
 }
 
 // A node has two replicas while one replaces the other.
-Result<Member> find_member(const Cluster& cluster, const MemberFlags& asked) {
+Member find_member(const Cluster& cluster, const MemberName& asked) {
   const std::string node = "node " + std::to_string(asked.node);
   std::vector<Member> found;
   for (const Member& member : cluster.members) {
@@ -38,14 +41,14 @@ Result<Member> find_member(const Cluster& cluster, const MemberFlags& asked) {
   }
   if (found.size() == 1) return found.front();
   if (found.size() > 1) {
-    return Error{Errc::kInvalid,
-                 node + " has two replicas, " + std::to_string(found[0].replica.value) + " and " +
-                     std::to_string(found[1].replica.value) + "; name one with --replica"};
+    throw Failure{Outcome::kRefused,
+                  node + " has two replicas, " + std::to_string(found[0].replica.value) + " and " +
+                      std::to_string(found[1].replica.value) + "; name one with --replica"};
   }
   const std::string replica =
       asked.replica == 0 ? "" : " with replica " + std::to_string(asked.replica);
-  return Error{Errc::kInvalid,
-               node + replica + " is no member; members are on nodes " + nodes_of(cluster)};
+  throw Failure{Outcome::kRefused,
+                node + replica + " is no member; members are on nodes " + nodes_of(cluster)};
 }
 
 struct NewMember {
@@ -53,7 +56,7 @@ struct NewMember {
   std::string address;
 };
 
-Result<NewMember> parse_new_member(const std::string& text) {
+NewMember parse_new_member(const std::string& text) {
   const std::size_t equals = std::min(text.find('='), text.size());
   std::uint32_t number = 0;
   const char* const end = text.data() + equals;
@@ -63,9 +66,9 @@ Result<NewMember> parse_new_member(const std::string& text) {
   const bool good =
       parsed.ec == std::errc() && parsed.ptr == end && number != 0 && address && address->port != 0;
   if (good) return NewMember{NodeId(number), real::text_of(*address)};
-  return Error{Errc::kInvalid, "\"" + text +
-                                   "\" is not NODE=HOST:PORT, with the address where the other"
-                                   " members reach the node"};
+  throw Failure{Outcome::kUsage, "\"" + text +
+                                     "\" is not NODE=HOST:PORT, with the address where the other"
+                                     " members reach the node"};
 }
 
 std::string name_of(ReplicaId replica, NodeId node) {
@@ -77,8 +80,8 @@ std::string peers_line(const NewMember& added) {
 }
 
 std::string program_of(const std::string& store) {
-  if (store == "controller" || store == "partition") return "plumbd " + store;
-  return store.empty() || store == "map" ? "plumbd replica" : "plumbd replica --store " + store;
+  const char* const program = kind_named(store).program;
+  return program != nullptr ? program : "plumbd replica --store " + store;
 }
 
 std::string start_command(const Cluster& cluster, const NewMember& added) {
@@ -106,9 +109,8 @@ Report add_member(Session& session, const Cluster& cluster, const NewMember& add
                   client::MemberChange change, const std::string& when_it_votes) {
   change.replica = cluster.next_replica;
   change.node = added.node;
-  const Changed result = change_members(session, cluster, change);
-  Report report{result.outcome, result.message};
-  if (result.outcome != Outcome::kDone) return report;
+  Report report = change_members(session, cluster, change);
+  if (report.outcome != Outcome::kDone) return report;
   report.fields = {{"node", change.node.value}, {"replica", change.replica.value}};
   report.fields["peers_line"] = peers_line(added);
   report.fields["command"] = start_command(cluster, added);
@@ -119,13 +121,11 @@ Report add_member(Session& session, const Cluster& cluster, const NewMember& add
 
 Report run_add(Session& session, const MemberFlags& asked) {
   const auto added = parse_new_member(asked.added);
-  if (!added) return {Outcome::kUsage, added.error().detail};
-  const Seen seen = look_for_leader(session);
-  if (seen.outcome != Outcome::kDone) return {seen.outcome, seen.message};
-  const auto& members = seen.cluster.members;
+  const Cluster cluster = find_group(session);
+  const auto& members = cluster.members;
   if (std::any_of(members.begin(), members.end(),
-                  [&](const Member& member) { return member.node == added->node; })) {
-    const std::string node = std::to_string(added->node.value);
+                  [&](const Member& member) { return member.node == added.node; })) {
+    const std::string node = std::to_string(added.node.value);
     return {Outcome::kRefused, "node " + node +
                                    " is a member already; if it has lost its disk, use `plumbctl"
                                    " members replace " +
@@ -133,54 +133,52 @@ Report run_add(Session& session, const MemberFlags& asked) {
   }
   client::MemberChange change;
   if (!asked.learner) change.kind = client::MemberChange::Kind::kAddVoter;
-  return add_member(session, seen.cluster, *added, change,
+  return add_member(session, cluster, added, change,
                     asked.learner ? "It votes after `plumbctl members promote`."
                                   : "It votes as soon as it has all data.");
 }
 
 Report run_replace(Session& session, const MemberFlags& asked) {
-  const Seen seen = look_for_leader(session);
-  if (seen.outcome != Outcome::kDone) return {seen.outcome, seen.message};
-  const auto replaced = find_member(seen.cluster, asked);
-  if (!replaced) return {Outcome::kRefused, replaced.error().detail};
+  const Cluster cluster = find_group(session);
+  const auto replaced = find_member(cluster, asked);
   const std::string same =
-      std::to_string(replaced->node.value) + "=" + address_of(seen.cluster, replaced->node);
+      std::to_string(replaced.node.value) + "=" + address_of(cluster, replaced.node);
   const auto added = parse_new_member(asked.added.empty() ? same : asked.added);
-  if (!added) return {Outcome::kUsage, added.error().detail};
   client::MemberChange change;
   change.kind = client::MemberChange::Kind::kAddVoter;
-  change.replaces = replaced->replica;
-  return add_member(session, seen.cluster, *added, change,
+  change.replaces = replaced.replica;
+  return add_member(session, cluster, added, change,
                     "When it has all data, it votes and replica " +
-                        std::to_string(replaced->replica.value) + " leaves.");
+                        std::to_string(replaced.replica.value) + " leaves.");
 }
 
-Report run_change(Session& session, const MemberFlags& asked, client::MemberChange::Kind kind,
-                  const std::string& done) {
-  const Seen seen = look_for_leader(session);
-  if (seen.outcome != Outcome::kDone) return {seen.outcome, seen.message};
-  const auto member = find_member(seen.cluster, asked);
-  if (!member) return {Outcome::kRefused, member.error().detail};
+Report change_member(Session& session, const Cluster& cluster, const MemberName& asked,
+                     client::MemberChange::Kind kind, const std::string& done) {
+  const auto member = find_member(cluster, asked);
   client::MemberChange change;
   change.kind = kind;
-  change.replica = member->replica;
-  const Changed result = change_members(session, seen.cluster, change);
-  Report report{result.outcome, result.message};
-  report.fields = {{"node", member->node.value}, {"replica", member->replica.value}};
-  if (result.outcome == Outcome::kDone) {
-    report.text = name_of(member->replica, member->node) + " " + done + "\n";
+  change.replica = member.replica;
+  Report report = change_members(session, cluster, change);
+  report.fields = {{"node", member.node.value}, {"replica", member.replica.value}};
+  if (report.outcome == Outcome::kDone) {
+    report.text = name_of(member.replica, member.node) + " " + done + "\n";
   }
   return report;
 }
 
 Report run_remove(Session& session, const MemberFlags& asked) {
-  if (session.speaks_http()) return ring::remove_member(session, asked.node);
-  return run_change(session, asked, client::MemberChange::Kind::kRemove,
-                    "is no longer a member. Stop its process and delete its data directory.");
+  const Store store = look(session, Need::kLeader);
+  return store.kind->remove_member(store, asked);
 }
 
 Report run_promote(Session& session, const MemberFlags& asked) {
-  return run_change(session, asked, client::MemberChange::Kind::kPromote, "votes now.");
+  return change_member(session, find_group(session), asked, client::MemberChange::Kind::kPromote,
+                       "votes now.");
+}
+
+Report list_members(Session& session) {
+  const Store store = look(session, Need::kAnyServer);
+  return store.kind->list_members(store);
 }
 
 // A change that an earlier command began may still be in progress, or may end between the look at
@@ -191,7 +189,7 @@ Report run_after_others(Session& session, const MemberFlags& asked, Run run) {
   Report report = run(session, asked);
   while ((report.text == kChangePending || report.text == kMembersDiffer) &&
          session.pause(kPauseBetweenTries)) {
-    Report next = run(session, asked);
+    Report next = reported([&] { return run(session, asked); });
     if (next.outcome == Outcome::kUnreachable) break;
     report = std::move(next);
   }
@@ -199,28 +197,26 @@ Report run_after_others(Session& session, const MemberFlags& asked, Run run) {
 }
 
 Report run_transfer(Session& session, const MemberFlags& asked) {
-  const Seen seen = look_for_leader(session);
-  if (seen.outcome != Outcome::kDone) return {seen.outcome, seen.message};
-  ReplicaId to;
-  if (asked.node != 0) {
-    const auto member = find_member(seen.cluster, asked);
-    if (!member) return {Outcome::kRefused, member.error().detail};
-    to = member->replica;
-  }
-  if (to && asked.node == seen.cluster.leader.value) {
+  const Cluster cluster = find_group(session);
+  const ReplicaId to = asked.node == 0 ? ReplicaId() : find_member(cluster, asked).replica;
+  if (to && asked.node == cluster.leader.value) {
     return {Outcome::kDone, "Node " + std::to_string(asked.node) + " leads already.\n"};
   }
-  const Changed result = transfer_leadership(session, seen.cluster, to);
-  if (result.outcome != Outcome::kDone) return {result.outcome, result.message};
-  const Seen after = look_for_leader(session);
-  Report report{after.outcome, after.message};
-  if (after.outcome != Outcome::kDone) return report;
-  report.fields["leader"] = after.cluster.leader.value;
-  report.text = "Node " + std::to_string(after.cluster.leader.value) + " leads now.\n";
+  Report report = transfer_leadership(session, cluster, to);
+  if (report.outcome != Outcome::kDone) return report;
+  const NodeId leader = find_group(session).leader;
+  report.fields["leader"] = leader.value;
+  report.text = "Node " + std::to_string(leader.value) + " leads now.\n";
   return report;
 }
 
 }  // namespace
+
+Report remove_from_group(const Store& store, const MemberName& asked) {
+  return change_member(store.session, group_with_leader(store), asked,
+                       client::MemberChange::Kind::kRemove,
+                       "is no longer a member. Stop its process and delete its data directory.");
+}
 
 void add_member_commands(CLI::App& app, CommonFlags& flags, Report& report) {
   const auto asked = std::make_shared<MemberFlags>();

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "real/asio/address.h"
+#include "real/ctl/stores/table.h"
 #include "real/ctl/text.h"
 
 namespace plumbline::ctl {
@@ -40,7 +41,7 @@ Cluster cluster_of(const std::vector<ServerStatus>& servers, const wire::Status&
   Cluster cluster;
   cluster.leader = NodeId(leads(best) ? best.node() : 0);
   cluster.identity = best.group_identity();
-  cluster.store = best.store();
+  cluster.store = kind_name(best);
   cluster.configuration = LogIndex(best.members().index());
   cluster.next_replica = ReplicaId(best.members().next_id());
   for (const wire::NodeAddresses& node : best.nodes()) {
@@ -74,12 +75,6 @@ Cluster cluster_of(const std::vector<ServerStatus>& servers, const wire::Status&
   return cluster;
 }
 
-Seen seen_by(const std::vector<ServerStatus>& servers) {
-  const wire::Status* const best = best_of(servers);
-  if (best != nullptr) return {Outcome::kDone, {}, cluster_of(servers, *best)};
-  return {Outcome::kUnreachable, "no server can be reached: " + why_unreachable(servers), {}};
-}
-
 const char* advice_for(Reply::Result result) {
   switch (result) {
     case Reply::CHANGE_PENDING: return kChangePending;
@@ -91,7 +86,7 @@ const char* advice_for(Reply::Result result) {
   }
 }
 
-Changed changed(const client::AdminOutcome& outcome) {
+Report changed(const client::AdminOutcome& outcome) {
   if (outcome.fate == client::Fate::kOk) return {};
   if (outcome.fate == client::Fate::kUnknown) {
     return {Outcome::kUnknown,
@@ -106,10 +101,9 @@ Changed changed(const client::AdminOutcome& outcome) {
 }
 
 // Runs `call` with a client of the leader.
-Changed ask_leader(Session& session, const Cluster& seen,
-                   UniqueFunction<client::AdminOutcome(client::Admin&, Yield&)> call) {
-  Changed result;
-  session.run([&](Yield& yield) {
+Report ask_leader(Session& session, const Cluster& seen,
+                  UniqueFunction<client::AdminOutcome(client::Admin&, Yield&)> call) {
+  return session.call([&](Yield& yield) {
     client::Options options;
     options.token = session.token();
     for (const Member& member : seen.members) {
@@ -122,9 +116,8 @@ Changed ask_leader(Session& session, const Cluster& seen,
       options.servers.insert(place, server);
     }
     client::Admin admin(session.world(), std::move(options));
-    result = changed(call(admin, yield));
+    return changed(call(admin, yield));
   });
-  return result;
 }
 
 }  // namespace
@@ -134,35 +127,27 @@ std::string address_of(const Cluster& cluster, NodeId node) {
   return found == cluster.addresses.end() ? "-" : found->second;
 }
 
-constexpr const char* kNotForRings =
-    "a hash ring has no leader, and a node joins it by `plumbd ring --discovery`";
-
-Seen look(Session& session) {
-  if (session.speaks_http()) return {Outcome::kUsage, kNotForRings, {}};
-  Seen seen;
-  session.run([&](Yield& yield) { seen = seen_by(session.ask_all(yield, kLookPatience)); });
-  return seen;
+Store look(Session& session, Need need) {
+  Store store = find_store(session, need, kLookPatience);
+  if (const wire::Status* const best = best_of(store.servers)) store.kind = &kind_of(*best);
+  return store;
 }
 
-Seen look_for_leader(Session& session) {
-  if (session.speaks_http()) return {Outcome::kUsage, kNotForRings, {}};
-  std::vector<ServerStatus> servers;
-  session.run([&](Yield& yield) { servers = session.wait_for_leader(yield, kLookPatience); });
-  Seen seen = seen_by(servers);
-  if (seen.outcome == Outcome::kDone && !seen.cluster.leader) {
-    return {Outcome::kUnreachable, why_no_leader(servers), {}};
-  }
-  return seen;
+Cluster group_of(const Store& store) { return cluster_of(store.servers, *best_of(store.servers)); }
+
+Cluster group_with_leader(const Store& store) {
+  require_leader(store);
+  return group_of(store);
 }
 
-Changed change_members(Session& session, const Cluster& seen, const client::MemberChange& change) {
+Report change_members(Session& session, const Cluster& seen, const client::MemberChange& change) {
   return ask_leader(session, seen, [&](client::Admin& admin, Yield& yield) {
     client::MemberChanges changes{.changes = {change}, .if_configuration = seen.configuration};
     return admin.change_members(yield, changes, session.deadline());
   });
 }
 
-Changed transfer_leadership(Session& session, const Cluster& seen, ReplicaId to) {
+Report transfer_leadership(Session& session, const Cluster& seen, ReplicaId to) {
   return ask_leader(session, seen, [&](client::Admin& admin, Yield& yield) {
     return admin.transfer_leadership(yield, to, session.deadline());
   });

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "nodes/client/admin.h"
-#include "real/ctl/outcome.h"
-#include "real/ctl/session.h"
+#include "real/ctl/report.h"
+#include "real/ctl/store.h"
 
-// What the commands for operators need of a store.
+// What the commands for operators need of a store whose members are a Raft group.
 namespace plumbline::ctl {
 
 struct Member {
@@ -27,37 +27,36 @@ struct Cluster {
   std::vector<Member> members;  // by node and replica
   NodeId leader;                // zero when none of the servers leads
   std::uint64_t identity = 0;   // of the group; zero: not known yet
-  std::string store;            // its kind; empty from servers that have only the map
+  std::string store;            // the name of its kind
   LogIndex configuration;
   ReplicaId next_replica;                   // the number for the next member
   std::map<NodeId, std::string> addresses;  // where nodes reach each other
   std::vector<ServerStatus> silent;         // servers of the list that gave no status
-
-  // The members are then those of the first partition.
-  bool is_partitioned() const { return store == "partition"; }
 };
 
-struct Seen {
-  Outcome outcome = Outcome::kDone;
-  std::string message;  // unless done
-  Cluster cluster;
+// A member as the command line names it.
+struct MemberName {
+  std::uint32_t node = 0;
+  std::uint32_t replica = 0;  // zero: the only one of the node
 };
 
 // "-" when the servers do not know it.
 std::string address_of(const Cluster& cluster, NodeId node);
 
-Seen look(Session& session);
-// Waits until one of the servers leads.
-Seen look_for_leader(Session& session);
+// As find_store(), with more patience. The server that knows most determines the kind.
+Store look(Session& session, Need need);
+Cluster group_of(const Store& store);
+// Throws Failure if no server leads.
+Cluster group_with_leader(const Store& store);
 
-struct Changed {
-  Outcome outcome = Outcome::kDone;
-  std::string message;  // unless done
-};
+// The reports of `status`, `members` and `members remove`.
+Report group_status(const Store& store);
+Report list_group(const Store& store);
+Report remove_from_group(const Store& store, const MemberName& asked);
 
 // Made only while the members are those of `seen`.
-Changed change_members(Session& session, const Cluster& seen, const client::MemberChange& change);
+Report change_members(Session& session, const Cluster& seen, const client::MemberChange& change);
 // Zero: to the voter that lags least.
-Changed transfer_leadership(Session& session, const Cluster& seen, ReplicaId to);
+Report transfer_leadership(Session& session, const Cluster& seen, ReplicaId to);
 
 }  // namespace plumbline::ctl

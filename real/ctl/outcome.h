@@ -1,5 +1,7 @@
 #pragma once
 
+#include <string>
+
 namespace plumbline::ctl {
 
 // How a command ended. Scripts depend on the exit codes and on the names in JSON.
@@ -10,6 +12,12 @@ enum class Outcome {
   kUsage,        // the command line is wrong
   kUnreachable,  // no server could do it in time: it had no effect
   kUnknown,      // a change was sent and its answer was lost: it may have taken effect, or may yet
+};
+
+// Thrown to end a command, but never on a fiber. with_session() reports it.
+struct Failure {
+  Outcome outcome;
+  std::string message;
 };
 
 constexpr int exit_code(Outcome outcome) {
@@ -39,7 +47,8 @@ constexpr const char* name_of(Outcome outcome) {
 constexpr const char* kChangePending = "another change of the members is not complete; try again";
 constexpr const char* kMembersDiffer =
     "the members have changed meanwhile; see `plumbctl members`, and try again";
-constexpr const char* kNeedsNamespace = "a controller has its keys in namespaces; add -n NAME";
+constexpr const char* kAnswerLost =
+    "the request was sent and its answer was lost: it may have taken effect, or may yet";
 constexpr const char* kNoLeader = "there is no leader: a majority of the members must run";
 
 }  // namespace plumbline::ctl

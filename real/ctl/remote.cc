@@ -8,21 +8,22 @@
 
 #include "nodes/base/base64.h"
 #include "nodes/base/parse_number.h"
+#include "nodes/base/retry.h"
 #include "nodes/base/utf8.h"
+#include "real/ctl/stores/table.h"
+#include "real/ctl/stores/wording.h"
 #include "real/ctl/text.h"
 
 namespace plumbline::ctl {
 namespace {
 
-constexpr Duration kMemberPatience = milliseconds(200);
 constexpr Duration kPauseBetweenMembers = milliseconds(50);
 constexpr http1::SizeLimits kAnswerSize{.body_bytes = 16 << 20};
 
-[[noreturn]] void refuse_kind(const std::string& store) {
-  throw Failure{
-      Outcome::kRefused,
-      "only stores of the kinds controller and mvcc can do this; this one is of the kind " +
-          (store.empty() ? "map" : store)};
+const StoreKind* browsable_kind(std::string_view name) {
+  const StoreKind& kind = kind_named(name);
+  if (!kind.has_browse) throw Failure{Outcome::kRefused, kNoBrowse + std::string(name)};
+  return &kind;
 }
 
 Failure failure_of(const http1::Reply& reply, bool changes) {
@@ -31,8 +32,7 @@ Failure failure_of(const http1::Reply& reply, bool changes) {
   // 502 is from a proxy.
   if (changes &&
       (reply.fate == http1::Reply::Fate::kSilent || reply.status == 502 || reply.status == 504)) {
-    return {Outcome::kUnknown,
-            "the request was sent and its answer was lost: it may have taken effect, or may yet"};
+    return {Outcome::kUnknown, kAnswerLost};
   }
   if (reply.status == 0) return {Outcome::kUnreachable, reply.problem};
   if (reply.status >= 502 && reply.status <= 504) return {Outcome::kUnreachable, why};
@@ -46,9 +46,8 @@ Failure failure_of(const http1::Reply& reply, bool changes) {
 Remote::Remote(Session& session, const CommonFlags& flags)
     : session_(session), flags_(flags), timeout_(session.deadline() - now()) {
   if (flags.space && !is_utf8(*flags.space)) throw Failure{Outcome::kUsage, "-n is not UTF-8"};
-  if (session.speaks_http()) {
-    // A controller behind a proxy gives no status.
-    if (!flags.space) refuse_kind("ring");
+  if (session.has_urls()) {
+    kind_ = browsable_kind(kind_at_urls(flags.space.has_value()).name);
     members_ = session.servers();
   } else {
     find_members();
@@ -56,20 +55,16 @@ Remote::Remote(Session& session, const CommonFlags& flags)
 }
 
 void Remote::find_members() {
-  std::vector<ServerStatus> servers;
-  session_.run([&](Yield& yield) { servers = session_.wait_for_leader(yield, kMemberPatience); });
-  if (reachable(servers).empty()) {
-    throw Failure{Outcome::kUnreachable, "no server can be reached: " + why_unreachable(servers)};
-  }
-  const std::string no_leader = why_no_leader(servers);
+  const Store store = find_store(session_, Need::kLeader);
+  std::vector<ServerStatus> servers = store.servers;
   std::erase_if(servers, [](const ServerStatus& server) { return !server.status; });
   // The default list may lead to two stores.
-  const auto named = flags_.space ? std::ranges::find_if(servers, is_of_controller) : servers.end();
+  const auto named = std::ranges::find_if(servers, [&](const ServerStatus& server) {
+    return flags_.space && kind_of(*server.status).has_namespaces;
+  });
   const wire::Status& first = *(named == servers.end() ? servers.front() : *named).status;
-  is_controller_ = first.store() == "controller";
-  if (!is_controller_ && first.store() != "mvcc") refuse_kind(first.store());
-  // Sent at the end of its time, a write would have no known outcome.
-  if (!has_leader(servers)) throw Failure{Outcome::kUnreachable, no_leader};
+  kind_ = browsable_kind(kind_name(first));
+  require_leader(store);
   for (const ServerStatus& server : servers) {
     if (server.status->group_identity() == first.group_identity())
       members_.push_back(server.address);
@@ -79,53 +74,59 @@ void Remote::find_members() {
 http1::Request Remote::request_for(const std::string& name, Json arguments) const {
   if (flags_.space) {
     arguments["namespace"] = *flags_.space;
-  } else if (is_controller_ && name != "namespaces" && name != "changes") {
+  } else if (kind_->has_namespaces && name != "namespaces" && name != "changes") {
     throw Failure{Outcome::kUsage, kNeedsNamespace};
   }
   return {.method = "POST", .path = "/plumbctl/v1/" + name, .body = arguments.dump()};
 }
 
-http1::Reply Remote::send(http1::Request request, Kind kind, Duration wait) {
+http1::Reply Remote::send(http1::Request request, Call call, Duration wait) {
   if (!session_.token().empty()) {
     request.headers.emplace_back("authorization", "Bearer " + session_.token());
   }
   const Instant end = now() + timeout_ + wait;
+  const bool changes = call == Call::kChange;
   // A change needs time for its answer. A read leaves time for a second member.
-  const Instant last_attempt = kind == Kind::kChange ? end - timeout_ / 2 : end;
-  Instant limit = kind == Kind::kRead && members_.size() > 1 ? end - timeout_ / 2 : end;
-  for (;; limit = end) {
-    if (!client_)
-      client_ = std::make_unique<http1::Client>(session_.world(), members_[0], kAnswerSize);
-    http1::Reply reply;
-    session_.run([&](Yield& yield) {
-      reply = kind == Kind::kDownload ? client_->begin(yield, request, limit)
+  const Retry retry{.server = member_,
+                    .servers = members_.size(),
+                    .may_repeat = !changes,
+                    .deadline = end,
+                    .pause = Retry::always(kPauseBetweenMembers),
+                    .reserve = changes ? timeout_ / 2 : Duration()};
+  Instant next_limit = call == Call::kRead && members_.size() > 1 ? end - timeout_ / 2 : end;
+  http1::Reply reply;
+  session_.run([&](Yield& yield) {
+    retry.run(yield, session_.world(), [&](Instant) -> Retry::Attempt {
+      const Instant limit = std::exchange(next_limit, end);
+      if (!client_) client_.emplace(session_.world(), members_[member_], kAnswerSize);
+      reply = call == Call::kDownload ? client_->begin(yield, request, limit)
                                       : client_->call(yield, request, limit);
-      if (kind == Kind::kDownload && reply.status != 200) reply.body = client_->read(yield, limit);
+      if (reply.status == 200) return {Retry::kAnswered};
+      if (call == Call::kDownload) reply.body = client_->read(yield, limit);
+      client_.reset();
+      const Outcome outcome = failure_of(reply, changes).outcome;
+      if (outcome == Outcome::kRefused) return {Retry::kRefused};
+      return {outcome == Outcome::kUnknown ? Retry::kUnknown : Retry::kFailed};
     });
-    if (reply.status == 200) return reply;
-    const Failure failure = failure_of(reply, kind == Kind::kChange);
-    const Instant next = now() + kPauseBetweenMembers;
-    if (failure.outcome != Outcome::kUnreachable || next >= last_attempt) throw Failure(failure);
-    client_.reset();
-    std::rotate(members_.begin(), members_.begin() + 1, members_.end());
-    session_.run([&](Yield& yield) { session_.world().tasks.sleep_until(yield, next); });
-  }
+  });
+  if (reply.status != 200) throw failure_of(reply, changes);
+  return reply;
 }
 
 Remote::Json Remote::read(const std::string& name, Json arguments, Duration wait) {
-  return Json::parse(send(request_for(name, std::move(arguments)), Kind::kRead, wait).body);
+  return Json::parse(send(request_for(name, std::move(arguments)), Call::kRead, wait).body);
 }
 
 Remote::Json Remote::change(const std::string& name, Json arguments) {
-  return Json::parse(send(request_for(name, std::move(arguments)), Kind::kChange).body);
+  return Json::parse(send(request_for(name, std::move(arguments)), Call::kChange).body);
 }
 
-http1::Reply Remote::change_controller(const std::string& path, const Json& body) {
-  return send({.method = "POST", .path = path, .body = body.dump()}, Kind::kChange);
+http1::Reply Remote::post(const std::string& path, const Json& body) {
+  return send({.method = "POST", .path = path, .body = body.dump()}, Call::kChange);
 }
 
-void Remote::download_backup(const std::function<void(BytesView)>& take) {
-  const http1::Reply reply = send({.method = "GET", .path = "/v1/backup"}, Kind::kDownload);
+void Remote::download_backup(const std::string& path, const TakeBytes& take) {
+  const http1::Reply reply = send({.method = "GET", .path = path}, Call::kDownload);
   const auto length = parse_number<std::uint64_t>(reply.header("content-length"));
   for (std::uint64_t taken = 0; taken != length;) {
     Bytes piece;
@@ -140,14 +141,12 @@ void Remote::download_backup(const std::function<void(BytesView)>& take) {
 }
 
 Report with_remote(const CommonFlags& flags, const std::function<Report(Remote&)>& command) {
-  CommonFlags with_controller = flags;
-  with_controller.tries_controller = true;
-  return with_session(with_controller, [&](Session& session) -> Report {
+  CommonFlags widened = flags;
+  widened.tries_all_defaults = true;
+  return with_session(widened, [&](Session& session) -> Report {
     try {
       Remote remote(session, flags);
       return command(remote);
-    } catch (const Failure& failure) {
-      return {failure.outcome, failure.message};
     } catch (const nlohmann::json::exception& error) {
       return {Outcome::kUnknown, "the server's answer cannot be read: " + printable(error.what())};
     }

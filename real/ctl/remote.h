@@ -1,26 +1,22 @@
 #pragma once
 
 #include <functional>
-#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "network/http1/client.h"
 #include "real/ctl/commands.h"
+#include "real/ctl/store.h"
 
 namespace plumbline::ctl {
 
-// Thrown to end a command; with_remote() reports it.
-struct Failure {
-  Outcome outcome;
-  std::string message;
-};
-
-// A controller or an MVCC store, by the requests of real/browse. Each request has the whole time of
+// A store that serves the requests of real/browse. Each request has the whole time of
 // --timeout. Functions throw Failure, so they must not be called on a fiber.
 class Remote {
  public:
   using Json = nlohmann::ordered_json;
+  using TakeBytes = std::function<void(BytesView)>;
 
   Remote(Session& session, const CommonFlags& flags);
 
@@ -29,25 +25,27 @@ class Remote {
   // Is repeated only if it certainly had no effect.
   Json change(const std::string& name, Json arguments);
 
-  bool is_controller() const { return is_controller_; }
-  // Routes that only the controller has.
-  http1::Reply change_controller(const std::string& path, const Json& body);
-  void download_backup(const std::function<void(BytesView)>& take);
+  const StoreKind& kind() const { return *kind_; }
+  const std::optional<std::string>& space() const { return flags_.space; }
+  // These two use routes of the store's own. A post is repeated as a change is.
+  http1::Reply post(const std::string& path, const Json& body);
+  void download_backup(const std::string& path, const TakeBytes& take);
 
  private:
-  enum class Kind { kRead, kChange, kDownload };
+  enum class Call { kRead, kChange, kDownload };
 
   void find_members();
   http1::Request request_for(const std::string& name, Json arguments) const;
-  http1::Reply send(http1::Request request, Kind kind, Duration wait = {});
+  http1::Reply send(http1::Request request, Call call, Duration wait = {});
   Instant now() const { return session_.world().clock.now(); }
 
   Session& session_;
   const CommonFlags& flags_;
   const Duration timeout_;
-  bool is_controller_ = true;
-  std::vector<Address> members_;           // the first one is in use
-  std::unique_ptr<http1::Client> client_;  // of that one
+  const StoreKind* kind_ = nullptr;
+  std::vector<Address> members_;
+  std::size_t member_ = 0;               // the position of the one in use
+  std::optional<http1::Client> client_;  // of that one
 };
 
 Report with_remote(const CommonFlags& flags, const std::function<Report(Remote&)>& command);

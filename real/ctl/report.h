@@ -22,6 +22,15 @@ struct Report {
   bool is_printed = false;
 };
 
+// Returns the report of `command`, or that of the Failure that it throws.
+Report reported(const auto& command) {
+  try {
+    return command();
+  } catch (const Failure& failure) {
+    return {failure.outcome, failure.message};
+  }
+}
+
 // Prints it; returns the exit code of the program.
 int print(const Report& report, bool json);
 

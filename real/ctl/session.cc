@@ -43,9 +43,12 @@ std::vector<Address> not_listed(const std::vector<ServerStatus>& servers) {
 
 }  // namespace
 
-Session::Session(std::vector<Address> servers, Duration timeout, bool http,
+Session::Session(std::vector<Address> servers, Duration timeout, bool has_urls,
                  std::shared_ptr<real::Ciphers> ciphers)
-    : servers_(std::move(servers)), timeout_(timeout), http_(http), has_tls_(ciphers != nullptr) {
+    : servers_(std::move(servers)),
+      timeout_(timeout),
+      has_urls_(has_urls),
+      has_tls_(ciphers != nullptr) {
   real::AsioWorldOptions options;
   options.encryption.servers = std::move(ciphers);
   auto world = real::AsioWorld::open(loop_, std::move(options), silent_);
@@ -123,14 +126,10 @@ std::vector<ServerStatus> Session::wait_for_leader(Yield& yield, Duration patien
 
 bool leads(const wire::Status& status) { return status.role() == "leader"; }
 
-bool is_of_controller(const ServerStatus& server) {
-  return server.status && server.status->store() == "controller";
-}
+bool is_leader(const ServerStatus& server) { return server.status && leads(*server.status); }
 
 bool has_leader(const std::vector<ServerStatus>& servers) {
-  return std::any_of(servers.begin(), servers.end(), [](const ServerStatus& server) {
-    return server.status && leads(*server.status);
-  });
+  return std::ranges::any_of(servers, is_leader);
 }
 
 std::vector<client::Server> reachable(const std::vector<ServerStatus>& servers) {

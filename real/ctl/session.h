@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <string>
+#include <type_traits>
 #include <vector>
 
 #include "network/wire/messages.pb.h"
@@ -23,16 +24,23 @@ struct ServerStatus {
 // The servers that one command may use, and the time that it has for all that it does.
 class Session {
  public:
-  // `http`: the servers are nodes of a hash ring, and speak HTTP (ring.h).
+  // `has_urls`: the servers were given with http:// or https://.
   // With `ciphers` all connections use TLS.
-  Session(std::vector<Address> servers, Duration timeout, bool http = false,
+  Session(std::vector<Address> servers, Duration timeout, bool has_urls = false,
           std::shared_ptr<real::Ciphers> ciphers = nullptr);
 
   // Calls `body` on a fiber and returns when it has ended.
   void run(UniqueFunction<void(Yield&)> body);
+  // The same for a `body` that has a result.
+  template <class Body>
+  auto call(const Body& body) {
+    std::invoke_result_t<Body, Yield&> result;
+    run([&](Yield& yield) { result = body(yield); });
+    return result;
+  }
   World& world() { return has_tls_ ? world_->tls_world() : world_->world(); }
   const std::vector<Address>& servers() const { return servers_; }
-  bool speaks_http() const { return http_; }
+  bool has_urls() const { return has_urls_; }
   // For stores with accounts or tokens. Empty: none.
   const std::string& token() const { return token_; }
   void set_token(std::string token) { token_ = std::move(token); }
@@ -59,14 +67,14 @@ class Session {
   std::unique_ptr<real::AsioWorld> world_;
   std::vector<Address> servers_;
   Duration timeout_;
-  bool http_;
+  bool has_urls_;
   bool has_tls_;
   Instant deadline_;
   std::string token_;
 };
 
 bool leads(const wire::Status& status);
-bool is_of_controller(const ServerStatus& server);
+bool is_leader(const ServerStatus& server);
 bool has_leader(const std::vector<ServerStatus>& servers);
 // The servers that answered, each with its node number, as clients need them.
 std::vector<client::Server> reachable(const std::vector<ServerStatus>& servers);

@@ -3,7 +3,6 @@
 #include <string>
 
 #include "nodes/base/result.h"
-#include "real/ctl/report.h"
 #include "real/ctl/session.h"
 
 namespace plumbline::ctl {
@@ -15,8 +14,8 @@ struct Credentials {
 
 // `user` is NAME:PASSWORD, or NAME with the password in PLUMBCTL_PASSWORD or typed at the terminal.
 Result<Credentials> credentials_of(const std::string& user);
-// Gives the session the token of a user of an MVCC store. While the accounts of the store are not
-// enabled, this succeeds without a token.
-Report sign_in(Session& session, const Credentials& user);
+// Gives the session the token of the user, or throws Failure. While the accounts of the store are
+// not enabled, this succeeds without a token.
+void sign_in(Session& session, const Credentials& user);
 
 }  // namespace plumbline::ctl

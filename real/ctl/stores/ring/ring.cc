@@ -1,4 +1,4 @@
-#include "real/ctl/ring.h"
+#include "real/ctl/stores/ring/ring.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -10,6 +10,7 @@
 #include "network/http1/client.h"
 #include "network/http1/path.h"
 #include "nodes/base/base64.h"
+#include "nodes/base/retry.h"
 #include "real/asio/address.h"
 #include "real/ctl/table.h"
 
@@ -33,19 +34,23 @@ http1::Reply ask_server(Yield& yield, Session& session, const Address& server,
 // The next server is asked if the one before has certainly changed nothing.
 http1::Reply ask_one(Session& session, const http1::Request& request) {
   const bool reads = request.method == "GET";
+  std::size_t server = 0;
+  const Retry retry{.server = server,
+                    .servers = session.servers().size(),
+                    .may_repeat = reads,
+                    .deadline = session.deadline(),
+                    .patience = reads ? std::optional(kReadPatience) : std::nullopt};
   http1::Reply reply;
   session.run([&](Yield& yield) {
-    for (const Address& server : session.servers()) {
-      const Instant limit =
-          reads ? session.world().clock.now() + kReadPatience : session.deadline();
-      http1::Reply next = ask_server(yield, session, server, request, limit);
-      const bool done = next.fate == Fate::kAnswered && next.status != 503;
-      // What a server has said counts for more than another one's silence.
-      if (done || next.fate != Fate::kNotSent || reply.fate == Fate::kNotSent) {
-        reply = std::move(next);
-      }
-      if (done || (!reads && reply.fate == Fate::kSilent)) return;
-    }
+    retry.run(yield, session.world(), [&](Instant limit) -> Retry::Attempt {
+      const http1::Reply next =
+          ask_server(yield, session, session.servers()[server], request, limit);
+      // A server that has received the request counts for more than one that cannot be reached.
+      if (next.fate != Fate::kNotSent) reply = next;
+      if (next.fate == Fate::kSilent) return {Retry::kUnknown};
+      return {next.fate == Fate::kNotSent || next.status == 503 ? Retry::kFailed
+                                                                : Retry::kAnswered};
+    });
   });
   return reply;
 }
@@ -63,8 +68,7 @@ Answer answer_to(const http1::Request& request, const http1::Reply& reply) {
   if (reply.fate == Fate::kNotSent) return {Outcome::kUnreachable, "no server can be reached"};
   if (reply.fate == Fate::kSilent) {
     if (reads) return {Outcome::kUnreachable, "no server answered in time"};
-    return {Outcome::kUnknown,
-            "the request was sent and its answer was lost: it may have taken effect, or may yet"};
+    return {Outcome::kUnknown, kAnswerLost};
   }
   switch (reply.status) {
     case 200: return {Outcome::kDone, {}};
@@ -109,33 +113,46 @@ std::string describe_ignored(const Json& status) {
   return lines;
 }
 
+class RingKeys final : public Keys {
+ public:
+  explicit RingKeys(Session& session) : session_(session) {}
+
+  Answer get(const Bytes& key, bool stale) override {
+    if (stale)
+      return {Outcome::kUsage, "a hash ring reads from a quorum always; leave out --stale"};
+    const http1::Request request{.method = "GET", .path = path_of(key)};
+    const http1::Reply reply = ask_one(session_, request);
+    Answer answer = answer_to(request, reply);
+    if (answer.outcome != Outcome::kDone) return answer;
+    answer.value = decode_base64(text_in(Json::parse(reply.body, nullptr, false), "value"));
+    if (!answer.value) return {Outcome::kRefused, "the server's answer has no value in Base64"};
+    return answer;
+  }
+  Answer put(const Bytes& key, const Bytes& value) override {
+    Json object = {{"key", key}, {"value", encode_base64(value)}};
+    const std::string body = object.dump(-1, ' ', false, Json::error_handler_t::replace);
+    if (text_in(Json::parse(body), "key") != key) {
+      return {Outcome::kUsage, "a hash ring takes only keys in UTF-8"};
+    }
+    return ask(session_, {.method = "POST", .path = "/kv", .body = body});
+  }
+  Answer remove(const Bytes& key) override {
+    return ask(session_, {.method = "DELETE", .path = path_of(key)});
+  }
+  Answer compare_and_swap(const Bytes&, const std::optional<Bytes>&, const Bytes&) override {
+    return {Outcome::kUsage, "a hash ring cannot compare and swap"};
+  }
+
+ private:
+  Session& session_;
+};
+
 }  // namespace
 
-Answer get(Session& session, const Bytes& key, bool stale) {
-  if (stale) return {Outcome::kUsage, "a hash ring reads from a quorum always; leave out --stale"};
-  const http1::Request request{.method = "GET", .path = path_of(key)};
-  const http1::Reply reply = ask_one(session, request);
-  Answer answer = answer_to(request, reply);
-  if (answer.outcome != Outcome::kDone) return answer;
-  answer.value = decode_base64(text_in(Json::parse(reply.body, nullptr, false), "value"));
-  if (!answer.value) return {Outcome::kRefused, "the server's answer has no value in Base64"};
-  return answer;
-}
+std::unique_ptr<Keys> keys(const Store& store) { return std::make_unique<RingKeys>(store.session); }
 
-Answer put(Session& session, const Bytes& key, const Bytes& value) {
-  Json object = {{"key", key}, {"value", encode_base64(value)}};
-  const std::string body = object.dump(-1, ' ', false, Json::error_handler_t::replace);
-  if (text_in(Json::parse(body), "key") != key) {
-    return {Outcome::kUsage, "a hash ring takes only keys in UTF-8"};
-  }
-  return ask(session, {.method = "POST", .path = "/kv", .body = body});
-}
-
-Answer remove(Session& session, const Bytes& key) {
-  return ask(session, {.method = "DELETE", .path = path_of(key)});
-}
-
-Report status(Session& session) {
+Report status(const Store& store) {
+  Session& session = store.session;
   std::vector<std::vector<std::string>> rows{{"node", "epoch", "step", "disk", "pairs", "members",
                                               "copies", "quorums", "protocol", "whole", "server"}};
   std::string problems;
@@ -173,9 +190,9 @@ Report status(Session& session) {
   return report;
 }
 
-Report list_members(Session& session) {
+Report list_members(const Store& store) {
   const http1::Request request{.method = "GET", .path = "/status"};
-  const http1::Reply reply = ask_one(session, request);
+  const http1::Reply reply = ask_one(store.session, request);
   const Answer answer = answer_to(request, reply);
   if (answer.outcome != Outcome::kDone) return {answer.outcome, answer.message};
   const Json object = Json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
@@ -191,13 +208,18 @@ Report list_members(Session& session) {
   return report;
 }
 
-Report remove_member(Session& session, std::uint32_t node) {
-  const std::string number = std::to_string(node);
-  const Answer answer = ask(session, {.method = "DELETE", .path = "/members/" + number});
+Report remove_member(const Store& store, const MemberName& asked) {
+  const std::string number = std::to_string(asked.node);
+  const Answer answer = ask(store.session, {.method = "DELETE", .path = "/members/" + number});
   if (answer.outcome == Outcome::kAbsent) return {Outcome::kRefused, answer.message};
   if (answer.outcome != Outcome::kDone) return {answer.outcome, answer.message};
   return {Outcome::kDone,
           "Node " + number + " leaves. Stop it when `plumbctl members` no longer lists it.\n"};
+}
+
+Cluster refuse_group(const Store& /*store*/) {
+  throw Failure{Outcome::kUsage,
+                "a hash ring has no leader, and a node joins it by `plumbd ring --discovery`"};
 }
 
 }  // namespace plumbline::ctl::ring

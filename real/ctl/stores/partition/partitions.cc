@@ -1,4 +1,4 @@
-#include "real/ctl/partitions.h"
+#include "real/ctl/stores/partition/partitions.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -9,6 +9,8 @@
 
 #include "nodes/partition/placement/members.h"
 #include "nodes/partition/placement/policy.h"
+#include "real/ctl/members.h"
+#include "real/ctl/stores/table.h"
 #include "real/ctl/table.h"
 #include "real/ctl/text.h"
 
@@ -79,73 +81,77 @@ void show_missing(const std::vector<mkv::Partition>& ranges, Report& report) {
   }
 }
 
+// Nodes without their data, whose members the registry has yet to replace.
+std::set<NodeId> emptied_nodes(const Cluster& cluster) {
+  std::set<NodeId> nodes;
+  for (const Member& member : cluster.members) {
+    if (member.status && member.status->group_identity() != cluster.identity)
+      nodes.insert(member.node);
+  }
+  return nodes;
+}
+
+class PartitionedKeys final : public Keys {
+ public:
+  PartitionedKeys(const Store& store, Duration patience)
+      : session_(store.session),
+        client_(session_.world(), partition_options(store.servers, patience)) {}
+
+  Answer get(const Bytes& key, bool stale) override {
+    if (stale) return {Outcome::kRefused, "a partitioned store has no stale reads"};
+    const partition::Outcome outcome =
+        session_.call([&](Yield& yield) { return client_.get(yield, key, session_.deadline()); });
+    Answer answer = answer_of(outcome);
+    if (outcome.response.status() == mkv::SUCCESS) answer.value = outcome.response.value();
+    return answer;
+  }
+  Answer put(const Bytes& key, const Bytes& value) override { return upsert(key, value, {}); }
+  Answer remove(const Bytes& key) override {
+    mkv::RemoveRequest request;
+    request.set_key(key);
+    return answer_of(session_.call(
+        [&](Yield& yield) { return client_.remove(yield, request, session_.deadline()); }));
+  }
+  Answer compare_and_swap(const Bytes& key, const std::optional<Bytes>& expected,
+                          const Bytes& value) override {
+    Answer present = get(key, /*stale=*/false);
+    if (present.outcome != Outcome::kDone) return present;
+    if (present.value == expected) return upsert(key, value, present.value ? present.revision : 0);
+    return {Outcome::kRefused, "the key has another value", present.revision, present.value};
+  }
+
+ private:
+  Answer upsert(const Bytes& key, const Bytes& value, std::optional<std::uint64_t> etag) {
+    mkv::UpsertRequest request;
+    mkv::Item& item = *request.add_items();
+    item.set_key(key);
+    item.set_value(value);
+    if (etag) item.set_etag(*etag);
+    return answer_of(session_.call(
+        [&](Yield& yield) { return client_.upsert(yield, request, session_.deadline()); }));
+  }
+
+  Session& session_;
+  partition::Client client_;
+};
+
 }  // namespace
 
-bool is_partitioned(const std::vector<ServerStatus>& servers) {
-  return std::any_of(servers.begin(), servers.end(), [](const ServerStatus& server) {
-    return server.status && server.status->store() == "partition";
-  });
-}
-
-PartitionedKeys::PartitionedKeys(Session& session, Yield& yield,
-                                 const std::vector<ServerStatus>& servers, Duration patience)
-    : store_(session.world(), partition_options(servers, patience)),
-      yield_(yield),
-      deadline_(session.deadline()) {}
-
-Answer PartitionedKeys::get(const Bytes& key) {
-  const partition::Outcome outcome = store_.get(yield_, key, deadline_);
-  Answer answer = answer_of(outcome);
-  if (outcome.response.status() == mkv::SUCCESS) answer.value = outcome.response.value();
-  return answer;
-}
-
-Answer PartitionedKeys::put(const Bytes& key, const Bytes& value,
-                            std::optional<std::uint64_t> etag) {
-  mkv::UpsertRequest request;
-  mkv::Item& item = *request.add_items();
-  item.set_key(key);
-  item.set_value(value);
-  if (etag) item.set_etag(*etag);
-  return answer_of(store_.upsert(yield_, request, deadline_));
-}
-
-Answer PartitionedKeys::remove(const Bytes& key) {
-  mkv::RemoveRequest request;
-  request.set_key(key);
-  return answer_of(store_.remove(yield_, request, deadline_));
-}
-
-Answer PartitionedKeys::compare_and_swap(const Bytes& key, const std::optional<Bytes>& expected,
-                                         const Bytes& value) {
-  Answer present = get(key);
-  if (present.outcome != Outcome::kDone) return present;
-  if (present.value == expected) return put(key, value, present.value ? present.revision : 0);
-  present.outcome = Outcome::kRefused;
-  present.message = "the key has another value";
-  return present;
+std::unique_ptr<Keys> partitioned_keys(const Store& store) {
+  // A write is not repeated, so one server has all the time to answer it.
+  return std::make_unique<PartitionedKeys>(
+      store, store.need == Need::kLeader ? store.session.deadline() - Instant() : kPatience);
 }
 
 Report with_partitions(Session& session,
                        const std::function<Report(Yield&, partition::Client&)>& command) {
-  const Report other{Outcome::kRefused, "only a store of plumbd partition has partitions"};
-  if (session.speaks_http()) return other;
-  Report report;
-  session.run([&](Yield& yield) {
-    const auto servers = session.ask_all(yield, kListPatience);
-    if (!is_partitioned(servers)) {
-      report = reachable(servers).empty()
-                   ? Report{Outcome::kUnreachable,
-                            "no server can be reached: " + why_unreachable(servers)}
-                   : other;
-      return;
-    }
-    partition::Client::Options options = partition_options(servers, kRequestPatience);
-    options.token = session.token();
-    partition::Client store(session.world(), std::move(options));
-    report = command(yield, store);
-  });
-  return report;
+  const Store store = find_store(session, Need::kAnyServer, kListPatience);
+  if (store.kind != &kind_named("partition"))
+    return {Outcome::kRefused, "only a store of plumbd partition has partitions"};
+  partition::Client::Options options = partition_options(store.servers, kRequestPatience);
+  options.token = session.token();
+  partition::Client client(session.world(), std::move(options));
+  return session.call([&](Yield& yield) { return command(yield, client); });
 }
 
 void show_partitions(const std::vector<mkv::Partition>& partitions, Report& report) {
@@ -181,12 +187,12 @@ void show_partitions(const std::vector<mkv::Partition>& partitions, Report& repo
   show_missing(partitions, report);
 }
 
-void list_partitions(Session& session, Report& report, const std::set<NodeId>& emptied) {
-  std::vector<mkv::Partition> partitions;
-  with_partitions(session, [&](Yield& yield, partition::Client& store) {
-    partitions = store.list_ranges(yield, session.deadline());
-    return Report();
-  });
+Report partitioned_status(const Store& store) {
+  Session& session = store.session;
+  partition::Client client(session.world(), partition_options(store.servers, kRequestPatience));
+  std::vector<mkv::Partition> partitions =
+      session.call([&](Yield& yield) { return client.list_ranges(yield, session.deadline()); });
+  const std::set<NodeId> emptied = emptied_nodes(group_of(store));
   for (mkv::Partition& one : partitions) {
     for (const mkv::Node& node : one.nodes()) {
       if (emptied.contains(NodeId(node.number())) &&
@@ -194,8 +200,10 @@ void list_partitions(Session& session, Report& report, const std::set<NodeId>& e
         one.add_missing(node.number());
     }
   }
+  Report report = group_status(store);
   report.text += "\n";
   show_partitions(partitions, report);
+  return report;
 }
 
 }  // namespace plumbline::ctl

@@ -8,8 +8,8 @@
 #include "nodes/partition/placement/policy.h"
 #include "nodes/partition/placement/range.h"
 #include "real/ctl/commands.h"
-#include "real/ctl/partition_files.h"
-#include "real/ctl/partitions.h"
+#include "real/ctl/stores/partition/partition_files.h"
+#include "real/ctl/stores/partition/partitions.h"
 
 namespace plumbline::ctl {
 namespace {

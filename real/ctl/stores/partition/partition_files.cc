@@ -1,4 +1,4 @@
-#include "real/ctl/partition_files.h"
+#include "real/ctl/stores/partition/partition_files.h"
 
 #include <cstddef>
 #include <cstdio>
@@ -12,7 +12,7 @@
 #include "nodes/base/crc32c.h"
 #include "nodes/partition/client/backup.h"
 #include "nodes/partition/placement/range.h"
-#include "real/ctl/partitions.h"
+#include "real/ctl/stores/partition/partitions.h"
 
 namespace plumbline::ctl {
 namespace {

@@ -1,0 +1,34 @@
+#include "real/ctl/stores/etcd/accounts.h"
+
+#include <nlohmann/json.hpp>
+
+#include "network/http1/client.h"
+#include "real/ctl/outcome.h"
+#include "real/ctl/text.h"
+
+namespace plumbline::ctl::etcd {
+
+std::optional<std::string> sign_in(const Store& store, const Credentials& user) {
+  constexpr int kFailedPrecondition = 9;  // of gRPC
+  const nlohmann::json body = {{"name", user.name}, {"password", user.password}};
+  const http1::Request request{
+      .method = "POST", .path = "/v3/auth/authenticate", .body = body.dump()};
+  Session& session = store.session;
+  for (const ServerStatus& server : store.servers) {
+    if (!is_leader(server)) continue;
+    const http1::Reply reply = session.call([&](Yield& yield) {
+      return http1::Client(session.world(), server.address)
+          .call(yield, request, session.deadline());
+    });
+    nlohmann::json answer = nlohmann::json::parse(reply.body, nullptr, false);
+    if (!answer.is_object() || reply.status >= 500) continue;
+    if (answer["token"].is_string()) return answer["token"].get<std::string>();
+    const std::string why =
+        answer["message"].is_string() ? answer["message"].get<std::string>() : reply.body;
+    if (answer["code"] == kFailedPrecondition && why.ends_with("not enabled")) return std::nullopt;
+    throw Failure{Outcome::kRefused, printable(why)};
+  }
+  throw Failure{Outcome::kUnreachable, why_no_leader(store.servers)};
+}
+
+}  // namespace plumbline::ctl::etcd

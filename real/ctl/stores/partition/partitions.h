@@ -1,0 +1,27 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "nodes/partition/client/client.h"
+#include "real/ctl/commands.h"
+#include "real/ctl/keys.h"
+
+// What the commands need of a partitioned store.
+namespace plumbline::ctl {
+
+std::unique_ptr<Keys> partitioned_keys(const Store& store);
+// The members of the first partition, and then a table of all partitions.
+Report partitioned_status(const Store& store);
+void add_partition_commands(CLI::App& app, CommonFlags& flags, Report& report);
+
+// Runs the command on a fiber, with the token of PLUMBCTL_TOKEN. Reports another kind of store
+// instead.
+Report with_partitions(Session& session,
+                       const std::function<Report(Yield&, partition::Client&)>& command);
+
+// Adds a table of the partitions to the report, and a line for each range that misses replicas.
+void show_partitions(const std::vector<mkv::Partition>& partitions, Report& report);
+
+}  // namespace plumbline::ctl

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "checker/history/utf8.h"
 #include "reports/paint.h"
 #include "reports/text.h"
 
@@ -111,10 +112,7 @@ std::string_view known_family(std::string_view family) {
 }
 
 double text_width(std::string_view text) {
-  const auto characters = std::count_if(text.begin(), text.end(), [](char c) {
-    return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U;
-  });
-  return static_cast<double>(characters) * kCharacterWidth;
+  return static_cast<double>(checker::count_characters(text)) * kCharacterWidth;
 }
 
 }  // namespace plumbline::reports

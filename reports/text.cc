@@ -4,44 +4,20 @@
 
 #include <algorithm>
 
+#include "checker/history/utf8.h"
+
 namespace plumbline::reports {
 namespace {
 
 constexpr std::string_view kReplacement = "\xEF\xBF\xBD";  // U+FFFD
 
-// One character of a text: how many bytes it takes and its number, or length 0 for bytes that are
-// no UTF-8 (RFC 3629: no overlong forms, no surrogates, nothing above U+10FFFF).
-struct Character {
-  std::size_t length = 0;
-  std::uint32_t point = 0;
-};
-
-std::size_t length_announced(unsigned char lead) {
-  if (lead < 0x80) return 1;
-  if (lead >= 0xC2 && lead <= 0xDF) return 2;
-  if (lead >= 0xE0 && lead <= 0xEF) return 3;
-  if (lead >= 0xF0 && lead <= 0xF4) return 4;
-  return 0;
-}
-
-bool is_shortest_scalar(std::size_t length, std::uint32_t point) {
-  if (length == 3) return point >= 0x800 && (point < 0xD800 || point > 0xDFFF);
-  if (length == 4) return point >= 0x10000 && point <= 0x10FFFF;
-  return true;
-}
-
-Character character_at(std::string_view text, std::size_t at) {
-  const auto lead = static_cast<unsigned char>(text[at]);
-  const std::size_t length = length_announced(lead);
-  if (length == 0 || at + length > text.size()) return {};
-  if (length == 1) return {1, lead};
-  std::uint32_t point = lead & (0x7FU >> length);
-  for (std::size_t i = 1; i < length; ++i) {
-    const auto byte = static_cast<unsigned char>(text[at + i]);
-    if ((byte & 0xC0U) != 0x80U) return {};
-    point = point << 6 | (byte & 0x3FU);
-  }
-  return is_shortest_scalar(length, point) ? Character{length, point} : Character{};
+// REQUIRES: `character` is one character in UTF-8.
+std::uint32_t code_point_of(std::string_view character) {
+  std::uint32_t point = static_cast<unsigned char>(character.front());
+  if (character.size() > 1) point &= 0x7FU >> character.size();
+  for (const char c : character.substr(1))
+    point = point << 6 | (static_cast<unsigned char>(c) & 0x3FU);
+  return point;
 }
 
 bool reorders_text(std::uint32_t point) {
@@ -54,7 +30,8 @@ std::string cleaned(std::string_view value, bool keep_lines) {
   std::string out;
   out.reserve(value.size());
   for (std::size_t at = 0; at < value.size();) {
-    const auto [length, point] = character_at(value, at);
+    const std::size_t length = checker::utf8_length(value.substr(at));
+    const std::uint32_t point = length == 0 ? 0 : code_point_of(value.substr(at, length));
     if (length == 0 || is_noncharacter(point)) {
       out += kReplacement;
     } else if (keep_lines && point == '\n') {
@@ -87,13 +64,11 @@ std::string escaped(const std::string& text) {
   return out;
 }
 
-bool begins_character(char c) { return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U; }
-
 // The byte offset of the `index`th character of valid UTF-8.
 std::size_t offset_of(std::string_view text, std::size_t index) {
   std::size_t at = 0;
   for (std::size_t seen = 0; at < text.size(); ++at) {
-    if (begins_character(text[at]) && seen++ == index) break;
+    if (checker::begins_character(text[at]) && seen++ == index) break;
   }
   return at;
 }
@@ -115,8 +90,7 @@ std::string markdown(std::string_view value) {
 
 std::string shortened(std::string_view value, std::size_t characters_max) {
   const std::string text = plain(value);
-  const auto characters =
-      static_cast<std::size_t>(std::count_if(text.begin(), text.end(), begins_character));
+  const std::size_t characters = checker::count_characters(text);
   if (characters <= characters_max || characters_max < 3) return text;
   const std::size_t head = characters_max * 2 / 3;
   const std::size_t tail = characters_max - head - 1;

@@ -14,14 +14,13 @@ namespace {
 
 constexpr std::uint64_t kReservedMax = 1 << 20;  // records
 
+// Unlike quote_json(), this writes each control character as a number, and replaces no byte.
 std::string as_json(std::string_view text) {
   std::string result = "\"";
   for (const char c : text) {
     if (c == '"' || c == '\\') result.push_back('\\');
     if (static_cast<unsigned char>(c) < 0x20) {
-      char escaped[7];
-      std::snprintf(escaped, sizeof escaped, "\\u%04x", c);
-      result.append(escaped);
+      result += "\\u00" + to_hex({&c, 1});
     } else {
       result.push_back(c);
     }

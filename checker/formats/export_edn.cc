@@ -16,7 +16,6 @@
 namespace plumbline::checker {
 namespace {
 
-
 std::string edn_of(std::string_view text) {
   if (!is_utf8(text)) return "#plumbline/hex \"" + hex_of_bytes(text) + "\"";
   std::string out = "\"";
@@ -28,9 +27,7 @@ std::string edn_of(std::string_view text) {
     } else if (byte >= 0x20) {
       out += c;
     } else {
-      out += "\\u00";
-      out += kHexDigits[byte >> 4];
-      out += kHexDigits[byte & 15];
+      out += "\\u00" + hex_of_bytes({&c, 1});
     }
   }
   return out + '"';

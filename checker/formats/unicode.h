@@ -1,15 +1,12 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
-#include <string_view>
 
 #include "checker/formats/byte_source.h"
+#include "checker/history/hex.h"
 
 namespace plumbline::checker {
-
-inline constexpr std::string_view kHexDigits = "0123456789abcdef";
 
 inline bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
@@ -26,9 +23,5 @@ void take_escaped_unicode(ByteSource& source, std::string& out);
 
 // What follows a backslash within a string; EDN and JSON know the same escapes.
 void take_escape(ByteSource& source, std::string& out);
-
-// The bytes that hexadecimal digits stand for.
-std::optional<std::string> bytes_of_hex(std::string_view hex);
-std::string hex_of_bytes(std::string_view bytes);
 
 }  // namespace plumbline::checker

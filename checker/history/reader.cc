@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "checker/history/event_line.h"
+#include "checker/history/hex.h"
 #include "checker/history/history_format.h"
 #include "checker/history/line_json.h"
 #include "checker/history/lines.h"
@@ -28,7 +29,7 @@ std::optional<std::uint64_t> from_hex64(std::string_view text) {
   if (text.size() != 16) return std::nullopt;
   std::uint64_t value = 0;
   for (const char c : text) {
-    const std::size_t digit = std::string_view("0123456789abcdef").find(c);
+    const std::size_t digit = kHexDigits.find(c);
     if (digit == std::string_view::npos) return std::nullopt;
     value = value << 4 | digit;
   }

@@ -1,12 +1,13 @@
 #include "checker/history/utf8.h"
 
+#include <algorithm>
 #include <cstddef>
 
-namespace plumbline::checker {
-namespace {
+#include "checker/history/hex.h"
 
-// The number of bytes of the UTF-8 sequence at the front of `text`, 0 if there is none. Follows
-// table 3-7 of the Unicode standard, which is what the JSON library insists on when it writes.
+namespace plumbline::checker {
+
+// Follows table 3-7 of the Unicode standard, as the JSON library does when it writes.
 std::size_t utf8_length(std::string_view text) {
   const auto byte = [&](std::size_t i) {
     return i < text.size() ? static_cast<unsigned char>(text[i]) : 0U;
@@ -30,7 +31,9 @@ std::size_t utf8_length(std::string_view text) {
   return 0;
 }
 
-}  // namespace
+std::size_t count_characters(std::string_view text) {
+  return static_cast<std::size_t>(std::ranges::count_if(text, begins_character));
+}
 
 bool is_utf8(std::string_view text) {
   while (!text.empty()) {
@@ -43,13 +46,12 @@ bool is_utf8(std::string_view text) {
 }
 
 std::string with_controls_escaped(std::string_view bytes) {
-  static constexpr char kHex[] = "0123456789abcdef";
   std::string out;
   for (const char c : bytes) {
     if (static_cast<unsigned char>(c) >= 0x20 && c != 0x7f) {
       out += c;
     } else {
-      out += {'\\', 'x', kHex[c >> 4], kHex[c & 15]};
+      out += "\\x" + hex_of_bytes({&c, 1});
     }
   }
   return out;

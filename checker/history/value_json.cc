@@ -3,35 +3,12 @@
 #include <string_view>
 #include <utility>
 
+#include "checker/history/hex.h"
 #include "checker/history/history_format.h"
 #include "checker/history/utf8.h"
 
 namespace plumbline::checker {
 namespace {
-
-constexpr std::string_view kHexDigits = "0123456789abcdef";
-
-std::string to_hex(std::string_view bytes) {
-  std::string out;
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    out += kHexDigits[byte >> 4];
-    out += kHexDigits[byte & 15];
-  }
-  return out;
-}
-
-std::optional<std::string> from_hex(const std::string& hex) {
-  if (hex.size() % 2 != 0) return std::nullopt;
-  std::string out;
-  for (std::size_t i = 0; i < hex.size(); i += 2) {
-    const std::size_t high = kHexDigits.find(hex[i]);
-    const std::size_t low = kHexDigits.find(hex[i + 1]);
-    if (high == std::string_view::npos || low == std::string_view::npos) return std::nullopt;
-    out += static_cast<char>(high << 4 | low);
-  }
-  return out;
-}
 
 std::optional<Value> value_at_depth(const Json& json, int depth);
 
@@ -65,7 +42,7 @@ std::optional<Value> value_at_depth(const Json& json, int depth) {
 
 Json bytes_to_json(std::string_view bytes) {
   if (is_utf8(bytes)) return bytes;
-  return Json{{"hex", to_hex(bytes)}};
+  return Json{{"hex", hex_of_bytes(bytes)}};
 }
 
 std::optional<std::string> bytes_from_json(const Json& json) {
@@ -73,7 +50,9 @@ std::optional<std::string> bytes_from_json(const Json& json) {
   if (!json.is_object() || json.size() != 1) return std::nullopt;
   const auto hex = json.find("hex");
   if (hex == json.end() || !hex->is_string()) return std::nullopt;
-  return from_hex(hex->get_ref<const std::string&>());
+  const auto& digits = hex->get_ref<const std::string&>();
+  if (digits.find_first_not_of(kHexDigits) != digits.npos) return std::nullopt;  // also upper case
+  return bytes_of_hex(digits);
 }
 
 Json value_to_json(const Value& value) {

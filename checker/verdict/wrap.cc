@@ -2,17 +2,9 @@
 
 #include <algorithm>
 
+#include "checker/history/utf8.h"
+
 namespace plumbline::checker {
-namespace {
-
-// How many columns a text takes: bytes that continue a character of UTF-8 take none.
-std::size_t width_of(std::string_view text) {
-  return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), [](char c) {
-    return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U;
-  }));
-}
-
-}  // namespace
 
 std::string wrapped(std::string_view text, std::size_t indent, std::size_t hang) {
   const std::size_t own = std::min(text.find_first_not_of(' '), text.size());
@@ -23,7 +15,7 @@ std::string wrapped(std::string_view text, std::size_t indent, std::size_t hang)
     const std::size_t end = std::min(text.find(' ', at), text.size());
     const std::string_view word = text.substr(at, end - at);
     const bool first = line.find_first_not_of(' ') == std::string::npos;
-    if (!first && used + 1 + width_of(word) > kTextColumns) {
+    if (!first && used + 1 + count_characters(word) > kTextColumns) {
       out += line + "\n";
       line = std::string(indent + own + hang, ' ');
       used = line.size();
@@ -32,7 +24,7 @@ std::string wrapped(std::string_view text, std::size_t indent, std::size_t hang)
       ++used;
     }
     line += word;
-    used += width_of(word);
+    used += count_characters(word);
     at = end + 1;
   }
   return out + line + "\n";

@@ -1,7 +1,6 @@
 #include "network/http1/path.h"
 
 #include <algorithm>
-#include <charconv>
 
 namespace plumbline::http1 {
 
@@ -15,41 +14,6 @@ std::vector<std::string> split_path(BytesView path) {
     path.remove_prefix(size);
   }
   return parts;
-}
-
-std::optional<std::string> decode_percent(BytesView text) {
-  std::string result;
-  while (!text.empty()) {
-    if (text.front() != '%') {
-      result += text.front();
-      text.remove_prefix(1);
-      continue;
-    }
-    const BytesView digits = text.substr(1, 2);
-    unsigned char byte = 0;
-    const auto [end, problem] =
-        std::from_chars(digits.data(), digits.data() + digits.size(), byte, 16);
-    if (problem != std::errc() || digits.size() != 2 || end != digits.data() + 2)
-      return std::nullopt;
-    result += static_cast<char>(byte);
-    text.remove_prefix(3);
-  }
-  return result;
-}
-
-std::string encode_percent(BytesView text) {
-  constexpr BytesView kPlain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~";
-  constexpr BytesView kDigits = "0123456789ABCDEF";
-  std::string result;
-  for (const char c : text) {
-    if (kPlain.find(c) != BytesView::npos) {
-      result += c;
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
-    result += {'%', kDigits[byte / 16], kDigits[byte % 16]};
-  }
-  return result;
 }
 
 std::optional<std::vector<std::pair<std::string, std::string>>> parse_query(BytesView query) {

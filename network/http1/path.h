@@ -6,16 +6,16 @@
 #include <vector>
 
 #include "nodes/base/bytes.h"
+#include "nodes/base/percent.h"
 
 namespace plumbline::http1 {
 
+using plumbline::decode_percent;
+using plumbline::encode_percent;
+
 // The parts between the slashes: "/a/b%2Fc" has "a" and "b%2Fc".
 std::vector<std::string> split_path(BytesView path);
-// Replaces "%2F" and the like by the byte. Nothing when two hexadecimal digits are missing.
-std::optional<std::string> decode_percent(BytesView text);
-// The other way round, for one part of a path: only letters, digits and "-._~" stay.
-std::string encode_percent(BytesView text);
-// "a=1&b=x+y" has "a" with "1" and "b" with "x y". Nothing as above.
+// "a=1&b=x+y" has "a" with "1" and "b" with "x y". Returns nothing for a malformed escape.
 std::optional<std::vector<std::pair<std::string, std::string>>> parse_query(BytesView query);
 
 }  // namespace plumbline::http1

@@ -4,10 +4,11 @@
 #include <array>
 #include <charconv>
 
+#include "nodes/base/percent.h"
+
 namespace plumbline::http2 {
 namespace {
 
-constexpr std::string_view kHexDigits = "0123456789ABCDEF";
 constexpr std::size_t kTimeoutDigitsMax = 8;
 constexpr std::int64_t kTimeoutMax = 99'999'999;
 
@@ -50,33 +51,10 @@ const std::string* find(const Metadata& metadata, std::string_view name) {
 }
 
 std::string percent_encode(std::string_view text) {
-  std::string encoded;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte >= ' ' && byte <= '~' && byte != '%') {
-      encoded += c;
-    } else {
-      encoded += {'%', kHexDigits[byte >> 4], kHexDigits[byte & 15]};
-    }
-  }
-  return encoded;
+  return encode_percent_except(text, [](char c) { return c >= ' ' && c <= '~' && c != '%'; });
 }
 
-std::string percent_decode(std::string_view text) {
-  std::string decoded;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    unsigned byte = 0;
-    const char* const digits = text.data() + i + 1;
-    if (text[i] == '%' && i + 2 < text.size() &&
-        std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2) {
-      decoded += static_cast<char>(byte);
-      i += 2;
-    } else {
-      decoded += text[i];
-    }
-  }
-  return decoded;
-}
+std::string percent_decode(std::string_view text) { return decode_percent_leniently(text); }
 
 std::string encode_timeout(Duration timeout) {
   const std::int64_t ns = std::max<std::int64_t>(timeout.ns, 1);

@@ -1,5 +1,7 @@
 #include "nodes/base/hex.h"
 
+#include <charconv>
+
 namespace plumbline {
 namespace {
 
@@ -7,6 +9,25 @@ constexpr std::string_view kDigits = "0123456789abcdef";
 constexpr std::size_t kLength = 16;
 
 }  // namespace
+
+std::string to_hex(std::string_view bytes) {
+  std::string text;
+  text.reserve(bytes.size() * 2);
+  for (const char c : bytes) text += {kDigits[c >> 4 & 15], kDigits[c & 15]};
+  return text;
+}
+
+std::optional<std::string> from_hex(std::string_view text) {
+  if (text.size() % 2 != 0) return std::nullopt;
+  std::string bytes;
+  for (; !text.empty(); text.remove_prefix(2)) {
+    unsigned char byte = 0;
+    const char* const end = text.data() + 2;
+    if (std::from_chars(text.data(), end, byte, 16).ptr != end) return std::nullopt;
+    bytes += static_cast<char>(byte);
+  }
+  return bytes;
+}
 
 std::string hex16(std::uint64_t value) {
   std::string text(kLength, '0');

@@ -7,6 +7,7 @@
 
 #include "nodes/base/base64.h"
 #include "nodes/base/plain_json.h"
+#include "nodes/base/quote_json.h"
 
 namespace plumbline::controller {
 namespace {
@@ -213,14 +214,7 @@ bool has_too_many_parts(BytesView text) {
   return parts > kPartsMax;
 }
 
-Bytes quote(std::string_view text) {
-  if (!is_plain_text(text)) {
-    return json(text).dump(-1, ' ', false, json::error_handler_t::replace);
-  }
-  Bytes quoted(text.size() + 2, '"');
-  text.copy(quoted.data() + 1, text.size());
-  return quoted;
-}
+Bytes quote(std::string_view text) { return quote_json(text); }
 
 void append_element(Bytes& list, BytesView element) {
   if (!list.empty()) list += ',';

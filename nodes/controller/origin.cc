@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "network/http2/status.h"
+#include "nodes/base/host.h"
 
 namespace plumbline::controller {
 namespace {
@@ -25,21 +26,16 @@ std::string_view host_in(std::string_view text) {
   return text.find(']', port) == text.npos ? text.substr(0, port) : text;
 }
 
-bool is_loopback(std::string_view host) {
-  if (host.starts_with("127.")) return host.find_first_not_of("0123456789.") == host.npos;
-  return host == "localhost" || host == "[::1]" || host == "::1";
-}
-
 }  // namespace
 
 Origins::Origins(const Address& address, const std::vector<std::string>& allowed)
-    : is_local_(is_loopback(address.host)) {
+    : is_local_(is_loopback_host(address.host)) {
   for (const std::string& origin : allowed) allowed_.push_back(normalized(origin));
 }
 
 std::optional<Refusal> Origins::check(const http1::Request& request) const {
   const std::string* const origin = http2::find(request.headers, "origin");
-  if (origin != nullptr && !is_loopback(host_in(*origin)) &&
+  if (origin != nullptr && !is_loopback_host(host_in(*origin)) &&
       std::ranges::count(allowed_, *origin) == 0) {
     return Refusal{403, "pages of " + *origin + " may not use this server; see --allow-origin"};
   }
@@ -47,7 +43,7 @@ std::optional<Refusal> Origins::check(const http1::Request& request) const {
   const std::string* const header = http2::find(request.headers, "host");
   if (!is_local_ || header == nullptr) return std::nullopt;
   const std::string host = normalized(std::string(host_in(*header)));
-  if (host.empty() || is_loopback(host) || std::ranges::count(allowed_, host, host_in) != 0)
+  if (host.empty() || is_loopback_host(host) || std::ranges::count(allowed_, host, host_in) != 0)
     return std::nullopt;
   return Refusal{403, "this server is localhost, not " + *header + "; see --allow-origin"};
 }

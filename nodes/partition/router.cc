@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "nodes/base/hash.h"
+#include "nodes/base/secret.h"
 #include "nodes/replica/hosted_groups.h"
-#include "nodes/service/access/rights.h"
 #include "nodes/world/address.h"
 #include "nodes/world/node_streams.h"
 
@@ -162,7 +162,7 @@ bool Router::has_token(const http2::Metadata& metadata) const {
   if (context_.options.token.empty()) return true;
   const auto [name, expected] = credentials_of(context_.options.token).front();
   const std::string* const given = http2::find(metadata, name);
-  return given != nullptr && access::digest_of(*given) == access::digest_of(expected);
+  return given != nullptr && are_equal_secrets(*given, expected);
 }
 
 http2::GrpcStatus Router::answer(Yield& yield, http2::ServerCall& call) {

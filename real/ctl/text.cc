@@ -5,15 +5,6 @@
 namespace plumbline::ctl {
 namespace {
 
-constexpr char kDigits[] = "0123456789abcdef";
-
-int digit_of(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
 // C0 but for tab and line end, DEL, and C1, whose first byte in UTF-8 is 0xc2.
 bool is_control(BytesView character) {
   const auto first = static_cast<unsigned char>(character[0]);
@@ -25,27 +16,10 @@ bool is_control(BytesView character) {
 
 }  // namespace
 
-std::string to_hex(BytesView bytes) {
-  std::string text;
-  text.reserve(bytes.size() * 2);
-  for (const char c : bytes) {
-    text += kDigits[static_cast<unsigned char>(c) >> 4];
-    text += kDigits[static_cast<unsigned char>(c) & 15];
-  }
-  return text;
-}
-
 std::optional<Bytes> from_hex(std::string_view text) {
-  Bytes bytes;
-  int high = -1;
-  for (const char c : text) {
-    if (c == ' ' || c == '\n' || c == '\r' || c == '\t') continue;
-    const int digit = digit_of(c);
-    if (digit < 0) return std::nullopt;
-    if (high >= 0) bytes += static_cast<char>(high * 16 + digit);
-    high = high >= 0 ? -1 : digit;
-  }
-  return high < 0 ? std::optional(std::move(bytes)) : std::nullopt;
+  std::string digits(text);
+  std::erase_if(digits, [](char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; });
+  return plumbline::from_hex(digits);
 }
 
 std::string printable(BytesView bytes) {

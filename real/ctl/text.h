@@ -5,12 +5,13 @@
 #include <string>
 
 #include "nodes/base/bytes.h"
+#include "nodes/base/hex.h"
 #include "nodes/base/result.h"
 
 // Bytes as people and scripts read and write them.
 namespace plumbline::ctl {
 
-std::string to_hex(BytesView bytes);
+using plumbline::to_hex;
 // White space is skipped. Nothing when there is another character, or half a byte.
 std::optional<Bytes> from_hex(std::string_view text);
 // An argument, with or without --hex. Errors: kInvalid, which names it as `what`.

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "nodes/base/host.h"
 #include "nodes/world/address.h"
 
 namespace plumbline::embed {
@@ -79,7 +80,7 @@ Status add_addresses(const Options& options, Setup& setup) {
     return invalid("other nodes cannot reach " + own.peers + "; choose a port");
   }
   Address http = setup.http.listen;
-  if (http.host == "0.0.0.0" || http.host == "::") http.host = setup.listen_peers.host;
+  if (is_any_host(http.host)) http.host = setup.listen_peers.host;
   if (own.http.empty() && http.port != 0 && !options.make_controller) own.http = text_of(http);
   if (options.listen_peers.empty()) return {};
   return read_address("listen_peers", options.listen_peers, setup.listen_peers);

@@ -1,6 +1,7 @@
 #include "real/process/introductions.h"
 
 #include "network/wire/messages.pb.h"
+#include "nodes/base/host.h"
 #include "real/asio/address.h"
 
 namespace plumbline::process {
@@ -42,7 +43,7 @@ std::string Introductions::client_address_of(NodeId node, const std::string& hos
   const auto found = known_.find(node);
   if (found == known_.end()) return {};
   Address address = found->second.address;
-  if (address.host == "0.0.0.0" || address.host == "::") address.host = host;
+  if (is_any_host(address.host)) address.host = host;
   return real::text_of(address);
 }
 

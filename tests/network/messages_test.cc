@@ -7,23 +7,14 @@
 #include <string>
 
 #include "network/wire/messages.pb.h"
+#include "nodes/base/hex.h"
 
 namespace plumbline::wire {
 namespace {
 
-std::string hex(const std::string& bytes) {
-  static constexpr char kDigits[] = "0123456789abcdef";
-  std::string text;
-  for (const char c : bytes) {
-    text += kDigits[static_cast<unsigned char>(c) >> 4];
-    text += kDigits[static_cast<unsigned char>(c) & 15];
-  }
-  return text;
-}
-
 template <class Message>
 std::string hex_of(const Message& message) {
-  return hex(message.SerializeAsString());
+  return to_hex(message.SerializeAsString());
 }
 
 TEST(Messages, OfRaftKeepTheirFieldNumbers) {

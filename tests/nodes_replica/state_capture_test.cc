@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/base/hex.h"
 #include "nodes/machine/freezable_map.h"
 #include "nodes/machine/state_format.h"
 #include "nodes/machine/state_loader.h"
@@ -131,9 +132,7 @@ TEST(StateCapture, HasTheBytesOfTheWorkedExample) {
   std::string lines;
   const Bytes bytes = written(machine);
   for (std::size_t i = 0; i < bytes.size(); ++i) {
-    static constexpr char kDigits[] = "0123456789abcdef";
-    lines += kDigits[static_cast<unsigned char>(bytes[i]) >> 4];
-    lines += kDigits[static_cast<unsigned char>(bytes[i]) & 15];
+    lines += to_hex(bytes.substr(i, 1));
     lines += i % 16 == 15 ? '\n' : ' ';
   }
   EXPECT_EQ(lines,

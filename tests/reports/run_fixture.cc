@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
+#include "checker/history/hex.h"
 #include "checker/history/writer.h"
 
 namespace plumbline::reports::testing {
@@ -39,13 +40,7 @@ Operation operation(std::int64_t process, Function function, const std::string& 
 // Bytes that are no UTF-8 are written as checker/history/FORMAT.md says.
 json bytes_json(const std::string& bytes) {
   if (std::all_of(bytes.begin(), bytes.end(), [](char c) { return c > 0; })) return bytes;
-  std::string hex;
-  for (const char c : bytes) {
-    constexpr const char* kDigits = "0123456789abcdef";
-    hex += kDigits[static_cast<unsigned char>(c) >> 4];
-    hex += kDigits[c & 0xF];
-  }
-  return {{"hex", hex}};
+  return {{"hex", checker::hex_of_bytes(bytes)}};
 }
 
 json witness_report(const std::string& key, std::vector<std::uint64_t> witness, std::int64_t from,

@@ -1,10 +1,10 @@
 #include "nodes/etcd/gateway/to_json.h"
 
-#include <nlohmann/json.hpp>
 #include <span>
 #include <string>
 
 #include "nodes/base/base64.h"
+#include "nodes/base/quote_json.h"
 #include "nodes/etcd/gateway/wire.h"
 
 namespace plumbline::gateway {
@@ -78,8 +78,6 @@ bool append_json(Bytes& json, const Type& type, BytesView message) {
   return true;
 }
 
-Bytes quote(BytesView text) {
-  return nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
-}
+Bytes quote(BytesView text) { return quote_json(text); }
 
 }  // namespace plumbline::gateway

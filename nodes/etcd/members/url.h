@@ -3,6 +3,7 @@
 #include <optional>
 #include <string_view>
 
+#include "nodes/base/host.h"
 #include "nodes/world/address.h"
 
 namespace plumbline::etcd {
@@ -29,11 +30,7 @@ bool share_an_address(const Urls& urls, const OtherUrls& others) {
   return false;
 }
 
-// A server that listens at this host listens on all addresses of its machine.
-inline bool is_any_host(std::string_view host) { return host == "0.0.0.0" || host == "::"; }
-// By its text alone.
-inline bool is_local_host(std::string_view host) {
-  return host == "localhost" || host == "::1" || host.starts_with("127.");
-}
+using plumbline::is_any_host;
+inline bool is_local_host(std::string_view host) { return is_loopback_host(host); }
 
 }  // namespace plumbline::etcd

@@ -5,6 +5,7 @@
 
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
+#include "nodes/base/host.h"
 #include "nodes/base/retry.h"
 #include "nodes/world/address.h"
 
@@ -33,13 +34,10 @@ bool has_done_nothing(const http2::Reply& reply) {
 
 // A loopback address of another machine could lead to another store on this one.
 Result<Address> control_address(const std::string& announced, const Address& server) {
-  const auto is_local = [](const Address& one) {
-    return one.host.starts_with("127.") || one.host == "::1" || one.host == "localhost";
-  };
   Result<Address> address = parse_address(announced);
   if (!address) return address;
-  if (address->host == "0.0.0.0" || address->host == "::") address->host = server.host;
-  if (!is_local(*address) || is_local(server)) return address;
+  if (is_any_host(address->host)) address->host = server.host;
+  if (!is_loopback_host(address->host) || is_loopback_host(server.host)) return address;
   return Error{
       Errc::kRefused,
       server.host + " has its control service on " + announced +

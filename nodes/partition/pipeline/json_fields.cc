@@ -5,6 +5,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "nodes/base/quote_json.h"
+
 namespace plumbline::pipeline {
 namespace {
 
@@ -17,10 +19,6 @@ std::size_t find_outside(BytesView json, std::size_t at, std::string_view stops)
     for (++at; json[at] != '"'; ++at) at += json[at] == '\\' ? 1 : 0;
   }
   return at;
-}
-
-std::string json_string(const std::string& text) {
-  return nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
 }  // namespace
@@ -42,7 +40,7 @@ std::optional<Bytes> with_field(BytesView object, const std::string& name,
     if (colon != at && nlohmann::json::parse(object.substr(begin, colon - begin)) != name)
       add(object.substr(begin, at - begin));
   }
-  if (text) add(json_string(name) + ":" + json_string(*text));
+  if (text) add(quote_json(name) + ":" + quote_json(*text));
   return edited + "}";
 }
 

@@ -20,7 +20,7 @@ std::string quote(BytesView key) {
   while (!key.empty() && text.size() < kShownBytes) {
     const auto first = static_cast<unsigned char>(key.front());
     const std::size_t bytes = first < ' ' ? 0 : character_bytes(key);
-    text += bytes == 0 ? "\\x" + hex16(first).substr(14) : std::string(key.substr(0, bytes));
+    text += bytes == 0 ? "\\x" + to_hex(key.substr(0, 1)) : std::string(key.substr(0, bytes));
     key.remove_prefix(std::max<std::size_t>(bytes, 1));
   }
   return text + (key.empty() ? "\"" : "...\"");

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "network/http1/path.h"
+#include "nodes/base/secret.h"
 
 namespace plumbline::ring {
 
@@ -47,11 +48,7 @@ std::optional<http1::Response> check_access(const http1::Request& request,
     return refuse(403, "requests of web pages are refused; send it without the header Origin");
   }
   if (api_key.empty()) return std::nullopt;
-  // The time of the comparison must not show how much of a guess is right.
-  const std::string sent = header_of(request, "x-api-key");
-  int difference = sent.size() == api_key.size() ? 0 : 1;
-  for (std::size_t i = 0; i < sent.size(); ++i) difference |= sent[i] ^ api_key[i % api_key.size()];
-  if (difference == 0) return std::nullopt;
+  if (are_equal_secrets(header_of(request, "x-api-key"), api_key)) return std::nullopt;
   return refuse(403, "the header X-Api-Key is missing or wrong");
 }
 

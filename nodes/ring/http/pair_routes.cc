@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "nodes/base/base64.h"
+#include "nodes/base/quote_json.h"
 #include "nodes/ring/http/answers.h"
 #include "nodes/ring/http/routes.h"
 
@@ -51,9 +52,8 @@ const std::string* text_in(const json& object, const char* name) {
 
 Response answer_with(const Request& request, const quorum::Copy& copy) {
   if (!copy.value) return refuse(404, "the key has no value");
-  const json key = request.arguments[0];
-  std::string text = R"({"key":)" + key.dump(-1, ' ', false, json::error_handler_t::replace) +
-                     R"(,"modified":)" + std::to_string(copy.version.time / seconds(1).ns);
+  std::string text = R"({"key":)" + quote_json(request.arguments[0]) + R"(,"modified":)" +
+                     std::to_string(copy.version.time / seconds(1).ns);
   if (parameter_of(request, "no-value") != "true") {
     text += R"(,"value":")" + encode_base64(*copy.value) + '"';
   }

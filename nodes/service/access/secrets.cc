@@ -2,7 +2,6 @@
 
 #include <crypt.h>
 #include <nettle/hmac.h>
-#include <nettle/memops.h>
 
 #include <array>
 #include <cstdint>
@@ -57,10 +56,6 @@ Bytes sign(BytesView key, BytesView text) {
   Bytes signature(SHA256_DIGEST_SIZE, '\0');
   hmac_sha256_digest(&state, signature.size(), reinterpret_cast<std::uint8_t*>(signature.data()));
   return signature;
-}
-
-bool are_equal_secrets(BytesView one, BytesView other) {
-  return one.size() == other.size() && memeql_sec(one.data(), other.data(), one.size()) != 0;
 }
 
 }  // namespace plumbline::access

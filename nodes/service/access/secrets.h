@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "nodes/base/bytes.h"
+#include "nodes/base/secret.h"
 
 namespace plumbline::access {
 
@@ -21,7 +22,7 @@ bool is_password_of(BytesView password, const Bytes& hash);
 
 // HMAC with SHA-256.
 Bytes sign(BytesView key, BytesView text);
-// The time of the comparison does not depend on where they differ.
-bool are_equal_secrets(BytesView one, BytesView other);
+
+using plumbline::are_equal_secrets;
 
 }  // namespace plumbline::access

@@ -2,6 +2,7 @@ foreach(module
     base trace world fiber
     raft raft/witness log machine storage replica client
     service/access service/directory service/forward service/lease service/salvage service/watch
+    map
     etcd etcd/gateway etcd/locks etcd/mvcc
     controller controller/cache controller/cache_client controller/namespaces
     partition partition/client partition/host partition/pipeline partition/placement

@@ -1,5 +1,7 @@
 #include "nodes/controller/node.h"
 
+#include <memory>
+#include <optional>
 #include <utility>
 
 #include "nodes/controller/grpc_service.h"
@@ -7,6 +9,7 @@
 #include "nodes/controller/json.h"
 #include "nodes/controller/routes.h"
 #include "nodes/service/access/rights.h"
+#include "nodes/replica/store.h"
 
 namespace plumbline::controller {
 namespace {
@@ -15,43 +18,9 @@ namespace {
 constexpr http1::SizeLimits kRequestSize{.head_bytes = 64 << 10, .body_bytes = 8 << 20};
 constexpr std::size_t kMessageBytesMax = Store::kCommandBytesMax + (64 << 10);
 
-// A client may need a session for its deletes. A tick removes expired keys and old history.
-bool removes_data(BytesView bytes) {
-  using Kind = namespaces::Command::Kind;
-  const auto command = namespaces::decode_command(bytes);
-  return command && (command->kind == Kind::kOpenSession || command->kind == Kind::kTick ||
-                     namespaces::only_deletes(*command));
-}
-
-// Frames change members and leadership.
-Result<Bytes> authorize_frame(const Guard& guard, BytesView token) {
-  if (guard.has_all_rights(access::digest_of(token))) return Bytes();
-  return Error{Errc::kInvalid, "this request needs the administrator's token in PLUMBCTL_TOKEN"};
-}
-
-replica::ReplicaOptions with_store(World& world, replica::ReplicaOptions options,
-                                   const std::string& admin_token,
-                                   const std::shared_ptr<LiveState>& live,
-                                   replica::ReplicaOptions::ServeHttp serve) {
-  options.store = "controller";
-  options.state_folders = {Node::kDirectory};
-  options.frees_space = removes_data;
-  options.make_machine = [&world, live] {
-    return std::make_unique<namespaces::Machine>(world, Node::kDirectory, live.get());
-  };
-  // No bytes of a frame may become a command, which names its own caller. The machine refuses this.
-  options.encode_command = [](const replica::Command&) { return Blob(); };
-  options.authorize = [live, guard = Guard(admin_token, *live)](const Stream&, BytesView token,
-                                                                replica::Subject) {
-    return authorize_frame(guard, token);
-  };
-  options.serve_http = std::move(serve);
-  return options;
-}
-
 }  // namespace
 
-class Node::Service {
+class Service {
  public:
   Service(World& world, replica::Group& group, std::shared_ptr<LiveState> live, Options options)
       : http1_(world, {kRequestSize}),
@@ -67,10 +36,10 @@ class Node::Service {
     add_backup_route(router_, store_);
   }
 
-  void serve(std::unique_ptr<Stream> stream, Bytes received, http1::Server::Place place) {
-    if (received == "PRI ")
-      return http2_.serve(std::move(stream), std::move(received), std::move(place));
-    http1_.serve(intake_.count(std::move(stream)), std::move(received), std::move(place));
+  void serve(replica::HttpClient client) {
+    if (client.speaks_http2()) return client.hand_to(http2_);
+    client.stream = intake_.count(std::move(client.stream));
+    client.hand_to(http1_);
   }
 
   http1::Server& http() { return http1_; }
@@ -86,19 +55,61 @@ class Node::Service {
   GrpcService grpc_;
 };
 
-Node::Node(World& world, replica::ReplicaOptions replica, Options options)
-    : Node(world, std::move(replica), std::move(options), std::make_shared<LiveState>()) {}
+class NodeStore final : public replica::Store {
+ public:
+  NodeStore(World& world, Options options) : world_(world), options_(std::move(options)) {}
 
-Node::Node(World& world, replica::ReplicaOptions replica, Options options,
-           const std::shared_ptr<LiveState>& live)
-    : Replica(world, with_store(world, std::move(replica), options.admin_token, live,
-                                [this](auto... client) { service_->serve(std::move(client)...); })),
-      service_(std::make_unique<Service>(world, *group(this->options().group), live,
-                                         std::move(options))) {}
+  Traits traits() override {
+    return {.name = "controller",
+            .state_folders = {Node::kDirectory},
+            .checks_rights = true,
+            .speaks_http = true};
+  }
+
+  replica::MakeMachine machines() override {
+    return [&world = world_, live = live_] {
+      return std::make_unique<namespaces::Machine>(world, Node::kDirectory, live.get());
+    };
+  }
+
+  void attach(replica::Replica& replica) override {
+    service_.emplace(world_, *replica.group(replica.options().group), live_, options_);
+  }
+
+  // No bytes of a frame may become a command, which names its own caller. The machine refuses this.
+  Blob encode_command(replica::Command&&) const override { return {}; }
+
+  // A client may need a session for its deletes. A tick removes expired keys and old history.
+  bool frees_space(BytesView bytes) const override {
+    using Kind = namespaces::Command::Kind;
+    const auto command = namespaces::decode_command(bytes);
+    return command && (command->kind == Kind::kOpenSession || command->kind == Kind::kTick ||
+                       namespaces::only_deletes(*command));
+  }
+
+  // Frames change members and leadership.
+  Result<Bytes> authorize(const Stream&, BytesView token, replica::Subject) override {
+    if (service_->store().guard().has_all_rights(access::digest_of(token))) return Bytes();
+    return Error{Errc::kInvalid, "this request needs the administrator's token in PLUMBCTL_TOKEN"};
+  }
+
+  void serve_http(replica::HttpClient client) override { service_->serve(std::move(client)); }
+
+  Service& service() { return *service_; }
+
+ private:
+  World& world_;
+  const Options options_;
+  std::shared_ptr<LiveState> live_ = std::make_shared<LiveState>();
+  std::optional<Service> service_;
+};
+
+Node::Node(World& world, replica::ReplicaOptions replica, Options options)
+    : StoreNode(world, std::make_unique<NodeStore>(world, std::move(options)), {std::move(replica)}) {}
 
 Node::~Node() = default;
 
-http1::Server& Node::http() { return service_->http(); }
-Store& Node::store() { return service_->store(); }
+http1::Server& Node::http() { return own_store().service().http(); }
+Store& Node::store() { return own_store().service().store(); }
 
 }  // namespace plumbline::controller

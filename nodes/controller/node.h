@@ -1,18 +1,16 @@
 #pragma once
 
-#include <memory>
-
 #include "network/http1/server.h"
 #include "nodes/controller/options.h"
-#include "nodes/replica/replica.h"
+#include "nodes/replica/store_node.h"
 
 namespace plumbline::controller {
 
-class LiveState;
+class NodeStore;
 class Store;
 
 // A member of the controller. Its port serves HTTP and gRPC.
-class Node final : public replica::Replica {
+class Node final : public replica::StoreNode<NodeStore> {
  public:
   static constexpr const char* kDirectory = "namespaces";  // of the database
 
@@ -22,15 +20,6 @@ class Node final : public replica::Replica {
   // For further routes.
   http1::Server& http();
   Store& store();
-
- private:
-  class Service;
-
-  Node(World& world, replica::ReplicaOptions replica, Options options,
-       const std::shared_ptr<LiveState>& live);
-
-  // Clients are served when the log is recovered, long after the constructor.
-  std::unique_ptr<Service> service_;
 };
 
 }  // namespace plumbline::controller

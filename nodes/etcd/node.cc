@@ -1,26 +1,49 @@
 #include "nodes/etcd/node.h"
 
 #include <memory>
+#include <optional>
+#include <string>
 #include <utility>
 
 #include "nodes/etcd/maintenance/alarms.h"
 #include "nodes/etcd/state/disk_machine.h"
 #include "nodes/etcd/state/memory_machine.h"
+#include "nodes/replica/store.h"
 
 namespace plumbline::etcd {
-namespace {
 
-// A copy of the result may outlive the node, but the live state must not: it holds snapshots of the
-// engine.
-replica::MakeMachine machines(World& world, const std::optional<storage::EngineOptions>& engine,
-                              const std::weak_ptr<LiveState>& live) {
-  if (!engine) return [live] { return std::make_unique<MemoryMachine>(live.lock()); };
-  return [&world, engine = *engine, live] {
-    return std::make_unique<DiskMachine>(world, Node::kDirectory, engine, live.lock());
-  };
-}
+class NodeStore final : public replica::Store {
+ public:
+  NodeStore(World& world, Options options) : world_(world), options_(std::move(options)) {}
 
-bool removes_data(BytesView command) {
+  Traits traits() override {
+    return {.name = "mvcc",
+            .state_folders = {Node::kDirectory},
+            .rewritten_bytes_max = options_.engine ? options_.engine->rewritten_bytes_max() : 0,
+            .gives_reasons = true,
+            .checks_rights = true,
+            .speaks_http = true};
+  }
+
+  // The live state must not outlive the node, because it holds snapshots of the engine.
+  replica::MakeMachine machines() override {
+    const std::weak_ptr<LiveState> live = live_;
+    if (!options_.engine) return [live] { return std::make_unique<MemoryMachine>(live.lock()); };
+    return [&world = world_, engine = *options_.engine, live] {
+      return std::make_unique<DiskMachine>(world, Node::kDirectory, engine, live.lock());
+    };
+  }
+
+  void attach(replica::Replica& replica) override {
+    service_.emplace(world_, *replica.group(replica.options().group), live_, options_);
+  }
+
+  Blob encode_command(replica::Command&& command) const override {
+    return Blob(encode({Method::kMapCommand, replica::encode(std::move(command)).view()}));
+  }
+  Bytes encode_read(Bytes&& key) const override { return encode({Method::kMapRead, key}); }
+
+  bool frees_space(BytesView command) const override {
   const std::optional<Request> request = decode(command);
   if (!request) return false;
   switch (request->method) {
@@ -35,38 +58,30 @@ bool removes_data(BytesView command) {
   }
 }
 
-// `service` does not exist yet.
-replica::ReplicaOptions with_store(replica::ReplicaOptions options, const Options& store,
-                                   replica::MakeMachine make_machine, Service* service) {
-  options.store = "mvcc";
-  options.state_folders = {Node::kDirectory};
-  options.frees_space = removes_data;
-  if (store.engine) options.rewritten_bytes_max = store.engine->rewritten_bytes_max();
-  options.make_machine = std::move(make_machine);
-  options.encode_command = [](replica::Command command) {
-    return Blob(encode({Method::kMapCommand, replica::encode(std::move(command)).view()}));
-  };
-  options.encode_read = [](const Bytes& key) { return encode({Method::kMapRead, key}); };
-  options.authorize = [service](const Stream& client, BytesView token, replica::Subject subject) {
-    return service->guard().authorize(client, token, subject);
-  };
-  options.reason_of = [](const machine::Answer& answer) {
+  std::string reason_of(const machine::Answer& answer) const override {
     return answer.value && !answer.value->empty() ? status_of(answer).message : std::string();
-  };
-  options.serve_http = [service](std::unique_ptr<Stream> stream, Bytes received,
-                                 Service::Place place) {
-    service->serve(std::move(stream), std::move(received), std::move(place));
-  };
-  return options;
-}
+  }
 
-}  // namespace
+  Result<Bytes> authorize(const Stream& client, BytesView token, replica::Subject about) override {
+    return service_->guard().authorize(client, token, about);
+  }
 
-// Clients are served when the log is recovered, long after the constructor.
-Node::Node(World& world, replica::ReplicaOptions replica, const Options& options,
-           const std::shared_ptr<LiveState>& live)
-    : Replica(world, with_store(std::move(replica), options, machines(world, options.engine, live),
-                                &service_)),
-      service_(world, *group(this->options().group), live, options) {}
+  void serve_http(replica::HttpClient client) override { client.hand_to(*service_); }
+
+  Service& service() { return *service_; }
+
+ private:
+  World& world_;
+  const Options options_;
+  std::shared_ptr<LiveState> live_ = std::make_shared<LiveState>(world_.clock, options_.watches);
+  std::optional<Service> service_;
+};
+
+Node::Node(World& world, replica::ReplicaOptions replica, const Options& options)
+    : StoreNode(world, std::make_unique<NodeStore>(world, options), {std::move(replica)}) {}
+
+Node::~Node() = default;
+
+Service& Node::service() { return own_store().service(); }
 
 }  // namespace plumbline::etcd

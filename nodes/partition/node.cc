@@ -5,7 +5,7 @@
 #include <functional>
 #include <optional>
 #include <utility>
-#include <vector>
+#include <memory>
 
 #include "nodes/partition/clock_watch.h"
 #include "nodes/partition/departures.h"
@@ -19,18 +19,19 @@
 #include "nodes/partition/service.h"
 #include "nodes/partition/steps.h"
 #include "nodes/partition/transactions.h"
+#include "nodes/replica/store.h"
 
 namespace plumbline::partition {
 namespace {
 
-bool only_removes_keys(BytesView bytes) {
-  const std::optional<mkv::Command> command = decode_command(bytes);
-  const auto removes = [](const mkv::Operation& one) {
-    return one.kind() == mkv::Operation::REMOVE;
-  };
-  return command && command->kind() == mkv::Command::TXN && !command->operations().empty() &&
-         std::all_of(command->operations().begin(), command->operations().end(), removes);
+replica::ReplicaOptions registry_group(replica::ReplicaOptions options) {
+  options.group = kRegistryGroup;
+  // No snapshot may replace the source of a merge during the batch that absorbs it.
+  options.appliers = 1;
+  return options;
 }
+
+}  // namespace
 
 struct Components {
   Components(World& world, replica::Replica& node, Options options)
@@ -87,32 +88,43 @@ struct Components {
       make_control_service(context, directory, router, control_server);
 };
 
-}  // namespace
-
-// It exists before the Replica, which calls it only after the constructor has made the components.
-class Node::Host final : public replica::GroupHost {
+class NodeStore final : public replica::Store, public replica::GroupHost {
  public:
-  std::vector<replica::ReplicaOptions> registry_group(replica::ReplicaOptions options) {
-    options.group = kRegistryGroup;
-    options.store = "partition";
-    options.state_folders = {state_store::kEngineFolder, state_store::kBackupFolder};
-    options.frees_space = only_removes_keys;
-    // No snapshot may replace the source of a merge during the batch that absorbs it.
-    options.appliers = 1;
-    options.make_machine = [this] {
-      const auto on_change = [this] {
-        all->context.registry_changed.notify();
-        all->keeper.note_registry_changed();
-      };
-      return std::make_unique<RegistryMachine>(on_change,
-                                               std::bind_front(&Host::guard_change, this));
-    };
-    // Clients of the map do not know the partitions: the machine refuses these.
-    options.encode_command = [](const replica::Command&) { return Blob(); };
-    options.serve_http = serve_with(&Components::data_server);
-    options.serve_other_http = serve_with(&Components::control_server);
-    return {std::move(options)};
+  NodeStore(World& world, Options options) : world_(world), options_(std::move(options)) {}
+
+  Traits traits() override {
+    return {.name = "partition",
+            .state_folders = {state_store::kEngineFolder, state_store::kBackupFolder},
+            .speaks_http = true,
+            .host = this};
   }
+
+  replica::MakeMachine machines() override {
+    const auto on_change = [this] {
+      all->context.registry_changed.notify();
+      all->keeper.note_registry_changed();
+    };
+    return [on_change, guard = std::bind_front(&NodeStore::guard_change, this)] {
+      return std::make_unique<RegistryMachine>(on_change, guard);
+    };
+  }
+
+  void attach(replica::Replica& node) override { all.emplace(world_, node, std::move(options_)); }
+
+  // Clients of the map do not know the partitions: the machine refuses these.
+  Blob encode_command(replica::Command&&) const override { return {}; }
+
+  bool frees_space(BytesView bytes) const override {
+  const std::optional<mkv::Command> command = decode_command(bytes);
+  const auto removes = [](const mkv::Operation& one) {
+    return one.kind() == mkv::Operation::REMOVE;
+  };
+  return command && command->kind() == mkv::Command::TXN && !command->operations().empty() &&
+         std::all_of(command->operations().begin(), command->operations().end(), removes);
+}
+
+  void serve_http(replica::HttpClient client) override { client.hand_to(all->data_server); }
+  void serve_other_http(replica::HttpClient client) override { client.hand_to(all->control_server); }
 
   Status open(Yield& yield) override { return parts().open(yield); }
   Status flush(Yield& yield) override {
@@ -133,7 +145,7 @@ class Node::Host final : public replica::GroupHost {
     const placement::Members members = all->context.committed_members();
     for (const auto& [start, one] : all->context.registry().placements()) {
       for (const mkv::Replica& replica : one.replicas()) {
-        if (replica.node() == all->context.world.self.value && members.is_missing(replica))
+        if (replica.node() == world_.self.value && members.is_missing(replica))
           return false;
       }
     }
@@ -141,7 +153,7 @@ class Node::Host final : public replica::GroupHost {
   }
 
   void started() override {
-    Tasks& tasks = all->context.world.tasks;
+    Tasks& tasks = world_.tasks;
     tasks.spawn("keeper", [this](Yield& yield) { all->keeper.run(yield); });
     tasks.spawn("driver", [this](Yield& yield) { all->driver.run(yield); });
     tasks.spawn("healer", [this](Yield& yield) { all->healer.run(yield); });
@@ -161,33 +173,23 @@ class Node::Host final : public replica::GroupHost {
 
  private:
   void guard_change(const raft::ChangeMembers& change, replica::Done done) {
-    all->context.world.tasks.spawn(
+    world_.tasks.spawn(
         "change members", [this, change, own = std::move(done)](Yield& yield) mutable {
           change_members(yield, all->context, all->router, change, std::move(own));
         });
   }
 
-  replica::ReplicaOptions::ServeHttp serve_with(http2::Server Components::*server) {
-    return
-        [this, server](std::unique_ptr<Stream> stream, Bytes received, http2::Server::Place place) {
-          ((*all).*server).serve(std::move(stream), std::move(received), std::move(place));
-        };
-  }
+  World& world_;
+  Options options_;  // until attach()
 };
 
 Node::Node(World& world, replica::ReplicaOptions replica, Options options)
-    : Node(world, std::move(replica), std::move(options), std::make_unique<Host>()) {}
-
-Node::Node(World& world, replica::ReplicaOptions replica, Options options,
-           std::unique_ptr<Host> host)
-    : Replica(world, host->registry_group(std::move(replica)), host.get()), host_(std::move(host)) {
-  host_->all.emplace(world, *this, std::move(options));
-}
+    : StoreNode(world, std::make_unique<NodeStore>(world, std::move(options)), {registry_group(std::move(replica))}) {}
 
 Node::~Node() = default;
 
-const placement::Registry& Node::registry() const { return host_->all->context.registry(); }
+const placement::Registry& Node::registry() const { return own_store().all->context.registry(); }
 
-const Parts& Node::parts() const { return host_->parts(); }
+const Parts& Node::parts() const { return own_store().parts(); }
 
 }  // namespace plumbline::partition

@@ -1,17 +1,17 @@
 #pragma once
 
-#include <memory>
-
 #include "nodes/partition/options.h"
 #include "nodes/partition/placement/registry.h"
-#include "nodes/replica/replica.h"
+#include "nodes/replica/store_node.h"
 
 namespace plumbline::partition {
+
+class NodeStore;
 
 // A node of a store whose keys are divided into partitions. Its first group is the registry; the
 // groups of partitions begin and end while it runs. It serves keys at its client address, and the
 // control service at the others.
-class Node final : public replica::Replica {
+class Node final : public replica::StoreNode<NodeStore> {
  public:
   // REQUIRES: `replica.nodes` is set.
   Node(World& world, replica::ReplicaOptions replica, Options options);
@@ -19,13 +19,6 @@ class Node final : public replica::Replica {
 
   const placement::Registry& registry() const;
   const Parts& parts() const;
-
- private:
-  class Host;
-
-  Node(World& world, replica::ReplicaOptions replica, Options options, std::unique_ptr<Host> host);
-
-  std::unique_ptr<Host> host_;
 };
 
 }  // namespace plumbline::partition

@@ -1,2 +1,2 @@
-plumbline_room(real_console DEPS real_browse nodes_client)
+plumbline_room(real_console DEPS real_browse nodes_client nodes_map)
 add_subdirectory(page)

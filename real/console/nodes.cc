@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "nodes/map/node.h"
 #include "real/browse/routes.h"
 #include "real/browse/stores.h"
 #include "real/console/routes.h"
@@ -35,10 +36,10 @@ std::unique_ptr<Node> make_mvcc(World& world, replica::ReplicaOptions replica,
 std::unique_ptr<Node> make_map(World& world, std::vector<replica::ReplicaOptions> groups,
                                const Options& options) {
   if (options.mode == Mode::kOff)
-    return std::make_unique<replica::Replica>(world, std::move(groups));
+    return std::make_unique<map::Node>(world, groups);
   const auto server = std::make_shared<http1::Server>(world);
   groups.front().serve_http = [server](auto... client) { server->serve(std::move(client)...); };
-  auto node = std::make_unique<replica::Replica>(world, std::move(groups));
+  auto node = std::make_unique<map::Node>(world, groups);
   add_console(*server, world, *node, nullptr, options);
   return node;
 }

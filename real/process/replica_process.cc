@@ -87,7 +87,7 @@ class ReplicaProcess {
   void read_peers_again();
   std::map<NodeId, replica::NodeAddresses> nodes() const;
   void introduce();
-  replica::Replica* replica() { return static_cast<replica::Replica*>(world_->node()); }
+  replica::Replica* replica() { return replica::replica_in(world_->node()); }
 
   const ReplicaSettings& settings_;
   tls::NodeTls& tls_;
@@ -303,7 +303,7 @@ void ReplicaProcess::serve_metrics() {
   for (const etcd::Url& url : settings_.metrics_urls) {
     auto listener = world_->listen_aside(url.address, url.is_https);
     if (!listener) leave(exit_of(listener.error()), line_of(listener.error()));
-    static_cast<etcd::Node*>(replica())->service().monitor().serve_at(std::move(*listener));
+    static_cast<etcd::Node*>(world_->node())->service().monitor().serve_at(std::move(*listener));
   }
 }
 

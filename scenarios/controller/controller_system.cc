@@ -13,7 +13,7 @@
 namespace plumbline::scenarios {
 namespace {
 
-std::unique_ptr<replica::Replica> make_member(const Scenario& scenario, World& world,
+std::unique_ptr<replica::ReplicaNode> make_member(const Scenario& scenario, World& world,
                                               replica::ReplicaOptions replica) {
   controller::Options options;
   if (scenario.option("tokens") != 0) options.admin_token = kAdminToken;

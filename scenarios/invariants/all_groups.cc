@@ -28,7 +28,7 @@ void AllGroups::message_sent(NodeId from, std::string_view kind, BytesView paylo
 
 void AllGroups::after_event(NodeId node) {
   if (std::find(nodes_.begin(), nodes_.end(), node) == nodes_.end()) return;
-  const auto* const replica = static_cast<const replica::Replica*>(simulation_.node(node));
+  const auto* const replica = replica::replica_in(simulation_.node(node));
   if (replica != nullptr && replica->hosted() != nullptr) {
     for (const GroupId id : replica->hosted()->running()) {
       if (!groups_.contains(id)) groups_.emplace(id, groups_.begin()->second.for_hosted(id));

@@ -58,7 +58,7 @@ Mirror* RaftInvariants::find(ReplicaId replica) {
 // On the disk of another store it is no replica of this group.
 const replica::Group* RaftInvariants::member(NodeId node) const {
   if (!simulation_.has_own_disk(node) || (is_left_out_ && is_left_out_(node))) return nullptr;
-  const auto* const replica = static_cast<const replica::Replica*>(simulation_.node(node));
+  const auto* const replica = replica::replica_in(simulation_.node(node));
   if (replica == nullptr) return nullptr;
   return is_hosted_ ? replica->hosted()->running_or_ending(group_) : replica->group(group_);
 }

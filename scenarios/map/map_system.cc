@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "nodes/map/node.h"
 #include "scenarios/map/workloads.h"
 #include "scenarios/raft/operator_workload.h"
 #include "scenarios/raft/replica_system.h"
@@ -12,7 +13,7 @@ namespace plumbline::scenarios {
 System map_system() {
   System map =
       replica_system("map", [](const Scenario&, World& world, replica::ReplicaOptions options) {
-        return std::make_unique<replica::Replica>(world, std::move(options));
+        return std::make_unique<map::Node>(world, std::move(options));
       });
   map.workloads = {
       {"register", "reads, writes and compare-and-swaps of unique values on a few keys",

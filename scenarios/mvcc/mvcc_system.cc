@@ -34,7 +34,7 @@ etcd::AccountOptions simulated_accounts(World& world) {
   return {.draw_secret = draw_secret, .bcrypt_cost = access::kCostMin};
 }
 
-std::unique_ptr<replica::Replica> make_mvcc_member(const Scenario& scenario, World& world,
+std::unique_ptr<replica::ReplicaNode> make_mvcc_member(const Scenario& scenario, World& world,
                                                    replica::ReplicaOptions replica) {
   etcd::Options options{.engine = kSmallEngine, .watches = kSmallWatches};
   if (scenario.option("engine") == 0) options.engine.reset();

@@ -134,7 +134,7 @@ void PartitionCluster::check_departures(const partition::Node& own) {
   }
 }
 
-std::unique_ptr<replica::Replica> PartitionCluster::make(World& world,
+std::unique_ptr<replica::ReplicaNode> PartitionCluster::make(World& world,
                                                          replica::ReplicaOptions replica) {
   replica.other_client_addresses = {{replica.client_address.host, kControlPort}};
   std::map<NodeId, replica::NodeAddresses> addresses;
@@ -159,11 +159,14 @@ std::unique_ptr<replica::Replica> PartitionCluster::make(World& world,
   options.on_apply = [this, node = world.self](const auto&... what) {
     if (!makes_sibling_ && simulation().has_own_disk(node)) audit_.applied(what...);
   };
-  return std::make_unique<partition::Node>(world, std::move(replica), std::move(options));
+  auto node = std::make_unique<partition::Node>(world, std::move(replica), std::move(options));
+  node_of_replica_[&node->as_replica()] = node.get();
+  return node;
 }
 
 const partition::Node* PartitionCluster::node_on(NodeId node) const {
-  return static_cast<const partition::Node*>(replica_of(simulation(), node));
+  const replica::Replica* const running = replica_of(simulation(), node);
+  return running != nullptr ? node_of_replica_.at(running) : nullptr;
 }
 
 void PartitionCluster::after_event(NodeId node) {

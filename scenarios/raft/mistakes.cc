@@ -137,7 +137,7 @@ void RaftCluster::follow_healing(NodeId node) {
   const auto found = identities_.find(node);
   if (found == identities_.end() || !simulation().has_own_disk(node)) return;
   Identity& identity = found->second;
-  const auto* const running = static_cast<const replica::Replica*>(simulation().node(node));
+  const auto* const running = replica::replica_in(simulation().node(node));
   if (running == nullptr) return;
   if (running->core() != nullptr && running->core()->durable_index() > LogIndex(1)) {
     identity.looks_emptied = false;

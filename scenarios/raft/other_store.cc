@@ -76,7 +76,7 @@ class OtherStore {
     replica::Replica* leader = nullptr;
     const auto is_elected = [&] {
       for (const NodeId node : simulation_.nodes()) {
-        auto* const replica = static_cast<replica::Replica*>(simulation_.node(node));
+        auto* const replica = replica::replica_in(simulation_.node(node));
         const raft::Raft* const core = replica->core();
         if (core != nullptr && core->leading() != nullptr) leader = replica;
       }

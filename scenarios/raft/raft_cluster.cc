@@ -118,7 +118,7 @@ bool RaftCluster::may_start(NodeId node) const {
 }
 
 void RaftCluster::wind_down(NodeId node, UniqueFunction<void()> done) {
-  static_cast<replica::Replica*>(simulation().node(node))->wind_down(std::move(done));
+  replica::replica_in(simulation().node(node))->wind_down(std::move(done));
 }
 
 const replica::Replica* RaftCluster::replica_on(NodeId node) const {

@@ -9,7 +9,7 @@ namespace plumbline::scenarios {
 // another store it is no replica of this group.
 inline const replica::Replica* replica_of(const sim::Simulation& simulation, NodeId node) {
   if (!simulation.has_own_disk(node)) return nullptr;
-  const auto* replica = static_cast<const replica::Replica*>(simulation.node(node));
+  const auto* replica = replica::replica_in(simulation.node(node));
   return replica != nullptr && replica->core() != nullptr ? replica : nullptr;
 }
 

@@ -104,10 +104,10 @@ void Cluster::start_all() {
 }
 
 const Replica& Cluster::replica(NodeId node) const {
-  return *static_cast<const Replica*>(simulation.node(node));
+  return *replica_in(simulation.node(node));
 }
 
-Replica& Cluster::replica(NodeId node) { return *static_cast<Replica*>(simulation.node(node)); }
+Replica& Cluster::replica(NodeId node) { return *replica_in(simulation.node(node)); }
 
 // The one of the latest term: a deposed leader may not know of it yet.
 std::optional<NodeId> Cluster::leader() const {

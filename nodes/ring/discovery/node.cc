@@ -1,60 +1,68 @@
 #include "nodes/ring/discovery/node.h"
 
+#include <optional>
 #include <utility>
+#include <vector>
 
 #include "nodes/etcd/members/cluster.h"
 #include "nodes/etcd/state/memory_machine.h"
 #include "nodes/ring/discovery/service.h"
+#include "nodes/replica/store.h"
 
 namespace plumbline::discovery {
-namespace {
 
-class DiscoveryNode final : public replica::Replica {
+// The machine refuses the commands of the map, so plumbctl can change members here, but no record.
+class NodeStore final : public replica::Store {
  public:
-  DiscoveryNode(World& world, replica::ReplicaOptions options, std::string api_key,
-                World& tls_world)
-      : Replica(world, with_store(world, std::move(options), this)),
-        grpc_(world),
-        executor_(world, *group(this->options().group), grpc_, {}),
-        cluster_(world, *group(this->options().group), executor_, grpc_, members_),
-        table_(world, executor_),
-        service_(world, tls_world, table_, std::move(api_key)) {}
+  NodeStore(World& world, World& tls_world, std::string api_key)
+      : world_(world), tls_world_(tls_world), api_key_(std::move(api_key)) {}
 
- private:
-  // Clients are served when the log is recovered, long after the constructor. The machine refuses
-  // the commands of the map, so plumbctl can change members here, but no record.
-  static replica::ReplicaOptions with_store(World& world, replica::ReplicaOptions options,
-                                            DiscoveryNode* node) {
-    options.store = "discovery";
-    options.make_machine = [live = std::make_shared<etcd::LiveState>(world.clock)] {
-      return std::make_unique<etcd::MemoryMachine>(live);
-    };
-    options.encode_read = [](const Bytes&) { return etcd::encode({etcd::Method::kMapRead, {}}); };
-    options.serve_http = [node](std::unique_ptr<Stream> stream, Bytes received,
-                                http1::Server::Place place) {
-      if (received == "PRI ") {
-        node->grpc_.serve(std::move(stream), std::move(received), std::move(place));
-      } else {
-        node->service_.http().serve(std::move(stream), std::move(received), std::move(place));
-      }
-    };
-    return options;
+  Traits traits() override { return {.name = "discovery", .speaks_http = true}; }
+
+  replica::MakeMachine machines() override {
+    return [live = live_] { return std::make_unique<etcd::MemoryMachine>(live); };
   }
 
-  http2::Server grpc_;  // for commands that other members forward
+  void attach(replica::Replica& replica) override {
+    services_.emplace(*this, *replica.group(replica.options().group));
+  }
+
+  Bytes encode_read(Bytes&&) const override { return etcd::encode({etcd::Method::kMapRead, {}}); }
+
+  void serve_http(replica::HttpClient client) override {
+    if (client.speaks_http2()) return client.hand_to(services_->grpc);
+    client.hand_to(services_->service.http());
+  }
+
+ private:
+  struct Services {
+    Services(const NodeStore& store, replica::Group& group)
+        : grpc(store.world_),
+          executor(store.world_, group, grpc, {}),
+          cluster(store.world_, group, executor, grpc, store.members_),
+          table(store.world_, executor),
+          service(store.world_, store.tls_world_, table, store.api_key_) {}
+
+    http2::Server grpc;  // for commands that other members forward
+    etcd::Executor executor;
+    etcd::Cluster cluster;
+    Table table;
+    Service service;
+  };
+
+  World& world_;
+  World& tls_world_;
+  const std::string api_key_;
   const etcd::MemberOptions members_ = {};
-  etcd::Executor executor_;
-  etcd::Cluster cluster_;
-  Table table_;
-  Service service_;
+  std::shared_ptr<etcd::LiveState> live_ = std::make_shared<etcd::LiveState>(world_.clock);
+  std::optional<Services> services_;
 };
 
-}  // namespace
+Node::~Node() = default;
 
-std::unique_ptr<replica::Replica> make_node(World& world, replica::ReplicaOptions options,
-                                            std::string api_key, World* tls_world) {
-  return std::make_unique<DiscoveryNode>(world, std::move(options), std::move(api_key),
-                                         tls_world == nullptr ? world : *tls_world);
+std::unique_ptr<Node> make_node(World& world, replica::ReplicaOptions options, std::string api_key, World* tls_world) {
+  auto store = std::make_unique<NodeStore>(world, tls_world == nullptr ? world : *tls_world, std::move(api_key));
+  return std::make_unique<Node>(world, std::move(store), std::vector{std::move(options)});
 }
 
 }  // namespace plumbline::discovery

@@ -3,13 +3,21 @@
 #include <memory>
 #include <string>
 
-#include "nodes/replica/replica.h"
+#include "nodes/replica/store_node.h"
 
 namespace plumbline::discovery {
 
-// A member of a replicated discovery service. Clients must send `api_key`, unless it is empty.
-// It calls https:// addresses through `tls_world`, or through `world` if that is null.
-std::unique_ptr<replica::Replica> make_node(World& world, replica::ReplicaOptions options,
-                                            std::string api_key, World* tls_world = nullptr);
+class NodeStore;
+
+// A member of a replicated discovery service.
+class Node final : public replica::StoreNode<NodeStore> {
+ public:
+  using StoreNode::StoreNode;
+  ~Node() override;
+};
+
+// Clients must send `api_key`, unless it is empty. The node calls https:// addresses through
+// `tls_world`, or through `world` if that is null.
+std::unique_ptr<Node> make_node(World& world, replica::ReplicaOptions options, std::string api_key, World* tls_world = nullptr);
 
 }  // namespace plumbline::discovery

@@ -10,7 +10,7 @@
 
 namespace plumbline::controller::test {
 
-inline std::unique_ptr<replica::Replica> make_node(World& world,
+inline std::unique_ptr<replica::ReplicaNode> make_node(World& world,
                                                    std::vector<replica::ReplicaOptions> groups) {
   return std::make_unique<Node>(world, std::move(groups.front()));
 }

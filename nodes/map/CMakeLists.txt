@@ -1,0 +1,1 @@
+plumbline_room(nodes_map DEPS nodes_replica)

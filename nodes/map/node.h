@@ -1,0 +1,20 @@
+#pragma once
+
+#include <vector>
+
+#include "nodes/replica/store_node.h"
+
+namespace plumbline::map {
+
+class NodeStore;
+
+// A member of a replicated map in memory. Its port serves frames of Protobuf (network/wire).
+class Node final : public replica::StoreNode<NodeStore> {
+ public:
+  Node(World& world, replica::ReplicaOptions replica);
+  // The first group is the map. The others are described by their options.
+  Node(World& world, const std::vector<replica::ReplicaOptions>& groups);
+  ~Node() override;
+};
+
+}  // namespace plumbline::map

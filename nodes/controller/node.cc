@@ -8,8 +8,8 @@
 #include "nodes/controller/intake.h"
 #include "nodes/controller/json.h"
 #include "nodes/controller/routes.h"
-#include "nodes/service/access/rights.h"
 #include "nodes/replica/store.h"
+#include "nodes/service/access/rights.h"
 
 namespace plumbline::controller {
 namespace {
@@ -105,7 +105,8 @@ class NodeStore final : public replica::Store {
 };
 
 Node::Node(World& world, replica::ReplicaOptions replica, Options options)
-    : StoreNode(world, std::make_unique<NodeStore>(world, std::move(options)), {std::move(replica)}) {}
+    : StoreNode(world, std::make_unique<NodeStore>(world, std::move(options)),
+                {std::move(replica)}) {}
 
 Node::~Node() = default;
 

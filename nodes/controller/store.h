@@ -12,6 +12,9 @@
 
 namespace plumbline::controller {
 
+// A snapshot replaces the machine of a group, so ask again after each suspension.
+inline const namespaces::Machine& machine_of(const replica::Group& group) { return dynamic_cast<const namespaces::Machine&>(group.state()); }
+
 // What requests do to the namespaces, whichever protocol has brought them and whichever member
 // leads. They wait some seconds for a leader if there is none.
 class Store {
@@ -63,7 +66,7 @@ class Store {
   Refusal report_damage(const Error& error);
 
   const namespaces::Machine& machine() const {
-    return static_cast<const namespaces::Machine&>(group_.state());
+    return machine_of(group_);
   }
   LiveState& live() { return *live_; }
   const Guard& guard() const { return guard_; }

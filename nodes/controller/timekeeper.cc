@@ -11,7 +11,7 @@
 
 #include "nodes/base/parse_number.h"
 #include "nodes/controller/namespaces/command.h"
-#include "nodes/controller/namespaces/machine.h"
+#include "nodes/controller/store.h"
 
 namespace plumbline::controller {
 namespace {
@@ -66,8 +66,7 @@ bool Timekeeper::has_work() {
 }
 
 std::uint64_t Timekeeper::history_bytes() const {
-  const auto& tables = static_cast<const namespaces::Machine&>(group_.state());
-  return static_cast<std::uint64_t>(tables.history_bytes());
+  return static_cast<std::uint64_t>(machine_of(group_).history_bytes());
 }
 
 // The limits of the history are in the command, so members with other options drop the same rows.

@@ -16,15 +16,15 @@ forward::Options forwarding_of(replica::Group& group) {
       .empty_read = encode({Method::kMapRead, {}}),
       .address_of =
           [&group](ReplicaId member) {
-            return static_cast<const Machine&>(group.state()).members().client_address_of(member);
+            return machine_of(group).members().client_address_of(member);
           },
       .credentials =
           [&group] {
-            return member_credentials(static_cast<const Machine&>(group.state()).accounts());
+            return member_credentials(machine_of(group).accounts());
           },
       .is_member =
           [&group](const http2::Metadata& sent) {
-            return are_member_credentials(static_cast<const Machine&>(group.state()).accounts(),
+            return are_member_credentials(machine_of(group).accounts(),
                                           sent);
           }};
 }

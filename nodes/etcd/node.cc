@@ -44,19 +44,19 @@ class NodeStore final : public replica::Store {
   Bytes encode_read(Bytes&& key) const override { return encode({Method::kMapRead, key}); }
 
   bool frees_space(BytesView command) const override {
-  const std::optional<Request> request = decode(command);
-  if (!request) return false;
-  switch (request->method) {
-    case Method::kMapCommand: return replica::map_command_frees_space(request->message);
-    case Method::kTxn: return !may_add_data(*request);
-    case Method::kDeleteRange:
-    case Method::kCompact:
-    case Method::kSweep:
-    case Method::kLeaseRevoke:
-    case Method::kLeaseExpire: return true;
-    default: return false;
+    const std::optional<Request> request = decode(command);
+    if (!request) return false;
+    switch (request->method) {
+      case Method::kMapCommand: return replica::map_command_frees_space(request->message);
+      case Method::kTxn: return !may_add_data(*request);
+      case Method::kDeleteRange:
+      case Method::kCompact:
+      case Method::kSweep:
+      case Method::kLeaseRevoke:
+      case Method::kLeaseExpire: return true;
+      default: return false;
+    }
   }
-}
 
   std::string reason_of(const machine::Answer& answer) const override {
     return answer.value && !answer.value->empty() ? status_of(answer).message : std::string();

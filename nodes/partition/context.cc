@@ -24,7 +24,7 @@ mkv::Job founding_job(const Options& options) {
 }
 
 const placement::Registry& Context::registry() const {
-  return static_cast<const RegistryMachine&>(node.state()).registry();
+  return dynamic_cast<const RegistryMachine&>(node.state()).registry();
 }
 
 bool Context::pause(Yield& yield, Duration time, Instant deadline) const {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <utility>
-#include <memory>
 
 #include "nodes/partition/clock_watch.h"
 #include "nodes/partition/departures.h"
@@ -115,16 +115,18 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
   Blob encode_command(replica::Command&&) const override { return {}; }
 
   bool frees_space(BytesView bytes) const override {
-  const std::optional<mkv::Command> command = decode_command(bytes);
-  const auto removes = [](const mkv::Operation& one) {
-    return one.kind() == mkv::Operation::REMOVE;
-  };
-  return command && command->kind() == mkv::Command::TXN && !command->operations().empty() &&
-         std::all_of(command->operations().begin(), command->operations().end(), removes);
-}
+    const std::optional<mkv::Command> command = decode_command(bytes);
+    const auto removes = [](const mkv::Operation& one) {
+      return one.kind() == mkv::Operation::REMOVE;
+    };
+    return command && command->kind() == mkv::Command::TXN && !command->operations().empty() &&
+           std::all_of(command->operations().begin(), command->operations().end(), removes);
+  }
 
   void serve_http(replica::HttpClient client) override { client.hand_to(all->data_server); }
-  void serve_other_http(replica::HttpClient client) override { client.hand_to(all->control_server); }
+  void serve_other_http(replica::HttpClient client) override {
+    client.hand_to(all->control_server);
+  }
 
   Status open(Yield& yield) override { return parts().open(yield); }
   Status flush(Yield& yield) override {
@@ -145,8 +147,7 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
     const placement::Members members = all->context.committed_members();
     for (const auto& [start, one] : all->context.registry().placements()) {
       for (const mkv::Replica& replica : one.replicas()) {
-        if (replica.node() == world_.self.value && members.is_missing(replica))
-          return false;
+        if (replica.node() == world_.self.value && members.is_missing(replica)) return false;
       }
     }
     return true;
@@ -173,10 +174,10 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
 
  private:
   void guard_change(const raft::ChangeMembers& change, replica::Done done) {
-    world_.tasks.spawn(
-        "change members", [this, change, own = std::move(done)](Yield& yield) mutable {
-          change_members(yield, all->context, all->router, change, std::move(own));
-        });
+    world_.tasks.spawn("change members",
+                       [this, change, own = std::move(done)](Yield& yield) mutable {
+                         change_members(yield, all->context, all->router, change, std::move(own));
+                       });
   }
 
   World& world_;
@@ -184,7 +185,8 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
 };
 
 Node::Node(World& world, replica::ReplicaOptions replica, Options options)
-    : StoreNode(world, std::make_unique<NodeStore>(world, std::move(options)), {registry_group(std::move(replica))}) {}
+    : StoreNode(world, std::make_unique<NodeStore>(world, std::move(options)),
+                {registry_group(std::move(replica))}) {}
 
 Node::~Node() = default;
 

@@ -156,11 +156,12 @@ class EtcdStore final : public Store {
     const replica::Reply reply = node_.service().executor().catch_up(yield, deadline());
     if (reply.how != replica::Ended::kDone) return no_leader();
     if (auto refusal = caller ? check({*caller, Needs::kRead}) : std::nullopt) return refusal;
-    const auto& machine = static_cast<const etcd::Machine&>(node_.state());
+    replica::Group& group = *node_.group(node_.options().group);
+const auto& machine = etcd::machine_of(group);
     const Status shown = machine.show(
         yield, [&](const auto& store, const auto& backend) { look(MvccView(store, backend)); });
     if (shown) return std::nullopt;
-    node_.group(node_.options().group)->report_damage(shown.error());
+    group.report_damage(shown.error());
     return Refusal{500, "the database cannot be read: " + shown.error().message()};
   }
 

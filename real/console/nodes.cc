@@ -35,8 +35,7 @@ std::unique_ptr<Node> make_mvcc(World& world, replica::ReplicaOptions replica,
 
 std::unique_ptr<Node> make_map(World& world, std::vector<replica::ReplicaOptions> groups,
                                const Options& options) {
-  if (options.mode == Mode::kOff)
-    return std::make_unique<map::Node>(world, groups);
+  if (options.mode == Mode::kOff) return std::make_unique<map::Node>(world, groups);
   const auto server = std::make_shared<http1::Server>(world);
   groups.front().serve_http = [server](auto... client) { server->serve(std::move(client)...); };
   auto node = std::make_unique<map::Node>(world, groups);

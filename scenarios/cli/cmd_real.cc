@@ -331,7 +331,7 @@ Result<std::vector<RunRequest>> requests_of(const Program& program,
     }
     if (const Status good = stretch(scenario, arguments.duration); !good) return good.error();
     requests.push_back(scenarios::draw_request(program.systems, scenario, *seed));
-    if (!arguments.launch.empty() && requests.back().system->name != "mvcc") {
+    if (!arguments.launch.empty() && !requests.back().system->speaks_etcd) {
       return Error{Errc::kInvalid, "--launch starts servers of etcd's API, but " + scenario.name +
                                        " is no scenario of the system mvcc"};
     }

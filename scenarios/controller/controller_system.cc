@@ -14,7 +14,7 @@ namespace plumbline::scenarios {
 namespace {
 
 std::unique_ptr<replica::ReplicaNode> make_member(const Scenario& scenario, World& world,
-                                              replica::ReplicaOptions replica) {
+                                                  replica::ReplicaOptions replica) {
   controller::Options options;
   if (scenario.option("tokens") != 0) options.admin_token = kAdminToken;
   if (scenario.option("short_history") != 0) options.history_bytes = 2 << 10;

@@ -35,7 +35,7 @@ etcd::AccountOptions simulated_accounts(World& world) {
 }
 
 std::unique_ptr<replica::ReplicaNode> make_mvcc_member(const Scenario& scenario, World& world,
-                                                   replica::ReplicaOptions replica) {
+                                                       replica::ReplicaOptions replica) {
   etcd::Options options{.engine = kSmallEngine, .watches = kSmallWatches};
   if (scenario.option("engine") == 0) options.engine.reset();
   options.members = member_options(scenario);
@@ -48,6 +48,7 @@ std::unique_ptr<replica::ReplicaNode> make_mvcc_member(const Scenario& scenario,
 
 System mvcc_system() {
   System mvcc = replica_system("mvcc", {}, {"--store", "mvcc"});
+  mvcc.speaks_etcd = true;
   mvcc.make_cluster = [](const System& self, const Scenario& scenario, sim::Options options) {
     return std::make_unique<WithBackups<ComparedCluster, check_etcd_backups>>(
         self, scenario, std::move(options), std::bind_front(make_mvcc_member, std::cref(scenario)));

@@ -135,7 +135,7 @@ void PartitionCluster::check_departures(const partition::Node& own) {
 }
 
 std::unique_ptr<replica::ReplicaNode> PartitionCluster::make(World& world,
-                                                         replica::ReplicaOptions replica) {
+                                                             replica::ReplicaOptions replica) {
   replica.other_client_addresses = {{replica.client_address.host, kControlPort}};
   std::map<NodeId, replica::NodeAddresses> addresses;
   for (const Server& server : servers())

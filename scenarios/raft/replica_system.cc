@@ -88,6 +88,7 @@ System replica_system(std::string name, MakeReplicaOf make_replica,
         groups);
   };
   system.has_raft_settings = true;
+  system.has_identity = true;
   return system;
 }
 

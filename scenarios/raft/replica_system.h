@@ -14,7 +14,7 @@ using MakeReplica =
     std::function<std::unique_ptr<replica::ReplicaNode>(World&, replica::ReplicaOptions)>;
 
 using MakeReplicaOf = std::function<std::unique_ptr<replica::ReplicaNode>(const Scenario&, World&,
-                                                                      replica::ReplicaOptions)>;
+                                                                          replica::ReplicaOptions)>;
 
 // An option that each such store may offer.
 inline constexpr const char* kUpgrade = "upgrade";

@@ -127,7 +127,7 @@ std::vector<std::string> plumbd_ring_arguments(const ProcessContext& process) {
 }  // namespace
 
 System ring_system() {
-  System ring{.name = "ring", .make_node = make_ring_node};
+  System ring{.name = "ring", .make_node = make_ring_node, .has_identity = true};
   ring.workloads = {
       {"pairs", "reads, writes and deletes of unique values on a few keys, each at any node",
        make_pair_client},

@@ -36,7 +36,7 @@ SimCluster::SimCluster(const System& system, const Scenario& scenario, sim::Opti
     nodes_.push_back(node);
     servers_.push_back({node, {name_of(node), kClientPort}});
     simulation_.add_node(node, name_of(node), [this](World& world) {
-      if (keeps_identity(system_.name, scenario_)) {
+      if (keeps_identity(system_, scenario_)) {
         open_directory(world, *simulation_.current_image(world.self), system_.name);
       }
       return make_node(world);

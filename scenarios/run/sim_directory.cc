@@ -19,10 +19,8 @@ void try_to_write(Disk& disk, const char* name, const std::string& text) {
 
 }  // namespace
 
-bool keeps_identity(const std::string& system, const Scenario& scenario) {
-  const bool is_store = system == "map" || system == "mvcc" || system == "controller" ||
-                        system == "partition" || system == "ring";
-  return is_store &&
+bool keeps_identity(const System& system, const Scenario& scenario) {
+  return system.has_identity &&
          std::any_of(scenario.faults.begin(), scenario.faults.end(), [](const Fault& fault) {
            return family_of(fault.kind) == FaultFamily::kOperator;
          });

@@ -116,6 +116,11 @@ struct System {
   // counters, times and names: a few thousand different numbers are best.
   std::function<std::uint64_t(const View&)> signature = {};
 
+  // -- For the stores of plumbd: a node's directory has a file IDENTITY.
+  bool has_identity = false;
+  // The workloads use etcd's API, so `real --launch` can run them against other servers.
+  bool speaks_etcd = false;
+
   const Workload* find_workload(std::string_view workload) const;
 };
 

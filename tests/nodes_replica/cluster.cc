@@ -103,9 +103,7 @@ void Cluster::start_all() {
   for (const NodeId node : nodes) simulation.start(node);
 }
 
-const Replica& Cluster::replica(NodeId node) const {
-  return *replica_in(simulation.node(node));
-}
+const Replica& Cluster::replica(NodeId node) const { return *replica_in(simulation.node(node)); }
 
 Replica& Cluster::replica(NodeId node) { return *replica_in(simulation.node(node)); }
 

@@ -124,7 +124,7 @@ bool are_member_credentials(const access::Accounts& accounts, const http2::Metad
 }
 
 GrpcStatus check_root(const replica::Group& group, BytesView origin) {
-  const access::Accounts& accounts = static_cast<const Machine&>(group.state()).accounts();
+  const access::Accounts& accounts = machine_of(group).accounts();
   const access::Denied denial = accounts.check_role(decode_origin(origin).caller, access::kRoot);
   return denial ? grpc_status(*denial) : GrpcStatus();
 }
@@ -144,7 +144,7 @@ Guard::Guard(World& world, const replica::Group& group, Executor& executor, http
 }
 
 const access::Accounts& Guard::accounts() const {
-  return static_cast<const Machine&>(group_.state()).accounts();
+  return machine_of(group_).accounts();
 }
 
 bool Guard::shuts_out(const Stream& client) const {

@@ -125,7 +125,7 @@ GrpcStatus Dkv::get(Yield& yield, const v0::GetRequest& request, Instant deadlin
 GrpcStatus Dkv::describe(Yield& /*yield*/, const v0::StatusRequest& /*request*/,
                          Instant /*deadline*/, v0::StatusReply& reply) {
   const raft::Raft& core = *group_.core();
-  const Members& members = static_cast<const Machine&>(group_.state()).members();
+  const Members& members = machine_of(group_).members();
   for (const ReplicaId id : raft::members_of(core.configuration())) {
     v0::Node node;
     const etcdserverpb::Member* const member = members.find(id);

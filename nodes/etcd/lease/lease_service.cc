@@ -178,7 +178,7 @@ GrpcStatus LeaseService::keep_alive(Yield& yield, http2::ServerCall& call) {
     pb::LeaseKeepAliveRequest request;
     if (!request.ParseFromString(*message)) return kNoMessage;
     // The stream may be older than the last change of the accounts.
-    const access::Accounts& accounts = static_cast<const Machine&>(group_.state()).accounts();
+    const access::Accounts& accounts = machine_of(group_).accounts();
     const access::Caller caller = decode_origin(origin_in(call.metadata())).caller;
     if (const access::Denied denial = accounts.check_user(caller)) return grpc_status(*denial);
     const Standing standing = ask(yield, LeaseId(request.id()), true);
@@ -205,7 +205,7 @@ GrpcStatus LeaseService::look_up(Yield& yield, http2::ServerCall& call) {
                            call.deadline());
   if (known.how != replica::Ended::kDone) return failure_of(known);
   pb::LeaseTimeToLiveResponse response;
-  const access::Accounts& accounts = static_cast<const Machine&>(group_.state()).accounts();
+  const access::Accounts& accounts = machine_of(group_).accounts();
   // The response names the keys of the lease, so the caller must be allowed to read each of them.
   if (accounts.enabled() && response.ParseFromString(*known.answer.value)) {
     const access::Caller caller = decode_origin(origin_in(call.metadata())).caller;

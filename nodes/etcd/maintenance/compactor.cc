@@ -52,7 +52,7 @@ void Compactor::keep_revisions(Yield& yield, std::int64_t revisions) {
 // After a failure, the next compaction includes this one.
 void Compactor::compact(Yield& yield, std::int64_t revision) {
   if (revision <= 1 || !executor_.leads()) return;
-  const auto& machine = static_cast<const Machine&>(group_.state());
+  const auto& machine = machine_of(group_);
   if (revision <= machine.compacted() || machine.alarms().has(etcdserverpb::CORRUPT)) return;
   etcdserverpb::CompactionRequest request;
   request.set_revision(revision);

@@ -28,7 +28,7 @@ class Maintenance {
 
  private:
   // Another one after each suspension, possibly.
-  const Machine& machine() const { return static_cast<const Machine&>(group_.state()); }
+  const Machine& machine() const { return machine_of(group_); }
 
   http2::GrpcStatus answer_status(Yield& yield, http2::ServerCall& call);
   http2::GrpcStatus answer_hash(Yield& yield, http2::ServerCall& call);

@@ -40,7 +40,7 @@ void Quota::follow_size(Yield& yield) {
 }
 
 bool Quota::needs_alarm(std::uint64_t more_bytes) const {
-  const auto& machine = static_cast<const Machine&>(group_.state());
+  const auto& machine = machine_of(group_);
   return !machine.alarms().has(etcdserverpb::NOSPACE) && machine.bytes() + more_bytes > bytes_;
 }
 

@@ -6,7 +6,7 @@
 namespace plumbline::etcd {
 
 const Members& records_of(const replica::Group& group) {
-  return static_cast<const Machine&>(group.state()).members();
+  return machine_of(group).members();
 }
 
 std::optional<raft::Configuration> applied_configuration(const replica::Group& group) {

@@ -111,7 +111,7 @@ std::vector<std::string> Health::alarms() const {
   wire::Status status;
   group_.describe(status);
   if (status.disk_full()) names.emplace_back("NOSPACE");
-  for (const Alarm& alarm : static_cast<const Machine&>(group_.state()).alarms().all()) {
+  for (const Alarm& alarm : machine_of(group_).alarms().all()) {
     names.push_back(etcdserverpb::AlarmType_Name(alarm.type));
   }
   return names;
@@ -123,7 +123,7 @@ std::string Health::check_corruption(Yield& /*yield*/) {
 
 // Needs no leader, because a restart would not help a member that has none.
 std::string Health::check_local_read(Yield& yield) {
-  const Status read = static_cast<const Machine&>(group_.state())
+  const Status read = machine_of(group_)
                           .show(yield, [](const mvcc::Store&, const mvcc::Backend&) {});
   return read ? "" : read.error().message();
 }

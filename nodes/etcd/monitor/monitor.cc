@@ -122,7 +122,7 @@ void Monitor::report_raft(MetricsText& text) const {
 }
 
 void Monitor::report_store(MetricsText& text) const {
-  const auto& machine = static_cast<const Machine&>(group_.state());
+  const auto& machine = machine_of(group_);
   // The second name is that of older dashboards. No space waits for a defragmentation.
   for (const char* const name :
        {"etcd_mvcc_db_total_size_in_bytes", "etcd_debugging_mvcc_db_total_size_in_bytes",

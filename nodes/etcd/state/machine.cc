@@ -13,6 +13,7 @@
 #include "nodes/etcd/requests.h"
 #include "nodes/etcd/state/map_commands.h"
 #include "nodes/replica/codec.h"
+#include "nodes/replica/group.h"
 #include "nodes/replica/map_machine.h"
 
 namespace plumbline::etcd {
@@ -40,6 +41,8 @@ Status Machine::end_batch(Yield& yield, LogIndex applied) {
   for (LiveState::Change& change : std::exchange(changes_, {})) live_->follow(std::move(change));
   return {};
 }
+
+const Machine& machine_of(const replica::Group& group) { return dynamic_cast<const Machine&>(group.state()); }
 
 void Machine::begin() {
   if (live_ != nullptr) live_->begin(store(), std::exchange(leases_, {}));

@@ -19,6 +19,10 @@
 #include "nodes/service/access/accounts.h"
 #include "nodes/storage/engine.h"
 
+namespace plumbline::replica {
+class Group;
+}
+
 namespace plumbline::etcd {
 
 // An MVCC store behind a replicated log. It executes the requests of etcd's clients, and the
@@ -90,5 +94,9 @@ class Machine : public machine::Machine {
   std::shared_ptr<LiveState> live_;
   std::vector<LiveState::Change> changes_;  // by the commands of this batch
 };
+
+// A snapshot replaces the machine of a group, so ask again after each suspension. REQUIRES: the
+// group has this kind of machine.
+const Machine& machine_of(const replica::Group& group);
 
 }  // namespace plumbline::etcd

@@ -176,7 +176,7 @@ void WatchService::create(Yield& yield, Stream& stream, watch::Request request) 
 }
 
 const access::Accounts& WatchService::accounts() const {
-  return static_cast<const Machine&>(group_.state()).accounts();
+  return machine_of(group_).accounts();
 }
 
 bool WatchService::may_read(const Stream& stream, const KeyRange& keys) const {
@@ -192,7 +192,7 @@ void WatchService::follow_accounts(Stream& stream) {
 
 std::optional<watch::Response> WatchService::read_history(Yield& yield, Stream& stream,
                                                           const watch::Reading& reading) {
-  const auto& machine = static_cast<const Machine&>(group_.state());
+  const auto& machine = machine_of(group_);
   watch::Page page;
   std::int64_t compacted = 0;
   const Status read =

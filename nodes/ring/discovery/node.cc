@@ -6,8 +6,8 @@
 
 #include "nodes/etcd/members/cluster.h"
 #include "nodes/etcd/state/memory_machine.h"
-#include "nodes/ring/discovery/service.h"
 #include "nodes/replica/store.h"
+#include "nodes/ring/discovery/service.h"
 
 namespace plumbline::discovery {
 
@@ -60,8 +60,10 @@ class NodeStore final : public replica::Store {
 
 Node::~Node() = default;
 
-std::unique_ptr<Node> make_node(World& world, replica::ReplicaOptions options, std::string api_key, World* tls_world) {
-  auto store = std::make_unique<NodeStore>(world, tls_world == nullptr ? world : *tls_world, std::move(api_key));
+std::unique_ptr<Node> make_node(World& world, replica::ReplicaOptions options, std::string api_key,
+                                World* tls_world) {
+  auto store = std::make_unique<NodeStore>(world, tls_world == nullptr ? world : *tls_world,
+                                           std::move(api_key));
   return std::make_unique<Node>(world, std::move(store), std::vector{std::move(options)});
 }
 

@@ -18,6 +18,7 @@ class Node final : public replica::StoreNode<NodeStore> {
 
 // Clients must send `api_key`, unless it is empty. The node calls https:// addresses through
 // `tls_world`, or through `world` if that is null.
-std::unique_ptr<Node> make_node(World& world, replica::ReplicaOptions options, std::string api_key, World* tls_world = nullptr);
+std::unique_ptr<Node> make_node(World& world, replica::ReplicaOptions options, std::string api_key,
+                                World* tls_world = nullptr);
 
 }  // namespace plumbline::discovery

@@ -112,7 +112,7 @@ class Watch {
 };
 
 std::unique_ptr<replica::ReplicaNode> make_node(World& world,
-                                            std::vector<replica::ReplicaOptions> groups) {
+                                                std::vector<replica::ReplicaOptions> groups) {
   return std::make_unique<Node>(world, std::move(groups.front()));
 }
 

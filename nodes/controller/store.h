@@ -13,7 +13,9 @@
 namespace plumbline::controller {
 
 // A snapshot replaces the machine of a group, so ask again after each suspension.
-inline const namespaces::Machine& machine_of(const replica::Group& group) { return dynamic_cast<const namespaces::Machine&>(group.state()); }
+inline const namespaces::Machine& machine_of(const replica::Group& group) {
+  return dynamic_cast<const namespaces::Machine&>(group.state());
+}
 
 // What requests do to the namespaces, whichever protocol has brought them and whichever member
 // leads. They wait some seconds for a leader if there is none.
@@ -65,9 +67,7 @@ class Store {
   // The member then fetches the state from another one, or halts.
   Refusal report_damage(const Error& error);
 
-  const namespaces::Machine& machine() const {
-    return machine_of(group_);
-  }
+  const namespaces::Machine& machine() const { return machine_of(group_); }
   LiveState& live() { return *live_; }
   const Guard& guard() const { return guard_; }
   const Options& options() const { return options_; }

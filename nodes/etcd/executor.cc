@@ -10,23 +10,18 @@ namespace plumbline::etcd {
 namespace {
 
 forward::Options forwarding_of(replica::Group& group) {
-  return {
-      // As in etcd, but never less than with its default election timeout.
-      .time_max = seconds(5) + std::max(seconds(1), group.options().raft.election_timeout) * 2,
-      .empty_read = encode({Method::kMapRead, {}}),
-      .address_of =
-          [&group](ReplicaId member) {
-            return machine_of(group).members().client_address_of(member);
-          },
-      .credentials =
-          [&group] {
-            return member_credentials(machine_of(group).accounts());
-          },
-      .is_member =
-          [&group](const http2::Metadata& sent) {
-            return are_member_credentials(machine_of(group).accounts(),
-                                          sent);
-          }};
+  return {// As in etcd, but never less than with its default election timeout.
+          .time_max = seconds(5) + std::max(seconds(1), group.options().raft.election_timeout) * 2,
+          .empty_read = encode({Method::kMapRead, {}}),
+          .address_of =
+              [&group](ReplicaId member) {
+                return machine_of(group).members().client_address_of(member);
+              },
+          .credentials = [&group] { return member_credentials(machine_of(group).accounts()); },
+          .is_member =
+              [&group](const http2::Metadata& sent) {
+                return are_member_credentials(machine_of(group).accounts(), sent);
+              }};
 }
 
 }  // namespace

@@ -157,7 +157,7 @@ class EtcdStore final : public Store {
     if (reply.how != replica::Ended::kDone) return no_leader();
     if (auto refusal = caller ? check({*caller, Needs::kRead}) : std::nullopt) return refusal;
     replica::Group& group = *node_.group(node_.options().group);
-const auto& machine = etcd::machine_of(group);
+    const auto& machine = etcd::machine_of(group);
     const Status shown = machine.show(
         yield, [&](const auto& store, const auto& backend) { look(MvccView(store, backend)); });
     if (shown) return std::nullopt;

@@ -46,7 +46,8 @@ void ComparedCluster::after_event(NodeId node) {
   if (!node || node.value > nodes().size() || violation()) return;
   const replica::Replica* const member = replica_of(simulation(), node);
   if (member == nullptr) return;
-  for (const auto& alarm : etcd::machine_of(*member->group(member->options().group)).alarms().all()) {
+  for (const auto& alarm :
+       etcd::machine_of(*member->group(member->options().group)).alarms().all()) {
     if (alarm.type != etcdserverpb::CORRUPT) continue;
     is_found_ = true;
     if (is_forged_ && (alarm.member == 0 || alarm.member == kForgedNode.value)) continue;

@@ -143,9 +143,7 @@ Guard::Guard(World& world, const replica::Group& group, Executor& executor, http
       });
 }
 
-const access::Accounts& Guard::accounts() const {
-  return machine_of(group_).accounts();
-}
+const access::Accounts& Guard::accounts() const { return machine_of(group_).accounts(); }
 
 bool Guard::shuts_out(const Stream& client) const {
   return options_.are_required && !accounts().enabled() &&

@@ -5,9 +5,7 @@
 
 namespace plumbline::etcd {
 
-const Members& records_of(const replica::Group& group) {
-  return machine_of(group).members();
-}
+const Members& records_of(const replica::Group& group) { return machine_of(group).members(); }
 
 std::optional<raft::Configuration> applied_configuration(const replica::Group& group) {
   const raft::Raft& core = *group.core();

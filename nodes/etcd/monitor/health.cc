@@ -123,8 +123,8 @@ std::string Health::check_corruption(Yield& /*yield*/) {
 
 // Needs no leader, because a restart would not help a member that has none.
 std::string Health::check_local_read(Yield& yield) {
-  const Status read = machine_of(group_)
-                          .show(yield, [](const mvcc::Store&, const mvcc::Backend&) {});
+  const Status read =
+      machine_of(group_).show(yield, [](const mvcc::Store&, const mvcc::Backend&) {});
   return read ? "" : read.error().message();
 }
 

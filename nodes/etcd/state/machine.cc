@@ -42,7 +42,9 @@ Status Machine::end_batch(Yield& yield, LogIndex applied) {
   return {};
 }
 
-const Machine& machine_of(const replica::Group& group) { return dynamic_cast<const Machine&>(group.state()); }
+const Machine& machine_of(const replica::Group& group) {
+  return dynamic_cast<const Machine&>(group.state());
+}
 
 void Machine::begin() {
   if (live_ != nullptr) live_->begin(store(), std::exchange(leases_, {}));

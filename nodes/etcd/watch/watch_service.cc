@@ -175,9 +175,7 @@ void WatchService::create(Yield& yield, Stream& stream, watch::Request request) 
   if (!stream.status) live_.watches.create(stream.id, std::move(request));
 }
 
-const access::Accounts& WatchService::accounts() const {
-  return machine_of(group_).accounts();
-}
+const access::Accounts& WatchService::accounts() const { return machine_of(group_).accounts(); }
 
 bool WatchService::may_read(const Stream& stream, const KeyRange& keys) const {
   return !accounts().check(stream.caller, access::Right::kRead, keys);

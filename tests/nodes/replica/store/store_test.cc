@@ -1,0 +1,93 @@
+#include "nodes/replica/store.h"
+
+#include <gtest/gtest.h>
+
+#include <type_traits>
+
+#include "nodes/controller/node.h"
+#include "nodes/etcd/node.h"
+#include "nodes/map/node.h"
+#include "nodes/partition/node.h"
+#include "nodes/ring/discovery/node.h"
+#include "scenarios/raft/replica_system.h"
+#include "tests/nodes_replica/cluster.h"
+
+namespace plumbline::replica::test {
+namespace {
+
+// What programs for release 1ec4098 may do with the node of a store.
+template <class Own>
+concept StandsForReplica = requires(Own& node, const Own& shown, void use(Replica&, const Replica&),
+                                    std::unique_ptr<Own> make(World&, ReplicaOptions)) {
+  use(node, shown);
+  node.group(shown.options().group)->want_space();
+  node.wind_down([] {});
+  shown.hosted(), shown.core(), shown.state(), shown.machine(), shown.applied();
+  shown.describe(), shown.is_full(), shown.log_bytes();
+  Own::kLogDirectory;
+  Own::kSnapshotDirectory;
+  scenarios::MakeReplica(make);
+};
+static_assert(StandsForReplica<Replica> && StandsForReplica<etcd::Node> &&
+              StandsForReplica<controller::Node> && StandsForReplica<partition::Node> &&
+              StandsForReplica<discovery::Node>);
+static_assert(std::is_constructible_v<etcd::Node, World&, ReplicaOptions> &&
+              std::is_constructible_v<controller::Node, World&, ReplicaOptions> &&
+              std::is_constructible_v<partition::Node, World&, ReplicaOptions, partition::Options>);
+
+// A map that asks for a token, and records some calls.
+class GuardedMap final : public Store {
+ public:
+  explicit GuardedMap(std::vector<std::string>& calls) : calls_(calls) {}
+  ~GuardedMap() override { calls_.push_back("leave " + replica_->options().store); }
+
+  Traits traits() override {
+    return {.name = "guarded", .checks_rights = true, .speaks_http = true};
+  }
+  MakeMachine machines() override { return make_map; }
+  void attach(Replica& replica) override {
+    replica_ = &replica;
+    calls_.emplace_back("attach");
+  }
+  Result<Bytes> authorize(const Stream&, BytesView token, Subject) override {
+    if (token == "secret") return Bytes();
+    return Error{Errc::kInvalid, "no token"};
+  }
+  void serve_http(HttpClient client) override { calls_.push_back(client.received); }
+
+ private:
+  std::vector<std::string>& calls_;
+  Replica* replica_ = nullptr;
+};
+
+TEST(StoreNode, StoreServesClientsAfterAttachAndEndsBeforeItsReplica) {
+  std::vector<std::string> calls;
+  Cluster cluster({.nodes = 1, .make = [&](World& world, std::vector<ReplicaOptions> groups) {
+                     return std::make_unique<StoreNode<GuardedMap>>(
+                         world, std::make_unique<GuardedMap>(calls), std::move(groups));
+                   }});
+  const NodeId node = cluster.elect();
+  wire::ClientRequest put = put_request("k", "v");
+  EXPECT_EQ(cluster.ask(node, put).detail(), "no token");
+  put.set_token("secret");
+  EXPECT_EQ(cluster.ask(node, put).result(), wire::ClientReply::OK);
+  cluster.send(node, "GET ");
+  cluster.simulation.kill(node);
+  EXPECT_EQ(calls, (std::vector<std::string>{"attach", "GET ", "leave guarded"}));
+}
+
+TEST(StoreNode, MapKeepsTheCallbacksOfItsOptions) {
+  Cluster cluster({.nodes = 1, .make = [](World& world, std::vector<ReplicaOptions> groups) {
+                     groups.front().encode_command = [](Command command) {
+                       command.key = "own/" + command.key;
+                       return encode(std::move(command));
+                     };
+                     return std::make_unique<map::Node>(world, groups);
+                   }});
+  const NodeId node = cluster.elect();
+  cluster.ask(node, put_request("k", "v"));
+  EXPECT_EQ(cluster.replica(node).machine().get("own/k"), "v");
+}
+
+}  // namespace
+}  // namespace plumbline::replica::test

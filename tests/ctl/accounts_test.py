@@ -4,18 +4,14 @@ import base64
 import json
 import pathlib
 import subprocess
-import sys
 import unittest
-import urllib.error
-import urllib.request
 from concurrent import futures
 
-import ctl_test
 import etcd
-import etcdctl_test
-import store
+from proxy import LosesAnswers
+from support import Cluster, ask_http, main
+from transcripts import Comparison, parse
 
-PROGRAMS = ""  # set by main
 SCRIPT = pathlib.Path(__file__).with_name("accounts.txt")
 RSA = ["-algorithm", "RSA", "-pkeyopt", "rsa_keygen_bits:2048"]
 KEYS = {"RS256": RSA, "PS384": RSA, "HS256": ["-algorithm", "ED25519"],
@@ -23,18 +19,15 @@ KEYS = {"RS256": RSA, "PS384": RSA, "HS256": ["-algorithm", "ED25519"],
         "EdDSA": ["-algorithm", "ED25519"]}
 
 
-class AgainstEtcd(unittest.TestCase):
-    maxDiff = None
-    compare = etcdctl_test.AgainstEtcd.compare
-
+class AgainstEtcd(Comparison):
     def test_etcdctl_prints_the_same(self):
         for tls in (False, True):
-            stores = etcd.both_by_flags(self, PROGRAMS, ["--election-timeout=1000"], tls=tls)
-            self.compare(stores, 2, etcdctl_test.parse(SCRIPT.read_text(encoding="ascii")))
+            stores = etcd.both_by_flags(self, ["--election-timeout=1000"], tls=tls)
+            self.compare(stores, 2, parse(SCRIPT.read_text(encoding="ascii")))
             self.doCleanups()
 
 
-class LosesOneAnswer(ctl_test.LosesAnswers):
+class LosesOneAnswer(LosesAnswers):
     def answer(self, server, client):
         super().answer(server, client)
         if self.left == 0:
@@ -43,45 +36,20 @@ class LosesOneAnswer(ctl_test.LosesAnswers):
 
 class OneMember(unittest.TestCase):
     def setUp(self):
-        self.place = store.Store(PROGRAMS)
-        self.addCleanup(self.place.close)
-        self.server = self.place.environment["PLUMBCTL_SERVERS"] = self.place.servers[0]
-
-    def command(self, *flags):
-        return [self.place.programs / "plumbd", "replica", "--node=1", "--data=data",
-                "--store=mvcc", f"--peer=1=127.0.0.1:{self.place.base - 999}",
-                f"--listen={self.server}", *flags]
-
-    def start(self, *flags):
-        process = subprocess.Popen(self.command(*flags), cwd=self.place.path,
-                                   stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
-        self.addCleanup(self.stop, process)
-        self.assertIn(b"ready", process.stdout.readline())
-        return process
-
-    def stop(self, process):
-        process.terminate()
-        process.wait()
-        process.stdout.close()
+        self.place = self.enterContext(Cluster("mvcc", members=[1]))
+        self.node = self.place[1]
 
     def post(self, path, body, token=None, headers=None):
         """(status, object)"""
         headers = {"authorization": f"Bearer {token}"} if token else headers or {}
-        request = urllib.request.Request(f"http://{self.server}{path}", json.dumps(body).encode(),
-                                         headers)
-        try:
-            with urllib.request.urlopen(request, timeout=store.SECONDS_MAX) as response:
-                return response.status, json.load(response)
-        except urllib.error.HTTPError as error:
-            with error:
-                return error.code, error.read().decode()
+        status, answer = ask_http(self.node.address, "POST", path, body, headers)
+        return status, json.loads(answer) if status == 200 else answer
 
     def enable(self):
         for words in ("user add root:secret", "user grant-role root root", "user add ann:pass",
                       "role add team", "user grant-role ann team",
                       "role grant-permission team readwrite team/ --prefix", "auth enable"):
-            done = self.place.run("etcdctl", "--endpoints", self.server, "--command-timeout=30s",
-                                  *words.split())
+            done = self.node.etcdctl(*words.split())
             self.assertEqual(done.returncode, 0, done.stderr)
 
     def ctl(self, words, code=0):
@@ -90,7 +58,7 @@ class OneMember(unittest.TestCase):
         return (done.stdout + done.stderr).decode()
 
     def test_plumbctl_and_the_console_need_a_user(self):
-        self.start("--bcrypt-cost=4")
+        self.node.start("--bcrypt-cost=4")
         self.ctl("put private 1 --user ann:pass")  # no accounts yet
         self.enable()
         self.assertIn("--user", self.ctl("get private", code=1))
@@ -100,7 +68,7 @@ class OneMember(unittest.TestCase):
         self.assertIn("authentication failed", self.ctl("get private --user ann:wrong", code=1))
         self.ctl("put team/a 1 --user ann:pass")
         self.assertIn("permission denied", self.ctl("get private --user ann:pass", code=1))
-        add = f"members add 2=127.0.0.1:{self.place.base - 998} --user ann:pass"
+        add = f"members add {self.place[2].member} --user ann:pass"
         self.assertIn("permission denied", self.ctl(add, code=1))
         self.assertIn("read all keys", self.ctl("list --user ann:pass", code=1))
         self.ctl("put private 2 --ttl 500 --user root:secret")
@@ -108,27 +76,27 @@ class OneMember(unittest.TestCase):
         ann = self.ctl("token --user ann:pass").strip()
         self.assertEqual(self.post("/plumbctl/v1/ranking", {}, ann)[0], 403)
         self.assertEqual(self.post("/v0/kv", {"key": "eA==", "value": "eA=="})[0], 400)
-        for path in (self.place.path / "data").rglob("*"):
+        for path in self.node.data.rglob("*"):
             self.assertFalse(path.is_file() and b"secret" in path.read_bytes(), path)
 
     def test_plumbctl_repeats_a_write_that_takes_effect_once(self):
         """R-etcd-23"""
-        self.start()
+        self.node.start()
         self.ctl("put other 1")
-        proxy = LosesOneAnswer(self.server, carried=2)  # the status, and the session
+        proxy = LosesOneAnswer(self.node.address, carried=2)  # the status, and the session
         self.assertIn("revision 3", self.ctl(f"cas k v --absent --servers {proxy.address}"))
         self.assertLess(proxy.left, 0)
 
     def test_the_gateway_takes_numbered_writes(self):
         """R-etcd-23"""
-        self.start()
+        self.node.start()
         number = {"grpc-metadata-client-id": self.post("/v3/client/open", {})[1]["client_id"],
                   "grpc-metadata-client-sequence": "1"}
         answers = [self.post("/v3/kv/put", {"key": "eA=="}, headers=number) for _ in range(2)]
         self.assertEqual([answer["header"]["revision"] for _, answer in answers], ["2", "2"])
 
     def test_others_are_served_while_many_logins_fail(self):
-        self.start("--bcrypt-cost=7")
+        self.node.start("--bcrypt-cost=7")
         self.enable()
         root = self.ctl("token --user root:secret").strip()
         with futures.ThreadPoolExecutor(100) as together:
@@ -144,7 +112,7 @@ class OneMember(unittest.TestCase):
                 self.place.run("openssl", "genpkey", *options, "-out", "key")
                 self.place.run("openssl", "pkey", "-in", "key", "-pubout", "-out", "pub")
                 jwt = f"jwt,priv-key=key,pub-key=pub,sign-method={method},ttl=1h"
-                process = self.start("--bcrypt-cost=4", f"--auth-token={jwt}")
+                self.node.start("--bcrypt-cost=4", f"--auth-token={jwt}")
                 if earlier is None:
                     self.enable()
                 token = self.ctl("token --user root:secret").strip()
@@ -153,9 +121,9 @@ class OneMember(unittest.TestCase):
                 self.assertEqual(self.post("/v3/kv/range", {"key": "eA=="}, token)[0], 200)
                 self.assertEqual(self.post("/v3/kv/range", {"key": "eA=="}, earlier or "x")[0], 401)
                 earlier = token
-                self.stop(process)
+                self.node.stop(check=False)
 
-        self.start("--auth-token=jwt,pub-key=pub,sign-method=EdDSA")
+        self.node.start("--auth-token=jwt,pub-key=pub,sign-method=EdDSA")
         self.assertEqual(self.post("/v3/kv/range", {"key": "eA=="}, earlier)[0], 200)
         self.assertIn("priv-key", self.ctl("token --user root:secret", code=1))
         for token, cause in (("jwt,priv-key=key,sign-method=ES256", "no private key for this"),
@@ -163,11 +131,10 @@ class OneMember(unittest.TestCase):
                              ("jwt,priv-key=key,sign-method=none", "unknown sign-method"),
                              ("jwt,sign-method=RS256", "add priv-key"),
                              ("jwt,key=k", "unknown option")):
-            refused = self.place.run(*self.command(f"--auth-token={token}"))
+            refused = self.place.run(*self.node.command(f"--auth-token={token}"))
             self.assertEqual(refused.returncode, 2)
             self.assertIn(cause, refused.stderr.decode())
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

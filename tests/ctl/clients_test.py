@@ -4,21 +4,12 @@ Usage: clients_test.py PROGRAMS
 """
 
 import contextlib
-import pathlib
-import re
-import resource
 import socket
-import subprocess
-import sys
-import tempfile
-import time
 import unittest
 
-import store
+from support import SECONDS_MAX, Cluster, main
 
-PROGRAMS = pathlib.Path()  # set by main
 READ_MAX = 1 << 16
-SECONDS_MAX = 30
 MIB = 1 << 20
 MIB_MAX = 200  # of memory for a node
 
@@ -39,38 +30,20 @@ STATUS_REQUEST = frame(b"\x32\x00")
 GET_BIG_REQUEST = frame(b"\x2a\x05\x0a\x03big")
 
 
-class Server(unittest.TestCase):
-    def serve(self, *words, files_max=1024):
+class OneNode(unittest.TestCase):
+    def serve(self, kind, files_max=1024):
         """The address of a server with one member."""
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.log = pathlib.Path(folder.name, "log")
-        port = store.free_base() + 1
-        with self.log.open("wb") as log:
-            self.process = subprocess.Popen(
-                [PROGRAMS / "plumbd", *words, "--node", "1", "--data", folder.name + "/data",
-                 "--peer", f"1=127.0.0.1:{port - 1000}", "--listen", f"127.0.0.1:{port}"],
-                stdout=subprocess.PIPE, stderr=log, text=True,
-                preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (files_max,) * 2))
-        self.addCleanup(self.process.stdout.close)
-        self.addCleanup(self.process.wait)
-        self.addCleanup(self.process.terminate)
-        self.assertIn("ready: ", self.process.stdout.readline())
-        return "127.0.0.1", port
-
-    def await_line(self, text):
-        end = time.monotonic() + SECONDS_MAX
-        while text not in self.log.read_text(encoding="utf-8"):
-            self.assertLess(time.monotonic(), end, self.log.read_text(encoding="utf-8"))
-            time.sleep(0.01)
+        cluster = self.enterContext(Cluster(kind, members=[1]))
+        self.node = cluster[1].start(files_max=files_max)
+        return "127.0.0.1", cluster.base + 1
 
 
-class HalfClosed(Server):
+class HalfClosed(OneNode):
     """A client that sends a request and closes its sending half at once, as `nc -N` does."""
 
     @staticmethod
     def ask(address, request):
-        with socket.create_connection(address, timeout=store.SECONDS_MAX) as client:
+        with socket.create_connection(address, timeout=SECONDS_MAX) as client:
             client.sendall(request)
             client.shutdown(socket.SHUT_WR)
             answer = b""
@@ -83,15 +56,14 @@ class HalfClosed(Server):
         return answer.split(b"\r\n", 1)[0], answer.rsplit(b"\r\n\r\n", 1)[-1]
 
     def test_frames(self):
-        answer = self.ask(self.serve("replica"), STATUS_REQUEST)
+        answer = self.ask(self.serve("map"), STATUS_REQUEST)
         self.assertGreater(len(answer), 4)
         self.assertEqual(int.from_bytes(answer[:4], "little"), len(answer) - 4)
 
     def test_http(self):
         put = '{"key": "aGVsbG8=", "value": "d29ybGQ="}'
-        for words, path in ((("replica", "--store", "mvcc"), "/v0/kv"),
-                            (("ring",), "/kv")):
-            address = self.serve(*words)
+        for kind, path in (("mvcc", "/v0/kv"), ("ring", "/kv")):
+            address = self.serve(kind)
             self.assertIn(b" 200 ", self.ask_http(address, "POST", path, put)[0])
         address = self.serve("controller")
         value = '{"value": "100", "type": "int"}'
@@ -99,9 +71,9 @@ class HalfClosed(Server):
         self.assertIn(b"100", self.ask_http(address, "GET", "/v1/kv/app/counter")[1])
 
 
-class Idle(Server):
+class Idle(OneNode):
     def test_clients_that_take_all_descriptors(self):
-        for kind in ("replica", "ring"):
+        for kind in ("map", "ring"):
             with self.subTest(kind):
                 address = self.serve(kind, files_max=64)
                 with contextlib.ExitStack() as stack:
@@ -109,11 +81,12 @@ class Idle(Server):
                         # The refusal can arrive before connect() has returned.
                         with contextlib.suppress(ConnectionResetError):
                             stack.enter_context(socket.create_connection(address))
-                    self.await_line("warning plumbd: node 1 refuses further clients: it has 32 ")
-                self.assertEqual(self.log.read_text(encoding="utf-8").count("refuses"), 1)
+                    self.node.await_line(
+                        "warning plumbd: node 1 refuses further clients: it has 32 ")
+                self.assertEqual(self.node.log().count("refuses"), 1)
 
 
-class Unread(Server):
+class Unread(OneNode):
     """Clients that ask for much and never read."""
 
     @contextlib.contextmanager
@@ -124,26 +97,21 @@ class Unread(Server):
                 client = stack.enter_context(socket.create_connection(address))
                 client.setblocking(False)
                 client.send(request)
-            self.await_line("warning plumbd: node 1 disconnects clients that do not read")
+            self.node.await_line("warning plumbd: node 1 disconnects clients that do not read")
             yield
-        status = pathlib.Path(f"/proc/{self.process.pid}/status").read_text(encoding="ascii")
-        self.assertLess(int(re.search(r"VmHWM:\s*(\d+) kB", status)[1]) >> 10, MIB_MAX)
+        self.assertLess(self.node.memory_mib("VmHWM"), MIB_MAX)
 
-    def ctl(self, address, *words, **options):
-        done = subprocess.run([PROGRAMS / "plumbctl", *words, "--servers", "%s:%d" % address,
-                               "--timeout", str(SECONDS_MAX)],
-                              capture_output=True, check=False, timeout=store.SECONDS_MAX,
-                              **options)
+    def ctl(self, *words, **options):
+        done = self.node.ctl(*words, "--timeout=30", **options)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
 
     def test_answers_to_many_requests(self):
-        address = self.serve("replica")
-        self.ctl(address, "put", "big", "-", input=b"x" * MIB)
+        address = self.serve("map")
+        self.ctl("put", "big", "-", input=b"x" * MIB)
         with self.clients(address, GET_BIG_REQUEST * 200):
-            self.assertEqual(len(self.ctl(address, "get", "big")), MIB)
+            self.assertEqual(len(self.ctl("get", "big")), MIB)
 
 
 if __name__ == "__main__":
-    PROGRAMS = pathlib.Path(sys.argv.pop(1)).resolve()
-    unittest.main()
+    main("programs")

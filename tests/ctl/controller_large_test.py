@@ -13,8 +13,7 @@ import shutil
 import sys
 import time
 
-import store
-from controller import Controller
+from support import Cluster, Controller
 
 LIMIT_MIB = 64
 LIST_MIB_MAX = 16
@@ -37,11 +36,7 @@ def read_some(member):
 @contextlib.contextmanager
 def step(name, member):
     begun = time.monotonic()
-    try:
-        yield
-    except OSError:
-        print(member.log.read_text())
-        raise
+    yield
     peak = member.memory_mib("VmHWM")
     print(f"{name:42} {time.monotonic() - begun:6.1f} s, at most {peak:.0f} MiB", flush=True)
     assert peak <= LIMIT_MIB
@@ -58,7 +53,7 @@ def list_all(member):
 
 
 def run(place, first, second):
-    flags = [*SHORT_LOG, "--peer", f"{first.peer},{second.peer}", "--members", "1"]
+    flags = [*SHORT_LOG, "--peer", f"{first.member},{second.member}", "--members", "1"]
     with step("load", first):
         first.start(*flags)
         for at in range(0, KEYS, BATCH):
@@ -73,7 +68,7 @@ def run(place, first, second):
     with step("list", first):
         list_all(first)
     with step("send to an empty member, and read there", second):
-        place.ctl("members", "add", second.peer).check_returncode()
+        place.ctl("members", "add", second.member).check_returncode()
         second.start(*flags, "--node", "2", "--join", "--replica", "2", "--data", "second")
         read_some(second)
     with (step("back up", first), first.open("GET", "/v1/backup") as response,
@@ -85,16 +80,6 @@ def run(place, first, second):
         read_some(first)
 
 
-def main():
-    place = store.Store(sys.argv[1])
-    members = Controller(place, 1), Controller(place, 2)
-    try:
-        run(place, *members)
-    finally:
-        for member in members:
-            member.kill()
-        place.close()
-
-
 if __name__ == "__main__":
-    main()
+    with Cluster("controller with defaults", node_type=Controller, programs=sys.argv[1]) as nodes:
+        run(nodes, nodes[1], nodes[2])

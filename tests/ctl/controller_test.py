@@ -2,20 +2,12 @@
 
 import contextlib
 import json
-import os
 import random
-import signal
 import sqlite3
-import subprocess
-import sys
-import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-import store
-from controller import Controller
-
-PROGRAMS = ""  # set by main
+from support import ROOT, Cluster, Controller, main, until
 
 # What the commands print, without times.
 COUNTER = {"namespace": "test-ns", "key": "counter", "value": "100", "type": "int"}
@@ -54,11 +46,9 @@ def query(path, sql):
 
 class Case(unittest.TestCase):
     def setUp(self):
-        self.place = store.Store(PROGRAMS)
-        self.addCleanup(self.place.close)
-        self.one, self.other = Controller(self.place, 1), Controller(self.place, 2)
-        self.addCleanup(self.one.kill)
-        self.addCleanup(self.other.kill)
+        self.place = self.enterContext(Cluster("controller with defaults", node_type=Controller))
+        self.one, self.other = self.place[1], self.place[2]
+        self.peers = f"{self.one.member},{self.other.member}"
 
     def curl(self, command, address):
         """As on a busy machine, curl repeats the request after 503 and 504."""
@@ -70,13 +60,13 @@ class Case(unittest.TestCase):
 
     def follow(self, *words):
         """The lines that a program prints."""
-        process = self.enterContext(subprocess.Popen(["timeout", "200", *words], text=True,
-                                                     stdout=subprocess.PIPE))
+        process = self.place.spawn("timeout", 200, *words, text=True, cwd=ROOT / "tests/ctl")
+        self.addCleanup(process.wait)
         self.addCleanup(process.terminate)
         return (line.rstrip("\n") for line in process.stdout)
 
     def assert_refused(self, flags, reason):
-        done = self.place.run(*self.one.command, *flags, text=True)
+        done = self.place.run(*self.one.command(*flags), text=True)
         self.assertIn(reason, done.stderr)
         self.assertEqual(done.returncode, 2, done.stderr)
 
@@ -93,9 +83,8 @@ class Commands(Case):
     def test_the_leader_of_three_is_killed_before_each(self):
         """R-plum-49, R-plum-50"""
         for number, (command, printed) in enumerate(SESSION):
-            self.place.cluster("--store", "controller").check_returncode()  # makes node 1 lead
-            os.kill(self.place.process_of(1), signal.SIGKILL)
-            self.place.run("flock", "out/cluster/n1/LOCK", "true")
+            self.place.dev_cluster("--store", "controller")  # makes node 1 lead
+            self.place.kill_dev_node(1)
             server = self.place.servers[1 + number % 2]
             self.assertEqual(self.curl(command, server), printed, command)
 
@@ -195,12 +184,12 @@ class Backups(Case):
     def test_a_restored_store_restarts_and_gets_another_member(self):
         self.back_up()
         self.one.kill()
-        flags = ["--peer", f"{self.one.peer},{self.other.peer}", "--members", "1"]
+        flags = ["--peer", self.peers, "--members", "1"]
         self.one.start(*flags, "--data", "n1", "--restore", self.file)
         self.one.put("shape", "round")
         self.one.kill()
         self.one.start(*flags, "--data", "n1")
-        self.place.ctl("members", "add", self.other.peer).check_returncode()
+        self.place.ctl("members", "add", self.other.member).check_returncode()
         self.other.start(*flags, "--data", "n2", "--node", "2", "--join", "--replica", "2")
         self.assertEqual(self.other.values(), {"color": "blue", "shape": "round"})
 
@@ -210,7 +199,7 @@ class Backups(Case):
         self.one.kill()
         self.assert_refused(["--restore", self.file], "has a store already")
         flags = ["--data", "new", "--restore", self.file]
-        self.assert_refused([*flags, "--peer", f"{self.one.peer},{self.other.peer}"], "--members 1")
+        self.assert_refused([*flags, "--peer", self.peers], "--members 1")
         good = self.file.read_bytes()
         self.file.unlink()
         self.assert_refused(flags, "cannot be read")
@@ -238,7 +227,7 @@ class Flags(Case):
         """R-plum-64"""
         secret = "0123456789abcdef"
         (self.place.path / "token").write_text(secret + "\r\n", encoding="utf-8-sig")
-        self.one.start(env={**os.environ, "PLUMBLINE_ADMIN_TOKEN_FILE": "token"})
+        self.one.start(variables={"PLUMBLINE_ADMIN_TOKEN_FILE": "token"})
         self.assertEqual(self.status_of("/v1/backup"), 401)
         self.assertEqual(self.status_of("/v1/backup", Authorization="Bearer " + secret), 200)
 
@@ -246,13 +235,12 @@ class Flags(Case):
         """R-plum-64"""
         secret = "0123456789abcdef"
         (self.place.path / "token").write_text(secret, encoding="ascii")
-        self.one.command[1:2] = ["replica", "--node", "1", "--data", "n1", "--members", "1",
-                                 "--peer", f"{self.one.peer},{self.other.peer}",
-                                 "--admin-token-file", "token"]
+        self.place.kind, self.place.members = "map", (1, 2)  # `plumbd replica`
+        self.one.flags = ("--members", "1", "--admin-token-file", "token")
         self.assert_refused(["--store", "map"], "does not protect --store map")
         self.one.start("--store", "controller")
         self.assertEqual(self.status_of("/v1/kv"), 401)
-        add = ["members", "add", self.other.peer, "--learner", "--timeout", 60]
+        add = ["members", "add", self.other.member, "--learner", "--timeout", 60]
         self.assertIn(b"administrator's token", self.place.ctl(*add).stderr)
         self.place.environment["PLUMBCTL_TOKEN"] = secret
         self.place.ctl(*add).check_returncode()
@@ -268,10 +256,7 @@ class Flags(Case):
         for flag in ("--history-seconds", "--history-mib"):
             self.one.start(flag, "0")
             path = f"/v1/kv/app/k?revision={self.one.put('k', 'old')}"
-            until = time.monotonic() + store.SECONDS_MAX
-            while self.status_of(path) != 410:
-                self.assertLess(time.monotonic(), until, flag)
-                self.one.put("k", "new")
+            until(lambda: self.one.put("k", "new") and self.status_of(path) == 410, lambda: flag)
             self.one.kill()
 
     def test_wrong_values_are_refused(self):
@@ -286,5 +271,4 @@ class Flags(Case):
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

@@ -1,60 +1,21 @@
 """What plumbctl prints and how it ends: ctl_test.py PROGRAMS, the folder of plumbd and plumbctl."""
 
-import contextlib
 import os
 import pty
-import signal
 import socket
-import sys
-import threading
+import subprocess
 import unittest
 from concurrent import futures
 
-import store
+from proxy import LosesAnswers
+from support import Place, given, main
 
-PROGRAMS = ""  # set by main
 ANY_BYTES = bytes(range(256))
 
 
-class LosesAnswers:
-    """A server that carries requests to a real one. Of the answers it carries the first `carried`;
-    then it closes each connection on which one arrives."""
-
-    def __init__(self, target, carried):
-        self.target = target
-        self.left = carried
-        self.listener = socket.create_server(("127.0.0.1", 0))
-        self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
-        threading.Thread(target=self.accept, daemon=True).start()
-
-    def accept(self):
-        while True:
-            client, _ = self.listener.accept()
-            host, _, port = self.target.partition(":")
-            server = socket.create_connection((host, int(port)))
-            threading.Thread(target=self.carry, args=(client, server), daemon=True).start()
-            threading.Thread(target=self.answer, args=(server, client), daemon=True).start()
-
-    def carry(self, client, server):
-        with contextlib.suppress(OSError), server:
-            while chunk := client.recv(65536):
-                server.sendall(chunk)
-
-    def answer(self, server, client):
-        with contextlib.suppress(OSError), client:
-            while chunk := server.recv(65536):
-                if self.left == 0:
-                    return client.shutdown(socket.SHUT_RDWR)
-                self.left -= 1
-                client.sendall(chunk)
-        return None
-
-
 def setUpModule():
-    WithStore.store = store.Store(PROGRAMS)
-    unittest.addModuleCleanup(WithStore.store.close)
-    started = WithStore.store.cluster()
-    assert started.returncode == 0, started.stderr.decode()
+    WithStore.store = unittest.enterModuleContext(Place())
+    WithStore.store.dev_cluster()
 
 
 class WithStore(unittest.TestCase):
@@ -108,7 +69,7 @@ class Keys(WithStore):
         self.ctl("put", "k", "-", input=b"red \x1b[31m\tgr\xc3\xb6\xc3\x9fer\xff")
         reader, terminal = pty.openpty()
         words = [self.store.programs / "plumbctl", "get", "k"]
-        store.subprocess.run(words, stdout=terminal, env=self.store.environment, check=True)
+        subprocess.run(words, stdout=terminal, env=self.store.environment, check=True)
         os.close(terminal)
         self.assertEqual(os.read(reader, 1000).decode(), "red \\x1b[31m\tgrößer\\xff\r\n")
 
@@ -177,8 +138,8 @@ class ExitCodes(WithStore):
         self.ctl("put", "k", "v")
         with open("/dev/full", "wb") as full:
             words = [self.store.programs / "plumbctl", "get", "k"]
-            result = store.subprocess.run(words, stdout=full, stderr=store.subprocess.PIPE,
-                                          env=self.store.environment, check=False)
+            result = subprocess.run(words, stdout=full, stderr=subprocess.PIPE,
+                                    env=self.store.environment, check=False)
         self.assertEqual(result.returncode, 2)
         self.assertIn(b"No space left", result.stderr)
 
@@ -186,8 +147,8 @@ class ExitCodes(WithStore):
 class Programs(unittest.TestCase):
     def test_each_has_a_version(self):
         for name in ("plumbd", "plumbctl", "plumbline"):
-            result = store.subprocess.run([store.pathlib.Path(PROGRAMS) / name, "--version"],
-                                          capture_output=True, text=True, check=True)
+            result = subprocess.run([given.programs / name, "--version"],
+                                    capture_output=True, text=True, check=True)
             self.assertRegex(result.stdout, rf"^{name} \d+\.\d+\.\d+")
 
 
@@ -209,13 +170,13 @@ class Servers(WithStore):
     def test_keys_outlive_the_leader(self):
         self.ctl("put", "k", "v")
         leader = self.json("status")["leader"]
-        os.kill(self.store.process_of(leader), signal.SIGKILL)
+        self.store.kill_dev_node(leader)
         self.assertEqual(self.ctl("get", "k").stdout, b"v")
         self.ctl("put", "k", "w")
         members = {one["node"]: one for one in self.json("status")["members"]}
         self.assertEqual([one["reachable"] for one in members.values()].count(False), 1)
         self.assertFalse(members[leader]["reachable"])
-        self.assertEqual(self.store.cluster().returncode, 0)
+        self.store.dev_cluster()
         self.assertEqual(self.ctl("get", "k", "--stale", "--servers",
                                   self.store.servers[leader - 1]).returncode, 0)
 
@@ -231,7 +192,7 @@ class Servers(WithStore):
         leader = self.json("transfer")["leader"]
         self.ctl("get", "k", "--servers", self.store.servers[leader - 1])
         for node in {1, 2, 3} - {leader}:
-            os.kill(self.store.process_of(node), signal.SIGKILL)
+            self.store.kill_dev_node(node)
         while self.json("status")["leader"] != 0:
             pass
         commands = (["get", "k"], ["put", "k", "w"], ["members", "remove", "1"], ["transfer"])
@@ -239,7 +200,7 @@ class Servers(WithStore):
             for message in together.map(self.refusal, commands):
                 self.assertIn("there is no leader", message)
         self.assertEqual(self.ctl("get", "k", "--stale").stdout, b"v")
-        self.assertEqual(self.store.cluster().returncode, 0)
+        self.store.dev_cluster()
         self.assertEqual(self.ctl("get", "k").stdout, b"v")
 
 
@@ -287,5 +248,4 @@ class Members(WithStore):
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

@@ -10,95 +10,13 @@ import os
 import queue
 import random
 import shutil
-import subprocess
-import sys
 import threading
 import time
-import unittest
 
-import store
+from ring_nodes import KEY, Processes
+from support import SECONDS_MAX, given, main
 
-PROGRAMS = MONKEY = ""  # set by main
-KEY = "secret"
 DISCOVERY = (7, 8, 9)  # their numbers, which also choose their ports
-
-
-class Processes(unittest.TestCase):
-    def setUp(self):
-        self.store = store.Store(PROGRAMS)
-        self.addCleanup(self.store.folder.cleanup)
-        self.store.environment.update(PLUMBCTL_API_KEY=KEY,
-                                      PLUMBCTL_SERVERS=f"http://{self.http(1)}")
-        self.running = {}
-        self.addCleanup(lambda: [self.kill(node) for node in list(self.running)])
-
-    def http(self, node):
-        return f"127.0.0.1:{self.store.base + node}"
-
-    def peers(self, node):
-        return f"127.0.0.1:{self.store.base - 1000 + node}"
-
-    def spawn(self, node, *words):
-        path = self.store.path
-        with open(path / f"{node}.out", "ab") as out, open(path / f"{node}.log", "ab") as log:
-            self.running[node] = subprocess.Popen(map(str, words), cwd=path, stdout=out, stderr=log)
-
-    def plumbd(self, kind, node, members, *flags):
-        self.spawn(node, self.store.programs / "plumbd", kind, "--node", node, "--data", f"n{node}",
-                   "--listen", self.http(node),
-                   "--peer", ",".join(f"{one}={self.peers(one)}" for one in members), *flags)
-
-    def kill(self, node):
-        self.running[node].kill()
-        self.running.pop(node).wait()
-
-    def stop(self, node):
-        self.running[node].terminate()
-        self.assertEqual(self.running[node].wait(store.SECONDS_MAX), 0)
-
-    def curl(self, node, method, path, body=None, key=KEY, origin=""):
-        """(status, body); status 0 without an answer."""
-        if isinstance(body, dict):
-            body = json.dumps(body).encode()
-        answer = self.store.run("curl", "-s", "--noproxy", "*", "-X", method, "-w", "%{http_code}",
-                                "-H", f"X-Api-Key: {key}", f"http://{self.http(node)}{path}",
-                                "-H", f"Origin:{origin}",
-                                *([] if body is None else ["--data-binary", "@-"]), input=body)
-        return int(answer.stdout[-3:]), answer.stdout[:-3]
-
-    def insist(self, *request):
-        """The body of the first answer with status 200."""
-        return self.until(lambda: (answer := self.curl(*request))[0] == 200 and answer)[1]
-
-    def until(self, holds):
-        end = time.monotonic() + store.SECONDS_MAX
-        while not (result := holds()):
-            if time.monotonic() > end:
-                self.fail("".join(log.read_text() for log in self.store.path.glob("*.log")))
-            time.sleep(0.2)
-        return result
-
-    def is_stable(self, node, members):
-        status = json.loads(self.insist(node, "GET", "/status"))
-        listed = tuple(one["node"] for one in status["members"])
-        return (status["step"], status["disk"], listed) == ("stable", "ok", members)
-
-    def settle(self, members):
-        """Waits until just the owners of each key have equal copies, and returns the keys."""
-        copies = collections.defaultdict(dict)
-
-        def agree():
-            copies.clear()
-            for node in members:
-                if not self.is_stable(node, members):
-                    return False
-                for copy in map(json.loads, self.insist(node, "GET", "/copies").splitlines()):
-                    copies[copy["key"]][node] = copy
-            return all(found == dict.fromkeys(copy["owners"], copy)
-                       for found in copies.values() for copy in found.values())
-
-        self.until(agree)
-        return set(copies)
 
 
 class Routes(Processes):
@@ -171,7 +89,7 @@ class Routes(Processes):
         self.until(registered.is_set)
         epoch = json.loads(self.insist(1, "GET", "/status"))["epoch"]
         self.assertEqual(self.curl(1, "DELETE", f"/members/2?epoch={epoch}")[0], 504)
-        self.stop(1)
+        self.store[1].stop()
         self.assertEqual(deletes[:2], ["/node/one"] * 2)
 
     def test_nodes_register_and_get_pushes(self):  # R-ring-9
@@ -184,7 +102,7 @@ class Routes(Processes):
         self.insist(7, "POST", "/node", {**node, "ServiceName": "other"})
         self.assertEqual(json.loads(self.insist(7, "GET", "/node/s")), [first])
         self.insist(7, "POST", "/node", {**node, "Hostname": "b", "HealthEndpoint": url + "/sick"})
-        self.assertEqual({pushes.get(timeout=store.SECONDS_MAX) for _ in range(2)},
+        self.assertEqual({pushes.get(timeout=SECONDS_MAX) for _ in range(2)},
                          {("/updateMe", "b", "up"), ("/updateMe", "b", "down")})
         self.insist(7, "DELETE", "/node/" + first["ID"])
         self.assertEqual(len(json.loads(self.insist(7, "GET", "/node"))), 2)
@@ -193,15 +111,15 @@ class Routes(Processes):
         self.assertEqual(self.curl(7, "PUT", "/ring/s", b"no record")[0], 400)
         self.assertEqual(self.curl(7, "GET", "/node", key="wrong")[0], 403)
         self.assertEqual(self.curl(7, "GET", "/other")[0], 501)
-        self.assertNotEqual(self.store.ctl("put", "ring/s", "x", "--servers", self.http(7))
-                            .returncode, 0)
+        self.assertNotEqual(self.store.ctl("put", "ring/s", "x", "--servers",
+                                           self.store.address(7)).returncode, 0)
         self.assertEqual(self.curl(7, "GET", "/ring/s")[0], 204)
 
 
 class Members(Processes):
     def ring(self, node, *flags):
         self.plumbd("ring", node, [node], "--api-key", KEY, "--points", 16,
-                    "--discovery", ",".join(map(self.http, DISCOVERY)), *flags)
+                    "--discovery", ",".join(map(self.store.address, DISCOVERY)), *flags)
 
     def put(self, node, keys):
         for key in keys:
@@ -212,15 +130,14 @@ class Members(Processes):
             self.plumbd("discovery", node, DISCOVERY, "--api-key", KEY)
         self.ring(1)
         self.put(1, "abcdefgh")
-        self.kill(7)
+        self.store.kill(7)
         for node in (2, 3, 4):
             self.ring(node, "--weight", node)
         self.assertEqual(self.settle((1, 2, 3, 4)), set("abcdefgh"))
         self.assertRegex(self.store.ctl("members").stdout.decode(), r"\n3 +n3 +3 +member")
         self.ring(5, "--merger", "counter")
-        self.assertEqual(self.running[5].wait(store.SECONDS_MAX), 2)
-        for node in (8, 9):
-            self.kill(node)
+        self.store[5].await_exit(2)
+        self.store.kill(8, 9)
         self.put(2, "i")
         self.assertEqual(self.store.ctl("members", "remove", 2).returncode, 3)
         shutil.rmtree(self.store.path / "n7")
@@ -229,7 +146,7 @@ class Members(Processes):
         self.until(lambda: self.curl(7, "PUT", "/ring/ring", record)[0] == 409)
         self.ring(6)  # founds a second ring
         self.insist(7, "GET", "/ring/ring")
-        self.kill(6)
+        self.store.kill(6)
         for path in ("/ring/ring", "/ring/unused"):
             self.until(lambda to=path: self.curl(7, "PUT", to + "?restore=true", record)[0] == 409)
             self.assertEqual(self.insist(7, "GET", path), record)
@@ -242,32 +159,30 @@ class Members(Processes):
             self.plumbd("ring", node, (1, 2, 3))
         self.put(1, "a")
         self.settle((1, 2, 3))
-        path = self.store.path
-        self.kill(3)
-        (path / "n3").rename(path / "old")
+        self.store.kill(3)
+        self.store[3].data.rename(self.store.path / "old")
         self.plumbd("ring", 3, (1, 2, 3))
         self.put(3, "b")
         self.settle((1, 2, 3))
-        self.kill(3)
-        shutil.rmtree(path / "n3")
-        (path / "old").rename(path / "n3")
+        self.store[3].replace_data("old")
         self.plumbd("ring", 3, (1, 2, 3))
         self.assertEqual(self.settle((1, 2, 3)), set("ab"))
-        self.assertIn("has run with another data directory", (path / "3.log").read_text())
+        self.assertIn("has run with another data directory", self.store[3].log())
 
 
 class Monkey(Processes):
     def monkey(self, node):
-        self.spawn(node, MONKEY, node, f"n{node}", self.peers(node), self.http(node), self.http(7))
+        one = self.store[node]
+        one.execute(given.monkey, node, one.name, one.peer, one.address, self.store.address(7))
 
     def outcomes(self):
         return [line.split(" ", 2) for node in (1, 2, 3)
-                for line in (self.store.path / f"{node}.out").read_text().splitlines()]
+                for line in self.store[node].log(["out"], all_starts=True).splitlines()]
 
     def deregisters(self):
         self.insist(3, "GET", "/status")
         self.until(lambda: self.insist(7, "GET", "/node").count(b'"Hostname"') == 3)
-        self.stop(3)
+        self.store[3].stop()
         is_gone = b"monkey3" not in self.insist(7, "GET", "/node")
         self.monkey(3)
         return is_gone
@@ -283,21 +198,21 @@ class Monkey(Processes):
         while time.monotonic() < end:
             node = dice.randint(1, 3)
             self.insist(node, "GET", "/status")
-            dice.choice((self.kill, self.stop))(node)
+            dice.choice((self.store[node].kill, self.store[node].stop))()
             for resume in (self.monkey, lambda _: None):
                 count = len(self.outcomes()) + dice.randint(5, 30)
                 self.until(lambda count=count: len(self.outcomes()) >= count)
                 resume(node)
         # The same nodes without the program's writes, so that their copies can be compared.
-        lines = "".join(f"{node}={self.peers(node)} monkey{node}\n" for node in (1, 2, 3))
+        lines = "".join(f"{node}={self.store.peer(node)} monkey{node}\n" for node in (1, 2, 3))
         (self.store.path / "members").write_text(lines)
-        for node in (1, 2, 3):
-            self.kill(node)
+        self.store.kill(1, 2, 3)
         outcomes = self.outcomes()
         for node in (1, 2, 3):
-            self.spawn(node, self.store.programs / "plumbd", "ring", "--node", node, "--data",
-                       f"n{node}", "--listen", self.http(node), "--members-file", "members",
-                       "--discovery", self.http(7), "--service", "monkey")
+            self.store[node].execute(
+                given.programs / "plumbd", "ring", "--node", node, "--data", f"n{node}",
+                "--listen", self.store.address(node), "--members-file", "members",
+                "--discovery", self.store.address(7), "--service", "monkey")
         counts = collections.Counter(outcome for _, _, outcome in outcomes)
         print(dict(counts))
         self.assertLessEqual(set(counts), {"done", "not found", "no quorum", "unknown"})
@@ -307,6 +222,4 @@ class Monkey(Processes):
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    MONKEY = os.path.abspath(sys.argv.pop(1))
-    unittest.main()
+    main("programs", "monkey")

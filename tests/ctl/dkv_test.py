@@ -1,15 +1,11 @@
 """The program dkv as it is installed, with the commands of its users: dkv_test.py PROGRAMS."""
 
 import os
-import pathlib
 import random
 import re
-import subprocess
-import sys
-import tempfile
 import unittest
 
-PROGRAMS = ""  # set by main
+from support import Place, Server, given, main
 
 NODE = """
 DKV_LOG_LEVEL=info \\
@@ -55,46 +51,29 @@ def moved(command, distance):
 class Dkv(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        folder = tempfile.TemporaryDirectory()
-        cls.addClassCleanup(folder.cleanup)
-        cls.folder = pathlib.Path(folder.name)
-        subprocess.run(["cmake", "--install", pathlib.Path(PROGRAMS).parent, "--prefix",
-                        cls.folder / "usr"], check=True, capture_output=True)
-        cls.environment = {**os.environ, "PATH": f"{cls.folder}/usr/bin:{os.environ['PATH']}"}
+        cls.place = cls.enterClassContext(Place())
+        cls.place.run("cmake", "--install", given.programs.parent, "--prefix",
+                      cls.place.path / "usr").check_returncode()
+        cls.place.environment["PATH"] = f"{cls.place.path}/usr/bin:{os.environ['PATH']}"
 
-    def start(self, distance, folder):
-        """The three nodes, or nothing when one of their ports is taken."""
-        nodes = [subprocess.Popen(["bash", "-c", moved(node, distance)],
-                                  cwd=folder, env=self.environment, stdout=subprocess.PIPE,
-                                  stderr=subprocess.DEVNULL) for node in NODES]
-        if all([node.stdout.readline().startswith(b"ready: ") for node in nodes]):
-            return nodes
-        self.stop(nodes)
-        self.assertIn(3, [node.returncode for node in nodes], "a port must be the reason")
-        return None
-
-    def stop(self, nodes):
-        for node in nodes:
-            node.terminate()
-        for node in nodes:
-            node.wait()
-            node.stdout.close()
+    def start(self, distance):
+        """Starts the three nodes. Returns False if one of their ports is taken."""
+        place = self.enterContext(Place())
+        place.environment = self.place.environment
+        nodes = [Server(place, name).execute("bash", "-c", moved(node, distance))
+                 for name, node in zip("abc", NODES)]
+        if failed := [node.process.returncode for node in nodes if not node.comes_up()]:
+            self.assertIn(3, failed, "a port must be the reason")
+            place.close()
+        return not failed
 
     def test_the_commands_of_its_users(self):
         """R-raft-5, R-raft-7"""
-        distances = [0, *random.sample(range(10, 900, 10), 20)]
-        with tempfile.TemporaryDirectory() as folder:
-            for distance in distances:
-                nodes = self.start(distance, folder)
-                if nodes:
-                    break
-            self.assertTrue(nodes)
-            self.addCleanup(self.stop, nodes)
-            for command, printed in [(PUT, '{"message":"success"}'),
-                                     (GET, '{"key":"aGVsbG8=","value":"d29ybGQ="}')]:
-                done = subprocess.run(["bash", "-c", moved(command, distance)], cwd=folder,
-                                      capture_output=True, check=True, timeout=60)
-                self.assertEqual(done.stdout.decode(), printed)
+        distance = next(filter(self.start, [0, *random.sample(range(10, 900, 10), 20)]))
+        for command, printed in [(PUT, '{"message":"success"}'),
+                                 (GET, '{"key":"aGVsbG8=","value":"d29ybGQ="}')]:
+            done = self.place.run("bash", "-c", moved(command, distance), text=True)
+            self.assertEqual((done.returncode, done.stdout), (0, printed))
 
     def test_a_missing_or_malformed_variable_is_named(self):
         """R-raft-6"""
@@ -102,13 +81,11 @@ class Dkv(unittest.TestCase):
             variables = {**VARIABLES, name: value}
             if value is None:
                 del variables[name]
-            done = subprocess.run(["dkv"], env={**self.environment, **variables}, text=True,
-                                  capture_output=True, check=False, timeout=60, cwd=self.folder)
+            done = self.place.run("env", *map("=".join, variables.items()), "dkv", text=True)
             self.assertEqual(done.returncode, 2, done.stderr)
             self.assertRegex(done.stderr, f"^dkv: {name}.*{re.escape(message)}.*\n$")
-        self.assertFalse((self.folder / "a.db").exists())
+        self.assertFalse((self.place.path / "a.db").exists())
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

@@ -4,7 +4,6 @@ Needs Debian's own Python.
 """
 
 import queue
-import sys
 import threading
 import unittest
 
@@ -12,9 +11,8 @@ import etcd3
 import grpc
 
 import etcd
-import store
+from support import SECONDS_MAX, main
 
-PROGRAMS = ""  # set by main
 TTL = 600  # seconds; no lease expires during the test
 
 
@@ -48,7 +46,7 @@ class Watch:
     def events(self, count):
         found = []
         while len(found) < count:
-            response = self.received.get(timeout=store.SECONDS_MAX)
+            response = self.received.get(timeout=SECONDS_MAX)
             if isinstance(response, Exception):
                 raise response
             found += [(type(event), event.key, event.value, event.mod_revision, event.prev_value)
@@ -148,10 +146,10 @@ class Etcd3(unittest.TestCase):
 
     def test_a_session_shows_the_same(self):
         """R-etcd-2, R-etcd-5, R-etcd-14, R-etcd-15, R-etcd-16, R-etcd-18, R-etcd-19"""
-        self.compare(etcd.both_stores(self, PROGRAMS), [{}, {}])
+        self.compare(etcd.both_stores(self), [{}, {}])
 
     def test_the_same_with_tls_and_accounts(self):
-        stores = etcd.both_by_flags(self, PROGRAMS, tls=True, accounts=True)
+        stores = etcd.both_by_flags(self, tls=True, accounts=True)
         self.compare(stores, [{"ca_cert": one.authority, "user": etcd.USER,
                                "password": etcd.PASSWORD} for one in stores])
 
@@ -160,7 +158,7 @@ class Etcd3(unittest.TestCase):
             sessions = []
             for one, own in zip(stores, options):
                 host, port = one.servers[node].split(":")
-                client = etcd3.client(host, int(port), timeout=store.SECONDS_MAX, **own)
+                client = etcd3.client(host, int(port), timeout=SECONDS_MAX, **own)
                 self.addCleanup(client.close)
                 sessions.append(session(client))
             for step, (expected, found) in enumerate(zip(*sessions, strict=True)):
@@ -170,5 +168,4 @@ class Etcd3(unittest.TestCase):
 if __name__ == "__main__":
     # The library's threads for watches end with an exception when their client is closed.
     threading.excepthook = lambda _: None
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

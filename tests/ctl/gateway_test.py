@@ -6,14 +6,11 @@ import json
 import re
 import signal
 import subprocess
-import sys
-import time
 import unittest
 
 import etcd
-import store
+from support import SECONDS_MAX, Cluster, main, until
 
-PROGRAMS = ""  # set by main
 DIFFERENT = {"cluster_id", "member_id", "raft_term", "fencing_token", "dbSize", "dbSizeInUse",
              "raftIndex", "raftTerm", "raftAppliedIndex", "hash", "memberID"}
 NO_PROXY = ["--noproxy", "*"]
@@ -132,7 +129,7 @@ def curl(server, path, *options):
     """(status, body)"""
     printed = subprocess.run(
         ["curl", "-sS", "-w", "%{http_code}", *options, *target(server, path)],
-        capture_output=True, text=True, check=True, timeout=store.SECONDS_MAX).stdout
+        capture_output=True, text=True, check=True, timeout=SECONDS_MAX).stdout
     return int(printed[-3:]), printed[:-3]
 
 
@@ -141,24 +138,17 @@ def post(server, path, body="", prefix="/v3/", token=""):
     return status, [parsed(line) for line in text.splitlines()]
 
 
-def wait_until(condition):
-    end = time.monotonic() + store.SECONDS_MAX
-    while not condition():
-        assert time.monotonic() < end, "the condition has not come true"
-        time.sleep(0.02)
-
-
 class Gateway(unittest.TestCase):
     maxDiff = None
 
+    def setUp(self):
+        self.place = self.enterContext(Cluster("mvcc", members=[1]))
+
     def start(self, *words):
-        process = subprocess.Popen(words, stdout=subprocess.PIPE, text=True)
-        self.addCleanup(process.communicate)
-        self.addCleanup(process.kill)
-        return process
+        return self.place.spawn(*words, text=True)
 
     def begin(self, server, path, body):
-        return self.start("curl", "-sN", "--max-time", str(store.SECONDS_MAX),
+        return self.start("curl", "-sN", "--max-time", str(SECONDS_MAX),
                           "-d", encoded(body), *target(server, f"/v3/{path}"))
 
     def requests(self, server):
@@ -193,7 +183,7 @@ class Gateway(unittest.TestCase):
         """etcdctl and the services wait for each other."""
         def wait_for_keys(name, count):
             body = f'{{"key":<{name}/>,"range_end":<{name}0>}}'
-            wait_until(lambda: len(post(server, "kv/range", body)[1][0].get("kvs", [])) == count)
+            until(lambda: len(post(server, "kv/range", body)[1][0].get("kvs", [])) == count)
 
         for command, path in ((["lock", "m"], "lock/lock"),
                               (["elect", "n", "v"], "election/campaign")):
@@ -260,17 +250,17 @@ class Gateway(unittest.TestCase):
 
     def test_both_stores_answer_alike(self):
         """R-etcd-10, R-etcd-22"""
-        self.compare(*(one.servers[0] for one in etcd.both_stores(self, PROGRAMS)))
+        self.compare(*(one.servers[0] for one in etcd.both_stores(self)))
 
     def test_the_same_with_tls(self):
-        stores = etcd.both_by_flags(self, PROGRAMS, tls=True)
+        stores = etcd.both_by_flags(self, tls=True)
         self.addCleanup(AUTHORITIES.clear)
         AUTHORITIES.update({one.servers[0]: one.authority for one in stores})
         self.compare(*AUTHORITIES)
 
     def compare(self, theirs, ours):
-        wait_until(lambda: curl(ours, "/v3/cluster/member/list", "-d", "")[1].count('"name"') == 3)
-        wait_until(lambda: "3.4.0" in curl(theirs, "/version")[1])
+        until(lambda: curl(ours, "/v3/cluster/member/list", "-d", "")[1].count('"name"') == 3)
+        until(lambda: "3.4.0" in curl(theirs, "/version")[1])
         for part in (self.requests, self.streams, self.recipes, self.operations, self.accounts,
                      self.metrics):
             for expected, answer in zip(part(theirs), part(ours), strict=True):
@@ -278,26 +268,21 @@ class Gateway(unittest.TestCase):
                     self.assertEqual(answer, expected)
 
     def test_the_flags_for_metrics_and_large_requests(self):
-        place = store.Store(PROGRAMS)
-        self.addCleanup(place.folder.cleanup)
-        clients, peers, metrics = place.servers
-        node = self.start(place.programs / "plumbd", "replica", "--store=mvcc", "--node=1",
-                          f"--data={place.path}/data", f"--listen={clients}", f"--peer=1={peers}",
-                          f"--listen-metrics-urls=http://{metrics}", "--max-request-bytes=3100000",
-                          "--quota-backend-bytes=500000000")
-        self.assertRegex(node.stdout.readline(), f"^ready: .* on {clients}$")
-        wait_until(lambda: curl(metrics, "/readyz") == (200, "ok\n"))
+        clients, metrics = self.place.address(1), self.place.address(2)
+        node = self.place[1].start(f"--listen-metrics-urls=http://{metrics}",
+                                   "--max-request-bytes=3100000", "--quota-backend-bytes=500000000")
+        self.assertRegex(node.log(["out"]), f"^ready: .* on {clients}$")
+        until(lambda: curl(metrics, "/readyz") == (200, "ok\n"))
         self.assertIn("\netcd_server_quota_backend_bytes 500000000\n", curl(metrics, "/metrics")[1])
         self.assertEqual(curl(metrics, "/v3/kv/put", "-d", encoded('{"key":<a>}'))[0], 404)
-        large = place.path / "large.json"
+        large = self.place.path / "large.json"
         large.write_text(encoded(f'{{"key":<a>,"value":<{"v" * 3_000_000}>}}'), encoding="ascii")
         self.assertEqual(curl(clients, "/v3/kv/put", "-d", f"@{large}")[0], 200)
         # The check takes a minute, so it is stopped when its puts arrive.
         self.start("etcdctl", "--endpoints", clients, "--dial-timeout", "30s", "check", "perf")
-        wait_until(lambda: re.search(r'"OK",grpc_method="Put".* \d{3,}\n',
-                                     curl(metrics, "/metrics")[1]))
+        until(lambda: re.search(r'"OK",grpc_method="Put".* \d{3,}\n',
+                                curl(metrics, "/metrics")[1]))
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

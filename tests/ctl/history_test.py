@@ -5,19 +5,14 @@ Otherwise a checker or a workload is wrong.
 """
 
 import json
-import pathlib
 import shlex
-import subprocess
-import sys
-import tempfile
 import unittest
 from concurrent import futures
 
 import etcd
-import store
+from support import ROOT, Place, given, main
 
-PROGRAMS = ""  # set by main
-SCENARIO = store.ROOT / "scenarios/suites/real/mvcc.json"
+SCENARIO = ROOT / "scenarios/suites/real/mvcc.json"
 FAILOVER = SCENARIO.with_name("failover.json")
 LOAD_MS = 3000
 # Lease clients wait until all leases have expired, up to 5 s. The run ends with the last client.
@@ -29,13 +24,9 @@ FLAGS = ("--name {name} --data-dir {data} --initial-cluster {initial_cluster}"
 
 
 def real(scenario, *words):
-    with tempfile.TemporaryDirectory() as folder:
-        short = pathlib.Path(folder) / "short.json"
-        short.write_text(json.dumps(scenario), encoding="utf-8")
-        return subprocess.run(
-            [pathlib.Path(PROGRAMS) / "plumbline", "real", short, *words, "--seed", "1",
-             "--out", folder, "--progress", "none"],
-            capture_output=True, text=True, check=False)
+    with Place() as place:
+        (place.path / "short.json").write_text(json.dumps(scenario), encoding="utf-8")
+        return place.plumbline("real", "short.json", *words, "--seed", 1)
 
 
 def shortened(path, load_ms):
@@ -51,8 +42,7 @@ def fault(number, kind, at_ms, ms):
 
 class OnEtcdServer(unittest.TestCase):
     def test_the_history_is_valid(self):
-        server = etcd.Etcd()
-        self.addCleanup(server.close)
+        server = self.enterContext(etcd.Etcd(kind="etcd")).found()
         scenario = shortened(SCENARIO, LOAD_MS)
         scenario["options"]["past_writes"] = 0
         scenario["faults"] = [fault(1, "kill", 1000, 1000)]
@@ -68,7 +58,7 @@ class OnEtcdServer(unittest.TestCase):
         kinds = ("partition", "kill", "pause", "terminate")
         scenario["faults"] = [fault(n + 1, kind, 500 + 2000 * n, 1400)
                               for n, kind in enumerate(kinds)]
-        commands = ("/usr/bin/etcd", f"{shlex.quote(PROGRAMS)}/plumbd replica")
+        commands = ("/usr/bin/etcd", f"{shlex.quote(str(given.programs))}/plumbd replica")
         with futures.ThreadPoolExecutor() as together:
             runs = together.map(lambda one: real(scenario, "--launch", f"{one} {FLAGS}"), commands)
         for run in runs:
@@ -87,5 +77,4 @@ class OnEtcdServer(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

@@ -3,17 +3,13 @@
 kube-apiserver must be on the PATH. `./dev test-kubernetes` installs it."""
 
 import contextlib
-import http.client
 import json
-import subprocess
-import sys
 import unittest
 
 import certificates
 import etcd
-import store
+from support import NODES, Server, main, open_http, until
 
-PROGRAMS = ""  # set by main
 TOKEN = "secret"
 SPACE = "/api/v1/namespaces/default"
 MAPS = f"{SPACE}/configmaps"
@@ -31,17 +27,17 @@ def version_of(one):
     return one["metadata"]["resourceVersion"]
 
 
-class ApiServer:
+class ApiServer(Server):
     """Compacts the store each 2 s, and keeps events for 2 s."""
 
     def __init__(self, members):
-        self.port = members.base + store.NODES_MAX
+        super().__init__(members, "apiserver")
+        self.port = members.base + 9
         authority = certificates.Authority(members.path / "kubernetes")
         pair = authority.issue("apiserver")
         self.tls = authority.client_context()
         tokens = members.path / "tokens.csv"
         tokens.write_text(f"{TOKEN},admin,1,system:masters\n", encoding="ascii")
-        self.log = members.path / "apiserver.log"
         flags = {
             "etcd-servers": ",".join(map(members.url, members.servers)),
             "etcd-cafile": members.authority, "etcd-certfile": pair.cert, "etcd-keyfile": pair.key,
@@ -51,23 +47,11 @@ class ApiServer:
             "tls-cert-file": pair.cert, "tls-private-key-file": pair.key, "token-auth-file": tokens,
             "service-account-issuer": "test", "service-account-key-file": pair.cert,
             "service-account-signing-key-file": pair.key, "authorization-mode": "RBAC"}
-        with open(self.log, "wb") as log:
-            self.process = subprocess.Popen(
-                ["kube-apiserver", *(f"--{name}={value}" for name, value in flags.items())],
-                cwd=members.path, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.execute("kube-apiserver", *(f"--{name}={value}" for name, value in flags.items()))
 
-    def close(self):
-        self.process.kill()
-        self.process.wait()
-
-    @contextlib.contextmanager
     def request(self, method, path, body=None):
-        connection = http.client.HTTPSConnection("127.0.0.1", self.port, context=self.tls,
-                                                 timeout=store.SECONDS_MAX)
-        with contextlib.closing(connection):
-            connection.request(method, path, body and json.dumps(body), {
-                "Authorization": f"Bearer {TOKEN}", "Content-Type": "application/json"})
-            yield connection.getresponse()
+        headers = {"Authorization": f"Bearer {TOKEN}", "Content-Type": "application/json"}
+        return open_http(f"127.0.0.1:{self.port}", method, path, body, headers, self.tls)
 
     def status(self, method, path, body=None):
         with self.request(method, path, body) as response:
@@ -79,7 +63,6 @@ class ApiServer:
             return json.load(response)
 
     def is_ready(self):
-        assert self.process.poll() is None, self.log.read_text(encoding="utf-8")
         with contextlib.suppress(ConnectionError):
             return self.status("GET", "/readyz") == self.status("GET", SPACE) == 200
         return False
@@ -88,13 +71,10 @@ class ApiServer:
 class Kubernetes(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.members = etcd.Etcd(PROGRAMS, tls=True, flags=[
+        cls.members = cls.enterClassContext(etcd.Etcd(
             "--emulated-etcd-version=3.5.13", "--experimental-initial-corrupt-check=true",
-            "--experimental-watch-progress-notify-interval=1s"])
-        cls.addClassCleanup(cls.members.close)
-        cls.api = ApiServer(cls.members)
-        cls.addClassCleanup(cls.api.close)
-        etcd.until(cls.api.is_ready)
+            "--experimental-watch-progress-notify-interval=1s", tls=True)).found()
+        cls.api = ApiServer(cls.members).await_ready()
 
     def create(self, group, count):
         return [self.api.call("POST", MAPS, map_of(f"{n:03}", group)) for n in range(count)]
@@ -128,32 +108,30 @@ class Kubernetes(unittest.TestCase):
         pages = f"{MAPS}?labelSelector=group=page&limit=2"
         first = self.api.call("GET", pages)
         self.assertEqual(names_of(first["items"]), names_of(created[:2]))
-        etcd.until(lambda: self.api.status(
+        until(lambda: self.api.status(
             "GET", f"{pages}&continue={first['metadata']['continue']}") == 410)
 
     def test_an_event_ends_with_its_lease(self):
         self.api.call("POST", f"{SPACE}/events", {
             "metadata": {"name": "e"}, "involvedObject": {"namespace": "default"}})
-        etcd.until(lambda: self.api.status("GET", f"{SPACE}/events/e") == 404)
+        until(lambda: self.api.status("GET", f"{SPACE}/events/e") == 404)
 
     def test_a_watch_has_each_write_while_members_are_killed(self):
         chosen = f"{MAPS}?labelSelector=group=watch"
         start = version_of(self.api.call("GET", chosen))
         created = []
         with self.api.request("GET", f"{chosen}&watch=1&resourceVersion={start}") as lines:
-            for node in self.members.nodes:
+            for node in NODES:
                 self.members.kill(node)
                 for number in range(20):
                     created.append(map_of(f"{node}-{number}", "watch"))
                     # 409: an attempt that seemed to fail has created it.
-                    etcd.until(lambda: self.api.status("POST", MAPS, created[-1]) in (201, 409))
+                    until(lambda: self.api.status("POST", MAPS, created[-1]) in (201, 409))
                 self.members.start(node)
-                self.members.await_start(node)
             events = [json.loads(lines.readline()) for _ in created]
         self.assertEqual({one["type"] for one in events}, {"ADDED"})
         self.assertEqual(names_of(one["object"] for one in events), names_of(created))
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

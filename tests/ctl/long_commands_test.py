@@ -6,14 +6,13 @@ etcdctl_test.py and accounts_test.py compare all other commands.
 import pathlib
 import re
 import subprocess
-import sys
 import unittest
 from concurrent import futures
 
 import etcd
-import etcdctl_test
+import transcripts
+from support import main, until
 
-PROGRAMS = ""  # set by main
 HERE = pathlib.Path(__file__).parent
 CHECK_SECONDS_MAX = 240  # `check perf` writes for a minute
 # They read the files of etcd, or call no server.
@@ -32,10 +31,10 @@ MEASURED = [
 
 
 def commands_of(script):
-    return etcdctl_test.parse((HERE / script).read_text(encoding="ascii"))
+    return transcripts.parse((HERE / script).read_text(encoding="ascii"))
 
 
-class Session(etcdctl_test.Session):
+class Session(transcripts.Session):
     def run(self, words, given):
         if words[0] == "make-mirror":
             return self.mirror(words)
@@ -43,11 +42,11 @@ class Session(etcdctl_test.Session):
 
     def mirror(self, words):
         trust = [f"--dest-cacert={self.members.authority}"] if self.members.authority else []
-        with subprocess.Popen(self.command(words + trust + [self.members.server(3)]), text=True,
+        with subprocess.Popen(self.command(words + trust + [self.members.address(3)]), text=True,
                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as process:
             try:
-                etcd.until(lambda: process.poll() is not None
-                           or self.members.etcdctl("get", "to/end"))
+                until(lambda: process.poll() is not None
+                      or self.members.etcdctl("get", "to/end"))
             finally:
                 process.kill()
             return process.wait(), "", process.stderr.read()
@@ -71,7 +70,7 @@ class AgainstEtcd(unittest.TestCase):
 
         # A change of the leader would fail requests, so a busy machine must not cause one.
         stores = [members for secured in (False, True) for members in etcd.both_by_flags(
-            self, PROGRAMS, ["--election-timeout=5000"], tls=secured, accounts=secured)]
+            self, ["--election-timeout=5000"], tls=secured, accounts=secured)]
         with futures.ThreadPoolExecutor() as together:
             expected, printed, expected_secured, printed_secured = together.map(transcript, stores)
         self.assertEqual(printed, expected)
@@ -91,5 +90,4 @@ class AgainstEtcd(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

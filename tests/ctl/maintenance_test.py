@@ -1,111 +1,70 @@
 """Alarms, defragmentation, snapshots and mirrors with etcdctl: maintenance_test.py PROGRAMS."""
 
-import contextlib
 import hashlib
-import http.client
 import json
 import random
 import re
-import subprocess
-import sys
 import unittest
 
-import store
-from mvcc_member import Member, bytes_in, wait_until
+import etcd
+from support import NODES, Cluster, ask_http, bytes_in, insist, main, until
 
-PROGRAMS = ""  # set by main
 PATIENCE = ["--dial-timeout", "30s", "--command-timeout", "50s"]
 QUOTA = 4 << 20
 
 
-def health_of(address):
-    connection = http.client.HTTPConnection(address, timeout=store.SECONDS_MAX)
-    with contextlib.closing(connection):
-        connection.request("GET", "/health")
-        return connection.getresponse().status
-
-
 class Maintenance(unittest.TestCase):
     def setUp(self):
-        self.place = store.Store(PROGRAMS)
-        self.addCleanup(self.place.close)
-
-    def spawn(self, *words):
-        process = subprocess.Popen(words, cwd=self.place.path, stdin=subprocess.DEVNULL,
-                                   stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
+        self.place = self.enterContext(Cluster("mvcc", members=[1]))
 
     def start_etcd(self, *flags):
-        """Returns its address."""
-        client, peer = (f"http://127.0.0.1:{self.place.base + at}" for at in (9, 9 - 1000))
-        self.spawn("/usr/bin/etcd", "--listen-client-urls", client, "--advertise-client-urls",
-                   client, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
-                   "--initial-cluster", f"default={peer}", *flags)
-        return client.removeprefix("http://")
+        return self.enterContext(etcd.Etcd(*flags, kind="etcd", members=[1]))[1].start()
 
     def start(self, count, name, *flags):
-        members = [Member(self.place, node) for node in range(1, count + 1)]
-        for node, member in enumerate(members):
-            self.addCleanup(member.kill)
-            member.start("--peer", ",".join(one.peer for one in members),
-                         "--data", f"{name}{node}", *flags)
-        return members
+        return [self.place[node].start(*flags, members=NODES[:count], data=f"{name}{node}")
+                for node in NODES[:count]]
 
     def start_as_etcd(self, count, name, *flags):
-        members = [Member(self.place, node) for node in range(1, count + 1)]
-        peers = [f"http://{member.peer.partition('=')[2]}" for member in members]
-        first = ",".join(f"{name}{node}={peer}" for node, peer in enumerate(peers))
-        for node, member in enumerate(members):
-            self.addCleanup(member.kill)
-            member.command = member.command[:2]
-            member.start("--name", f"{name}{node}", "--initial-cluster", first,
-                         "--listen-client-urls", f"http://{member.address}",
-                         "--listen-peer-urls", peers[node], *flags)
-        return members
+        first = ",".join(f"{name}{node}=http://{self.place.peer(node)}" for node in NODES[:count])
+        return [self.place[node].start(f"--name={name}{node}", "--initial-cluster", first, *flags,
+                                       kind="mvcc as etcd", scheme="http", data=f"{name}{node}")
+                for node in NODES[:count]]
 
-    def etcdctl(self, address, *words, **options):
-        return self.place.run("etcdctl", *PATIENCE, "--endpoints", address, *words, **options)
+    def succeed(self, node, *words):
+        return insist(node.etcdctl, *words).stdout
 
-    def succeed(self, address, *words):
-        """Repeats the command, whose answer may be lost on a busy machine."""
-        results = []
-        wait_until(lambda: results.append(self.etcdctl(address, *words))
-                   or results[-1].returncode == 0)
-        return results[-1].stdout
-
-    def read_all(self, address):
+    def read_all(self, node):
         """(revision, keys with their values and revisions)."""
-        found = json.loads(self.succeed(address, "get", "", "--prefix", "-w", "json"))
+        found = json.loads(self.succeed(node, "get", "", "--prefix", "-w", "json"))
         return found["header"]["revision"], found.get("kvs", [])
 
-    def fill_and_recover(self, address):
+    def fill_and_recover(self, node):
         """What etcdctl prints, without its own log and with 0 for all numbers."""
         lines = []
 
         def run(*words, **options):
-            result = self.etcdctl(address, *words, **options)
+            result = node.etcdctl(*words, **options)
             text = re.sub(r'(?m)^\{"level".*\n', "", (result.stdout + result.stderr).decode())
             lines.append((words[0], result.returncode, re.sub(r"\d+", "0", text)))
 
-        self.succeed(address, "get", "k")
+        self.succeed(node, "get", "k")
         for number in range(10):
             value = random.Random(number).randbytes(900 << 10)
-            if self.etcdctl(address, "put", f"k{number}", input=value).returncode != 0:
+            if node.etcdctl("put", f"k{number}", input=value).returncode != 0:
                 break
         run("put", "k", "v")
         run("alarm", "list")
-        lines.append(health_of(address))
+        lines.append(ask_http(node.address, "GET", "/health")[0])
         run("lease", "grant", "100")
         run("txn", input=b"\nput k v\n\n\n")
         run("get", "k0", "--keys-only")
         run("del", "k", "--prefix")
-        run("compact", str(self.read_all(address)[0]))
+        run("compact", str(self.read_all(node)[0]))
         run("defrag")
         run("alarm", "disarm")
         run("alarm", "list")
         run("put", "k", "v")
-        lines.append(health_of(address))
+        lines.append(ask_http(node.address, "GET", "/health")[0])
         run("endpoint", "hashkv")
         run("snapshot", "save", "saved.db")
         return lines
@@ -116,40 +75,39 @@ class Maintenance(unittest.TestCase):
                            "--snapshot-log-kib", "1024")
         expected = self.fill_and_recover(theirs)
         self.assertEqual(expected[1], ("alarm", 0, "memberID:0 alarm:NOSPACE \n"))
-        self.assertEqual(self.fill_and_recover(ours.address), expected)
-        self.assertIn("has raised the alarm NOSPACE", ours.log.read_text())
-        tables = next((self.place.path / "n0").rglob("mvcc"))
-        wait_until(lambda: bytes_in(tables) < 100 << 10)
+        self.assertEqual(self.fill_and_recover(ours), expected)
+        self.assertIn("has raised the alarm NOSPACE", ours.log())
+        tables = next(ours.data.rglob("mvcc"))
+        until(lambda: bytes_in(tables) < 100 << 10)
 
     def test_a_snapshot_starts_new_clusters_with_later_revisions(self):
         former, = self.start(1, "former")
-        self.succeed(former.address, "put", "color", "blue")
-        self.succeed(former.address, "snapshot", "save", "saved.db")
+        self.succeed(former, "put", "color", "blue")
+        self.succeed(former, "snapshot", "save", "saved.db")
         saved = (self.place.path / "saved.db").read_bytes()
         self.assertEqual((len(saved) % 512, hashlib.sha256(saved[:-32]).digest()),
                          (32, saved[-32:]))
-        keys = self.read_all(former.address)[1]
+        keys = self.read_all(former)[1]
         members = [former]
         for count, start in ((3, self.start_as_etcd), (1, self.start)):
-            self.succeed(members[0].address, "put", "lost", "key")
-            seen = self.read_all(members[0].address)[0]
-            for member in members:
-                member.kill()
+            self.succeed(members[0], "put", "lost", "key")
+            seen = self.read_all(members[0])[0]
+            self.place.kill()
             members = start(count, f"of{count}-", "--restore", "saved.db",
                             "--experimental-initial-corrupt-check=true")
             for member in members:
-                revision, found = self.read_all(member.address)
+                revision, found = self.read_all(member)
                 self.assertEqual(found, keys)
                 self.assertGreater(revision, seen)
-            self.assertEqual(self.succeed(members[0].address, "member", "list").count(b"\n"), count)
+            self.assertEqual(self.succeed(members[0], "member", "list").count(b"\n"), count)
             # R-etcd-24
-            wait_until(lambda: "all members have the same state" in members[-1].log.read_text())
+            members[-1].await_line("all members have the same state")
         members[0].kill()
-        self.refuse("has a store already", "--data", "of1-0", "--restore", "saved.db")
+        self.refuse("has a store already", "--restore", "saved.db", data="of1-1")
         for at in (0, len(saved) // 2, len(saved) - 33, len(saved) - 1):
             changed = saved[:at] + bytes([saved[at] ^ 1]) + saved[at + 1:]
             (self.place.path / "changed.db").write_bytes(changed)
-            self.refuse("SHA-256 differs", "--data", "new", "--restore", "changed.db")
+            self.refuse("SHA-256 differs", "--restore", "changed.db")
         self.assertEqual(list((self.place.path / "new").rglob("mvcc")), [])
 
     def test_a_snapshot_has_the_accounts(self):
@@ -158,17 +116,16 @@ class Maintenance(unittest.TestCase):
         for words in (("user", "add", root[1]), ("user", "grant-role", "root", "root"),
                       ("auth", "enable"), (*root, "put", "k", "v"),
                       (*root, "snapshot", "save", "saved.db")):
-            self.succeed(former.address, *words)
+            self.succeed(former, *words)
         former.kill()
         first, second = self.start(2, "new", "--restore", "saved.db",
                                    "--experimental-initial-corrupt-check")
-        self.assertEqual(self.succeed(first.address, *root, "get", "k"), b"k\nv\n")
-        self.assertIn(b"user name is empty", self.etcdctl(second.address, "get", "k").stderr)
-        wait_until(lambda: "all members have the same state" in second.log.read_text())
+        self.assertEqual(self.succeed(first, *root, "get", "k"), b"k\nv\n")
+        self.assertIn(b"user name is empty", second.etcdctl("get", "k").stderr)
+        second.await_line("all members have the same state")
 
-    def refuse(self, reason, *flags):
-        member = Member(self.place)
-        result = self.place.run(*member.command, "--peer", member.peer, *flags)
+    def refuse(self, reason, *flags, data="new"):
+        result = self.place.run(*self.place[1].command(*flags, data=data))
         self.assertEqual((result.returncode, result.stderr.count(b"\n")), (2, 1), result.stderr)
         self.assertIn(reason, result.stderr.decode())
 
@@ -182,42 +139,38 @@ class Maintenance(unittest.TestCase):
                 *(("no version", "--emulated-etcd-version", text)
                   for text in ("3.5", "v3.5.13", "3.05.1", '3.5.1"', "3..1")),
                 ("cannot be read", "--restore", "absent.db")):
-            self.refuse(reason, "--data", "new", *flags)
+            self.refuse(reason, *flags)
 
     def test_it_reports_the_emulated_version(self):
         member, = self.start(1, "n", "--emulated-etcd-version", "3.5.13")
-        self.assertIn(b", 3.5.13, ", self.etcdctl(member.address, "endpoint", "status").stdout)
-        connection = http.client.HTTPConnection(member.address, timeout=store.SECONDS_MAX)
-        self.addCleanup(connection.close)
-        connection.request("GET", "/version")
-        self.assertEqual(json.load(connection.getresponse()),
+        self.assertIn(b", 3.5.13, ", member.etcdctl("endpoint", "status").stdout)
+        self.assertEqual(json.loads(ask_http(member.address, "GET", "/version")[1]),
                          {"etcdserver": "3.5.13", "etcdcluster": "3.5.0"})
 
     def test_old_revisions_are_compacted_by_themselves(self):
         member, = self.start(1, "n", "--auto-compaction-retention", "200ms",
                              "--memory-mib-max", "256")
         for value in "ab":
-            self.succeed(member.address, "put", "k", value)
-        wait_until(lambda: b"has been compacted"
-                   in self.etcdctl(member.address, "get", "k", "--rev", "2").stderr)
+            self.succeed(member, "put", "k", value)
+        until(lambda: b"has been compacted" in member.etcdctl("get", "k", "--rev", "2").stderr)
 
     def test_a_mirror_follows_etcd_while_writes_continue(self):
         theirs = self.start_etcd()
         ours = self.start(3, "n")
         for number in range(5):
             self.succeed(theirs, "put", f"old{number}", "before")
-        self.succeed(ours[1].address, "get", "k")
-        self.spawn("etcdctl", *PATIENCE, "--endpoints", theirs, "make-mirror", ours[1].address)
+        self.succeed(ours[1], "get", "k")
+        self.place.spawn("etcdctl", *PATIENCE, "--endpoints", theirs.address, "make-mirror",
+                         ours[1].address)
         for number in range(5):
             self.succeed(theirs, "put", f"new{number}", "during")
             self.succeed(theirs, *(("del", f"old{number}") if number % 2 else
                                    ("put", f"old{number}", "again")))
         self.succeed(theirs, "put", "moved", "yes")
-        wait_until(lambda: self.succeed(ours[0].address, "get", "moved"))
-        self.assertEqual(self.succeed(ours[2].address, "get", "", "--prefix"),
+        until(lambda: self.succeed(ours[0], "get", "moved"))
+        self.assertEqual(self.succeed(ours[2], "get", "", "--prefix"),
                          self.succeed(theirs, "get", "", "--prefix"))
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

@@ -3,35 +3,21 @@
 Needs Debian's Python, with its python3-grpcio and python3-protobuf.
 """
 
-import importlib
 import pathlib
 import re
-import subprocess
-import sys
-import tempfile
 import unittest
 
 import grpc
 from google.protobuf import text_format
 
 import etcd
-import store
+from support import SECONDS_MAX, compile_messages, main
 
-PROGRAMS = ""  # set by main
 HERE = pathlib.Path(__file__).parent
 SERVICES = {"Watch": "Watch", "Status": "Maintenance", "HashKV": "Maintenance"}
 # Of the answering member and of the store; times and lengths of logs.
 VARYING = {"cluster_id", "member_id", "raft_term", "raftTerm", "raftIndex", "raftAppliedIndex",
            "leader", "dbSize", "dbSizeInUse"}
-
-
-def compile_messages():
-    proto = HERE.parents[1] / "network/etcd/messages.proto"
-    with tempfile.TemporaryDirectory() as folder:
-        command = ["protoc", f"--proto_path={proto.parent}", f"--python_out={folder}", proto]
-        subprocess.run(command, check=True)
-        sys.path.append(folder)
-        return importlib.import_module("messages_pb2")
 
 
 def clear_varying(message):
@@ -59,7 +45,7 @@ class Client:
         sent = [text_format.Parse(text, request()) for text in requests]
         call = self.channel.stream_stream(
             f"/etcdserverpb.{service}/{method}", request_serializer=request.SerializeToString,
-            response_deserializer=response.FromString)(iter(sent), timeout=store.SECONDS_MAX)
+            response_deserializer=response.FromString)(iter(sent), timeout=SECONDS_MAX)
         received = [next(call) for _ in range(count)]
         call.cancel()
         return received
@@ -86,8 +72,8 @@ class Messages(unittest.TestCase):
     def test_responses_are_equal(self):
         """R-etcd-1, R-etcd-2, R-etcd-3, R-etcd-5, R-etcd-7, R-etcd-8, R-etcd-9, R-etcd-13,
         R-etcd-14, R-etcd-15, R-etcd-16, R-etcd-18, R-etcd-19"""
-        stores = etcd.both_stores(self, PROGRAMS)
-        messages = compile_messages()
+        stores = etcd.both_stores(self)
+        messages = compile_messages("network/etcd")
         lines = (HERE / "messages.txt").read_text(encoding="ascii").splitlines()
         for node in (0, 1):  # the leader, then another member
             clients = [Client(one.servers[node], messages) for one in stores]
@@ -100,5 +86,4 @@ class Messages(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

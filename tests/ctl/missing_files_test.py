@@ -2,13 +2,11 @@
 
 import random
 import shutil
-import sys
 import unittest
 
-import store
-from disk_node import DiskNode, wait_until
+from disk_node import DiskNode
+from support import NODES, Cluster, main, until
 
-PROGRAMS = ""  # set by main
 FLAGS = ["--snapshot-log-kib=128", "--segment-kib=64", "--trailing-entries=1"]
 KEYS = [f"key{i}" for i in range(6)]
 SIZE = 40_000
@@ -29,21 +27,17 @@ def remove(path):
 
 class WithNodes(unittest.TestCase):
     def stopped_nodes(self, kind, count=1, flags=()):
-        place = store.Store(PROGRAMS)
-        self.addCleanup(place.close)
-        nodes = [DiskNode(place, kind, [*FLAGS, *flags], n + 1, count) for n in range(count)]
-        for node in nodes:
-            self.addCleanup(node.kill)
-            node.launch()
+        cluster = Cluster(kind, *FLAGS, *flags, members=NODES[:count], node_type=DiskNode)
+        nodes = self.enterContext(cluster).launch()
         nodes[0].put(KEYS, SIZE)
         for node in nodes:
             node.expect(KEYS[-1:], SIZE)
             first = node.files / "log/0000000000000001.wal"
             if kind != "partition":
-                wait_until(lambda first=first: not first.exists(), node.said)
+                until(lambda first=first: not first.exists(), node.log)
         for node in nodes:
             if count > 1:
-                node.stop()  # a kill may leave two manifests, and then CURRENT is needed
+                node.stop(check=False)  # a kill may leave two manifests, which need CURRENT
             node.kill()
         return nodes
 
@@ -66,17 +60,17 @@ class SoleNode(WithNodes):
                     if empties:
                         (node.files / name).touch()
                     before = data_files(node)
-                    if not node.start():
+                    if not node.launch().comes_up():
                         halts += 1
                         self.follow_advice(node, original, name, before)
                     node.expect(KEYS, SIZE)
         self.assertGreater(halts, 2)
 
     def follow_advice(self, node, original, name, before):
-        self.assertIn("plumbd recover", node.said())
+        self.assertIn("plumbd recover", node.log())
         # No other file has the name of a snapshot, or of an older segment.
         is_known = name.suffix in (".sst", ".db") or name.name.startswith("MANIFEST")
-        self.assertIn(name.name if is_known else name.parts[0], node.said())
+        self.assertIn(name.name if is_known else name.parts[0], node.log())
         if name.suffix in (".wal", ".snap"):
             # An engine that is whole may have opened, and so have removed its leftovers.
             before = {path: one for path, one in before.items() if path.suffix in (".wal", ".snap")}
@@ -85,7 +79,7 @@ class SoleNode(WithNodes):
             shutil.copytree(original, node.files / name, dirs_exist_ok=True)
         else:
             shutil.copy(original, node.files / name)
-        self.assertTrue(node.start(), node.said())
+        node.start()
 
     def test_map(self):
         self.lose_each_file("map")
@@ -109,12 +103,11 @@ class SoleNode(WithNodes):
         node.kill()
         newest = max(node.files.glob("log/*.wal"))
         newest.unlink()
-        self.assertFalse(node.start())
-        self.assertIn(newest.name, node.said())
-        recover = [node.command[0], "recover", node.data]
-        self.assertNotEqual(node.place.run(*recover).returncode, 0)
-        node.place.run(*recover, "--accept-loss").check_returncode()
-        self.assertTrue(node.start(), node.said())
+        self.assertFalse(node.launch().comes_up())
+        self.assertIn(newest.name, node.log())
+        self.assertNotEqual(node.place.plumbd("recover", node.data).returncode, 0)
+        node.place.plumbd("recover", node.data, "--accept-loss").check_returncode()
+        node.start()
         node.expect(KEYS, SIZE)
 
     def test_a_flipped_bit_in_a_long_value_is_not_served(self):
@@ -123,16 +116,16 @@ class SoleNode(WithNodes):
         value = random.Random(1).randbytes(100_000)
         node.start()
         node.insist("put", "--type=bytes", "long", "-", input=value)
-        node.stop()
+        node.stop(check=False)
         node.start()  # this makes a checkpoint, if the stop had no time for it
         node.kill()
         database, = node.files.glob("namespaces/*/state.db")
         content = bytearray(database.read_bytes())
         content[max(content.find(value[at:at + 16]) for at in (50_000, 50_100))] ^= 1
         database.write_bytes(content)
-        node.start()
-        self.assertNotEqual(node.ctl("get", "long", seconds=2).returncode, 0)
-        node.wait_for("state.db is damaged")
+        node.launch().comes_up()
+        self.assertNotEqual(node.ctl("get", "long", "--timeout=2").returncode, 0)
+        node.await_line("state.db is damaged")
 
 
 class ThreeNodes(WithNodes):
@@ -144,7 +137,7 @@ class ThreeNodes(WithNodes):
                     if path.is_file() and (path.name == "CURRENT" or path.stat().st_size == 0):
                         path.unlink()
                 node.launch()
-            nodes[0].wait_for("ready: ")
+            nodes[0].await_ready()
             nodes[0].expect(KEYS, SIZE)
 
     def test_a_leader_repairs_a_missing_manifest(self):
@@ -153,14 +146,14 @@ class ThreeNodes(WithNodes):
         for path in list(last.files.glob("mvcc/*/MANIFEST-*")):
             path.unlink()
         last.launch()
-        last.wait_for("has lost synced data")
-        self.assertIn("MANIFEST-", last.said())
+        last.await_line("has lost synced data")
+        self.assertIn("MANIFEST-", last.log())
         self.assertTrue(list(last.files.glob("aside/*/*/*.sst")))
         for node in nodes[:-1]:
             node.launch()
-        last.wait_for("is repaired")
+        last.await_line("is repaired")
         last.expect(KEYS, SIZE)
-        wait_until(lambda: not (last.files / "aside").exists(), last.said)
+        until(lambda: not (last.files / "aside").exists(), last.log)
 
     def test_what_all_have_set_aside_can_be_moved_back(self):
         nodes = self.stopped_nodes("controller", 3)
@@ -171,8 +164,8 @@ class ThreeNodes(WithNodes):
                 path.unlink()
             node.launch()
         for node in nodes:
-            node.wait_for("has lost synced data")
-            node.wait_for("ready: ")
+            node.await_line("has lost synced data")
+            node.await_ready()
         for node in nodes:
             node.kill()
             for kept in list(node.files.glob("aside/*")):
@@ -183,10 +176,9 @@ class ThreeNodes(WithNodes):
             path.write_bytes(content)
         for node in nodes:
             node.launch()
-        nodes[0].wait_for("ready: ")
+        nodes[0].await_ready()
         nodes[0].expect(KEYS, SIZE)
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

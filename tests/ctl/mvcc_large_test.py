@@ -11,20 +11,18 @@ import collections
 import contextlib
 import random
 import sys
-import threading
 import time
 
 import grpc
 from etcd3 import etcdrpc as rpc
 
-import store
-from mvcc_member import Member, bytes_in, wait_until
+from support import Cluster, bytes_in, in_background, until
 
 LIMIT_MIB = 512
 VALUE_BYTES = 1024
 BATCH = 128
 SHORT_TTL = 30
-SECONDS_MAX = 1800  # for one step
+STEP_SECONDS_MAX = 1800
 ALL = {"key": b"k", "range_end": b"l"}
 
 
@@ -72,27 +70,21 @@ def transactions(keys, edition):
 @contextlib.contextmanager
 def step(name, *members, probe=True):
     latencies = []
-    done = threading.Event()
+    client = Client(members[0]) if probe else None
 
-    def put_until_done():
-        client = Client(members[0])
-        client.count(key=b"probe")
-        while not done.wait(0.01):
-            sent = time.monotonic()
-            with contextlib.suppress(grpc.RpcError):  # a refusal counts as a long wait
-                client.kv.Put(rpc.PutRequest(key=b"probe"))
-                latencies.append(1000 * (time.monotonic() - sent))
-                continue
+    def put():
+        sent = time.monotonic()
+        try:
+            client.kv.Put(rpc.PutRequest(key=b"probe"))
+            latencies.append(1000 * (time.monotonic() - sent))
+        except grpc.RpcError:  # a refusal counts as a long wait
             latencies.append(float("inf"))
 
-    prober = threading.Thread(target=put_until_done if probe else None)
+    if probe:
+        client.count(key=b"probe")
     begun = time.monotonic()
-    prober.start()
-    try:
+    with in_background(put) if probe else contextlib.nullcontext():
         yield
-    finally:
-        done.set()
-        prober.join()
     peak = max(member.memory_mib("VmHWM") for member in members)
     line = f"{name:44} {time.monotonic() - begun:6.1f} s, at most {peak:3.0f} MiB"
     if latencies:
@@ -134,9 +126,7 @@ def read_at_once(client, keys):
 def run_data(place, first, second, mib):
     keys = (mib << 20) // VALUE_BYTES
     replaced = keys // 4 // BATCH * BATCH
-    flags = ["--memory-mib-max", str(LIMIT_MIB), "--peer", f"{first.peer},{second.peer}",
-             "--members", "1"]
-    first.start(*flags, "--data", "first")
+    first.start("--members=1")
     client = Client(first)
     with step(f"load {mib} MiB in {keys} keys", first):
         call_all(client.kv.Txn, transactions(keys, 0), 8)
@@ -151,28 +141,27 @@ def run_data(place, first, second, mib):
         read_at_once(client, keys)
     with step("watch from the first revision", first):
         watch_from(client, 1, keys + replaced)
-    before = bytes_in(place.path / "first") >> 20
+    before = bytes_in(first.data) >> 20
     with step("compact and defragment", first):
         client.kv.Compact(rpc.CompactionRequest(revision=newest))
         rpc.MaintenanceStub(client.channel).Defragment(rpc.DefragmentRequest())
     with step("kill, restart, and count", first, probe=False):
         first.kill()
-        first.start(*flags, "--data", "first")
+        first.start("--members=1")
         client = Client(first)
-        wait_until(lambda: client.count(**ALL) == keys, SECONDS_MAX)
-    print(f"the directory had {before} MiB, and has {bytes_in(place.path / 'first') >> 20} MiB")
+        until(lambda: client.count(**ALL) == keys, seconds=STEP_SECONDS_MAX)
+    print(f"the directory had {before} MiB, and has {bytes_in(first.data) >> 20} MiB")
     with step("send to an empty member, and read there", first, second):
-        place.ctl("members", "add", second.peer).check_returncode()
-        second.start(*flags, "--join", "--replica", "2", "--data", "second")
+        place.ctl("members", "add", second.member).check_returncode()
+        second.start("--members=1", "--join", "--replica=2")
         other = Client(second)
-        wait_until(lambda: other.count(**ALL) == keys, SECONDS_MAX)
+        until(lambda: other.count(**ALL) == keys, seconds=STEP_SECONDS_MAX)
         assert sum(kv.version for kv in other.stream()) == keys + replaced
 
 
 def run_leases(member, leases):
-    flags = ["--memory-mib-max", str(LIMIT_MIB), "--peer", member.peer, "--data", "leases"]
     ending = range(1, min(leases, 10_000) + 1)
-    member.start(*flags)
+    member.start(members=[member.number])
     client = Client(member)
     with step("no other request", member):
         time.sleep(2)
@@ -184,30 +173,23 @@ def run_leases(member, leases):
     # A new leader gives all leases their full time again, so the short ones end together.
     with step("kill, and restart", member, probe=False):
         member.kill()
-        member.start(*flags)
+        member.start(members=[member.number])
         client = Client(member)
-        wait_until(lambda: client.count(**ALL) == len(ending))
+        until(lambda: client.count(**ALL) == len(ending))
     with step("list the leases", member):
         client.channel.unary_unary("/etcdserverpb.Lease/LeaseLeases")(b"")
-    wait_until(lambda: client.lease.LeaseTimeToLive(rpc.LeaseTimeToLiveRequest(ID=1)).TTL <= 0)
+    until(lambda: client.lease.LeaseTimeToLive(rpc.LeaseTimeToLiveRequest(ID=1)).TTL <= 0)
     with step(f"{len(ending)} leases end at once", member):
         # They end in about the order of their ids. Counting all keys meanwhile would delay puts.
-        wait_until(lambda: client.count(key=b"k%d" % ending[-1]) == 0)
-        wait_until(lambda: client.count(**ALL) == 0)
+        until(lambda: client.count(key=b"k%d" % ending[-1]) == 0)
+        until(lambda: client.count(**ALL) == 0)
 
 
 def main(programs, mib=2048, leases=1_000_000):
-    place = store.Store(programs)
-    members = [Member(place, node) for node in (1, 2, 3)]
-    try:
-        run_data(place, *members[:2], int(mib))
-        for member in members:
-            member.kill()
-        run_leases(members[2], int(leases))
-    finally:
-        for member in members:
-            member.kill()
-        place.close()
+    with Cluster("mvcc", "--memory-mib-max", LIMIT_MIB, members=(1, 2), programs=programs) as nodes:
+        run_data(nodes, nodes[1], nodes[2], int(mib))
+        nodes.kill()
+        run_leases(nodes[3], int(leases))
 
 
 if __name__ == "__main__":

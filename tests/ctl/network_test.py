@@ -6,38 +6,16 @@ Usage: network_test.py PROGRAMS FAILING_ACCEPT
 import contextlib
 import os
 import pathlib
-import shutil
 import signal
 import socket
 import subprocess
-import sys
-import tempfile
-import time
 import unittest
 
-import store
+from support import STORES, UNKNOWN, Cluster, enter_namespaces, given, insist, main
 
-PROGRAMS = pathlib.Path()  # set by main
-FAILING_ACCEPT = pathlib.Path()
-SKIPPED = 77  # exit code for ctest
 UNREACHABLE = 3  # exit code of plumbctl
 MACHINE = 3  # exit code of plumbd
 NAMES = {1: "one", 2: "two", 3: "three"}
-INSIDE = "NETWORK_TEST_INSIDE"
-
-
-def unshare(*words):
-    """A user who may not create namespaces gets an error."""
-    return ["unshare", "--map-root-user", "--net", "--mount", *words]
-
-
-def reason_to_skip():
-    for program in ("unshare", "nsenter", "ip", "mount"):
-        if shutil.which(program) is None:
-            return f"there is no program {program}"
-    tried = subprocess.run(unshare("mount", "-t", "tmpfs", "none", "/run"), capture_output=True,
-                           check=False, text=True)
-    return tried.stderr.strip() if tried.returncode else None
 
 
 def sh(line):
@@ -50,9 +28,7 @@ class Machines(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        folder = tempfile.TemporaryDirectory()
-        cls.addClassCleanup(folder.cleanup)
-        cls.folder = pathlib.Path(folder.name)
+        cls.place = cls.enterClassContext(Cluster("map", "--insecure"))
         sh("mount -t tmpfs none /run; mkdir /run/netns")
         for node in NAMES:
             sh(f"ip netns add n{node}; ip -n n{node} link set lo up;"
@@ -67,22 +43,17 @@ class Machines(unittest.TestCase):
             for node in NAMES:
                 sh(f"ip -n n{one} neighbour add 10.0.1.{node} lladdr 02:00:00:00:00:99"
                    f" dev to{other}")
-        hosts = cls.folder / "hosts"
+        hosts = cls.place.path / "hosts"
         hosts.write_text("".join(f"10.0.1.{node} {name}\n10.0.0.{node} {name}\n"
                                  for node, name in NAMES.items()), encoding="ascii")
         sh(f"mount --bind {hosts} /etc/hosts")
 
-    def start(self, node, environment):
+    def start(self, node):
         peers = ",".join(f"{n}={name}:7001" for n, name in NAMES.items())
-        process = subprocess.Popen(
-            self.on(node, PROGRAMS / "plumbd", "replica", "--node", str(node), "--peer", peers,
-                    "--listen", f"{NAMES[node]}:8001", "--data", self.folder / f"n{node}",
-                    "--insecure"), stdout=subprocess.PIPE, text=True, env=environment)
-        self.addCleanup(process.stdout.close)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.terminate)
-        self.assertIn(f"ready: node {node} serves clients on {NAMES[node]}:8001",
-                      process.stdout.readline())
+        server, listen = self.place[node], f"{NAMES[node]}:8001"
+        server.execute(*self.on(node, *server.command(peers=peers, listen=listen)),
+                       variables={"LD_PRELOAD": given.failing_accept}).await_ready()
+        self.assertIn(f"ready: node {node} serves clients on {listen}", server.log())
 
     @staticmethod
     def on(node, *words):
@@ -91,22 +62,19 @@ class Machines(unittest.TestCase):
     def ctl(self, node, *words):
         """Repeats a command that was lost with its connection, or came before the first leader."""
         servers = ",".join(f"{name}:8001" for name in NAMES.values())
-        end = time.monotonic() + store.SECONDS_MAX
-        while True:
-            done = subprocess.run(
-                self.on(node, PROGRAMS / "plumbctl", *words, "--servers", servers),
-                capture_output=True, check=False, text=True, timeout=store.SECONDS_MAX)
-            if done.returncode == 0:
-                return done.stdout
-            self.assertIn(done.returncode, (UNREACHABLE, store.UNKNOWN), done.stderr)
-            self.assertLess(time.monotonic(), end, done.stderr)
+        command = self.on(node, given.programs / "plumbctl", *words, "--servers", servers)
+
+        def attempt():
+            done = self.place.run(*command, text=True)
+            self.assertIn(done.returncode, (0, UNREACHABLE, UNKNOWN), done.stderr)
+            return done
+        return insist(attempt).stdout
 
     def test_names_whose_first_address_is_silent(self):
         found = socket.getaddrinfo("two", 7001, type=socket.SOCK_STREAM)
         self.assertEqual([address[0] for *_, address in found], ["10.0.1.2", "10.0.0.2"])
-        environment = {**os.environ, "LD_PRELOAD": str(FAILING_ACCEPT)}
         for node in NAMES:
-            self.start(node, environment)
+            self.start(node)
         for node in NAMES:
             self.assertIn("stored", self.ctl(node, "put", f"key{node}", "value"))
             self.assertEqual(self.ctl(node, "get", f"key{node}"), "value")
@@ -116,37 +84,16 @@ class Container(unittest.TestCase):
     """The first process of a container ignores signals that have no handler."""
 
     def test_the_limit_on_stopping_works(self):
-        with tempfile.TemporaryDirectory() as folder:
-            process = subprocess.Popen(
-                ["unshare", "--pid", "--fork", "--kill-child", PROGRAMS / "plumbd", "controller",
-                 "--listen", "127.0.0.1:0", "--data", folder + "/data"], stdout=subprocess.PIPE)
-            self.addCleanup(process.stdout.close)
-            self.addCleanup(process.wait)
-            self.addCleanup(process.terminate)
-            self.assertIn(b"ready: ", process.stdout.readline())
-            children = pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/children")
-            os.kill(int(children.read_text(encoding="ascii")), signal.SIGALRM)
-            self.assertEqual(process.wait(timeout=store.SECONDS_MAX), 1)
+        node = self.enterContext(Cluster("controller with defaults"))[1]
+        node.execute("unshare", "--pid", "--fork", "--kill-child",
+                     *node.command(listen="127.0.0.1:0")).await_ready()
+        children = pathlib.Path(f"/proc/{node.process.pid}/task/{node.process.pid}/children")
+        os.kill(int(children.read_text(encoding="ascii")), signal.SIGALRM)
+        node.await_exit(1)
 
 
 class PassingCauses(unittest.TestCase):
     """Each kind of node names a cause that may pass, and ends with exit code 3."""
-
-    KINDS = (["replica"], ["replica", "--store", "mvcc"], ["controller"], ["ring"], ["partition"])
-    PEERS_PORT, CLIENTS_PORT = 7501, 8501
-
-    def command(self, kind, data):
-        return [PROGRAMS / "plumbd", *kind, "--node", "1", "--data", data, "--peer",
-                f"1=127.0.0.1:{self.PEERS_PORT}", "--listen", f"127.0.0.1:{self.CLIENTS_PORT}"]
-
-    @contextlib.contextmanager
-    def running(self, command):
-        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as node:
-            try:
-                self.assertIn(b"ready: ", node.stdout.readline())
-                yield
-            finally:
-                node.terminate()
 
     @contextlib.contextmanager
     def read_only(self, folder):
@@ -156,45 +103,31 @@ class PassingCauses(unittest.TestCase):
         finally:
             sh(f"umount '{folder}'")
 
-    def assert_refused(self, command, cause):
-        done = subprocess.run(command, capture_output=True, check=False, text=True,
-                              timeout=store.SECONDS_MAX)
+    def assert_refused(self, node, cause):
+        done = node.place.run(*node.command(data=node.data), text=True)
         self.assertEqual(done.returncode, MACHINE, done.stderr)
         self.assertIn(cause, done.stderr)
         self.assertNotIn("input/output", done.stderr.lower())
 
     def test_a_read_only_disk_and_a_locked_directory(self):
-        for kind in self.KINDS:
-            with self.subTest(kind), tempfile.TemporaryDirectory() as folder:
-                command = self.command(kind, folder + "/data")
+        for kind in STORES:
+            with self.subTest(kind), Cluster(kind, members=[1]) as nodes:
                 for _ in ("without data", "with data"):
-                    with self.read_only(folder):
-                        self.assert_refused(command, "Read-only file system")
-                    with self.running(command):
-                        self.assert_refused(command, "is in use by process")
+                    with self.read_only(nodes.path):
+                        self.assert_refused(nodes[1], "Read-only file system")
+                    self.assert_refused(nodes[1].start(), "is in use by process")
+                    nodes[1].stop(check=False)
 
     def test_a_port_in_use(self):
-        for kind in self.KINDS:
-            for port in (self.PEERS_PORT, self.CLIENTS_PORT):
-                with self.subTest(kind, port=port), tempfile.TemporaryDirectory() as folder:
-                    with socket.create_server(("127.0.0.1", port)):
-                        self.assert_refused(self.command(kind, folder), f"127.0.0.1:{port}")
-
-
-def main():
-    if INSIDE not in os.environ:
-        reason = reason_to_skip()
-        if reason is None:
-            os.execvpe("unshare", unshare(sys.executable, "-B", *sys.argv),
-                       {**os.environ, INSIDE: "1"})
-        print(f"skipped: no namespaces: {reason}")
-        sys.exit(SKIPPED)
-    global PROGRAMS, FAILING_ACCEPT
-    PROGRAMS = pathlib.Path(sys.argv.pop(1)).resolve()
-    FAILING_ACCEPT = pathlib.Path(sys.argv.pop(1)).resolve()
-    sh("ip link set lo up")
-    unittest.main()
+        for kind in STORES:
+            for name in ("peer", "address"):
+                with self.subTest(kind, port=name), Cluster(kind, members=[1]) as nodes:
+                    host, port = getattr(nodes[1], name).split(":")
+                    with socket.create_server((host, int(port))):
+                        self.assert_refused(nodes[1], f"{host}:{port}")
 
 
 if __name__ == "__main__":
-    main()
+    enter_namespaces("--net --mount", "mount -t tmpfs none /run && hash nsenter ip")
+    sh("ip link set lo up")
+    main("programs", "failing_accept")

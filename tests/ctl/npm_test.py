@@ -2,42 +2,37 @@
 
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 
 import etcd
-import store
+from support import ROOT, SECONDS_MAX, main
 
-PROGRAMS = ""  # set by main
 HERE = pathlib.Path(__file__).resolve().parent / "npm"
 
 
 class NpmEtcd3(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        folder = tempfile.TemporaryDirectory()
-        cls.addClassCleanup(folder.cleanup)
-        cls.folder = folder.name
-        subprocess.run([store.ROOT / "real/console/page/install_packages", HERE], cwd=cls.folder,
+        cls.folder = cls.enterClassContext(tempfile.TemporaryDirectory())
+        subprocess.run([ROOT / "real/console/page/install_packages", HERE], cwd=cls.folder,
                        check=True)
 
     def compare(self, arguments):
         theirs, ours = (
             subprocess.run(["node", HERE / "etcd3.mjs", *words], cwd=self.folder, text=True,
                            stdout=subprocess.PIPE, check=True,
-                           timeout=store.SECONDS_MAX).stdout.splitlines() for words in arguments)
+                           timeout=SECONDS_MAX).stdout.splitlines() for words in arguments)
         self.assertEqual(ours, theirs)
         self.assertIn("stm 10", ours)
 
     def test_both_stores_show_the_same(self):
-        self.compare([one.servers[0]] for one in etcd.both_stores(self, PROGRAMS))
+        self.compare([one.servers[0]] for one in etcd.both_stores(self))
 
     def test_the_same_with_tls_and_accounts(self):
         self.compare([one.url(one.servers[0]), one.authority, etcd.USER, etcd.PASSWORD]
-                     for one in etcd.both_by_flags(self, PROGRAMS, tls=True, accounts=True))
+                     for one in etcd.both_by_flags(self, tls=True, accounts=True))
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

@@ -6,21 +6,14 @@ import http.client
 import json
 import os
 import pathlib
-import resource
 import socket
-import sys
 import unittest
 
-import store
-from disk_node import DiskNode, value_of, wait_until
+from disk_node import DiskNode, value_of
+from support import NODES, SECONDS_MAX, Cluster, main, until
 
-PROGRAMS = ""  # set by main
 DESCRIPTORS = 48
 SIZE = 1_000_000
-
-
-def limit_descriptors():
-    resource.setrlimit(resource.RLIMIT_NOFILE, (DESCRIPTORS, DESCRIPTORS))
 
 
 def count_open_tables(node):
@@ -33,18 +26,14 @@ def count_open_tables(node):
 
 class FewDescriptors(unittest.TestCase):
     def start(self, kind, count):
-        place = store.Store(PROGRAMS)
-        self.addCleanup(place.close)
-        nodes = [DiskNode(place, kind, (), n + 1, count) for n in range(count)]
-        for node in nodes:
-            self.addCleanup(node.kill)
-            self.assertTrue(node.start(preexec_fn=limit_descriptors), node.said())
+        cluster = self.enterContext(Cluster(kind, members=NODES[:count], node_type=DiskNode))
+        nodes = cluster.start(files_max=DESCRIPTORS)
         nodes[0].put(["first"], SIZE)
         return nodes[0]
 
     def test_mvcc_writes_while_idle_clients_have_all_their_descriptors(self):
         node = self.start("mvcc", 3)
-        writer = http.client.HTTPConnection(node.address, timeout=store.SECONDS_MAX)
+        writer = http.client.HTTPConnection(node.address, timeout=SECONDS_MAX)
         self.addCleanup(writer.close)
 
         def put(key):
@@ -61,8 +50,8 @@ class FewDescriptors(unittest.TestCase):
             for _ in range(DESCRIPTORS):
                 idle.enter_context(socket.create_connection((writer.host, writer.port)))
             for key in keys:
-                wait_until(lambda key=key: put(key), node.said)
-        wait_until(lambda: count_open_tables(node) == 0, node.said)
+                until(lambda key=key: put(key), node.log)
+        until(lambda: count_open_tables(node) == 0, node.log)
         node.insist("get", "first")
         node.expect(keys[::10], SIZE)
 
@@ -72,11 +61,10 @@ class FewDescriptors(unittest.TestCase):
                 node = self.start(kind, 1)
                 keys = [f"key{i}" for i in range(36)]
                 node.put(keys, SIZE)
-                wait_until(lambda node=node: len(list(node.files.rglob("*.sst"))) > 0, node.said)
+                until(lambda node=node: len(list(node.files.rglob("*.sst"))) > 0, node.log)
                 node.expect(keys[::10], SIZE)
-                wait_until(lambda node=node: count_open_tables(node) == 0, node.said)
+                until(lambda node=node: count_open_tables(node) == 0, node.log)
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

@@ -10,16 +10,12 @@ to catch up.
 
 import re
 import subprocess
-import sys
 import time
 import unittest
 
-import store
+from support import ROOT, SECONDS_MAX, Place, main
+from support.pages import missing_line
 
-sys.path.append(str(store.ROOT / "tests/tidy"))
-from readme_test import missing_line  # noqa: E402  (a sibling's module)
-
-PROGRAMS = ""  # set by main
 BLOCK = re.compile(r"^```sh test cluster( new)?\n(.*?)^```$", re.M | re.S)
 LOOKS = re.compile(r"plumbctl (?:status|members)$")
 DEV = """#!/bin/sh
@@ -46,50 +42,46 @@ def folders_of(text):
     return folders
 
 
-class Page:
+class Page(Place):
     """A folder in which the commands of a page run."""
 
     def __init__(self):
-        self.store = store.Store(PROGRAMS)
-        dev = self.store.path / "dev"
-        dev.write_text(DEV.format(root=store.ROOT, programs=self.store.programs), encoding="utf-8")
+        super().__init__()
+        dev = self.path / "dev"
+        dev.write_text(DEV.format(root=ROOT, programs=self.programs), encoding="utf-8")
         dev.chmod(0o755)
+        # A page may leave a cluster and controllers running.
+        self.callback(self.run, dev, "cluster", "stop")
+        self.callback(self.output_of, "for lock in $(ls */LOCK); do"
+                      " flock -n $lock true || kill $(cat $lock); flock $lock true; done")
 
     def on_free_ports(self, command):
         """7001 and 8001 are those of `./dev cluster`, and 8080 is the default of the controller."""
-        clients = self.store.base
+        clients = self.base
         command = command.replace("plumbd controller", "plumbd controller --listen 127.0.0.1:8080")
         command = command.replace(":8080", ":8001")
         return re.sub(r"\b([78])00(\d)\b",
                       lambda port: str(clients - 1000 * (port[1] == "7") + int(port[2])), command)
 
-    def close(self):
-        """Also ends the controllers that the page has started in its folder."""
-        self.output_of("for lock in $(ls */LOCK); do"
-                       " flock -n $lock true || kill $(cat $lock); flock $lock true; done")
-        self.store.close()
-
     def output_of(self, command):
         """(exit code, output)."""
-        result = subprocess.run(["bash", "-c", command], cwd=self.store.path, check=False,
-                                env=self.store.environment, stdout=subprocess.PIPE, text=True,
-                                stderr=subprocess.STDOUT, timeout=store.SECONDS_MAX)
+        result = subprocess.run(["bash", "-c", command], cwd=self.path, check=False,
+                                env=self.environment, stdout=subprocess.PIPE, text=True,
+                                stderr=subprocess.STDOUT, timeout=SECONDS_MAX)
         return result.returncode, result.stdout
 
     def start(self, command, shown):
         """A program in the background is read until it has shown all lines, or has ended."""
         text = ""
-        with subprocess.Popen(["bash", "-c", command], cwd=self.store.path, text=True,
-                              env=self.store.environment, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT) as shell:
+        with self.spawn("bash", "-c", command, text=True, stderr=subprocess.STDOUT) as shell:
             while missing_line(shown, text) is not None and (line := shell.stdout.readline()):
                 text += line
         return shell.returncode, text
 
-    def run(self, command, shown):
+    def follow(self, command, shown):
         """What is wrong with it; "" for nothing."""
         on_ports = self.on_free_ports(command)
-        until = time.monotonic() + store.SECONDS_MAX
+        until = time.monotonic() + SECONDS_MAX
         while True:
             code, text = (self.start(on_ports, shown) if command.endswith("&") else
                           self.output_of(on_ports))
@@ -102,13 +94,12 @@ class Page:
 
 class Pages(unittest.TestCase):
     def check(self, path, least):
-        folders = folders_of((store.ROOT / path).read_text(encoding="utf-8"))
+        folders = folders_of((ROOT / path).read_text(encoding="utf-8"))
         self.assertGreaterEqual(sum(map(len, folders)), least, f"{path} shows too little")
         for commands in folders:
-            page = Page()
-            self.addCleanup(page.close)
+            page = self.enterContext(Page())
             for command, shown in commands:
-                self.assertEqual(page.run(command, shown), "")
+                self.assertEqual(page.follow(command, shown), "")
 
     def test_readme(self):
         self.check("README.md", least=7)
@@ -137,14 +128,12 @@ class BadSamples(unittest.TestCase):
                          [[("a    b", ["shown"])], [("d", [])]])
 
     def test_a_wrong_exit_code_and_a_missing_line_are_found(self):
-        page = Page()
-        self.addCleanup(page.store.close)
-        self.assertIn("exit code 1", page.run("false", []))
-        self.assertIn("no such line: two", page.run("echo one", ["two"]))
-        self.assertIn("no such line: two", page.run("echo one &", ["two"]))
-        self.assertEqual(page.run("echo one &", ["one"]), "")
+        page = self.enterContext(Page())
+        self.assertIn("exit code 1", page.follow("false", []))
+        self.assertIn("no such line: two", page.follow("echo one", ["two"]))
+        self.assertIn("no such line: two", page.follow("echo one &", ["two"]))
+        self.assertEqual(page.follow("echo one &", ["one"]), "")
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

@@ -6,67 +6,35 @@ partition_mistakes_test.py PROGRAMS CLOCK_AHEAD_LIBRARY. Needs what partitions_t
 import json
 import re
 import shutil
-import subprocess
-import sys
+import signal
 import tempfile
-import unittest
 
-import partitions_test
-import store
-from partitions_test import eventually, m
+from partition_calls import SECONDS, Client, m
+from support import NODES, Cluster, given, main, until
 
-PROGRAMS = CLOCK_AHEAD = ""  # set by main
 VALUES = {b"a": b"1", b"z": b"2"}
 
 
-class OnNodes(partitions_test.OnAStore):
+class OnNodes(Client):
     """Partition 1 has the keys before "m", and partition 2 the others."""
 
-    def setUp(self):
-        self.store = store.Store(PROGRAMS)
-        self.addCleanup(self.store.folder.cleanup)
-        self.processes = {}
-        self.addCleanup(lambda: self.kill(*self.processes))
-        self.nodes, self.flags = (), ()
-
     def found(self, *flags, count=3):
-        self.nodes, self.flags = range(1, count + 1), flags
-        for node in self.nodes:
-            self.start(node)
-        eventually(lambda: len(self.placement()) == 2 and self.is_whole())
+        self.store = self.enterContext(Cluster(
+            "partition", "--split-at=m", "--election-timeout-ms=500", *flags,
+            members=range(1, count + 1)))
+        self.store.use_servers(*NODES)
+        self.store.launch()
+        until(lambda: len(self.placement()) == 2 and self.is_whole())
         for key, value in VALUES.items():
             self.put({key: value})
 
-    def start(self, node, *flags, **variables):
-        base = self.store.base
-        peers = ",".join(f"{n}=127.0.0.1:{base - 1000 + n}" for n in self.nodes)
-        words = [self.store.programs / "plumbd", "partition", "--node", node, "--data", f"n{node}",
-                 "--peer", peers, "--listen", f"127.0.0.1:{base + node}", "--listen-control",
-                 f"127.0.0.2:{base + node}", "--split-at", "m", "--election-timeout-ms", 500,
-                 *self.flags, *flags]
-        with open(self.store.path / "log", "ab") as log:
-            self.processes[node] = subprocess.Popen(
-                [str(word) for word in words], cwd=self.store.path, stdout=log, stderr=log,
-                env={**self.store.environment, **variables})
-        self.note_servers()
-
-    def kill(self, *nodes):
-        for node in nodes:
-            self.processes[node].kill()
-            self.processes.pop(node).wait()
-        self.note_servers()
-
-    def note_servers(self):
-        self.store.servers = [f"127.0.0.1:{self.store.base + n}" for n in self.processes]
-
-    def lose_disks(self, *nodes):
-        self.kill(*nodes)
-        for node in nodes:
-            shutil.rmtree(self.store.path / f"n{node}")
+    def servers(self):
+        """A node that has ended by itself is still called, so that the test fails."""
+        return [node.address for node in self.store if node.process.poll() != -signal.SIGKILL]
 
     def join(self, node, *command):
         added = json.loads(self.ctl("members", *command, "--format", "json"))
-        self.start(node, "--join", "--replica", added["replica"])
+        self.store[node].launch("--join", "--replica", added["replica"])
 
     def placement(self):
         listed = self.store.json("partition", "list")[1].get("partitions", [])
@@ -77,17 +45,17 @@ class OnNodes(partitions_test.OnAStore):
 
     def has_all_members(self):
         members = self.store.json("members")[1].get("members", [])
-        return [one["kind"] for one in members] == ["voter"] * len(self.processes)
+        return [one["kind"] for one in members] == ["voter"] * len(self.servers())
 
     def is_whole(self):
         status = self.status()
         return status and not re.search("missing|no answer", status) and self.has_all_members()
 
     def wait_for_log(self, text):
-        eventually(lambda: text in (self.store.path / "log").read_text(encoding="utf-8"))
+        until(lambda: text in self.store.logs())
 
     def refusal(self, *words):
-        result = self.store.ctl(*words, "--timeout", partitions_test.SECONDS)
+        result = self.store.ctl(*words, "--timeout", SECONDS)
         self.assertNotEqual(result.returncode, 0, result.stdout)
         return result.stderr.decode()
 
@@ -100,7 +68,7 @@ class OnNodes(partitions_test.OnAStore):
     def export(self, partition, *flags):
         answer = self.ctl("partition", "snapshot", partition, "s", *flags, "--format", "json")
         folder = self.store.path / f"n{json.loads(answer)['node']}/store/exports/s"
-        eventually(folder.exists)
+        until(folder.exists)
         return shutil.move(folder, tempfile.mkdtemp(dir=self.store.path))
 
 
@@ -108,37 +76,37 @@ class Disks(OnNodes):
     def test_replaced_disks_are_shown_and_filled(self):
         self.found()
         for node in (3, 2):
-            self.lose_disks(node)
+            self.store.empty(node)
             added = json.loads(self.ctl("members", "replace", node, "--format", "json"))
             line = f"partition 2 is missing its replica on node {node}"
             self.assertIn(line, self.ctl("partition", "list"))
             self.assertIn(line, self.ctl("status"))
-            self.start(node, "--join", "--replica", added["replica"])
-            eventually(self.is_whole)
+            self.store[node].launch("--join", "--replica", added["replica"])
+            until(self.is_whole)
         self.wait_for_log("finds replicas missing in partition")
-        self.kill(1)
+        self.store.kill(1)
         self.assertEqual(self.scan(), VALUES)
 
     def test_emptied_disks_are_filled_also_from_one_of_two_replicas(self):
         self.found()
         self.ctl("partition", "move", 2, "--nodes", "2,3")
         for node in (3, 2, 1):
-            self.lose_disks(node)
-            self.start(node)
-            eventually(self.is_whole)
+            self.store.empty(node)
+            self.store[node].launch()
+            until(self.is_whole)
         self.assertEqual(self.placement(), [[1, 2, 3], [2, 3]])
         self.assertEqual(self.scan(), VALUES)
 
     def test_a_node_leaves_only_after_it_was_drained(self):
         self.found(count=4)
         self.ctl("partition", "remove", 2)
-        other = f"5=127.0.0.1:{self.store.base - 995}"
+        other = self.store[5].member
         self.assertIn("replicas of partition 1", self.refusal("members", "replace", 3, other))
         refusal = self.refusal("members", "remove", 3)
         self.assertIn("replicas of partition 1, vacant group", refusal)
         self.ctl(*self.advice(refusal)[0])
         self.ctl("members", "remove", 3)
-        self.lose_disks(3)
+        self.store.empty(3)
         self.ctl("partition", "add", "--start", "m")
         self.assertEqual(self.placement(), [[1, 2, 4]] * 2)
         self.assertEqual(self.scan(), VALUES)
@@ -147,17 +115,17 @@ class Disks(OnNodes):
 class WaysOut(OnNodes):
     def test_the_last_replica_is_exported_and_promoted(self):
         self.found(count=5)
-        eventually(lambda: self.has_applied(1, b"a") and self.has_applied(2, b"z"))
-        self.lose_disks(2, 3)
+        until(lambda: self.has_applied(1, b"a") and self.has_applied(2, b"z"))
+        self.store.empty(2, 3)
         self.assertTrue(self.has_applied(2, b"z"))
-        self.start(2)
-        self.start(3)
-        eventually(lambda: self.ctl("partition", "list").count("promote") == 2
-                   and self.has_all_members())
+        self.store[2].launch()
+        self.store[3].launch()
+        until(lambda: self.ctl("partition", "list").count("promote") == 2
+              and self.has_all_members())
         for command in self.advice(self.status()):
             self.assertIn("later ones are lost", self.ctl(*command))
-        eventually(self.is_whole)
-        self.kill(1)
+        until(self.is_whole)
+        self.store.kill(1)
         self.assertEqual(self.scan(), VALUES)
 
     def has_applied(self, partition, key):
@@ -172,32 +140,32 @@ class WaysOut(OnNodes):
         self.ctl("partition", "remove", 2)
         self.ctl("partition", "add", "--start", "m", "--policy", "disk", "--nodes", 2)
         snapshot = self.export(1)
-        self.lose_disks(1)
-        self.start(1)
+        self.store.empty(1)
+        self.store[1].launch()
         self.wait_for_log("no copy is left of partition 1")
         [reset] = self.advice(self.ctl("status"))
         self.assertIn("loses all values of partition 1", self.refusal(*reset))
         self.ctl(*reset, "--accept-loss")
         self.ctl("partition", "restore", snapshot)
-        eventually(self.is_whole)
+        until(self.is_whole)
         self.assertEqual(self.scan(), VALUES)
 
     def test_a_recovered_node_serves_and_grows_again(self):
         self.found()
-        eventually(lambda: self.has_applied(1, b"a") and self.has_applied(2, b"z"))
-        self.kill(1)
-        self.lose_disks(2, 3)
-        result = self.store.run(self.store.programs / "plumbd", "recover", "n1", "--accept-loss")
+        until(lambda: self.has_applied(1, b"a") and self.has_applied(2, b"z"))
+        self.store.kill(1)
+        self.store.empty(2, 3)
+        result = self.store.plumbd("recover", "n1", "--accept-loss")
         self.assertEqual(result.returncode, 0, result.stderr)
-        self.start(1)
+        self.store[1].launch()
         self.assertEqual(self.scan(), VALUES)
         self.assertIn("missing its replicas on nodes 2,3", self.ctl("partition", "list"))
         self.assertIn("until they are rebuilt", self.refusal("partition", "split", 2, "t"))
         for node in (2, 3):
-            self.join(node, "add", f"{node}=127.0.0.1:{self.store.base - 1000 + node}")
-        eventually(self.is_whole)
+            self.join(node, "add", self.store[node].member)
+        until(self.is_whole)
         self.ctl("partition", "split", 2, "t")
-        self.kill(1)
+        self.store.kill(1)
         self.assertEqual(self.scan(), VALUES)
 
 
@@ -206,19 +174,19 @@ class Clocks(OnNodes):
         self.ask("Upsert", m.UpsertRequest(items=[m.Item(key=key, ttl_seconds=seconds)]))
 
     def write_after_restart(self, **variables):
-        self.kill(1)
-        self.start(1, **variables)
+        self.store.kill(1)
+        self.store[1].launch(variables=variables)
         self.put({b"a": b"1"})
 
     def assert_that_keys_expire(self):
         self.put_for(b"brief", 0.5)
-        eventually(lambda: b"brief" not in self.scan())
+        until(lambda: b"brief" not in self.scan())
 
     def test_a_leader_whose_clock_is_ahead_is_outvoted(self):
         self.found()
         self.ctl("partition", "move", 1, "--nodes", 1)
         self.put_for(b"day", 86400)
-        self.write_after_restart(LD_PRELOAD=CLOCK_AHEAD)
+        self.write_after_restart(LD_PRELOAD=given.clock_ahead)
         self.assertIn(b"day", self.scan())
         self.wait_for_log("s ahead of the other nodes")
         self.write_after_restart()
@@ -228,7 +196,7 @@ class Clocks(OnNodes):
     def test_keys_of_a_sole_node_expire_again_after_its_clock_is_corrected(self):
         self.found(count=1)
         self.put_for(b"day", 86400)
-        self.write_after_restart(LD_PRELOAD=CLOCK_AHEAD)
+        self.write_after_restart(LD_PRELOAD=given.clock_ahead)
         self.write_after_restart()
         self.assert_that_keys_expire()
         self.wait_for_log("s ahead of the last write of partition 1")
@@ -236,5 +204,4 @@ class Clocks(OnNodes):
 
 
 if __name__ == "__main__":
-    PROGRAMS, CLOCK_AHEAD = sys.argv.pop(1), sys.argv.pop(1)
-    unittest.main()
+    main("programs", "clock_ahead")

@@ -3,102 +3,30 @@
 Needs Debian's Python, with its python3-grpcio and python3-protobuf, and kcat.
 """
 
-import importlib
 import json
-import pathlib
 import re
 import shutil
 import subprocess
-import sys
-import tempfile
-import time
 import unittest
 
-import grpc
+from partition_calls import SECONDS, TOKEN, Client, m
+from support import ROOT, Cluster, Place, main, until
 
-import store
-
-PROGRAMS = ""  # set by main
 MEBIBYTE = 1 << 20
-SECONDS = 30  # for a call
 FAULT_SECONDS = 10
 # With sanitizers on a busy machine, the restart and the last reads alone take 8 s.
 QUIET_MS = 60_000
-TOKEN = "the-secret-of-this-test"
 
 
-def compile_messages():
-    proto = store.ROOT / "network/partition/messages.proto"
-    with tempfile.TemporaryDirectory() as folder:
-        command = ["protoc", f"--proto_path={proto.parent}", f"--python_out={folder}", proto]
-        subprocess.run(command, check=True)
-        sys.path.append(folder)
-        return importlib.import_module("messages_pb2")
-
-
-m = compile_messages()
-
-
-def eventually(attempt):
-    """The first result that is true."""
-    end = time.monotonic() + SECONDS
-    while not (result := attempt()):
-        if time.monotonic() > end:
-            raise TimeoutError
-        time.sleep(0.02)
-    return result
-
-
-class OnAStore(unittest.TestCase):
+class OnAStore(Client):
     def setUp(self):
-        self.store = store.Store(PROGRAMS)
-        self.addCleanup(self.store.close)
+        self.store = self.enterContext(Cluster("partition"))
         (self.store.path / "token").write_text(TOKEN + "\r\n", encoding="utf-8-sig")
         # No election without a fault, also on a busy machine.
         self.store.environment.update(PLUMBLINE_ADMIN_TOKEN_FILE="token", PLUMBCTL_TOKEN=TOKEN,
                                       PLUMBLINE_ELECTION_TIMEOUT_MS="1000")
-        started = self.store.cluster("--store", "partition")
-        self.assertEqual(started.returncode, 0, started.stderr)
-        eventually(lambda: len(self.store.json("partition", "list")[1].get("partitions", [])) == 2)
-
-    def ctl(self, *words, code=0):
-        result = self.store.ctl(*words, "--timeout", SECONDS)
-        self.assertEqual(result.returncode, code, result.stderr)
-        return (result.stderr if code else result.stdout).decode()
-
-    def call(self, server, method, request, response, token=TOKEN):
-        with grpc.insecure_channel(server, [("grpc.enable_http_proxy", 0)]) as channel:
-            answer = channel.unary_unary(f"/mkv.{method}")(
-                request.SerializeToString(), timeout=SECONDS, wait_for_ready=True,
-                metadata=[("authorization", f"Bearer {token}")])
-        return response.FromString(answer)
-
-    def ask(self, method, request):
-        """The answer of the node that serves the key."""
-        def attempt():
-            for server in self.store.servers:
-                answer = self.call(server, f"DataPlane/{method}", request, m.Response, "none")
-                if answer.status not in (m.BAD_NODE, m.TRY_AGAIN):
-                    return answer
-            return None
-        return eventually(attempt)
-
-    def put(self, values):
-        items = [m.Item(key=key, value=value) for key, value in values.items()]
-        return self.ask("Upsert", m.UpsertRequest(items=items))
-
-    def scan(self):
-        values, start = {}, b"\0"
-        while start:
-            page = self.ask("Scan", m.ScanRequest(start=start, max_count=100))
-            values.update((row.key, row.value) for row in page.rows)
-            start = page.next
-        return values
-
-    def assert_code(self, code, call, *arguments):
-        with self.assertRaises(grpc.RpcError) as caught:
-            call(*arguments)
-        self.assertEqual(caught.exception.code().name, code, caught.exception.details())
+        self.store.dev_cluster("--store", "partition")
+        until(lambda: len(self.store.json("partition", "list")[1].get("partitions", [])) == 2)
 
 
 class Calls(OnAStore):
@@ -143,10 +71,10 @@ class Calls(OnAStore):
                          [(1, b"", b"t"), (9, b"x", b"")])
         taken = self.control("Snapshot", m.SnapshotRequest(id=9, path="one"), m.Position)
         folder = self.store.path / f"out/cluster/n{taken.node}/store/exports/one"
-        eventually(folder.exists)
+        until(folder.exists)
         self.assertEqual(json.loads((folder / "rows.jsonl").read_bytes())["key"], "z")
         last = self.put({b"z": b"2"})
-        self.store.run("kill", "-9", self.store.process_of(3))
+        self.store.kill_dev_node(3)
         self.store.servers.pop()
         promoted = self.control("Promote", m.PromoteRequest(id=9, node=1), m.Position)
         self.assertEqual(promoted.timestamp, last.etag)
@@ -154,12 +82,6 @@ class Calls(OnAStore):
 
 
 class Commands(OnAStore):
-    def start(self, *words, **options):
-        process = self.enterContext(subprocess.Popen([str(word) for word in words],
-                                                     env=self.store.environment, **options))
-        self.addCleanup(process.kill)
-        return process
-
     def test_snapshot_and_binlog_restore_the_live_state(self):
         """R-mkv-7, R-mkv-8, R-mkv-20"""
         self.put({b"a%d" % i: bytes([i]) for i in range(256)})
@@ -171,7 +93,7 @@ class Commands(OnAStore):
         binlog = self.store.path / "binlog"
         binlog.write_text(self.ctl("binlog", 1), encoding="utf-8-sig", newline="\r\n")
         folder = self.store.path / f"out/cluster/n{node}/store/exports/one"
-        eventually(folder.exists)
+        until(folder.exists)
 
         self.ctl("partition", "remove", 1, "--purge")
         self.assertIn("no partition has the key", self.ctl("partition", "restore", folder, code=1))
@@ -190,17 +112,11 @@ class Commands(OnAStore):
     def test_a_node_with_a_new_disk_receives_its_partitions_again(self):
         """R-mkv-27"""
         self.put({b"a": b"1", b"z": b"2"})
-        self.store.run("kill", "-9", self.store.process_of(3))
-        self.store.run("flock", "out/cluster/n3/LOCK", "true")
+        self.store.kill_dev_node(3)
         shutil.rmtree(self.store.path / "out/cluster/n3")
         added = json.loads(self.ctl("members", "replace", 3, "--format", "json"))
         self.assertIn("plumbd partition ", added["command"])
-        peers = ",".join(f"{n}=127.0.0.1:{self.store.base - 1000 + n}" for n in (1, 2, 3))
-        self.start(self.store.programs / "plumbd", "partition", "--node", 3, "--join", "--replica",
-                   added["replica"], "--data", "out/cluster/n3", "--peer", peers,
-                   "--listen", self.store.servers[2],
-                   "--listen-control", f"127.0.0.1:{self.store.base - 2000 + 3}",
-                   cwd=self.store.path, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.store[3].launch("--join", "--replica", added["replica"], data="out/cluster/n3")
         self.ctl("partition", "move", 1, "--nodes", 3)
         self.ctl("partition", "merge", 1)
         self.assertEqual(self.scan(), {b"a": b"1", b"z": b"2"})
@@ -208,9 +124,9 @@ class Commands(OnAStore):
     def test_kafka_receives_each_change_across_a_kill_of_the_reader(self):
         """R-mkv-20"""
         # The mock cluster replaces the list of brokers, and lives as long as this producer.
-        mock = self.start("kcat", "-P", "-b", self.store.servers[0], "-t", "log",
-                          "-X", "test.mock.num.brokers=1", stdin=subprocess.PIPE,
-                          stderr=subprocess.PIPE, text=True)
+        mock = self.store.spawn("kcat", "-P", "-b", self.store.servers[0], "-t", "log",
+                                "-X", "test.mock.num.brokers=1", stdin=subprocess.PIPE,
+                                stderr=subprocess.PIPE, text=True)
         broker = re.search(r"replaced with (\S+)", mock.stderr.readline())[1]
         topic = ["-b", broker, "-t", "log", "-p", "0"]
 
@@ -219,16 +135,15 @@ class Commands(OnAStore):
             return [json.loads(line) for line in lines]
 
         def send(*words):
-            reader = self.start(self.store.programs / "plumbctl", "binlog", 2, *words,
-                                stdout=subprocess.PIPE)
-            return reader, self.start("kcat", "-P", *topic, "-X", "enable.idempotence=true",
-                                      stdin=reader.stdout)
+            reader = self.store.spawn(self.store.programs / "plumbctl", "binlog", 2, *words)
+            return reader, self.store.spawn("kcat", "-P", *topic, "-X", "enable.idempotence=true",
+                                            stdin=reader.stdout)
 
         reader, producer = send("--follow")
         for i in range(40):
             self.put({b"z": b"%0100d" % i})
             if i == 25:
-                eventually(received)
+                until(received)
                 reader.kill()
         self.assertEqual(producer.wait(SECONDS), 0)
         _, producer = send("--from", received()[-1]["position"] + 1)
@@ -239,23 +154,18 @@ class Commands(OnAStore):
 class Faults(unittest.TestCase):
     def test_clients_see_one_order_of_all_changes(self):
         """R-mkv-12"""
-        original = store.ROOT / "scenarios/suites/real/partitions.json"
+        original = ROOT / "scenarios/suites/real/partitions.json"
         scenario = json.loads(original.read_text(encoding="utf-8"))
         scenario.update(duration_ms=2 * QUIET_MS, quiet_ms=QUIET_MS)
-        with tempfile.TemporaryDirectory() as folder:
-            patient = pathlib.Path(folder) / "patient.json"
-            patient.write_text(json.dumps(scenario), encoding="utf-8")
-            run = subprocess.run(
-                [pathlib.Path(PROGRAMS) / "plumbline", "real", patient, "--seed", "1",
-                 "--duration", str(FAULT_SECONDS), "--out", folder, "--progress", "none"],
-                capture_output=True, text=True, check=False)
+        with Place() as place:
+            (place.path / "patient.json").write_text(json.dumps(scenario), encoding="utf-8")
+            run = place.plumbline("real", "patient.json", "--seed", 1, "--duration", FAULT_SECONDS)
             self.assertEqual(run.returncode, 0, run.stdout + run.stderr)
             # A short run has as much time to recover as a long one.
-            played = pathlib.Path(folder) / "runs/partitions-0x1/run.json"
+            played = place.path / "out/runs/partitions-0x1/run.json"
             self.assertEqual(json.loads(played.read_text(encoding="utf-8"))["scenario"]["quiet_ms"],
                              QUIET_MS)
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

@@ -1,58 +1,37 @@
 """Rights, backups and stale reads after restarts and restores: restarts_test.py PROGRAMS."""
 
-import http.client
 import json
 import re
 import shutil
-import sys
 import unittest
 from concurrent import futures
-from contextlib import closing
 
-import store
-from controller import Controller
-from mvcc_member import Member, wait_until
+from support import Cluster, Controller, ask_http, main, until
 
-PROGRAMS = ""  # set by main
 ROOT = ("--user", "root:secret")
 
 
-class Cluster(unittest.TestCase):
+class Members(unittest.TestCase):
     """Three members of an MVCC store, of which none runs at first."""
 
     def setUp(self):
-        self.place = store.Store(PROGRAMS)
-        self.addCleanup(self.place.close)
-        self.members = [Member(self.place, node) for node in (1, 2, 3)]
-        self.first = self.members[0]
-        self.peers = ",".join(member.peer for member in self.members)
-        self.addCleanup(self.kill_all)
+        self.place = self.enterContext(Cluster("mvcc"))
+        self.first = self.place[1]
 
     def start(self, nodes, *flags, name="n"):
         for node in nodes:
-            self.members[node - 1].start("--peer", self.peers, "--data", f"{name}{node}", *flags)
-
-    def kill_all(self):
-        for member in self.members:
-            member.kill()
-
-    def stop_first(self):
-        self.first.process.terminate()
-        self.assertEqual(self.first.process.wait(), 0)
+            self.place[node].start(*flags, data=f"{name}{node}")
 
     def etcdctl(self, *words, node=1):
-        return self.place.run("etcdctl", "--endpoints", self.members[node - 1].address, *words)
+        return self.place[node].etcdctl(*words, patient=False)
 
     def succeed(self, *words, node=1):
         """Repeats the command, whose answer may be lost on a busy machine."""
-        results = []
-        wait_until(lambda: results.append(self.etcdctl(*words, node=node))
-                   or results[-1].returncode == 0 or b"already exists" in results[-1].stderr)
-        return results[-1].stdout
+        return until(lambda: ((run := self.etcdctl(*words, node=node)).returncode == 0
+                              or b"already exists" in run.stderr) and run).stdout
 
     def stale(self, key, timeout=1):
-        return self.place.ctl("get", key, "--stale", "--servers", self.first.address,
-                              "--timeout", timeout)
+        return self.first.ctl("get", key, "--stale", "--timeout", timeout)
 
     def enable_accounts(self):
         self.succeed("user", "add", "root:secret")
@@ -60,14 +39,14 @@ class Cluster(unittest.TestCase):
         self.succeed(*ROOT, "auth", "enable")
 
 
-class Restarts(Cluster):
+class Restarts(Members):
     def test_a_crash_does_not_open_a_store_with_accounts(self):
         self.start([1, 2, 3])
         self.succeed("put", "key", "value")
-        self.stop_first()
+        self.first.stop()
         self.start([1])
         self.enable_accounts()
-        self.kill_all()
+        self.place.kill()
         self.start([1])
         with futures.ThreadPoolExecutor() as pool:
             removal = pool.submit(self.etcdctl, "--command-timeout", "30s", "member", "remove", "3")
@@ -84,7 +63,7 @@ class Restarts(Cluster):
         for key in "abc":
             self.succeed("put", key, "value")
         keys = self.succeed("get", "", "--prefix")
-        self.kill_all()
+        self.place.kill()
         self.start([1])
         refusal = self.etcdctl("snapshot", "save", "saved.db").stderr.decode()
         self.assertFalse((self.place.path / "saved.db").exists())
@@ -98,42 +77,40 @@ class Restarts(Cluster):
 
         self.start([1, 2])
         self.succeed("snapshot", "save", "saved.db")
-        self.kill_all()
+        self.place.kill()
         self.start([1, 2], "--restore", "saved.db", name="restored")
         self.assertEqual(self.succeed("get", "", "--prefix"), keys)
-        self.kill_all()
+        self.place.kill()
 
-        plumbd = self.place.programs / "plumbd"
-        self.place.run(plumbd, "inspect", "survivor1").check_returncode()
-        self.assertIn(b"--accept-loss", self.place.run(plumbd, "recover", "survivor1").stderr)
-        self.place.run(plumbd, "recover", "survivor1", "--accept-loss").check_returncode()
+        self.place.plumbd("inspect", "survivor1").check_returncode()
+        self.assertIn(b"--accept-loss", self.place.plumbd("recover", "survivor1").stderr)
+        self.place.plumbd("recover", "survivor1", "--accept-loss").check_returncode()
         self.start([1], name="survivor")
         self.assertEqual(self.succeed("get", "", "--prefix"), keys)
 
     def test_stale_reads_work_after_a_stop_and_never_go_back_after_a_crash(self):
         for kind in ("map", "mvcc"):
-            for member in self.members:
-                member.command[3] = kind
+            self.place.kind = kind
             self.start([1, 2, 3], name=kind)
             self.put_until_first_shows(b"old")
-            self.stop_first()
-            self.kill_all()
+            self.first.stop()
+            self.place.kill()
             self.start([1], name=kind)
             self.assertEqual(self.stale("key", 30).stdout, b"old")
             self.start([2, 3], name=kind)
             self.put_until_first_shows(b"new")
-            self.kill_all()
+            self.place.kill()
             self.start([1], name=kind)
             read = self.stale("key")
             self.assertIn((read.returncode, read.stdout), [(0, b"new"), (3, b"")])
-            self.kill_all()
+            self.place.kill()
 
     def put_until_first_shows(self, value):
-        wait_until(lambda: self.place.ctl("put", "key", "-", input=value).returncode == 0)
-        wait_until(lambda: self.stale("key").stdout == value)
+        until(lambda: self.place.ctl("put", "key", "-", input=value).returncode == 0)
+        until(lambda: self.stale("key").stdout == value)
 
     def test_a_sole_member_replays_without_an_election(self):
-        self.peers = self.first.peer
+        self.place.members = [1]
         self.start([1])
         self.succeed("put", "key", "value")
         self.first.kill()
@@ -141,15 +118,13 @@ class Restarts(Cluster):
         self.assertEqual(self.stale("key", 30).stdout, b"value")
 
 
-class ClientIds(Cluster):
+class ClientIds(Members):
     def post(self, path, body, headers):
-        with closing(http.client.HTTPConnection(self.first.address, timeout=60)) as connection:
-            connection.request("POST", path, json.dumps(body), headers)
-            response = connection.getresponse()
-            return response.status, json.load(response)
+        status, answer = ask_http(self.first.address, "POST", path, body, headers)
+        return status, json.loads(answer)
 
     def test_another_user_cannot_spoil_an_id(self):
-        self.peers = self.first.peer
+        self.place.members = [1]
         self.start([1])
         self.succeed("user", "add", "ann:secret")
         self.enable_accounts()
@@ -164,16 +139,15 @@ class ClientIds(Cluster):
                 "grpc-metadata-client-first-unfinished": number})[0]
 
         self.assertEqual(put(root, 1), 200)
-        self.stop_first()
+        self.first.stop()
         self.start([1])
         self.assertNotEqual(put(ann, 1000), 200)
         self.assertEqual(put(root, 2), 200)
 
 
-class Restores(Cluster):
+class Restores(Members):
     def assert_third_is_ignored(self):
-        wait_until(lambda: any("ignores node 3: its data belongs to another store"
-                               in member.log.read_text() for member in self.members), 30)
+        until(lambda: "ignores node 3: its data belongs to another store" in self.place.logs())
         self.assertEqual(self.etcdctl("--command-timeout", "1s", "get", "key", node=3).stdout, b"")
 
     def save(self, *names):
@@ -181,7 +155,7 @@ class Restores(Cluster):
         for name in names:
             self.succeed("put", "key", name)
             self.succeed("snapshot", "save", name)
-        self.kill_all()
+        self.place.kill()
 
     def test_two_clusters_from_one_backup_are_strangers(self):
         self.save("saved")
@@ -190,11 +164,11 @@ class Restores(Cluster):
             self.succeed("put", "key", name)
             self.start([3], "--restore", "saved", name=name)
             self.assertEqual(self.succeed("get", "key", node=3).decode(), f"key\n{name}\n")
-            self.kill_all()
+            self.place.kill()
         self.start([1, 2], name="a")
         self.start([3], name="b")
         self.assert_third_is_ignored()
-        self.members[2].kill()
+        self.place[3].kill()
         self.start([3], name="a")
         self.assertEqual(self.succeed("get", "key", node=3), b"key\na\n")
 
@@ -206,28 +180,24 @@ class Restores(Cluster):
         self.assertEqual(self.succeed("get", "key"), b"key\nearly\n")
 
     def test_the_advice_to_three_controllers_makes_one_store(self):
-        self.members = [Controller(self.place, node) for node in (1, 2, 3)]
-        for node, member in enumerate(self.members, 1):
-            member.command += ["--node", str(node)]
+        self.place = self.enterContext(Cluster("controller", node_type=Controller))
         self.start([1], "--members", "1", name="former")
-        self.members[0].put("color", "blue")
-        with self.members[0].open("GET", "/v1/backup") as backup:
+        self.place[1].put("color", "blue")
+        with self.place[1].open("GET", "/v1/backup") as backup:
             (self.place.path / "saved").write_bytes(backup.read())
-        self.kill_all()
-        advice = {self.place.run(*member.command, "--peer", self.peers, "--restore", "saved").stderr
-                  for member in self.members}
+        self.place.kill()
+        advice = {self.place.run(*node.command("--restore", "saved")).stderr for node in self.place}
         self.assertEqual(len(advice), 1)
         self.assertIn(b"restore only on node 1, with --members 1", advice.pop())
         self.start([1], "--restore", "saved", "--members", "1")
-        self.members[0].put("shape", "round")
-        for node, member in enumerate(self.members[1:], 2):
-            added = self.place.ctl("members", "add", member.peer, "--timeout", 30)
+        self.place[1].put("shape", "round")
+        for node in (2, 3):
+            added = self.place.ctl("members", "add", self.place[node].member, "--timeout", 30)
             flags = re.search(r"--join --replica \d+", added.stdout.decode())[0]
             self.start([node], *flags.split())
-            self.assertEqual(member.values(), {"color": "blue", "shape": "round"})
-            wait_until(lambda n=node: self.place.ctl("members").stdout.count(b"voter") == n)
+            self.assertEqual(self.place[node].values(), {"color": "blue", "shape": "round"})
+            until(lambda n=node: self.place.ctl("members").stdout.count(b"voter") == n)
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

@@ -6,19 +6,14 @@ import http.client
 import itertools
 import json
 import shutil
-import signal
-import sys
-import threading
-import unittest
 
-import discovery_test
-import store
+from ring_nodes import Processes
+from support import NODES, SECONDS_MAX, ask_http, in_background, main
 
-NODES = (1, 2, 3)
 KEYS = [f"key{number}" for number in range(20)]
 
 
-class Ring(discovery_test.Processes):
+class Ring(Processes):
     flags = ()
 
     def start(self, *nodes):
@@ -28,12 +23,8 @@ class Ring(discovery_test.Processes):
 
     def ask(self, node, method, path, body=None):
         """(status, body); status 0 without an answer."""
-        connection = http.client.HTTPConnection(self.http(node), timeout=store.SECONDS_MAX)
-        with contextlib.closing(connection), contextlib.suppress(OSError,
-                                                                 http.client.HTTPException):
-            connection.request(method, path, body and json.dumps(body))
-            answer = connection.getresponse()
-            return answer.status, answer.read()
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            return ask_http(self.store.address(node), method, path, body)
         return 0, b""
 
     def put(self, node, key, value):
@@ -51,19 +42,11 @@ class Ring(discovery_test.Processes):
             found = base64.b64decode(json.loads(body)["value"]).decode() if status == 200 else None
             self.assertEqual(found, value, key)
 
-    def log(self, node):
-        return (self.store.path / f"{node}.log").read_text()
-
     def move(self, old, new):
         (self.store.path / old).rename(self.store.path / new)
 
-    def empty(self, node):
-        self.kill(node)
-        shutil.rmtree(self.store.path / f"n{node}")
-
     def wait_until_whole(self, node):
-        self.until(lambda: self.store.ctl("status", "--servers", f"http://{self.http(node)}")
-                   .stdout.split()[-3:-1] == [b"2", b"yes"])
+        self.until(lambda: self.store[node].ctl("status").stdout.split()[-3:-1] == [b"2", b"yes"])
 
 
 class EachRing:
@@ -71,25 +54,23 @@ class EachRing:
         self.start(*NODES)
         self.fill("other")
         self.settle(NODES)
-        self.kill(3)
+        self.store.kill(3)
         self.move("n3", "other")
-        for node in list(self.running):
-            self.empty(node)
+        self.store.empty(*self.store.running())
         self.start_discovery()
         self.start(*NODES)
         self.fill("own")
         self.settle(NODES)
-        self.kill(3)
+        self.store.kill(3)
         self.move("n3", "own")
         self.move("other", "n3")
         self.start(3)
-        self.until(lambda: "ignores a member: node 3" in self.log(1))
+        self.until(lambda: "ignores a member: node 3" in self.store[1].log())
         self.expect(2, KEYS, "own")
         self.assertEqual(self.ask(3, "GET", "/kv/key1")[0], 503)
         self.assertIn(b"node 1 ignores node 3", self.store.ctl("status").stdout)
-        self.assertIn("with its own", self.log(1))
-        self.empty(3)
-        self.move("own", "n3")
+        self.assertIn("with its own", self.store[1].log())
+        self.store[3].replace_data("own")
         self.start(3)
         self.assertEqual(self.settle(NODES), set(KEYS))
         self.expect(3, KEYS, "own")
@@ -98,33 +79,26 @@ class EachRing:
     def test_emptied_directories_heal_under_load(self):
         self.start(*NODES)
         self.settle(NODES)
-        written, ended = [], threading.Event()
+        written, numbers = [], itertools.count()
 
         def write():
-            for number in itertools.count():
-                if ended.wait(0.01):
-                    return
-                if self.put(NODES[number % 3], f"load{number}", "x"):
-                    written.append(f"load{number}")
+            number = next(numbers)
+            if self.put(NODES[number % 3], f"load{number}", "x"):
+                written.append(f"load{number}")
 
-        thread = threading.Thread(target=write)
-        thread.start()
-        try:
+        with in_background(write):
             for node in NODES:
                 self.until(lambda count=len(written): len(written) > count + 20)
-                self.empty(node)
+                self.store.empty(node)
                 self.start(node)
                 self.wait_until_whole(node)
-        finally:
-            ended.set()
-            thread.join()
         self.expect(1, written, "x")
 
 
 class WithDiscovery(EachRing, Ring):
     def setUp(self):
         super().setUp()
-        self.flags = ("--discovery", self.http(7))
+        self.flags = ("--discovery", self.store.address(7))
         self.start_discovery()
 
     def start_discovery(self):
@@ -139,24 +113,21 @@ class FixedMembers(EachRing, Ring):
         self.start(*NODES)
         self.fill("x")
         self.settle(NODES)
-        self.running[3].send_signal(signal.SIGSTOP)
-        shutil.copytree(self.store.path / "n3", self.store.path / "copy")
-        self.running[3].send_signal(signal.SIGCONT)
+        self.store[3].copy_data("copy")
         for key in KEYS[:10]:
             self.insist(1, "DELETE", f"/kv/{key}")
         self.until(lambda: self.settle(NODES) == set(KEYS[10:]))
-        self.empty(3)
-        self.move("copy", "n3")
+        self.store[3].replace_data("copy")
         self.start(3)
         self.assertEqual(self.settle(NODES), set(KEYS[10:]))
-        self.assertIn("runs on an old copy", self.log(3))
-        self.assertIn("node 3 has lost data", self.log(1))
-        self.assertIn("copies-1 in its folder store may be removed", self.log(3))
+        self.assertIn("runs on an old copy", self.store[3].log())
+        self.assertIn("node 3 has lost data", self.store[1].log())
+        self.assertIn("copies-1 in its folder store may be removed", self.store[3].log())
         shutil.rmtree(self.store.path / "n3/store/copies-1")
-        self.empty(2)
+        self.store.empty(2)
         self.start(2)
         self.wait_until_whole(2)
-        self.kill(1)
+        self.store.kill(1)
         self.expect(2, KEYS[:10], None)
         self.expect(2, KEYS[10:], "x")
 
@@ -178,17 +149,16 @@ class OneNode(Ring):
 
     def test_it_halts_until_a_missing_file_is_back(self):
         for pattern in ("log/*.wal", "log", "tables/*/*.sst", "tables/*/MANIFEST*"):
-            self.stop(1)
+            self.store[1].stop()
             missing = max((self.store.path / "n1/store/copies-1").glob(pattern))
             self.move(missing, "missing")
             self.plumbd("ring", 1, [1])
-            self.assertNotEqual(self.running[1].wait(store.SECONDS_MAX), 0)
-            self.assertRegex(self.log(1).splitlines()[-1], "copies-1.*put the file back")
+            self.assertNotEqual(self.store[1].process.wait(SECONDS_MAX), 0)
+            self.assertRegex(self.store[1].log().splitlines()[-1], "copies-1.*put the file back")
             self.move("missing", missing)
             self.plumbd("ring", 1, [1])
             self.expect(1, KEYS, "x")
 
 
 if __name__ == "__main__":
-    discovery_test.PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

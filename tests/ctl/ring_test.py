@@ -4,14 +4,11 @@ ring_test.py PROGRAMS EXAMPLE."""
 import base64
 import json
 import re
-import subprocess
-import sys
 import time
 import unittest
 
-import store
+from support import ROOT, SECONDS_MAX, Place, given, main, until
 
-PROGRAMS = EXAMPLE = ""  # set by main
 KEY = "secret"
 
 
@@ -22,25 +19,18 @@ def encoded(value):
 class Ring(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.store = store.Store(PROGRAMS)
-        cls.addClassCleanup(cls.store.folder.cleanup)
+        cls.store = cls.enterClassContext(Place())
         cls.store.environment.update(
             PLUMBLINE_API_KEY=KEY, PLUMBCTL_API_KEY=KEY,
             PLUMBCTL_SERVERS=",".join(f"http://{one}" for one in cls.store.servers))
-        started = cls.store.cluster("--store", "ring")
-        assert started.returncode == 0, started.stderr
-        cls.addClassCleanup(cls.store.cluster, "stop")
+        cls.store.dev_cluster("--store", "ring")
 
     def ask(self, method, path, body=None, key=KEY, server=0, visited=""):
         """(status, body) of a request to one node, by curl."""
-        if isinstance(body, dict):
-            body = json.dumps(body)
-        answer = self.store.run(
-            "curl", "-s", "--noproxy", "*", "-X", method, "-w", "%{http_code}",
-            "-H", f"X-Api-Key: {key}", "-H", f"X-Processed-On: {visited}",
-            *([] if body is None else ["--data-binary", "@-"]),
-            f"http://{self.store.servers[server]}{path}", input=body, text=True).stdout
-        return int(answer[-3:]), answer[:-3]
+        status, answer = self.store.curl(
+            server + 1, method, path, body.encode() if isinstance(body, str) else body,
+            [f"X-Api-Key: {key}", f"X-Processed-On: {visited}"])
+        return status, answer.decode()
 
     def test_a_request_that_returns_ends(self):  # R-ring-29
         self.assertEqual(self.ask("POST", "/kv", {"key": "loop", "value": ""})[0], 200)
@@ -70,12 +60,9 @@ class Ring(unittest.TestCase):
         self.assertEqual(added("controller"), [6, 2, 1, 2, 1])
         self.assertEqual(added("processor"), [5, 2, 1, 2, 0])
         # Seven rounds go to three owners, of which two are remote. The third may answer late.
-        end = time.monotonic() + store.SECONDS_MAX
-        while True:
-            local, remote = self.counts("local"), added("remote")
-            if local[0] == sum(local[1:]) and added("local")[0] >= 21 and sum(remote[1:]) >= 14:
-                break
-            self.assertLess(time.monotonic(), end, (local, remote))
+        until(lambda: (local := self.counts("local"))[0] == sum(local[1:])
+              and added("local")[0] >= 21 and sum(added("remote")[1:]) >= 14,
+              lambda: (self.counts("local"), added("remote")))
         remote = self.counts("remote")
         self.assertGreaterEqual(remote[0], sum(remote[1:]))
 
@@ -86,7 +73,7 @@ class Ring(unittest.TestCase):
             status, body = self.ask("GET", "/kv/a%2Fb", server=server)
             pair = json.loads(body)
             self.assertEqual((status, pair["key"], pair["value"]), (200, "a/b", value))
-            self.assertLess(abs(pair["modified"] - time.time()), store.SECONDS_MAX)
+            self.assertLess(abs(pair["modified"] - time.time()), SECONDS_MAX)
         self.assertNotIn("value", json.loads(self.ask("GET", "/kv/a%2Fb?no-value=true")[1]))
         self.assertEqual(self.ask("DELETE", "/kv/a%2Fb", server=1)[0], 200)
         self.assertEqual(self.ask("GET", "/kv/a%2Fb", server=2)[0], 404)
@@ -129,31 +116,23 @@ class Ring(unittest.TestCase):
 
 class UnderFaults(unittest.TestCase):
     def test_the_history_of_real_processes_is_valid(self):  # R-ring-13, R-ring-24
-        one = store.Store(PROGRAMS)
-        with one.folder:
-            run = one.run(one.programs / "plumbline", "real",
-                          store.ROOT / "scenarios/suites/real/ring.json", "--seed", 1,
-                          "--out", one.path / "run", "--progress", "none")
+        with Place() as one:
+            run = one.plumbline("real", ROOT / "scenarios/suites/real/ring.json", "--seed", 1)
             self.assertEqual(run.returncode, 0, run.stdout + run.stderr)
 
 
 class Embedded(unittest.TestCase):
     def test_programs_with_a_store_inside_see_each_others_keys(self):  # R-ring-1, R-ring-2
-        one = store.Store(PROGRAMS)
-        with one.folder:
-            programs = [subprocess.Popen([EXAMPLE, str(node), one.path / f"n{node}",
-                                          str(one.base - 1000)], stdout=subprocess.PIPE, text=True)
+        with Place() as one:
+            programs = [one.spawn(given.example, node, f"n{node}", one.base - 1000, text=True)
                         for node in (1, 2, 3)]
             for program in programs:
                 for node in (1, 2, 3):
                     self.assertEqual(program.stdout.readline(), f"hello from node {node}\n")
             for program in programs:
                 program.terminate()
-                self.assertEqual(program.wait(store.SECONDS_MAX), 0)
-                program.stdout.close()
+                self.assertEqual(program.wait(SECONDS_MAX), 0)
 
 
 if __name__ == "__main__":
-    EXAMPLE = sys.argv.pop()
-    PROGRAMS = sys.argv.pop()
-    unittest.main()
+    main("programs", "example")

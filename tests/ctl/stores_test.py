@@ -4,15 +4,12 @@ import contextlib
 import json
 import socket
 import sqlite3
-import subprocess
-import sys
 import unittest
 
-import store
-from controller import Controller
-from ctl_test import ANY_BYTES, LosesAnswers
+from proxy import LosesAnswers
+from support import Cluster, main
 
-PROGRAMS = ""  # set by main
+ANY_BYTES = bytes(range(256))
 ANY_TEXT = ANY_BYTES[1:].decode("latin-1").encode()  # for stores whose keys are UTF-8
 SECRET = "the-administrators-secret"
 
@@ -39,14 +36,13 @@ class EachStore:
 
     @classmethod
     def setUpClass(cls):
-        cls.place = store.Store(PROGRAMS)
-        cls.addClassCleanup(cls.place.close)
-        cls.place.environment["PLUMBCTL_SERVERS"] = cls.scheme + cls.place.servers[0]
+        cls.place = cls.enterClassContext(Cluster(cls.kind, members=[1]))
+        cls.place.namespace = None  # the tests name it themselves
         cls.start()
 
     @classmethod
     def start(cls):
-        cls.place.cluster("--store", cls.kind).check_returncode()
+        cls.place.dev_cluster("--store", cls.kind)
 
     def ctl(self, command, *words, code=0, **options):
         result = self.place.ctl_until_known(command, *self.space, "--timeout", 30, *words,
@@ -98,12 +94,9 @@ class WithHistory(EachStore):
 
     @classmethod
     def start(cls):
-        cls.server = Controller(cls.place)
-        cls.server.command[1:2] = [*cls.program, "--node=1", "--data=n", "--peer", cls.server.peer]
-        cls.addClassCleanup(cls.server.kill)
         (cls.place.path / "secret").write_text(SECRET)
         cls.place.environment["PLUMBCTL_TOKEN"] = SECRET
-        cls.server.start("--console=off")
+        cls.server = cls.place[1].start(*cls.flags)
 
     def put(self, *words, **options):
         return self.lines("put", *words, **options)[0]["revision"]
@@ -161,10 +154,10 @@ class WithHistory(EachStore):
         first = self.put("w/1", "-", input=ANY_BYTES)
         words = [self.place.programs / "plumbctl", "watch", *self.space, "w/", "--format=json",
                  f"--since={first - 1}", "--limit=3", "--timeout=60"]
-        with subprocess.Popen(words, env=self.place.environment, stdout=subprocess.PIPE) as watch:
+        with self.place.spawn(*words) as watch:
             self.assertEqual(json.loads(watch.stdout.readline())["value_hex"], ANY_BYTES.hex())
             self.server.kill()
-            self.server.start("--console=off")
+            self.server.start(*self.flags)
             for words in (["put", "other", "x"], ["put", "w/2", "b"], ["delete", "w/1"]):
                 self.ctl(*words)
             rest = [(one["key"], one.get("value")) for one in map(json.loads, watch.stdout)]
@@ -181,7 +174,7 @@ class WithHistory(EachStore):
 
 
 class Mvcc(WithHistory, unittest.TestCase):
-    program = ["replica", "--store=mvcc"]
+    kind, flags = "mvcc", ["--console=off"]
 
     def test_what_only_a_controller_has_is_refused(self):
         self.assertIn("no namespaces", self.ctl("get", "-n", "app", "k", code=1))
@@ -190,7 +183,7 @@ class Mvcc(WithHistory, unittest.TestCase):
 
 
 class Namespaces(WithHistory, unittest.TestCase):
-    program = ["controller", "--admin-token-file=secret"]
+    kind, flags = "controller", ["--console=off", "--admin-token-file=secret"]
     space, key = ("-n", "my app"), ANY_TEXT
 
     def test_types_and_increment(self):
@@ -223,5 +216,4 @@ class Namespaces(WithHistory, unittest.TestCase):
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

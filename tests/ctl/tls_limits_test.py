@@ -4,18 +4,15 @@ Needs Debian's Python, with its python3-grpcio.
 """
 
 import contextlib
-import resource
 import socket
 import ssl
 import struct
-import sys
-import unittest
 
 import grpc
 
-import store
 import tls_nodes
-from tls_nodes import is_closed, until
+from support import SECONDS_MAX, main
+from tls_nodes import is_closed
 
 MIB = 1 << 20
 STATUS = b"GET /v0/cluster/status HTTP/1.1\r\nHost: localhost\r\n"
@@ -82,16 +79,16 @@ class Limits(tls_nodes.Nodes):
         self.assertRaises(ssl.SSLWantReadError, handshake.do_handshake)
         hello = outgoing.read()
         stalled = []
-        for port in (self.port(1), self.peer_port(1)):
+        for address in (self.address(1), self.store.peer(1)):
             for sent in [b"", hello[:20], hello] * 30:
-                stalled.append(self.connect(port))
+                stalled.append(self.connect(address))
                 stalled[-1].sendall(sent)
         # After the handshake: no protocol, and headers without an end.
         stalled += [self.send(sent) for sent in (b"G", STATUS, PREFACE)]
         self.assert_serves()
         stalled[0].setblocking(False)
         self.assertRaises(BlockingIOError, stalled[0].recv, 1)  # it was served meanwhile
-        stalled[0].settimeout(store.SECONDS_MAX)
+        stalled[0].settimeout(SECONDS_MAX)
         self.assertTrue(all(is_closed(one) for one in stalled))
         for who in ("client", "node"):
             lines = [line for line in self.log().splitlines() if f"refuses the {who}" in line]
@@ -116,7 +113,7 @@ class Limits(tls_nodes.Nodes):
 
         def call(method, request, metadata=()):
             return channel.unary_unary(f"/etcdserverpb.KV/{method}")(
-                request, timeout=store.SECONDS_MAX, metadata=metadata)
+                request, timeout=SECONDS_MAX, metadata=metadata)
 
         for size, metadata, code in [
                 (MIB * 3 // 2 + 1, (), grpc.StatusCode.INVALID_ARGUMENT),
@@ -142,13 +139,13 @@ class Limits(tls_nodes.Nodes):
         self.assert_serves()
 
     def test_handshakes_count_as_connections(self):
-        self.start_store(preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (128, 128)))
+        self.start_store(files_max=128)
         idle = []
         for _ in range(100):
             with contextlib.suppress(ConnectionResetError):  # refused before connect() returned
                 idle.append(self.connect())
         self.assertGreaterEqual(len(idle), 64)
-        self.wait_for_line("refuses further clients: it has 64 connections")
+        self.store[1].await_line("refuses further clients: it has 64 connections")
         for connection in idle:
             connection.close()
         self.assert_serves()
@@ -156,13 +153,10 @@ class Limits(tls_nodes.Nodes):
 
     def test_clients_that_do_not_read_are_disconnected(self):
         self.start("map", *self.client_tls)
-        (self.store.path / "value").write_bytes(b"x" * MIB)
-        with open(self.store.path / "value", "rb") as value:
-            until(lambda: value.seek(0) or self.store.run(
-                *self.plumbctl(1, *self.trust(), "put", "a", "-"), stdin=value).returncode == 0)
+        self.insist(*self.plumbctl(1, *self.trust(), "put", "a", "-"), input="x" * MIB)
         for _ in range(3):
             self.send(get_in_frame(b"a") * 60)
-        self.wait_for_line("disconnects clients that do not read")
+        self.store[1].await_line("disconnects clients that do not read")
         self.assertEqual(len(self.insist(*self.plumbctl(1, *self.trust(), "get", "a"))), MIB)
 
     def test_damaged_record_ends_only_its_connection(self):
@@ -171,7 +165,7 @@ class Limits(tls_nodes.Nodes):
         with socket.fromfd(connection.fileno(), socket.AF_INET, socket.SOCK_STREAM) as below:
             below.sendall(b"\x17\x03\x03\x00\x20" + bytes(32))
         self.assertTrue(is_closed(connection))
-        self.wait_for_line("TLS has failed: decryption failed or bad record mac")
+        self.store[1].await_line("TLS has failed: decryption failed or bad record mac")
         self.assert_serves()
 
     def test_answer_ends_with_the_end_of_tls(self):
@@ -183,5 +177,4 @@ class Limits(tls_nodes.Nodes):
 
 
 if __name__ == "__main__":
-    tls_nodes.Nodes.programs = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

@@ -6,12 +6,11 @@ import re
 import shutil
 import ssl
 import stat
-import sys
-import unittest
 
 import certificates
 import tls_nodes
-from tls_nodes import is_closed, requiring, serving, showing, until
+from support import main, until
+from tls_nodes import is_closed, requiring, serving, showing
 
 STATUS = "/v0/cluster/status"
 READ_AGAIN = "has read its certificates again"
@@ -76,7 +75,7 @@ class Members(tls_nodes.Nodes):
         page = self.curl(2, "/kv-store/api/cluster", "-d", "{}", *self.trust())
         until(lambda: self.insist(*page).count('"role"') == 3)
         for node in (1, 2, 3):
-            self.stop(node)
+            self.store[node].stop()
 
     def start_with_plain_node_3(self):
         self.start_three("mvcc", lambda node: self.client_tls if node != 3 else [])
@@ -123,42 +122,38 @@ class Members(tls_nodes.Nodes):
         own = self.store.path / "n1/fixtures/client"
         self.assertEqual(stat.S_IMODE((own / "key.pem").stat().st_mode), 0o600)
         shutil.copy(own / "cert.pem", self.store.path / "first.pem")
-        self.stop(1)
-        self.spawn(1, self.command("mvcc", 1, (1, 2, 3), *flags))
+        self.store[1].stop()
+        self.store[1].start(*flags, kind="mvcc")
         self.insist(*self.curl(1, STATUS, "--cacert", "first.pem"))
         self.insist(*self.etcdctl(1, "--cacert", "first.pem", "get", "k1"))
 
     def start_named(self, node, members, *flags):
         """With the flags of etcd. The second URL for clients is plain."""
-        def peer(one):
-            return f"https://127.0.0.1:{self.peer_port(one)}"
-        self.spawn(node, [
+        first = ",".join(f"n{one}=https://{self.store.peer(one)}" for one in members)
+        self.store[node].execute(
             self.store.programs / "plumbd", "replica", "--name", f"n{node}",
             "--listen-client-urls", f"https://{self.address(node)},http://{self.address(node + 4)}",
-            "--listen-peer-urls", peer(node),
-            "--initial-cluster", ",".join(f"n{one}={peer(one)}" for one in members),
-            *self.client_tls, "--cipher-suites=", "--client-crl-file=", *flags])
+            "--listen-peer-urls", f"https://{self.store.peer(node)}", "--initial-cluster", first,
+            *self.client_tls, "--cipher-suites=", "--client-crl-file=", *flags).await_ready()
 
     def test_member_with_urls_joins(self):
         for flags in (self.peer_tls(), ["-peer-auto-tls"]):
             self.start_named(1, [1], *flags)
             self.insist(*self.etcdctl(1, *self.trust(), "put", "a", "b"))
             self.insist(*self.etcdctl(1, *self.trust(), "member", "add", "n2", "--peer-urls",
-                                      f"https://127.0.0.1:{self.peer_port(2)}"))
+                                      f"https://{self.store.peer(2)}"))
             self.start_named(2, [1, 2], "--initial-cluster-state", "existing", *flags)
-            self.wait_until_ready(2)
             self.insist(*self.etcdctl(2, *self.trust(), "put", "a", "c"))
             self.insist(*self.etcdctl(6, "put", "a", "d", scheme="http"))
             for node in (1, 2):
-                self.stop(node)
+                self.store[node].stop()
                 shutil.rmtree(self.store.path / f"n{node}.etcd")
 
     def test_node_without_a_right_certificate_is_refused(self):
         flags = self.peer_tls()
         revoked = self.peer_ca.issue("peer")
         flags += ["--peer-cert-allowed-cn", "peer", "--peer-crl-file", self.peer_ca.revoke(revoked)]
-        for node in (1, 2):
-            self.spawn(node, self.command("map", node, (1, 2, 3), *flags))
+        self.store.launch(1, 2, flags=flags)
         self.insist(*self.plumbctl(1, "put", "a", "b"))
         trusting = requiring(self.peer_ca, "--peer-")
         for own, reason in [
@@ -168,11 +163,10 @@ class Members(tls_nodes.Nodes):
                  "its certificate does not have the allowed name"),
                 (serving(revoked, "--peer-") + trusting, "its certificate is revoked"),
                 ([], "it does not use TLS")]:
-            self.spawn(3, self.command("map", 3, (1, 2, 3), *own))
-            self.wait_until_ready(3)
+            self.store[3].start(*own)
             until(lambda reason=reason: re.search(f"refuses the node at .*: {reason}", self.log()))
             self.insist(*self.plumbctl(1, "put", "a", reason))
-            self.stop(3)
+            self.store[3].stop()
         self.assertNotIn("is connected to node 3", self.log(1) + self.log(2))
         self.assertNotIn("is connected to", self.log(3))
 
@@ -202,7 +196,7 @@ class Clients(tls_nodes.Nodes):
                                        r" \(TLS failure 1 of this kind\)$")
         plain = self.store.run("curl", "-s", f"http://{self.address(1)}/v0/kv", *put[:2])
         self.assertNotEqual(plain.returncode, 0)
-        self.wait_for_line("it does not use TLS")
+        self.store[1].await_line("it does not use TLS")
         self.assertEqual(self.insist(*self.etcdctl(1, *self.trust(), "get", "a")), "")
 
     def test_plumbctl_says_why_tls_has_failed(self):
@@ -217,7 +211,7 @@ class Clients(tls_nodes.Nodes):
             done = self.store.run(*self.plumbctl(1, "get", "a", *flags), text=True)
             self.assertEqual((done.returncode, done.stderr.count("\n")), (code, 1), done.stderr)
             self.assertIn(text, done.stderr)
-        self.stop(1)
+        self.store[1].stop()
         self.start("map", *serving(self.ca.issue("127.0.0.1", hosts="DNS:elsewhere.example")))
         done = self.store.run(*self.plumbctl(1, "get", "a", *self.trust()), text=True)
         self.assertIn("its certificate is not for this host", done.stderr)
@@ -233,7 +227,7 @@ class Clients(tls_nodes.Nodes):
             self.assertEqual(connection.cipher()[0], "ECDHE-ECDSA-CHACHA20-POLY1305")
         context.set_ciphers("ECDHE-ECDSA-AES128-GCM-SHA256")
         self.assertRaises(ssl.SSLError, self.connect_with_tls, context)
-        self.wait_for_line("no shared cipher")
+        self.store[1].await_line("no shared cipher")
         self.insist(*self.etcdctl(1, *self.trust(), "put", "a", "b"))
 
     def test_sighup_reads_the_files_again_and_keeps_connections(self):
@@ -273,9 +267,7 @@ class Clients(tls_nodes.Nodes):
         variables = {"ETCD_CERT_FILE": self.server.cert, "ETCD_KEY_FILE": "overridden",
                      "PLUMBLINE_KEY_FILE": self.server.key, "ETCD_CLIENT_CERT_AUTH": "true",
                      "ETCD_TRUSTED_CA_FILE": self.ca.cert, "ETCD_PEER_AUTO_TLS": "false"}
-        command = self.command("map", 1, [1])
-        del command[2:4]  # --store map
-        self.spawn(1, command, env={**self.store.environment, **variables})
+        self.start("map", variables=variables)  # without --store
         self.insist(*self.plumbctl(1, *self.trust(), "put", "a", "b"))
         listed = self.store.run(*self.plumbctl(1, *self.trust(), "list"), text=True)
         self.assertIn("this one is of the kind map", listed.stderr)
@@ -283,8 +275,10 @@ class Clients(tls_nodes.Nodes):
 
 
 class Starts(tls_nodes.Nodes):
-    def assert_refused(self, text, kind, *flags, host="127.0.0.1"):
-        done = self.store.run(*self.command(kind, 1, [1], *flags, host=host), text=True)
+    def assert_refused(self, text, kind, *flags, host="127.0.0.1", **fields):
+        words = self.store[1].command(*flags, kind=kind, members=[1],
+                                      listen=f"{host}:{self.store.base + 1}", **fields)
+        done = self.store.run(*words, text=True)
         self.assertEqual((done.returncode, done.stderr.count("\n")), (USAGE, 1), done.stderr)
         self.assertIn(text, done.stderr)
         self.assertFalse((self.store.path / "n1").exists())
@@ -310,14 +304,14 @@ class Starts(tls_nodes.Nodes):
         self.assert_refused("--key-file needs --cert-file", "ring", "--key-file", key)
 
     def test_public_address_needs_certificates(self):
-        public_peers = ["--listen-peers", f"0.0.0.0:{self.peer_port(1)}"]
+        public_peers = ["--listen-peers", self.store.peer(1).replace("127.0.0.1", "0.0.0.0")]
         peer_tls = serving(self.ca.issue("peer"), "--peer-")
         text = "is not a loopback address"
         for kind in ("map", "controller", "discovery", "ring"):
             self.assert_refused(text, kind, *serving(self.server), host="0.0.0.0")
             self.assert_refused(text, kind, "--peer-auto-tls", host="0.0.0.0")
             self.assert_refused(text, kind, *self.client_tls, *peer_tls, *public_peers)
-        self.assert_refused(text, "partition", "--auto-tls", "--listen-control", "0.0.0.0:0")
+        self.assert_refused(text, "partition", "--auto-tls", control="0.0.0.0:0")
         self.start("mvcc", *self.client_tls, *peer_tls, *requiring(self.ca, "--peer-"),
                    *public_peers, host="0.0.0.0")
         self.insist(*self.etcdctl(1, *self.trust(), "put", "a", "b"))
@@ -346,15 +340,16 @@ class Starts(tls_nodes.Nodes):
 
     def test_urls_decide_where_tls_is_used(self):
         named = [self.store.programs / "plumbd", "replica", "--listen-peer-urls",
-                 f"http://127.0.0.1:{self.peer_port(1)}", "--listen-client-urls"]
+                 f"http://{self.store.peer(1)}", "--listen-client-urls"]
         for text, *flags in [
                 ("has https, but there is no certificate", f"https://{self.address(1)}"),
                 ("is not a loopback address",
-                 f"https://{self.address(1)},http://0.0.0.0:{self.port(2)}", *self.client_tls)]:
+                 f"https://{self.address(1)},http://0.0.0.0:{self.store.base + 2}",
+                 *self.client_tls)]:
             done = self.store.run(*named, *flags, text=True)
             self.assertEqual(done.returncode, USAGE)
             self.assertIn(text, done.stderr)
-        self.spawn(1, [*named, f"http://{self.address(1)}", "--auto-tls", "--peer-auto-tls"])
+        self.store[1].execute(*named, f"http://{self.address(1)}", "--auto-tls", "--peer-auto-tls")
         self.insist(*self.etcdctl(1, "put", "a", "b", scheme="http"))
         self.assertIn("accepts without effect: --auto-tls --peer-auto-tls", self.log())
 
@@ -362,7 +357,7 @@ class Starts(tls_nodes.Nodes):
         (self.store.path / "token").write_text(SECRET, encoding="ascii")
         self.start("controller", "--auto-tls", "--admin-token-file", "token", host="0.0.0.0")
         add = self.plumbctl(1, "--insecure-skip-tls-verify", "members", "add",
-                            f"2=127.0.0.1:{self.peer_port(2)}")
+                            f"2={self.store.peer(2)}")
         self.insist(*self.plumbctl(1, "--insecure-skip-tls-verify", "status"))
         self.assertIn("needs the administrator's token", self.store.run(*add, text=True).stderr)
         self.store.environment["PLUMBCTL_TOKEN"] = SECRET
@@ -379,8 +374,7 @@ class OtherStores(tls_nodes.Nodes):
         self.assertEqual(listed.split(), ["k1", "k2", "k3"])
 
     def test_partitions(self):
-        self.start_three("partition", lambda node: [
-            *self.client_tls, "--peer-auto-tls", "--listen-control", self.address(node + 3)])
+        self.start_three("partition", lambda node: [*self.client_tls, "--peer-auto-tls"])
         self.insist(*self.plumbctl(2, *self.trust(), "put", "color", "blue"))
         self.insist(*self.plumbctl(2, *self.trust(), "partition", "split", "1", "c"))
         self.assertEqual(self.insist(*self.plumbctl(3, *self.trust(), "get", "color")), "blue")
@@ -389,8 +383,7 @@ class OtherStores(tls_nodes.Nodes):
         flags = [*self.client_tls, "--client-cert-file", self.client.cert,
                  "--client-key-file", self.client.key,
                  *serving(self.ca.issue("peer"), "--peer-"), *requiring(self.ca, "--peer-")]
-        self.spawn(7, self.command("discovery", 7, [7], *flags))
-        self.wait_until_ready(7)
+        self.store[7].start(*flags, kind="discovery", members=[7])
         self.start_three("ring", lambda node: [*flags, "--discovery", f"https://{self.address(7)}"])
         ring = [self.store.programs / "plumbctl", *self.trust(), "--servers"]
         self.insist(*ring, f"https://{self.address(1)}", "put", "color", "blue")
@@ -399,15 +392,13 @@ class OtherStores(tls_nodes.Nodes):
         # The discovery calls a node with TLS, which here fails in a way that it reports.
         nodes = until(lambda: json.loads(self.insist(*self.curl(7, "/node", *self.trust()))))
         self.assertRegex(json.dumps(nodes), r'"HealthEndpoint": "https://')
-        self.spawn(4, self.command("map", 4, [4], "--auto-tls"))
-        self.wait_until_ready(4)
+        self.store[4].start("--auto-tls", members=[4])
         url = f"https://{self.address(4)}/"
         for name in "ab":  # the second one is announced to the first
             self.insist(*self.curl(7, "/node", *self.trust(), "-d", json.dumps(
                 {"Hostname": name, "ServiceName": "s", "HealthEndpoint": url, "UpdEndpoint": url})))
-        self.wait_for_line(f"has no connection to {self.address(4)}: its certificate is not", 7)
+        self.store[7].await_line(f"has no connection to {self.address(4)}: its certificate is not")
 
 
 if __name__ == "__main__":
-    tls_nodes.Nodes.programs = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

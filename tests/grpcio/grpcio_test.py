@@ -1,25 +1,21 @@
 """network/http2 as grpcio sees it: grpcio_test.py SERVER. Needs Debian's python3-grpcio."""
 
 import signal
-import subprocess
-import sys
 import threading
 import time
 import unittest
 
 import grpc
 
-SERVER = sys.argv.pop()
+from support import Place, given, main
+
 SECONDS = 20  # for what should take none
 MEBIBYTE = 1 << 20
 
 
 class GrpcioTest(unittest.TestCase):
     def setUp(self):
-        self.server = subprocess.Popen([SERVER], stdout=subprocess.PIPE, text=True)
-        self.addCleanup(self.server.stdout.close)
-        self.addCleanup(self.server.wait)
-        self.addCleanup(self.server.kill)
+        self.server = self.enterContext(Place(given.server.parent)).spawn(given.server, text=True)
         self.address = f"127.0.0.1:{int(self.server.stdout.readline())}"
         # Messages are bytes: grpcio does not look into them.
         self.channel = grpc.insecure_channel(self.address, [
@@ -102,4 +98,4 @@ class GrpcioTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    main("server")

@@ -15,9 +15,8 @@ import tempfile
 import time
 
 import installed
-import readme_test
-import recipes_test
-import store
+from support import Cluster
+from support.pages import commands_in, missing_line
 
 
 def debian_sources():
@@ -79,57 +78,48 @@ class FirstRun(InNewDebian):
         began = time.monotonic()
         self.install_packages(self.build, "plumbline", "libplumbline-dev")
         self.inside("rm -r out")
-        for command in recipes_test.first_run_commands()[1:]:
+        for command in commands_in("docs/first-run.md")[1:]:
             told = self.inside(shlex.join(command.words), code=command.exit)
-            self.assertIsNone(readme_test.missing_line(command.shown, told.stdout + told.stderr))
+            self.assertIsNone(missing_line(command.shown, told.stdout + told.stderr))
         print(f"docs/first-run.md, with the installation: {time.monotonic() - began:.0f} s")
         self.purge("plumbline", "libplumbline-dev")
 
 
 class Upgrade(InNewDebian):
     def start(self, node):
-        peers = ",".join(f"{n}=127.0.0.1:{self.base - 1000 + n}" for n in (1, 2, 3))
-        self.inside(f"install -d -o plumbd /var/lib/plumbd/{node}")
-        process = subprocess.Popen(
-            self.in_root("exec setpriv --reuid plumbd --regid plumbd --clear-groups plumbd replica "
-                         f"--store mvcc --node {node} --data /var/lib/plumbd/{node} --peer {peers} "
-                         f"--listen 127.0.0.1:{self.base + node}"),
-            stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
-        self.addCleanup(process.communicate)
-        self.addCleanup(process.kill)
-        self.assertIn("ready", process.stdout.readline())
-        return process
+        data = f"/var/lib/plumbd/{node.number}"
+        self.inside(f"install -d -o plumbd {data}")
+        line = shlex.join(node.command(plumbd="plumbd", data=data))
+        node.execute(*self.in_root(
+            f"exec setpriv --reuid plumbd --regid plumbd --clear-groups {line}")).await_ready()
 
     def test_no_acknowledged_write_is_lost(self):
         self.install_packages(os.environ["EARLIER_PACKAGES"], "plumbd", "plumbline")
         version = "dpkg-query -W plumbd"
         before = self.inside(version).stdout
-        self.base = store.free_base()
-        nodes = {node: self.start(node) for node in (1, 2, 3)}
-        servers = ",".join(f"127.0.0.1:{self.base + node}" for node in nodes)
-        load = subprocess.Popen(
-            self.in_root("exec plumbline real scenarios/suites/real/mvcc.json --no-faults --seed 1 "
-                         f"--duration 70 --progress plain --out out --target {servers}"),
-            stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        self.addCleanup(load.kill)
+        nodes = self.enterContext(Cluster("mvcc", programs=self.root / "usr/bin"))
+        for node in nodes:
+            self.start(node)
+        servers = ",".join(nodes.servers)
+        line = ("exec plumbline real scenarios/suites/real/mvcc.json --no-faults --seed 1 "
+                f"--duration 70 --progress plain --out out --target {servers}")
+        load = nodes.spawn(*self.in_root(line), stderr=subprocess.PIPE, text=True)
         # It prints a line every ten seconds.
         load.stderr.readline()
         self.install_packages(self.build, "plumbd", "plumbline")
         print(before, "->", self.inside(version).stdout)
         self.assertNotEqual(self.inside(version).stdout, before)
-        for node, process in nodes.items():
+        for node in nodes:
             load.stderr.readline()
-            self.assertIsNone(process.poll(), "the upgrade has stopped a node")
-            process.terminate()
-            self.assertEqual(process.wait(), 0)
-            nodes[node] = self.start(node)
+            self.assertTrue(node.is_running(), "the upgrade has stopped a node")
+            node.stop()
+            self.start(node)
         self.assertIsNone(load.poll(), "the clients have ended before the last restart")
         told, _ = load.communicate()
         self.assertEqual(load.returncode, 0, told)
         print(self.inside("plumbline check out/runs/*/history.jsonl").stdout)
-        for process in nodes.values():
-            process.terminate()
-            process.wait()
+        for node in nodes:
+            node.stop()
         self.purge("plumbd")
         self.assertTrue(any((self.root / "var/lib/plumbd/1/store/log").iterdir()))
 

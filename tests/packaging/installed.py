@@ -3,22 +3,19 @@
 import os
 import pathlib
 import subprocess
-import sys
 import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+import support
+
+ROOT = support.ROOT
 SECONDS_MAX = 600  # for one command
-sys.path += [str(ROOT / "tests/tidy"), str(ROOT / "tests/ctl")]
 
 
 class Case(unittest.TestCase):
-    build = pathlib.Path()  # set by main
-
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
-        self.addCleanup(folder.cleanup)
-        self.folder = pathlib.Path(folder.name)
+        self.build = support.given.build
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.prefix = self.folder / "prefix"
         # Without the variables of the CI server that may run this test.
         self.environment = {"PATH": f"{self.prefix}/bin:{os.environ['PATH']}",
@@ -41,5 +38,4 @@ class Case(unittest.TestCase):
 
 
 def main():
-    Case.build = pathlib.Path(sys.argv[1]).resolve()
-    unittest.main(argv=sys.argv[:1] + sys.argv[2:])
+    support.main("build")

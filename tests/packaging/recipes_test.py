@@ -7,16 +7,11 @@ import shutil
 import xml.etree.ElementTree
 
 import installed
-import readme_test
+from support.pages import commands_in, missing_line
 
 SEEDS = "200"
 SUMMARY_BYTES_MAX = 900 * 1024
 FIRST_COMMANDS_MAX = 8
-
-
-def first_run_commands():
-    text = (installed.ROOT / "docs/first-run.md").read_text(encoding="utf-8")
-    return [command for _, commands in readme_test.blocks(text) for command in commands]
 
 
 def shell_lines(recipe, begin, end):
@@ -32,13 +27,12 @@ class Recipes(installed.Case):
         self.install("plumbline", "libraries")
 
     def test_the_first_run(self):
-        installing, *commands = first_run_commands()
+        installing, *commands = commands_in("docs/first-run.md")
         self.assertEqual(installing.words[:3], ["sudo", "apt", "install"])
         self.assertLess(len(commands), FIRST_COMMANDS_MAX)
         for command in commands:
             told = self.call(*command.words, code=command.exit)
-            self.assertIsNone(readme_test.missing_line(command.shown, told.stdout + told.stderr),
-                              told.stdout)
+            self.assertIsNone(missing_line(command.shown, told.stdout + told.stderr), told.stdout)
         self.call("ctest", "--test-dir", "my-service/build", "--no-tests=error")
 
     def failing_project(self):

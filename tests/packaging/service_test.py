@@ -9,7 +9,7 @@ import socket
 import subprocess
 
 import installed
-import store
+from support import SECONDS_MAX, Place
 
 STOP_SECONDS_MAX = 10
 
@@ -19,12 +19,13 @@ class Service(installed.Case):
         super().setUp()
         self.install("plumbd")
         self.unit = self.prefix / "lib/systemd/system/plumbd@.service"
-        self.base = store.free_base()
+        self.place = self.enterContext(Place(self.prefix / "bin"))
+        self.base = self.place.base
         self.clients = f"127.0.0.1:{self.base + 1}"
         self.manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.addCleanup(self.manager.close)
         self.manager.bind(str(self.folder / "notify"))
-        self.manager.settimeout(store.SECONDS_MAX)
+        self.manager.settimeout(SECONDS_MAX)
 
     def setting(self, name):
         text = self.unit.read_text(encoding="utf-8").replace("%S/plumbd/%i", f"{self.folder}/data")
@@ -39,11 +40,8 @@ class Service(installed.Case):
                      "NOTIFY_SOCKET": self.manager.getsockname()}
         for name in without:
             del variables[name]
-        node = subprocess.Popen(["sh", "-c", "exec " + self.setting("ExecStart")], env=variables,
-                                stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
-        self.addCleanup(node.communicate)
-        self.addCleanup(node.kill)
-        return node
+        return self.place.spawn("sh", "-c", "exec " + self.setting("ExecStart"), env=variables,
+                                stderr=subprocess.PIPE, text=True)
 
     def await_ready(self):
         self.assertRegex(self.manager.recv(1000).decode(), rf"^READY=1\nSTATUS=.*{self.clients}")
@@ -91,7 +89,7 @@ class Service(installed.Case):
         self.stop(node)
         for segment in self.folder.glob("data/store/log/*"):
             segment.write_bytes(b"x" * segment.stat().st_size)
-        self.assertEqual(self.start().wait(store.SECONDS_MAX), 1)
+        self.assertEqual(self.start().wait(SECONDS_MAX), 1)
         self.assert_no_notification()
 
     def test_a_reload_reads_the_peers_again(self):
@@ -106,7 +104,7 @@ class Service(installed.Case):
 
     def test_a_wrong_setting_ends_with_the_code_that_is_not_restarted(self):
         node = self.start(["PLUMBLINE_NODE"])
-        self.assertEqual(str(node.wait(store.SECONDS_MAX)),
+        self.assertEqual(str(node.wait(SECONDS_MAX)),
                          self.setting("RestartPreventExitStatus"))
         self.assertIn("--node is required", node.stderr.read())
         self.assert_no_notification()

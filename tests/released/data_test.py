@@ -4,13 +4,12 @@ import contextlib
 import json
 import pathlib
 import shutil
-import sys
 import tarfile
 import unittest
 
-from five_stores import JOINED, NODES, RAFT_STORES, STORES, nodes_of, until
+from five_stores import JOINED, Nodes
+from support import RAFT_STORES, STORES, insist, main, until
 
-PROGRAMS = ""  # set by main
 DATA = pathlib.Path(__file__).parent / "testdata"
 ARCHIVES = {"map": "map-1ec4098.tar.gz", "mvcc": "mvcc-1ec4098.tar.gz",
             "controller": "controller-1ec4098.tar.gz", "partition": "partition-1ec4098.tar.gz",
@@ -20,18 +19,18 @@ WITH_JOINED_MEMBER = ("map", "mvcc", "controller")
 
 @contextlib.contextmanager
 def unpacked(kind):
-    with nodes_of(kind, PROGRAMS) as nodes:
+    with Nodes(kind) as nodes:
         with tarfile.open(DATA / ARCHIVES[kind]) as archive:
             archive.extractall(nodes.path)
         if kind in WITH_JOINED_MEMBER:
-            nodes.own_flags[3] = JOINED
+            nodes[3].flags = JOINED
         yield nodes
 
 
 class Data(unittest.TestCase):
     def check_values(self, nodes, file):
         def get(key):
-            got = until(lambda: (done := nodes.ctl("get", key)).returncode in (0, 1) and done)
+            got = insist(nodes.ctl, "get", key, codes=(0, 1))
             return None if got.returncode else got.stdout.decode()
 
         values = json.loads((nodes.path / file).read_text("utf-8"))
@@ -43,20 +42,20 @@ class Data(unittest.TestCase):
         for kind in STORES:
             for killed in (1, 3):
                 with self.subTest(kind, node=killed), unpacked(kind) as nodes:
-                    nodes.environment["PLUMBCTL_SERVERS"] = ",".join(map(nodes.server, (killed, 2)))
-                    nodes.start(killed, 2)
+                    nodes.use_servers(killed, 2)
+                    nodes.launch(killed, 2)
                     self.check_values(nodes, "values.json")
                     self.assertEqual(set(until(nodes.protocols)), {1})
 
     def test_members_keep_their_replicas_and_begin_the_new_protocol(self):
         for kind in STORES:
             with self.subTest(kind), unpacked(kind) as nodes:
-                nodes.start(*NODES)
+                nodes.launch()
                 until(lambda: nodes.protocols() == [2, 2, 2])
                 nodes.fill("new")
-                self.assertNotIn("aside", "".join(map(nodes.log, NODES)))
-                nodes.stop(*NODES)
-                nodes.start(*NODES)
+                self.assertNotIn("aside", nodes.logs())
+                nodes.kill()
+                nodes.launch()
                 self.check_values(nodes, "values.json")
                 self.assertEqual(nodes.lost(), [])
                 if kind in RAFT_STORES:
@@ -67,13 +66,10 @@ class Data(unittest.TestCase):
         for kind in ("mvcc", "controller"):
             with self.subTest(kind), unpacked(kind) as nodes:
                 shutil.rmtree(nodes.path / "n1")
-                words = [word for word in map(str, nodes.command(1)[0]) if "--peer" not in word]
-                peer = f"--peer=1=127.0.0.1:{nodes.base - 999}"
-                nodes.spawn(1, [*words, peer, "--restore=backup.db"], {})
+                nodes[1].launch("--restore=backup.db", members=[1])
                 nodes.fill("new")
                 self.check_values(nodes, "backup.json")
 
 
 if __name__ == "__main__":
-    PROGRAMS = sys.argv.pop(1)
-    unittest.main()
+    main("programs")

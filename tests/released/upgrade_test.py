@@ -4,14 +4,11 @@ Both are folders with plumbd and plumbctl; OLD_BIN has those of release 1ec4098.
 """
 
 import contextlib
-import pathlib
-import signal
-import sys
 import unittest
 
-from five_stores import NODES, RAFT_STORES, STORES, nodes_of, until
+from five_stores import Nodes
+from support import NODES, RAFT_STORES, STORES, given, main, until
 
-OLD = NEW = pathlib.Path()  # set by main
 WRITES_PER_STAGE = 30
 
 
@@ -24,37 +21,34 @@ class Upgrade(unittest.TestCase):
     @contextlib.contextmanager
     def before_last_node(self, kind, joined=False):
         """Nodes 1 and 2 are upgraded. The caller upgrades node 3, while the load continues."""
-        with nodes_of(kind, OLD) as nodes:
-            nodes.start(*NODES)
+        with Nodes(kind, given.old) as nodes:
+            nodes.launch()
             nodes.await_all()
             if joined:
                 nodes.replace_last_node()
             with nodes.load():
                 await_writes(nodes)
-                nodes.programs = NEW
-                for node, how in ((1, signal.SIGTERM), (2, signal.SIGKILL)):
-                    nodes.stop(node, how=how)
+                nodes.programs = given.new
+                for node, end in ((1, nodes[1].stop), (2, nodes[2].kill)):
+                    end()
                     await_writes(nodes)
-                    nodes.start(node)
+                    nodes.launch(node)
                     nodes.await_all()
                     self.check_first_protocol(nodes)
                 yield nodes
                 until(lambda: nodes.protocols() == [2, 2, 2])
                 await_writes(nodes)
-            self.check_all_run(nodes)
+            self.assertEqual(nodes.running(), [1, 2, 3])
             # Each majority now needs the last node. Clients of the old release still work.
-            nodes.stop(1)
-            nodes.programs = OLD
-            nodes.environment["PLUMBCTL_SERVERS"] = ",".join(map(nodes.server, (3, 2)))
+            nodes.kill(1)
+            nodes.programs = given.old
+            nodes.use_servers(3, 2)
             self.assertEqual(nodes.lost(), [])
             print(f"{kind}: none of {len(nodes.stored)} acknowledged writes is lost", flush=True)
 
-    def check_all_run(self, nodes):
-        self.assertEqual({process.poll() for process in nodes.processes.values()}, {None})
-
-    def check_first_protocol(self, nodes):
+    def check_first_protocol(self, nodes, running=NODES):
         await_writes(nodes)
-        self.check_all_run(nodes)
+        self.assertCountEqual(nodes.running(), running)
         self.assertEqual(set(until(nodes.protocols)), {1})
 
     def test_new_protocol_begins_after_the_last_node(self):
@@ -64,9 +58,9 @@ class Upgrade(unittest.TestCase):
                     for leader in (3, 1):  # each release leads the other
                         until(lambda: nodes.ctl("transfer", leader).returncode == 0)
                         self.check_first_protocol(nodes)
-                nodes.stop(3, how=signal.SIGTERM)
-                self.check_first_protocol(nodes)
-                nodes.start(3)
+                nodes[3].stop()
+                self.check_first_protocol(nodes, running=(1, 2))
+                nodes.launch(3)
                 if kind in RAFT_STORES:
                     self.assertEqual(until(nodes.replicas), {1: 1, 2: 2, 3: 3})
 
@@ -74,11 +68,10 @@ class Upgrade(unittest.TestCase):
         for kind, joined in [*((kind, False) for kind in RAFT_STORES), ("map", True)]:
             with self.subTest(kind, joined=joined), self.before_last_node(kind, joined) as nodes:
                 nodes.empty(3)
-                self.check_first_protocol(nodes)
-                nodes.start(3)
+                self.check_first_protocol(nodes, running=(1, 2))
+                nodes.launch(3)
                 nodes.await_healing(3, 4 if joined else 3)
 
 
 if __name__ == "__main__":
-    OLD, NEW = (pathlib.Path(sys.argv.pop(1)).resolve() for _ in range(2))
-    unittest.main()
+    main("old", "new")

@@ -5,11 +5,11 @@ PROGRAMS is the folder with plumbd and plumbctl of that release. It also needs e
 
 import json
 import pathlib
-import signal
 import sys
 import tarfile
 
-from five_stores import NODES, RAFT_STORES, STORES, nodes_of, until
+from five_stores import Nodes
+from support import RAFT_STORES, STORES, insist
 
 KEYS = [f"{'az'[number % 2]}{number}" for number in range(40)]
 
@@ -19,17 +19,15 @@ def change(nodes, values, keys, text):
     for key in keys:
         values[key] = text and f"{text} of {key} " * 20
         words, done = (("put", key, values[key]), (0,)) if text else (("delete", key), (0, 1))
-        until(lambda: nodes.ctl(*words).returncode in done)
+        insist(nodes.ctl, *words, codes=done)
 
 
 def back_up(nodes, values):
     if nodes.kind == "controller":
         nodes.ctl("backup", "backup.db").check_returncode()
     elif nodes.kind == "mvcc":
-        leader = nodes.server(min(node for node, status in nodes.statuses().items()
-                                  if status["role"] == "leader"))
-        nodes.run("etcdctl", "--endpoints", leader, "snapshot", "save",
-                  "backup.db").check_returncode()
+        leader = min(node for node, one in nodes.statuses().items() if one["role"] == "leader")
+        nodes[leader].etcdctl("snapshot", "save", "backup.db").check_returncode()
     else:
         return
     (nodes.path / "backup.json").write_text(json.dumps(values), "utf-8")
@@ -37,7 +35,7 @@ def back_up(nodes, values):
 
 def write_history(nodes):
     values = {}
-    nodes.start(*NODES)
+    nodes.launch()
     nodes.await_all()
     for text in ("first", "second", "third"):
         change(nodes, values, KEYS, text)
@@ -47,17 +45,17 @@ def write_history(nodes):
     change(nodes, values, KEYS[:20], "fourth")
     change(nodes, values, KEYS[:4], None)
     back_up(nodes, values)
-    nodes.stop(2, how=signal.SIGTERM)
+    nodes[2].stop()
     change(nodes, values, KEYS[4:8], None)
     change(nodes, values, KEYS[8:14], "last")
-    nodes.stop(1, 3)
+    nodes.kill(1, 3)
     (nodes.path / "values.json").write_text(json.dumps(values), "utf-8")
 
 
 def main(programs, release):
     for kind in STORES:
         target = pathlib.Path(__file__).parent / "testdata" / f"{kind}-{release}.tar.gz"
-        with nodes_of(kind, programs) as nodes:
+        with Nodes(kind, programs) as nodes:
             write_history(nodes)
             with tarfile.open(target, "x:gz") as archive:
                 for pattern in ("n?", "*.json", "backup.db"):

@@ -5,11 +5,9 @@ minutes, so ./dev test leaves it out.
 """
 
 import shutil
-import subprocess
-import sys
-import unittest
 
 import members
+from support import ROOT, main
 
 PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(outside CXX)
@@ -24,12 +22,11 @@ COMPILERS = ("g++", next(filter(shutil.which, CLANGS), "clang++"))
 class Outside(members.Case):
     def setUp(self):
         super().setUp()
-        shutil.copy(members.ROOT / "tests/sdk/outside.cc", self.place.path)
+        shutil.copy(ROOT / "tests/sdk/outside.cc", self.place.path)
         self.start()
 
     def call(self, *words):
-        done = subprocess.run(words, cwd=self.place.path, env=self.environment, text=True,
-                              capture_output=True, check=False)
+        done = self.place.run(*words, text=True, timeout=None)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 
@@ -73,7 +70,7 @@ class Installed(Outside):
 
 class FromSource(Outside):
     def run_with_thread_sanitizer(self, compiler):
-        finding = f'set(PLUMBLINE_CLIENT_ONLY ON)\nadd_subdirectory("{members.ROOT}" plumbline)'
+        finding = f'set(PLUMBLINE_CLIENT_ONLY ON)\nadd_subdirectory("{ROOT}" plumbline)'
         self.assert_works(self.build(finding, compiler, "-DCMAKE_CXX_FLAGS=-fsanitize=thread",
                                      "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_UNITY_BUILD=ON",
                                      "-DCMAKE_UNITY_BUILD_BATCH_SIZE=0"), 100)
@@ -86,5 +83,4 @@ class FromSource(Outside):
 
 
 if __name__ == "__main__":
-    members.Case.programs = sys.argv[1]
-    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
+    main("programs")

@@ -1,15 +1,12 @@
 """The C++ client on real controllers: sdk_test.py PROGRAMS TEST_PROGRAMS [TEST...]."""
 
-import pathlib
 import shutil
 import signal
 import subprocess
-import sys
-import unittest
 
 import members
+from support import given, main
 
-BUILT = pathlib.Path()  # set by main
 ADMIN = "the-secret-of-the-administrator"
 PRINTED = [
     ("count", "1\n"),
@@ -25,11 +22,8 @@ PRINTED = [
 
 class Sdk(members.Case):
     def begin(self, program, *words):
-        process = self.enterContext(subprocess.Popen(
-            [BUILT / program, *words], env=self.environment, text=True, bufsize=1,
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE))
-        self.addCleanup(process.kill)
-        return process
+        return self.place.spawn(given.built / program, *words, text=True, bufsize=1,
+                                stdin=subprocess.PIPE)
 
     def expect(self, process, *lines):
         self.assertEqual([process.stdout.readline().rstrip("\n") for _ in lines], list(lines))
@@ -115,5 +109,4 @@ class Sdk(members.Case):
 
 
 if __name__ == "__main__":
-    members.Case.programs, BUILT = sys.argv[1], pathlib.Path(sys.argv[2])
-    unittest.main(argv=[sys.argv[0], *sys.argv[3:]])
+    main("programs", "built")

@@ -10,40 +10,18 @@ marked `sh test cluster` are run by tests/ctl.
 
 import pathlib
 import re
-import shlex
 import subprocess
 import sys
 import tempfile
 import unittest
 
 import tree
+from support.pages import Command, blocks, missing_line
 
 SEEDS = 14  # two rounds of the default suite
 SECONDS_MAX = 120
-BLOCK = re.compile(r"^```(sh(?: test(?: plants)?)?)\n(.*?)^```$", re.M | re.S)
 PROGRAM = "plumbline"  # set by main, as is the next
 HAS_PLANTS = False
-
-
-class Command:
-    def __init__(self, line):
-        line, _, comment = line.removeprefix("$ ").partition("#")
-        found = re.search(r"exit (\d+)", comment)
-        self.words = shlex.split(line)
-        self.exit = int(found.group(1)) if found else 0
-        self.shown = []
-
-
-def blocks(text):
-    """(its mark, its commands)."""
-    for mark, body in BLOCK.findall(text):
-        commands = []
-        for line in re.sub(r"\\\n\s*", " ", body).splitlines():
-            if line.startswith("$ "):
-                commands.append(Command(line))
-            elif line.strip() and line.strip() != "..." and commands:
-                commands[-1].shown.append(line)
-        yield mark, commands
 
 
 def with_few_seeds(words):
@@ -73,33 +51,6 @@ def runnable(words, program):
     if words[0] in ("ls", "cat"):
         return words
     raise ValueError(f"cannot be tested here: {' '.join(words)}")
-
-
-def pattern_of(line):
-    """What a line of output must look like: numbers and the width of gaps may differ."""
-    parts = re.split(r"(\.\.\.|0x[0-9a-f]+|[0-9a-f]{16}|\d[\d,.]*|\s+)", line.strip())
-    for i, part in enumerate(parts):
-        if part == "...":
-            parts[i] = ".*"
-        elif re.fullmatch(r"0x[0-9a-f]+|[0-9a-f]{16}", part):
-            parts[i] = r"(?:0x)?[0-9a-f]+"
-        elif re.match(r"\d", part):
-            parts[i] = r"\d[\d,.]*" + (r"\." if part.endswith(".") else "")
-        elif part.isspace():
-            parts[i] = r"\s+"
-        else:
-            parts[i] = re.escape(part)
-    return re.compile(r"\s*" + "".join(parts) + r"\s*")
-
-
-def missing_line(shown, output):
-    """The first shown line that the output lacks, in their order; None when all are there."""
-    lines = iter(output.splitlines())
-    for line in shown:
-        pattern = pattern_of(line)
-        if not any(pattern.fullmatch(one) for one in lines):
-            return line
-    return None
 
 
 def run(command, program, folder):

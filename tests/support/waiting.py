@@ -1,0 +1,43 @@
+"""Repeats a function until it succeeds, or in the background."""
+
+import contextlib
+import threading
+import time
+from concurrent import futures
+
+SECONDS_MAX = 60  # for one command or condition
+
+
+def until(condition, explain=lambda: "the condition has not come true", seconds=SECONDS_MAX):
+    """Returns the first result of `condition` that is true."""
+    end = time.monotonic() + seconds
+    while not (result := condition()):
+        assert time.monotonic() < end, explain()
+        time.sleep(0.02)
+    return result
+
+
+def insist(run, *words, codes=(0,), **options):
+    """Repeats a command until its exit status is in `codes`, and returns that run. A store has no
+    leader at first, and may lose it on a busy machine."""
+    runs = []
+    until(lambda: runs.append(run(*words, **options)) or runs[-1].returncode in codes, runs.pop)
+    return runs[-1]
+
+
+@contextlib.contextmanager
+def in_background(action, pause=0.01):
+    """A thread repeats `action` while the block runs. An exception there fails the test."""
+    ended = threading.Event()
+
+    def repeat():
+        while not ended.wait(pause):
+            action()
+
+    with futures.ThreadPoolExecutor() as pool:
+        thread = pool.submit(repeat)
+        try:
+            yield
+        finally:
+            ended.set()
+            thread.result()

@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "nodes/map/node.h"
 #include "real/browse/routes.h"
 #include "real/browse/stores.h"
 #include "real/console/routes.h"
@@ -11,8 +10,8 @@ namespace plumbline::console {
 namespace {
 
 template <class StoreNode>
-std::unique_ptr<Node> with_routes(World& world, std::unique_ptr<StoreNode> node,
-                                  const Options& options) {
+std::unique_ptr<StoreNode> with_routes(World& world, std::unique_ptr<StoreNode> node,
+                                       const Options& options) {
   const std::shared_ptr<browse::Store> store = browse::store_of(world, *node);
   browse::add_routes(browse::mount_for_plumbctl(node->http()), world, store);
   if (options.mode != Mode::kOff) add_console(node->http(), world, *node, store, options);
@@ -21,20 +20,21 @@ std::unique_ptr<Node> with_routes(World& world, std::unique_ptr<StoreNode> node,
 
 }  // namespace
 
-std::unique_ptr<Node> make_controller(World& world, replica::ReplicaOptions replica,
-                                      controller::Options controller, const Options& options) {
+std::unique_ptr<controller::Node> make_controller(World& world, replica::ReplicaOptions replica,
+                                                  controller::Options controller,
+                                                  const Options& options) {
   auto node = std::make_unique<controller::Node>(world, std::move(replica), std::move(controller));
   return with_routes(world, std::move(node), options);
 }
 
-std::unique_ptr<Node> make_mvcc(World& world, replica::ReplicaOptions replica,
-                                const etcd::Options& store, const Options& options) {
+std::unique_ptr<etcd::Node> make_mvcc(World& world, replica::ReplicaOptions replica,
+                                      const etcd::Options& store, const Options& options) {
   auto node = std::make_unique<etcd::Node>(world, std::move(replica), store);
   return with_routes(world, std::move(node), options);
 }
 
-std::unique_ptr<Node> make_map(World& world, std::vector<replica::ReplicaOptions> groups,
-                               const Options& options) {
+std::unique_ptr<map::Node> make_map(World& world, std::vector<replica::ReplicaOptions> groups,
+                                    const Options& options) {
   if (options.mode == Mode::kOff) return std::make_unique<map::Node>(world, groups);
   const auto server = std::make_shared<http1::Server>(world);
   groups.front().serve_http = [server](auto... client) { server->serve(std::move(client)...); };

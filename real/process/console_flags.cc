@@ -37,7 +37,7 @@ Result<ReplicaSettings> with_console(Result<ReplicaSettings> settings, const Con
   for (const std::string& text : flags.origins) {
     const auto origin = parse_origin(text);
     if (!origin) return origin.error();
-    settings->controller.origins.push_back(*origin);
+    settings->origins().push_back(*origin);
   }
   if (flags.mode == "off") return settings;
   if (flags.files.empty()) {
@@ -45,7 +45,7 @@ Result<ReplicaSettings> with_console(Result<ReplicaSettings> settings, const Con
                    ": this program has no console; build it with -DPLUMBLINE_CONSOLE=ON");
   }
   settings->console = {flags.mode == "on" ? console::Mode::kOn : console::Mode::kReadOnly,
-                       flags.files, settings->controller.origins};
+                       flags.files, settings->origins()};
   return settings;
 }
 

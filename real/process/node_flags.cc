@@ -1,14 +1,19 @@
 #include "real/process/node_flags.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <charconv>
 #include <cstdint>
+#include <cstring>
+#include <fstream>
 
 #include "real/asio/address.h"
 #include "real/process/log_line.h"
 
 #ifdef PLUMBLINE_PLANTS
+#include "nodes/service/access/rights.h"
 #include "plumbline_plants.h"
+#include "real/command_line/refusal.h"
 #endif
 
 namespace plumbline::process {
@@ -99,6 +104,27 @@ void warn_of_hidden_names(const std::map<NodeId, Address>& book, NodeId self,
                               ": this name is a loopback address here; correct /etc/hosts, or"
                               " listen on an IP address"});
   }
+}
+
+void warn_of_unknown_variables(const CLI::App& app, const char* prefix) {
+  for (const std::string& line : unknown_variables(app, prefix)) log_line("warning", line);
+}
+
+Result<std::string> read_token(const std::string& path) {
+  const std::string flag = "--admin-token-file " + path;
+  std::ifstream file(path, std::ios::binary);
+  std::string text(4096, '\0');  // longer than any secret
+  file.read(text.data(), std::ssize(text));
+  if (!file && !file.eof()) return invalid(flag + " cannot be read: " + std::strerror(errno));
+  text.resize(static_cast<std::size_t>(file.gcount()));
+  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) {
+    return invalid(flag + " is UTF-16; save it as UTF-8");
+  }
+  if (text.starts_with("\xef\xbb\xbf")) text.erase(0, 3);
+  text.erase(text.find_last_not_of(" \t\r\n") + 1);
+  text.erase(0, text.find_first_not_of(" \t\r\n"));
+  if (const auto problem = access::problem_of_secret(text)) return invalid(flag + ": " + *problem);
+  return text;
 }
 
 Status select_plant(const std::string& id) {

@@ -33,6 +33,9 @@ Result<Address> parse_listen(const char* flag, const std::string& text, bool ins
 // Debian's installer gives them to the machine's own name. The node listens at `addresses`.
 void warn_of_hidden_names(const std::map<NodeId, Address>& book, NodeId self,
                           const std::vector<Address>& addresses);
+void warn_of_unknown_variables(const CLI::App& app, const char* prefix);
+// The secret in the file of --admin-token-file.
+Result<std::string> read_token(const std::string& path);
 Status select_plant(const std::string& id);
 
 // Adds an option that may be given by the environment too.

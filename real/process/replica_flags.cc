@@ -6,6 +6,7 @@
 
 #include "real/asio/address.h"
 #include "real/process/node_flags.h"
+#include "real/process/stores/table.h"
 #include "real/process/tls_flags.h"
 
 namespace plumbline::process {
@@ -126,6 +127,23 @@ replica::ReplicaOptions to_options(const ReplicaFlags& flags,
   return options;
 }
 
+void add_store_flag(CLI::App& command, std::string& store) {
+  std::vector<std::string> names;
+  std::string help = "kind of store: ";
+  std::size_t last = 0;
+  for (const StoreKind* const kind : store_kinds()) {
+    if (kind->store_flag_help == nullptr) continue;
+    if (!names.empty()) help += ", ";
+    last = help.size();
+    help += kind->store_flag_help;
+    names.emplace_back(kind->name);
+  }
+  help.insert(last, "or ").append("; a data directory keeps the kind that it has");
+  adder(command)("--store", store, help.c_str())
+      ->check(CLI::IsMember(names))
+      ->capture_default_str();
+}
+
 void add_snapshot_flags(CLI::App& command, ReplicaFlags& flags) {
   const auto add = adder(command);
   const CLI::Range count(0, 1 << 30);
@@ -205,11 +223,7 @@ void add_flags(CLI::App& command, ReplicaFlags& flags) {
   add("--data", flags.data, "data directory of this node; created if missing")->required();
   add("--cluster-id", flags.cluster, "number of the cluster; nodes of other clusters are refused")
       ->capture_default_str();
-  add("--store", flags.store,
-      "kind of store: map, mvcc for etcd's clients, or controller for HTTP; a data directory keeps"
-      " the kind that it has")
-      ->check(CLI::IsMember({"map", "mvcc", "controller"}))
-      ->capture_default_str();
+  add_store_flag(command, flags.store);
   add("--peer", flags.peers,
       "N=host:port,...: where nodes reach node N; all of them are first members, unless --members"
       " is given")
@@ -258,6 +272,19 @@ void add_flags(CLI::App& command, ReplicaFlags& flags) {
   command.add_flag("--trace", flags.trace, "print every event on standard error");
   add("--plant", flags.plant,
       "switch a plant on, a bug compiled in on purpose (plants build only)");
+}
+
+void add_flags_of_kind(CLI::App& command, ReplicaFlags& flags, const char* store) {
+  flags.store = store;
+  add_flags(command, flags);
+  command.remove_option(command.get_option("--store"));
+  const auto make_optional = [&](const char* name) {
+    command.get_option(name)->required(false)->capture_default_str();
+  };
+  if (flags.node != 0) make_optional("--node");
+  if (!flags.data.empty()) make_optional("--data");
+  if (!flags.listen.empty()) make_optional("--listen");
+  if (!flags.peers.empty()) make_optional("--peer");
 }
 
 Result<ReplicaSettings> understand(const ReplicaFlags& flags) {

@@ -3,21 +3,12 @@
 #include <CLI/CLI.hpp>
 #include <cstdint>
 #include <map>
-#include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "nodes/base/result.h"
-#include "nodes/controller/options.h"
-#include "nodes/etcd/members/url.h"
-#include "nodes/etcd/options.h"
-#include "nodes/machine/machine.h"
-#include "nodes/partition/options.h"
-#include "nodes/replica/replica.h"
 #include "nodes/world/streams.h"
-#include "real/console/options.h"
-#include "real/process/named_member.h"
+#include "real/process/stores/settings.h"
 #include "real/tls/options.h"
 
 namespace plumbline::process {
@@ -28,7 +19,7 @@ struct ReplicaFlags {
   std::uint32_t node = 0;
   std::string data;
   std::uint64_t cluster = 1;
-  std::string store = "map";
+  std::string store = kDefaultStore;
   std::vector<std::string> peers;      // "N=host:port", of the nodes that are known from the start
   std::string peers_file;              // of those to come, and of those that move
   std::vector<std::uint32_t> members;  // nodes of the first configuration; empty: all peers
@@ -67,34 +58,9 @@ struct ReplicaFlags {
 };
 
 void add_flags(CLI::App& command, ReplicaFlags& flags);
-
-// The same, understood and checked.
-struct ReplicaSettings {
-  std::string data;
-  std::uint64_t cluster = 1;
-  std::string store = "map";
-  Address listen_peers;
-  std::map<NodeId, Address> book;  // of all known nodes, this one included
-  std::string peers_file;          // is in the book; empty: none
-  bool allow_local_locks = false;
-  bool trace = false;
-  replica::ReplicaOptions options;
-  etcd::Options mvcc;
-  std::vector<etcd::Url> metrics_urls;
-  partition::Options partition;
-  controller::Options controller;
-  console::Options console;
-  std::shared_ptr<machine::Snapshot> backup;  // from which a new store starts, if any
-  std::string discovery_api_key;
-  std::optional<Naming> naming;             // of a member that etcd's flags describe
-  std::vector<std::string> without_effect;  // flags that were given
-  // More groups of the same node; plumbd has one.
-  std::vector<replica::ReplicaOptions> other_groups;
-  tls::Options tls;
-  // Client addresses without TLS, although the node has a certificate for clients.
-  std::vector<Address> plain_client_addresses;
-  bool insecure = false;
-};
+// The same for the command of one kind of store, which has no --store. A required flag becomes
+// optional if `flags` has a value for it.
+void add_flags_of_kind(CLI::App& command, ReplicaFlags& flags, const char* store);
 
 // Errors: kInvalid, with one line for the operator.
 Result<ReplicaSettings> understand(const ReplicaFlags& flags);

@@ -9,26 +9,17 @@
 #include <optional>
 #include <vector>
 
-#include "nodes/controller/restore.h"
-#include "nodes/etcd/maintenance/backup.h"
-#include "nodes/etcd/members/sole_member.h"
-#include "nodes/etcd/node.h"
 #include "nodes/log/owner.h"
-#include "nodes/partition/node.h"
-#include "nodes/ring/discovery/node.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
 #include "real/asio/loop.h"
-#include "real/console/nodes.h"
 #include "real/process/descriptors.h"
 #include "real/process/introductions.h"
 #include "real/process/log_line.h"
-#include "real/process/membership_file.h"
-#include "real/process/meters.h"
 #include "real/process/node_flags.h"
 #include "real/process/noting_streams.h"
-#include "real/process/rosters.h"
 #include "real/process/signals.h"
+#include "real/process/stores/table.h"
 #include "real/process/supervisor.h"
 #include "real/process/tls_exposure.h"
 #include "real/process/tls_routes.h"
@@ -41,15 +32,6 @@ namespace {
 // In the store; see nodes/log/FORMAT.md.
 constexpr const char* kLogReserve = "log/reserve";
 constexpr Duration kIntroduceEvery = milliseconds(500);
-// A removed member still answers the request that has removed it.
-constexpr Duration kEndRemovedAfter = seconds(1);
-
-// At once: nothing of the process may go on once its node could not.
-[[noreturn]] void leave(Exit exit, const std::string& line) {
-  log_line("error", line);
-  std::fflush(nullptr);
-  ::_exit(static_cast<int>(exit));
-}
 
 void tell(NodeId self, const std::string& what, Notice::Level level = Notice::Level::kInfo) {
   log_notice(self, {level, what});
@@ -64,31 +46,26 @@ std::string line_of(const Error& error) {
 
 class ReplicaProcess {
  public:
-  ReplicaProcess(const ReplicaSettings& settings, tls::NodeTls& tls)
-      : settings_(settings), tls_(tls), book_(settings.book) {}
+  ReplicaProcess(const StoreKind& kind, const ReplicaSettings& settings, tls::NodeTls& tls)
+      : kind_(kind), settings_(settings), tls_(tls), book_(settings.book) {}
 
   Status open();
   Status restore();
-  Status force_new_cluster();
+  Status prepare_first_start() { return driver_->prepare_first_start(); }
   // Returns whether the node wants to start again.
   bool run();
 
  private:
   std::unique_ptr<Node> make_node(World& world);
   void listening(const Result<Address>& where);
-  Status open_rosters();
-  void update_rosters();
-  void report_removal();
-  void refuse_lost_data();
-  void serve_metrics();
   void wind_down(int signal);
   std::vector<std::string> own_hosts() const;
   void read_files_again();
   void read_peers_again();
   std::map<NodeId, replica::NodeAddresses> nodes() const;
   void introduce();
-  replica::Replica* replica() { return replica::replica_in(world_->node()); }
 
+  const StoreKind& kind_;
   const ReplicaSettings& settings_;
   tls::NodeTls& tls_;
   std::map<NodeId, Address> book_;  // as the transport has it
@@ -98,13 +75,13 @@ class ReplicaProcess {
   real::EventLoop loop_;
   // Before the world, whose node uses them to its end.
   std::unique_ptr<NotingStreams> streams_;
-  std::unique_ptr<Rosters> rosters_;  // of an MVCC store
+  std::unique_ptr<Driver> driver_;
   std::unique_ptr<Introductions> introductions_;
   std::unique_ptr<TlsRoutes> routes_;
   std::optional<World> node_world_;
-  std::optional<Meters> meters_;
   std::unique_ptr<real::AsioWorld> world_;
-  std::vector<Address> addresses_;  // where the node listens for clients
+  replica::Replica* replica_ = nullptr;  // of the node, which the world owns
+  std::vector<Address> addresses_;       // where the node listens for clients
   bool stopping_ = false;
   bool starts_again_ = false;
 };
@@ -134,10 +111,7 @@ Status ReplicaProcess::open() {
   options.listen = settings_.listen_peers;
   options.book = settings_.book;
   options.on_halt = [this, self](const std::string& reason) {
-    if (settings_.naming && !settings_.options.heals && replica()->has_forgotten()) {
-      tell(self, "refuses to take part: " + reason, Notice::Level::kWarning);
-      refuse_lost_data();
-    }
+    if (replica_ != nullptr) driver_->before_halt(reason);
     leave(Exit::kHalted, "node " + std::to_string(self.value) + " halts: " + reason);
   };
   options.notice = [self](const Notice& notice) { log_notice(self, notice); };
@@ -152,61 +126,8 @@ Status ReplicaProcess::open() {
   auto world = real::AsioWorld::open(loop_, std::move(options), trace);
   if (!world) return world.error();
   world_ = std::move(*world);
-  return settings_.store == "mvcc" ? open_rosters() : Status();
-}
-
-Status ReplicaProcess::open_rosters() {
-  Result<membership::Membership> stored = read_membership(settings_.data);
-  if (!stored && stored.error().code != Errc::kNotFound) return stored.error();
-  if (!stored && settings_.naming) {
-    const Status written = write_membership(settings_.data, settings_.naming->membership);
-    if (!written) return written;
-  }
-  if (!stored) stored = settings_.naming ? settings_.naming->membership : membership::Membership();
-  Rosters::Ports ports;
-  ports.move_peer = [this](NodeId node, const std::optional<Address>& address) {
-    address ? world_->set_peer(node, *address) : world_->remove_peer(node);
-    book_.erase(node);
-    if (address) book_[node] = *address;
-  };
-  ports.removed = [this] { report_removal(); };
-  ports.has_lost_data = [this] {
-    if (!settings_.options.heals) refuse_lost_data();
-  };
-  rosters_ = std::make_unique<Rosters>(world_->world(), settings_.data, std::move(*stored),
-                                       std::move(ports));
-  if (settings_.naming) return {};
-  for (const auto& [node, address] : book_) rosters_->pin(node, address);
-  return {};
-}
-
-void ReplicaProcess::update_rosters() {
-  rosters_->update();
-  loop_.after(Rosters::kUpdateEvery, [this] { update_rosters(); });
-}
-
-// As in etcd, a member with its flags ends. Any other waits for its operator, as in all stores.
-void ReplicaProcess::report_removal() {
-  tell(world_->world().self, "has been permanently removed from the cluster; delete its data",
-       Notice::Level::kWarning);
-  if (!settings_.naming) return;
-  loop_.after(kEndRemovedAfter, [this] { loop_.stop(); });
-}
-
-void ReplicaProcess::refuse_lost_data() {
-  leave(Exit::kUsage, lost_data_line(settings_.options.name, replica()->options().self.value));
-}
-
-Status ReplicaProcess::force_new_cluster() {
-  if (!settings_.naming || !settings_.naming->forces_new_cluster) return {};
-  const Result<bool> changed = etcd::become_sole_member(world_->world(), settings_.options);
-  if (!changed) return changed.error();
-  if (!*changed) return {};
-  tell(world_->world().self,
-       "has removed all other members; start it without --force-new-cluster "
-       "from now on",
-       Notice::Level::kWarning);
-  return {};
+  driver_ = kind_.make_driver({settings_, loop_, *world_, book_});
+  return driver_->open();
 }
 
 std::vector<std::string> ReplicaProcess::own_hosts() const {
@@ -219,25 +140,21 @@ std::vector<std::string> ReplicaProcess::own_hosts() const {
 
 Status ReplicaProcess::restore() {
   World& world = world_->world();
-  const bool is_mvcc = settings_.store == "mvcc";
-  const auto revision =
-      is_mvcc ? etcd::restore_store(world, settings_.options, settings_.mvcc, *settings_.backup)
-              : controller::restore_store(world, settings_.options, *settings_.backup);
-  if (!revision) {
-    const Error& why = revision.error();
+  const auto restored = kind_.restore == nullptr ? invalid("this kind of store has no backups")
+                                                 : kind_.restore(world, settings_);
+  if (!restored) {
+    const Error& why = restored.error();
     return Error{why.code, "cannot restore the backup to " + settings_.data + ": " + why.detail,
                  why.by_system};
   }
-  const std::string which = is_mvcc ? "of revision " : "as revision ";
-  tell(world.self, "has restored the backup " + which + std::to_string(revision->value));
+  tell(world.self, "has restored the backup " + *restored);
   return {};
 }
 
 std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
   streams_ = std::make_unique<NotingStreams>(
       world.streams, [this](const Result<Address>& where) { listening(where); });
-  Transport& transport = rosters_ ? *rosters_ : world.transport;
-  introductions_ = std::make_unique<Introductions>(transport, world.self);
+  introductions_ = std::make_unique<Introductions>(driver_->transport(), world.self);
   routes_ = std::make_unique<TlsRoutes>(*streams_, *introductions_, settings_.tls);
   node_world_.emplace(World{world.self, world.incarnation, world.clock, world.tasks,
                             *introductions_, *routes_, world.disk, world.random, world.workers,
@@ -248,40 +165,17 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
   options.clients_max = std::min(options.clients_max, descriptors_for_clients());
   options.notice = [self = world.self](const Notice& notice) { log_notice(self, notice); };
   options.nodes = [this] { return nodes(); };
-  if (settings_.store == "mvcc") {
-    etcd::Options mvcc = settings_.mvcc;
-    if (mvcc.engine) mvcc.engine->open_tables_max = descriptors_for_tables(options.clients_max);
-    if (settings_.tls.peers.has_certificate()) mvcc.members.peer_scheme = "https://";
-    if (settings_.tls.clients.has_certificate() &&
-        std::ranges::count(settings_.plain_client_addresses, options.client_address) == 0) {
-      mvcc.members.client_scheme = "https://";
-    }
-    mvcc.members.changed = [this] { rosters_->update(); };
-    meters_.emplace(*node_world_);
-    mvcc.report_process = [this](etcd::MetricsText& text) { meters_->report(text); };
-    return console::make_mvcc(meters_->world(), std::move(options), mvcc, settings_.console);
-  }
-  if (settings_.store == "controller") {
-    return console::make_controller(*node_world_, std::move(options), settings_.controller,
-                                    settings_.console);
-  }
-  if (settings_.store == "discovery") {
-    return discovery::make_node(*node_world_, std::move(options), settings_.discovery_api_key,
-                                &world_->tls_world());
-  }
-  if (settings_.store == "partition") {
-    return std::make_unique<partition::Node>(*node_world_, std::move(options), settings_.partition);
-  }
-  std::vector<replica::ReplicaOptions> groups = settings_.other_groups;
-  groups.insert(groups.begin(), std::move(options));
-  return console::make_map(*node_world_, std::move(groups), settings_.console);
+  RaftNode made = driver_->make_node(*node_world_, std::move(options));
+  replica_ = &made.replica;
+  return std::move(made.node);
 }
 
 void ReplicaProcess::listening(const Result<Address>& where) {
   if (!where) leave(exit_of(where.error()), line_of(where.error()));
   addresses_.push_back(*where);
   if (addresses_.size() <= settings_.options.other_client_addresses.size()) return;
-  serve_metrics();
+  if (const Status ready = driver_->before_ready(); !ready)
+    leave(exit_of(ready.error()), line_of(ready.error()));
   std::string text;
   for (const Address& one : addresses_) text += (text.empty() ? "" : " and ") + text_of(one);
   announce_ready(world_->world().self, text);
@@ -296,22 +190,14 @@ void ReplicaProcess::listening(const Result<Address>& where) {
   }
   introductions_->set_own(addresses_.front(), settings_.tls.clients.has_certificate());
   introduce();
-  if (rosters_) update_rosters();
-}
-
-void ReplicaProcess::serve_metrics() {
-  for (const etcd::Url& url : settings_.metrics_urls) {
-    auto listener = world_->listen_aside(url.address, url.is_https);
-    if (!listener) leave(exit_of(listener.error()), line_of(listener.error()));
-    static_cast<etcd::Node*>(world_->node())->service().monitor().serve_at(std::move(*listener));
-  }
+  driver_->after_ready();
 }
 
 void ReplicaProcess::wind_down(int signal) {
   if (stopping_) return;
   stopping_ = true;
   begin_to_stop(world_->world().self, signal);
-  replica()->wind_down([this] { loop_.stop(); });
+  replica_->wind_down([this] { loop_.stop(); });
 }
 
 void ReplicaProcess::read_files_again() {
@@ -330,7 +216,7 @@ void ReplicaProcess::read_peers_again() {
   for (const auto& [node, address] : *peers) {
     world_->set_peer(node, address);
     book_[node] = address;
-    if (rosters_) rosters_->pin(node, address);
+    driver_->peer_listed(node, address);
   }
   tell(self, "has read " + settings_.peers_file + " again");
 }
@@ -358,7 +244,6 @@ bool ReplicaProcess::run() {
       signals, [this](int signal) { signal == SIGHUP ? read_files_again() : wind_down(signal); });
   let_hang_up();
   world_->start([this](World& world) { return make_node(world); });
-  if (rosters_) rosters_->follow(*replica()->group(settings_.options.group));
   loop_.run();
   world_->stop();
   return starts_again_;
@@ -372,27 +257,41 @@ Exit refuse_to_start(const Error& error) {
 }  // namespace
 
 Exit run_replica(ReplicaSettings settings) {
+  const StoreKind& kind = kind_named(settings.store);
+  PLUMB_ASSERT(kind.make_driver != nullptr, "this kind of store has no Raft group");
   // A member that joins learns its number later.
   const auto notify = [&self = settings.options.log.identity.node](const Notice& notice) {
     log_notice(self, notice);
   };
-  Result<tls::NodeTls> tls =
-      tls::NodeTls::open(settings.tls, /*calls_servers=*/settings.store == "discovery", notify);
+  Result<tls::NodeTls> tls = tls::NodeTls::open(settings.tls, kind.calls_servers, notify);
   if (!tls) return refuse_to_start(tls.error());
   if (const Status safe = guard_public_addresses(settings); !safe) {
     return refuse_to_start(safe.error());
   }
-  if (const Status seated = await_seat(settings, tls->encryption().peers); !seated) {
-    return refuse_to_start(seated.error());
+  if (kind.complete != nullptr) {
+    const Status completed = kind.complete(settings, tls->encryption().peers);
+    if (!completed) return refuse_to_start(completed.error());
   }
   for (bool is_first = true;; is_first = false) {
-    ReplicaProcess process(settings, *tls);
+    ReplicaProcess process(kind, settings, *tls);
     Status opened = process.open();
     if (opened && is_first && settings.backup) opened = process.restore();
-    if (opened && is_first) opened = process.force_new_cluster();
+    if (opened && is_first) opened = process.prepare_first_start();
     if (!opened) return refuse_to_start(opened.error());
     if (!process.run()) return Exit::kStopped;
   }
+}
+
+Exit run_or_refuse(const Result<ReplicaSettings>& settings, const char* program) {
+  if (settings) return run_replica(*settings);
+  std::fprintf(stderr, "%s: %s\n", program, settings.error().detail.c_str());
+  return exit_of(settings.error());
+}
+
+void leave(Exit exit, const std::string& line) {
+  log_line("error", line);
+  std::fflush(nullptr);
+  ::_exit(static_cast<int>(exit));
 }
 
 }  // namespace plumbline::process

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "nodes/log/owner.h"
+#include "nodes/service/directory/layout.h"
 #include "nodes/service/salvage/recover.h"
 #include "nodes/service/salvage/report.h"
 #include "real/asio/asio_world.h"
@@ -17,9 +18,9 @@
 #include "real/asio/directory_view.h"
 #include "real/asio/loop.h"
 #include "real/process/descriptors.h"
-#include "real/process/membership_file.h"
 #include "real/process/node_flags.h"
 #include "real/process/scratch_disk.h"
+#include "real/process/stores/table.h"
 
 namespace plumbline::process {
 namespace {
@@ -29,30 +30,19 @@ void print_now(const std::string& text) {
   std::fflush(stdout);
 }
 
-// Empty unless the node runs with the flags of etcd.
-std::string etcd_name_in(const std::string& data) {
-  const auto stored = read_membership(data);
-  return stored ? stored->name() : "";
-}
-
 std::string start_command(const std::string& data, const directory::Owner& owner) {
-  const std::string name = etcd_name_in(data);
-  if (!name.empty()) {
-    return "plumbd replica --name " + name + " --data-dir " + data +
-           " --listen-peer-urls http://HOST:PORT --listen-client-urls http://HOST:PORT";
-  }
   const std::string node = std::to_string(owner.node.value);
   std::string text =
-      directory::command_for(owner.store.empty() ? "map" : owner.store) + " --node " + node;
+      directory::command_for(owner.store.empty() ? kDefaultStore : owner.store) + " --node " + node;
   if (owner.cluster != 1) text += " --cluster-id " + std::to_string(owner.cluster);
   if (owner.replica && owner.replica.value != owner.node.value)
     text += " --join --replica " + std::to_string(owner.replica.value);
   text += " --data " + data + " --peer " + node + "=HOST:PORT --listen HOST:PORT";
-  return owner.store == "partition" ? text + " --listen-control HOST:PORT" : text;
+  return text + kind_named(owner.store).more_start_flags;
 }
 
 Status recover_surveyed(Yield& yield, World& world, const SalvageFlags& flags,
-                        const salvage::Survey& survey) {
+                        const salvage::Survey& survey, const std::string& command) {
   const auto losses = salvage::losses_of(survey);
   if (!losses) {
     return Error{Errc::kCorrupt,
@@ -80,8 +70,7 @@ Status recover_surveyed(Yield& yield, World& world, const SalvageFlags& flags,
             flags.data +
             "/store/aside.\nStop all former members. Start this node as before, or with these "
             "flags and its other settings:\n  " +
-            start_command(flags.data, survey.owner) +
-            "\nThen add new members, each with an empty data directory.\n");
+            command + "\nThen add new members, each with an empty data directory.\n");
   return {};
 }
 
@@ -89,22 +78,24 @@ Status recover_surveyed(Yield& yield, World& world, const SalvageFlags& flags,
 Status inspect_and_recover(Yield& yield, World& world, World& scratch, const SalvageFlags& flags,
                            const directory::Contents& contents) {
   salvage::Report report(contents);
-  const auto members = read_membership(flags.data);
-  if (members && !members->name().empty()) report.add_line("name", members->name());
-  if (!members && members.error().code != Errc::kNotFound)
-    report.add_damage(members.error().detail);
+  std::string command;
+  for (const StoreKind* const any : store_kinds()) {
+    if (any->inspect_files != nullptr) command += any->inspect_files(flags.data, report);
+  }
+  if (command.empty()) command = start_command(flags.data, contents.owner());
   const auto print_report = [&](const Status& read) {
     if (!read) report.add_damage("unknown, because the directory cannot be read to its end");
     print_now(report.text());
     return read;
   };
-  if (contents.owner().store == "ring") return print_report(report.add_ring(yield, scratch));
-  const auto survey = salvage::take_survey(yield, scratch, contents.owner());
+  const StoreKind& kind = kind_named(contents.owner().store);
+  if (kind.inspect != nullptr) return print_report(kind.inspect(yield, scratch, report));
+  const auto survey = salvage::take_survey(yield, scratch, contents.owner(), kind.engine);
   if (!survey) return print_report(survey.error());
   report.add(*survey);
   print_now(report.text());
   return flags.command == SalvageFlags::Command::kRecover
-             ? recover_surveyed(yield, world, flags, *survey)
+             ? recover_surveyed(yield, world, flags, *survey, command)
              : Status();
 }
 
@@ -134,11 +125,8 @@ Status run_in_world(const SalvageFlags& flags, const directory::Contents& conten
 }
 
 Status check_may_recover(const std::string& data, const directory::Owner& owner) {
-  if (owner.store == "ring") {
-    return invalid(data +
-                   " is of a hash ring, which has no log to recover; start the node with `plumbd "
-                   "ring`, and the other nodes refill it");
-  }
+  if (const char* const why = kind_named(owner.store).recovery_refusal)
+    return invalid(data + " " + why);
   if (!owner.node)
     return Error{Errc::kCorrupt,
                  "cannot recover " + data + ": neither IDENTITY nor the log names its node"};

@@ -6,6 +6,7 @@
 
 #include "real/asio/address.h"
 #include "real/process/node_flags.h"
+#include "real/process/stores/table.h"
 
 namespace plumbline::process {
 namespace {
@@ -30,15 +31,9 @@ Status guard_client_address(ReplicaSettings& settings, const Address& address) {
     return refuse_public(address, "serve it with TLS and --client-cert-auth");
   }
   if (clients.requires_certificates()) return {};
-  if (settings.store == "mvcc") {
-    settings.mvcc.accounts.are_required = true;
-    return {};
-  }
-  if (settings.store != "controller") return refuse_public(address, "add --client-cert-auth");
-  if (settings.controller.admin_token.empty()) {
-    return refuse_public(address, "add --client-cert-auth or --admin-token-file");
-  }
-  return {};
+  const auto protect = kind_named(settings.store).protect_clients;
+  const auto remedy = protect == nullptr ? "add --client-cert-auth" : protect(settings);
+  return remedy ? refuse_public(address, *remedy) : Status();
 }
 
 }  // namespace

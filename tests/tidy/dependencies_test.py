@@ -9,6 +9,7 @@ import tree
 
 RULES = f"{tree.HERE}/dependency_rules.txt"
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^">]+)[">]')
+PROGRAMS_WITH_STORES = ["real/process", "real/ctl"]
 LIBRARY_CALL = re.compile(r"\b(plumbline_room|target_link_libraries)\s*\(\s*(\w+)([^)]*)\)")
 
 
@@ -137,6 +138,28 @@ def check_includes(rules, tree_):
     return findings
 
 
+def store_of_file(rules, path):
+    """The name of the store in whose folder the file is, or None."""
+    if found := re.match(r"real/\w+/stores/(\w+)/", path):
+        return found.group(1)
+    store = rules.store_of(path)
+    return store and store.removeprefix("nodes/")
+
+
+def check_store_folders(rules, tree_):
+    """In a program, only stores/NAME/ and the files directly in stores/ include the store NAME."""
+    findings = []
+    for path in tree_.sources(*PROGRAMS_WITH_STORES):
+        if path.split("/")[-2] == "stores":
+            continue
+        for number, _, header in includes(tree_, path):
+            store = store_of_file(rules, header)
+            if store not in (None, store_of_file(rules, path)):
+                findings.append(f"{path}:{number}: only stores/{store}/ and the table may include "
+                                f"{header}")
+    return findings
+
+
 def check_links(rules, tree_):
     """A module may include the headers of each library that it is linked with."""
     calls = []
@@ -198,6 +221,10 @@ class ThisTree(unittest.TestCase):
         findings = check_includes(self.rules, self.tree)
         self.assertFalse(findings, tree.tell(findings))
 
+    def test_programs_keep_each_store_in_its_folder(self):
+        findings = check_store_folders(self.rules, self.tree)
+        self.assertFalse(findings, tree.tell(findings))
+
     def test_each_link_is_allowed(self):
         findings = check_links(self.rules, self.tree)
         self.assertFalse(findings, tree.tell(findings))
@@ -254,6 +281,19 @@ class BadSamples(unittest.TestCase):
         for module, other in [("nodes/a", "nodes/a/core"), ("nodes/a", "nodes/base"),
                               ("nodes/b/finder", "nodes/a/core"), ("sim", "nodes/a")]:
             self.assertEqual(check_ours(rules, module, other), "")
+
+    def test_a_store_outside_its_folder_of_a_program(self):
+        def count(path, header):
+            sample = tree.Tree({f"real/process/{path}": f'#include "{header}"\n'})
+            return len(check_store_folders(parse_rules("shared nodes/base"), sample))
+
+        for header in ["nodes/a/core/x.h", "real/process/stores/a/kind.h"]:
+            self.assertEqual(count("main.cc", header), 1)
+            self.assertEqual(count("stores/b/kind.cc", header), 1)
+            self.assertEqual(count("stores/a/kind.cc", header), 0)
+            self.assertEqual(count("stores/table.cc", header), 0)
+        for header in ["nodes/base/ids.h", "real/process/stores/table.h"]:
+            self.assertEqual(count("main.cc", header), 0)
 
     def test_a_subfolder_without_a_build_file_belongs_to_its_library(self):
         sample = tree.Tree({"nodes/a/CMakeLists.txt": "plumbline_room(a)",

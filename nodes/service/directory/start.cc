@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "nodes/fiber/fiber.h"
+#include "nodes/service/directory/layout.h"
 
 namespace plumbline::directory {
 namespace {
@@ -23,21 +24,14 @@ Result<Identity> read_identity(const Place& place, const char* name) {
   return decode_identity(text, place.name + "/" + name);
 }
 
-// Empty if stores of several kinds have such a folder.
-std::string kind_with_folder(const std::string& name) {
-  if (name == "mvcc") return "mvcc";
-  if (name == "namespaces") return "controller";
-  if (name == "state" || name == "backup") return "partition";
-  return name.starts_with("copies-") ? "ring" : "";
-}
-
 Owner owner_of_data(const Place& place, const std::vector<std::string>& names) {
   Owner owner{.store = ""};
   std::string log = "log";
   for (const std::string& name : names) {
-    const std::string kind = kind_with_folder(name);
-    if (!kind.empty()) owner.store = kind;
-    if (kind == "ring") log = name + "/log";
+    const Layout* const layout = layout_with_folder(name);
+    if (layout == nullptr) continue;
+    owner.store = layout->store;
+    if (!layout->log_folder_prefix.empty()) log = name + "/log";
   }
   if (place.read_log_owner == nullptr) return owner;
   if (const auto named = place.read_log_owner(*place.store, log)) {
@@ -49,15 +43,11 @@ Owner owner_of_data(const Place& place, const std::vector<std::string>& names) {
 
 // The options supply only what the data does not show.
 Owner completed(Owner shown, const Owner& wanted) {
-  const bool has_other_files = wanted.store == "ring" && shown.node;
-  if (shown.store.empty()) shown.store = has_other_files ? "map" : wanted.store;
+  const bool has_other_files = !layout_of(wanted.store).log_folder_prefix.empty() && shown.node;
+  if (shown.store.empty()) shown.store = has_other_files ? Owner().store : wanted.store;
   if (!shown.node) shown.node = wanted.node;
   if (shown.cluster == 0) shown.cluster = wanted.cluster;
   return shown;
-}
-
-bool is_kind_of_replica(const std::string& store) {
-  return store != "ring" && store != "partition" && store != "discovery";
 }
 
 Status check_owner(const std::string& name, const Owner& found, const Owner& wanted) {
@@ -68,7 +58,7 @@ Status check_owner(const std::string& name, const Owner& found, const Owner& wan
                                      std::to_string(other) + advice};
   };
   if (found.store != wanted.store) {
-    const std::string how = is_kind_of_replica(found.store)
+    const std::string how = layout_of(found.store).is_kind_of_replica
                                 ? "--store " + found.store + " as `plumbd replica`"
                                 : "`" + command_for(found.store) + "`";
     return Error{Errc::kInvalid, "data directory " + name + " has a store of the kind " +
@@ -137,11 +127,6 @@ Result<Start> decide_start(const Place& place, const Owner& wanted, bool accepts
                     " was missing or empty; it has written the file again";
   }
   return start;
-}
-
-std::string command_for(const std::string& store) {
-  if (store == "mvcc") return "plumbd replica --store mvcc";
-  return store == "map" ? "plumbd replica" : "plumbd " + store;
 }
 
 }  // namespace plumbline::directory

@@ -52,7 +52,4 @@ struct Start {
 // for another owner or an unfinished recovery; kCorrupt; those of read_contents().
 Result<Start> decide_start(const Place& place, const Owner& wanted, bool accepts_later_replica);
 
-// The command that runs this kind of store, such as "plumbd ring".
-std::string command_for(const std::string& store);
-
 }  // namespace plumbline::directory

@@ -1,2 +1,1 @@
-plumbline_room(nodes_salvage
-  DEPS nodes_directory nodes_replica nodes_etcd nodes_controller nodes_partition_host nodes_ring)
+plumbline_room(nodes_salvage DEPS nodes_directory nodes_replica)

@@ -90,7 +90,7 @@ void append_group(log::Log& log, GroupId id, const GroupSurvey& group, NodeId no
 }
 
 Status write_log(Yield& yield, World& world, const Survey& survey) {
-  log::Options options = log_options_of(survey.owner);
+  log::Options options = survey.log_options;
   for (const auto& [id, group] : survey.groups) {
     for (const auto& [index, entry] : group.log.entries) {
       options.record_bytes_max =

@@ -14,9 +14,6 @@ class Report {
   explicit Report(const directory::Contents& contents);
 
   void add(const Survey& survey);
-  // Reads every row of a ring node. As for take_survey(), `world` has a copy of the disk. Errors:
-  // those of the disk; kInvalid for files of another node or version.
-  Status add_ring(Yield& yield, World& world);
   void add_line(const std::string& name, const std::string& value);
   void add_damage(const std::string& what) { damages_.push_back(what); }
 
@@ -24,7 +21,6 @@ class Report {
 
  private:
   void add_group(const GroupSurvey& group, bool knows_end);
-  Status read_ring(Yield& yield, World& world);
 
   std::string lines_;
   std::vector<std::string> damages_;

@@ -5,7 +5,6 @@
 
 #include "nodes/replica/member_file.h"
 #include "nodes/replica/replica.h"
-#include "nodes/service/salvage/engines.h"
 #include "nodes/service/salvage/recover.h"
 #include "nodes/world/aside.h"
 
@@ -15,7 +14,7 @@ namespace {
 // A start knows more than the records show: which of them are a torn tail, and what the claims say.
 Status compare_with_start(Yield& yield, Disk& disk, Survey& survey) {
   const auto start =
-      log::recover_all(yield, disk, replica::Replica::kLogDirectory, log_options_of(survey.owner));
+      log::recover_all(yield, disk, replica::Replica::kLogDirectory, survey.log_options);
   if (!start && start.error().code != Errc::kCorrupt) return start.error();
   if (!start || start->found.segments == 0) {
     survey.knows_end = false;
@@ -45,8 +44,8 @@ Status compare_with_start(Yield& yield, Disk& disk, Survey& survey) {
 }
 
 Status survey_log(Yield& yield, Disk& disk, Survey& survey) {
-  auto remnants = replica::read_remnants(yield, disk, replica::Replica::kLogDirectory,
-                                         log_options_of(survey.owner));
+  auto remnants =
+      replica::read_remnants(yield, disk, replica::Replica::kLogDirectory, survey.log_options);
   if (!remnants) return remnants.error();
   for (auto& [id, remnant] : *remnants) survey.groups[id].log = std::move(remnant);
   if (Status compared = compare_with_start(yield, disk, survey); !compared) return compared;
@@ -72,7 +71,7 @@ Status survey_log(Yield& yield, Disk& disk, Survey& survey) {
 }
 
 Status survey_snapshots(Yield& yield, World& world, GroupId id, Survey& survey) {
-  log::SnapshotStore store = snapshots_of(world, survey.owner, id);
+  log::SnapshotStore store = snapshots_of(world, survey, id);
   const auto list = store.list(yield);
   if (!list) return list.error().code == Errc::kNotFound ? Status() : list.error();
   survey.damages.insert(survey.damages.end(), list->bad.begin(), list->bad.end());
@@ -128,13 +127,28 @@ raft::Configuration GroupSurvey::members() const {
                                                                    : latest.configuration;
 }
 
-log::Options log_options_of(const directory::Owner& owner) {
-  return {.identity = {owner.cluster, owner.node}, .many_groups = owner.store == "partition"};
+Status Survey::note_damage(const char* folder, const Status& read) {
+  if (read || read.error().code != Errc::kCorrupt) return read;
+  damaged_engine = folder;
+  damages.push_back(without_advice(read.error()));
+  return {};
 }
 
-Result<Survey> take_survey(Yield& yield, World& world, const directory::Owner& owner) {
+log::SnapshotStore snapshots_of(World& world, const Survey& survey, GroupId group) {
+  return {world.disk, world.trace, replica::Group::snapshot_directory(group),
+          survey.log_options.identity};
+}
+
+std::string without_advice(const Error& error) {
+  return error.detail.substr(0, error.detail.find(';'));
+}
+
+Result<Survey> take_survey(Yield& yield, World& world, const directory::Owner& owner,
+                           const Engine& engine) {
   Survey survey;
   survey.owner = owner;
+  survey.log_options = {.identity = {owner.cluster, owner.node},
+                        .many_groups = engine.has_many_groups};
   if (const auto names = world.disk.list(yield, kAsideDirectory)) survey.aside = *names;
   Status done = finish_recovery(yield, world.disk);
   if (done) done = survey_log(yield, world.disk, survey);
@@ -142,7 +156,7 @@ Result<Survey> take_survey(Yield& yield, World& world, const directory::Owner& o
     if (done) done = survey_snapshots(yield, world, id, survey);
   }
   if (done) done = survey_member(yield, world.disk, survey);
-  if (done) done = survey_engine(yield, world, survey);
+  if (done && engine.survey != nullptr) done = engine.survey(yield, world, survey);
   if (!done) return done.error();
   for (const auto& [id, group] : survey.groups) {
     if (group.state() >= group.log.base.index) continue;

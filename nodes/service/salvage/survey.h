@@ -34,7 +34,12 @@ struct GroupSurvey {
 
 // What the disk of a stopped member of a Raft store has.
 struct Survey {
+  // `read` is the result of reading the engine in `folder`. Records it if it is kCorrupt, and
+  // returns any other error.
+  Status note_damage(const char* folder, const Status& read);
+
   directory::Owner owner;
+  log::Options log_options;
   std::map<GroupId, GroupSurvey> groups;  // always with kMainGroup
   std::vector<log::Record> ended;         // the hard states of hosted replicas that have ended
   bool knows_end = true;                  // otherwise the log may have been longer
@@ -45,11 +50,22 @@ struct Survey {
   std::vector<std::string> aside;    // names in the folder of what was set aside
 };
 
+// What a kind of store adds to a survey. A store whose state is in memory has the defaults.
+struct Engine {
+  // Reads the whole storage engine, and adds what it has applied or how it is damaged. The survey
+  // already has the logs and snapshots.
+  Status (*survey)(Yield&, World&, Survey&) = nullptr;
+  bool has_many_groups = false;
+};
+
 // Reads every byte that a start could use. Engines write when they are opened, so `world` must have
 // a copy of the disk if that is to stay as it is. Damage is a finding. Errors: those of the disk;
 // kInvalid for files of another node or version.
-Result<Survey> take_survey(Yield& yield, World& world, const directory::Owner& owner);
+Result<Survey> take_survey(Yield& yield, World& world, const directory::Owner& owner,
+                           const Engine& engine = {});
 
-log::Options log_options_of(const directory::Owner& owner);
+log::SnapshotStore snapshots_of(World& world, const Survey& survey, GroupId group);
+// What has failed. The advice after it is meant for a node that halts.
+std::string without_advice(const Error& error);
 
 }  // namespace plumbline::salvage

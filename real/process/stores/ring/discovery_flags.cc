@@ -1,6 +1,7 @@
-#include "real/process/discovery_flags.h"
+#include "real/process/stores/ring/discovery_flags.h"
 
 #include "real/process/node_flags.h"
+#include "real/process/stores/ring/kind.h"
 #include "real/process/tls_flags.h"
 
 namespace plumbline::process {
@@ -10,15 +11,11 @@ void add_flags(CLI::App& command, DiscoveryFlags& flags) {
                  "clients must send it in the header X-Api-Key (default: none)");
   flags.replica = {.node = 1,
                    .data = "plumbd-discovery",
-                   .store = "discovery",
+
                    .peers = {"1=127.0.0.1:0"},
                    .listen = "127.0.0.1:6500"};
-  add_flags(command, flags.replica);
+  add_flags_of_kind(command, flags.replica, kDiscoveryKind.name);
   add_tls_call_flags(command, flags.replica.tls);
-  command.remove_option(command.get_option("--store"));
-  for (const char* name : {"--node", "--data", "--listen", "--peer"}) {
-    command.get_option(name)->required(false)->capture_default_str();
-  }
 }
 
 Result<ReplicaSettings> understand(const DiscoveryFlags& flags) {

@@ -1,4 +1,4 @@
-#include "real/process/dkv_variables.h"
+#include "real/process/stores/etcd/dkv_variables.h"
 
 #include <algorithm>
 #include <charconv>
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "real/asio/address.h"
+#include "real/process/stores/etcd/kind.h"
 #include "real/process/tls_flags.h"
 
 namespace plumbline::process {
@@ -161,7 +162,7 @@ Result<ReplicaSettings> read_dkv_variables() {
   if (!good) return good.error();
 
   flags.data = *data;
-  flags.store = "mvcc";
+  flags.store = kMvccKind.name;
   flags.trace = *trace;
   flags.listen = text_of(self->rpc);
   flags.node = static_cast<std::uint32_t>(self - nodes->begin()) + 1;

@@ -1,4 +1,4 @@
-#include "real/process/ring_process.h"
+#include "real/process/stores/ring/ring_process.h"
 
 #include <signal.h>
 

@@ -1,11 +1,13 @@
-#include "real/process/metrics_flags.h"
+#include "real/process/stores/etcd/metrics_flags.h"
 
 #include <optional>
 
 #include "nodes/etcd/members/url.h"
 #include "real/asio/address.h"
-#include "real/process/etcd_option.h"
 #include "real/process/node_flags.h"
+#include "real/process/stores/etcd/etcd_option.h"
+#include "real/process/stores/etcd/kind.h"
+#include "real/process/stores/table.h"
 
 namespace plumbline::process {
 
@@ -21,7 +23,7 @@ Result<ReplicaSettings> with_metrics(Result<ReplicaSettings> settings, const Met
   const tls::Settings& tls = settings->tls.clients;
   for (const std::string& url : flags.urls) {
     const std::string given = "--listen-metrics-urls " + url;
-    if (settings->store != "mvcc") return invalid(given + " needs --store mvcc");
+    if (&kind_named(settings->store) != &kMvccKind) return invalid(given + " needs --store mvcc");
     const std::optional<etcd::Url> parsed = etcd::parse_url(url);
     if (!parsed) return invalid(given + " is no URL; write http://HOST:PORT or https://HOST:PORT");
     if (parsed->is_https && !tls.has_certificate())

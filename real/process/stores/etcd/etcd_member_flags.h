@@ -3,7 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <string>
 
-#include "real/process/etcd_flags.h"
+#include "real/process/stores/etcd/etcd_flags.h"
 
 // The flags of etcd that say who a member is and where it listens. Errors are one line for the
 // operator.

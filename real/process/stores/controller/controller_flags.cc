@@ -1,13 +1,10 @@
-#include "real/process/controller_flags.h"
+#include "real/process/stores/controller/controller_flags.h"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
-#include <fstream>
 
-#include "nodes/service/access/rights.h"
 #include "real/process/backup_file.h"
-#include "real/process/node_flags.h"
+#include "real/process/stores/controller/kind.h"
+#include "real/process/stores/table.h"
 
 namespace plumbline::process {
 namespace {
@@ -45,23 +42,6 @@ void add_file_flag(CLI::App& command, const char* name, std::optional<std::strin
 
 }  // namespace
 
-Result<std::string> read_token(const std::string& path) {
-  const std::string flag = "--admin-token-file " + path;
-  std::ifstream file(path, std::ios::binary);
-  std::string text(4096, '\0');  // longer than any secret
-  file.read(text.data(), std::ssize(text));
-  if (!file && !file.eof()) return invalid(flag + " cannot be read: " + std::strerror(errno));
-  text.resize(static_cast<std::size_t>(file.gcount()));
-  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) {
-    return invalid(flag + " is UTF-16; save it as UTF-8");
-  }
-  if (text.starts_with("\xef\xbb\xbf")) text.erase(0, 3);
-  text.erase(text.find_last_not_of(" \t\r\n") + 1);
-  text.erase(0, text.find_first_not_of(" \t\r\n"));
-  if (const auto problem = access::problem_of_secret(text)) return invalid(flag + ": " + *problem);
-  return text;
-}
-
 void add_token_flag(CLI::App& command, std::optional<std::string>& path) {
   add_file_flag(command, "--admin-token-file", path,
                 "has the secret of a controller's administrator, the same for all members; each"
@@ -71,7 +51,7 @@ void add_token_flag(CLI::App& command, std::optional<std::string>& path) {
 Result<ReplicaSettings> with_token(Result<ReplicaSettings> settings,
                                    const std::optional<std::string>& path) {
   if (!settings || !path) return settings;
-  if (settings->store != "controller") {
+  if (&kind_named(settings->store) != &kControllerKind) {
     return invalid("--admin-token-file does not protect --store " + settings->store +
                    "; it is for --store controller");
   }
@@ -95,14 +75,9 @@ void add_flags(CLI::App& command, ControllerFlags& flags) {
   ReplicaFlags& replica = flags.replica;
   replica.node = 1;
   replica.data = "plumbd-controller";
-  replica.store = "controller";
   replica.listen = "127.0.0.1:8080";
   replica.peers = {"1=127.0.0.1:0"};
-  add_flags(command, replica);
-  for (const char* name : {"--node", "--data", "--listen", "--peer"}) {
-    command.get_option(name)->required(false)->capture_default_str();
-  }
-  command.remove_option(command.get_option("--store"));
+  add_flags_of_kind(command, replica, kControllerKind.name);
 }
 
 Result<ReplicaSettings> understand(const ControllerFlags& flags) {

@@ -1,4 +1,4 @@
-#include "real/process/etcd_member_flags.h"
+#include "real/process/stores/etcd/etcd_member_flags.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -11,9 +11,9 @@
 #include "nodes/log/owner.h"
 #include "nodes/raft/membership.h"
 #include "real/asio/directory_view.h"
-#include "real/process/membership_file.h"
-#include "real/process/named_member.h"
 #include "real/process/node_flags.h"
+#include "real/process/stores/etcd/membership_file.h"
+#include "real/process/stores/etcd/named_member.h"
 
 namespace plumbline::process {
 namespace {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "real/process/node_flags.h"
 #include "real/process/replica_flags.h"
 
 namespace plumbline::process {
@@ -17,9 +18,6 @@ struct ControllerFlags {
   std::uint64_t history_mib = controller::Options().history_bytes >> 20;
   std::optional<std::string> restore;
 };
-
-// The secret in the file of --admin-token-file.
-Result<std::string> read_token(const std::string& path);
 
 // --admin-token-file, which `plumbd replica --store controller` takes too.
 void add_token_flag(CLI::App& command, std::optional<std::string>& path);

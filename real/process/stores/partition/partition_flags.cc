@@ -1,12 +1,12 @@
-#include "real/process/partition_flags.h"
+#include "real/process/stores/partition/partition_flags.h"
 
 #include <algorithm>
 
 #include "nodes/partition/placement/policy.h"
 #include "nodes/partition/placement/registry.h"
-#include "real/process/controller_flags.h"
 #include "real/process/descriptors.h"
 #include "real/process/node_flags.h"
+#include "real/process/stores/partition/kind.h"
 
 namespace plumbline::process {
 namespace {
@@ -56,11 +56,8 @@ Result<partition::Options> partition_options(const PartitionFlags& flags) {
 }  // namespace
 
 void add_flags(CLI::App& command, PartitionFlags& flags) {
-  flags.replica.store = "partition";
   flags.replica.listen = "127.0.0.1:6011";
-  add_flags(command, flags.replica);
-  command.remove_option(command.get_option("--store"));
-  command.get_option("--listen")->required(false)->capture_default_str();
+  add_flags_of_kind(command, flags.replica, kPartitionKind.name);
   const auto add = [&](const char* name, auto& value, const char* help) {
     return adder(command)(name, value, help)->capture_default_str();
   };

@@ -1,4 +1,4 @@
-#include "real/process/named_member.h"
+#include "real/process/stores/etcd/named_member.h"
 
 #include <algorithm>
 #include <array>
@@ -14,7 +14,7 @@
 #include "real/asio/transport_format.h"
 #include "real/process/log_line.h"
 #include "real/process/replica_flags.h"
-#include "real/process/rosters.h"
+#include "real/process/stores/etcd/rosters.h"
 
 namespace plumbline::process {
 namespace {

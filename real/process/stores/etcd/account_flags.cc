@@ -1,4 +1,4 @@
-#include "real/process/account_flags.h"
+#include "real/process/stores/etcd/account_flags.h"
 
 #include <openssl/rand.h>
 
@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "nodes/service/access/secrets.h"
-#include "real/process/etcd_option.h"
-#include "real/process/go_flags.h"
-#include "real/process/jwt_signer.h"
 #include "real/process/node_flags.h"
+#include "real/process/stores/etcd/etcd_option.h"
+#include "real/process/stores/etcd/go_flags.h"
+#include "real/process/stores/etcd/jwt_signer.h"
 
 namespace plumbline::process {
 namespace {

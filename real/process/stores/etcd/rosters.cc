@@ -1,4 +1,4 @@
-#include "real/process/rosters.h"
+#include "real/process/stores/etcd/rosters.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,7 +6,7 @@
 #include "nodes/etcd/members/member_list.h"
 #include "nodes/etcd/members/url.h"
 #include "real/process/log_line.h"
-#include "real/process/membership_file.h"
+#include "real/process/stores/etcd/membership_file.h"
 
 namespace plumbline::process {
 namespace {

@@ -1,15 +1,17 @@
-#include "real/process/etcd_flags.h"
+#include "real/process/stores/etcd/etcd_flags.h"
 
 #include <algorithm>
 #include <array>
 #include <utility>
 #include <vector>
 
-#include "real/process/etcd_member_flags.h"
-#include "real/process/etcd_option.h"
-#include "real/process/go_flags.h"
 #include "real/process/log_line.h"
 #include "real/process/node_flags.h"
+#include "real/process/stores/etcd/etcd_member_flags.h"
+#include "real/process/stores/etcd/etcd_option.h"
+#include "real/process/stores/etcd/go_flags.h"
+#include "real/process/stores/etcd/kind.h"
+#include "real/process/stores/table.h"
 
 namespace plumbline::process {
 namespace {
@@ -212,11 +214,11 @@ bool has_etcd_option(const CLI::App& command) {
 Result<ReplicaSettings> understand(const CLI::App& command, ReplicaFlags flags,
                                    const EtcdFlags& etcd) {
   const bool is_etcd = has_etcd_option(command);
-  if (is_etcd && command.count("--store") != 0 && flags.store != "mvcc") {
+  if (is_etcd && command.count("--store") != 0 && &kind_named(flags.store) != &kMvccKind) {
     return invalid("--store " + flags.store + " cannot be used with the flags of etcd or its " +
                    "variables ETCD_...; remove them, or pass --store mvcc");
   }
-  if (is_etcd) flags.store = "mvcc";
+  if (is_etcd) flags.store = kMvccKind.name;
   const auto is_in_name = [](char c) { return c >= ' ' && c <= '~' && c != ',' && c != '='; };
   if (etcd.name.empty() || !std::all_of(etcd.name.begin(), etcd.name.end(), is_in_name)) {
     return invalid("--name \"" + etcd.name + "\" is no name; use ASCII without , and =");
@@ -230,7 +232,7 @@ Result<ReplicaSettings> understand(const CLI::App& command, ReplicaFlags flags,
   const bool is_named = is_etcd && first_given(command, kFlagsOfNumbers) == nullptr;
   Result<ReplicaSettings> settings = is_named ? understand_named(command, std::move(flags), etcd)
                                               : understand_numbered(command, flags, etcd);
-  if (!settings || settings->store != "mvcc") return settings;
+  if (!settings || &kind_named(settings->store) != &kMvccKind) return settings;
   set_etcd_limits(etcd, *settings);
   const auto note_ignored = [&](const auto& names) {
     for (const char* name : names) {

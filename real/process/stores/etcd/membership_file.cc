@@ -1,4 +1,4 @@
-#include "real/process/membership_file.h"
+#include "real/process/stores/etcd/membership_file.h"
 
 #include <fcntl.h>
 

@@ -1,4 +1,4 @@
-#include "real/process/jwt_signer.h"
+#include "real/process/stores/etcd/jwt_signer.h"
 
 #include <openssl/ec.h>
 #include <openssl/err.h>

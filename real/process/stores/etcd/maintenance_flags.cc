@@ -1,13 +1,13 @@
-#include "real/process/maintenance_flags.h"
+#include "real/process/stores/etcd/maintenance_flags.h"
 
 #include <algorithm>
 
 #include "nodes/base/parse_number.h"
 #include "nodes/etcd/memory_limit.h"
 #include "real/process/backup_file.h"
-#include "real/process/etcd_option.h"
-#include "real/process/go_flags.h"
 #include "real/process/node_flags.h"
+#include "real/process/stores/etcd/etcd_option.h"
+#include "real/process/stores/etcd/go_flags.h"
 
 namespace plumbline::process {
 namespace {

@@ -1,11 +1,11 @@
-#include "real/process/go_flags.h"
+#include "real/process/stores/etcd/go_flags.h"
 
 #include <algorithm>
 #include <charconv>
 #include <cmath>
 #include <map>
 
-#include "real/process/etcd_option.h"
+#include "real/process/stores/etcd/etcd_option.h"
 #include "real/process/tls_flags.h"
 
 namespace plumbline::process {

@@ -1,4 +1,4 @@
-#include "real/process/meters.h"
+#include "real/process/stores/etcd/meters.h"
 
 #include <sys/resource.h>
 #include <sys/stat.h>

@@ -1,0 +1,66 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "nodes/replica/replica.h"
+#include "real/asio/asio_world.h"
+#include "real/asio/loop.h"
+#include "real/process/stores/settings.h"
+
+namespace plumbline::process {
+
+// The parts of the process that a Driver may use, except in its destructor.
+struct Host {
+  const ReplicaSettings& settings;
+  real::EventLoop& loop;
+  real::AsioWorld& machine;
+  std::map<NodeId, Address>& book;  // of the peers, as the transport has it
+};
+
+// A node, and the replica that it has.
+struct RaftNode {
+  template <class StoreNode>
+  explicit RaftNode(std::unique_ptr<StoreNode> made) : replica(*made), node(std::move(made)) {}
+
+  replica::Replica& replica;
+  std::unique_ptr<Node> node;
+};
+
+// What a store does in the process during one start of its node. It outlives that node. Most stores
+// only make the node.
+class Driver {
+ public:
+  explicit Driver(const Host& host) : host_(host) {}
+  virtual ~Driver() = default;
+
+  // The process calls these once, in this order. Errors: a line for the operator.
+  virtual Status open() { return {}; }
+  // This one follows a restore. It is left out when the node starts again in the same process.
+  virtual Status prepare_first_start() { return {}; }
+  virtual Transport& transport() { return host_.machine.world().transport; }
+  virtual RaftNode make_node(World& world, replica::ReplicaOptions options) = 0;
+  virtual Status before_ready() { return {}; }
+  virtual void after_ready() {}
+
+  // The process has read this address from --peers-file again.
+  virtual void peer_listed(NodeId /*node*/, const Address& /*address*/) {}
+  // The driver may end the process with a line of its own.
+  virtual void before_halt(const std::string& /*reason*/) {}
+
+ protected:
+  const Host& host() const { return host_; }
+  const ReplicaSettings& settings() const { return host_.settings; }
+
+ private:
+  const Host host_;
+};
+
+template <class StoreDriver>
+std::unique_ptr<Driver> make_driver(const Host& host) {
+  return std::make_unique<StoreDriver>(host);
+}
+
+}  // namespace plumbline::process

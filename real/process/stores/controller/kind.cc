@@ -1,0 +1,80 @@
+#include "real/process/stores/controller/kind.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+#include "nodes/controller/namespaces/machine.h"
+#include "nodes/controller/restore.h"
+#include "real/console/nodes.h"
+#include "real/process/console_flags.h"
+#include "real/process/replica_process.h"
+#include "real/process/stores/controller/controller_flags.h"
+
+namespace plumbline::process {
+namespace {
+
+constexpr std::size_t kVerifiedAtOnce = 1 << 20;
+
+void add_controller_command(CommandLine& line) {
+  const auto console = std::make_shared<ConsoleFlags>(ConsoleFlags{line.console_files});
+  CLI::App& command =
+      line.add<ControllerFlags>("controller", "Run a store of typed values in namespaces, for HTTP",
+                                [console](const auto& flags) {
+                                  return run_or_refuse(with_console(understand(flags), *console));
+                                });
+  add_flags(command, *console);
+}
+
+std::optional<std::string> require_token(ReplicaSettings& settings) {
+  if (!settings.controller.admin_token.empty()) return std::nullopt;
+  return "add --client-cert-auth or --admin-token-file";
+}
+
+struct ControllerDriver final : Driver {
+  using Driver::Driver;
+
+  RaftNode make_node(World& world, replica::ReplicaOptions options) override {
+    return RaftNode(console::make_controller(world, std::move(options), settings().controller,
+                                             settings().console));
+  }
+};
+
+Result<std::string> restore_controller(World& world, const ReplicaSettings& settings) {
+  const auto revision = controller::restore_store(world, settings.options, *settings.backup);
+  if (!revision) return revision.error();
+  return "as revision " + std::to_string(revision->value);
+}
+
+// Reading a capture verifies each page.
+Status read_namespaces(Yield& yield, World& world, salvage::Survey& survey) {
+  namespaces::Machine machine(world, controller::Node::kDirectory, nullptr);
+  if (Status opened = machine.open(yield); !opened) return opened;
+  const auto pages = machine.capture(yield);
+  if (!pages) return pages.error();
+  for (std::uint64_t offset = 0; offset < (*pages)->bytes();) {
+    const Result<Bytes> part = (*pages)->read(yield, offset, kVerifiedAtOnce);
+    if (!part) return part.error();
+    offset += part->size();
+  }
+  survey.groups.at(salvage::kMainGroup).applied = machine.durable();
+  return {};
+}
+
+Status survey_controller(Yield& yield, World& world, salvage::Survey& survey) {
+  return survey.note_damage(controller::Node::kDirectory, read_namespaces(yield, world, survey));
+}
+
+}  // namespace
+
+const StoreKind kControllerKind{
+    .name = "controller",
+    .store_flag_help = "controller for HTTP",
+    .add_command = add_controller_command,
+    .protect_clients = require_token,
+    .make_driver = make_driver<ControllerDriver>,
+    .restore = restore_controller,
+    .engine = {.survey = survey_controller},
+};
+
+}  // namespace plumbline::process

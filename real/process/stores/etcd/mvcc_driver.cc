@@ -1,0 +1,112 @@
+#include "real/process/stores/etcd/mvcc_driver.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "nodes/etcd/members/sole_member.h"
+#include "real/console/nodes.h"
+#include "real/process/descriptors.h"
+#include "real/process/log_line.h"
+#include "real/process/replica_process.h"
+#include "real/process/stores/etcd/membership_file.h"
+
+namespace plumbline::process {
+namespace {
+
+// A removed member still answers the request that has removed it.
+constexpr Duration kEndRemovedAfter = seconds(1);
+
+}  // namespace
+
+Status MvccDriver::open() {
+  const std::optional<Naming>& naming = settings().naming;
+  Result<membership::Membership> stored = read_membership(settings().data);
+  if (!stored && stored.error().code != Errc::kNotFound) return stored.error();
+  if (!stored && naming) {
+    const Status written = write_membership(settings().data, naming->membership);
+    if (!written) return written;
+  }
+  if (!stored) stored = naming ? naming->membership : membership::Membership();
+  Rosters::Ports ports;
+  ports.move_peer = [this](NodeId node, const std::optional<Address>& address) {
+    address ? host().machine.set_peer(node, *address) : host().machine.remove_peer(node);
+    host().book.erase(node);
+    if (address) host().book[node] = *address;
+  };
+  ports.removed = [this] { report_removal(); };
+  ports.has_lost_data = [this] {
+    if (!settings().options.heals) refuse_lost_data();
+  };
+  rosters_ = std::make_unique<Rosters>(host().machine.world(), settings().data, std::move(*stored),
+                                       std::move(ports));
+  if (naming) return {};
+  for (const auto& [node, address] : host().book) rosters_->pin(node, address);
+  return {};
+}
+
+void MvccDriver::update_rosters() {
+  rosters_->update();
+  host().loop.after(Rosters::kUpdateEvery, [this] { update_rosters(); });
+}
+
+// As in etcd, a member with its flags ends. Any other waits for its operator, as in all stores.
+void MvccDriver::report_removal() {
+  warn("has been permanently removed from the cluster; delete its data");
+  if (!settings().naming) return;
+  host().loop.after(kEndRemovedAfter, [this] { host().loop.stop(); });
+}
+
+void MvccDriver::refuse_lost_data() {
+  leave(Exit::kUsage, lost_data_line(settings().options.name, replica().options().self.value));
+}
+
+Status MvccDriver::prepare_first_start() {
+  const std::optional<Naming>& naming = settings().naming;
+  if (!naming || !naming->forces_new_cluster) return {};
+  const Result<bool> changed = etcd::become_sole_member(host().machine.world(), settings().options);
+  if (!changed) return changed.error();
+  if (!*changed) return {};
+  warn(
+      "has removed all other members; start it without --force-new-cluster "
+      "from now on");
+  return {};
+}
+
+RaftNode MvccDriver::make_node(World& world, replica::ReplicaOptions options) {
+  etcd::Options mvcc = settings().mvcc;
+  if (mvcc.engine) mvcc.engine->open_tables_max = descriptors_for_tables(options.clients_max);
+  if (settings().tls.peers.has_certificate()) mvcc.members.peer_scheme = "https://";
+  if (settings().tls.clients.has_certificate() &&
+      std::ranges::count(settings().plain_client_addresses, options.client_address) == 0) {
+    mvcc.members.client_scheme = "https://";
+  }
+  mvcc.members.changed = [this] { rosters_->update(); };
+  meters_ = std::make_unique<Meters>(world);
+  mvcc.report_process = [this](etcd::MetricsText& text) { meters_->report(text); };
+  auto node = console::make_mvcc(meters_->world(), std::move(options), mvcc, settings().console);
+  node_ = node.get();
+  rosters_->follow(*replica().group(settings().options.group));
+  return RaftNode(std::move(node));
+}
+
+Status MvccDriver::before_ready() {
+  for (const etcd::Url& url : settings().metrics_urls) {
+    auto listener = host().machine.listen_aside(url.address, url.is_https);
+    if (!listener) return listener.error();
+    node_->service().monitor().serve_at(std::move(*listener));
+  }
+  return {};
+}
+
+void MvccDriver::before_halt(const std::string& reason) {
+  if (!settings().naming || settings().options.heals || !replica().has_forgotten()) return;
+  warn("refuses to take part: " + reason);
+  refuse_lost_data();
+}
+
+void MvccDriver::warn(const std::string& what) const {
+  log_notice(host().machine.world().self, {Notice::Level::kWarning, what});
+}
+
+}  // namespace plumbline::process

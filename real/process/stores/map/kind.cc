@@ -1,0 +1,29 @@
+#include "real/process/stores/map/kind.h"
+
+#include <utility>
+#include <vector>
+
+#include "real/console/nodes.h"
+
+namespace plumbline::process {
+namespace {
+
+struct MapDriver final : Driver {
+  using Driver::Driver;
+
+  RaftNode make_node(World& world, replica::ReplicaOptions options) override {
+    std::vector<replica::ReplicaOptions> groups = settings().other_groups;
+    groups.insert(groups.begin(), std::move(options));
+    return RaftNode(console::make_map(world, std::move(groups), settings().console));
+  }
+};
+
+}  // namespace
+
+const StoreKind kMapKind{
+    .name = "map",
+    .store_flag_help = "map",
+    .make_driver = make_driver<MapDriver>,
+};
+
+}  // namespace plumbline::process

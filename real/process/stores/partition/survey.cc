@@ -1,0 +1,88 @@
+#include "real/process/stores/partition/survey.h"
+
+#include <memory>
+
+#include "nodes/partition/host/registry_machine.h"
+#include "nodes/partition/host/storage.h"
+#include "nodes/partition/placement/shape.h"
+#include "nodes/partition/state_store/stores.h"
+#include "nodes/replica/recovery.h"
+
+namespace plumbline::process {
+namespace {
+
+std::string label_of(const mkv::Shape& shape) {
+  const std::string group = "group " + std::to_string(shape.group());
+  return (shape.id() == 0 ? "vacant " + group
+                          : "partition " + std::to_string(shape.id()) + ", " + group) +
+         " (" + placement::describe(placement::range_of(shape)) + ")";
+}
+
+Status survey_parts(Yield& yield, World& world, salvage::Survey& survey, bool is_in_memory) {
+  const auto store =
+      is_in_memory ? state_store::make_memory_store(world) : state_store::make_engine_store(world);
+  if (Status opened = store->open(yield); !opened) return opened;
+  const auto view = store->view();
+  const auto skip = [](const state_store::Page&) { return Status(); };
+  if (Status whole = partition::for_pages(yield, *view, {"", "\xff"}, skip); !whole) return whole;
+  for (auto& [id, group] : survey.groups) {
+    const auto stored = view->get(yield, partition::record_key(id));
+    if (!stored) return stored.error();
+    const std::optional<Bytes>& bytes = *stored;
+    if (!bytes) continue;
+    mkv::Record record;
+    if (!record.ParseFromString(*bytes) || record.version() != partition::kRecordVersion) {
+      return Error{Errc::kInvalid,
+                   "the state was written by another version of the program; use that version"};
+    }
+    group.applied = LogIndex(record.applied());
+    group.name = label_of(record.state().shape());
+  }
+  return {};
+}
+
+// By the registry as a recovered store will have it.
+Status find_lacking(Yield& yield, World& world, salvage::Survey& survey) {
+  salvage::GroupSurvey& main = survey.groups.at(salvage::kMainGroup);
+  main.name = "the registry of partitions";
+  const replica::MakeMachine make = [] {
+    return std::make_unique<partition::RegistryMachine>([] {});
+  };
+  log::SnapshotStore snapshots = salvage::snapshots_of(world, survey, salvage::kMainGroup);
+  LogIndex index = main.snapshot.index;
+  const auto loaded =
+      index ? replica::load_machine(yield, snapshots, {index, main.snapshot.term}, make)
+            : std::shared_ptr<machine::Machine>(make());
+  if (!loaded) return loaded.error();
+  auto& machine = static_cast<partition::RegistryMachine&>(**loaded);
+  for (const raft::Entry& entry : main.log.entries_after(index)) {
+    index = index.next();
+    if (entry.kind != raft::EntryKind::kCommand) continue;
+    if (const auto done = machine.apply(yield, index, entry.payload.view()); !done)
+      return done.error();
+  }
+  for (const auto& [start, one] : machine.registry().placements()) {
+    const auto own = survey.groups.find(GroupId(one.shape().group()));
+    if (own != survey.groups.end()) own->second.name = label_of(one.shape());
+    if (own == survey.groups.end() || !own->second.reach() || !own->second.replica ||
+        machine.registry().has_ended(own->first, own->second.replica)) {
+      survey.lacking.push_back(label_of(one.shape()));
+    }
+  }
+  for (auto& [id, group] : survey.groups) {
+    if (group.name.empty()) group.name = "group " + std::to_string(id.value);
+  }
+  return {};
+}
+
+}  // namespace
+
+Status survey_partitions(Yield& yield, World& world, salvage::Survey& survey) {
+  const bool is_in_memory = world.disk.list(yield, state_store::kBackupFolder).ok();
+  const Status read =
+      survey.note_damage(is_in_memory ? state_store::kBackupFolder : state_store::kEngineFolder,
+                         survey_parts(yield, world, survey, is_in_memory));
+  return read ? find_lacking(yield, world, survey) : read;
+}
+
+}  // namespace plumbline::process

@@ -1,0 +1,96 @@
+#include "real/process/stores/ring/kind.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+#include "nodes/base/hex.h"
+#include "nodes/ring/codec.h"
+#include "nodes/ring/discovery/node.h"
+#include "nodes/ring/storage.h"
+#include "real/process/replica_process.h"
+#include "real/process/stores/ring/discovery_flags.h"
+#include "real/process/stores/ring/ring_process.h"
+
+namespace plumbline::process {
+namespace {
+
+constexpr std::size_t kRingPageBytes = 1 << 20;
+
+void add_ring_command(CommandLine& line) {
+  line.add<RingFlags>("ring", "Run a node of a hash ring, which has no leader", run_ring);
+}
+
+Status read_ring(Yield& yield, World& world, salvage::Report& report) {
+  const auto storage = ring::make_disk_storage(world);
+  const Status opened = storage->open(yield);
+  if (!storage->abandoned().empty()) report.add_line("set aside", storage->abandoned());
+  const auto stored = opened ? storage->read(yield, ring::kStateRow) : opened.error();
+  if (!stored) return stored.error();
+  if (const std::optional<Bytes>& bytes = *stored) {
+    const auto state = ring::decode_state(*bytes);
+    if (!state)
+      return Error{Errc::kInvalid,
+                   "the data was written by another version of the program; use that version"};
+    const hash_ring::Record& record = state->view.record;
+    std::string members;
+    for (const NodeId node : record.nodes())
+      members += (members.empty() ? "node " : ", node ") + std::to_string(node.value);
+    report.add_line("identity", record.identity != 0 ? hex16(record.identity) : "unknown");
+    report.add_line("protocol", std::to_string(record.protocol));
+    report.add_line("members", members);
+    report.add_line("settings", describe(record.settings));
+    report.add_line("epoch", std::to_string(record.epoch));
+    report.add_line("whole", state->whole ? "yes" : "no, it waits to be refilled");
+  }
+  std::uint64_t copies = 0;
+  for (Bytes from = ring::kCopiesBegin; from != ring::kHintsEnd;) {
+    const auto page = storage->scan(yield, from, ring::kHintsEnd, kRingPageBytes);
+    if (!page) return page.error();
+    for (const ring::Row& row : page->rows) copies += row.name < ring::kCopiesEnd ? 1 : 0;
+    from = page->until;
+  }
+  report.add_line("copies", std::to_string(copies));
+  return {};
+}
+
+Status inspect_ring(Yield& yield, World& world, salvage::Report& report) {
+  Status read = read_ring(yield, world, report);
+  if (read || read.error().code != Errc::kCorrupt) return read;
+  report.add_damage(salvage::without_advice(read.error()));
+  return {};
+}
+
+void add_discovery_command(CommandLine& line) {
+  line.add<DiscoveryFlags>("discovery", "Run the service that keeps the members of hash rings",
+                           [](const auto& flags) { return run_or_refuse(understand(flags)); });
+}
+
+struct DiscoveryDriver final : Driver {
+  using Driver::Driver;
+
+  RaftNode make_node(World& world, replica::ReplicaOptions options) override {
+    return RaftNode(discovery::make_node(world, std::move(options), settings().discovery_api_key,
+                                         &host().machine.tls_world()));
+  }
+};
+
+}  // namespace
+
+const StoreKind kRingKind{
+    .name = "ring",
+    .add_command = add_ring_command,
+    .inspect = inspect_ring,
+    .recovery_refusal =
+        "is of a hash ring, which has no log to recover; start the node with "
+        "`plumbd ring`, and the other nodes refill it",
+};
+
+const StoreKind kDiscoveryKind{
+    .name = "discovery",
+    .add_command = add_discovery_command,
+    .calls_servers = true,
+    .make_driver = make_driver<DiscoveryDriver>,
+};
+
+}  // namespace plumbline::process

@@ -1,0 +1,102 @@
+#include "real/process/stores/table.h"
+
+#include <array>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "real/process/console_flags.h"
+#include "real/process/node_flags.h"
+#include "real/process/replica_process.h"
+#include "real/process/stores/controller/controller_flags.h"
+#include "real/process/stores/controller/kind.h"
+#include "real/process/stores/etcd/account_flags.h"
+#include "real/process/stores/etcd/etcd_flags.h"
+#include "real/process/stores/etcd/go_flags.h"
+#include "real/process/stores/etcd/kind.h"
+#include "real/process/stores/etcd/maintenance_flags.h"
+#include "real/process/stores/etcd/metrics_flags.h"
+#include "real/process/stores/map/kind.h"
+#include "real/process/stores/partition/kind.h"
+#include "real/process/stores/ring/kind.h"
+#include "real/process/tls_flags.h"
+
+namespace plumbline::process {
+namespace {
+
+// In the order of --help.
+constexpr std::array kStoreKinds = {
+    &kMapKind,         // plumbd replica
+    &kMvccKind,        // plumbd replica --store mvcc
+    &kRingKind,        // plumbd ring
+    &kDiscoveryKind,   // plumbd discovery
+    &kControllerKind,  // plumbd controller
+    &kPartitionKind,   // plumbd partition
+};
+
+// Several kinds share this command, so it has the flags of each.
+void add_replica_command(CommandLine& line) {
+  struct Flags {
+    ReplicaFlags replica;
+    EtcdFlags etcd;
+    AccountFlags accounts;
+    MaintenanceFlags maintenance;
+    std::optional<std::string> admin_token_file;
+    ConsoleFlags console;
+    MetricsFlags metrics;
+  };
+  const auto flags = std::make_shared<Flags>(Flags{.console = {line.console_files}});
+  CLI::App& command =
+      *line.app.add_subcommand("replica", "Run a member of a replicated key-value store");
+  add_flags(command, flags->replica);
+  add_flags(command, flags->etcd);
+  add_flags(command, flags->accounts);
+  add_flags(command, flags->maintenance);
+  accept_etcd_tls_variables(command);
+  add_token_flag(command, flags->admin_token_file);
+  add_flags(command, flags->console);
+  add_flags(command, flags->metrics);
+  const auto words = std::make_shared<GoArguments>(command, line.argc, line.argv);
+  line.argc = words->argc();
+  line.argv = words->argv();
+  // It captures `words` to keep line.argv valid.
+  line.runs[&command] = [&command, flags, words] {
+    if (has_etcd_option(command)) warn_of_unknown_variables(*command.get_parent(), "ETCD_");
+    auto settings =
+        with_accounts(understand(command, flags->replica, flags->etcd), flags->accounts);
+    settings = with_maintenance(std::move(settings), flags->maintenance);
+    settings = with_token(std::move(settings), flags->admin_token_file);
+    settings = with_metrics(std::move(settings), flags->metrics, flags->replica.insecure);
+    return run_or_refuse(with_console(std::move(settings), flags->console));
+  };
+}
+
+}  // namespace
+
+std::span<const StoreKind* const> store_kinds() { return kStoreKinds; }
+
+const StoreKind& kind_named(std::string_view name) {
+  for (const StoreKind* const kind : kStoreKinds) {
+    if (kind->name == name) return *kind;
+  }
+  return kMapKind;
+}
+
+void add_store_commands(CommandLine& line) {
+  add_replica_command(line);
+  for (const StoreKind* const kind : kStoreKinds) {
+    if (kind->add_command != nullptr) kind->add_command(line);
+  }
+}
+
+std::vector<std::pair<std::string, std::string>> first_commands() {
+  return {
+      {"plumbd controller",
+       "serves typed values by HTTP on 127.0.0.1:8080, with a console at /kv-store"},
+      {"plumbd replica --name one --data-dir one.etcd", "serves etcd's clients on 127.0.0.1:2379"},
+      {"plumbd replica --node 1 --data n1 --listen 127.0.0.1:8001 --peer 1=127.0.0.1:7001",
+       "begins a replicated map for plumbctl, to which more nodes can be added"}};
+}
+
+}  // namespace plumbline::process

@@ -1,0 +1,1 @@
+plumbline_tests(test_nodes_directory DEPS nodes_directory)

@@ -56,8 +56,17 @@ install_modules(testbed plumbline_testbed)
 install_modules(testbed sim_tripwire)
 install_modules(embed real_embed)
 set_target_properties(real_embed PROPERTIES EXPORT_NAME embed)
-foreach(export checker testbed embed)
+install_modules(partition real_partition)
+set_target_properties(real_partition PROPERTIES EXPORT_NAME partition)
+foreach(export checker testbed embed partition)
   install(EXPORT ${export} NAMESPACE plumbline:: DESTINATION ${package})
+endforeach()
+
+# The protocols of clients. The files keep their paths, by which they import each other.
+foreach(proto controller/kv partition/messages wire/messages etcd/admin etcd/auth etcd/dkv
+    etcd/election etcd/health etcd/lock etcd/messages etcd/retries etcd/rpc)
+  cmake_path(GET proto PARENT_PATH parent)
+  install(FILES ../network/${proto}.proto DESTINATION ${headers}/network/${parent})
 endforeach()
 
 # Before 1.0 each minor version may change the interface.

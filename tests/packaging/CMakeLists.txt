@@ -18,3 +18,7 @@ packaging_test(consumers_from_source consumers FromSource)
 set_property(TEST consumers_installed consumers_from_source APPEND PROPERTY LABELS consumers)
 # It compiles the testbed again. `./dev test` leaves it to `./dev test-packages`.
 set_property(TEST consumers_from_source APPEND PROPERTY LABELS packages)
+
+# gRPC and Protobuf are packages of Debian's own Python.
+set(Python3_EXECUTABLE /usr/bin/python3)
+packaging_test(packaging_protos protos)

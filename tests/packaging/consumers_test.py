@@ -7,6 +7,7 @@ import shutil
 import time
 
 import installed
+import support
 
 WARNINGS = "-DCMAKE_CXX_FLAGS=-Wall -Wextra -Wconversion -Werror"
 PROJECT = """cmake_minimum_required(VERSION 3.25)
@@ -74,6 +75,16 @@ class Installed(Consumer):
         source = (installed.ROOT / "examples/ring/main.cc").read_text(encoding="utf-8")
         self.configure("find_package(plumbline REQUIRED COMPONENTS embed)", "embed", source)
         self.call("cmake", "--build", "build")
+
+    def test_the_example_of_partitions_runs(self):
+        shutil.copytree(installed.ROOT / "examples/partition", self.folder / "example")
+        self.call("cmake", "-GNinja", "-S", "example", "-B", "build", WARNINGS)
+        self.call("cmake", "--build", "build")
+        port = self.enterContext(support.Place(self.folder)).base + 1
+        for score, code, printed in [(70, 0, "000070"), (9, 0, "000070"), (100, 0, "000100"),
+                                     ("many", 1, "a score has up to six digits")]:
+            run = self.call("build/partition", "data", port, "ada", score, code=code)
+            self.assertIn(printed, run.stdout)
 
     def test_other_minor_versions_and_unknown_components_are_refused(self):
         for words, line in [("0.2 REQUIRED", 'requested version "0.2"'),

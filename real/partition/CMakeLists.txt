@@ -1,0 +1,2 @@
+plumbline_room(real_partition DEPS nodes_partition nodes_partition_client real_asio)
+add_library(plumbline::partition ALIAS real_partition)

@@ -1,0 +1,132 @@
+#include "real/partition/server.h"
+
+#include <memory>
+#include <utility>
+
+#include "nodes/log/owner.h"
+#include "nodes/partition/node.h"
+#include "real/asio/address.h"
+#include "real/asio/asio_world.h"
+#include "real/asio/data_directory.h"
+
+namespace plumbline::partition {
+namespace {
+
+Status check_addresses(const ServerOptions& options) {
+  if (options.nodes.contains(0)) return Error{Errc::kInvalid, "nodes are numbered from 1"};
+  const auto own = options.nodes.find(options.node);
+  if (own == options.nodes.end()) {
+    return Error{Errc::kInvalid,
+                 "node " + std::to_string(options.node) + " has no addresses; add it to `nodes`"};
+  }
+  for (const Address& address : {own->second.peers, own->second.data, own->second.control}) {
+    if (address.port == 0) {
+      return Error{Errc::kInvalid, "others cannot reach " + text_of(address) + "; choose a port"};
+    }
+    const Result<bool> is_local = real::is_loopback(address);
+    if (!is_local) return is_local.error();
+    if (*is_local || options.insecure) continue;
+    return Error{Errc::kInvalid, text_of(address) + " is not a loopback address; set `insecure`"};
+  }
+  return {};
+}
+
+replica::ReplicaOptions replica_options(const ServerOptions& options, ReplicaId self) {
+  const ServerOptions::Member& own = options.nodes.at(options.node);
+  replica::ReplicaOptions result;
+  result.self = self;
+  result.join = own.joins_as != 0 || self != ReplicaId(options.node);
+  // Starts are counted in the data directory, so the count cannot show that it was emptied.
+  result.empty_disk_is_new = true;
+  result.log.identity = {.cluster = options.cluster, .node = NodeId(options.node)};
+  // These two limits are the defaults of plumbd.
+  result.log_bytes_max = 64 << 20;
+  result.raft.catch_up_entries = 64 << 10;
+  result.client_address = own.data;
+  result.other_client_addresses = {own.control};
+  result.notice = options.notice;
+  std::map<NodeId, replica::NodeAddresses> nodes;
+  for (const auto& [node, member] : options.nodes) {
+    if (member.joins_as == 0) result.members.push_back({ReplicaId(node), NodeId(node)});
+    nodes[NodeId(node)] = {text_of(member.peers), text_of(member.data)};
+  }
+  result.nodes = [nodes] { return nodes; };
+  return result;
+}
+
+real::AsioWorldOptions world_options(const ServerOptions& options,
+                                     const real::DataDirectory& directory) {
+  real::AsioWorldOptions result;
+  result.self = NodeId(options.node);
+  result.incarnation = directory.incarnation();
+  result.cluster = options.cluster;
+  result.directory = directory.store();
+  result.listen = options.nodes.at(options.node).peers;
+  for (const auto& [node, member] : options.nodes) result.book[NodeId(node)] = member.peers;
+  result.notice = options.notice;
+  return result;
+}
+
+}  // namespace
+
+Server::Server(ServerOptions options) : options_(std::move(options)) {}
+
+Status Server::run() {
+  if (options_.data.empty()) return Error{Errc::kInvalid, "the node needs a data directory"};
+  if (Status valid = check_addresses(options_); !valid) return valid;
+  // A store that was created with an unknown stage would refuse all writes.
+  const Options& store = options_.store;
+  const auto stages = pipeline::make_stages(founding_job(store).shape(), store.stage_kinds);
+  if (!stages) return stages.error();
+  for (;;) {
+    const Result<bool> restarts = run_once();
+    if (!restarts) return restarts.error();
+    if (!*restarts || stops_) return {};
+  }
+}
+
+Result<bool> Server::run_once() {
+  const std::uint32_t joins_as = options_.nodes.at(options_.node).joins_as;
+  const auto opened = real::DataDirectory::open(
+      options_.data,
+      {.node = NodeId(options_.node),
+       .replica = ReplicaId(joins_as == 0 ? options_.node : joins_as),
+       .cluster = options_.cluster,
+       .store = "partition"},
+      {.spare = "log/reserve", .accepts_later_replica = true, .read_log_owner = log::read_owner});
+  if (!opened) return opened.error();
+  const real::DataDirectory& directory = **opened;
+  if (!directory.warning().empty()) options_.notice({.text = directory.warning()});
+
+  Result<bool> restarts = false;
+  real::AsioWorldOptions ports = world_options(options_, directory);
+  ports.on_halt = [&](const std::string& reason) {
+    restarts = Error{Errc::kCrashed, reason};
+    loop_.stop();
+  };
+  ports.on_restart = [&](const std::string& reason) {
+    options_.notice({.text = "starts again: " + reason});
+    restarts = true;
+    loop_.stop();
+  };
+  trace::NullSink silent;
+  const auto asio = real::AsioWorld::open(loop_, std::move(ports), silent);
+  if (!asio) return asio.error();
+  (*asio)->start([&](World& world) {
+    auto node = std::make_unique<Node>(world, replica_options(options_, directory.replica()),
+                                       options_.store);
+    node_ = node.get();
+    return node;
+  });
+  loop_.run();
+  (*asio)->stop();
+  return restarts;
+}
+
+void Server::stop() {
+  loop_.post([this] {
+    if (!std::exchange(stops_, true)) node_->wind_down([this] { loop_.stop(); });
+  });
+}
+
+}  // namespace plumbline::partition

@@ -1,0 +1,1 @@
+plumbline_tests(test_embed_partition DEPS plumbline::partition)

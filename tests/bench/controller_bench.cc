@@ -82,7 +82,8 @@ class Server {
     return protocol_.encode_put(key_of(mix(puts_) % keys), value_of(puts_));
   }
 
-  // Adds to `work`. A refused write does not count.
+  // Adds to `work`. A refused write does not count. These clients are plain sockets, not the fibers
+  // of a Load, so that they take as little CPU time as possible from the server.
   void write(std::size_t clients, const Scale& scale, Work& work) {
     Connections connections = connect(clients);
     const double used = process_.processor_seconds();

@@ -1,5 +1,6 @@
 #include "tests/bench/measured_store.h"
 
+#include <memory>
 #include <utility>
 
 #include "network/etcd/messages.pb.h"
@@ -58,14 +59,13 @@ Message parsed(const Bytes& bytes) {
 }
 
 template <class Operate>
-Load::Operation on_random_keys(std::uint64_t keys, Operate operate) {
-  return [keys, operate, drawn = std::uint64_t{0}](const Load::Call& call) mutable {
-    operate(call, mix(++drawn) % keys);
-    return true;
+EtcdOperation on_random_keys(std::uint64_t keys, Operate operate) {
+  return [keys, operate](const EtcdCall& call, std::uint64_t number) {
+    operate(call, mix(number + 1) % keys);
   };
 }
 
-void swap_key(const Load::Call& call, std::uint64_t key) {
+void swap_key(const EtcdCall& call, std::uint64_t key) {
   pb::TxnRequest txn;
   pb::Compare& unchanged = *txn.add_compare();
   unchanged.set_key(key_of(key));
@@ -81,7 +81,7 @@ void swap_key(const Load::Call& call, std::uint64_t key) {
 }
 
 template <class Condition>
-void wait_until(StoreClients& clients, const char* what, const Condition& condition) {
+void poll_until(StoreClients& clients, const char* what, const Condition& condition) {
   for (const auto begun = Steady::now(); !condition(); clients.pass(0.001)) {
     if (seconds_since(begun) > kWaitSecondsMax) give_up(std::string("no end of ") + what);
   }
@@ -117,23 +117,46 @@ void watch_first_key(Yield& yield, World& world, const Address& server, std::uin
 
 }  // namespace
 
-Load::Operation random_puts(std::uint64_t keys) {
+EtcdOperation random_puts(std::uint64_t keys) {
   return on_random_keys(keys,
-                        [](const Load::Call& call, std::uint64_t key) { call(kPut, put_of(key)); });
+                        [](const EtcdCall& call, std::uint64_t key) { call(kPut, put_of(key)); });
 }
 
-Load::Operation random_gets(std::uint64_t keys) {
-  return on_random_keys(
-      keys, [](const Load::Call& call, std::uint64_t key) { call(kRange, get_of(key)); });
+EtcdOperation random_gets(std::uint64_t keys) {
+  return on_random_keys(keys,
+                        [](const EtcdCall& call, std::uint64_t key) { call(kRange, get_of(key)); });
 }
 
-Load::Operation random_swaps(std::uint64_t keys) { return on_random_keys(keys, swap_key); }
+EtcdOperation random_swaps(std::uint64_t keys) { return on_random_keys(keys, swap_key); }
 
 MeasuredStore::MeasuredStore(StoreClients& clients, Product product, const std::string& directory,
                              std::uint32_t nodes, bool tls)
     : clients_(clients), directory_(directory), servers_(product, directory, nodes, tls) {
   servers_.start();
   find_leader();
+}
+
+Load MeasuredStore::start_load(std::uint32_t clients, std::uint64_t operations,
+                               const EtcdOperation& operation) {
+  const auto make = [this, operation](std::size_t i) -> Load::Operation {
+    const Address server = addresses_[i % addresses_.size()];
+    const auto client = std::make_shared<http2::Client>(clients_.world(), server);
+    return [=, this](Yield& yield, std::uint64_t number) {
+      const auto call = [&](const char* method, const Bytes& request) {
+        http2::Reply reply;
+        const bool is_answered = clients_.retry(yield, [&] {
+          const Instant deadline = clients_.world().clock.now() + kCallMax;
+          reply = client->call(yield, method, request, {.deadline = deadline});
+          return reply.status.ok();
+        });
+        if (!is_answered) give_up(text_of(server) + " has refused a call: " + reply.status.message);
+        return std::move(reply.message);
+      };
+      operation(std::cref(call), number);
+      return true;
+    };
+  };
+  return {clients_, clients, operations, make};
 }
 
 template <class Run>
@@ -148,25 +171,22 @@ MeasuredStore::Work MeasuredStore::measure(Load& load, const Run& run) {
   return {count / seconds, 1e6 * processor / count, at_part(calls, 0.99)};
 }
 
-MeasuredStore::Work MeasuredStore::measure(std::uint32_t clients, Load::Operation operation,
+MeasuredStore::Work MeasuredStore::measure(std::uint32_t clients, const EtcdOperation& operation,
                                            double seconds) {
-  Load load(clients_, addresses_, clients, std::move(operation));
+  Load load = start_load(clients, Load::kEndless, operation);
   load.wait_until_all_have_begun();
   load.take();
   return measure(load, [&] {
     clients_.pass(seconds);
-    load.finish(clients);
+    load.wait_for(clients);
   });
 }
 
 MeasuredStore::Work MeasuredStore::fill(std::uint64_t keys) {
-  Load load(clients_, addresses_, kWritingClients,
-            [key = std::uint64_t{0}, keys](const Load::Call& call) mutable {
-              if (key == keys) return false;
-              call(kTxn, puts_from(std::exchange(key, key + kKeysPerTxn)));
-              return true;
-            });
-  return measure(load, [&] { load.finish(keys / kKeysPerTxn); });
+  Load load = start_load(
+      kWritingClients, keys / kKeysPerTxn,
+      [](const EtcdCall& call, std::uint64_t i) { call(kTxn, puts_from(i * kKeysPerTxn)); });
+  return measure(load, [&] { load.wait_for(keys / kKeysPerTxn); });
 }
 
 double MeasuredStore::read_page(std::uint64_t from) {
@@ -193,18 +213,16 @@ MeasuredStore::Events MeasuredStore::watch(std::uint32_t watchers, std::uint64_t
                       single_puts + puts, all);
     });
   }
-  wait_until(clients_, "creating watches", [&] { return all.created == watchers; });
+  poll_until(clients_, "creating watches", [&] { return all.created == watchers; });
   std::uint64_t sent = 0;
   const auto put_until = [&](std::uint32_t clients, std::uint64_t last) {
-    Load load(clients_, addresses_, clients, [&](const Load::Call& call) {
-      if (sent == last) return false;
+    const Load load = start_load(clients, last - sent, [&](const EtcdCall& call, std::uint64_t) {
       ++sent;
       if (clients == 1) call(kRange, get_of(0));  // connects, before the delay counts
       all.put_at = Steady::now();
       call(kPut, put_of(0));
-      return true;
     });
-    wait_until(clients_, "events", [&] { return all.events >= last * watchers; });
+    poll_until(clients_, "events", [&] { return all.events >= last * watchers; });
   };
   while (sent < single_puts) put_until(1, sent + 1);
   std::sort(all.delays_ms.begin(), all.delays_ms.end());
@@ -212,7 +230,7 @@ MeasuredStore::Events MeasuredStore::watch(std::uint32_t watchers, std::uint64_t
   const auto begun = Steady::now();
   put_until(kWritingClients, single_puts + puts);
   const double seconds = seconds_since(begun);
-  wait_until(clients_, "watches", [&] { return all.ended == watchers; });
+  poll_until(clients_, "watches", [&] { return all.ended == watchers; });
   return {static_cast<double>(puts * watchers) / seconds, median_ms};
 }
 
@@ -222,7 +240,7 @@ MeasuredStore::Compaction MeasuredStore::compact(std::uint64_t keys, double seco
   pb::CompactionRequest request;
   request.set_revision(found.header().revision());
   request.set_physical(true);
-  Load load(clients_, addresses_, kWritingClients, random_puts(keys));
+  Load load = start_load(kWritingClients, Load::kEndless, random_puts(keys));
   load.wait_until_all_have_begun();
   clients_.pass(seconds);
   Compaction result{.slow_ms_before = at_part(load.take(), 0.99)};
@@ -232,7 +250,7 @@ MeasuredStore::Compaction MeasuredStore::compact(std::uint64_t keys, double seco
   if (!reply.status.ok()) give_up("the compaction has failed: " + reply.status.message);
   result.seconds = seconds_since(begun);
   if (result.seconds < seconds) clients_.pass(seconds - result.seconds);
-  load.finish(1);
+  load.wait_for(1);
   result.slow_ms = at_part(load.take(), 0.99);
   return result;
 }
@@ -265,7 +283,7 @@ std::vector<std::string> MeasuredStore::check_perf(const std::string& load) {
   }
   // etcdctl prints no verdict if the delete of all its keys takes too long.
   http2::Reply reply;
-  wait_until(clients_, "the delete", [&] {
+  poll_until(clients_, "the delete", [&] {
     reply = clients_.call(addresses_.front(), kRange, get_of(0));
     return reply.status.ok();
   });

@@ -1,10 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
-#include "tests/bench/store_load.h"
+#include "tests/bench/load.h"
 #include "tests/bench/store_servers.h"
 
 namespace plumbline::bench {
@@ -12,11 +13,15 @@ namespace plumbline::bench {
 inline constexpr std::uint64_t kPageKeys = 1000;
 inline constexpr std::uint32_t kWritingClients = 16;
 
+// Makes a gRPC call until it succeeds, and returns the response.
+using EtcdCall = std::function<Bytes(const char* method, const Bytes& request)>;
+using EtcdOperation = std::function<void(const EtcdCall&, std::uint64_t number)>;
+
 // Operations on random keys among the first `keys`.
-Load::Operation random_puts(std::uint64_t keys);
-Load::Operation random_gets(std::uint64_t keys);
+EtcdOperation random_puts(std::uint64_t keys);
+EtcdOperation random_gets(std::uint64_t keys);
 // Reads a key, and writes it if it is unchanged; otherwise repeats that with the new revision.
-Load::Operation random_swaps(std::uint64_t keys);
+EtcdOperation random_swaps(std::uint64_t keys);
 
 // A store of etcd's API, as its clients and its operator see it.
 class MeasuredStore {
@@ -39,7 +44,7 @@ class MeasuredStore {
   MeasuredStore(StoreClients& clients, Product product, const std::string& directory,
                 std::uint32_t nodes, bool tls);
 
-  Work measure(std::uint32_t clients, Load::Operation operation, double seconds);
+  Work measure(std::uint32_t clients, const EtcdOperation& operation, double seconds);
   // Puts each key once, 100 in a transaction. REQUIRES: 100 divides `keys`.
   Work fill(std::uint64_t keys);
   // Milliseconds for the keys from this one on.
@@ -57,6 +62,8 @@ class MeasuredStore {
   const std::string& version() const { return version_; }
 
  private:
+  // Client i has a connection of its own to server i modulo the number of servers.
+  Load start_load(std::uint32_t clients, std::uint64_t operations, const EtcdOperation& operation);
   template <class Run>
   Work measure(Load& load, const Run& run);
   void find_leader();

@@ -50,10 +50,10 @@ double measure_failover(PartitionedStore& store) {
   }
   std::printf("  (the node that is killed leads %zu of %zu)\n", keys.size(), all.size());
   store.servers.signal(all.front().leader() - 1, SIGKILL);
-  return Callers(store.clients, 250, keys.size(),
-                 [&](Yield& yield, std::uint64_t i) {
-                   return store.put(yield, i, {keys[i]}, kValueBytes);
-                 })
+  return Load(store.clients, 250, keys.size(),
+              [&](Yield& yield, std::uint64_t i) {
+                return store.put(yield, i, {keys[i]}, kValueBytes);
+              })
       .finish();
 }
 
@@ -61,10 +61,10 @@ double measure_restart(PartitionedStore& store) {
   constexpr std::uint32_t kReads = 20;
   store.servers.stop();
   store.servers.start();
-  return Callers(store.clients, kReads, kReads,
-                 [&](Yield& yield, std::uint64_t i) {
-                   return store.get(yield, i, key_of((i + 1) * kKeys / kReads - 1));
-                 })
+  return Load(store.clients, kReads, kReads,
+              [&](Yield& yield, std::uint64_t i) {
+                return store.get(yield, i, key_of((i + 1) * kKeys / kReads - 1));
+              })
       .finish();
 }
 
@@ -84,7 +84,7 @@ Idle measure_idle(std::uint64_t partitions, double scale) {
   const std::uint64_t writes = scaled(scale, 30'000);
   const double to_files = servers.io_bytes("wchar");
   const double to_disk = servers.io_bytes("write_bytes");
-  Callers(store.clients, 1, writes, store.random_puts(kValueBytes)).finish();
+  Load(store.clients, 1, writes, store.random_puts(kValueBytes)).finish();
   const auto copies = static_cast<double>(writes * kNodes);
   idle.bytes_to_files = (servers.io_bytes("wchar") - to_files) / copies;
   idle.bytes_to_disk = (servers.io_bytes("write_bytes") - to_disk) / copies;
@@ -111,14 +111,14 @@ void compare_idle(double scale) {
   print("kill: ms until each partition it led has a write", one.failover_ms, many.failover_ms);
 }
 
-double writes_per_second(StoreClients& clients, double scale, Callers::Call call) {
+double writes_per_second(StoreClients& clients, double scale, const Load::Operation& call) {
   const double seconds = std::max(1.0, 15 * scale);
-  Callers callers(clients, scaled(scale, 1000), UINT64_MAX, std::move(call));
+  Load load(clients, scaled(scale, 1000), Load::kEndless, call);
   clients.pass(seconds / 5);
-  callers.take();
+  load.take();
   const auto begun = Steady::now();
   clients.pass(seconds);
-  return static_cast<double>(callers.take().size()) / seconds_since(begun);
+  return static_cast<double>(load.take().size()) / seconds_since(begun);
 }
 
 Address find_leader(StoreClients& clients, const StoreServers& servers) {
@@ -160,11 +160,11 @@ void compare_flood(double scale) {
   constexpr std::uint64_t kClients = 16;
   const double seconds = std::max(1.0, 10 * scale);
   PartitionedStore store(3, 3);
-  Callers::Call list = store.control_flood();
-  Callers load(store.clients, kClients, UINT64_MAX, store.random_puts(kValueBytes));
+  const Load::Operation list = store.control_flood();
+  Load load(store.clients, kClients, Load::kEndless, store.random_puts(kValueBytes));
   store.clients.pass(seconds);
   const double before = at_part(load.take(), 0.99);
-  Callers flood(store.clients, kClients, UINT64_MAX, std::move(list));
+  Load flood(store.clients, kClients, Load::kEndless, list);
   store.clients.pass(seconds);
   std::printf("Three nodes, 16 clients that write, and 16 that call ListPart %.0f times a second\n",
               static_cast<double>(flood.take().size()) / seconds);
@@ -189,20 +189,20 @@ void compare_load(double scale) {
 // Of a store with two partitions.
 void compare_transaction(PartitionedStore& store, double scale) {
   const auto median = [&](bool in_both) {
-    Callers callers(store.clients, 1, scaled(scale, 2000), [&](Yield& yield, std::uint64_t i) {
+    Load load(store.clients, 1, scaled(scale, 2000), [&](Yield& yield, std::uint64_t i) {
       std::vector<Bytes> keys{key_of(i)};
       if (in_both) keys.push_back(key_of(kKeys - 1 - i));
       return store.put(yield, i, keys, kValueBytes);
     });
-    callers.finish();
-    return at_part(callers.take(), 0.5);
+    load.finish();
+    return at_part(load.take(), 0.5);
   };
   print("median ms: a write, a transaction over two partitions", median(false), median(true));
 }
 
 void fill(PartitionedStore& store, std::uint64_t mib) {
   const std::uint64_t items = (mib << 20) / kLargeValueBytes;
-  Callers(store.clients, 4, items / kItemsPerBatch, [&](Yield& yield, std::uint64_t batch) {
+  Load(store.clients, 4, items / kItemsPerBatch, [&](Yield& yield, std::uint64_t batch) {
     std::vector<Bytes> keys;
     for (std::uint64_t i = 0; i < kItemsPerBatch; ++i)
       keys.push_back(key_of((batch * kItemsPerBatch + i) * kKeys / items) + "+");
@@ -227,15 +227,15 @@ void compare_changes(double scale) {
   move.set_id(split.id());
   for (const std::uint32_t node : {1, 2, 4}) move.add_nodes(node);
 
-  std::optional<Callers> load(std::in_place, store.clients, kSteadyClients, UINT64_MAX,
-                              store.random_puts(kValueBytes));
+  std::optional<Load> load(std::in_place, store.clients, kSteadyClients, Load::kEndless,
+                           store.random_puts(kValueBytes));
   const double empty_split_ms = store.control("Split", split.SerializeAsString());
   load.reset();
   compare_transaction(store, scale);
   store.control("Merge", merge.SerializeAsString());
   fill(store, mib);
   store.clients.pass(seconds);
-  load.emplace(store.clients, kSteadyClients, UINT64_MAX, store.random_puts(kValueBytes));
+  load.emplace(store.clients, kSteadyClients, Load::kEndless, store.random_puts(kValueBytes));
   store.clients.pass(seconds);
   const double before = at_part(load->take(), 0.99);
   const auto change = [&](const std::string& method, const Bytes& request) {

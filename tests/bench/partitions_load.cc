@@ -1,7 +1,5 @@
 #include "tests/bench/partitions_load.h"
 
-#include <utility>
-
 #include "nodes/base/hash.h"
 #include "nodes/base/little_endian.h"
 
@@ -27,42 +25,6 @@ Bytes random_value(std::uint64_t seed, std::size_t bytes) {
   return value;
 }
 
-Callers::Callers(StoreClients& clients, std::uint64_t count, std::uint64_t calls, Call call)
-    : clients_(clients), call_(std::move(call)), running_(count), calls_(calls) {
-  for (std::uint64_t i = 0; i < count; ++i) {
-    clients.world().tasks.spawn("caller", [this](Yield& yield) {
-      while (next_ < calls_) make_call(yield, next_++);
-      --running_;
-    });
-  }
-}
-
-Callers::~Callers() {
-  calls_ = 0;
-  finish();
-}
-
-void Callers::make_call(Yield& yield, std::uint64_t number) {
-  World& world = clients_.world();
-  const auto begun = Steady::now();
-  while (!call_(yield, number)) {
-    ++failures_;
-    if (seconds_since(begun) > 60) give_up("a call has failed for a minute; see bench-*/*.log");
-    world.tasks.sleep_until(yield, world.clock.now() + milliseconds(10));
-  }
-  latencies_.push_back(1000 * seconds_since(begun));
-}
-
-double Callers::finish() {
-  while (running_ > 0) clients_.pass(0.001);
-  return 1000 * seconds_since(begun_);
-}
-
-std::vector<double> Callers::take() {
-  std::sort(latencies_.begin(), latencies_.end());
-  return std::exchange(latencies_, {});
-}
-
 PartitionedStore::PartitionedStore(std::uint32_t nodes, std::uint64_t partitions)
     : servers(Product::kPartitions, scratch.path(), nodes), partitions_(partitions) {
   servers.start(split_flags(partitions));
@@ -75,7 +37,7 @@ PartitionedStore::PartitionedStore(std::uint32_t nodes, std::uint64_t partitions
 
 std::vector<mkv::Partition> PartitionedStore::wait_for_leaders() {
   std::vector<mkv::Partition> all;
-  Callers(clients, 1, kConnections, [&](Yield& yield, std::uint64_t i) {
+  Load(clients, 1, kConnections, [&](Yield& yield, std::uint64_t i) {
     clients.world().tasks.sleep_until(yield, in(milliseconds(i == 0 ? 500 : 0)));
     all = connections_[i].list(yield, in(kOperationMax));
     return all.size() == partitions_ &&
@@ -101,13 +63,13 @@ bool PartitionedStore::get(Yield& yield, std::uint64_t number, const Bytes& key)
   return client.get(yield, key, in(kOperationMax)).fate == partition::Outcome::Fate::kAnswered;
 }
 
-Callers::Call PartitionedStore::random_puts(std::size_t value_bytes) {
+Load::Operation PartitionedStore::random_puts(std::size_t value_bytes) {
   return [this, value_bytes](Yield& yield, std::uint64_t i) {
     return put(yield, i, {key_of(mix(i) % kKeys)}, value_bytes);
   };
 }
 
-Callers::Call PartitionedStore::control_flood() {
+Load::Operation PartitionedStore::control_flood() {
   const auto flooded = std::make_shared<std::deque<http2::Client>>();
   for (const Address& server : servers.addresses()) {
     mkv::Partitions found;
@@ -124,14 +86,13 @@ Callers::Call PartitionedStore::control_flood() {
 }
 
 double PartitionedStore::control(const std::string& method, const Bytes& request) {
-  return Callers(clients, 1, 1,
-                 [&](Yield& yield, std::uint64_t /*number*/) {
-                   const http2::Reply reply =
-                       connections_.front().control(yield, method, request, in(seconds(600)));
-                   if (!reply.status.ok()) give_up(method + " has failed: " + reply.status.message);
-                   return true;
-                 })
-      .finish();
+  const auto begun = Steady::now();
+  clients.run(method, [&](Yield& yield) {
+    const http2::Reply reply =
+        connections_.front().control(yield, method, request, in(seconds(600)));
+    if (!reply.status.ok()) give_up(method + " has failed: " + reply.status.message);
+  });
+  return 1000 * seconds_since(begun);
 }
 
 }  // namespace plumbline::bench

@@ -29,9 +29,8 @@
 #include "nodes/fiber/fiber.h"
 #include "nodes/log/log_format.h"
 #include "real/asio/address.h"
-#include "real/asio/asio_world.h"
-#include "real/asio/loop.h"
 #include "real/harness/store_process.h"
+#include "tests/bench/load.h"
 #include "tests/bench/measure.h"
 #include "tests/harness/replica_flags.h"
 
@@ -69,9 +68,9 @@ double raw_syncs_per_second(const std::string& directory, double seconds) {
 }
 
 struct Group {
-  Group(real::EventLoop& group_loop, const std::string& directory, std::uint32_t nodes,
+  Group(StoreClients& own_clients, const std::string& directory, std::uint32_t nodes,
         std::vector<std::string> extra)
-      : loop(group_loop), extra_flags(std::move(extra)) {
+      : clients(own_clients), extra_flags(std::move(extra)) {
     for (std::uint32_t i = 1; i <= nodes; ++i) {
       const std::string log = directory + "/n" + std::to_string(i) + ".log";
       processes.push_back(std::make_unique<harness::StoreProcess>(
@@ -97,73 +96,31 @@ struct Group {
     // Nothing of this process's own happens meanwhile that would have the loop ask.
     const auto begun = Steady::now();
     while (process.is_up() && !process.is_ready() && seconds_since(begun) < 20) {
-      loop.run_until([] { return false; }, milliseconds(10));
+      clients.pass(0.01);
     }
     if (!process.is_ready()) give_up("node " + std::to_string(node) + " does not start");
   }
 
-  real::EventLoop& loop;
+  StoreClients& clients;
   std::vector<std::string> extra_flags;
   std::vector<std::unique_ptr<harness::StoreProcess>> processes;
   std::vector<client::Server> servers;
 };
 
-// Clients of this process, each a fiber that puts one value after the other.
-class Load {
- public:
-  Load(Group& group, Puts puts) : group_(group), puts_(puts) {
-    real::AsioWorldOptions options;
-    options.self = NodeId(900);
-    options.seed = 1;
-    auto world = real::AsioWorld::open(group.loop, std::move(options), silent_);
-    if (!world) give_up(world.error().message());
-    world_ = std::move(*world);
-    for (std::uint32_t i = 0; i < puts.clients; ++i) {
-      ++running_;
-      world_->world().tasks.spawn("client", [this, i](Yield& yield) { put_on(yield, i); });
-    }
-  }
-  ~Load() {
-    stop_ = true;
-    group_.loop.run_until([this] { return running_ == 0; }, seconds(20));
-    world_->stop();
-  }
-
-  // Milliseconds of the puts that were acknowledged since the last call, in ascending order.
-  std::vector<double> take() {
-    std::vector<double> taken = std::exchange(latencies_, {});
-    std::sort(taken.begin(), taken.end());
-    return taken;
-  }
-  World& world() { return world_->world(); }
-
- private:
-  void put_on(Yield& yield, std::uint32_t number) {
-    client::Options options;
-    options.servers = group_.servers;
-    options.servers.resize(kMembers);
-    client::KvClient client(world(), options);
-    const std::string value(puts_.value_bytes, 'v');
-    for (std::uint64_t i = 0; !stop_; ++i) {
-      const std::string key = "k" + std::to_string(number) + "-" + std::to_string(i % puts_.keys);
-      const auto begun = Steady::now();
-      const client::Outcome put = client.put(yield, key, value, world().clock.now() + seconds(10));
-      if (put.fate == client::Fate::kOk) latencies_.push_back(1000 * seconds_since(begun));
-    }
-    --running_;
-  }
-
-  Group& group_;
-  const Puts puts_;
-  trace::NullSink silent_;
-  std::unique_ptr<real::AsioWorld> world_;
-  std::vector<double> latencies_;
-  std::uint32_t running_ = 0;
-  bool stop_ = false;
-};
-
-void pass(real::EventLoop& loop, Duration time) {
-  loop.run_until([] { return false; }, time);
+Load start_puts(const Group& group, Puts puts) {
+  client::Options options;
+  options.servers = group.servers;
+  options.servers.resize(kMembers);
+  const auto make = [&world = group.clients.world(), options, puts](std::size_t number) {
+    const auto client = std::make_shared<client::KvClient>(world, options);
+    const std::string value(puts.value_bytes, 'v');
+    return [=, &world, i = std::uint64_t{0}](Yield& yield, std::uint64_t) mutable {
+      const std::string key = "k" + std::to_string(number) + "-" + std::to_string(i++ % puts.keys);
+      const client::Outcome put = client->put(yield, key, value, world.clock.now() + seconds(10));
+      return put.fate == client::Fate::kOk;
+    };
+  };
+  return {group.clients, puts.clients, Load::kEndless, make, Load::OnFailure::kSkip};
 }
 
 void throughput() {
@@ -173,14 +130,14 @@ void throughput() {
   for (const std::uint32_t clients : {1u, 16u, 100u, 1000u}) {
     const Scratch scratch;
     const double raw = raw_syncs_per_second(scratch.path(), 1);
-    real::EventLoop loop;
-    Group group(loop, scratch.path(), kMembers, {});
+    StoreClients world;
+    Group group(world, scratch.path(), kMembers, {});
     for (std::uint32_t i = 1; i <= kMembers; ++i) group.start(i, {});
-    Load load(group, {clients, 64, kValueBytes});
-    pass(loop, seconds(2));
+    Load load = start_puts(group, {clients, 64, kValueBytes});
+    world.pass(2);
     load.take();
     const auto begun = Steady::now();
-    pass(loop, seconds(5));
+    world.pass(5);
     const std::vector<double> puts = load.take();
     const double rate = static_cast<double>(puts.size()) / seconds_since(begun);
     std::printf("%8u %12.0f %10.2f %10.2f %14.0f %8.2f\n", clients, rate, at_part(puts, 0.5),
@@ -206,9 +163,8 @@ class SteadyRun {
   SteadyRun(const std::string& directory, const std::string& store)
       : directory_(directory),
         keeps_versions_(store == "mvcc"),
-        group_(loop_, directory, kMembers + 1, {"--log-mib-max", "64", "--store", store}) {
+        group_(clients_, directory, kMembers + 1, {"--log-mib-max", "64", "--store", store}) {
     for (std::uint32_t i = 1; i <= kMembers; ++i) group_.start(i, {});
-    load_ = std::make_unique<Load>(group_, kPuts);
   }
 
   void run(double minutes);
@@ -217,7 +173,7 @@ class SteadyRun {
   void pass_watching(double seconds);
   void print_nodes();
   void compact(Yield& yield);
-  void join();
+  void join(Load& load);
   void catch_up(Yield& yield, NodeId node);
   std::string own(std::size_t process) const {
     return directory_ + "/n" + std::to_string(group_.processes[process]->node().value);
@@ -225,9 +181,8 @@ class SteadyRun {
 
   std::string directory_;
   bool keeps_versions_;  // until they are compacted
-  real::EventLoop loop_;
+  StoreClients clients_;
   Group group_;
-  std::unique_ptr<Load> load_;
   std::vector<std::uint64_t> longest_ = std::vector<std::uint64_t>(kMembers + 1);
   bool by_snapshot_ = false;
   bool caught_up_ = false;
@@ -237,22 +192,23 @@ void SteadyRun::run(double minutes) {
   std::printf("%u clients put values of %zu bytes, %.0f MiB of them; the log's bound is 64 MiB\n",
               kPuts.clients, kPuts.value_bytes,
               mib(kPuts.clients * kPuts.keys * kPuts.value_bytes));
+  Load load = start_puts(group_, kPuts);
   for (int tenth = 1; tenth <= 10; ++tenth) {
     pass_watching(minutes * 6);
-    const std::vector<double> puts = load_->take();
+    const std::vector<double> puts = load.take();
     std::printf("%3d %%: %zu puts, p50 %.2f ms, p99 %.2f ms\n", tenth * 10, puts.size(),
                 at_part(puts, 0.5), at_part(puts, 0.99));
     print_nodes();
     if (keeps_versions_) {
-      load_->world().tasks.spawn("compact", [this](Yield& yield) { compact(yield); });
+      clients_.world().tasks.spawn("compact", [this](Yield& yield) { compact(yield); });
     }
-    if (tenth == 5) join();
+    if (tenth == 5) join(load);
   }
 }
 
 // Up to the present revision.
 void SteadyRun::compact(Yield& yield) {
-  http2::Client client(load_->world(), group_.servers[0].address);
+  http2::Client client(clients_.world(), group_.servers[0].address);
   etcdserverpb::RangeRequest count;
   count.set_key("k");
   count.set_count_only(true);
@@ -269,7 +225,7 @@ void SteadyRun::compact(Yield& yield) {
 void SteadyRun::pass_watching(double seconds) {
   const auto begun = Steady::now();
   while (seconds_since(begun) < seconds) {
-    pass(loop_, milliseconds(100));
+    clients_.pass(0.1);
     for (std::size_t i = 0; i < longest_.size(); ++i) {
       longest_[i] = std::max(longest_[i], bytes_of_log(own(i) + "/store/log"));
     }
@@ -287,18 +243,18 @@ void SteadyRun::print_nodes() {
   std::fflush(stdout);
 }
 
-void SteadyRun::join() {
+void SteadyRun::join(Load& load) {
   constexpr std::uint32_t kJoiner = kMembers + 1;
-  pass(loop_, seconds(5));
-  const std::vector<double> before = load_->take();
+  clients_.pass(5);
+  const std::vector<double> before = load.take();
   group_.start(kJoiner, {"--join", "--replica", std::to_string(kJoiner)});
-  load_->take();
+  load.take();
   const auto begun = Steady::now();
-  load_->world().tasks.spawn("admin", [this](Yield& yield) { catch_up(yield, NodeId(kJoiner)); });
-  group_.loop.run_until([this] { return caught_up_; }, seconds(120));
-  if (!caught_up_) give_up("the node has not caught up in two minutes");
+  clients_.world().tasks.spawn("admin", [this](Yield& yield) { catch_up(yield, NodeId(kJoiner)); });
+  clients_.wait_until(
+      "catching up", [this] { return caught_up_; }, seconds(120));
   const double took = seconds_since(begun);
-  const std::vector<double> during = load_->take();
+  const std::vector<double> during = load.take();
   std::printf("an empty node caught up %s in %.2f s\n",
               by_snapshot_ ? "by snapshot" : "by the log alone", took);
   std::printf("  puts in the 5 s before: %zu, p50 %.2f ms, p99 %.2f ms\n", before.size(),
@@ -309,7 +265,7 @@ void SteadyRun::join() {
 
 // The leader takes the node in; how far it has come is asked of the node itself.
 void SteadyRun::catch_up(Yield& yield, NodeId node) {
-  World& world = load_->world();
+  World& world = clients_.world();
   client::Options options;
   options.servers = group_.servers;
   options.servers.resize(kMembers);

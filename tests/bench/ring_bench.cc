@@ -15,9 +15,8 @@
 #include "network/http1/client.h"
 #include "nodes/base/base64.h"
 #include "nodes/client/kv_client.h"
-#include "real/asio/asio_world.h"
-#include "real/asio/loop.h"
 #include "tests/bench/controller_load.h"
+#include "tests/bench/load.h"
 #include "tests/bench/measure.h"
 #include "tests/bench/store_servers.h"
 
@@ -91,9 +90,7 @@ MakeAsk redis_clients(World& world, const Address& server) {
 
 class RingBench {
  public:
-  explicit RingBench(double seconds)
-      : seconds_(seconds),
-        asio_(std::move(*real::AsioWorld::open(loop_, {.self = NodeId(900)}, silent_))) {}
+  explicit RingBench(double seconds) : seconds_(seconds) {}
 
   void compare() {
     std::printf("%-8s %-6s %8s %10s %8s %14s\n", "store", "", "clients", "per second", "p99 ms",
@@ -126,34 +123,22 @@ class RingBench {
   }
 
  private:
-  World& world() { return asio_->world(); }
-
-  void in_tasks(std::size_t count, const std::function<void(Yield&, std::size_t)>& body) {
-    std::size_t ended = 0;
-    for (std::size_t i = 0; i < count; ++i) {
-      world().tasks.spawn("client", [&, i](Yield& yield) {
-        body(yield, i);
-        ++ended;
-      });
-    }
-    if (!loop_.run_until([&] { return ended == count; }, seconds(900)))
-      give_up("a load does not end");
-  }
+  World& world() { return clients_.world(); }
 
   void insist(Yield& yield, const std::function<bool()>& call) {
-    while (!call()) world().tasks.sleep_until(yield, world().clock.now() + milliseconds(10));
+    if (!clients_.retry(yield, call, 900)) give_up("a server is not ready after 15 minutes");
   }
 
   void fill(const MakeAsk& make, std::uint64_t keys) {
-    in_tasks(16, [&](Yield& yield, std::size_t number) {
-      const Ask ask = make(number);
-      while (keys > 0)
-        insist(yield, [&, key = std::to_string(--keys)] { return ask(yield, key, true); });
-    });
+    Load(clients_, 16, keys, [&](std::size_t client) {
+      return [keys, ask = make(client)](Yield& yield, std::uint64_t i) {
+        return ask(yield, std::to_string(keys - 1 - i), true);
+      };
+    }).finish();
   }
 
   void await_whole(const Address& server) {
-    in_tasks(1, [&](Yield& yield, std::size_t) {
+    clients_.run("the refill", [&](Yield& yield) {
       http1::Client client(world(), server);
       insist(yield, [&] {
         const auto reply =
@@ -166,20 +151,19 @@ class RingBench {
   // Prints a row; returns operations per second and the 99th percentile.
   std::pair<double, double> load(const char* name, const StoreServers& servers, const MakeAsk& make,
                                  std::size_t clients, bool writes) {
-    std::vector<double> times;
     const double used = servers.processor_seconds();
     const auto begun = Steady::now();
-    in_tasks(clients, [&](Yield& yield, std::size_t number) {
-      const Ask ask = make(number);
-      while (seconds_since(begun) < seconds_) {
-        const auto called = Steady::now();
-        insist(yield, [&] { return ask(yield, std::to_string(random_() % kRingKeys), writes); });
-        times.push_back(1000 * seconds_since(called));
-      }
+    Load running(clients_, clients, Load::kEndless, [&](std::size_t client) {
+      return [this, writes, ask = make(client)](Yield& yield, std::uint64_t) {
+        return ask(yield, std::to_string(random_() % kRingKeys), writes);
+      };
     });
+    clients_.pass(seconds_);
+    running.stop();
+    const double took = seconds_since(begun);
+    const std::vector<double> times = running.take();
     const auto count = static_cast<double>(times.size());
-    const double rate = count / seconds_since(begun);
-    std::sort(times.begin(), times.end());
+    const double rate = count / took;
     std::printf("%-8s %-6s %8zu %10.0f %8.2f %14.1f\n", name, writes ? "write" : "read", clients,
                 rate, at_part(times, 0.99), 1e6 * (servers.processor_seconds() - used) / count);
     return {rate, at_part(times, 0.99)};
@@ -212,7 +196,7 @@ class RingBench {
 
   void form_redis_cluster(const StoreServers& servers) {
     const std::vector<Address> all = servers.addresses();
-    in_tasks(1, [&](Yield& yield, std::size_t) {
+    clients_.run("forming the cluster", [&](Yield& yield) {
       const auto await = [&](std::size_t node, const std::vector<Bytes>& words,
                              const char* expected) {
         Connections connection(all[node], 1, redis_protocol().answer_size);
@@ -257,9 +241,7 @@ class RingBench {
 
   const double seconds_;
   std::mt19937 random_;
-  real::EventLoop loop_;
-  trace::NullSink silent_;
-  std::unique_ptr<real::AsioWorld> asio_;
+  StoreClients clients_;
 };
 
 }  // namespace

@@ -108,7 +108,7 @@ class Comparison {
     return scratch_.path() + "/" + name;
   }
 
-  void compare(const char* name, std::uint32_t clients, const Load::Operation& operation) {
+  void compare(const char* name, std::uint32_t clients, const EtcdOperation& operation) {
     const Work etcd = etcd_.measure(clients, operation, scale_.seconds);
     print(name, clients, etcd, plumbd_.measure(clients, operation, scale_.seconds));
   }

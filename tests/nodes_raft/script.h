@@ -13,7 +13,7 @@ namespace plumbline::raft::testing {
 
 inline std::string number(std::uint64_t n) { return std::to_string(n); }
 
-// Runs interaction scripts (tests/scripts/scripts.h), which print what the replicas tell.
+// Runs interaction scripts (tests/support/scripts.h), which print what the replicas tell.
 //
 // Commands, each with an example:
 //   cluster 3 pre_vote=off window=2   a new group, nothing has happened yet. Options: pre_vote,

@@ -3,12 +3,12 @@
 #include <gtest/gtest.h>
 
 #include "tests/nodes_raft/script.h"
-#include "tests/scripts/scripts.h"
+#include "tests/support/scripts.h"
 
 namespace plumbline::raft::testing {
 namespace {
 
-class RaftScript : public ::testing::TestWithParam<std::string> {};
+PLUMB_SCRIPT_SUITE(RaftScript);
 
 TEST_P(RaftScript, TellsWhatIsWritten) {
   Script script;
@@ -16,10 +16,6 @@ TEST_P(RaftScript, TellsWhatIsWritten) {
                                     [&](const auto& commands) { return script.run(commands); });
   EXPECT_EQ(script.violation().value_or(""), "");
 }
-
-INSTANTIATE_TEST_SUITE_P(Testdata, RaftScript,
-                         ::testing::ValuesIn(plumbline::testing::script_names()),
-                         [](const auto& info) { return info.param; });
 
 }  // namespace
 }  // namespace plumbline::raft::testing

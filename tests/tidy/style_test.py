@@ -155,7 +155,7 @@ def check_dead_files(tree_):
             continue
         sources = " ".join(tree_.texts[one] for one in tree_.paths(below=[folder])
                            if "/testdata/" not in one and one.endswith((*tree.CPP, ".py")))
-        reads_all = "testdata" in sources and re.search("directory_iterator|script_names", sources)
+        reads_all = "testdata" in sources and re.search("directory_iterator|SCRIPT_SUITE", sources)
         if not reads_all and name.rpartition("/")[2].partition(".")[0] not in sources:
             findings.append(f"{path}: no test names it")
     with_cmake = {path.rpartition("/")[0] for path in tree_.paths("CMakeLists.txt")}

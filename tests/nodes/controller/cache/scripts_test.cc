@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "nodes/controller/cache/cache.h"
-#include "tests/scripts/scripts.h"
+#include "tests/support/scripts.h"
 
 namespace plumbline::cache::testing {
 namespace {
@@ -34,13 +34,6 @@ std::string text_of(const std::string& verb, const Changes& changes) {
 //   all
 class Script {
  public:
-  std::string run(const std::vector<std::string>& commands) {
-    std::string text;
-    for (const std::string& command : commands) text += run(command);
-    return text;
-  }
-
- private:
   std::string run(const std::string& command) {
     std::istringstream words(command);
     std::string verb;
@@ -64,6 +57,7 @@ class Script {
     return "";
   }
 
+ private:
   static Change change_of(const std::string& text) {
     const std::size_t at = text.find('@');
     const Revision revision(std::stoull(text.substr(at + 1)));
@@ -76,17 +70,9 @@ class Script {
   Cache cache_;
 };
 
-class CacheScript : public ::testing::TestWithParam<std::string> {};
+PLUMB_SCRIPT_SUITE(CacheScript);
 
-TEST_P(CacheScript, ShowsWhatIsWritten) {
-  Script script;
-  plumbline::testing::expect_script(GetParam(),
-                                    [&](const auto& commands) { return script.run(commands); });
-}
-
-INSTANTIATE_TEST_SUITE_P(Testdata, CacheScript,
-                         ::testing::ValuesIn(plumbline::testing::script_names()),
-                         [](const auto& info) { return info.param; });
+TEST_P(CacheScript, ShowsWhatIsWritten) { plumbline::testing::expect_script<Script>(GetParam()); }
 
 }  // namespace
 }  // namespace plumbline::cache::testing

@@ -4,14 +4,13 @@
 
 #include <stdexcept>
 #include <string>
-#include <vector>
 
 #include "nodes/etcd/mvcc/change_scan.h"
 #include "nodes/etcd/mvcc/store.h"
 #include "nodes/etcd/mvcc/validate.h"
 #include "tests/nodes/etcd/mvcc/backends.h"
 #include "tests/nodes/etcd/mvcc/text.h"
-#include "tests/scripts/scripts.h"
+#include "tests/support/scripts.h"
 
 namespace plumbline::mvcc::testing {
 namespace {
@@ -26,13 +25,6 @@ namespace {
 template <class TestedBackend>
 class Script {
  public:
-  std::string run(const std::vector<std::string>& commands) {
-    std::string text;
-    for (const std::string& command : commands) text += run(command);
-    return text;
-  }
-
- private:
   std::string run(const std::string& command) {
     if (command == "records") return std::to_string(records_of(backend_).size()) + " records\n";
     if (command.starts_with("compact ")) {
@@ -53,6 +45,7 @@ class Script {
     return text_of(store_.apply(operation));
   }
 
+ private:
   std::string leases() const {
     std::string text;
     for (const auto& [lease, ttl] : store_.leases()) {
@@ -79,22 +72,13 @@ class Script {
   Store store_{backend_};
 };
 
-class MvccScript : public ::testing::TestWithParam<std::string> {};
+PLUMB_SCRIPT_SUITE(MvccScript);
 
-template <class TestedBackend>
-void expect_answers(const std::string& name) {
-  Script<TestedBackend> script;
-  plumbline::testing::expect_script(name,
-                                    [&](const auto& commands) { return script.run(commands); });
-}
+using plumbline::testing::expect_script;
 
-TEST_P(MvccScript, AnswersAsWritten) { expect_answers<MemoryBackend>(GetParam()); }
+TEST_P(MvccScript, AnswersAsWritten) { expect_script<Script<MemoryBackend>>(GetParam()); }
 
-TEST_P(MvccScript, AnswersAlikeOnAStorageEngine) { expect_answers<DiskBackend>(GetParam()); }
-
-INSTANTIATE_TEST_SUITE_P(Testdata, MvccScript,
-                         ::testing::ValuesIn(plumbline::testing::script_names()),
-                         [](const auto& info) { return info.param; });
+TEST_P(MvccScript, AnswersAlikeOnAStorageEngine) { expect_script<Script<DiskBackend>>(GetParam()); }
 
 }  // namespace
 }  // namespace plumbline::mvcc::testing

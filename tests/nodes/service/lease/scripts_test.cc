@@ -3,10 +3,9 @@
 
 #include <sstream>
 #include <string>
-#include <vector>
 
 #include "nodes/service/lease/leases.h"
-#include "tests/scripts/scripts.h"
+#include "tests/support/scripts.h"
 
 namespace plumbline::lease {
 namespace {
@@ -44,13 +43,6 @@ std::string text_of(const std::optional<Revocation>& revocation) {
 //   next               when to call for it next
 class Script {
  public:
-  std::string run(const std::vector<std::string>& commands) {
-    std::string text;
-    for (const std::string& command : commands) text += run(command);
-    return text;
-  }
-
- private:
   std::string run(const std::string& command) {
     std::istringstream words(command);
     std::string verb;
@@ -84,21 +76,14 @@ class Script {
     return "";
   }
 
+ private:
   Leases leases_;
   Instant now_;
 };
 
-class LeaseScript : public ::testing::TestWithParam<std::string> {};
+PLUMB_SCRIPT_SUITE(LeaseScript);
 
-TEST_P(LeaseScript, AnswersAsWritten) {
-  Script script;
-  plumbline::testing::expect_script(GetParam(),
-                                    [&](const auto& commands) { return script.run(commands); });
-}
-
-INSTANTIATE_TEST_SUITE_P(Testdata, LeaseScript,
-                         ::testing::ValuesIn(plumbline::testing::script_names()),
-                         [](const auto& info) { return info.param; });
+TEST_P(LeaseScript, AnswersAsWritten) { plumbline::testing::expect_script<Script>(GetParam()); }
 
 }  // namespace
 }  // namespace plumbline::lease

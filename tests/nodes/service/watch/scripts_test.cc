@@ -9,7 +9,7 @@
 
 #include "nodes/service/watch/watches.h"
 #include "tests/nodes/service/watch/store.h"
-#include "tests/scripts/scripts.h"
+#include "tests/support/scripts.h"
 
 namespace plumbline::watch::testing {
 namespace {
@@ -56,13 +56,6 @@ std::string text_of(const Response& response) {
 //   woken              streams that have something to do
 class Script {
  public:
-  std::string run(const std::vector<std::string>& commands) {
-    std::string text;
-    for (const std::string& command : commands) text += run(command);
-    return text;
-  }
-
- private:
   std::string run(const std::string& command) {
     std::istringstream words(command);
     std::string verb;
@@ -99,6 +92,7 @@ class Script {
     return "";
   }
 
+ private:
   static StreamId stream(const std::string& word) { return StreamId(std::stoull(word)); }
 
   static Request request(const std::vector<std::string>& words) {
@@ -146,17 +140,9 @@ class Script {
       Revision(1)};
 };
 
-class WatchScript : public ::testing::TestWithParam<std::string> {};
+PLUMB_SCRIPT_SUITE(WatchScript);
 
-TEST_P(WatchScript, AnswersAsWritten) {
-  Script script;
-  plumbline::testing::expect_script(GetParam(),
-                                    [&](const auto& commands) { return script.run(commands); });
-}
-
-INSTANTIATE_TEST_SUITE_P(Testdata, WatchScript,
-                         ::testing::ValuesIn(plumbline::testing::script_names()),
-                         [](const auto& info) { return info.param; });
+TEST_P(WatchScript, AnswersAsWritten) { plumbline::testing::expect_script<Script>(GetParam()); }
 
 }  // namespace
 }  // namespace plumbline::watch::testing

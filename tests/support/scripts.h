@@ -1,5 +1,7 @@
 #pragma once
 
+#include <gtest/gtest.h>
+
 #include <functional>
 #include <string>
 #include <vector>
@@ -25,4 +27,22 @@ using RunBlock = std::function<std::string(const std::vector<std::string>& comma
 // Runs a script; its text must be what it prints now.
 void expect_script(const std::string& name, const RunBlock& run);
 
+// The same with a new `Script`, whose method `run` takes one command and returns what it prints.
+template <class Script>
+void expect_script(const std::string& name) {
+  Script script;
+  expect_script(name, [&](const std::vector<std::string>& commands) {
+    std::string text;
+    for (const std::string& command : commands) text += script.run(command);
+    return text;
+  });
+}
+
 }  // namespace plumbline::testing
+
+// Declares a suite whose tests run once for each script. GetParam() returns the script's name.
+#define PLUMB_SCRIPT_SUITE(Suite)                                                     \
+  class Suite : public ::testing::TestWithParam<std::string> {};                      \
+  INSTANTIATE_TEST_SUITE_P(Testdata, Suite,                                           \
+                           ::testing::ValuesIn(::plumbline::testing::script_names()), \
+                           [](const auto& script) { return script.param; })

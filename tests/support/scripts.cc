@@ -1,4 +1,4 @@
-#include "tests/scripts/scripts.h"
+#include "tests/support/scripts.h"
 
 #include <gtest/gtest.h>
 

@@ -1,0 +1,112 @@
+#include "tests/bench/load.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "nodes/fiber/fiber.h"
+#include "real/tls/context.h"
+
+namespace plumbline::bench {
+
+StoreClients::StoreClients(bool tls) : tls_(tls) {
+  real::AsioWorldOptions options;
+  options.self = NodeId(900);
+  options.seed = 1;
+  if (tls) {
+    const auto context = std::make_shared<tls::Context>(
+        tls::Context::Setup{.verifies_servers = false, .offers_http2 = true});
+    if (const Status loaded = context->load(); !loaded) give_up(loaded.error().message());
+    options.encryption.servers = context;
+  }
+  auto world = real::AsioWorld::open(loop_, std::move(options), silent_);
+  if (!world) give_up(world.error().message());
+  world_ = std::move(*world);
+}
+
+StoreClients::~StoreClients() { world_->stop(); }
+
+void StoreClients::pass(double seconds) {
+  loop_.run_until([] { return false; }, nanoseconds(static_cast<std::int64_t>(1e9 * seconds)));
+}
+
+void StoreClients::wait_until(const std::string& what, UniqueFunction<bool()> is_done,
+                              Duration limit) {
+  if (!loop_.run_until(std::move(is_done), limit)) give_up("no end of " + what);
+}
+
+void StoreClients::run(const std::string& what, const std::function<void(Yield&)>& task) {
+  bool has_ended = false;
+  world().tasks.spawn("task", [&](Yield& yield) {
+    task(yield);
+    has_ended = true;
+  });
+  wait_until(what, [&] { return has_ended; });
+}
+
+http2::Reply StoreClients::call(const Address& server, const std::string& method, Bytes request) {
+  http2::Reply reply;
+  run("a call of " + method, [&](Yield& yield) {
+    http2::Client client(world(), server);
+    reply = client.call(yield, method, std::move(request),
+                        {.deadline = world().clock.now() + kCallMax});
+  });
+  return reply;
+}
+
+Load::Load(StoreClients& clients, std::size_t count, std::uint64_t operations,
+           const MakeClient& make, OnFailure on_failure)
+    : clients_(clients), running_(count), operations_(operations) {
+  for (std::size_t i = 0; i < count; ++i) {
+    clients.world().tasks.spawn("client", [this, make, i, on_failure](Yield& yield) {
+      run_client(yield, make(i), on_failure);
+      --running_;
+    });
+  }
+}
+
+Load::Load(StoreClients& clients, std::size_t count, std::uint64_t operations,
+           const Operation& operation)
+    : Load(clients, count, operations, [operation](std::size_t) { return operation; }) {}
+
+void Load::run_client(Yield& yield, const Operation& operation, OnFailure on_failure) {
+  for (bool is_first = true; next_ < operations_; is_first = false) {
+    const auto attempt = [&, number = next_++] {
+      const bool has_succeeded = operation(yield, number);
+      if (!has_succeeded) ++failures_;
+      return has_succeeded;
+    };
+    const auto begun = Steady::now();
+    if (on_failure == OnFailure::kSkip ? attempt() : clients_.retry(yield, attempt)) {
+      latencies_.push_back(1000 * seconds_since(begun));
+    } else if (on_failure == OnFailure::kRetry) {
+      give_up("a call has failed for a minute; see bench-*/*.log");
+    }
+    if (is_first) ++connected_;
+  }
+}
+
+void Load::wait_until_all_have_begun() {
+  clients_.wait_until("connecting", [this] { return connected_ >= running_; });
+}
+
+void Load::wait_for(std::uint64_t count) {
+  clients_.wait_until("operations", [&] { return latencies_.size() >= count; });
+}
+
+double Load::finish() {
+  clients_.wait_until("a load", [this] { return running_ == 0; });
+  return 1000 * seconds_since(begun_);
+}
+
+void Load::stop() {
+  operations_ = 0;
+  finish();
+}
+
+std::vector<double> Load::take() {
+  std::vector<double> taken = std::exchange(latencies_, {});
+  std::sort(taken.begin(), taken.end());
+  return taken;
+}
+
+}  // namespace plumbline::bench

@@ -50,7 +50,8 @@ void add_write(pb::TxnRequest& txn, const Write& write, std::int64_t lease) {
 
 class EtcdStore final : public Store {
  public:
-  EtcdStore(Clock& clock, etcd::Node& node) : clock_(clock), node_(node) {}
+  EtcdStore(Clock& clock, replica::Replica& node, etcd::Service& service)
+      : clock_(clock), node_(node), service_(service) {}
 
   bool has_namespaces() const override { return false; }
   Revision revision() const override { return node_.state().revision(); }
@@ -84,7 +85,7 @@ class EtcdStore final : public Store {
       attached = view.lease_of(key);
     });
     if (found.refusal || !attached) return found;
-    const lease::Standing standing = node_.service().leases().standing_of(yield, attached);
+    const lease::Standing standing = service_.leases().standing_of(yield, attached);
     if (standing.kind == lease::Standing::Kind::kNotLeading) return {no_leader()};
     found.time_left = standing.left;
     return found;
@@ -114,7 +115,7 @@ class EtcdStore final : public Store {
   }
 
   Written write(Yield& yield, const Access& access, const std::vector<Write>& writes) override {
-    if (node_.service().executor().catch_up_once(yield, deadline()).how != replica::Ended::kDone)
+    if (service_.executor().catch_up_once(yield, deadline()).how != replica::Ended::kDone)
       return {no_leader()};
     const Bytes origin = etcd::encode(guard().origin_for(guard().identify(access.caller).caller));
     pb::TxnRequest txn;
@@ -134,7 +135,7 @@ class EtcdStore final : public Store {
  private:
   Instant deadline() const { return clock_.now() + kLeaderWait; }
 
-  etcd::Guard& guard() const { return node_.service().guard(); }
+  etcd::Guard& guard() const { return service_.guard(); }
 
   // The routes count and search all keys, so a permission for some is not enough.
   std::optional<Refusal> check(const Access& wanted) const {
@@ -153,7 +154,7 @@ class EtcdStore final : public Store {
   // Without `caller`, the route checks afterwards what its caller may see.
   std::optional<Refusal> show(Yield& yield, const std::optional<Bytes>& caller,
                               const std::function<void(const MvccView&)>& look) {
-    const replica::Reply reply = node_.service().executor().catch_up(yield, deadline());
+    const replica::Reply reply = service_.executor().catch_up(yield, deadline());
     if (reply.how != replica::Ended::kDone) return no_leader();
     if (auto refusal = caller ? check({*caller, Needs::kRead}) : std::nullopt) return refusal;
     replica::Group& group = *node_.group(node_.options().group);
@@ -168,7 +169,7 @@ class EtcdStore final : public Store {
   template <class Request, class Response>
   Written execute(Yield& yield, etcd::Method method, const Request& request, Response& response,
                   BytesView origin) {
-    const auto answer = node_.service().executor().answer(
+    const auto answer = service_.executor().answer(
         yield, {method, request.SerializeAsString(), origin}, deadline());
     if (!answer.status.ok()) return {refusal_of(answer.status)};
     const bool parsed = response.ParseFromString(answer.response);
@@ -189,13 +190,18 @@ class EtcdStore final : public Store {
   }
 
   Clock& clock_;
-  etcd::Node& node_;
+  replica::Replica& node_;
+  etcd::Service& service_;
 };
 
 }  // namespace
 
+std::shared_ptr<Store> store_of(World& world, etcd::MvccNode& node) {
+  return std::make_shared<EtcdStore>(world.clock, node, node.service());
+}
+
 std::shared_ptr<Store> store_of(World& world, etcd::Node& node) {
-  return std::make_shared<EtcdStore>(world.clock, node);
+  return std::make_shared<EtcdStore>(world.clock, node, node.service());
 }
 
 }  // namespace plumbline::browse

@@ -10,7 +10,7 @@
 
 namespace plumbline::partition {
 
-class Node;
+class PartitionNode;
 
 struct ServerOptions {
   struct Member {
@@ -52,7 +52,7 @@ class Server {
 
   const ServerOptions options_;
   real::EventLoop loop_;
-  Node* node_ = nullptr;  // while the loop runs
+  PartitionNode* node_ = nullptr;  // while the loop runs
   bool stops_ = false;
 };
 

@@ -22,7 +22,8 @@ std::unique_ptr<replica::ReplicaNode> make_member(const Scenario& scenario, Worl
     options.shared_event_bytes = 512;
     options.page_bytes = 256;
   }
-  return std::make_unique<controller::Node>(world, std::move(replica), std::move(options));
+  return std::make_unique<controller::ControllerNode>(world, std::move(replica),
+                                                      std::move(options));
 }
 
 }  // namespace

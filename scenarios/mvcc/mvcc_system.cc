@@ -41,7 +41,7 @@ std::unique_ptr<replica::ReplicaNode> make_mvcc_member(const Scenario& scenario,
   options.members = member_options(scenario);
   options.maintenance = maintenance_of(scenario);
   options.accounts = simulated_accounts(world);
-  return std::make_unique<etcd::Node>(world, std::move(replica), options);
+  return std::make_unique<etcd::MvccNode>(world, std::move(replica), options);
 }
 
 }  // namespace

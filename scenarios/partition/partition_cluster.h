@@ -37,16 +37,14 @@ class PartitionCluster : public RaftCluster {
  private:
   bool has_its_disk(const mkv::Replica& replica) const;
   bool can_lose_a_disk() const;
-  void check_departures(const partition::Node& own);
+  void check_departures(const partition::PartitionNode& own);
   std::unique_ptr<replica::ReplicaNode> make(World& world, replica::ReplicaOptions replica);
   // Null while it is down.
-  const partition::Node* node_on(NodeId node) const;
+  const partition::PartitionNode* node_on(NodeId node) const;
   std::string unfinished(const std::set<NodeId>& outside) const;
   void take_violation();
 
   PartitionAudit audit_;
-  // Entries of nodes that have ended stay, and are never looked up.
-  std::map<const replica::Replica*, const partition::Node*> node_of_replica_;
   LogIndex registry_checked_;
   NodeId to_drain_;
   bool makes_sibling_ = false;

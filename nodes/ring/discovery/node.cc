@@ -14,8 +14,10 @@ namespace plumbline::discovery {
 // The machine refuses the commands of the map, so plumbctl can change members here, but no record.
 class NodeStore final : public replica::Store {
  public:
-  NodeStore(World& world, World& tls_world, std::string api_key)
-      : world_(world), tls_world_(tls_world), api_key_(std::move(api_key)) {}
+  NodeStore(World& world, World* tls_world, std::string api_key)
+      : world_(world),
+        tls_world_(tls_world == nullptr ? world : *tls_world),
+        api_key_(std::move(api_key)) {}
 
   Traits traits() override { return {.name = "discovery", .speaks_http = true}; }
 
@@ -58,13 +60,17 @@ class NodeStore final : public replica::Store {
   std::optional<Services> services_;
 };
 
+Node::Node(World& world, replica::ReplicaOptions options, std::string api_key, World* tls_world)
+    : StoreNode(world, std::make_unique<NodeStore>(world, tls_world, std::move(api_key)),
+                {std::move(options)}) {}
+
 Node::~Node() = default;
 
-std::unique_ptr<Node> make_node(World& world, replica::ReplicaOptions options, std::string api_key,
-                                World* tls_world) {
-  auto store = std::make_unique<NodeStore>(world, tls_world == nullptr ? world : *tls_world,
-                                           std::move(api_key));
-  return std::make_unique<Node>(world, std::move(store), std::vector{std::move(options)});
+std::unique_ptr<replica::Replica> make_node(World& world, replica::ReplicaOptions options,
+                                            std::string api_key, World* tls_world) {
+  auto store = std::make_unique<NodeStore>(world, tls_world, std::move(api_key));
+  return std::make_unique<replica::ReplicaWith<NodeStore>>(world, std::move(store),
+                                                           std::vector{std::move(options)});
 }
 
 }  // namespace plumbline::discovery

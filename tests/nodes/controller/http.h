@@ -10,8 +10,8 @@
 
 namespace plumbline::controller::test {
 
-inline std::unique_ptr<replica::ReplicaNode> make_node(
-    World& world, std::vector<replica::ReplicaOptions> groups) {
+inline std::unique_ptr<replica::Replica> make_node(World& world,
+                                                   std::vector<replica::ReplicaOptions> groups) {
   return std::make_unique<Node>(world, std::move(groups.front()));
 }
 

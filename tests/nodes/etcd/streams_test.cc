@@ -111,8 +111,8 @@ class Watch {
   int event_ = 0;
 };
 
-std::unique_ptr<replica::ReplicaNode> make_node(World& world,
-                                                std::vector<replica::ReplicaOptions> groups) {
+std::unique_ptr<replica::Replica> make_node(World& world,
+                                            std::vector<replica::ReplicaOptions> groups) {
   return std::make_unique<Node>(world, std::move(groups.front()));
 }
 

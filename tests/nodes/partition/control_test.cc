@@ -95,7 +95,7 @@ TEST_F(Partitions, TheRegistryResumesAMergeAfterALossOfPower) {
   start();
   put({{"a", "1"}, {"z", "2"}});
   begin_call(NodeId(1), "ControlPlane/Merge", about<mkv::MergeRequest>(1));
-  const auto& node = static_cast<const Node&>(*cluster_.simulation.node(NodeId(1)));
+  const auto& node = static_cast<const Node&>(cluster_.replica(NodeId(1)));
   const GroupId source(node.registry().find("z")->shape().group());
   cluster_.simulation.run_until(
       [&] { return node.parts().find(source)->shape().frozen_for() != 0; });

@@ -54,7 +54,7 @@ class LostDisks : public Partitions {
     auto request = about<mkv::SplitRequest>(id);
     request.add_keys(key);
     begin_call(NodeId(1), "ControlPlane/Split", request);
-    const auto& node = static_cast<const Node&>(*cluster_.simulation.node(*cluster_.leader()));
+    const auto& node = static_cast<const Node&>(cluster_.replica(*cluster_.leader()));
     cluster_.simulation.run_until([&] { return node.registry().find_job(key) != nullptr; });
   }
 };

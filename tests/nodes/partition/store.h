@@ -158,7 +158,7 @@ class Partitions : public ::testing::Test {
                          [&](NodeId node) { return cluster_.server(node).address == server; });
   }
 
-  std::unique_ptr<replica::ReplicaNode> make(World& world, replica::ReplicaOptions options) {
+  std::unique_ptr<replica::Replica> make(World& world, replica::ReplicaOptions options) {
     options.other_client_addresses = {{options.client_address.host, kControlPort}};
     options.empty_disk_is_new = true;
     options.snapshot_log_entries = 20;

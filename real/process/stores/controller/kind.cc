@@ -48,7 +48,7 @@ Result<std::string> restore_controller(World& world, const ReplicaSettings& sett
 
 // Reading a capture verifies each page.
 Status read_namespaces(Yield& yield, World& world, salvage::Survey& survey) {
-  namespaces::Machine machine(world, controller::Node::kDirectory, nullptr);
+  namespaces::Machine machine(world, controller::ControllerNode::kDirectory, nullptr);
   if (Status opened = machine.open(yield); !opened) return opened;
   const auto pages = machine.capture(yield);
   if (!pages) return pages.error();
@@ -62,7 +62,8 @@ Status read_namespaces(Yield& yield, World& world, salvage::Survey& survey) {
 }
 
 Status survey_controller(Yield& yield, World& world, salvage::Survey& survey) {
-  return survey.note_damage(controller::Node::kDirectory, read_namespaces(yield, world, survey));
+  return survey.note_damage(controller::ControllerNode::kDirectory,
+                            read_namespaces(yield, world, survey));
 }
 
 }  // namespace

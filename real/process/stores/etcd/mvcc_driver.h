@@ -36,7 +36,7 @@ class MvccDriver final : public Driver {
 
   std::unique_ptr<Rosters> rosters_;
   std::unique_ptr<Meters> meters_;
-  etcd::Node* node_ = nullptr;
+  etcd::MvccNode* node_ = nullptr;
 };
 
 }  // namespace plumbline::process

@@ -20,8 +20,8 @@ struct PartitionDriver final : Driver {
   using Driver::Driver;
 
   RaftNode make_node(World& world, replica::ReplicaOptions options) override {
-    return RaftNode(
-        std::make_unique<partition::Node>(world, std::move(options), settings().partition));
+    return RaftNode(std::make_unique<partition::PartitionNode>(world, std::move(options),
+                                                               settings().partition));
   }
 };
 

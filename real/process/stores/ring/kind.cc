@@ -70,8 +70,8 @@ struct DiscoveryDriver final : Driver {
   using Driver::Driver;
 
   RaftNode make_node(World& world, replica::ReplicaOptions options) override {
-    return RaftNode(discovery::make_node(world, std::move(options), settings().discovery_api_key,
-                                         &host().machine.tls_world()));
+    return RaftNode(std::make_unique<discovery::Node>(
+        world, std::move(options), settings().discovery_api_key, &host().machine.tls_world()));
   }
 };
 

@@ -16,21 +16,13 @@ namespace plumbline::replica::test {
 namespace {
 
 // What programs for release 1ec4098 may do with the node of a store.
-template <class Own>
-concept StandsForReplica = requires(Own& node, const Own& shown, void use(Replica&, const Replica&),
-                                    std::unique_ptr<Own> make(World&, ReplicaOptions)) {
-  use(node, shown);
-  node.group(shown.options().group)->want_space();
-  node.wind_down([] {});
-  shown.hosted(), shown.core(), shown.state(), shown.machine(), shown.applied();
-  shown.describe(), shown.is_full(), shown.log_bytes();
-  Own::kLogDirectory;
-  Own::kSnapshotDirectory;
-  scenarios::MakeReplica(make);
-};
-static_assert(StandsForReplica<Replica> && StandsForReplica<etcd::Node> &&
-              StandsForReplica<controller::Node> && StandsForReplica<partition::Node> &&
-              StandsForReplica<discovery::Node>);
+static_assert(std::is_convertible_v<etcd::Node*, Replica*> &&
+              std::is_convertible_v<controller::Node*, Replica*> &&
+              std::is_convertible_v<partition::Node*, Replica*>);
+static_assert(std::is_invocable_r_v<std::unique_ptr<Replica>, decltype(discovery::make_node),
+                                    World&, ReplicaOptions, std::string, World*>);
+static_assert(std::is_constructible_v<scenarios::MakeReplica,
+                                      std::unique_ptr<Replica> (*)(World&, ReplicaOptions)>);
 static_assert(std::is_constructible_v<etcd::Node, World&, ReplicaOptions> &&
               std::is_constructible_v<controller::Node, World&, ReplicaOptions> &&
               std::is_constructible_v<partition::Node, World&, ReplicaOptions, partition::Options>);

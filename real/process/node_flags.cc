@@ -7,13 +7,13 @@
 #include <cstring>
 #include <fstream>
 
+#include "nodes/service/access/rights.h"
 #include "real/asio/address.h"
+#include "real/command_line/refusal.h"
 #include "real/process/log_line.h"
 
 #ifdef PLUMBLINE_PLANTS
-#include "nodes/service/access/rights.h"
 #include "plumbline_plants.h"
-#include "real/command_line/refusal.h"
 #endif
 
 namespace plumbline::process {

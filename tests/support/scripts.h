@@ -41,8 +41,10 @@ void expect_script(const std::string& name) {
 }  // namespace plumbline::testing
 
 // Declares a suite whose tests run once for each script. GetParam() returns the script's name.
+// NOLINTBEGIN(bugprone-macro-parentheses): the argument is the name of a class
 #define PLUMB_SCRIPT_SUITE(Suite)                                                     \
   class Suite : public ::testing::TestWithParam<std::string> {};                      \
   INSTANTIATE_TEST_SUITE_P(Testdata, Suite,                                           \
                            ::testing::ValuesIn(::plumbline::testing::script_names()), \
                            [](const auto& script) { return script.param; })
+// NOLINTEND(bugprone-macro-parentheses)

@@ -11,7 +11,7 @@
 
 namespace plumbline::controller {
 
-// The streams and long polls of one protocol. docs/controller.md describes events and ids.
+// The streams and long polls of one protocol. docs/stores/controller.md describes events and ids.
 //
 // A stream holds a position and no events: the newest ones are encoded once for all streams
 // (nodes/service/watch), and older ones are read from the history, a page at a time.

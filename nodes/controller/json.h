@@ -8,7 +8,7 @@
 #include "nodes/base/result.h"
 #include "nodes/controller/namespaces/command.h"
 
-// The JSON of requests and responses, as docs/controller.md shows it.
+// The JSON of requests and responses, as docs/stores/controller.md shows it.
 namespace plumbline::controller {
 
 // The bodies of requests. Errors: kInvalid with the reason for the client.

@@ -4,7 +4,7 @@
 #include "nodes/controller/router.h"
 #include "nodes/controller/store.h"
 
-// The requests of docs/controller.md. REQUIRES: all arguments live as long as the node.
+// The requests of docs/stores/controller.md. REQUIRES: all arguments live as long as the node.
 namespace plumbline::controller {
 
 // Puts, deletes, batches, increments, restores and sessions.

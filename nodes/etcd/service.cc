@@ -1,5 +1,5 @@
-// The gRPC services of etcd's v3 API (rpc.proto of etcd); docs/etcd.md lists the differences. A
-// request about keys takes these steps, on any member.
+// The gRPC services of etcd's v3 API (rpc.proto of etcd); docs/stores/etcd.md lists the
+// differences. A request about keys takes these steps, on any member.
 //
 // 1. The guard finds the caller (auth/guard.cc).
 // 2. The executor refuses a request that no state could execute.

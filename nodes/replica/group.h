@@ -35,7 +35,7 @@ class FixedScheduler;
 // It recovers from the log and its newest snapshot, then drives the core: each thing that happens
 // (a message, a deadline, a finished sync, a request) is one step, and carry_out() does what the
 // step's Update says in the one order that is safe: a message that promises something waits for the
-// ticket of what it promises (docs/ARCHITECTURE.md).
+// ticket of what it promises (docs/internals/ARCHITECTURE.md).
 //
 // Requests, Snapshots and Replay keep their own state. A Scheduler decides when the group works.
 class Group {

@@ -30,7 +30,7 @@ struct NodeAddresses {
   std::string for_clients;
 };
 
-// The latest protocol of this program (docs/upgrading.md).
+// The latest protocol of this program (docs/operating/upgrading.md).
 inline constexpr std::uint32_t kLatestProtocol = 2;
 
 // What a request in a frame is about.

@@ -95,7 +95,8 @@ struct Options {
   std::function<void(const std::string& address)> ready;
   trace::Sink* trace = nullptr;
 
-  // See docs/tls.md. start() reads the files. With peers_by_http, nodes are clients of each other.
+  // See docs/operating/tls.md. start() reads the files. With peers_by_http, nodes are clients of
+  // each other.
   tls::Options tls;
   std::vector<int> reload_signals;  // that make the node read these files again
 

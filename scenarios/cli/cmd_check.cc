@@ -201,8 +201,8 @@ void add_options(CLI::App& command, CheckArguments& arguments) {
 
 void add_check(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<CheckArguments>();
-  CLI::App* command =
-      app.add_subcommand("check", "Check recorded histories, of any system (docs/checking.md)");
+  CLI::App* command = app.add_subcommand(
+      "check", "Check recorded histories, of any system (docs/testing/checking.md)");
   add_options(*command, *arguments);
   command->callback([arguments, &program] { program.exit = run(*arguments); });
 }

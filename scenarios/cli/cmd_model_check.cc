@@ -390,7 +390,8 @@ Exit run_model_check(const ModelArguments& arguments) {
 void add_model_check(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<ModelArguments>();
   CLI::App* command = app.add_subcommand(
-      "model-check", "Check all states that a few Raft cores can reach (docs/model-checking.md)");
+      "model-check",
+      "Check all states that a few Raft cores can reach (docs/testing/model-checking.md)");
   command->add_option("CORE", arguments->core, "core to check; see --list (default: raft)");
   command->add_option(
       "SCOPE", arguments->scope,

@@ -4,8 +4,8 @@
 
 namespace plumbline::model {
 
-// One key of a hash ring with three copies, while n4 replaces n3. docs/model-checking.md has the
-// events and the reductions.
+// One key of a hash ring with three copies, while n4 replaces n3. docs/testing/model-checking.md
+// has the events and the reductions.
 Core ring_core();
 
 }  // namespace plumbline::model

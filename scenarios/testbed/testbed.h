@@ -8,8 +8,8 @@
 #include "scenarios/testbed/requests.h"
 #include "scenarios/workload/client_loop.h"
 
-// Tests a service of your own: docs/own-system.md shows how. Nodes and clients use the ports of
-// nodes/world and nothing else of the machine.
+// Tests a service of your own: docs/testing/own-system.md shows how. Nodes and clients use the
+// ports of nodes/world and nothing else of the machine.
 namespace plumbline::testbed {
 
 using scenarios::ClientContext;

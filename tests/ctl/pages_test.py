@@ -105,19 +105,19 @@ class Pages(unittest.TestCase):
         self.check("README.md", least=7)
 
     def test_operating(self):
-        self.check("docs/operating.md", least=12)
+        self.check("docs/operating/cluster.md", least=12)
 
     def test_lost_disks(self):
-        self.check("docs/lost-disks.md", least=6)
+        self.check("docs/operating/lost-disks.md", least=6)
 
     def test_plumbctl(self):
-        self.check("docs/plumbctl.md", least=5)
+        self.check("docs/operating/plumbctl.md", least=5)
 
     def test_accounts(self):
-        self.check("docs/accounts.md", least=1)
+        self.check("docs/stores/accounts.md", least=1)
 
     def test_maintenance(self):
-        self.check("docs/etcd-maintenance.md", least=2)
+        self.check("docs/operating/etcd-maintenance.md", least=2)
 
 
 class BadSamples(unittest.TestCase):

@@ -78,10 +78,10 @@ class FirstRun(InNewDebian):
         began = time.monotonic()
         self.install_packages(self.build, "plumbline", "libplumbline-dev")
         self.inside("rm -r out")
-        for command in commands_in("docs/first-run.md")[1:]:
+        for command in commands_in("docs/start/first-run.md")[1:]:
             told = self.inside(shlex.join(command.words), code=command.exit)
             self.assertIsNone(missing_line(command.shown, told.stdout + told.stderr))
-        print(f"docs/first-run.md, with the installation: {time.monotonic() - began:.0f} s")
+        print(f"docs/start/first-run.md, with the installation: {time.monotonic() - began:.0f} s")
         self.purge("plumbline", "libplumbline-dev")
 
 

@@ -61,7 +61,7 @@ class Protos(installed.Case):
             self.assertFalse([method for method in declared if not method.endswith(tuple(named))])
 
     def test_the_manual_lists_the_files(self):
-        page = (installed.ROOT / "docs/public-interface.md").read_text("utf-8")
+        page = (installed.ROOT / "docs/stores/public-interface.md").read_text("utf-8")
         self.assertEqual(set(re.findall(r"network/[\w/]+\.proto", page)),
                          {file.name for file in self.files})
 

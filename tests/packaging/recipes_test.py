@@ -1,4 +1,4 @@
-"""Follows docs/first-run.md, the recipes for CI and a job file: recipes_test.py BUILD."""
+"""Follows docs/start/first-run.md, the recipes for CI and a job file: recipes_test.py BUILD."""
 
 import json
 import re
@@ -27,7 +27,7 @@ class Recipes(installed.Case):
         self.install("plumbline", "libraries")
 
     def test_the_first_run(self):
-        installing, *commands = commands_in("docs/first-run.md")
+        installing, *commands = commands_in("docs/start/first-run.md")
         self.assertEqual(installing.words[:3], ["sudo", "apt", "install"])
         self.assertLess(len(commands), FIRST_COMMANDS_MAX)
         for command in commands:

@@ -10,7 +10,7 @@
 
 namespace plumbline::partition {
 
-// Snapshots and binlogs as other programs read them (docs/partitions.md).
+// Snapshots and binlogs as other programs read them (docs/stores/partitions.md).
 
 inline constexpr const char* kExportsFolder = "exports";
 inline constexpr const char* kManifestFile = "manifest.json";

@@ -11,8 +11,8 @@
 
 namespace plumbline::discovery {
 
-// The routes of the discovery (docs/ring.md). /node lists the processes that run; /ring has the
-// record of each ring. A process that is down is still a member of its ring.
+// The routes of the discovery (docs/stores/ring.md). /node lists the processes that run; /ring has
+// the record of each ring. A process that is down is still a member of its ring.
 class Service {
  public:
   // `tls_world` connects to https:// addresses.

@@ -9,7 +9,7 @@
 #include "nodes/ring/parts.h"
 #include "nodes/world/world.h"
 
-// The parts of a node that speak HTTP. docs/ring.md has the routes.
+// The parts of a node that speak HTTP. docs/stores/ring.md has the routes.
 namespace plumbline::ring {
 
 struct HttpOptions {

@@ -16,7 +16,7 @@ namespace {
 using ::testing::HasSubstr;
 
 std::string document() {
-  std::ifstream file("../../../docs/checking.md", std::ios::binary);
+  std::ifstream file("../../../docs/testing/checking.md", std::ios::binary);
   return {std::istreambuf_iterator<char>(file), {}};
 }
 

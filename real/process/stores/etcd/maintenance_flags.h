@@ -9,7 +9,8 @@
 
 namespace plumbline::process {
 
-// The options of `plumbd replica` for the maintenance of an MVCC store: docs/etcd-maintenance.md.
+// The options of `plumbd replica` for the maintenance of an MVCC store:
+// docs/operating/etcd-maintenance.md.
 struct MaintenanceFlags {
   std::int64_t quota_backend_bytes = 0;
   std::string auto_compaction_mode = "periodic";

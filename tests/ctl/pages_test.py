@@ -6,6 +6,8 @@ they are written, but on free ports; `sh test cluster new` begins in a new folde
 must appear in the output, in this order; numbers may differ, and `...` stands for anything.
 `status` and `members` are repeated until they show it, because a member needs a moment to start or
 to catch up.
+
+Each page is one case: `-k lost_disks` runs docs/operating/lost-disks.md.
 """
 
 import re
@@ -18,6 +20,7 @@ from support.pages import missing_line
 
 BLOCK = re.compile(r"^```sh test cluster( new)?\n(.*?)^```$", re.M | re.S)
 LOOKS = re.compile(r"plumbctl (?:status|members)$")
+COMMANDS_MIN = 33
 DEV = """#!/bin/sh
 program=$1
 shift
@@ -92,32 +95,32 @@ class Page(Place):
                 return f"{command}: exit code {code}, no such line: {missing}\n{text}"
 
 
+def find_pages():
+    """Path -> folders, for each page that has commands to run."""
+    paths = [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]
+    return {path.relative_to(ROOT): folders for path in paths
+            if (folders := list(filter(None, folders_of(path.read_text(encoding="utf-8")))))}
+
+
 class Pages(unittest.TestCase):
-    def check(self, path, least):
-        folders = folders_of((ROOT / path).read_text(encoding="utf-8"))
-        self.assertGreaterEqual(sum(map(len, folders)), least, f"{path} shows too little")
+    @classmethod
+    def add_cases(cls):
+        for path, folders in find_pages().items():
+            name = re.sub(r"\W", "_", str(path.with_suffix(""))).lower()
+            setattr(cls, f"test_{name}", lambda self, folders=folders: self.check(folders))
+
+    def check(self, folders):
         for commands in folders:
-            page = self.enterContext(Page())
-            for command, shown in commands:
-                self.assertEqual(page.follow(command, shown), "")
+            with Page() as page:
+                for command, shown in commands:
+                    self.assertEqual(page.follow(command, shown), "")
 
-    def test_readme(self):
-        self.check("README.md", least=7)
+    def test_enough_commands_are_found(self):
+        found = sum(len(commands) for folders in find_pages().values() for commands in folders)
+        self.assertGreaterEqual(found, COMMANDS_MIN)
 
-    def test_operating(self):
-        self.check("docs/operating/cluster.md", least=12)
 
-    def test_lost_disks(self):
-        self.check("docs/operating/lost-disks.md", least=6)
-
-    def test_plumbctl(self):
-        self.check("docs/operating/plumbctl.md", least=5)
-
-    def test_accounts(self):
-        self.check("docs/stores/accounts.md", least=1)
-
-    def test_maintenance(self):
-        self.check("docs/operating/etcd-maintenance.md", least=2)
+Pages.add_cases()
 
 
 class BadSamples(unittest.TestCase):

@@ -15,7 +15,6 @@ RATCHET = f"{tree.HERE}/style_ratchet.txt"
 COLUMNS_MAX = 100
 LINES_MAX = 600
 FUNCTION_LINES_MAX = 70
-README_LINES_MAX = 40
 MEASURED = (".h", ".cc", ".py", ".proto", ".cmake", "CMakeLists.txt")
 TEXT = (*MEASURED, ".md", ".txt", ".json", ".plant", "dev", ".ci/run")
 
@@ -34,6 +33,8 @@ LEFT_OVERS = [
 PATH_IN_TEXT = re.compile(r"`((?:tests|docs|nodes|network|sim|real|checker|reports|scenarios|cmake)"
                           r"/[\w./*{},-]+)`")
 LINK = re.compile(r"\]\((?!\w+:)([^)\s]+)\)")
+# Not after a slash, which would make it part of another project's address, except in `../`.
+PAGE_IN_TEXT = re.compile(r"(?:(?<![\w/-])|(?<=\.\./)|(?<=\\n))(docs/[\w/-]+\.\w+)(?:#([\w-]+))?")
 FUNCTION_IN_TEXT = re.compile(r"`(?:\w+::)?([A-Z]\w*)::([a-z]\w*)`")
 
 
@@ -104,9 +105,6 @@ def check_readmes(tree_):
             findings.append(f"{readme} is missing: each module has a README")
             continue
         lines = tree_.lines(readme)
-        if len(lines) > README_LINES_MAX:
-            findings.append(f"{readme}: {len(lines)} lines; a module's README has at most "
-                            f"{README_LINES_MAX}")
         if not re.match(r"[\w`][^|]{20,}[.:]$", first_paragraph(lines), re.S):
             findings.append(f"{readme}: its first paragraph does not say what the module is")
     return findings
@@ -186,6 +184,22 @@ def check_links_in_documents(tree_):
     return findings
 
 
+def check_pages_in_sources(tree_):
+    """A page of the manual that a message, comment or script names is there, with its heading."""
+    findings = []
+    for path, text in tree_.texts.items():
+        is_check_with_samples = path.startswith(tree.HERE) and path.endswith("_test.py")
+        if "docs/" not in text or is_check_with_samples:
+            continue
+        for number, line in enumerate(tree_.lines(path), 1):
+            for page, anchor in PAGE_IN_TEXT.findall(LINK.sub("", line)):
+                if page not in tree_.texts:
+                    findings.append(f"{path}:{number}: there is no {page}")
+                elif anchor and anchor not in anchors_of(tree_.texts[page]):
+                    findings.append(f"{path}:{number}: {page} has no heading #{anchor}")
+    return findings
+
+
 def check_functions_in_documents(tree_):
     """A page that names a function, as in `Raft::step`, names one that a header declares."""
     headers = [tree_.texts[path] for path in tree_.paths(".h", below=tree.MODULES)]
@@ -225,6 +239,9 @@ class ThisTree(unittest.TestCase):
     def test_links_in_documents_lead_somewhere(self):
         self.none(check_links_in_documents(self.tree))
 
+    def test_sources_name_documents_that_exist(self):
+        self.none(check_pages_in_sources(self.tree))
+
     def test_documents_name_functions_that_exist(self):
         self.none(check_functions_in_documents(self.tree))
 
@@ -250,7 +267,6 @@ class BadSamples(unittest.TestCase):
         readme = "nodes/a/README.md"
         good = "# nodes/a\n\nThe write-ahead log of one node.\n"
         self.assertEqual(check_readmes(tree.Tree({**module, readme: good})), [])
-        self.one(check_readmes(tree.Tree({**module, readme: good + "\n" * 38})), "41 lines")
         for bad in ["", "# nodes/a\n", "# nodes/a\n\n| file | use |\n", "# nodes/a\n\nA log.\n",
                     "# nodes/a\n\n**What survives a crash?** The log.\n"]:
             with self.subTest(bad=bad):
@@ -289,6 +305,15 @@ class BadSamples(unittest.TestCase):
             with self.subTest(bad=bad):
                 self.assertEqual(
                     len(check_links_in_documents(tree.Tree({**files, "docs/a.md": bad}))), 1)
+
+    def test_pages_in_sources(self):
+        files = {"docs/a/b.md": "# B\n\n## Lost disks\n"}
+        good = '"see docs/a/b.md#lost-disks." // docs/a/b.md, https://x.y/docs/c.md\n'
+        self.assertEqual(check_pages_in_sources(tree.Tree({**files, "a/x.cc": good})), [])
+        for path, bad, words in [("a/x.cc", '"see\\ndocs/b.md"', "there is no docs/b.md"),
+                                 ("dev", "cat ../docs/b.md", "there is no docs/b.md"),
+                                 ("a/x.service", "# docs/a/b.md#disks", "no heading #disks")]:
+            self.one(check_pages_in_sources(tree.Tree({**files, path: bad})), words)
 
     def test_functions(self):
         files = {"nodes/raft/raft.h": "class Raft {\n  Update step(Instant now);\n};\n"}

@@ -2,7 +2,7 @@ cmake_minimum_required(VERSION 3.25)
 project(partition CXX)
 
 if(NOT TARGET plumbline::partition)
-  find_package(plumbline 0.1 REQUIRED COMPONENTS partition)
+  find_package(plumbline 0.3 REQUIRED COMPONENTS partition)
 endif()
 
 add_executable(partition main.cc)

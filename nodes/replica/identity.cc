@@ -97,7 +97,7 @@ void Group::write_identity() {
   log_.sync();
 }
 
-// For a restored group, before its first command. Also for a group that release 496d5ff has made,
+// For a restored group, before its first command. Also for a group that release 0.1.0 has made,
 // and whose first entries are gone. They may have had an identity, which an earlier leader of this
 // release proposed. So all members of such a group must have answered in this term that they know
 // none.

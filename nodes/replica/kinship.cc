@@ -1,6 +1,6 @@
 // A group gets its identity from the first committed kNoop entry that has one. Its first leader
 // appends that entry before any command. So a member that knows no identity has no command that was
-// acknowledged, with two exceptions: a group that release 496d5ff has made, and a disk that has
+// acknowledged, with two exceptions: a group that release 0.1.0 has made, and a disk that has
 // lost the record. Both learn the identity from other members.
 
 #include "nodes/replica/kinship.h"

@@ -69,7 +69,7 @@ foreach(proto controller/kv partition/messages wire/messages etcd/admin etcd/aut
   install(FILES ../network/${proto}.proto DESTINATION ${headers}/network/${parent})
 endforeach()
 
-# Before 1.0 each minor version may change the interface.
-write_basic_package_version_file(plumblineConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+# A program written against an earlier minor version keeps working (tests/released).
+write_basic_package_version_file(plumblineConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES cmake/plumblineConfig.cmake ${CMAKE_CURRENT_BINARY_DIR}/plumblineConfigVersion.cmake
   DESTINATION ${package})

@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(lock-service CXX)
 
-find_package(plumbline 0.1 REQUIRED)
+find_package(plumbline 0.3 REQUIRED)
 
 add_executable(lock-service main.cc)
 target_link_libraries(lock-service PRIVATE plumbline::testbed)

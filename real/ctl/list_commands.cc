@@ -24,7 +24,7 @@ std::string mib(std::uint64_t bytes) {
 
 std::string or_dash(std::uint64_t number) { return number == 0 ? "-" : std::to_string(number); }
 
-// Releases up to 1ec4098 have the first protocol, and do not name it.
+// Releases up to 0.2.0 have the first protocol, and do not name it.
 std::uint32_t protocol_of(const wire::Status& status) { return std::max(status.protocol(), 1U); }
 std::uint32_t version_of(const wire::Status& status) {
   return std::max(status.latest_protocol(), 1U);

@@ -24,7 +24,7 @@ endforeach()
 
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/plumkv)
 set(made ${CMAKE_CURRENT_BINARY_DIR})
-write_basic_package_version_file(${made}/plumkvConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file(${made}/plumkvConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 file(RELATIVE_PATH headers_from_library
   ${CMAKE_INSTALL_FULL_LIBDIR} ${CMAKE_INSTALL_FULL_INCLUDEDIR})
 configure_file(plumkv.pc.in plumkv.pc @ONLY)

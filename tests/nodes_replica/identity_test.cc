@@ -93,7 +93,7 @@ TEST(GroupIdentity, GroupsDiffer) {
   EXPECT_NE(identity(one), identity(two));
 }
 
-// Release 496d5ff knows no identities in messages.
+// Release 0.1.0 knows no identities in messages.
 class OldTransport : public Transport {
  public:
   explicit OldTransport(Transport& transport) : transport_(transport) {}

@@ -86,9 +86,9 @@ class Installed(Consumer):
             run = self.call("build/partition", "data", port, "ada", score, code=code)
             self.assertIn(printed, run.stdout)
 
-    def test_other_minor_versions_and_unknown_components_are_refused(self):
-        for words, line in [("0.2 REQUIRED", 'requested version "0.2"'),
-                            ("0.0 REQUIRED", 'requested version "0.0"'),
+    def test_later_versions_and_unknown_components_are_refused(self):
+        for words, line in [("0.99 REQUIRED", 'requested version "0.99"'),
+                            ("1.0 REQUIRED", 'requested version "1.0"'),
                             ("REQUIRED COMPONENTS sim", "plumbline has no component sim")]:
             told = self.configure(f"find_package(plumbline {words})", "checker", CHECKER, code=1)
             self.assertIn(line, " ".join(told.stderr.split()))

@@ -1,4 +1,4 @@
-"""Data directories and backups of release 1ec4098 open whole: data_test.py PROGRAMS."""
+"""Data directories and backups of release 0.2.0 open whole: data_test.py PROGRAMS."""
 
 import contextlib
 import json

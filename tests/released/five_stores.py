@@ -34,7 +34,7 @@ class Nodes(CheckedCluster):
         until(lambda: sum(map(is_ready, self.statuses().values())) == len(NODES))
 
     def replace_last_node(self):
-        """As an operator of release 1ec4098 does after the loss of a disk."""
+        """As an operator of release 0.2.0 does after the loss of a disk."""
         self.empty(3)
         insist(self.ctl, "members", "replace", 3, codes=(0, 1))
         self[3].flags = JOINED

@@ -1,8 +1,9 @@
-"""The headers and targets of release 1ec4098 still work: interface_test.py BUILD [CASE]."""
+"""The headers and targets of release 0.2.0 still work: interface_test.py BUILD [CASE]."""
 
 import configparser
 import pathlib
 import re
+import shutil
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -60,6 +61,20 @@ class Sources(installed.Case):
         lost = [one for one in headers("installed") + headers("not installed")
                 if not self.resolves(one)]
         self.assertFalse(lost, "enter these headers in cmake/moves.txt")
+
+
+class Versions(installed.Case):
+    def test_both_packages_accept_requests_for_earlier_versions_but_not_for_later_ones(self):
+        for name, folder in [("plumbline", "packaging"), ("plumkv", "real/sdk")]:
+            # The version file alone decides, so no compiler or library is needed.
+            shutil.copy(self.build / folder / f"{name}ConfigVersion.cmake", self.folder)
+            (self.folder / f"{name}Config.cmake").touch()
+            for version, code in [("0.1", 0), ("0.2", 0), ("0.3", 0), ("0.99", 1), ("1.0", 1)]:
+                (self.folder / "find.cmake").write_text(
+                    f'find_package({name} {version} REQUIRED PATHS "{self.folder}" '
+                    "NO_DEFAULT_PATH)", "utf-8")
+                with self.subTest(name=name, version=version):
+                    self.call("cmake", "-P", "find.cmake", code=code)
 
 
 class Installed(installed.Case):

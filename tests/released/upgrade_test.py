@@ -1,6 +1,6 @@
 """Three nodes are upgraded one at a time under load: upgrade_test.py OLD_BIN NEW_BIN.
 
-Both are folders with plumbd and plumbctl; OLD_BIN has those of release 1ec4098.
+Both are folders with plumbd and plumbctl; OLD_BIN has those of release 0.2.0.
 """
 
 import contextlib

@@ -39,7 +39,7 @@ def write_history(nodes):
     nodes.await_all()
     for text in ("first", "second", "third"):
         change(nodes, values, KEYS, text)
-    # In 1ec4098 a replacement costs each partition a copy.
+    # In 0.2.0 a replacement costs each partition a copy.
     if nodes.kind in RAFT_STORES and nodes.kind != "partition":
         nodes.replace_last_node()
     change(nodes, values, KEYS[:20], "fourth")

@@ -15,7 +15,7 @@
 namespace plumbline::replica::test {
 namespace {
 
-// What programs for release 1ec4098 may do with the node of a store.
+// What programs for release 0.2.0 may do with the node of a store.
 static_assert(std::is_convertible_v<etcd::Node*, Replica*> &&
               std::is_convertible_v<controller::Node*, Replica*> &&
               std::is_convertible_v<partition::Node*, Replica*>);

@@ -67,6 +67,22 @@ class InNewDebian(installed.Case):
 
 
 class FirstRun(InNewDebian):
+    def follow(self, page, packages_in):
+        """Runs the page's commands as root. `./dev` has already made the packages."""
+        shutil.copytree(self.build, self.root / "empty" / packages_in, dirs_exist_ok=True)
+        (self.root / "etc/apt/apt.conf.d/90yes").write_text('APT::Get::Assume-Yes "true";\n')
+        for command in commands_in(page):
+            if command.words[0] != "./dev":
+                told = self.inside(command.line.removeprefix("sudo "), code=command.exit)
+                self.assertIsNone(missing_line(command.shown, told.stdout + told.stderr))
+
+    def test_a_node_is_installed_as_a_service(self):
+        """In a chroot, systemctl enables a unit but does not start it; see service_test.py."""
+        self.environment["SYSTEMD_OFFLINE"] = "1"
+        self.inside("apt-get install -y --no-install-recommends systemd")
+        self.follow("docs/start/installing.md", packages_in="out/packages")
+        self.assertEqual(self.inside("systemctl is-enabled plumbd@one").stdout, "enabled\n")
+
     def test_the_testbed_works_and_leaves_nothing(self):
         self.install_packages(self.build, "plumbline")
         began = time.monotonic()
@@ -76,11 +92,8 @@ class FirstRun(InNewDebian):
         self.purge("plumbline")
 
         began = time.monotonic()
-        self.install_packages(self.build, "plumbline", "libplumbline-dev")
         self.inside("rm -r out")
-        for command in commands_in("docs/start/first-run.md")[1:]:
-            told = self.inside(shlex.join(command.words), code=command.exit)
-            self.assertIsNone(missing_line(command.shown, told.stdout + told.stderr))
+        self.follow("docs/start/first-run.md", packages_in=".")
         print(f"docs/start/first-run.md, with the installation: {time.monotonic() - began:.0f} s")
         self.purge("plumbline", "libplumbline-dev")
 

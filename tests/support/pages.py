@@ -12,6 +12,7 @@ class Command:
     def __init__(self, line):
         line, _, comment = line.removeprefix("$ ").partition("#")
         found = re.search(r"exit (\d+)", comment)
+        self.line = line.strip()
         self.words = shlex.split(line)
         self.exit = int(found.group(1)) if found else 0
         self.shown = []

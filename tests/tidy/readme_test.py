@@ -6,6 +6,8 @@ few seeds. Each shown line must appear in the output, in this order; numbers may
 stands for anything. A block marked `sh test plants` needs a program with plants. A block marked
 `sh` only is too slow or changes the machine: it must name commands and options that exist. Blocks
 marked `sh test cluster` are run by tests/ctl.
+
+In the README and under docs/start, some test must run every command.
 """
 
 import pathlib
@@ -22,6 +24,11 @@ SEEDS = 14  # two rounds of the default suite
 SECONDS_MAX = 120
 PROGRAM = "plumbline"  # set by main, as is the next
 HAS_PLANTS = False
+FENCE = re.compile(r"^ *```(.*?)\n(.*?)^ *```$", re.M | re.S)
+RUN_IN_CI = ("```sh test\n", "```sh test cluster\n", "```sh test cluster new\n")
+NO_COMMANDS = ("cmake", "cpp", "json", "mermaid", "text")
+# These run tests themselves, and `./dev test-packages` begins by making the packages.
+TEST_COMMAND = re.compile(r"\./dev (?:test(?:-\w+)?|packages)(?: |$)")
 
 
 def with_few_seeds(words):
@@ -105,7 +112,34 @@ def check_page(text, dev):
     return tested, [one for one in findings if one]
 
 
+def untested_commands(text, is_followed_with_packages=False):
+    """The commands of a page that no test runs."""
+    found = []
+    for fence in FENCE.finditer(text):
+        mark, body = fence.groups()
+        if mark in NO_COMMANDS:
+            continue
+        if not body.startswith("$ "):
+            found.append(body.partition("\n")[0])
+        elif not fence[0].startswith(RUN_IN_CI):
+            for line in re.findall(r"^\$ (.*)", body, re.M):
+                is_installed = is_followed_with_packages and not line.startswith("./dev")
+                if not (mark == "sh" and (is_installed or TEST_COMMAND.match(line))):
+                    found.append(line)
+    return found
+
+
 class ThisTree(unittest.TestCase):
+    def test_every_command_for_new_users_runs_in_a_test(self):
+        self.assertIn("./dev test", tree.read(tree.ROOT / ".ci/run").splitlines())
+        followed = re.findall(r'self\.follow\("(.*?)"',
+                              tree.read(tree.ROOT / "tests/packaging/debian_test.py"))
+        for path in [tree.ROOT / "README.md", *sorted(tree.ROOT.glob("docs/start/*.md"))]:
+            page = str(path.relative_to(tree.ROOT))
+            with self.subTest(page=page):
+                self.assertEqual(untested_commands(tree.read(path), page in followed), [],
+                                 "mark the block `sh test` or `sh test cluster`, and write `$ `")
+
     def test_pages_show_what_commands_do(self):
         dev = tree.read(tree.ROOT / "dev")
         tested = 0
@@ -130,6 +164,13 @@ class BadSamples(unittest.TestCase):
         self.assertEqual((tested, other), ("sh test", "sh"))
         self.assertEqual(first[0].shown, ["x  12 seeds"])
         self.assertEqual(second[0].words, ["./dev", "fly"])
+
+    def test_untested_commands(self):
+        for bad in ["sh\n$ ls", "sh test plants\n$ ls", "bash\n$ ls", "sh test\nls", "\nls"]:
+            self.assertEqual(untested_commands(f"```{bad}\n```\n"), ["ls"], bad)
+        for good in ["sh test\n$ ls", "sh test cluster\n$ ls", "sh\n$ ./dev test", "cmake\nf()"]:
+            self.assertEqual(untested_commands(f"```{good}\n```\n"), [], good)
+        self.assertEqual(untested_commands("```sh\n$ ls\n$ ./dev sim\n```\n", True), ["./dev sim"])
 
     def test_commands_are_rewritten(self):
         self.assertEqual(runnable(["./dev", "sim"], "P"), ["P", "sim", "--seeds", str(SEEDS)])
@@ -170,4 +211,4 @@ class BadSamples(unittest.TestCase):
 if __name__ == "__main__":
     PROGRAM = str(pathlib.Path(sys.argv.pop(1)).resolve()) if len(sys.argv) > 1 else PROGRAM
     HAS_PLANTS = sys.argv[1:2] == ["plants"]
-    unittest.main(argv=sys.argv[:1])
+    unittest.main(argv=[word for word in sys.argv if word != "plants"])

@@ -20,7 +20,7 @@ from support.pages import missing_line
 
 BLOCK = re.compile(r"^```sh test cluster( new)?\n(.*?)^```$", re.M | re.S)
 LOOKS = re.compile(r"plumbctl (?:status|members)$")
-COMMANDS_MIN = 33
+COMMANDS_MIN = 100
 DEV = """#!/bin/sh
 program=$1
 shift

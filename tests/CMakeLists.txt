@@ -1,4 +1,5 @@
 file(GLOB rooms CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt)
+list(REMOVE_ITEM rooms schedule/CMakeLists.txt)
 foreach(room IN LISTS rooms)
   get_filename_component(folder ${room} DIRECTORY)
   if(folder STREQUAL "fuzz" AND NOT PLUMBLINE_FUZZ)
@@ -8,3 +9,4 @@ foreach(room IN LISTS rooms)
     add_subdirectory(${folder})
   endif()
 endforeach()
+add_subdirectory(schedule) # last, because it sets properties of all other tests

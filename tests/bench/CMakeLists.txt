@@ -37,5 +37,5 @@ target_sources(store_bench PRIVATE measured_store.cc)
 # Built with all others, because a test runs it.
 set_target_properties(store_bench PROPERTIES EXCLUDE_FROM_ALL FALSE)
 add_test(NAME store_bench COMMAND store_bench --quick WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
-set_tests_properties(store_bench PROPERTIES LABELS slow RUN_SERIAL TRUE TIMEOUT 300)
+set_tests_properties(store_bench PROPERTIES LABELS slow RUN_SERIAL TRUE)
 plumbline_release_only(store_bench PROGRAMS store_bench)

@@ -10,7 +10,7 @@ function(ctl_test name script)
   add_test(NAME ctl_${name}
     COMMAND ${python} -B ${script}_test.py $<TARGET_FILE_DIR:plumbctl> ${ARGN}
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  set_tests_properties(ctl_${name} PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)
+  set_tests_properties(ctl_${name} PROPERTIES SKIP_RETURN_CODE 77)
 endfunction()
 
 function(ctl_release_test name)
@@ -29,8 +29,6 @@ foreach(script accounts clients dkv etcd3 full_volume healing history identity l
   ctl_release_test(${script} ${script})
 endforeach()
 set_tests_properties(ctl_dkv PROPERTIES RESOURCE_LOCK install)
-set_tests_properties(ctl_full_volume ctl_healing ctl_long_commands ctl_missing_files
-  ctl_open_tables PROPERTIES TIMEOUT 600)
 
 foreach(part FixedMembers WithDiscovery OneNode)
   ctl_release_test(ring_mistakes_${part} ring_mistakes ${part})

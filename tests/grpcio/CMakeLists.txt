@@ -5,4 +5,3 @@ target_link_libraries(grpcio_server PRIVATE plumbline_flags network_http2 real_a
 add_test(NAME grpcio
   COMMAND /usr/bin/python3 -B grpcio_test.py $<TARGET_FILE:grpcio_server>
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-set_tests_properties(grpcio PROPERTIES TIMEOUT 120)

@@ -7,5 +7,5 @@ set(both_versions LogCrash.* LogProperty.* LogSingleFault.* ManySegments.* LogCo
 list(JOIN both_versions : both_versions)
 add_test(NAME test_nodes_log_version_3 COMMAND test_nodes_log --gtest_filter=${both_versions})
 set_tests_properties(test_nodes_log_version_3 PROPERTIES
-  ENVIRONMENT "PLUMBLINE_LOG_MANY_GROUPS=1;PLUMBLINE_LOG_SEEDS=4000" TIMEOUT 300)
+  ENVIRONMENT "PLUMBLINE_LOG_MANY_GROUPS=1;PLUMBLINE_LOG_SEEDS=4000")
 plumbline_release_only(test_nodes_log_version_3)

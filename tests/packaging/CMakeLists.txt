@@ -6,7 +6,7 @@ function(packaging_test name script)
     COMMAND ${Python3_EXECUTABLE} -B ${script}_test.py ${plumbline_BINARY_DIR} ${ARGN}
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   # Two installations at a time would write the same files of the build.
-  set_tests_properties(${name} PROPERTIES TIMEOUT 900 RESOURCE_LOCK install)
+  set_tests_properties(${name} PROPERTIES RESOURCE_LOCK install)
   plumbline_release_only(${name})
 endfunction()
 

@@ -13,12 +13,10 @@ add_test(NAME released
     $<TARGET_FILE:plumbd> $<TARGET_FILE:plumbctl>
     $<TARGET_FILE:released_client> $<TARGET_FILE:released_simulation>
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-set_tests_properties(released PROPERTIES TIMEOUT 300)
 
 add_test(NAME released_data
   COMMAND ${Python3_EXECUTABLE} -B data_test.py $<TARGET_FILE_DIR:plumbctl>
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-set_tests_properties(released_data PROPERTIES TIMEOUT 600)
 plumbline_release_only(released_data)
 
 add_executable(released_manual manual.cc)
@@ -31,5 +29,5 @@ add_test(NAME released_manual COMMAND released_manual)
 add_test(NAME released_interface
   COMMAND ${Python3_EXECUTABLE} -B interface_test.py ${plumbline_BINARY_DIR}
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-set_tests_properties(released_interface PROPERTIES TIMEOUT 900 RESOURCE_LOCK install)
+set_tests_properties(released_interface PROPERTIES RESOURCE_LOCK install)
 plumbline_release_only(released_manual released_interface PROGRAMS released_manual)

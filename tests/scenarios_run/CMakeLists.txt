@@ -8,6 +8,6 @@ if(PLUMBLINE_SANITIZE)
       COMMAND plumbline sim scenarios/suites/default --seeds ${seeds} --jobs 1 --progress none
         --out ${CMAKE_CURRENT_BINARY_DIR}/${name}
       WORKING_DIRECTORY ${plumbline_SOURCE_DIR})
-    set_tests_properties(${name} PROPERTIES COST 1000 TIMEOUT 900)
+    set_tests_properties(${name} PROPERTIES COST 1000)
   endforeach()
 endif()

@@ -19,5 +19,4 @@ add_test(NAME sdk
 add_test(NAME sdk_installed
   COMMAND ${Python3_EXECUTABLE} -B outside_test.py $<TARGET_FILE_DIR:plumbd> Installed
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-set_tests_properties(sdk sdk_installed PROPERTIES TIMEOUT 300)
 plumbline_release_only(sdk_installed)

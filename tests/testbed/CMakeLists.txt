@@ -7,12 +7,10 @@ add_test(NAME testbed_examples
   COMMAND ${Python3_EXECUTABLE} -B examples_test.py
     $<TARGET_FILE:lock-service> $<TARGET_FILE:register> $<TARGET_FILE:clock_reader>
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-set_tests_properties(testbed_examples PROPERTIES TIMEOUT 300)
 plumbline_release_only(testbed_examples PROGRAMS lock-service register clock_reader)
 
 add_test(NAME testbed_explorer
   COMMAND ${Python3_EXECUTABLE} -B explorer_test.py $<TARGET_FILE:lock-service>
     $<TARGET_FILE:plumbline>
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-set_tests_properties(testbed_explorer PROPERTIES TIMEOUT 300)
 plumbline_release_only(testbed_explorer)

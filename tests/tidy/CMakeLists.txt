@@ -6,7 +6,7 @@ foreach(check dependencies banned_calls style requirements wording lint)
   add_test(NAME tidy_${check}
     COMMAND ${Python3_EXECUTABLE} -B ${check}_test.py
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  set_tests_properties(tidy_${check} PROPERTIES LABELS tidy TIMEOUT 300)
+  set_tests_properties(tidy_${check} PROPERTIES LABELS tidy)
 endforeach()
 
 set(with_plants "")
@@ -16,4 +16,4 @@ endif()
 add_test(NAME tidy_readme
   COMMAND ${Python3_EXECUTABLE} -B readme_test.py $<TARGET_FILE:plumbline> ${with_plants}
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-set_tests_properties(tidy_readme PROPERTIES LABELS tidy TIMEOUT 300)
+set_tests_properties(tidy_readme PROPERTIES LABELS tidy)

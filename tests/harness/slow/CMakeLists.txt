@@ -1,5 +1,5 @@
 # Whole clusters in real time: too slow for sanitizers, whose runs leave out the label.
-plumbline_tests(test_harness_slow DEPS real_harness scenarios_map TIMEOUT 300)
+plumbline_tests(test_harness_slow DEPS real_harness scenarios_map)
 target_compile_definitions(test_harness_slow PRIVATE
   PLUMBD="$<TARGET_FILE:plumbd>" COUNTERD="$<TARGET_FILE:counterd>")
 add_dependencies(test_harness_slow plumbd counterd)

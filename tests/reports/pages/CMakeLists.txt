@@ -4,5 +4,4 @@ target_link_libraries(make_check_pages PRIVATE plumbline_flags plumbline_reports
 add_test(NAME check_pages_in_a_browser
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/test_pages $<TARGET_FILE:make_check_pages>
     ${CMAKE_CURRENT_BINARY_DIR}/pages)
-set_tests_properties(check_pages_in_a_browser PROPERTIES TIMEOUT 300)
 plumbline_release_only(check_pages_in_a_browser PROGRAMS make_check_pages)

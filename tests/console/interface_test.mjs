@@ -104,7 +104,8 @@ test("the history of an etcd key ends at the compaction, and its lease stays", a
   await server.put("k", "w", { ifRevision: 5, keepTtl: true });
   assert((await server.get("k")).leftMs > 0);
   assert.deepEqual((await server.ask("ranking")).mostWritten[0], { namespace: "", key: "k", count: 4 });
-  execFileSync("etcdctl", ["--endpoints", server.origin, "compact", "4"]);
+  const patience = ["--dial-timeout=60s", "--command-timeout=60s"];
+  execFileSync("etcdctl", ["--endpoints", server.origin, ...patience, "compact", "4"]);
   assert.deepEqual(
     (await server.ask("history", { key: "k" })).items.map(({ revision }) => revision),
     [6, 5, 3],

@@ -14,7 +14,7 @@ export const BUILD = resolve(process.argv[2]);
 export const PACKAGES = join(BUILD, "real/console/page/node_modules");
 export const ADMIN = "the-administrators-secret";
 export const FOLDER = mkdtempSync(join(tmpdir(), "console-"));
-const PATIENCE_MS = 60_000;
+const PATIENCE_MS = 180_000;
 
 const running = new Set();
 export const killAll = () => Promise.all([...running].map((server) => server.kill()));

@@ -9,7 +9,7 @@ from concurrent import futures
 
 import etcd
 from proxy import LosesAnswers
-from support import Cluster, ask_http, main
+from support import PATIENT_CTL, Cluster, ask_http, main
 from transcripts import Comparison, parse
 
 SCRIPT = pathlib.Path(__file__).with_name("accounts.txt")
@@ -53,7 +53,7 @@ class OneMember(unittest.TestCase):
             self.assertEqual(done.returncode, 0, done.stderr)
 
     def ctl(self, words, code=0):
-        done = self.place.ctl(*words.split(), "--timeout=30", stdin=subprocess.DEVNULL)
+        done = self.place.ctl(*words.split(), PATIENT_CTL, stdin=subprocess.DEVNULL)
         self.assertEqual(done.returncode, code, done.stderr)
         return (done.stdout + done.stderr).decode()
 

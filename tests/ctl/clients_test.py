@@ -7,7 +7,7 @@ import contextlib
 import socket
 import unittest
 
-from support import SECONDS_MAX, Cluster, main
+from support import PATIENT_CTL, SECONDS_MAX, Cluster, main
 
 READ_MAX = 1 << 16
 MIB = 1 << 20
@@ -102,7 +102,7 @@ class Unread(OneNode):
         self.assertLess(self.node.memory_mib("VmHWM"), MIB_MAX)
 
     def ctl(self, *words, **options):
-        done = self.node.ctl(*words, "--timeout=30", **options)
+        done = self.node.ctl(*words, PATIENT_CTL, **options)
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
 

@@ -7,7 +7,7 @@ import sqlite3
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from support import ROOT, Cluster, Controller, main, until
+from support import PATIENT_CTL, ROOT, Cluster, Controller, main, until
 
 # What the commands print, without times.
 COUNTER = {"namespace": "test-ns", "key": "counter", "value": "100", "type": "int"}
@@ -189,7 +189,7 @@ class Backups(Case):
         self.one.put("shape", "round")
         self.one.kill()
         self.one.start(*flags, "--data", "n1")
-        self.place.ctl("members", "add", self.other.member).check_returncode()
+        self.place.ctl("members", "add", self.other.member, PATIENT_CTL).check_returncode()
         self.other.start(*flags, "--data", "n2", "--node", "2", "--join", "--replica", "2")
         self.assertEqual(self.other.values(), {"color": "blue", "shape": "round"})
 
@@ -240,7 +240,7 @@ class Flags(Case):
         self.assert_refused(["--store", "map"], "does not protect --store map")
         self.one.start("--store", "controller")
         self.assertEqual(self.status_of("/v1/kv"), 401)
-        add = ["members", "add", self.other.member, "--learner", "--timeout", 60]
+        add = ["members", "add", self.other.member, "--learner", PATIENT_CTL]
         self.assertIn(b"administrator's token", self.place.ctl(*add).stderr)
         self.place.environment["PLUMBCTL_TOKEN"] = secret
         self.place.ctl(*add).check_returncode()

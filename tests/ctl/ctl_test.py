@@ -8,7 +8,7 @@ import unittest
 from concurrent import futures
 
 from proxy import LosesAnswers
-from support import Place, given, main
+from support import PATIENT_CTL, Place, given, main, until
 
 ANY_BYTES = bytes(range(256))
 
@@ -18,16 +18,21 @@ def setUpModule():
     WithStore.store.dev_cluster()
 
 
+def patiently(words, code):
+    """The exit statuses 0 and 1 need an answer from the store."""
+    return (words[0], PATIENT_CTL, *words[1:]) if code in (0, 1) else words
+
+
 class WithStore(unittest.TestCase):
     store = None  # one for all tests
 
     def ctl(self, *words, code=0, **options):
-        result = self.store.ctl_until_known(*words, **options)
+        result = self.store.ctl_until_known(*patiently(words, code), **options)
         self.assertEqual(result.returncode, code, (words, result.stderr.decode()))
         return result
 
     def json(self, *words, code=0, **options):
-        found, result = self.store.json(*words, **options)
+        found, result = self.store.json(*patiently(words, code), **options)
         self.assertEqual(found, code, (words, result))
         return result
 
@@ -68,7 +73,7 @@ class Keys(WithStore):
     def test_a_terminal_gets_control_characters_escaped(self):
         self.ctl("put", "k", "-", input=b"red \x1b[31m\tgr\xc3\xb6\xc3\x9fer\xff")
         reader, terminal = pty.openpty()
-        words = [self.store.programs / "plumbctl", "get", "k"]
+        words = [self.store.programs / "plumbctl", "get", "k", PATIENT_CTL]
         subprocess.run(words, stdout=terminal, env=self.store.environment, check=True)
         os.close(terminal)
         self.assertEqual(os.read(reader, 1000).decode(), "red \\x1b[31m\tgrößer\\xff\r\n")
@@ -137,7 +142,7 @@ class ExitCodes(WithStore):
     def test_output_that_cannot_be_written_is_an_error(self):
         self.ctl("put", "k", "v")
         with open("/dev/full", "wb") as full:
-            words = [self.store.programs / "plumbctl", "get", "k"]
+            words = [self.store.programs / "plumbctl", "get", "k", PATIENT_CTL]
             result = subprocess.run(words, stdout=full, stderr=subprocess.PIPE,
                                     env=self.store.environment, check=False)
         self.assertEqual(result.returncode, 2)
@@ -193,8 +198,7 @@ class Servers(WithStore):
         self.ctl("get", "k", "--servers", self.store.servers[leader - 1])
         for node in {1, 2, 3} - {leader}:
             self.store.kill_dev_node(node)
-        while self.json("status")["leader"] != 0:
-            pass
+        until(lambda: self.store.json("status")[1].get("leader") == 0)
         commands = (["get", "k"], ["put", "k", "w"], ["members", "remove", "1"], ["transfer"])
         with futures.ThreadPoolExecutor() as together:  # each waits until its time is over
             for message in together.map(self.refusal, commands):

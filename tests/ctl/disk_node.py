@@ -3,7 +3,7 @@
 import base64
 import random
 
-from support import Node
+from support import PATIENT_CTL, Node
 
 
 def value_of(key, size):
@@ -22,5 +22,5 @@ class DiskNode(Node):
 
     def expect(self, keys, size):
         for key in keys:
-            result = self.ctl("get", key, "--timeout=30")
+            result = self.ctl("get", key, PATIENT_CTL)
             assert result.stdout == value_of(key, size), (key, result.stderr, self.log())

@@ -6,7 +6,7 @@ import re
 from concurrent import futures
 
 import certificates
-from support import NODES, Cluster, Node, Place
+from support import NODES, PATIENT_ETCDCTL, Cluster, Node, Place
 
 USER, PASSWORD = "root", "secret"
 
@@ -60,8 +60,8 @@ class Etcd(Cluster):
         return f"{self.scheme}://{address}"
 
     def etcdctl(self, *words):
-        done = self.run("etcdctl", "--endpoints", ",".join(self.servers), "--dial-timeout=30s",
-                        "--command-timeout=30s", *self.client_flags, *words)
+        done = self.run("etcdctl", "--endpoints", ",".join(self.servers), *PATIENT_ETCDCTL,
+                        *self.client_flags, *words)
         assert done.returncode == 0, done.stderr
         return done.stdout
 

@@ -5,7 +5,7 @@ import random
 import unittest
 
 import etcd
-from support import Place, main
+from support import PATIENT_CTL, PATIENT_ETCDCTL, Place, insist, main
 from transcripts import Comparison, parse
 
 SCRIPT = pathlib.Path(__file__).with_name("etcdctl.txt")
@@ -43,7 +43,7 @@ class WithMvccStore(unittest.TestCase):
 
     def etcdctl(self, words, server=1):
         return self.store.run("etcdctl", "--endpoints", self.store.servers[server - 1],
-                              *words.split())
+                              *PATIENT_ETCDCTL, *words.split())
 
     def expect(self, words, printed, **options):
         result = self.etcdctl(words, **options)
@@ -53,7 +53,7 @@ class WithMvccStore(unittest.TestCase):
     def watch(self, words, server):
         """What a running `etcdctl watch` prints."""
         command = ["etcdctl", "--endpoints", self.store.servers[server - 1], "watch"]
-        process = self.store.spawn(*command, *words.split())
+        process = self.store.spawn(*command, *PATIENT_ETCDCTL, *words.split())
         self.addCleanup(process.kill)
         return process.stdout
 
@@ -73,22 +73,22 @@ class WithMvccStore(unittest.TestCase):
 
     def test_plumbctl_works_too(self):
         self.expect("put shared etcd", "OK\n")
-        self.assertEqual(self.store.ctl("get", "shared").stdout, b"etcd")
-        self.assertEqual(self.store.ctl("put", "shared", "plumbctl").returncode, 0)
+        self.assertEqual(self.store.ctl(PATIENT_CTL, "get", "shared").stdout, b"etcd")
+        self.assertEqual(self.store.ctl(PATIENT_CTL, "put", "shared", "plumbctl").returncode, 0)
         self.expect("get shared", "shared\nplumbctl\n")
-        _, status = self.store.json("status")
+        _, status = self.store.json(PATIENT_CTL, "status")
         self.assertEqual({member["kind"] for member in status["members"]}, {"mvcc"})
 
     def test_the_command_for_a_new_member_names_the_store(self):
-        _, added = self.store.json("members", "add", "4=127.0.0.1:9", "--learner")
+        _, added = self.store.json(PATIENT_CTL, "members", "add", "4=127.0.0.1:9", "--learner")
         self.assertRegex(added["command"], "^plumbd replica --store mvcc --node 4 --join ")
-        self.assertEqual(self.store.ctl("members", "remove", "4").returncode, 0)
+        self.assertEqual(self.store.ctl(PATIENT_CTL, "members", "remove", "4").returncode, 0)
 
     def test_data_keeps_its_store_and_a_damaged_table_is_replaced(self):
         """R-raft-19"""
         values = [random.Random(n).randbytes(1_000_000) for n in range(17)]  # one table
         for n, value in enumerate(values):
-            put = self.store.ctl_until_known("put", f"key{n}", "-", input=value)
+            put = self.store.ctl_until_known("put", PATIENT_CTL, f"key{n}", "-", input=value)
             self.assertEqual(put.returncode, 0, put.stderr.decode())
         self.store.dev_cluster("stop")
         refused = self.store.dev_cluster("--store", "map", check=False)
@@ -101,11 +101,9 @@ class WithMvccStore(unittest.TestCase):
             table.write(b"damaged!")
         self.store.dev_cluster()
         for n, value in enumerate(values):
-            for _ in range(100):  # until it has started again
-                # The member reads its own table; plumbctl may ask the leader.
-                got = self.etcdctl(f"get key{n} --print-value-only", server=3)
-                if got.returncode == 0:
-                    break
+            # The member reads its own table, and restarts meanwhile; plumbctl may ask the leader.
+            got = insist(self.store.run, "etcdctl", "--endpoints", self.store.servers[2], "get",
+                         f"key{n}", "--print-value-only")
             self.assertEqual(got.stdout, value + b"\n", (n, got.stderr.decode()))
         messages = (self.store.path / "out/cluster/n3.log").read_text(encoding="ascii")
         self.assertRegex(messages, r"starts again: .*\.sst.*; a leader sends the state again")

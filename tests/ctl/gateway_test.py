@@ -9,7 +9,7 @@ import subprocess
 import unittest
 
 import etcd
-from support import SECONDS_MAX, Cluster, main, until
+from support import PATIENT_ETCDCTL, SECONDS_MAX, Cluster, main, until
 
 DIFFERENT = {"cluster_id", "member_id", "raft_term", "fencing_token", "dbSize", "dbSizeInUse",
              "raftIndex", "raftTerm", "raftAppliedIndex", "hash", "memberID"}
@@ -188,7 +188,7 @@ class Gateway(unittest.TestCase):
         for command, path in ((["lock", "m"], "lock/lock"),
                               (["elect", "n", "v"], "election/campaign")):
             name = command[1]
-            etcdctl = ["etcdctl", "--endpoints", server, "--dial-timeout", "30s", *trust(server),
+            etcdctl = ["etcdctl", "--endpoints", server, *PATIENT_ETCDCTL, *trust(server),
                        *command]
             first = self.start(*etcdctl)
             self.assertRegex(first.stdout.readline(), f"^{name}/")
@@ -279,7 +279,7 @@ class Gateway(unittest.TestCase):
         large.write_text(encoded(f'{{"key":<a>,"value":<{"v" * 3_000_000}>}}'), encoding="ascii")
         self.assertEqual(curl(clients, "/v3/kv/put", "-d", f"@{large}")[0], 200)
         # The check takes a minute, so it is stopped when its puts arrive.
-        self.start("etcdctl", "--endpoints", clients, "--dial-timeout", "30s", "check", "perf")
+        self.start("etcdctl", "--endpoints", clients, *PATIENT_ETCDCTL, "check", "perf")
         until(lambda: re.search(r'"OK",grpc_method="Put".* \d{3,}\n',
                                 curl(metrics, "/metrics")[1]))
 

@@ -113,7 +113,7 @@ class Healing(unittest.TestCase):
                 nodes.launch(node)
                 nodes[node].await_line(FORGOTTEN)
             nodes[3].await_line("`plumbd recover`")
-            self.assertIn(b"there is no leader", nodes.ctl("status").stdout)
+            until(lambda: b"there is no leader" in nodes.ctl("status").stdout)
             nodes.kill(1)
             self.recover(nodes, 1)
             for node in (2, 3):

@@ -6,7 +6,7 @@ cause. Each other change of a store is reported once. Usage: identity_test.py PR
 
 import unittest
 
-from support import NODES, Cluster, main
+from support import NODES, PATIENT_CTL, Cluster, main
 
 ABSENT = 1  # exit code of plumbctl
 
@@ -23,12 +23,14 @@ class Map(Cluster):
 
     def fill(self, prefix, count, nodes=NODES):
         for i in range(count):
-            done = self.ctl("put", f"{prefix}{i}", "value", "--servers", self.servers_of(*nodes))
+            done = self.ctl("put", f"{prefix}{i}", "value", PATIENT_CTL,
+                            "--servers", self.servers_of(*nodes))
             assert done.returncode == 0, done.stderr
 
     def check(self, prefix, count, nodes=NODES):
         for i in range(count):
-            done = self.ctl("get", f"{prefix}{i}", "--servers", self.servers_of(*nodes))
+            done = self.ctl("get", f"{prefix}{i}", PATIENT_CTL,
+                            "--servers", self.servers_of(*nodes))
             assert done.stdout == b"value", done
 
 

@@ -14,7 +14,7 @@ import transcripts
 from support import main, until
 
 HERE = pathlib.Path(__file__).parent
-CHECK_SECONDS_MAX = 240  # `check perf` writes for a minute
+CHECK_SECONDS_MAX = 600  # `check perf` writes for a minute
 # They read the files of etcd, or call no server.
 NOT_COMPARED = ("migrate", "snapshot status", "snapshot restore", "completion", "help")
 
@@ -52,7 +52,7 @@ class Session(transcripts.Session):
             return process.wait(), "", process.stderr.read()
 
     def check(self, words):
-        done = subprocess.run(self.command(words + ["--command-timeout=60s"]), text=True,
+        done = subprocess.run(self.command(words), text=True,
                               capture_output=True, check=False, timeout=CHECK_SECONDS_MAX)
         output = done.stdout
         for measured, constant in MEASURED:

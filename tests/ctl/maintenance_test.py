@@ -7,9 +7,8 @@ import re
 import unittest
 
 import etcd
-from support import NODES, Cluster, ask_http, bytes_in, insist, main, until
+from support import NODES, PATIENT_ETCDCTL, Cluster, ask_http, bytes_in, insist, main, until
 
-PATIENCE = ["--dial-timeout", "30s", "--command-timeout", "50s"]
 QUOTA = 4 << 20
 
 
@@ -55,7 +54,7 @@ class Maintenance(unittest.TestCase):
         run("put", "k", "v")
         run("alarm", "list")
         lines.append(ask_http(node.address, "GET", "/health")[0])
-        run("lease", "grant", "100")
+        run("lease", "grant", "3600")
         run("txn", input=b"\nput k v\n\n\n")
         run("get", "k0", "--keys-only")
         run("del", "k", "--prefix")
@@ -160,7 +159,7 @@ class Maintenance(unittest.TestCase):
         for number in range(5):
             self.succeed(theirs, "put", f"old{number}", "before")
         self.succeed(ours[1], "get", "k")
-        self.place.spawn("etcdctl", *PATIENCE, "--endpoints", theirs.address, "make-mirror",
+        self.place.spawn("etcdctl", *PATIENT_ETCDCTL, "--endpoints", theirs.address, "make-mirror",
                          ours[1].address)
         for number in range(5):
             self.succeed(theirs, "put", f"new{number}", "during")

@@ -4,9 +4,8 @@ import unittest
 
 import grpc
 
-from support import compile_messages, until
+from support import CLIENT_SECONDS, PATIENT_CTL, compile_messages, until
 
-SECONDS = 30  # for a call
 TOKEN = "the-secret-of-this-test"
 m = compile_messages("network/partition")
 
@@ -16,14 +15,14 @@ class Client(unittest.TestCase):
         return self.store.servers
 
     def ctl(self, *words, code=0):
-        result = self.store.ctl(*words, "--timeout", SECONDS)
+        result = self.store.ctl(*words, PATIENT_CTL)
         self.assertEqual(result.returncode, code, result.stderr)
         return (result.stderr if code else result.stdout).decode()
 
     def call(self, server, method, request, response, token=TOKEN):
         with grpc.insecure_channel(server, [("grpc.enable_http_proxy", 0)]) as channel:
             answer = channel.unary_unary(f"/mkv.{method}")(
-                request.SerializeToString(), timeout=SECONDS, wait_for_ready=True,
+                request.SerializeToString(), timeout=CLIENT_SECONDS, wait_for_ready=True,
                 metadata=[("authorization", f"Bearer {token}")])
         return response.FromString(answer)
 

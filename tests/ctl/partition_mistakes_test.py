@@ -9,8 +9,8 @@ import shutil
 import signal
 import tempfile
 
-from partition_calls import SECONDS, Client, m
-from support import NODES, Cluster, given, main, until
+from partition_calls import Client, m
+from support import NODES, PATIENT_CTL, Cluster, given, main, until
 
 VALUES = {b"a": b"1", b"z": b"2"}
 
@@ -55,7 +55,7 @@ class OnNodes(Client):
         until(lambda: text in self.store.logs())
 
     def refusal(self, *words):
-        result = self.store.ctl(*words, "--timeout", SECONDS)
+        result = self.store.ctl(*words, PATIENT_CTL)
         self.assertNotEqual(result.returncode, 0, result.stdout)
         return result.stderr.decode()
 

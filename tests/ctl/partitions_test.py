@@ -9,8 +9,8 @@ import shutil
 import subprocess
 import unittest
 
-from partition_calls import SECONDS, TOKEN, Client, m
-from support import ROOT, Cluster, Place, main, until
+from partition_calls import TOKEN, Client, m
+from support import ROOT, SECONDS_MAX, Cluster, Place, main, until
 
 MEBIBYTE = 1 << 20
 FAULT_SECONDS = 10
@@ -145,9 +145,9 @@ class Commands(OnAStore):
             if i == 25:
                 until(received)
                 reader.kill()
-        self.assertEqual(producer.wait(SECONDS), 0)
+        self.assertEqual(producer.wait(SECONDS_MAX), 0)
         _, producer = send("--from", received()[-1]["position"] + 1)
-        self.assertEqual(producer.wait(SECONDS), 0)
+        self.assertEqual(producer.wait(SECONDS_MAX), 0)
         self.assertEqual([int(one["rows"][0]["value"]) for one in received()], list(range(40)))
 
 

@@ -6,7 +6,8 @@ import shutil
 import unittest
 from concurrent import futures
 
-from support import Cluster, Controller, ask_http, main, until
+from support import (CLIENT_SECONDS, PATIENT_CTL, PATIENT_ETCDCTL, Cluster, Controller, ask_http,
+                     main, until)
 
 ROOT = ("--user", "root:secret")
 
@@ -49,12 +50,12 @@ class Restarts(Members):
         self.place.kill()
         self.start([1])
         with futures.ThreadPoolExecutor() as pool:
-            removal = pool.submit(self.etcdctl, "--command-timeout", "30s", "member", "remove", "3")
+            removal = pool.submit(self.etcdctl, *PATIENT_ETCDCTL, "member", "remove", "3")
             saved = self.etcdctl("--command-timeout", "2s", "snapshot", "save", "saved.db")
             read = self.stale("key")
             self.start([2, 3])
             self.assertNotIn(0, [one.returncode for one in (saved, read, removal.result())])
-        self.assertIn(b"name a user", self.stale("key", 30).stderr)
+        self.assertIn(b"name a user", self.stale("key", CLIENT_SECONDS).stderr)
         self.assertEqual(self.succeed(*ROOT, "get", "key"), b"key\nvalue\n")
         self.assertEqual(len(self.succeed("member", "list").splitlines()), 3)
 
@@ -96,7 +97,7 @@ class Restarts(Members):
             self.first.stop()
             self.place.kill()
             self.start([1], name=kind)
-            self.assertEqual(self.stale("key", 30).stdout, b"old")
+            self.assertEqual(self.stale("key", CLIENT_SECONDS).stdout, b"old")
             self.start([2, 3], name=kind)
             self.put_until_first_shows(b"new")
             self.place.kill()
@@ -114,8 +115,8 @@ class Restarts(Members):
         self.start([1])
         self.succeed("put", "key", "value")
         self.first.kill()
-        self.start([1], "--election-timeout-ms", "60000")
-        self.assertEqual(self.stale("key", 30).stdout, b"value")
+        self.start([1], "--election-timeout-ms", "600000")
+        self.assertEqual(self.stale("key", CLIENT_SECONDS).stdout, b"value")
 
 
 class ClientIds(Members):
@@ -192,7 +193,7 @@ class Restores(Members):
         self.start([1], "--restore", "saved", "--members", "1")
         self.place[1].put("shape", "round")
         for node in (2, 3):
-            added = self.place.ctl("members", "add", self.place[node].member, "--timeout", 30)
+            added = self.place.ctl("members", "add", self.place[node].member, PATIENT_CTL)
             flags = re.search(r"--join --replica \d+", added.stdout.decode())[0]
             self.start([node], *flags.split())
             self.assertEqual(self.place[node].values(), {"color": "blue", "shape": "round"})

@@ -7,7 +7,7 @@ import re
 import time
 import unittest
 
-from support import ROOT, SECONDS_MAX, Place, given, main, until
+from support import PATIENT_CTL, ROOT, SECONDS_MAX, Place, given, main, until
 
 KEY = "secret"
 
@@ -68,12 +68,13 @@ class Ring(unittest.TestCase):
 
     def test_each_node_serves_each_key(self):  # R-ring-3, R-ring-11, R-ring-16
         value = encoded(b"\0any bytes\xff")
+        before = int(time.time())
         self.assertEqual(self.ask("POST", "/kv", {"key": "a/b", "value": value})[0], 200)
         for server in range(3):
             status, body = self.ask("GET", "/kv/a%2Fb", server=server)
             pair = json.loads(body)
             self.assertEqual((status, pair["key"], pair["value"]), (200, "a/b", value))
-            self.assertLess(abs(pair["modified"] - time.time()), SECONDS_MAX)
+            self.assertTrue(before <= pair["modified"] <= time.time(), (before, pair))
         self.assertNotIn("value", json.loads(self.ask("GET", "/kv/a%2Fb?no-value=true")[1]))
         self.assertEqual(self.ask("DELETE", "/kv/a%2Fb", server=1)[0], 200)
         self.assertEqual(self.ask("GET", "/kv/a%2Fb", server=2)[0], 404)
@@ -93,11 +94,11 @@ class Ring(unittest.TestCase):
         self.assertEqual(self.ask("GET", "/kv/" + "x" * 5000)[0], 413)
 
     def test_plumbctl(self):
-        put = self.store.ctl("put", "color", "blue")
+        put = self.store.ctl("put", "color", "blue", PATIENT_CTL)
         self.assertEqual((put.returncode, put.stdout), (0, b"stored\n"), put.stderr)
-        self.assertEqual(self.store.ctl("get", "color").stdout.strip(), b"blue")
-        self.assertEqual(self.store.ctl("delete", "color").returncode, 0)
-        self.assertEqual(self.store.ctl("get", "color").returncode, 1)
+        self.assertEqual(self.store.ctl("get", "color", PATIENT_CTL).stdout.strip(), b"blue")
+        self.assertEqual(self.store.ctl("delete", "color", PATIENT_CTL).returncode, 0)
+        self.assertEqual(self.store.ctl("get", "color", PATIENT_CTL).returncode, 1)
         self.assertEqual(self.store.ctl("cas", "color", "red", "--absent").returncode, 2)
         code, status = self.store.json("status")
         self.assertEqual(code, 0)

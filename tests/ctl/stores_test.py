@@ -7,7 +7,7 @@ import sqlite3
 import unittest
 
 from proxy import LosesAnswers
-from support import Cluster, main
+from support import PATIENT_CTL, SECONDS_MAX, Cluster, main
 
 ANY_BYTES = bytes(range(256))
 ANY_TEXT = ANY_BYTES[1:].decode("latin-1").encode()  # for stores whose keys are UTF-8
@@ -45,7 +45,7 @@ class EachStore:
         cls.place.dev_cluster("--store", cls.kind)
 
     def ctl(self, command, *words, code=0, **options):
-        result = self.place.ctl_until_known(command, *self.space, "--timeout", 30, *words,
+        result = self.place.ctl_until_known(command, *self.space, PATIENT_CTL, *words,
                                             **options)
         self.assertEqual(result.returncode, code, (command, words, result.stderr))
         return result.stderr.decode() if code else result.stdout
@@ -68,7 +68,7 @@ class EachStore:
             self.ctl("put", "k", "v", "--servers", address, code=3)
 
     def test_status(self):
-        self.assertEqual(self.place.json("status")[1]["outcome"], "done")
+        self.assertEqual(self.place.json("status", PATIENT_CTL)[1]["outcome"], "done")
 
 
 class WithoutHistory(EachStore):
@@ -102,10 +102,10 @@ class WithHistory(EachStore):
         return self.lines("put", *words, **options)[0]["revision"]
 
     def test_conditions(self):
-        first = self.put("c", "1", "--if-revision", 0, "--ttl", 500)
+        first = self.put("c", "1", "--if-revision", 0, "--ttl", 50_000)
         self.ctl("put", "c", "2", "--if-revision", 0, code=1)
         self.put("c", "2", "--if-revision", first, "--keep-ttl")
-        self.assertIn(self.lines("export", "c")[0]["ttl"], range(400, 501))
+        self.assertIn(self.lines("export", "c")[0]["ttl"], range(50_000 - SECONDS_MAX, 50_001))
         self.ctl("delete", "c", "--if-revision", first, code=1)
         self.ctl("cas", "c", "3", "--old", "1", code=1)
         self.ctl("cas", "c", "3", "--old", "2")
@@ -153,7 +153,7 @@ class WithHistory(EachStore):
     def test_watch_misses_nothing_across_a_restart(self):
         first = self.put("w/1", "-", input=ANY_BYTES)
         words = [self.place.programs / "plumbctl", "watch", *self.space, "w/", "--format=json",
-                 f"--since={first - 1}", "--limit=3", "--timeout=60"]
+                 f"--since={first - 1}", "--limit=3", PATIENT_CTL]
         with self.place.spawn(*words) as watch:
             self.assertEqual(json.loads(watch.stdout.readline())["value_hex"], ANY_BYTES.hex())
             self.server.kill()
@@ -209,7 +209,7 @@ class Namespaces(WithHistory, unittest.TestCase):
 
     def test_backup(self):
         self.put("saved", "v")
-        self.place.ctl("backup", "backup.db").check_returncode()
+        self.place.ctl("backup", "backup.db", PATIENT_CTL).check_returncode()
         with contextlib.closing(sqlite3.connect(self.place.path / "backup.db")) as backup:
             rows = backup.execute("SELECT value FROM entries WHERE key = 'saved'").fetchall()
         self.assertEqual(rows, [("v",)])

@@ -7,7 +7,7 @@ import subprocess
 import unittest
 from concurrent import futures
 
-from support import SECONDS_MAX, until
+from support import PATIENT_ETCDCTL, SECONDS_MAX, until
 
 # What differs between two stores with the same contents.
 VARYING = [
@@ -40,8 +40,8 @@ class Session:
     def command(self, words):
         # With accounts, only the leader of etcd 3.4 can promote a member.
         node = 1 if self.members.has_accounts and "promote" in words else self.node
-        return ["etcdctl", "--endpoints", self.members.address(node), *self.members.client_flags,
-                *words]
+        return ["etcdctl", "--endpoints", self.members.address(node), *PATIENT_ETCDCTL,
+                *self.members.client_flags, *words]
 
     def run(self, words, given):
         """(exit code, output, error)"""

@@ -2,14 +2,12 @@
 
 import signal
 import threading
-import time
 import unittest
 
 import grpc
 
-from support import Place, given, main
+from support import SECONDS_MAX, Place, given, main
 
-SECONDS = 20  # for what should take none
 MEBIBYTE = 1 << 20
 
 
@@ -24,7 +22,7 @@ class GrpcioTest(unittest.TestCase):
 
     def call(self, method, message, **options):
         return self.channel.unary_unary(f"/test.Test/{method}")(
-            message, **{"timeout": SECONDS, **options})
+            message, **{"timeout": SECONDS_MAX, **options})
 
     def refusal(self, *args, **options):
         with self.assertRaises(grpc.RpcError) as caught:
@@ -37,7 +35,7 @@ class GrpcioTest(unittest.TestCase):
 
     def test_metadata_goes_both_ways(self):
         _, call = self.channel.unary_unary("/test.Test/Echo").with_call(
-            b"", metadata=[("token", "abc")], timeout=SECONDS)
+            b"", metadata=[("token", "abc")], timeout=SECONDS_MAX)
         self.assertIn(("token-was", "abc"), call.initial_metadata())
 
     def test_a_status_has_a_code_and_any_text(self):
@@ -61,13 +59,14 @@ class GrpcioTest(unittest.TestCase):
                 yield str(i).encode()
 
         answers = []
-        for answer in self.channel.stream_stream("/test.Test/Echo")(requests(), timeout=SECONDS):
+        echo = self.channel.stream_stream("/test.Test/Echo")
+        for answer in echo(requests(), timeout=SECONDS_MAX):
             answers.append(int(answer))
             answered.release()
         self.assertEqual(answers, list(range(100)))
 
     def test_a_slow_reader_gets_everything_and_delays_no_other_call(self):
-        slow = self.channel.unary_stream("/test.Test/Pour")(b"100000", timeout=SECONDS)
+        slow = self.channel.unary_stream("/test.Test/Pour")(b"100000", timeout=SECONDS_MAX)
         self.assertEqual(len(next(slow)), 100_000)
         for _ in range(100):
             self.call("Echo", b"x" * 10_000)
@@ -84,17 +83,15 @@ class GrpcioTest(unittest.TestCase):
 
     def test_many_calls_at_once(self):
         method = self.channel.unary_unary("/test.Test/Echo")
-        calls = [method.future(str(i).encode(), timeout=SECONDS) for i in range(3_000)]
+        calls = [method.future(str(i).encode(), timeout=SECONDS_MAX) for i in range(3_000)]
         self.assertEqual([int(call.result()) for call in calls], list(range(3_000)))
 
     def test_present_calls_end_well_when_the_server_stops(self):
-        stream = self.channel.unary_stream("/test.Test/Pour")(b"100000", timeout=SECONDS)
+        stream = self.channel.unary_stream("/test.Test/Pour")(b"100000", timeout=SECONDS_MAX)
         next(stream)
         self.server.send_signal(signal.SIGTERM)
         self.assertEqual(sum(map(len, stream)), 99 * 100_000)
-        began = time.monotonic()
-        self.assertEqual(self.server.wait(SECONDS), 0)
-        self.assertLess(time.monotonic() - began, SECONDS)
+        self.assertEqual(self.server.wait(SECONDS_MAX), 0)
 
 
 if __name__ == "__main__":

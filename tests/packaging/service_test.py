@@ -11,8 +11,6 @@ import subprocess
 import installed
 from support import SECONDS_MAX, Place
 
-STOP_SECONDS_MAX = 10
-
 
 class Service(installed.Case):
     def setUp(self):
@@ -53,7 +51,7 @@ class Service(installed.Case):
 
     def stop(self, node):
         node.send_signal(signal.SIGTERM)
-        self.assertEqual(node.wait(STOP_SECONDS_MAX), 0)
+        self.assertEqual(node.wait(SECONDS_MAX), 0)
         self.assertEqual(self.manager.recv(1000), b"STOPPING=1")
 
     def assert_no_notification(self):

@@ -41,8 +41,9 @@ TEST(RealLoop, RunUntilEndsAtItsLimit) {
 TEST(RealLoop, AfterComesInTheOrderOfTheDelays) {
   EventLoop loop;
   std::string log;
-  loop.after(milliseconds(4), [&] { log += "2"; });
+  loop.after(seconds(3600), [&] { log += "3"; });
   loop.after(milliseconds(1), [&] { log += "1"; });
+  loop.after(milliseconds(4), [&] { log += "2"; });
   EXPECT_TRUE(loop.run_until([&] { return log.size() == 2; }, kPatience));
   EXPECT_EQ(log, "12");
 }

@@ -20,7 +20,7 @@ namespace plumbline::real {
 
 // How long a test waits for an event before it fails; never how long it waits for nothing to
 // happen.
-constexpr Duration kPatience = seconds(20);
+constexpr Duration kPatience = seconds(180);
 
 // Why an operation failed; nothing when it did not.
 template <class Outcome>

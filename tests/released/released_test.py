@@ -9,7 +9,7 @@ import subprocess
 import tarfile
 import unittest
 
-from support import Cluster, Controller, given, main, until
+from support import SECONDS_MAX, Cluster, Controller, given, main, until
 
 DATA = pathlib.Path(__file__).parent / "testdata" / "496d5ff.tar.gz"
 MVCC_DATA = DATA.with_name("mvcc-e128fd6.tar.gz")
@@ -19,7 +19,6 @@ PARTITION_DATA = DATA.with_name("partition-2.tar.gz")
 # The flags under which the data was written.
 FLAGS = ["--segment-kib", "16", "--log-mib-max", "1", "--snapshot-log-entries", "100",
          "--trailing-entries", "20"]
-PATIENCE_SECONDS = 100
 
 
 class Released(unittest.TestCase):
@@ -33,7 +32,7 @@ class Released(unittest.TestCase):
 
     def client(self, command):
         servers = [f"{node.number}={node.address}" for node in self.nodes]
-        done = self.nodes.run(given.client, command, *servers, text=True, timeout=PATIENCE_SECONDS)
+        done = self.nodes.run(given.client, command, *servers, text=True)
         self.assertEqual((done.returncode, done.stdout, done.stderr), (0, "done\n", ""))
 
     def test_data_directories_open_with_every_value(self):
@@ -58,7 +57,7 @@ class Released(unittest.TestCase):
                 self.assertEqual(self.ask(node, *request), answer, request)
 
     def ctl(self, *words):
-        done = self.nodes.run(given.plumbctl, *words, "--timeout", PATIENCE_SECONDS, text=True,
+        done = self.nodes.run(given.plumbctl, *words, "--timeout", SECONDS_MAX, text=True,
                               timeout=None)
         return done.returncode, done.stdout
 
@@ -103,7 +102,7 @@ class Released(unittest.TestCase):
 
     def test_a_simulation_program_works(self):
         done = subprocess.run([given.simulation], capture_output=True, text=True,
-                              timeout=PATIENCE_SECONDS)
+                              timeout=SECONDS_MAX)
         self.assertEqual((done.returncode, done.stdout), (0, "done\n"))
 
 

@@ -5,7 +5,7 @@ import signal
 import subprocess
 
 import members
-from support import given, main
+from support import SECONDS_MAX, given, main
 
 ADMIN = "the-secret-of-the-administrator"
 PRINTED = [
@@ -75,7 +75,7 @@ class Sdk(members.Case):
             ending = self.begin("sdk_document", example)
             self.expect(ending, f"resumes from step_{crashing.pid} at {crashing.pid}", "works")
             ending.send_signal(signal.SIGTERM)
-            ending.communicate(timeout=60)
+            ending.communicate(timeout=SECONDS_MAX)
             self.assertEqual(ending.returncode, 0)
         self.expect(self.begin("sdk_document", "recover-reading"), "starts")
 

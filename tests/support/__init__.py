@@ -7,4 +7,5 @@ from .controller import Controller
 from .place import UNKNOWN, Place, bytes_in
 from .program import ROOT, enter_namespaces, given, main
 from .server import Server
-from .waiting import SECONDS_MAX, in_background, insist, until
+from .waiting import (CLIENT_SECONDS, PATIENT_CTL, PATIENT_ETCDCTL, SECONDS_MAX, in_background,
+                      insist, until)

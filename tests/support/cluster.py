@@ -1,11 +1,12 @@
 """The nodes of any store, which a test starts and ends one by one."""
 
+import os
 import shutil
 import signal
 
 from .place import CONTROL, Place
 from .server import Server
-from .waiting import insist
+from .waiting import PATIENT_ETCDCTL, insist
 
 NODES = (1, 2, 3)
 RAFT_STORES = ("map", "mvcc", "controller", "partition")
@@ -70,12 +71,13 @@ class Node(Server):
         return insist(attempt, **options).stdout
 
     def etcdctl(self, *words, patient=True, **options):
-        patience = ["--dial-timeout=30s", "--command-timeout=50s"] if patient else []
+        patience = PATIENT_ETCDCTL if patient else ()
         return self.place.run("etcdctl", "--endpoints", self.address, *patience, *words, **options)
 
     def copy_data(self, name):
         """Copies the directory as a snapshot of a running machine does."""
         self.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
         shutil.copytree(self.data, self.place.path / name)
         self.process.send_signal(signal.SIGCONT)
 

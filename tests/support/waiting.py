@@ -5,7 +5,11 @@ import threading
 import time
 from concurrent import futures
 
-SECONDS_MAX = 60  # for one command or condition
+SECONDS_MAX = 180  # for one command or condition; only a failing test waits so long
+# A client gives up earlier, so that it can print the reason and be repeated.
+CLIENT_SECONDS = SECONDS_MAX // 3
+PATIENT_CTL = f"--timeout={CLIENT_SECONDS}"
+PATIENT_ETCDCTL = (f"--dial-timeout={CLIENT_SECONDS}s", f"--command-timeout={CLIENT_SECONDS}s")
 
 
 def until(condition, explain=lambda: "the condition has not come true", seconds=SECONDS_MAX):

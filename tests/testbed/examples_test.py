@@ -16,7 +16,7 @@ EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "examples"
 SEEDS_TO_FIND = 50
 SEEDS_THAT_PASS = 100
 DECISIONS_MAX = 5
-SECONDS_MAX = 120
+SECONDS_MAX = 600
 LOCK_SERVICE = REGISTER = CLOCK_READER = ""  # set by main
 
 

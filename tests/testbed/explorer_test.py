@@ -14,7 +14,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CORRECTED = ROOT / "examples/lock-service/corrected.json"
-SECONDS_MAX = 120
+SECONDS_MAX = 600
 LOCK_SERVICE = PLUMBLINE = ""  # set by main
 SLURM = "SLURM_ARRAY_TASK_"
 

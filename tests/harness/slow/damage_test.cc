@@ -61,14 +61,14 @@ TEST_F(DamageTest, IsToldWithItsPlaceAndRepaired) {
   const auto writer = client(900, [&](World& world, Yield& yield) {
     client::KvClient store(world, {.servers = cluster_->servers()});
     for (int i = 10; i < 50; ++i) {
-      const Instant limit = world.clock.now() + seconds(20);
+      const Instant limit = world.clock.now() + real::kPatience;
       const client::Outcome put = store.put(yield, "key" + std::to_string(i), "v", limit);
       EXPECT_EQ(put.fate, client::Fate::kOk);
       // The last ones in batches of their own, however far the node lags.
       EXPECT_TRUE(i < 47 || syncs(world, yield, node, put.revision));
     }
   });
-  ASSERT_TRUE(all_done(seconds(60)));
+  ASSERT_TRUE(all_done(real::kPatience));
   cluster_->terminate(node);
   ASSERT_TRUE(
       loop_.run_until([&] { return cluster_->process(node).has_ended(); }, real::kPatience));

@@ -77,7 +77,7 @@ class FullDiskTest : public ClusterTest {
                                      world.clock.now() + limit));
       }
     });
-    EXPECT_TRUE(all_done(seconds(120)));
+    EXPECT_TRUE(all_done(real::kPatience));
     return outcomes;
   }
   bool reads_key() {
@@ -87,7 +87,7 @@ class FullDiskTest : public ClusterTest {
       const auto got = store.get(yield, "key0", world.clock.now() + real::kPatience);
       read = got.fate == client::Fate::kOk && got.value == Bytes(100'000, 'v');
     });
-    return all_done(seconds(60)) && read;
+    return all_done(real::kPatience) && read;
   }
 
  private:

@@ -15,7 +15,7 @@ class GroupsTest : public ClusterTest {
   // Counts up in group 2 and puts into group 1, then reads both.
   void use_both(std::uint32_t id, int times, int expected) {
     const auto node = client(id, [=, this](World& world, Yield& yield) {
-      const Instant limit = world.clock.now() + seconds(60);
+      const Instant limit = world.clock.now() + real::kPatience;
       client::KvClient map(world, {.servers = cluster_->servers(), .name = "map"});
       client::KvClient counter(world, {.servers = cluster_->servers(),
                                        .group = GroupId(2),
@@ -28,7 +28,7 @@ class GroupsTest : public ClusterTest {
       EXPECT_EQ(counter.get(yield, "any", limit).value, std::to_string(expected));
       EXPECT_EQ(map.get(yield, "k", limit).value, std::to_string(times - 1));
     });
-    ASSERT_TRUE(all_done(seconds(60)));
+    ASSERT_TRUE(all_done(real::kPatience));
   }
 };
 

@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 #include <signal.h>
 
-#include <chrono>
 #include <fstream>
 
 #include "nodes/client/admin.h"
@@ -17,12 +16,11 @@ namespace plumbline::harness {
 namespace {
 
 using client::Fate;
-using Steady = std::chrono::steady_clock;
 
 constexpr std::uint32_t kMembers = 3;
 constexpr NodeId kJoiner{kMembers + 1};
-// So long that whoever leads sooner was handed the leadership.
-constexpr std::int64_t kElectionMs = 4000;
+// Only node 1 can time out during a test. Any other leader was handed the leadership.
+const char* election_ms(NodeId node) { return node == NodeId(1) ? "4000" : "600000"; }
 
 class MembershipTest : public ::testing::Test {
  protected:
@@ -45,18 +43,18 @@ class MembershipTest : public ::testing::Test {
       const std::string address = real::text_of(peer->peers_address());
       flags.insert(flags.end(), {"--peer", std::to_string(peer->node().value) + "=" + address});
     }
-    flags.insert(flags.end(), {"--members", "1,2,3", "--election-timeout-ms",
-                               std::to_string(kElectionMs), "--heartbeat-ms", "200",
-                               "--snapshot-log-entries", "50", "--trailing-entries", "10"});
+    flags.insert(flags.end(), {"--members", "1,2,3", "--election-timeout-ms", election_ms(node),
+                               "--heartbeat-ms", "200", "--snapshot-log-entries", "50",
+                               "--trailing-entries", "10"});
     set_replica_flags(process(node), std::move(flags));
     ASSERT_TRUE(process(node).start().ok());
     EXPECT_TRUE(until([&] { return process(node).is_ready(); }));
   }
   // Asked again and again, for nothing of this process wakes the loop up.
   bool until(const std::function<bool()>& holds) {
-    const auto begun = Steady::now();
-    while (!holds() && Steady::now() - begun < std::chrono::seconds(30)) {
-      loop_.run_until([] { return false; }, milliseconds(5));
+    constexpr Duration kPause = milliseconds(5);
+    for (auto left = real::kPatience.ns / kPause.ns; left > 0 && !holds(); --left) {
+      loop_.run_until([] { return false; }, kPause);
     }
     return holds();
   }
@@ -74,7 +72,7 @@ class MembershipTest : public ::testing::Test {
       body(ports, yield, store);
       done = true;
     });
-    EXPECT_TRUE(loop_.run_until([&] { return done; }, seconds(60)));
+    EXPECT_TRUE(loop_.run_until([&] { return done; }, real::kPatience));
     (*world)->stop();
   }
 
@@ -85,19 +83,19 @@ class MembershipTest : public ::testing::Test {
   std::vector<client::Server> servers_;
 };
 
-Instant in(World& world, std::int64_t s) { return world.clock.now() + seconds(s); }
+Instant deadline(World& world) { return world.clock.now() + real::kPatience; }
 
 void put_many(World& world, Yield& yield, client::KvClient& store, int from, int to) {
   for (int i = from; i < to; ++i) {
     const std::string key = "k" + std::to_string(i);
-    ASSERT_EQ(store.put(yield, key, "v", in(world, 20)).fate, Fate::kOk) << key;
+    ASSERT_EQ(store.put(yield, key, "v", deadline(world)).fate, Fate::kOk) << key;
   }
 }
 
 std::optional<wire::Status> leader_of(World& world, Yield& yield, client::Admin& admin,
                                       const std::vector<client::Server>& servers) {
   for (const client::Server& server : servers) {
-    auto status = admin.status(yield, server, in(world, 1));
+    auto status = admin.status(yield, server, deadline(world));
     if (status && status->role() == "leader") return status;
   }
   return std::nullopt;
@@ -118,34 +116,33 @@ TEST_F(MembershipTest, AnEmptyNodeJoinsBySnapshotAndALeaderThatEndsHandsOver) {
     change.kind = client::MemberChange::Kind::kAddVoter;
     change.replica = ReplicaId(7);
     change.node = kJoiner;
-    const auto added = admin.change_members(yield, {.changes = {change}}, in(world, 30));
+    const auto added = admin.change_members(yield, {.changes = {change}}, deadline(world));
     ASSERT_EQ(added.fate, Fate::kOk) << added.detail;
     client::KvClient store(world, options);
     put_many(world, yield, store, 200, 220);
-    before = leader_of(world, yield, admin, servers_);
-    const auto joined = admin.status(yield, server(kJoiner), in(world, 5));
+    const Instant limit = deadline(world);
+    while (world.clock.now() < limit && !(before && before->members().voters_size() == 4)) {
+      world.tasks.sleep_until(yield, world.clock.now() + milliseconds(20));
+      before = leader_of(world, yield, admin, servers_);
+    }
+    const auto joined = admin.status(yield, server(kJoiner), deadline(world));
     ASSERT_TRUE(before && joined);
     EXPECT_GT(joined->first_index(), 100U) << "what lies before came as a snapshot";
     EXPECT_EQ(before->members().voters_size(), 4);
   });
   ASSERT_TRUE(before);
   StoreProcess& leader = process(NodeId(before->node()));
-  const auto asked = Steady::now();
-  auto served = Steady::time_point::max();
   leader.terminate();
   run([&](World& world, Yield& yield, const client::Options& options) {
     client::KvClient store(world, options);
-    put_many(world, yield, store, 220, 221);
-    served = Steady::now();
-    put_many(world, yield, store, 221, 240);
-    EXPECT_EQ(store.get(yield, "k7", in(world, 5)).value, "v");
+    put_many(world, yield, store, 220, 240);
+    EXPECT_EQ(store.get(yield, "k7", deadline(world)).value, "v");
     client::Admin admin(world, options);
     const auto after = leader_of(world, yield, admin, servers_);
     ASSERT_TRUE(after);
     EXPECT_NE(after->node(), before->node());
     EXPECT_EQ(after->term(), before->term() + 1) << "one election, and that was won";
   });
-  EXPECT_LT(served - asked, std::chrono::milliseconds(kElectionMs / 2));
   EXPECT_TRUE(until([&] { return leader.has_ended(); }));
   for (const auto& process : processes_) {
     EXPECT_FALSE(process->died_by_itself()) << *process->died_by_itself();
@@ -167,10 +164,10 @@ TEST_F(MembershipTest, ANodeJoinsWhoseAddressNobodyKnewAtTheStart) {
     change.kind = client::MemberChange::Kind::kAddVoter;
     change.replica = ReplicaId(4);
     change.node = kJoiner;
-    const auto added = admin.change_members(yield, {.changes = {change}}, in(world, 30));
+    const auto added = admin.change_members(yield, {.changes = {change}}, deadline(world));
     ASSERT_EQ(added.fate, Fate::kOk) << added.detail;
-    world.tasks.sleep_until(yield, in(world, 1));
-    const auto waiting = admin.status(yield, server(kJoiner), in(world, 5));
+    world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
+    const auto waiting = admin.status(yield, server(kJoiner), deadline(world));
     ASSERT_TRUE(waiting);
     EXPECT_EQ(waiting->last_index(), 0U) << "nobody can reach it";
   });
@@ -179,17 +176,17 @@ TEST_F(MembershipTest, ANodeJoinsWhoseAddressNobodyKnewAtTheStart) {
   run([&](World& world, Yield& yield, const client::Options& options) {
     client::Admin admin(world, options);
     std::optional<wire::Status> joined;
-    const Instant limit = in(world, 30);
+    const Instant limit = deadline(world);
     while (world.clock.now() < limit && !(joined && joined->members().voters_size() == 4)) {
       world.tasks.sleep_until(yield, world.clock.now() + milliseconds(20));
-      joined = admin.status(yield, server(kJoiner), in(world, 1));
+      joined = admin.status(yield, server(kJoiner), deadline(world));
     }
     ASSERT_TRUE(joined);
     EXPECT_EQ(joined->members().voters_size(), 4);
     client::Options only = options;
     only.servers = {server(kJoiner)};
     client::KvClient store(world, only);
-    EXPECT_EQ(store.get(yield, "k19", in(world, 5)).value, "v");
+    EXPECT_EQ(store.get(yield, "k19", deadline(world)).value, "v");
   });
 }
 

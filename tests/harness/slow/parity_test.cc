@@ -63,10 +63,10 @@ class Script {
     client::Options options;
     options.servers = std::move(servers);
     options.session = session;
-    options.attempt_timeout = seconds(5);
+    options.attempt_timeout = seconds(60);
     return options;
   }
-  Instant limit() const { return world_.clock.now() + seconds(10); }
+  Instant limit() const { return world_.clock.now() + real::kPatience; }
   void say(const char* what, const std::string& key, const client::Outcome& outcome) {
     said_.push_back(std::string(what) + " " + key.substr(0, 10) + " -> " + text_of(outcome));
   }
@@ -123,7 +123,7 @@ class ParityTest : public ClusterTest {
     const auto world = client(900, [&](World& ports, Yield& yield) {
       Script(ports, yield, cluster_->servers(), session, said).run();
     });
-    EXPECT_TRUE(all_done(seconds(60)));
+    EXPECT_TRUE(all_done(real::kPatience));
     return said;
   }
 };

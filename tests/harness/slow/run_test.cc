@@ -16,8 +16,8 @@ using scenarios::FaultKind;
 
 scenarios::Scenario tormented() {
   scenarios::Scenario scenario = three_nodes();
-  scenario.duration_ms = 20'000;
-  scenario.quiet_ms = 10'000;
+  scenario.duration_ms = 190'000;
+  scenario.quiet_ms = 180'000;  // a limit: the run ends with its last client
   scenario.workloads = {
       {.kind = "register", .clients = 3, .operations = 400, .think_ms = {0, 20}},
       {.kind = "append-session", .clients = 3, .operations = 400, .think_ms = {0, 20}},

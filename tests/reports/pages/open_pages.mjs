@@ -22,12 +22,14 @@ const boxOf = selector => {
 // Text whose contrast to what is behind it is below that of WCAG AA.
 const faintText = () => {
   const canvas = document.createElement("canvas").getContext("2d", {willReadFrequently: true});
-  const rgba = color => {
+  const paint = color => {
     canvas.clearRect(0, 0, 1, 1);
     canvas.fillStyle = color;
     canvas.fillRect(0, 0, 1, 1);
     return Array.from(canvas.getImageData(0, 0, 1, 1).data);
   };
+  const painted = {};
+  const rgba = color => painted[color] ??= paint(color);
   const linear = part => part <= 10.31475 ? part / 3294.6 : ((part / 255 + 0.055) / 1.055) ** 2.4;
   const light = ([r, g, b]) => 0.2126 * linear(r) + 0.7152 * linear(g) + 0.0722 * linear(b);
   const behind = element => {

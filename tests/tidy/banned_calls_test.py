@@ -97,6 +97,11 @@ BANS = [
         "GTEST_SKIP() << with the reason in words"),
     ban("sleep", ("tests",), r"\bstd::this_thread::sleep_\w+|\b(?:u|nano)?sleep\s*\(",
         "virtual time, or waiting for what is waited for", ("tests/real", "tests/harness")),
+    ban("stopwatch", ("tests",),
+        r"\b(?:steady_clock|high_resolution_clock|time\.(?:monotonic|perf_counter|time)(?:_ns)?|"
+        r"(?:Date|performance)\.now)\b",
+        "simulated time, the order of events, or `until` (tests/support/README.md)",
+        ("tests/bench",)),
 ]
 
 
@@ -111,10 +116,11 @@ def is_constant(line):
 
 def uses(tree_):
     """Every use of something banned: (ban, path, line number)."""
-    for path in tree_.sources():
+    for path in tree_.sources() + tree_.paths(".py", ".mjs", below=["tests"]):
         rules = [one for one in BANS
                  if tree.matches(path, one.where) and not tree.matches(path, one.but_not)]
         for number, line in enumerate(tree_.code_lines(path), 1) if rules else ():
+            line = line.rstrip()  # blanked comments make the patterns backtrack
             for rule in rules:
                 if rule.pattern.search(line) and not (rule.name == "static" and is_constant(line)):
                     yield rule, path, number
@@ -195,6 +201,13 @@ class BadSamples(unittest.TestCase):
         self.assertEqual(self.names("tests/sim/x_test.cc", "  ::usleep(10);\n"), ["sleep"])
         self.assertEqual(self.names("tests/real/x_test.cc", "  ::usleep(10);\n"), [])
         self.assertEqual(self.names("real/asio/x.cc", "std::mutex mutex_;\n"), [])
+
+    def test_only_benchmarks_measure_real_time(self):
+        for name, line in [("x.cc", "using Steady = std::chrono::steady_clock;"),
+                           ("x.py", "began = time.monotonic()"), ("x.mjs", "began = Date.now();")]:
+            self.assertEqual(self.names(f"tests/ctl/{name}", line), ["stopwatch"])
+            self.assertEqual(self.names(f"tests/bench/{name}", line), [])
+        self.assertEqual(self.names("tests/ctl/x.py", "time.sleep(1)"), ["sleep"])
 
     def test_what_is_good_is_not_refused(self):
         for line in [

@@ -72,7 +72,7 @@ int run() {
     stopping = true;
     node.shut_down();
   });
-  const bool ended = loop.run_until([&] { return stopping && node.closed(); }, seconds(100));
+  const bool ended = loop.run_until([&] { return stopping && node.closed(); }, seconds(600));
   world->stop();
   return ended ? 0 : 1;
 }

@@ -27,6 +27,9 @@ CampaignRecord campaign_in(const Json& json) {
   for (const auto& [name, required] : member(json, "probes").items()) {
     record.probes.push_back({name, required == true});
   }
+  for (const auto& [name, store] : member(json, "stores").items()) {
+    if (store.is_string()) record.stores[name] = store.get<std::string>();
+  }
   return record;
 }
 
@@ -87,6 +90,7 @@ std::string to_line(const CampaignRecord& record) {
                  {"commit", record.commit},
                  {"plant", record.plant},
                  {"scenarios", record.scenarios},
+                 {"stores", record.stores},
                  {"probes", probes}});
 }
 
@@ -141,6 +145,21 @@ void add_portable_replays(const std::vector<CampaignRecord>& records, const std:
                           SuiteSummary& summary) {
   for (Cluster& cluster : summary.clusters) {
     cluster.portable_replay = portable_replay(cluster.first(), records, artifact);
+  }
+}
+
+void add_stores(const std::vector<CampaignRecord>& records, SuiteSummary& summary) {
+  std::map<std::string, std::string> stores;
+  for (const CampaignRecord& record : records) {
+    stores.insert(record.stores.begin(), record.stores.end());
+  }
+  if (stores.empty()) return;
+  for (const auto& [scenario, counts] : summary.scenarios) {
+    const auto store = stores.find(scenario);
+    VerdictCounts& sum = summary.stores[store == stores.end() ? scenario : store->second];
+    for (const SeedVerdict verdict : kAllSeedVerdicts) {
+      count_of(sum, verdict) += count_of(counts, verdict);
+    }
   }
 }
 

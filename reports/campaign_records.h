@@ -24,6 +24,8 @@ struct CampaignRecord {
   // By name: the file, as the command line would name it. Empty for a program's own scenario.
   std::map<std::string, std::string> scenarios;
   std::vector<KnownProbe> probes;
+  // Only in a campaign of all stores: for each scenario, the row of the summary that counts it.
+  std::map<std::string, std::string> stores;
 };
 
 // One line, without its end.
@@ -42,5 +44,8 @@ std::vector<std::string> incomplete_shards(const std::vector<CampaignRecord>& re
 // the CI artifact `artifact`; without an artifact it gets no such command.
 void add_portable_replays(const std::vector<CampaignRecord>& records, const std::string& artifact,
                           SuiteSummary& summary);
+
+// Fills SuiteSummary::stores. A scenario whose store no record names keeps a row of its own.
+void add_stores(const std::vector<CampaignRecord>& records, SuiteSummary& summary);
 
 }  // namespace plumbline::reports

@@ -117,6 +117,14 @@ struct SuiteSummary {
   std::uint64_t cpu_us = 0;
   std::vector<std::string> notes;  // What a reader must know about the input: torn, odd, repeated.
   std::vector<std::string> gone;   // Signatures of the baseline's clusters that no seed has now.
+  // `scenarios` added up by store. Empty unless a campaign has tested all stores.
+  std::map<std::string, VerdictCounts> stores;
+
+  // The rows of a report that has only one table of verdicts, and the heading of their names.
+  const std::map<std::string, VerdictCounts>& rows() const {
+    return stores.empty() ? scenarios : stores;
+  }
+  std::string_view row_heading() const { return stores.empty() ? "scenario" : "store"; }
 
   std::uint64_t total() const { return total_of(verdicts); }
   double virtual_hours() const { return static_cast<double>(virtual_ms) / 3'600'000.0; }

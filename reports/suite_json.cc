@@ -106,6 +106,7 @@ std::string suite_json(const SuiteSummary& summary) {
   for (const auto& [name, counts] : summary.scenarios) {
     json["scenarios"][name] = verdicts_json(counts);
   }
+  for (const auto& [name, counts] : summary.stores) json["stores"][name] = verdicts_json(counts);
   for (const Cluster& cluster : summary.clusters) json["clusters"].push_back(cluster_json(cluster));
   for (const auto& [name, counts] : summary.functions) {
     json["functions"][name] = outcomes_json(counts);

@@ -27,7 +27,7 @@ std::string markdown_headline(const SuiteSummary& summary) {
 }
 
 std::string verdict_table(const SuiteSummary& summary) {
-  std::string out = "| scenario |";
+  std::string out = fmt::format("| {} |", summary.row_heading());
   for (const SeedVerdict verdict : kAllSeedVerdicts) {
     out += fmt::format(" {} {} |", look_of(verdict).icon, look_of(verdict).name);
   }
@@ -37,7 +37,7 @@ std::string verdict_table(const SuiteSummary& summary) {
     for (const std::uint64_t count : counts) out += fmt::format(" {} |", with_commas(count));
     out += '\n';
   };
-  for (const auto& [name, counts] : summary.scenarios) row(text_cell(name), counts);
+  for (const auto& [name, counts] : summary.rows()) row(text_cell(name), counts);
   row("**all**", summary.verdicts);
   return out + "\n";
 }

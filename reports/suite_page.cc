@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "reports/page.h"
@@ -112,17 +113,26 @@ std::string clusters(const SuiteSummary& summary) {
   return section("failures", "Failures, grouped by signature", html + gone);
 }
 
-std::string scenario_table(const SuiteSummary& summary) {
-  std::vector<Column> columns = {{"scenario"}, {"seeds", true}};
+std::string verdict_table(const std::string& heading,
+                          const std::map<std::string, VerdictCounts>& rows) {
+  std::vector<Column> columns = {{heading}, {"seeds", true}};
   for (const SeedVerdict verdict : kAllSeedVerdicts)
     columns.push_back({look_of(verdict).name, true});
-  Table table("Verdicts by scenario", columns);
-  for (const auto& [name, counts] : summary.scenarios) {
+  const std::string caption = "Verdicts by " + heading;
+  Table table(caption, columns);
+  for (const auto& [name, counts] : rows) {
     std::vector<std::string> cells = {markup(name), with_commas(total_of(counts))};
     for (const std::uint64_t count : counts) cells.push_back(with_commas(count));
     table.row(cells);
   }
-  return section("scenarios", "Scenarios", std::move(table).finish());
+  return std::move(table).finish();
+}
+
+std::string verdict_tables(const SuiteSummary& summary) {
+  std::string html;
+  if (!summary.stores.empty())
+    html = section("stores", "Stores", verdict_table("store", summary.stores));
+  return html + section("scenarios", "Scenarios", verdict_table("scenario", summary.scenarios));
 }
 
 std::string matrix_cell(const MatrixCell& cell) {
@@ -237,7 +247,7 @@ std::string slowest(const SuiteSummary& summary) {
 std::string suite_page(const SuiteSummary& summary) {
   std::string body = strip(summary);
   for (const std::string& note : summary.notes) body += banner(note);
-  body += clusters(summary) + scenario_table(summary) + matrix(summary) + functions(summary) +
+  body += clusters(summary) + verdict_tables(summary) + matrix(summary) + functions(summary) +
           faults(summary) + first_writes(summary) + probes(summary) + slowest(summary);
   return whole_page("Plumbline: " + headline(summary), body);
 }

@@ -45,8 +45,8 @@ std::string row(const Layout& layout, std::string_view name, const VerdictCounts
   return out + "\n";
 }
 
-std::string header(const Layout& layout) {
-  std::string out = fmt::format("{:<{}} {:>9}", "scenario", layout.name_width, "seeds");
+std::string header(const Layout& layout, std::string_view heading) {
+  std::string out = fmt::format("{:<{}} {:>9}", heading, layout.name_width, "seeds");
   for (const SeedVerdict verdict : layout.columns) {
     out += fmt::format(" {:>{}}", look_of(verdict).name, width_of(verdict));
   }
@@ -111,14 +111,14 @@ std::string cluster_lines(const Cluster& cluster, bool colour) {
 
 std::string suite_table(const SuiteSummary& summary, const TableOptions& options) {
   Layout layout{.columns = columns_for(summary), .colour = options.colour};
-  for (const auto& [name, counts] : summary.scenarios) {
+  for (const auto& [name, counts] : summary.rows()) {
     layout.name_width = std::max(layout.name_width, std::min(plain(name).size(), kNameMax));
   }
-  std::string out = header(layout);
-  for (const auto& [name, counts] : summary.scenarios) {
+  std::string out = header(layout, summary.row_heading());
+  for (const auto& [name, counts] : summary.rows()) {
     out += row(layout, shortened(name, kNameMax), counts);
   }
-  if (summary.scenarios.size() != 1) out += row(layout, "all", summary.verdicts);
+  if (summary.rows().size() != 1) out += row(layout, "all", summary.verdicts);
   out += "\n" + totals(summary);
   if (options.waits) out += first_write_lines(summary);
   out += cautions(summary);

@@ -63,7 +63,9 @@ Result<scenarios::RunFile> choose_run(const Program& program, const ReplayArgume
   if (!arguments.run.empty()) return load_run_argument(program, arguments.run);
   const Result<std::uint64_t> seed = scenarios::parse_seed(arguments.seed);
   if (!seed) return seed.error();
-  const auto suite = load_suite(program, arguments.scenarios, "default");
+  const auto paths = named_or_all_stores(program, arguments.scenarios);
+  if (!paths) return paths.error();
+  const auto suite = load_suite(program, *paths, "default");
   if (!suite) return suite.error();
   const scenarios::Scenario& scenario = (*suite)[*seed % suite->size()];
   return scenarios::run_file(scenarios::draw_request(program.systems, scenario, *seed), "");
@@ -206,7 +208,7 @@ void add_replay(CLI::App& app, Program& program) {
   command->add_option("--seed", arguments->seed, "instead of RUN: a seed of the scenarios");
   command->add_option("--scenario", arguments->scenarios,
                       "with --seed: scenario files, or folders of them (default: " +
-                          program.by_default("default") + ")");
+                          program.simulated_by_default() + ")");
   command->add_option(
       "--until", arguments->until,
       "stop at an event (81234) or a time (12.05s), and print the state of each node");

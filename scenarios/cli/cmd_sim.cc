@@ -23,6 +23,7 @@
 #include "scenarios/cli/suite_reports.h"
 #include "scenarios/cli/terminal.h"
 #include "scenarios/explore/campaign.h"
+#include "scenarios/explore/plant_hunt.h"
 #include "scenarios/explore/processors.h"
 #include "scenarios/explore/suite_probes.h"
 #include "scenarios/spec/seeds.h"
@@ -36,10 +37,12 @@ using scenarios::CampaignOptions;
 using scenarios::CampaignProgress;
 
 constexpr std::uint64_t kSeedsByDefault = 1000;
+constexpr std::uint64_t kSeedsPerStore =
+    20;  // few, because this is the first command of a new user
 
 struct SimArguments {
   std::vector<std::string> scenarios;
-  std::string seeds = std::to_string(kSeedsByDefault);
+  std::optional<std::string> seeds;
   std::string seed;
   std::string seed_base = "1";
   std::string shard = "1/1";
@@ -53,6 +56,19 @@ struct SimArguments {
   std::string regressions;
   ReportArguments report;
 };
+
+bool tests_all_stores(const Program& program, const SimArguments& arguments) {
+  return arguments.scenarios.empty() && !program.store_suites.empty();
+}
+
+// Most plants can only be found in the suite that they name.
+SimArguments with_suite_of_plant(const Program& program, SimArguments arguments) {
+  if (arguments.plant.empty() || !tests_all_stores(program, arguments)) return arguments;
+  for (const scenarios::PlantInfo& plant : scenarios::woven_plants()) {
+    if (plant.id == arguments.plant) arguments.scenarios = {program.suites + "/" + plant.suite};
+  }
+  return arguments;
+}
 
 Result<scenarios::Shard> choose_shard(const std::string& text) {
   if (text != "auto") return parse_shard(text, "--shard ");
@@ -97,7 +113,8 @@ std::string base_of(const std::string& text) {
   return std::to_string(seed >> 1);
 }
 
-Status choose_seeds(const SimArguments& arguments, CampaignOptions& options) {
+Status choose_seeds(const Program& program, const SimArguments& arguments,
+                    CampaignOptions& options) {
   if (!arguments.seed.empty()) {
     const Result<std::uint64_t> seed = scenarios::parse_seed(arguments.seed);
     if (!seed) return seed.error();
@@ -105,7 +122,11 @@ Status choose_seeds(const SimArguments& arguments, CampaignOptions& options) {
     options.count = 1;
     return {};
   }
-  const Result<scenarios::SeedRange> range = scenarios::parse_seed_range(arguments.seeds);
+  const std::uint64_t by_default = tests_all_stores(program, arguments)
+                                       ? kSeedsPerStore * program.store_suites.size()
+                                       : kSeedsByDefault;
+  const Result<scenarios::SeedRange> range =
+      scenarios::parse_seed_range(arguments.seeds.value_or(std::to_string(by_default)));
   if (!range) return range.error();
   const Result<std::uint64_t> base = scenarios::parse_seed(base_of(arguments.seed_base));
   if (!base) return base.error();
@@ -121,7 +142,7 @@ std::vector<std::string> all_probes() {
 }
 
 Status choose_scenarios(const Program& program, const SimArguments& arguments,
-                        CampaignOptions& options) {
+                        const std::vector<std::string>& paths, CampaignOptions& options) {
   const bool whole_suite = arguments.scenarios.empty() && !program.suites.empty();
   const bool own_regressions = whole_suite && arguments.seed.empty() && arguments.plant.empty();
   const std::string folder = !arguments.regressions.empty() ? arguments.regressions
@@ -132,7 +153,7 @@ Status choose_scenarios(const Program& program, const SimArguments& arguments,
     if (!regressions) return regressions.error();
     options.regressions = std::move(*regressions);
   }
-  auto suite = load_suite(program, arguments.scenarios, "default");
+  auto suite = load_suite(program, paths, "default");
   if (!suite) return suite.error();
   options.suite = std::move(*suite);
   if (const auto unknown = scenarios::unknown_probe(options.suite)) {
@@ -144,7 +165,8 @@ Status choose_scenarios(const Program& program, const SimArguments& arguments,
   return {};
 }
 
-Status to_options(const Program& program, const SimArguments& arguments, CampaignOptions& options) {
+Status to_options(const Program& program, const SimArguments& arguments,
+                  const std::vector<std::string>& paths, CampaignOptions& options) {
   options.systems = &program.systems;
   const auto shard = choose_shard(arguments.shard);
   if (!shard) return shard.error();
@@ -162,11 +184,12 @@ Status to_options(const Program& program, const SimArguments& arguments, Campaig
   options.time_budget_seconds = arguments.time_budget;
   options.failures_max = arguments.max_failures;
   options.pool.jobs = std::max(1U, arguments.jobs);
-  if (const Status seeds = choose_seeds(arguments, options); !seeds) return seeds;
-  return choose_scenarios(program, arguments, options);
+  if (const Status seeds = choose_seeds(program, arguments, options); !seeds) return seeds;
+  return choose_scenarios(program, arguments, paths, options);
 }
 
 reports::CampaignRecord campaign_record(const Program& program, const SimArguments& arguments,
+                                        const std::vector<std::string>& paths,
                                         const CampaignOptions& options) {
   reports::CampaignRecord record{.shard = options.shard.index,
                                  .shards = options.shard.count,
@@ -174,7 +197,7 @@ reports::CampaignRecord campaign_record(const Program& program, const SimArgumen
                                  .program = program.systems.program(),
                                  .commit = current_commit(),
                                  .plant = options.plant};
-  const std::vector<std::string> files = suite_paths(program, arguments.scenarios, "default");
+  const std::vector<std::string> files = suite_paths(program, paths, "default");
   const std::uint64_t hash =
       scenarios::suite_hash(options.suite, hash_name(arguments.search + options.plant));
   for (std::size_t i = 0; i < options.suite.size(); ++i) {
@@ -183,7 +206,16 @@ reports::CampaignRecord campaign_record(const Program& program, const SimArgumen
   record.id = "the " + reports::counted(options.count, "seed") + " from " +
               scenarios::seed_text(options.first_seed) + " (suite " + hex16(hash).substr(0, 8) +
               ")";
-  const std::set<std::string> required = scenarios::required_probes(options.suite);
+  std::set<std::string> required = scenarios::required_probes(options.suite);
+  if (tests_all_stores(program, arguments)) {
+    for (const scenarios::Scenario& one : options.suite) record.stores[one.name] = one.system;
+    for (const scenarios::SeedJob& job : options.regressions) {
+      record.stores[job.request.scenario.name] = "(regressions)";
+    }
+    // The probes that a scenario names need 1,000 seeds of its own suite, which gets far fewer
+    // here.
+    required = scenarios::required_probes({});
+  }
   for (const std::string& name : all_probes())
     record.probes.push_back({name, required.contains(name)});
   return record;
@@ -222,13 +254,15 @@ Status run_campaign(CampaignOptions options, const TerminalOptions& terminal) {
 
 Exit run_sim(const Program& program, const SimArguments& arguments) {
   CampaignOptions options;
-  const Status good = to_options(program, arguments, options);
+  const auto paths = named_or_all_stores(program, arguments.scenarios);
+  const Status good =
+      paths ? to_options(program, arguments, *paths, options) : Status(paths.error());
   const Result<Baseline> baseline = load_baseline(arguments.report);
   if (!good || !baseline) {
     complain(good ? baseline.error().detail : good.error().detail);
     return Exit::kUsage;
   }
-  reports::CampaignRecord record = campaign_record(program, arguments, options);
+  reports::CampaignRecord record = campaign_record(program, arguments, *paths, options);
   catch_interrupts();
   Status ran = note_campaign(arguments.out, record);
   if (ran) ran = run_campaign(std::move(options), arguments.report.terminal);
@@ -240,6 +274,12 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
   }
   const Exit exit = write_reports(arguments.out, arguments.report,
                                   {.baseline = *baseline, .probes = record.probes});
+  const bool is_sample =
+      tests_all_stores(program, arguments) && !arguments.seeds && arguments.seed.empty();
+  if (is_sample && exit == Exit::kPassed && !interrupted() && arguments.report.format == "text") {
+    std::printf("To test more, add --seeds 1000, or name a suite such as %s/%s.\n",
+                program.suites.c_str(), program.store_suites.back().back().c_str());
+  }
   return interrupted() && exit != Exit::kViolation ? Exit::kInterrupted : exit;
 }
 
@@ -251,11 +291,16 @@ void add_sim(CLI::App& app, Program& program) {
       "sim", "Simulate a cluster for each seed, with faults, and check the results");
   command->add_option(
       "SCENARIO", arguments->scenarios,
-      "scenario files, or folders of them (default: " + program.by_default("default") + ")");
+      "scenario files, or folders of them (default: " + program.simulated_by_default() + ")");
+  std::string seeds_help = "number of seeds, or a range A..B that includes both";
+  if (!program.store_suites.empty()) {
+    seeds_help +=
+        " (default without SCENARIO: " + std::to_string(kSeedsPerStore) + " for each store)";
+  }
   command
-      ->add_option("--seeds", arguments->seeds,
-                   "number of seeds, or a range A..B that includes both")
-      ->capture_default_str();
+      ->add_option_function<std::string>(
+          "--seeds", [arguments](const std::string& text) { arguments->seeds = text; }, seeds_help)
+      ->default_str(std::to_string(kSeedsByDefault));
   command->add_option("--seed", arguments->seed,
                       "run only this seed: decimal, 0x and hexadecimal, or a commit hash");
   command
@@ -293,7 +338,9 @@ void add_sim(CLI::App& app, Program& program) {
   command->add_option("--progress", arguments->report.terminal.progress, "auto, bar, plain or none")
       ->check(CLI::IsMember({"auto", "bar", "plain", "none"}));
   add_report_options(*command, arguments->report);
-  command->callback([arguments, &program] { program.exit = run_sim(program, *arguments); });
+  command->callback([arguments, &program] {
+    program.exit = run_sim(program, with_suite_of_plant(program, *arguments));
+  });
 }
 
 }  // namespace plumbline::cli

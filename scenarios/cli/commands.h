@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 #include <string>
+#include <vector>
 
 #include "scenarios/cli/exit_code.h"
 #include "scenarios/system/systems.h"
@@ -19,6 +20,12 @@ struct Program {
     return suites.empty() ? "the program's own scenario" : suites + "/" + suite;
   }
   Exit exit = Exit::kPassed;  // of the command that ran
+  // For each store, the suites that `sim` and `replay --seed` use when no scenario is named.
+  std::vector<std::vector<std::string>> store_suites;
+  // What those two commands then run, for help texts.
+  std::string simulated_by_default() const {
+    return store_suites.empty() ? by_default("default") : "scenarios of all stores";
+  }
 };
 
 // Runs the command that the arguments name, and returns the exit code of the program. Bad arguments

@@ -1,3 +1,7 @@
+#include <string>
+#include <utility>
+#include <vector>
+
 #include "scenarios/cli/commands.h"
 #include "scenarios/controller/controller_system.h"
 #include "scenarios/map/map_system.h"
@@ -7,11 +11,23 @@
 
 int main(int argc, char** argv) {
   using namespace plumbline::cli;
-  const plumbline::scenarios::Systems systems(
-      "plumbline", {plumbline::scenarios::map_system(), plumbline::scenarios::mvcc_system(),
-                    plumbline::scenarios::controller_system(), plumbline::scenarios::ring_system(),
-                    plumbline::scenarios::partition_system()});
-  Program program{.systems = systems, .suites = "scenarios/suites"};
+  using namespace plumbline::scenarios;
+  // Each store, with the suites that test it when the command line names none.
+  const std::vector<std::pair<System, std::vector<std::string>>> stores = {
+      {map_system(), {"default"}},
+      {mvcc_system(), {"mvcc", "mvcc-auth", "mvcc-lock", "mvcc-members"}},
+      {controller_system(), {"controller"}},
+      {ring_system(), {"ring", "ring-delete", "ring-membership"}},
+      {partition_system(), {"partition-data", "partition-lifecycle", "partition-txn"}},
+  };
+  std::vector<System> all;
+  std::vector<std::vector<std::string>> store_suites;
+  for (const auto& [system, suites] : stores) {
+    all.push_back(system);
+    store_suites.push_back(suites);
+  }
+  const Systems systems("plumbline", std::move(all));
+  Program program{.systems = systems, .suites = "scenarios/suites", .store_suites = store_suites};
   CLI::App app{"Tests the Plumbline store: simulates clusters with faults and checks the results.",
                "plumbline"};
   for (const auto add : {add_sim, add_replay, add_shrink, add_why, add_trace, add_merge, add_report,

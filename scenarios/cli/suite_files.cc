@@ -59,6 +59,35 @@ std::vector<std::string> suite_paths(const Program& program, std::vector<std::st
   return files;
 }
 
+Result<std::vector<std::string>> named_or_all_stores(const Program& program,
+                                                     const std::vector<std::string>& paths) {
+  if (!paths.empty()) return paths;
+  std::vector<std::vector<std::string>> stores;
+  std::size_t rounds = 0;
+  for (const std::vector<std::string>& suites : program.store_suites) {
+    std::vector<std::string>& files = stores.emplace_back();
+    for (const std::string& suite : suites) {
+      const std::string folder = program.suites + "/" + suite;
+      const std::vector<std::string> found = suite_paths(program, {}, suite);
+      if (found.empty() || find_in_tree(folder).empty()) {
+        return Error{Errc::kNotFound, "found no scenarios in " + folder +
+                                          "; start in the source directory, or name a scenario"};
+      }
+      files.insert(files.end(), found.begin(), found.end());
+    }
+    rounds = std::max(rounds, files.size());
+  }
+  // Seed n runs file n modulo their number. From seed 1 on, each round has one seed of each store.
+  // Rounds begin with different stores; otherwise each of five shards would test only one of five.
+  std::vector<std::string> by_seed(rounds * stores.size());
+  for (std::size_t i = 0; i < by_seed.size(); ++i) {
+    const std::size_t round = i / stores.size();
+    const std::vector<std::string>& files = stores[(i + round) % stores.size()];
+    by_seed[(i + 1) % by_seed.size()] = files[round % files.size()];
+  }
+  return by_seed;
+}
+
 Result<std::vector<scenarios::Scenario>> load_suite(const Program& program,
                                                     const std::vector<std::string>& paths,
                                                     const std::string& by_default) {

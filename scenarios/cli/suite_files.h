@@ -22,6 +22,10 @@ Result<std::vector<scenarios::Scenario>> load_suite(const Program& program,
 // looked for among the installed suites.
 std::vector<std::string> suite_paths(const Program& program, std::vector<std::string> paths,
                                      const std::string& by_default);
+// `paths` if there are any. Otherwise the files of Program::store_suites, ordered and repeated so
+// that all stores get the same number of seeds. Errors: kNotFound.
+Result<std::vector<std::string>> named_or_all_stores(const Program& program,
+                                                     const std::vector<std::string>& paths);
 // Relative to the current folder if it lies below that.
 std::string portable_path(const std::string& path);
 

@@ -92,6 +92,7 @@ Exit write_reports(const std::string& out, const ReportArguments& arguments,
   summary.notes.insert(summary.notes.begin(), context.notes.begin(), context.notes.end());
   if (context.baseline) reports::compare_with_baseline(*context.baseline, summary);
   reports::add_portable_replays(campaigns, arguments.artifact, summary);
+  reports::add_stores(campaigns, summary);
   const Status written = write_suite_reports(out, summary);
   write_run_pages(out, summary);
   if (arguments.format == "json") {

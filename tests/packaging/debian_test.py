@@ -89,6 +89,7 @@ class FirstRun(InNewDebian):
         told = self.inside("plumbline sim --seeds 100").stdout
         print(f"plumbline sim --seeds 100: {time.monotonic() - began:.0f} s")
         self.assertRegex(told, r"\nall +\d+")
+        self.assertRegex(told, r"\nring +20 +20 ")
         self.purge("plumbline")
 
         began = time.monotonic()

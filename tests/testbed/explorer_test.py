@@ -295,6 +295,59 @@ class Trace(Case):
         self.assertGreater(received, 1000)
 
 
+class AllStores(Case):
+    STORES = ["controller", "map", "mvcc", "partition", "ring"]
+
+    def sim(self, *words, code=0):
+        """Without the regressions, which take longer than a few seeds."""
+        (self.folder / "scenarios/regressions").mkdir(parents=True, exist_ok=True)
+        return self.call("sim", *words, code=code, program=PLUMBLINE)
+
+    def rows(self, text):
+        return {name: int(seeds) for name, seeds in re.findall(r"^(\S+) +(\d+) +\d+ ", text, re.M)}
+
+    def test_merged_shards_have_a_row_for_each_store_in_each_report(self):
+        for shard in (1, 2):
+            self.sim("--seeds", 5, "--shard", f"{shard}/2", "--out", shard)
+        told = self.call("merge", 1, 2, "--out", "out", code=0, program=PLUMBLINE).stdout
+        self.assertEqual(self.rows(told), {**dict.fromkeys(self.STORES, 1), "all": 5})
+        self.assertEqual(sorted(json.loads(self.read("out/suite.json"))["stores"]), self.STORES)
+        table = self.read("out/suite.html").split("Verdicts by store")[-1].split("</table>")[0]
+        for store in self.STORES:
+            self.assertIn(f">{store}<", table)
+            self.assertIn(f"| {store} |", self.read("out/suite.md"))
+        self.assertEqual(self.sim("--seeds", 5).stdout, told)
+        self.assertEqual(len(self.results("out")), 5)
+
+    def test_one_of_five_shards_tests_several_stores(self):
+        told = self.sim("--seeds", 10, "--shard", "3/5").stdout
+        self.assertEqual(self.rows(told), {"controller": 1, "ring": 1, "all": 2})
+
+    def test_replay_gives_a_seed_the_same_scenario(self):
+        told = self.sim("--seed", 4, "--check-determinism", "100%").stdout
+        self.assertEqual(self.rows(told), {"ring": 1})
+        self.assertIn(self.results("out")[0]["trace_hash"],
+                      self.call("replay", "--seed", 4, code=0, program=PLUMBLINE).stdout)
+
+    def test_earlier_results_of_a_named_suite_count_for_their_store(self):
+        told = self.sim("scenarios/suites/default", "--seed", 4).stdout
+        self.assertEqual(self.rows(told), {"power": 1})
+        self.assertEqual(self.rows(self.sim("--seed", 4).stdout), {"map": 1, "ring": 1, "all": 2})
+
+    def test_the_default_is_a_hundred_seeds_after_the_regressions(self):
+        (self.folder / "scenarios/regressions").mkdir(parents=True)
+        shutil.copy(ROOT / "scenarios/regressions/power-0x1ec0.json",
+                    self.folder / "scenarios/regressions")
+        told = self.sim("--shard", "1/100").stdout
+        self.assertEqual(self.rows(told), {"(regressions)": 1, "map": 1, "all": 2})
+        self.assertIn("the 100 seeds", self.read("out/campaigns.jsonl"))
+        self.assertIn("To test more, add --seeds", told)
+
+    def test_a_store_without_scenarios_is_not_skipped(self):
+        (self.folder / "scenarios/suites/controller").mkdir(parents=True)
+        self.assertIn("no scenarios in scenarios/suites/controller", self.sim(code=2).stderr)
+
+
 if __name__ == "__main__":
     LOCK_SERVICE, PLUMBLINE = (str(pathlib.Path(one).resolve()) for one in sys.argv[1:3])
     unittest.main(argv=sys.argv[:1] + sys.argv[3:])

@@ -37,8 +37,8 @@ using scenarios::CampaignOptions;
 using scenarios::CampaignProgress;
 
 constexpr std::uint64_t kSeedsByDefault = 1000;
-constexpr std::uint64_t kSeedsPerStore =
-    20;  // few, because this is the first command of a new user
+// Few, because `sim` without arguments is the first command of a new user.
+constexpr std::uint64_t kSeedsPerStore = 15;
 
 struct SimArguments {
   std::vector<std::string> scenarios;

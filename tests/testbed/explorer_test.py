@@ -334,13 +334,13 @@ class AllStores(Case):
         self.assertEqual(self.rows(told), {"power": 1})
         self.assertEqual(self.rows(self.sim("--seed", 4).stdout), {"map": 1, "ring": 1, "all": 2})
 
-    def test_the_default_is_a_hundred_seeds_after_the_regressions(self):
+    def test_the_default_is_75_seeds_after_the_regressions(self):
         (self.folder / "scenarios/regressions").mkdir(parents=True)
         shutil.copy(ROOT / "scenarios/regressions/power-0x1ec0.json",
                     self.folder / "scenarios/regressions")
-        told = self.sim("--shard", "1/100").stdout
+        told = self.sim("--shard", "1/75").stdout
         self.assertEqual(self.rows(told), {"(regressions)": 1, "map": 1, "all": 2})
-        self.assertIn("the 100 seeds", self.read("out/campaigns.jsonl"))
+        self.assertIn("the 75 seeds", self.read("out/campaigns.jsonl"))
         self.assertIn("To test more, add --seeds", told)
 
     def test_a_store_without_scenarios_is_not_skipped(self):

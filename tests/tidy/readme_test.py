@@ -20,7 +20,7 @@ import unittest
 import tree
 from support.pages import Command, blocks, missing_line
 
-SEEDS = 14  # two rounds of the default suite
+SEEDS = 14  # at least two for each store
 SECONDS_MAX = 120
 PROGRAM = "plumbline"  # set by main, as is the next
 HAS_PLANTS = False

@@ -143,8 +143,14 @@ void RaftCluster::follow_healing(NodeId node) {
     identity.looks_emptied = false;
   }
   if (running->has_forgotten()) {
-    if (!is_forgetful(node) && !identity.looks_emptied && !disk_was_damaged(node) &&
-        !disk_was_tormented(node)) {
+    // Healing also repairs what a bug has lost, and would hide that bug. So it needs a cause.
+    const bool is_expected = is_forgetful(node) || identity.looks_emptied;
+    if (!is_expected && disk_was_wiped(node)) {
+      // It must refuse to start, because the peers that remember it may be out of reach.
+      fail("wiped-member-stays-down",
+           name_of(node) + " runs as " + raft::describe(identity.replica) +
+               " until a peer stops it, although it knows that its disk was wiped");
+    } else if (!is_expected && !disk_was_damaged(node) && !disk_was_tormented(node)) {
       fail("healthy-member-stays", name_of(node) + " gives up the data of " +
                                        raft::describe(identity.replica) +
                                        ", although nothing has happened to its disk");

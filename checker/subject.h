@@ -8,6 +8,9 @@
 
 namespace plumbline::checker {
 
+// Gives the type another name for the linker than the Subject of explain/glossary.h has.
+inline namespace judged {
+
 // What a history is about and what it is held to.
 struct Subject {
   enum class Family : std::uint8_t {
@@ -25,6 +28,8 @@ struct Subject {
   bool has_caches = false;                   // Of kLinear: some reads were answered by caches.
   const GuaranteeInfo* guarantee = nullptr;  // Of kGuarantee.
 };
+
+}  // namespace judged
 
 // The problem says in a sentence why there is nothing to judge by.
 // REQUIRES: fault_of(history) finds nothing.

@@ -14,6 +14,7 @@
 #include "scenarios/explore/fork_pool.h"
 #include "scenarios/explore/plant_hunt.h"
 #include "scenarios/explore/seed_job.h"
+#include "scenarios/model/cores.h"
 #include "scenarios/model/engine.h"
 #include "scenarios/model/run.h"
 

@@ -1,10 +1,14 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
 #include "scenarios/cli/exit_code.h"
-#include "scenarios/model/cores.h"
+
+namespace plumbline::model {
+struct Core;
+}  // namespace plumbline::model
 
 namespace plumbline::cli {
 

@@ -13,8 +13,6 @@ import installed
 
 RELEASE = configparser.ConfigParser()
 RELEASE.read(HERE / "testdata/interface-1ec4098.ini")
-# In the release, too, it includes a header that is not installed.
-INCOMPLETE = "scenarios/cli/model_plants.h"
 # These need a source file of their own, because checker/subject.h also defines checker::Subject.
 APART = {"checker/explain/glossary.h", "checker/explain/glossary_entries.h"}
 
@@ -83,7 +81,7 @@ class Installed(installed.Case):
         # Otherwise the compiler could find a header in another installation.
         self.assertFalse([one for one in headers("installed")
                           if not (self.prefix / "include/plumbline" / one).exists()])
-        together = set(headers("installed")) - APART - {INCOMPLETE}
+        together = set(headers("installed")) - APART
         (self.folder / "main.cc").write_text(includes(together) + MAIN, "utf-8")
         (self.folder / "apart.cc").write_text(includes(APART), "utf-8")
         components = "".join(COMPONENT.format(name, RELEASE["targets"][name])

@@ -38,8 +38,9 @@ set(CMAKE_FIND_PACKAGE_TARGETS_GLOBAL ON)
 find_package(nlohmann_json REQUIRED)
 if(PLUMBLINE_CLIENT_ONLY)
   find_package(Boost 1.81 REQUIRED COMPONENTS context)
-  foreach(module nodes/base nodes/trace nodes/world nodes/fiber nodes/controller/cache
-      nodes/controller/cache_client nodes/service/directory network/http1 real/asio real/sdk)
+  foreach(module nodes/base nodes/base/json nodes/trace nodes/world nodes/fiber
+      nodes/controller/cache nodes/controller/cache_client nodes/service/directory network/http1
+      real/asio real/sdk)
     add_subdirectory(${module})
   endforeach()
   return()

@@ -1,5 +1,5 @@
 foreach(module
-    base trace world fiber
+    base base/json trace world fiber
     raft raft/witness log machine storage replica client
     service/access service/directory service/forward service/lease service/salvage service/watch
     map

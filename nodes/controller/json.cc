@@ -1,11 +1,11 @@
 #include "nodes/controller/json.h"
 
 #include <limits>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 
 #include "nodes/base/base64.h"
+#include "nodes/base/json/json.h"
 #include "nodes/base/plain_json.h"
 #include "nodes/base/quote_json.h"
 
@@ -85,8 +85,7 @@ class Members {
 
 Members parse_body(BytesView text) {
   if (std::optional<json> plain = parse_plain_object<json>(text)) return Members(std::move(*plain));
-  return Members(text.empty() ? json::object()
-                              : json::parse(text, nullptr, /*allow_exceptions=*/false));
+  return Members(text.empty() ? json::object() : parse_json_text(text));
 }
 
 Value take_value(Members& members) {

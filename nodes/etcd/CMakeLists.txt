@@ -4,4 +4,4 @@ plumbline_room(nodes_etcd
     network_etcd_forward network_dkv network_http1 network_http2 nodes_forward
     network_etcd_admin network_etcd_auth network_etcd_cluster nodes_access
     network_grpc_health nodes_gateway nodes_locks
-  LIBS nlohmann_json::nlohmann_json ${NETTLE_LIBRARY})
+  nodes_json LIBS ${NETTLE_LIBRARY})

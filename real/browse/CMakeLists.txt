@@ -1,2 +1,2 @@
 plumbline_room(real_browse
-  DEPS nodes_controller nodes_etcd network_http1 LIBS nlohmann_json::nlohmann_json)
+  DEPS nodes_controller nodes_etcd network_http1 nodes_json)

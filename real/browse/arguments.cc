@@ -1,11 +1,11 @@
 #include "real/browse/arguments.h"
 
 #include <limits>
-#include <nlohmann/json.hpp>
 #include <set>
 #include <utility>
 
 #include "nodes/base/base64.h"
+#include "nodes/base/json/json.h"
 #include "nodes/controller/json.h"
 
 namespace plumbline::browse {
@@ -94,7 +94,7 @@ Result<Arguments> parse_arguments(BytesView body, std::string_view names) {
   if (controller::has_too_many_parts(body)) {
     return Error{Errc::kInvalid, "the JSON has too many elements; send fewer writes"};
   }
-  const json object = json::parse(body, nullptr, /*allow_exceptions=*/false);
+  const json object = parse_json_text(body);
   std::string problem;
   Fields fields(object, names, problem);
   Arguments arguments{.space = fields.text("namespace"),

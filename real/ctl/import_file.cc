@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "nodes/base/json/json.h"
 #include "real/ctl/text.h"
 
 namespace plumbline::ctl {
@@ -31,7 +32,7 @@ Bytes bytes_of_line(const nlohmann::json& object, const std::string& name, std::
 ImportLine parse_line(const std::string& text, std::size_t number) {
   static const std::set<std::string> kStrings{"key", "key_hex", "value", "value_hex", "type"};
   // Unlike ordered_json, this type copies no member, so deep nesting cannot exhaust the stack.
-  const auto object = nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/false);
+  const auto object = parse_json_text(text);
   if (!object.is_object()) {
     refuse_line(number, R"(expected one JSON object in UTF-8, as {"key": "a", "value": "1"})");
   }

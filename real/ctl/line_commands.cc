@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "nodes/base/base64.h"
+#include "nodes/base/json/json.h"
 #include "real/ctl/remote.h"
 #include "real/ctl/stores/table.h"
 #include "real/ctl/stores/wording.h"
@@ -57,7 +58,7 @@ class Lines {
         line[name] = item[name];
       }
     }
-    return line.dump();
+    return dump_json(line);
   }
 
   std::string as_text(const Remote::Json& item) const {
@@ -70,7 +71,8 @@ class Lines {
       } else if (has_bytes(name)) {
         line += "\t" + (is_hex_ ? to_hex : as_column)(bytes_in(item, name.c_str()));
       } else {
-        line += "\t" + as_column(item[name].is_string() ? item.value(name, "") : item[name].dump());
+        line +=
+            "\t" + as_column(item[name].is_string() ? item.value(name, "") : dump_json(item[name]));
       }
     }
     return line.erase(0, 1);
@@ -131,7 +133,7 @@ Report run_watch(Remote& remote, const CommonFlags& flags, const LineFlags& aske
   arguments["revision"] = asked.since.value_or(now.at("revision").get<std::int64_t>());
   arguments["waitMs"] = kWatchWaitMs;
   for (;;) {
-    const std::string seen = arguments["revision"].dump();
+    const std::string seen = dump_json(arguments["revision"]);
     Remote::Json page;
     try {
       page = remote.read("changes", arguments, milliseconds(kWatchWaitMs));

@@ -2,6 +2,7 @@
 #include <string_view>
 
 #include "real/command_line/manual.h"
+#include "real/command_line/parse.h"
 #include "real/command_line/refusal.h"
 #include "real/ctl/commands.h"
 #include "real/ctl/stores/table.h"
@@ -62,11 +63,9 @@ int main(int argc, char** argv) {
     std::fputs(plumbline::first_steps(app, manual()).c_str(), stderr);
     return exit_code(Outcome::kUsage);
   }
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    if (error.get_exit_code() == 0) return app.exit(error);  // --help, --version
-    report = {Outcome::kUsage, plumbline::refusal(app, error, argc, argv)};
+  if (const auto error = plumbline::parse_arguments(app, argc, argv)) {
+    if (error->get_exit_code() == 0) return 0;  // --help, --version
+    report = {Outcome::kUsage, plumbline::refusal(app, *error, argc, argv)};
   }
   return print(report, wants_json(argc, argv));
 }

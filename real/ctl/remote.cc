@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "nodes/base/base64.h"
+#include "nodes/base/json/json.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/base/retry.h"
 #include "nodes/base/utf8.h"
@@ -77,7 +78,7 @@ http1::Request Remote::request_for(const std::string& name, Json arguments) cons
   } else if (kind_->has_namespaces && name != "namespaces" && name != "changes") {
     throw Failure{Outcome::kUsage, kNeedsNamespace};
   }
-  return {.method = "POST", .path = "/plumbctl/v1/" + name, .body = arguments.dump()};
+  return {.method = "POST", .path = "/plumbctl/v1/" + name, .body = dump_json(arguments)};
 }
 
 http1::Reply Remote::send(http1::Request request, Call call, Duration wait) {
@@ -114,15 +115,17 @@ http1::Reply Remote::send(http1::Request request, Call call, Duration wait) {
 }
 
 Remote::Json Remote::read(const std::string& name, Json arguments, Duration wait) {
-  return Json::parse(send(request_for(name, std::move(arguments)), Call::kRead, wait).body);
+  return parse_json_or_throw<Json>(
+      send(request_for(name, std::move(arguments)), Call::kRead, wait).body);
 }
 
 Remote::Json Remote::change(const std::string& name, Json arguments) {
-  return Json::parse(send(request_for(name, std::move(arguments)), Call::kChange).body);
+  return parse_json_or_throw<Json>(
+      send(request_for(name, std::move(arguments)), Call::kChange).body);
 }
 
 http1::Reply Remote::post(const std::string& path, const Json& body) {
-  return send({.method = "POST", .path = path, .body = body.dump()}, Call::kChange);
+  return send({.method = "POST", .path = path, .body = dump_json(body)}, Call::kChange);
 }
 
 void Remote::download_backup(const std::string& path, const TakeBytes& take) {

@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <cstring>
 
+#include "nodes/base/json/json.h"
 #include "real/ctl/text.h"
 
 namespace plumbline::ctl {
@@ -15,7 +16,7 @@ std::string json_of(const Report& report) {
   nlohmann::ordered_json object = {{"outcome", name_of(report.outcome)}};
   if (report.outcome != Outcome::kDone) add_bytes(object, "message", report.text, /*hex=*/false);
   object.update(report.fields);
-  return object.dump() + "\n";
+  return dump_json(object) + "\n";
 }
 
 std::string text_for_terminal(const std::string& value) {

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "real/command_line/manual.h"
+#include "real/command_line/parse.h"
 #include "real/command_line/refusal.h"
 #include "real/process/node_flags.h"
 #include "real/process/salvage_commands.h"
@@ -31,11 +32,9 @@ std::optional<int> parse(CLI::App& app, int argc, char** argv) {
     std::fputs(plumbline::first_steps(app, manual()).c_str(), stderr);
     return static_cast<int>(Exit::kUsage);
   }
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    if (error.get_exit_code() == 0) return app.exit(error);  // --help, --version
-    std::fprintf(stderr, "plumbd: %s\n", plumbline::refusal(app, error, argc, argv).c_str());
+  if (const auto error = plumbline::parse_arguments(app, argc, argv)) {
+    if (error->get_exit_code() == 0) return 0;  // --help, --version
+    std::fprintf(stderr, "plumbd: %s\n", plumbline::refusal(app, *error, argc, argv).c_str());
     return static_cast<int>(Exit::kUsage);
   }
   return std::nullopt;

@@ -17,7 +17,7 @@ target_link_options(plumkv PRIVATE LINKER:--version-script=${exports} LINKER:-z,
 
 # The programs link the same objects, whose functions must still be inlined.
 foreach(part nodes_base nodes_trace nodes_world nodes_fiber nodes_cache nodes_cache_client
-    nodes_directory network_http1 real_asio)
+    nodes_json nodes_directory network_http1 real_asio)
   set_target_properties(${part} PROPERTIES POSITION_INDEPENDENT_CODE ON)
   target_compile_options(${part} PRIVATE -fno-semantic-interposition)
 endforeach()

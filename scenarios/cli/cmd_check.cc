@@ -7,13 +7,13 @@
 #include <fstream>
 #include <iostream>
 #include <new>
-#include <nlohmann/json.hpp>
 #include <optional>
 
 #include "checker/check.h"
 #include "checker/formats/load.h"
 #include "checker/verdict/render.h"
 #include "checker/verdict/verdict_json.h"
+#include "nodes/base/json/json.h"
 #include "reports/check_page.h"
 #include "scenarios/cli/check_manifest.h"
 #include "scenarios/cli/commands.h"
@@ -85,9 +85,8 @@ void print(const CheckArguments& arguments, const std::string& path,
     // One line for each history, so that the output of many is JSON lines.
     nlohmann::ordered_json line;
     line["file"] = path;
-    line["result"] = nlohmann::ordered_json::parse(checker::to_json(result));
-    std::printf("%s\n",
-                line.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace).c_str());
+    line["result"] = parse_json_or_throw<nlohmann::ordered_json>(checker::to_json(result));
+    std::printf("%s\n", dump_json_lossy(line).c_str());
   }
 }
 

@@ -6,8 +6,9 @@
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
-#include <nlohmann/json.hpp>
+#include <sstream>
 
+#include "nodes/base/json/json.h"
 #include "nodes/base/nearest.h"
 #include "reports/text.h"
 #include "scenarios/cli/commands.h"
@@ -138,12 +139,12 @@ nlohmann::ordered_json json_of(const Walk& walk, const Exploration& e) {
 void keep_exhausted(const Walk& walk, const Exploration& e, const std::string& path) {
   nlohmann::ordered_json json = json_of(walk, e);
   json["identity"] = identity_of(walk);
-  std::ofstream(path) << json.dump() << "\n";
+  std::ofstream(path) << dump_json(json) << "\n";
 }
 
 std::optional<Exploration> exhausted_before(const Walk& walk, const std::string& path) {
   std::ifstream file(path);
-  const auto json = nlohmann::json::parse(file, nullptr, false);
+  const auto json = parse_json_text((std::ostringstream() << file.rdbuf()).str());
   if (!json.is_object() || json.value("identity", "") != identity_of(walk)) return std::nullopt;
   Exploration e;
   e.states = json.value("states", std::uint64_t{0});
@@ -224,7 +225,7 @@ void tell_failure(const model::Core& core, const ModelArguments& arguments, cons
 
 void tell_result(const ModelArguments& arguments, const Walk& walk, const Exploration& e) {
   if (arguments.format == "json") {
-    std::printf("%s\n", json_of(walk, e).dump().c_str());
+    std::printf("%s\n", dump_json(json_of(walk, e)).c_str());
   } else {
     tell_row(walk.scope, e);
   }

@@ -2,13 +2,13 @@
 
 #include <cstdio>
 #include <filesystem>
-#include <nlohmann/json.hpp>
 #include <optional>
 
 #ifdef PLUMBLINE_PLANTS
 #include "plumbline_plants.h"
 #endif
 
+#include "nodes/base/json/json.h"
 #include "scenarios/cli/plant_switch.h"
 #include "scenarios/cli/terminal.h"
 #include "scenarios/explore/fork_pool.h"
@@ -62,18 +62,17 @@ std::string walk_planted(const ModelHunt& hunt, const std::string& plant,
                               .steps = walked->words(e.path)};
     (void)model::save_run(run, (fs::path(hunt.out) / (plant + ".json")).string());
   }
-  return json{{"property", e.finding ? e.finding->property : ""},
-              {"depth", e.finding ? e.path.size() : e.depth},
-              {"states", e.states},
-              {"seconds", e.processor_seconds},
-              {"planted", planted_text_ran()},
-              {"ended", e.end == model::End::kExhausted || e.finding.has_value()}}
-      .dump();
+  return dump_json(json{{"property", e.finding ? e.finding->property : ""},
+                        {"depth", e.finding ? e.path.size() : e.depth},
+                        {"states", e.states},
+                        {"seconds", e.processor_seconds},
+                        {"planted", planted_text_ran()},
+                        {"ended", e.end == model::End::kExhausted || e.finding.has_value()}});
 }
 
 Walked read_end(const std::string& scope, const scenarios::JobEnd& end) {
   Walked walked{.scope = scope};
-  const json answer = json::parse(end.answer, nullptr, false);
+  const json answer = parse_json_text(end.answer);
   if (end.how != scenarios::JobEnd::How::kFinished || !answer.is_object()) {
     walked.ended = end.how == scenarios::JobEnd::How::kCrashed;
     if (walked.ended) walked.property = "a crash: " + end.first_error_line();

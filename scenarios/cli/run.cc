@@ -4,6 +4,7 @@
 
 #include "nodes/base/nearest.h"
 #include "real/command_line/manual.h"
+#include "real/command_line/parse.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/terminal.h"
 #include "scenarios/run/run_directory.h"
@@ -24,7 +25,7 @@ std::vector<std::string> known_names(const CLI::App& app) {
 }
 
 int refuse(const CLI::App& app, const CLI::ParseError& error, int argc, char** argv) {
-  if (error.get_exit_code() == 0) return app.exit(error);  // --help
+  if (error.get_exit_code() == 0) return 0;  // --help
   std::string line = error.what();
   const bool has_word = argc > 1 && argv[1][0] != '-';
   if (app.get_subcommands().empty() && has_word) line = "unknown command " + std::string(argv[1]);
@@ -77,10 +78,8 @@ int run(CLI::App& app, Program& program, int argc, char** argv) {
     std::fputs(first_steps(app, manual_of(program)).c_str(), stderr);
     return static_cast<int>(Exit::kUsage);
   }
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    return refuse(app, error, argc, argv);
+  if (const auto error = parse_arguments(app, argc, argv)) {
+    return refuse(app, *error, argc, argv);
   }
   return static_cast<int>(program.exit);
 }

@@ -1,10 +1,10 @@
 #include "scenarios/controller/backup_workload.h"
 
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
 
+#include "nodes/base/json/json.h"
 #include "nodes/controller/node.h"
 #include "nodes/controller/restore.h"
 #include "scenarios/controller/http_store.h"
@@ -19,7 +19,7 @@ class DownloadClient final : public BackupLoop {
  private:
   checker::Outcome write(Yield& yield, const std::string& key) override {
     http1::Request put = key_request("PUT", "saved", key);
-    put.body = nlohmann::json{{"value", key}}.dump();
+    put.body = dump_json(nlohmann::json{{"value", key}});
     return store_.ask(yield, put).status == 200 ? checker::Outcome::kOk
                                                 : checker::Outcome::kUnknown;
   }
@@ -38,7 +38,7 @@ std::optional<BackedUp> read_saved_keys(Yield& yield, World& world, const Addres
       http1::ask(yield, world, server, {"GET", "/v1/kv/saved"}, world.clock.now() + seconds(10));
   if (reply.status != 200) return std::nullopt;
   BackedUp found;
-  for (const nlohmann::json& entry : nlohmann::json::parse(reply.body)) {
+  for (const nlohmann::json& entry : parse_json_or_throw(reply.body)) {
     found.values[entry.value("key", "")] = entry.value("value", "");
   }
   return found;

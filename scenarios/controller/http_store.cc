@@ -1,10 +1,10 @@
 #include "scenarios/controller/http_store.h"
 
 #include <cstdlib>
-#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "network/http1/path.h"
+#include "nodes/base/json/json.h"
 #include "nodes/base/retry.h"
 #include "scenarios/controller/typed_number.h"
 
@@ -27,9 +27,7 @@ Outcome outcome_of(const http1::Request& request, const http1::Reply& reply) {
   }
 }
 
-json parse_body(const http1::Reply& reply) {
-  return json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
-}
+json parse_body(const http1::Reply& reply) { return parse_json_text(reply.body); }
 
 std::string text_in(const json& entry, const char* member) {
   const auto found = entry.find(member);
@@ -51,7 +49,7 @@ http1::Request key_request(const char* method, const std::string& space, const s
 http1::Request put_request(const std::string& space, const std::string& key, std::int64_t number) {
   const cache::Value value = encode_number(number);
   http1::Request request = key_request("PUT", space, key);
-  request.body = json{{"value", value.text}, {"type", value.type}}.dump();
+  request.body = dump_json(json{{"value", value.text}, {"type", value.type}});
   return request;
 }
 

@@ -1,6 +1,6 @@
-#include <nlohmann/json.hpp>
 #include <utility>
 
+#include "nodes/base/json/json.h"
 #include "scenarios/controller/controller_loop.h"
 #include "scenarios/controller/typed_number.h"
 #include "scenarios/controller/workloads.h"
@@ -44,7 +44,8 @@ class RightsClient final : public ControllerLoop {
     if (kind != 1) rights.emplace_back("write");
     nlohmann::json body = {{"secret", secret()}};
     body["rights"][0] = {{"namespace", kGranted}, {"read", kind != 0}, {"write", kind != 1}};
-    const http1::Request put{.method = "PUT", .path = "/v1/tokens/" + token_, .body = body.dump()};
+    const http1::Request put{
+        .method = "PUT", .path = "/v1/tokens/" + token_, .body = dump_json(body)};
     return admin_.record(yield, Function::kAdd, key_in(kGranted), Values(1, rights), put).outcome ==
            checker::Outcome::kOk;
   }

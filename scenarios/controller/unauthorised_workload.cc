@@ -1,10 +1,10 @@
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "network/http2/client.h"
+#include "nodes/base/json/json.h"
 #include "scenarios/controller/http_store.h"
 #include "scenarios/controller/workloads.h"
 #include "scenarios/raft/unauthorised_loop.h"
@@ -55,7 +55,8 @@ class UnauthorisedHttpClient final : public UnauthorisedLoop {
     const std::string secret = "the-secret-of-" + name;
     nlohmann::json body = {{"secret", secret}};
     body["rights"][0] = {{"namespace", "a"}, {"read", true}, {"write", true}};
-    const http1::Request grant{.method = "PUT", .path = "/v1/tokens/" + name, .body = body.dump()};
+    const http1::Request grant{
+        .method = "PUT", .path = "/v1/tokens/" + name, .body = dump_json(body)};
     const auto succeeds = [&](const http1::Request& request, const std::string& token) {
       return ask(yield, request, token).status / 100 == 2;
     };
@@ -72,7 +73,7 @@ class UnauthorisedHttpClient final : public UnauthorisedLoop {
   void use_session_of_administrator(Yield& yield, const std::string& secret) {
     const http1::Reply opened = ask(yield, {"POST", "/v1/sessions"}, kAdminToken);
     if (opened.status != 200) return;
-    const std::string session = nlohmann::json::parse(opened.body).value("session", "");
+    const std::string session = parse_json_or_throw(opened.body).value("session", "");
     const auto put_as = [&](const std::string& token, const char* numbers) {
       http1::Request put = put_request("a", "k", 2);
       put.headers.emplace_back("plum-session", session + numbers);

@@ -1,9 +1,9 @@
 #include "scenarios/explore/causes.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "nodes/base/hash.h"
+#include "nodes/base/json/json.h"
 #include "scenarios/explore/futures.h"
 #include "scenarios/explore/run_outcome.h"
 #include "scenarios/explore/seed_job.h"
@@ -195,8 +195,7 @@ class CauseSearch {
         events.push_back(trace.render(record));
       }
     }
-    return nlohmann::json({{"events", events}, {"plant", plant_times}})
-        .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+    return dump_json_lossy(nlohmann::json({{"events", events}, {"plant", plant_times}}));
   }
 
   // A run that crashes can be read only up to some time before that.
@@ -205,7 +204,7 @@ class CauseSearch {
     if (why_.rise) limits.push_back(why_.rise->to.at_us);
     for (const std::int64_t until_us : limits) {
       const JobEnd end = ForkPool({}).run_all({[&] { return observe_until(until_us); }}).front();
-      const auto answer = nlohmann::json::parse(end.answer, nullptr, false);
+      const auto answer = parse_json_text(end.answer);
       if (!answer.is_object()) continue;
       why_.plant_ran_at_us = answer["plant"].get<std::vector<std::int64_t>>();
       if (!why_.rise) return;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
-#include <nlohmann/json.hpp>
 
 #include "nodes/base/hex.h"
 #include "scenarios/explore/campaign.h"
@@ -11,6 +10,7 @@
 #include "scenarios/spec/seeds.h"
 
 #ifdef PLUMBLINE_PLANTS
+#include "nodes/base/json/json.h"
 #include "plumbline_plants.h"
 #endif
 
@@ -96,14 +96,14 @@ void PlantHunt::load() {
   std::ifstream file(std::filesystem::path(options_.out) / "plants.jsonl");
   std::string line;
   while (std::getline(file, line)) {
-    const Json json = Json::parse(line, nullptr, false);
+    const Json json = parse_json_text<Json>(line);
     if (json.is_object()) hunts_.push_back(from_json(json));
   }
 }
 
 Status PlantHunt::append(const Hunt& hunt) const {
   std::ofstream file(std::filesystem::path(options_.out) / "plants.jsonl", std::ios::app);
-  file << to_json(hunt).dump() << std::endl;
+  file << dump_json(to_json(hunt)) << std::endl;
   if (!file) return Error{Errc::kIo, "cannot write " + options_.out + "/plants.jsonl"};
   return {};
 }
@@ -146,9 +146,8 @@ Hunt PlantHunt::hunt(const PlantInfo& plant, std::uint64_t start,
                          ForkPool::Job([job = job_of(number)] { return hunted_seed(job); }));
       },
       [&](std::uint64_t number, const JobEnd& end) {
-        const Json line = Json::parse(
-            end.has_answer() ? end.answer : Campaign::line_of_dead_job(job_of(number), end),
-            nullptr, false);
+        const Json line = parse_json_text<Json>(
+            end.has_answer() ? end.answer : Campaign::line_of_dead_job(job_of(number), end));
         hunt.cpu_us += end.cpu_us;
         if (!line.is_object()) return;
         hunt.virtual_ms += line.value("virtual_ms", std::uint64_t{0});
@@ -245,7 +244,7 @@ std::string hunts_json(const std::vector<PlantInfo>& plants, const PlantHunt& hu
   for (const PlantInfo& plant : plants) {
     for (const Hunt& one : hunt.hunts_of(plant)) hunts.push_back(to_json(one));
   }
-  return Json({{"hunts", hunts}}).dump() + "\n";
+  return dump_json(Json({{"hunts", hunts}})) + "\n";
 }
 
 bool all_as_expected(const std::vector<PlantInfo>& plants, const PlantHunt& hunt) {

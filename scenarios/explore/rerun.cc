@@ -10,10 +10,10 @@
 #include <cstdio>
 #include <cstring>
 #include <fstream>
-#include <nlohmann/json.hpp>
 #include <sstream>
 #include <vector>
 
+#include "nodes/base/json/json.h"
 #include "scenarios/explore/seed_job.h"
 #include "scenarios/spec/run_file.h"
 #include "sim/trace_format.h"
@@ -99,7 +99,7 @@ Rerun rerun_in_new_process(const std::string& run_json, const std::string& trace
   std::vector<std::string> arguments = {"plumbline", "rerun", run_json};
   if (!trace.empty()) arguments.push_back(trace);
   const Output output = run_program(arguments, other_environment());
-  const Json answer = Json::parse(output.out, nullptr, false);
+  const Json answer = parse_json_text<Json>(output.out);
   if (!answer.is_object() || !answer.contains("trace_hash")) {
     rerun.error = output.out.substr(0, output.out.find('\n'));
     return rerun;
@@ -134,7 +134,7 @@ int rerun_main(const Systems& systems, const std::string& run_json, const std::s
     return 3;
   }
   const Json answer = {{"trace_hash", recorder.hash()}, {"events", run.simulation().events()}};
-  std::printf("%s\n", answer.dump().c_str());
+  std::printf("%s\n", dump_json(answer).c_str());
   return 0;
 }
 

@@ -1,8 +1,7 @@
 #include "scenarios/explore/run_outcome.h"
 
-#include <nlohmann/json.hpp>
-
 #include "nodes/base/hex.h"
+#include "nodes/base/json/json.h"
 #include "scenarios/explore/seed_job.h"
 
 namespace plumbline::scenarios {
@@ -16,15 +15,14 @@ std::string answer_with_outcome(SimRun& run) {
   run.run();
   const RunResult result = run.judge();
   const TrueTime at = result.at == TrueTime{} ? result.ended : std::min(result.at, result.ended);
-  return nlohmann::json({{"verdict", name_of(result.verdict)},
-                         {"property", result.property},
-                         {"hash", hex16(result.trace_hash)},
-                         {"at_ns", at.ns}})
-      .dump();
+  return dump_json(nlohmann::json({{"verdict", name_of(result.verdict)},
+                                   {"property", result.property},
+                                   {"hash", hex16(result.trace_hash)},
+                                   {"at_ns", at.ns}}));
 }
 
 RunOutcome outcome_of(const JobEnd& end) {
-  const auto answer = nlohmann::json::parse(end.answer, nullptr, false);
+  const auto answer = parse_json_text(end.answer);
   if (answer.is_object()) {
     return {answer.value("verdict", ""), answer.value("property", ""), answer.value("hash", ""),
             nanoseconds(answer.value("at_ns", std::int64_t{0}))};

@@ -1,9 +1,9 @@
 #include <cstring>
 #include <fstream>
-#include <nlohmann/json.hpp>
 #include <sstream>
 
 #include "nodes/base/hex.h"
+#include "nodes/base/json/json.h"
 #include "scenarios/explore/rerun.h"
 #include "sim/trace_format.h"
 
@@ -32,7 +32,7 @@ RawTrace load(const std::string& path) {
   const std::string bytes = content.str();
   const std::size_t line = bytes.find('\n');
   if (line == std::string::npos) return {};
-  return {Json::parse(bytes.substr(0, line), nullptr, false), bytes.substr(line + 1)};
+  return {parse_json_text<Json>(bytes.substr(0, line)), bytes.substr(line + 1)};
 }
 
 std::string kind_name(const RawTrace& trace, std::uint64_t id) {

@@ -1,2 +1,2 @@
 plumbline_room(scenarios_model DEPS nodes_base nodes_trace nodes_raft nodes_pipeline nodes_hash_ring
-  nodes_witness LIBS Threads::Threads nlohmann_json::nlohmann_json)
+  nodes_witness nodes_json LIBS Threads::Threads)

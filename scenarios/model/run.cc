@@ -1,7 +1,9 @@
 #include "scenarios/model/run.h"
 
 #include <fstream>
-#include <nlohmann/json.hpp>
+#include <sstream>
+
+#include "nodes/base/json/json.h"
 
 namespace plumbline::model {
 namespace {
@@ -29,7 +31,7 @@ Status save_run(const ModelRun& run, const std::string& path) {
                      {"plant", run.plant},  {"property", run.property}, {"sentence", run.sentence},
                      {"steps", run.steps}};
   std::ofstream file(path);
-  file << json.dump(1) << "\n";
+  file << dump_json(json, 1) << "\n";
   file.flush();
   if (!file) return Error{Errc::kIo, path + ": cannot be written"};
   return {};
@@ -38,7 +40,7 @@ Status save_run(const ModelRun& run, const std::string& path) {
 Result<ModelRun> load_run(const std::string& path) {
   std::ifstream file(path);
   if (!file) return Error{Errc::kNotFound, path + ": cannot be read"};
-  const Json json = Json::parse(file, nullptr, false);
+  const Json json = parse_json_text<Json>((std::ostringstream() << file.rdbuf()).str());
   if (!json.is_object()) return malformed(path, "not a saved run of the model checker");
   if (json.value("version", 0) != kVersion)
     return malformed(path,

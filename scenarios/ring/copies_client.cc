@@ -1,9 +1,9 @@
 #include <algorithm>
 #include <map>
-#include <nlohmann/json.hpp>
 #include <set>
 #include <string>
 
+#include "nodes/base/json/json.h"
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/ring/node_status.h"
 #include "scenarios/ring/workloads.h"
@@ -83,7 +83,7 @@ class CopiesClient final : public ClientLoop {
   void add_copies(NodeId node, BytesView lines) {
     for (std::size_t end = 0; (end = lines.find('\n')) != BytesView::npos;
          lines.remove_prefix(end + 1)) {
-      const auto copy = nlohmann::json::parse(std::string(lines.substr(0, end)), nullptr, false);
+      const auto copy = parse_json_text(std::string(lines.substr(0, end)));
       if (!copy.contains("owners")) continue;
       Copies& copies = keys_[copy.value("key", "")];
       copies.owners.clear();

@@ -1,7 +1,8 @@
 #include "scenarios/ring/node_status.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
+
+#include "nodes/base/json/json.h"
 
 namespace plumbline::scenarios {
 
@@ -21,7 +22,7 @@ std::optional<RingStatus> ask_ring_status(Yield& yield, World& world, http1::Cli
   const http1::Reply reply =
       client.call(yield, {.method = "GET", .path = "/status"}, world.clock.now() + seconds(1));
   if (reply.status != 200) return std::nullopt;
-  const auto object = nlohmann::json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
+  const auto object = parse_json_text(reply.body);
   if (!object.contains("members")) return std::nullopt;
   RingStatus status{object.value("epoch", std::uint64_t{0}), object.value("step", "") == "stable",
                     object.value("disk", "") == "ok", object.value("joined", false)};

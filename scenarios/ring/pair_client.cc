@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <charconv>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <utility>
@@ -9,6 +8,7 @@
 #include "network/http1/client.h"
 #include "network/http1/path.h"
 #include "nodes/base/base64.h"
+#include "nodes/base/json/json.h"
 #include "nodes/base/retry.h"
 #include "nodes/ring/quorum/merger.h"
 #include "scenarios/cluster/cluster.h"
@@ -46,7 +46,7 @@ class RingClient : public ClientLoop {
     http1::Request request{.method = "DELETE", .path = "/kv/" + http1::encode_percent(key)};
     if (value) {
       const json object = {{"key", key}, {"value", encode_base64(*value)}};
-      request = {.method = "POST", .path = "/kv", .body = object.dump()};
+      request = {.method = "POST", .path = "/kv", .body = dump_json(object)};
     }
     return record(index, ask(yield, request), {});
   }
@@ -66,7 +66,7 @@ class RingClient : public ClientLoop {
         ask(yield, {.method = "GET", .path = reads_at_ + http1::encode_percent(key)});
     std::optional<Bytes> value;
     if (reply.status == 200) {
-      const json object = json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
+      const json object = parse_json_text(reply.body);
       value = decode_base64(object.is_object() ? object.value("value", "") : "").value_or("");
     }
     record(index, reply, {result_of(value)});

@@ -6,12 +6,12 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <nlohmann/json.hpp>
 
 #include "checker/history/writer.h"
 #include "checker/verdict/verdict_json.h"
 #include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
+#include "nodes/base/json/json.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/seeds.h"
 
@@ -139,12 +139,12 @@ std::string verdict_json(const RunResult& result) {
   verdict["sentence"] = result.sentence;
   verdict["at_ms"] = result.at.ns / 1'000'000;
   verdict["at_event"] = result.at_event;
-  verdict["reports"] = Json::parse(checker::to_json(result.checked))["reports"];
+  verdict["reports"] = parse_json_or_throw<Json>(checker::to_json(result.checked))["reports"];
   verdict["faults"] = Json::array();
   for (const FaultPeriod& period : result.fault_periods) {
     verdict["faults"].push_back(fault_json(period, result.ended));
   }
-  return verdict.dump(1) + "\n";
+  return dump_json(verdict, 1) + "\n";
 }
 
 // The linker's fingerprint of this very program, from its note: changes with every change of the
@@ -226,12 +226,11 @@ std::string to_json(const ResultLine& line) {
   json["virtual_ms"] = result.ended.ns / 1'000'000;
   if (!line.run.empty()) json["run"] = line.run;
   json["replay"] = line.replay;
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+  return dump_json_lossy(json);
 }
 
 std::string line_head(const RunRequest& request, const std::string& plant) {
-  return head(request, RunVerdict::kPass, plant)
-      .dump(-1, ' ', false, Json::error_handler_t::replace);
+  return dump_json_lossy(head(request, RunVerdict::kPass, plant));
 }
 
 std::string place_of_crash(const std::string& sentence) {
@@ -247,7 +246,7 @@ std::string crash_line(const RunRequest& request, RunVerdict verdict, const std:
   json["signature"] = std::string(name_of(verdict)) + "/" + place_of_crash(sentence);
   if (!run.empty()) json["run"] = run;
   json["replay"] = replay;
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+  return dump_json_lossy(json);
 }
 
 Status write_run_directory(const std::string& directory, const RunFile& file,

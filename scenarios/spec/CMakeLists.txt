@@ -1,1 +1,1 @@
-plumbline_room(scenarios_spec DEPS nodes_base LIBS nlohmann_json::nlohmann_json)
+plumbline_room(scenarios_spec DEPS nodes_base nodes_json)

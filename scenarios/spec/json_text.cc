@@ -7,6 +7,8 @@
 #include <system_error>
 #include <vector>
 
+#include "nodes/base/json/json.h"
+
 namespace plumbline::scenarios {
 namespace {
 
@@ -40,9 +42,7 @@ std::string said(const std::exception& error) {
   return std::string(begin == std::string_view::npos ? what : what.substr(begin + kBefore.size()));
 }
 
-std::string dump(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
+std::string dump(const Json& json) { return dump_json_lossy(json); }
 
 // As dump(), with spaces after colons and commas. Only between tokens, so a string is not looked
 // into.
@@ -87,7 +87,7 @@ Result<Json> parse_json(std::string_view text, std::string_view origin) {
   };
   KeyWatch watch;
   try {
-    Json json = Json::parse(text, std::ref(watch));
+    Json json = parse_json_or_throw<Json>(text, std::ref(watch));
     if (watch.repeated().empty()) return json;
   } catch (const Json::exception& error) {
     return refuse(said(error));

@@ -2,6 +2,7 @@
 
 #include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
+#include "nodes/base/json/json.h"
 #include "scenarios/spec/visitors.h"
 
 namespace plumbline::scenarios {
@@ -75,7 +76,7 @@ std::string scenario_schema() {
 }
 
 std::uint64_t scenario_hash(const Scenario& scenario) {
-  return hash_bytes(Writer::write_object(scenario).dump());
+  return hash_bytes(dump_json(Writer::write_object(scenario)));
 }
 
 std::string scenario_hash_text(const Scenario& scenario) { return hex16(scenario_hash(scenario)); }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "nodes/base/assert.h"
+#include "nodes/base/json/json.h"
 #include "nodes/base/nearest.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/seeds.h"
@@ -80,7 +81,7 @@ std::optional<std::int64_t> Reader::integer(const Json& json, const std::string&
   const bool huge = json.is_number_unsigned() && json.get<std::uint64_t>() > INT64_MAX;
   const std::int64_t value = huge ? INT64_MAX : json.get<std::int64_t>();
   if (!huge && value >= about.low && value <= about.high) return value;
-  fail(path, json.dump() + " is out of range; " + std::to_string(about.low) + " to " +
+  fail(path, dump_json(json) + " is out of range; " + std::to_string(about.low) + " to " +
                  std::to_string(about.high) + " is allowed");
   return std::nullopt;
 }
@@ -112,7 +113,7 @@ void Reader::read(const Json& json, const std::string& path, std::uint32_t& valu
 
 void Reader::read(const Json& json, const std::string& path, std::uint64_t& value, const About&) {
   if (!json.is_number_integer()) return wrong_type(path, kNumber, json);
-  if (!json.is_number_unsigned()) return fail(path, json.dump() + " must not be negative");
+  if (!json.is_number_unsigned()) return fail(path, dump_json(json) + " must not be negative");
   value = json.get<std::uint64_t>();
 }
 

@@ -1,3 +1,3 @@
 plumbline_room(nodes_cache_client
   DEPS nodes_base nodes_world nodes_fiber nodes_cache network_http1
-  LIBS nlohmann_json::nlohmann_json)
+  nodes_json)

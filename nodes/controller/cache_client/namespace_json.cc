@@ -1,8 +1,8 @@
 #include "nodes/controller/cache_client/namespace_json.h"
 
-#include <nlohmann/json.hpp>
 #include <utility>
 
+#include "nodes/base/json/json.h"
 #include "nodes/base/plain_json.h"
 
 namespace plumbline::client {
@@ -16,12 +16,12 @@ constexpr const char* kDeleted = "deleted";
 json parse_flat(BytesView text) {
   if (std::optional<json> plain = parse_plain_object<json>(text)) return std::move(*plain);
   const auto keep = [](int depth, json::parse_event_t, json&) { return depth <= 1; };
-  return json::parse(text, keep, /*allow_exceptions=*/false);
+  return parse_json_text(text, keep);
 }
 
 std::optional<Bytes> dump_if_utf8(const json& value) {
   try {
-    return value.dump();
+    return dump_json(value);
   } catch (const json::type_error&) {
     return std::nullopt;
   }
@@ -86,7 +86,7 @@ std::optional<std::string> session_from_json(BytesView text) {
 }
 
 // The parser takes NUL for the end of the text.
-bool is_json(BytesView text) { return text.find('\0') == BytesView::npos && json::accept(text); }
+bool is_json(BytesView text) { return text.find('\0') == BytesView::npos && is_json_text(text); }
 
 std::optional<Bytes> array_to_json(const std::vector<std::string>& texts) {
   return dump_if_utf8(texts);

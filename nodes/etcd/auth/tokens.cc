@@ -5,10 +5,10 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "nodes/base/base64.h"
+#include "nodes/base/json/json.h"
 #include "nodes/service/access/secrets.h"
 
 namespace plumbline::etcd {
@@ -36,7 +36,7 @@ std::string Tokens::unsigned_token(const std::string& algorithm, const access::C
   const nlohmann::json claims = {{"username", caller.user},
                                  {"revision", caller.signed_in},
                                  {"exp", whole_seconds(clock_.wall() + ttl) + 1}};
-  return token_part(head.dump()) + "." + token_part(claims.dump());
+  return token_part(dump_json(head)) + "." + token_part(dump_json(claims));
 }
 
 std::optional<std::string> Tokens::issue(const Bytes& key, const access::Caller& caller) const {
@@ -84,8 +84,7 @@ std::optional<Tokens::Verified> Tokens::read(BytesView token) const {
       signature && (access::are_equal_secrets(*signature, access::sign(key_, text)) ||
                     (options_.signer && options_.signer->verify(text, *signature)));
   if (!is_signed) return std::nullopt;
-  nlohmann::json claims = nlohmann::json::parse(
-      decode_base64(text.substr(first + 1)).value_or(Bytes()), nullptr, false);
+  nlohmann::json claims = parse_json_text(decode_base64(text.substr(first + 1)).value_or(Bytes()));
   if (!claims.is_object() || !claims["username"].is_string() ||
       !claims["revision"].is_number_unsigned() || !claims["exp"].is_number_unsigned()) {
     return std::nullopt;

@@ -1,8 +1,7 @@
 #include "nodes/etcd/dkv/dkv_json.h"
 
-#include <nlohmann/json.hpp>
-
 #include "nodes/base/base64.h"
+#include "nodes/base/json/json.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -21,9 +20,7 @@ bool read_bytes(const json& object, const char* name, std::string& into) {
 }
 
 // Messages may quote what a client has sent.
-Bytes text_of(const json& value) {
-  return value.dump(-1, ' ', false, json::error_handler_t::replace);
-}
+Bytes text_of(const json& value) { return dump_json_lossy(value); }
 
 json to_value(const v0::Node& node) { return {{"id", node.id()}, {"addr", node.addr()}}; }
 
@@ -32,7 +29,7 @@ json to_value(const v0::Node& node) { return {{"id", node.id()}, {"addr", node.a
 std::optional<v0::PutRequest> put_from_json(BytesView text) {
   // What lies deeper has no meaning here, and could take much memory.
   const auto keep = [](int depth, json::parse_event_t, json&) { return depth <= 1; };
-  const json object = json::parse(text, keep, /*allow_exceptions=*/false);
+  const json object = parse_json_text(text, keep);
   v0::PutRequest request;
   if (!object.is_object() || !read_bytes(object, "key", *request.mutable_key()) ||
       !read_bytes(object, "value", *request.mutable_value())) {

@@ -3,9 +3,9 @@
 #include <optional>
 #include <utility>
 
-#include <nlohmann/json.hpp>
 #include "nodes/base/base64.h"
 #include "nodes/base/crc32c.h"
+#include "nodes/base/json/json.h"
 #include "nodes/base/utf8.h"
 #include "nodes/partition/placement/range.h"
 
@@ -55,7 +55,7 @@ Json json_of(const Manifest& manifest) {
   object["timestamp"] = manifest.timestamp;
   object["rows_bytes"] = manifest.bytes;
   object["rows_crc32c"] = manifest.crc32c;
-  const std::uint32_t own = crc32c(object.dump());
+  const std::uint32_t own = crc32c(dump_json(object));
   object["crc32c"] = own;
   return object;
 }
@@ -77,9 +77,9 @@ Result<mkv::Row> row_in(const Json& object) {
 
 }  // namespace
 
-std::string to_line(const Manifest& manifest) { return json_of(manifest).dump() + "\n"; }
+std::string to_line(const Manifest& manifest) { return dump_json(json_of(manifest)) + "\n"; }
 
-std::string to_line(const mkv::Row& row) { return json_of(row).dump() + "\n"; }
+std::string to_line(const mkv::Row& row) { return dump_json(json_of(row)) + "\n"; }
 
 std::string to_line(std::uint64_t partition, const mkv::Change& change) {
   Json object{{"partition", partition},
@@ -88,11 +88,11 @@ std::string to_line(std::uint64_t partition, const mkv::Change& change) {
               {"rows", Json::array()}};
   for (const mkv::Row& row : change.rows()) object["rows"].push_back(json_of(row));
   if (change.has_end()) put_bytes(object, "end", change.end());
-  return object.dump() + "\n";
+  return dump_json(object) + "\n";
 }
 
 Result<Manifest> parse_manifest(std::string_view line) {
-  const Json object = Json::parse(line, nullptr, false);
+  const Json object = parse_json_text<Json>(line);
   if (number_in(object, "format") != kManifestFormat)
     return Error{Errc::kInvalid, "it is no manifest of a snapshot, or one of a later version"};
   const Manifest manifest{.partition = number_in(object, "partition"),
@@ -107,13 +107,11 @@ Result<Manifest> parse_manifest(std::string_view line) {
   return manifest;
 }
 
-Result<mkv::Row> parse_row(std::string_view line) {
-  return row_in(Json::parse(line, nullptr, false));
-}
+Result<mkv::Row> parse_row(std::string_view line) { return row_in(parse_json_text<Json>(line)); }
 
 Result<mkv::Change> continue_with(Manifest& reached, std::string_view line) {
   const auto invalid = [](std::string why) { return Error{Errc::kInvalid, std::move(why)}; };
-  const Json object = Json::parse(line, nullptr, false);
+  const Json object = parse_json_text<Json>(line);
   const std::uint64_t position = number_in(object, "position");
   if (position == 0 || !object.contains("rows") || !object["rows"].is_array())
     return invalid("it is no complete line of plumbctl binlog in UTF-8");

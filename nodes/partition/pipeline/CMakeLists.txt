@@ -1,2 +1,2 @@
 plumbline_room(nodes_pipeline DEPS nodes_placement nodes_two_phase
-  LIBS nlohmann_json::nlohmann_json)
+  nodes_json)

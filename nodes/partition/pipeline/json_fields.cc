@@ -3,8 +3,7 @@
 #include <cstddef>
 #include <string_view>
 
-#include <nlohmann/json.hpp>
-
+#include "nodes/base/json/json.h"
 #include "nodes/base/quote_json.h"
 
 namespace plumbline::pipeline {
@@ -26,7 +25,7 @@ std::size_t find_outside(BytesView json, std::size_t at, std::string_view stops)
 std::optional<Bytes> with_field(BytesView object, const std::string& name,
                                 const std::optional<std::string>& text) {
   // The parser skips a byte order mark, and takes a zero byte for the end.
-  if (object.find('\0') != object.npos || !nlohmann::json::accept(object)) return std::nullopt;
+  if (object.find('\0') != object.npos || !is_json_text(object)) return std::nullopt;
   std::size_t at = object.find_first_not_of("\xef\xbb\xbf \t\r\n");
   if (object[at] != '{') return std::nullopt;
   Bytes edited = "{";
@@ -37,7 +36,7 @@ std::optional<Bytes> with_field(BytesView object, const std::string& name,
     const std::size_t begin = at + 1;
     const std::size_t colon = find_outside(object, begin, ":}");
     at = find_outside(object, colon, ",}");
-    if (colon != at && nlohmann::json::parse(object.substr(begin, colon - begin)) != name)
+    if (colon != at && parse_json_or_throw(object.substr(begin, colon - begin)) != name)
       add(object.substr(begin, at - begin));
   }
   if (text) add(quote_json(name) + ":" + quote_json(*text));

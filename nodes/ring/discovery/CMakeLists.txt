@@ -1,1 +1,1 @@
-plumbline_room(nodes_discovery DEPS nodes_etcd nodes_ring_http LIBS nlohmann_json::nlohmann_json)
+plumbline_room(nodes_discovery DEPS nodes_etcd nodes_ring_http nodes_json)

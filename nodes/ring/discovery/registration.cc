@@ -1,10 +1,10 @@
 #include "nodes/ring/discovery/registration.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
+#include "nodes/base/json/json.h"
 #include "nodes/world/address.h"
 
 namespace plumbline::discovery {
@@ -22,11 +22,11 @@ Bytes encode(const Registration& registration) {
   object["UpdEndpoint"] = registration.update_url;
   object["Meta"] = registration.meta;
   object["State"] = registration.is_up ? "up" : "down";
-  return object.dump();
+  return dump_json(object);
 }
 
 Result<Registration> decode_registration(BytesView text) {
-  const json object = json::parse(text, nullptr, /*allow_exceptions=*/false);
+  const json object = parse_json_text(text);
   const auto field = [&](const char* name) {
     const auto found = object.find(name);
     return found != object.end() && found->is_string() ? found->get<std::string>() : "";

@@ -1,9 +1,9 @@
 #include "nodes/ring/http/answers.h"
 
-#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "network/http1/path.h"
+#include "nodes/base/json/json.h"
 #include "nodes/base/secret.h"
 
 namespace plumbline::ring {
@@ -16,12 +16,12 @@ http1::Response answer_json(std::string text, int status) {
 
 http1::Response refuse(int status, const std::string& message) {
   const json object = {{"message", message}};
-  return answer_json(object.dump(-1, ' ', false, json::error_handler_t::replace), status);
+  return answer_json(dump_json_lossy(object), status);
 }
 
 std::string message_in(const http1::Reply& reply) {
   if (reply.status == 0) return reply.problem;
-  const json object = json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
+  const json object = parse_json_text(reply.body);
   const auto message = object.find("message");
   if (message != object.end() && message->is_string()) return message->get<std::string>();
   return "HTTP status " + std::to_string(reply.status);

@@ -1,8 +1,8 @@
-#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "network/http1/client.h"
 #include "network/http1/path.h"
+#include "nodes/base/json/json.h"
 #include "nodes/base/retry.h"
 #include "nodes/ring/codec.h"
 #include "nodes/ring/http/answers.h"
@@ -38,7 +38,7 @@ class HttpDiscovery final : public Discovery {
     object["HealthEndpoint"] = scheme_ + addresses.http + "/health";
     object["UpdEndpoint"] = scheme_ + addresses.http + "/updateMe";
     object["Meta"]["weight"] = std::to_string(self.weight);
-    registration_ = object.dump(-1, ' ', false, json::error_handler_t::replace);
+    registration_ = dump_json_lossy(object);
     return post_registration(yield);
   }
 
@@ -67,7 +67,7 @@ class HttpDiscovery final : public Discovery {
  private:
   Status post_registration(Yield& yield) {
     const http1::Reply reply = ask(yield, "POST", "/node", registration_);
-    const json answer = json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
+    const json answer = parse_json_text(reply.body);
     const auto id = answer.find("ID");
     if (reply.status != 200 || id == answer.end() || !id->is_string()) return error_of(reply);
     id_ = id->get<std::string>();

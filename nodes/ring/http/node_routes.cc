@@ -1,9 +1,9 @@
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 
 #include "network/http1/path.h"
 #include "nodes/base/hex.h"
+#include "nodes/base/json/json.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/ring/codec.h"
 #include "nodes/ring/http/answers.h"
@@ -53,7 +53,7 @@ std::string describe_copy(const Node& node, const Entry& entry, std::uint64_t di
   for (const NodeId owner : node.local().plan_of(entry.key).readers.nodes) {
     object["owners"].push_back(owner.value);
   }
-  return object.dump() + "\n";
+  return dump_json(object) + "\n";
 }
 
 int status_of(Errc code) {
@@ -89,7 +89,7 @@ Response get_status(Yield& /*yield*/, Node& node, const Request& /*request*/) {
   object["write_quorum"] = owners.quorums.write;
   for (const NodeId id : local.record().nodes())
     object["members"].push_back(describe_member(node, id));
-  return answer_json(object.dump(-1, ' ', false, json::error_handler_t::replace));
+  return answer_json(dump_json_lossy(object));
 }
 
 Response get_metrics(Yield& /*yield*/, Node& node, const Request& /*request*/) {

@@ -1,9 +1,9 @@
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 
 #include "nodes/base/base64.h"
+#include "nodes/base/json/json.h"
 #include "nodes/base/quote_json.h"
 #include "nodes/ring/http/answers.h"
 #include "nodes/ring/http/routes.h"
@@ -73,7 +73,7 @@ Response get_pair(Yield& yield, Node& node, const Request& request) {
 Response put_pair(Yield& yield, Node& node, const Request& request) {
   // What lies deeper has no meaning here, and could take much memory.
   const auto keep = [](int depth, json::parse_event_t, json&) { return depth <= 1; };
-  const json object = json::parse(request.body, keep, /*allow_exceptions=*/false);
+  const json object = parse_json_text(request.body, keep);
   const std::string* const key = text_in(object, "key");
   const std::string* const text = text_in(object, "value");
   std::optional<Bytes> value = text == nullptr ? std::nullopt : decode_base64(*text);

@@ -1,6 +1,7 @@
 #include "real/ctl/stores/controller/controller.h"
 
 #include "network/http1/path.h"
+#include "nodes/base/json/json.h"
 #include "nodes/base/parse_number.h"
 #include "real/ctl/stores/wording.h"
 
@@ -16,7 +17,7 @@ Answer increment(Remote& remote, const Bytes& key, std::int64_t delta) {
       "/v1/increment/" + http1::encode_percent(*remote.space()) + "/" + http1::encode_percent(key),
       {{"delta", delta}});
   return {.revision = parse_number<std::uint64_t>(reply.header("plum-revision")).value_or(0),
-          .value = Remote::Json::parse(reply.body).at("value").get<std::string>()};
+          .value = parse_json_or_throw<Remote::Json>(reply.body).at("value").get<std::string>()};
 }
 
 void backup(Remote& remote, const Remote::TakeBytes& take) {

@@ -1,8 +1,7 @@
 #include "real/ctl/stores/etcd/accounts.h"
 
-#include <nlohmann/json.hpp>
-
 #include "network/http1/client.h"
+#include "nodes/base/json/json.h"
 #include "real/ctl/outcome.h"
 #include "real/ctl/text.h"
 
@@ -12,7 +11,7 @@ std::optional<std::string> sign_in(const Store& store, const Credentials& user) 
   constexpr int kFailedPrecondition = 9;  // of gRPC
   const nlohmann::json body = {{"name", user.name}, {"password", user.password}};
   const http1::Request request{
-      .method = "POST", .path = "/v3/auth/authenticate", .body = body.dump()};
+      .method = "POST", .path = "/v3/auth/authenticate", .body = dump_json(body)};
   Session& session = store.session;
   for (const ServerStatus& server : store.servers) {
     if (!is_leader(server)) continue;
@@ -20,7 +19,7 @@ std::optional<std::string> sign_in(const Store& store, const Credentials& user) 
       return http1::Client(session.world(), server.address)
           .call(yield, request, session.deadline());
     });
-    nlohmann::json answer = nlohmann::json::parse(reply.body, nullptr, false);
+    nlohmann::json answer = parse_json_text(reply.body);
     if (!answer.is_object() || reply.status >= 500) continue;
     if (answer["token"].is_string()) return answer["token"].get<std::string>();
     const std::string why =

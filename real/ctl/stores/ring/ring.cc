@@ -10,6 +10,7 @@
 #include "network/http1/client.h"
 #include "network/http1/path.h"
 #include "nodes/base/base64.h"
+#include "nodes/base/json/json.h"
 #include "nodes/base/retry.h"
 #include "real/asio/address.h"
 #include "real/ctl/table.h"
@@ -56,7 +57,7 @@ http1::Reply ask_one(Session& session, const http1::Request& request) {
 }
 
 std::string message_in(const http1::Reply& reply) {
-  const Json object = Json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
+  const Json object = parse_json_text<Json>(reply.body);
   if (object.is_object() && object.contains("message") && object["message"].is_string()) {
     return object["message"];
   }
@@ -87,7 +88,7 @@ std::string path_of(const Bytes& key) { return "/kv/" + http1::encode_percent(ke
 
 std::string text_in(const Json& object, const char* name) {
   if (!object.is_object() || !object.contains(name)) return "-";
-  return object[name].is_string() ? object[name].get<std::string>() : object[name].dump();
+  return object[name].is_string() ? object[name].get<std::string>() : dump_json(object[name]);
 }
 
 // A node of protocol 1 reports neither a protocol nor `whole`.
@@ -124,14 +125,14 @@ class RingKeys final : public Keys {
     const http1::Reply reply = ask_one(session_, request);
     Answer answer = answer_to(request, reply);
     if (answer.outcome != Outcome::kDone) return answer;
-    answer.value = decode_base64(text_in(Json::parse(reply.body, nullptr, false), "value"));
+    answer.value = decode_base64(text_in(parse_json_text<Json>(reply.body), "value"));
     if (!answer.value) return {Outcome::kRefused, "the server's answer has no value in Base64"};
     return answer;
   }
   Answer put(const Bytes& key, const Bytes& value) override {
     Json object = {{"key", key}, {"value", encode_base64(value)}};
-    const std::string body = object.dump(-1, ' ', false, Json::error_handler_t::replace);
-    if (text_in(Json::parse(body), "key") != key) {
+    const std::string body = dump_json_lossy(object);
+    if (text_in(parse_json_or_throw<Json>(body), "key") != key) {
       return {Outcome::kUsage, "a hash ring takes only keys in UTF-8"};
     }
     return ask(session_, {.method = "POST", .path = "/kv", .body = body});
@@ -170,7 +171,7 @@ Report status(const Store& store) {
         servers.push_back({{"server", address}, {"problem", problem}});
         continue;
       }
-      Json object = Json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
+      Json object = parse_json_text<Json>(reply.body);
       const std::size_t members = object.is_object() ? object["members"].size() : 0;
       rows.push_back({text_in(object, "node"), text_in(object, "epoch"), text_in(object, "step"),
                       text_in(object, "disk"),
@@ -195,7 +196,7 @@ Report list_members(const Store& store) {
   const http1::Reply reply = ask_one(store.session, request);
   const Answer answer = answer_to(request, reply);
   if (answer.outcome != Outcome::kDone) return {answer.outcome, answer.message};
-  const Json object = Json::parse(reply.body, nullptr, /*allow_exceptions=*/false);
+  const Json object = parse_json_text<Json>(reply.body);
   if (!object.contains("members")) return {Outcome::kRefused, "the server is no node of a ring"};
   const std::vector<std::string> columns = {"node", "name", "weight", "state", "reachable"};
   std::vector<std::vector<std::string>> rows{columns};

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "real/asio/address.h"
+#include "real/command_line/parse.h"
 #include "real/process/stores/etcd/kind.h"
 #include "real/process/tls_flags.h"
 
@@ -106,10 +107,9 @@ Status read_protection(ReplicaFlags& flags) {
     if (option->get_expected() != 0) continue;
     if (Status known = read_switch(option->get_envname(), on); !known) return known;
   }
-  try {
-    variables.parse(std::vector<std::string>());
-  } catch (const CLI::ParseError& error) {
-    return bad_variable(std::string("a variable for TLS is wrong: ") + error.what());
+  const char* const program = "dkv";
+  if (const auto error = parse_arguments(variables, 1, &program)) {
+    return bad_variable(std::string("a variable for TLS is wrong: ") + error->what());
   }
   return read_switch("DKV_INSECURE", flags.insecure);
 }

@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(plumbline VERSION 0.1.0 LANGUAGES CXX)
+project(plumbline VERSION 0.3.0 LANGUAGES CXX)
 
 option(PLUMBLINE_PLANTS "Compile in the known bugs of tests/plants, each behind --plant ID" OFF)
 set(PLUMBLINE_SANITIZE "" CACHE STRING "Comma-separated sanitizers to build with, as in -fsanitize=")
@@ -19,7 +19,9 @@ if(PROJECT_IS_TOP_LEVEL)
   endif()
   find_program(CCACHE ccache)
   if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-    set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
+    # Without these settings, ccache stores nothing that uses a precompiled header.
+    set(CMAKE_CXX_COMPILER_LAUNCHER
+      env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_PCH_EXTSUM=1 ${CCACHE})
   endif()
 else()
   # Another project builds each module as one file, and only the modules that it links.
@@ -92,4 +94,5 @@ if(PROJECT_IS_TOP_LEVEL)
   if(BUILD_TESTING)
     add_subdirectory(tests)
   endif()
+  include(cmake/compile_time.cmake)
 endif()

@@ -10,7 +10,7 @@ target_link_libraries(real_process PUBLIC
 find_package(OpenSSL 3 REQUIRED)
 target_link_libraries(real_process PRIVATE OpenSSL::Crypto)
 add_executable(plumbd ${main})
-target_link_libraries(plumbd PRIVATE real_process real_console_page)
+target_link_libraries(plumbd PRIVATE plumbline_flags real_process real_console_page)
 # The allocator of glibc takes a sixth of a put's processor time. Sanitizers bring their own.
 find_library(JEMALLOC_LIBRARY jemalloc)
 if(JEMALLOC_LIBRARY AND NOT PLUMBLINE_SANITIZE)

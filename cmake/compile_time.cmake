@@ -1,0 +1,93 @@
+# What shortens the build of all targets that are defined by now (docs/internals/building.md).
+
+# Stores and seeded runs spend little time in these targets. They are still optimised a little,
+# because the linker may take their copy of a template for the whole program.
+set(cold_targets
+  plumbline plumbd plumbctl plumbline_reports checker_explain checker_verdict
+  scenarios_cli scenarios_explore scenarios_nemesis scenarios_run scenarios_spec scenarios_system
+  scenarios_testbed scenarios_map scenarios_mvcc scenarios_controller scenarios_ring
+  real_command_line real_console real_harness real_process nodes_discovery nodes_salvage
+  network_etcd_admin network_etcd_auth network_etcd_cluster network_etcd_election network_etcd_lock)
+
+# These are compiled as two units, so that a change of one file waits for half of them.
+set(large_targets nodes_etcd plumbline_reports)
+
+function(targets_below folder out)
+  get_directory_property(found DIRECTORY ${folder} BUILDSYSTEM_TARGETS)
+  get_directory_property(subfolders DIRECTORY ${folder} SUBDIRECTORIES)
+  foreach(subfolder IN LISTS subfolders)
+    targets_below(${subfolder} below)
+    list(APPEND found ${below})
+  endforeach()
+  set(${out} ${found} PARENT_SCOPE)
+endfunction()
+
+function(add_precompiled_header name level is_pic has_replica)
+  set(source ${plumbline_BINARY_DIR}/generated/empty.cc)
+  file(CONFIGURE OUTPUT ${source} CONTENT "")
+  add_library(${name} OBJECT EXCLUDE_FROM_ALL ${source})
+  target_link_libraries(${name} PRIVATE plumbline_flags nlohmann_json::nlohmann_json
+    protobuf::libprotobuf-lite)
+  target_compile_options(${name} PRIVATE ${level})
+  target_precompile_headers(${name} PRIVATE ${plumbline_SOURCE_DIR}/cmake/precompiled.hpp)
+  if(level STREQUAL "-O0" AND BUILD_TESTING)
+    target_link_libraries(${name} PRIVATE GTest::gmock)
+    target_precompile_headers(${name} PRIVATE <gmock/gmock.h>)
+  endif()
+  if(has_replica)
+    target_link_libraries(${name} PRIVATE nodes_replica)
+    target_precompile_headers(${name} PRIVATE [["nodes/replica/replica.h"]])
+  endif()
+  # The result contains the paths of this checkout, so ccache must not give it to another one.
+  set_target_properties(${name} PROPERTIES
+    POSITION_INDEPENDENT_CODE ${is_pic} CXX_COMPILER_LAUNCHER "" UNITY_BUILD OFF)
+  # For the same reason, ccache hashes this file in its place. It hashes the headers' text anyway.
+  file(CONFIGURE OUTPUT CMakeFiles/${name}.dir/cmake_pch.hxx.pch.sum CONTENT ${name})
+endfunction()
+
+# Targets share a precompiled header if they agree in the optimisation level and in -fPIC. For
+# the services of the Raft stores, it also has the headers of a replica and its groups.
+function(use_precompiled_header target)
+  get_property(linked TARGET ${target} PROPERTY LINK_LIBRARIES)
+  get_property(type TARGET ${target} PROPERTY TYPE)
+  get_property(level TARGET ${target} PROPERTY COMPILE_OPTIONS)
+  get_property(is_pic TARGET ${target} PROPERTY POSITION_INDEPENDENT_CODE SET)
+  list(FILTER level INCLUDE REGEX "^-O")
+  set(has_replica 0)
+  if(";${linked};" MATCHES ";(nodes_(replica|etcd|controller|partition)|scenarios_raft);")
+    set(has_replica 1)
+  endif()
+  # Generated messages are compiled without the sanitizers, unlike the header.
+  if(type MATCHES "STATIC_LIBRARY|EXECUTABLE" AND (plumbline_flags IN_LIST linked OR
+     (protobuf::libprotobuf-lite IN_LIST linked AND NOT PLUMBLINE_SANITIZE)))
+    set(name precompiled${level}-pic${is_pic}-replica${has_replica})
+    if(NOT TARGET ${name})
+      add_precompiled_header(${name} "${level}" ${is_pic} ${has_replica})
+    endif()
+    target_precompile_headers(${target} REUSE_FROM ${name})
+  endif()
+endfunction()
+
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT PLUMBLINE_SANITIZE)
+  # clang needs as long for -O1 as for -O2.
+  set(level -O1)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    set(level -Oz)
+  endif()
+  set_property(TARGET ${cold_targets} APPEND PROPERTY COMPILE_OPTIONS ${level})
+  set_property(TARGET ${cold_targets} PROPERTY PLUMBLINE_COLD ON)
+  plumbline_private_options($<$<BOOL:$<TARGET_PROPERTY:PLUMBLINE_COLD>>:-g0>)
+  foreach(target IN LISTS large_targets)
+    get_target_property(sources ${target} SOURCES)
+    list(LENGTH sources count)
+    math(EXPR half "(${count} + 1) / 2")
+    set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE ${half})
+  endforeach()
+endif()
+
+if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  targets_below(${plumbline_SOURCE_DIR} targets)
+  foreach(target IN LISTS targets)
+    use_precompiled_header(${target})
+  endforeach()
+endif()

@@ -1,0 +1,57 @@
+# Part of ./dev: configures and builds a preset of CMakePresets.json.
+
+CLANGS="clang-16|clang-19|clang-18"
+
+# Checkouts in different folders share ccache's objects.
+export CCACHE_BASEDIR=${CCACHE_BASEDIR:-$PWD} CCACHE_NOHASHDIR=${CCACHE_NOHASHDIR:-1}
+
+# Whether these targets include plumbd, which contains the web console.
+needs_npm() {
+  local target
+  for target in "${@:-all}"; do
+    case "$target" in plumbline | plumbctl | generated_headers) ;; *) return 0 ;; esac
+  done
+  return 1
+}
+
+# configure PRESET COMPILER: only when the settings have changed. Ninja runs CMake when one of its files has.
+configure() {
+  local options=("-DCMAKE_CXX_COMPILER=$2" "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold -Wl,--as-needed ${LDFLAGS:-}")
+  # Other compilers may know warnings that this code has not met.
+  case "$(g++ -dumpversion) $2" in "12 g++" | "12 clang++-16") options+=(-DPLUMBLINE_WERROR=ON) ;; esac
+  local stamp="build/$1/configured" settings="$PWD ${options[*]} $(<CMakePresets.json)"
+  [[ -f build/$1/build.ninja && -f $stamp && $(<"$stamp") == "$settings" ]] && return
+  # Without --fresh, CMake forgets the preset's variables when the compiler changes.
+  rm -f "$stamp" && cmake --fresh --preset "$1" "${options[@]}" && echo "$settings" >"$stamp"
+}
+
+# With this allocator and huge pages, clang needs about a tenth less time.
+run_ninja() { LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always NINJA_STATUS='[%f/%t] ' ninja -j "$JOBS" "$@"; }
+
+# build PRESET [TARGET...]: prints nothing when there is nothing to build.
+build() {
+  local preset=$1 log="build/$1.log" clang compiler
+  shift
+  install_missing "${PACKAGES[@]}" "$CLANGS"
+  if needs_npm "$@"; then install_program node nodejs && install_program npm npm; fi
+  clang=$(first_that is_installed "$CLANGS")
+  compiler=${clang/clang/clang++}
+  case "$preset" in
+    asan | fuzz) install_missing "libclang-rt-${clang#clang-}-dev" ;;
+    clang) ;;
+    debug) compiler=${CXX:-g++} ;;
+    gcc) compiler=g++ ;;
+    *) compiler=${CXX:-$compiler} ;;
+  esac
+  mkdir -p build
+  {
+    # Two Ninjas in one folder would overwrite each other's objects.
+    flock -n 9 || flock -w 2 9 || { echo "waiting for another ./dev that builds $preset" >&2 && flock 9; }
+    : >"$log"
+    { configure "$preset" "$compiler" && run_ninja -C "build/$preset" "$@"; } </dev/null 2>&1 |
+      tools/progress "building ${*:-all} ($preset)" "$log" && return
+  } 9>>"$log"
+  grep -E -m8 -A8 'error|Error|FAILED' "$log" >&2 || tail -40 "$log" >&2
+  echo "the build failed; all of its output is in $log" >&2
+  exit 2
+}

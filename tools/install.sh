@@ -1,0 +1,58 @@
+# Part of ./dev: installs Debian packages. A|B means the first of these packages that the system has.
+
+as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi; }
+
+declare -A INSTALLED=()
+
+# One query for all packages, because each query reads the whole database.
+read_installed() {
+  local status package
+  while read -r status package; do
+    if [ "$status" = installed ]; then INSTALLED[$package]=yes; fi
+  done < <(dpkg-query -W -f='${db:Status-Status} ${Package}\n' ${@//|/ } 2>/dev/null)
+}
+
+is_installed() { [ -n "${INSTALLED[$1]:-}" ]; }
+
+is_offered() { [ -n "$(apt-cache show "$1" 2>/dev/null)" ]; }
+
+# first_that CONDITION A|B: prints the first of them for which it holds, or fails.
+first_that() {
+  local package
+  for package in ${2//|/ }; do
+    if "$1" "$package"; then echo "$package" && return; fi
+  done
+  return 1
+}
+
+# run_apt LABEL ARGS
+run_apt() {
+  mkdir -p build
+  as_root env DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 "${@:2}" </dev/null 3>&1 2>&1 |
+    tools/progress "$1" build/apt.log && return
+  tail -20 build/apt.log >&2
+  echo "apt-get $2 failed; all of its output is in build/apt.log" >&2
+  exit 2
+}
+
+install_missing() {
+  local missing=() wanted=() names
+  read_installed "$@"
+  for names in "$@"; do first_that is_installed "$names" >/dev/null || missing+=("$names"); done
+  [ ${#missing[@]} = 0 ] && return
+  if ! command -v apt-get >/dev/null; then
+    echo "./dev needs apt-get, which this system lacks; docs/internals/building.md shows how to build without it" >&2 && exit 2
+  fi
+  echo "missing packages: ${missing[*]//|/ or }" >&2
+  # sudo asks for the password now, before the line of progress can overwrite its prompt.
+  as_root true || { echo "installing them needs root; ask an administrator to install them" >&2 && exit 2; }
+  run_apt "reading the lists of packages" update
+  for names in "${missing[@]}"; do
+    wanted+=("$(first_that is_offered "$names")") || { echo "apt offers none of: ${names//|/, }" >&2 && exit 2; }
+  done
+  run_apt installing install -y -o APT::Status-Fd=3 "${wanted[@]}"
+  read_installed "$@"
+}
+
+# install_program PROGRAM PACKAGE: Node.js from another source brings an npm that Debian's package would conflict with.
+install_program() { command -v "$1" >/dev/null || install_missing "$2"; }

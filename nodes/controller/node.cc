@@ -61,14 +61,14 @@ class NodeStore final : public replica::Store {
 
   Traits traits() override {
     return {.name = "controller",
-            .state_folders = {ControllerNode::kDirectory},
+            .state_folders = {Node::kDirectory},
             .checks_rights = true,
             .speaks_http = true};
   }
 
   replica::MakeMachine machines() override {
     return [&world = world_, live = live_] {
-      return std::make_unique<namespaces::Machine>(world, ControllerNode::kDirectory, live.get());
+      return std::make_unique<namespaces::Machine>(world, Node::kDirectory, live.get());
     };
   }
 
@@ -104,18 +104,9 @@ class NodeStore final : public replica::Store {
   std::optional<Service> service_;
 };
 
-ControllerNode::ControllerNode(World& world, replica::ReplicaOptions replica, Options options)
+Node::Node(World& world, replica::ReplicaOptions replica, Options options)
     : StoreNode(world, std::make_unique<NodeStore>(world, std::move(options)),
                 {std::move(replica)}) {}
-
-ControllerNode::~ControllerNode() = default;
-
-http1::Server& ControllerNode::http() { return own_store().service().http(); }
-Store& ControllerNode::store() { return own_store().service().store(); }
-
-Node::Node(World& world, replica::ReplicaOptions replica, Options options)
-    : ReplicaWith(world, std::make_unique<NodeStore>(world, std::move(options)),
-                  {std::move(replica)}) {}
 
 Node::~Node() = default;
 

@@ -12,8 +12,7 @@ Result<Revision> restore_store(World& world, const replica::ReplicaOptions& opti
   const replica::FirstLog first{
       .applied = LogIndex(1),
       .identity = raft::GroupIdentity(world.random.bits(Key("controller.identity")) | 1)};
-  const auto revision =
-      namespaces::load_backup(world, ControllerNode::kDirectory, backup, first.applied);
+  const auto revision = namespaces::load_backup(world, Node::kDirectory, backup, first.applied);
   if (!revision) return revision.error();
   replica::ReplicaOptions alone = options;
   alone.members = {{options.self, world.self}};

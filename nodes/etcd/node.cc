@@ -18,7 +18,7 @@ class NodeStore final : public replica::Store {
 
   Traits traits() override {
     return {.name = "mvcc",
-            .state_folders = {MvccNode::kDirectory},
+            .state_folders = {Node::kDirectory},
             .rewritten_bytes_max = options_.engine ? options_.engine->rewritten_bytes_max() : 0,
             .gives_reasons = true,
             .checks_rights = true,
@@ -30,7 +30,7 @@ class NodeStore final : public replica::Store {
     const std::weak_ptr<LiveState> live = live_;
     if (!options_.engine) return [live] { return std::make_unique<MemoryMachine>(live.lock()); };
     return [&world = world_, engine = *options_.engine, live] {
-      return std::make_unique<DiskMachine>(world, MvccNode::kDirectory, engine, live.lock());
+      return std::make_unique<DiskMachine>(world, Node::kDirectory, engine, live.lock());
     };
   }
 
@@ -77,15 +77,8 @@ class NodeStore final : public replica::Store {
   std::optional<Service> service_;
 };
 
-MvccNode::MvccNode(World& world, replica::ReplicaOptions replica, const Options& options)
-    : StoreNode(world, std::make_unique<NodeStore>(world, options), {std::move(replica)}) {}
-
-MvccNode::~MvccNode() = default;
-
-Service& MvccNode::service() { return own_store().service(); }
-
 Node::Node(World& world, replica::ReplicaOptions replica, const Options& options)
-    : ReplicaWith(world, std::make_unique<NodeStore>(world, options), {std::move(replica)}) {}
+    : StoreNode(world, std::make_unique<NodeStore>(world, options), {std::move(replica)}) {}
 
 Node::~Node() = default;
 

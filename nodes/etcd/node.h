@@ -9,26 +9,14 @@ namespace plumbline::etcd {
 class NodeStore;
 
 // A member of a replicated MVCC store. Its port serves etcd's clients, and those of the map.
-class MvccNode final : public replica::StoreNode<NodeStore> {
+class Node final : public replica::StoreNode<NodeStore> {
  public:
   static constexpr const char* kDirectory = "mvcc";  // of the storage engine
-
-  MvccNode(World& world, replica::ReplicaOptions replica, const Options& options = {});
-  ~MvccNode() override;
-
-  // For further routes.
-  http1::Server& http() { return service().http(); }
-  Service& service();
-};
-
-// The same, for programs that use the node as a Replica.
-class Node final : public replica::ReplicaWith<NodeStore> {
- public:
-  static constexpr const char* kDirectory = MvccNode::kDirectory;
 
   Node(World& world, replica::ReplicaOptions replica, const Options& options = {});
   ~Node() override;
 
+  // For further routes.
   http1::Server& http() { return service().http(); }
   Service& service();
 };

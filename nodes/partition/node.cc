@@ -184,21 +184,9 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
   Options options_;  // until attach()
 };
 
-PartitionNode::PartitionNode(World& world, replica::ReplicaOptions replica, Options options)
+Node::Node(World& world, replica::ReplicaOptions replica, Options options)
     : StoreNode(world, std::make_unique<NodeStore>(world, std::move(options)),
                 {registry_group(std::move(replica))}) {}
-
-PartitionNode::~PartitionNode() = default;
-
-const placement::Registry& PartitionNode::registry() const {
-  return own_store().all->context.registry();
-}
-
-const Parts& PartitionNode::parts() const { return own_store().parts(); }
-
-Node::Node(World& world, replica::ReplicaOptions replica, Options options)
-    : ReplicaWith(world, std::make_unique<NodeStore>(world, std::move(options)),
-                  {registry_group(std::move(replica))}) {}
 
 Node::~Node() = default;
 

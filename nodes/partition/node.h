@@ -11,19 +11,9 @@ class NodeStore;
 // A node of a store whose keys are divided into partitions. Its first group is the registry; the
 // groups of partitions begin and end while it runs. It serves keys at its client address, and the
 // control service at the others.
-class PartitionNode final : public replica::StoreNode<NodeStore> {
+class Node final : public replica::StoreNode<NodeStore> {
  public:
   // REQUIRES: `replica.nodes` is set.
-  PartitionNode(World& world, replica::ReplicaOptions replica, Options options);
-  ~PartitionNode() override;
-
-  const placement::Registry& registry() const;
-  const Parts& parts() const;
-};
-
-// The same, for programs that use the node as a Replica.
-class Node final : public replica::ReplicaWith<NodeStore> {
- public:
   Node(World& world, replica::ReplicaOptions replica, Options options);
   ~Node() override;
 

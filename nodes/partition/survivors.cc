@@ -18,7 +18,7 @@
 #include "nodes/partition/host/batch.h"
 #include "nodes/raft/membership.h"
 #include "nodes/raft/quorum.h"
-#include "nodes/replica/hosted_group.h"
+#include "nodes/replica/hosted_groups.h"
 
 namespace plumbline::partition {
 namespace {
@@ -193,8 +193,7 @@ mkv::Reply Survivors::drop_lost(Yield& yield, GroupId group, bool accepts_loss) 
       !raft::is_voter(next, ReplicaId(own.replica())))
     return make_reply(mkv::Reply::ELSEWHERE);
   context_.world.trace.reached(kContinued);
-  static_cast<replica::HostedGroup*>(context_.node.group(group))
-      ->force_members(next, lost.front(), Term(term + 1));
+  context_.node.hosted()->force_members(group, next, lost.front(), Term(term + 1));
   return make_reply(mkv::Reply::DONE);
 }
 

@@ -43,6 +43,11 @@ std::vector<GroupId> HostedGroups::running() const {
   return all;
 }
 
+void HostedGroups::force_members(GroupId id, const raft::Configuration& members, ReplicaId lost,
+                                 Term term) {
+  node_->find(id)->force_members(members, lost, term);
+}
+
 void HostedGroups::wake_early(GroupId id) {
   if (HostedGroup* const group = node_->find(id)) group->wake_early();
 }

@@ -35,6 +35,8 @@ class HostedGroups {
   void end(GroupId id, ReplicaId up_to = kAllReplicas);
   // A client needs the group. If it waits for its wake-up, it comes before the others.
   void wake_early(GroupId id);
+  // See HostedGroup::force_members(). REQUIRES: the group runs.
+  void force_members(GroupId id, const raft::Configuration& members, ReplicaId lost, Term term);
   // It runs, or soon will.
   bool has(GroupId id) const { return static_cast<bool>(replica_of(id)); }
   // Calls `done` after a flush of the engine that begins after this call.

@@ -20,23 +20,7 @@ namespace plumbline::replica {
 class Attendance;
 class GroupHost;
 class HostedGroups;
-class Replica;
 class Store;
-
-// A node that has a Replica (store_node.h), or is one.
-class ReplicaNode : public Node {
- public:
-  virtual Replica& as_replica() = 0;
-  virtual const Replica& as_replica() const = 0;
-};
-
-// For the nodes that an environment returns. REQUIRES: `node` is a ReplicaNode, or null.
-inline Replica* replica_in(Node* node) {
-  return node != nullptr ? &static_cast<ReplicaNode*>(node)->as_replica() : nullptr;
-}
-inline const Replica* replica_in(const Node* node) {
-  return node != nullptr ? &static_cast<const ReplicaNode*>(node)->as_replica() : nullptr;
-}
 
 // A node of a replicated store: a member of one Raft group, or of several. The groups share its
 // log, its messages to other nodes, its timer and its port for clients.
@@ -44,7 +28,7 @@ inline const Replica* replica_in(const Node* node) {
 // A log that is corrupt beyond doubt, or a failed write or sync, halts the node: it never serves
 // data that it is not sure of. A disk without space does not: the node accepts no more writes, and
 // goes on.
-class Replica : public ReplicaNode {
+class Replica : public Node {
  public:
   Replica(World& world, ReplicaOptions options);
   // One for each group, all different. Options that belong to the node are taken from the first.
@@ -54,9 +38,6 @@ class Replica : public ReplicaNode {
   // The first group replicates `store` (store.h), which takes the place of its callbacks.
   Replica(World& world, Store& store, std::vector<ReplicaOptions> groups);
   ~Replica() override;
-
-  Replica& as_replica() final { return *this; }
-  const Replica& as_replica() const final { return *this; }
 
   // Nothing when the node has no such group. A hosted group may be gone after each suspension.
   Group* group(GroupId id);
@@ -112,5 +93,9 @@ class Replica : public ReplicaNode {
   std::uint64_t segments_seen_ = 0;  // that the log had created at the last flush
   std::unique_ptr<ClientPort> clients_;
 };
+
+// For the nodes that an environment returns. REQUIRES: `node` is a Replica, or null.
+inline Replica* replica_in(Node* node) { return static_cast<Replica*>(node); }
+inline const Replica* replica_in(const Node* node) { return static_cast<const Replica*>(node); }
 
 }  // namespace plumbline::replica

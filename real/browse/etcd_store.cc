@@ -196,10 +196,6 @@ class EtcdStore final : public Store {
 
 }  // namespace
 
-std::shared_ptr<Store> store_of(World& world, etcd::MvccNode& node) {
-  return std::make_shared<EtcdStore>(world.clock, node, node.service());
-}
-
 std::shared_ptr<Store> store_of(World& world, etcd::Node& node) {
   return std::make_shared<EtcdStore>(world.clock, node, node.service());
 }

@@ -197,10 +197,6 @@ class NamespaceStore final : public Store, public namespaces::Follower {
 
 }  // namespace
 
-std::shared_ptr<Store> store_of(World& world, controller::ControllerNode& node) {
-  return std::make_shared<NamespaceStore>(world.clock, node.store());
-}
-
 std::shared_ptr<Store> store_of(World& world, controller::Node& node) {
   return std::make_shared<NamespaceStore>(world.clock, node.store());
 }

@@ -9,9 +9,7 @@
 // REQUIRES: the result lives as long as the node.
 namespace plumbline::browse {
 
-std::shared_ptr<Store> store_of(World& world, controller::ControllerNode& node);
 std::shared_ptr<Store> store_of(World& world, controller::Node& node);
-std::shared_ptr<Store> store_of(World& world, etcd::MvccNode& node);
 std::shared_ptr<Store> store_of(World& world, etcd::Node& node);
 
 }  // namespace plumbline::browse

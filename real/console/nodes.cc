@@ -20,18 +20,16 @@ std::unique_ptr<StoreNode> with_routes(World& world, std::unique_ptr<StoreNode> 
 
 }  // namespace
 
-std::unique_ptr<controller::ControllerNode> make_controller(World& world,
-                                                            replica::ReplicaOptions replica,
-                                                            controller::Options controller,
-                                                            const Options& options) {
-  auto node = std::make_unique<controller::ControllerNode>(world, std::move(replica),
-                                                           std::move(controller));
+std::unique_ptr<controller::Node> make_controller(World& world, replica::ReplicaOptions replica,
+                                                  controller::Options controller,
+                                                  const Options& options) {
+  auto node = std::make_unique<controller::Node>(world, std::move(replica), std::move(controller));
   return with_routes(world, std::move(node), options);
 }
 
-std::unique_ptr<etcd::MvccNode> make_mvcc(World& world, replica::ReplicaOptions replica,
-                                          const etcd::Options& store, const Options& options) {
-  auto node = std::make_unique<etcd::MvccNode>(world, std::move(replica), store);
+std::unique_ptr<etcd::Node> make_mvcc(World& world, replica::ReplicaOptions replica,
+                                      const etcd::Options& store, const Options& options) {
+  auto node = std::make_unique<etcd::Node>(world, std::move(replica), store);
   return with_routes(world, std::move(node), options);
 }
 

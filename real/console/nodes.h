@@ -11,12 +11,11 @@
 // Nodes whose port for clients also serves the console and the requests of plumbctl.
 namespace plumbline::console {
 
-std::unique_ptr<controller::ControllerNode> make_controller(World& world,
-                                                            replica::ReplicaOptions replica,
-                                                            controller::Options controller,
-                                                            const Options& options);
-std::unique_ptr<etcd::MvccNode> make_mvcc(World& world, replica::ReplicaOptions replica,
-                                          const etcd::Options& store, const Options& options);
+std::unique_ptr<controller::Node> make_controller(World& world, replica::ReplicaOptions replica,
+                                                  controller::Options controller,
+                                                  const Options& options);
+std::unique_ptr<etcd::Node> make_mvcc(World& world, replica::ReplicaOptions replica,
+                                      const etcd::Options& store, const Options& options);
 // The console shows only the cluster.
 std::unique_ptr<map::Node> make_map(World& world, std::vector<replica::ReplicaOptions> groups,
                                     const Options& options);

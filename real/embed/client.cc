@@ -52,7 +52,7 @@ struct Client::Parts {
   void take_signals();
   Status run_once();
   real::AsioWorldOptions world_options(const real::DataDirectory& directory);
-  void become_ready(const real::DataDirectory& directory);
+  void become_ready(ring::Node* ready, const real::DataDirectory& directory);
   void wind_down();
   void set(State next) {
     const std::lock_guard lock(mutex);
@@ -149,9 +149,12 @@ Status Client::Parts::run_once() {
   auto made = real::AsioWorld::open(loop, world_options(**directory), trace);
   if (!made) return made.error();
   world = std::move(*made);
+  ring::Node* starting = nullptr;
   world->start([&](World& ports) {
-    return std::make_unique<ring::Node>(ports, setup->ring, make_parts(options, *setup, *world),
-                                        [&] { become_ready(**directory); });
+    auto own = std::make_unique<ring::Node>(ports, setup->ring, make_parts(options, *setup, *world),
+                                            [&] { become_ready(starting, **directory); });
+    starting = own.get();
+    return own;
   });
   loop.run();
   set(State::kStarting);
@@ -165,9 +168,9 @@ Status Client::Parts::run_once() {
   return halted ? Status(*halted) : Status();
 }
 
-void Client::Parts::become_ready(const real::DataDirectory& directory) {
+void Client::Parts::become_ready(ring::Node* ready, const real::DataDirectory& directory) {
   if (world->halted()) return;
-  node = static_cast<ring::Node*>(world->node());
+  node = ready;
   set(State::kReady);
   if (std::exchange(was_ready, true)) return;
   if (options.ready) options.ready(address);

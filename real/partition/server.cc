@@ -113,8 +113,8 @@ Result<bool> Server::run_once() {
   const auto asio = real::AsioWorld::open(loop_, std::move(ports), silent);
   if (!asio) return asio.error();
   (*asio)->start([&](World& world) {
-    auto node = std::make_unique<PartitionNode>(
-        world, replica_options(options_, directory.replica()), options_.store);
+    auto node = std::make_unique<Node>(world, replica_options(options_, directory.replica()),
+                                       options_.store);
     node_ = node.get();
     return node;
   });
@@ -125,7 +125,7 @@ Result<bool> Server::run_once() {
 
 void Server::stop() {
   loop_.post([this] {
-    if (!std::exchange(stops_, true)) node_->as_replica().wind_down([this] { loop_.stop(); });
+    if (!std::exchange(stops_, true)) node_->wind_down([this] { loop_.stop(); });
   });
 }
 

@@ -10,7 +10,7 @@
 
 namespace plumbline::partition {
 
-class PartitionNode;
+class Node;
 
 struct ServerOptions {
   struct Member {
@@ -52,7 +52,7 @@ class Server {
 
   const ServerOptions options_;
   real::EventLoop loop_;
-  PartitionNode* node_ = nullptr;  // while the loop runs
+  Node* node_ = nullptr;  // while the loop runs
   bool stops_ = false;
 };
 

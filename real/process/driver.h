@@ -20,15 +20,6 @@ struct Host {
   std::map<NodeId, Address>& book;  // of the peers, as the transport has it
 };
 
-// A node, and the replica that it has.
-struct RaftNode {
-  template <class StoreNode>
-  explicit RaftNode(std::unique_ptr<StoreNode> made) : replica(*made), node(std::move(made)) {}
-
-  replica::Replica& replica;
-  std::unique_ptr<Node> node;
-};
-
 // What a store does in the process during one start of its node. It outlives that node. Most stores
 // only make the node.
 class Driver {
@@ -41,7 +32,8 @@ class Driver {
   // This one follows a restore. It is left out when the node starts again in the same process.
   virtual Status prepare_first_start() { return {}; }
   virtual Transport& transport() { return host_.machine.world().transport; }
-  virtual RaftNode make_node(World& world, replica::ReplicaOptions options) = 0;
+  virtual std::unique_ptr<replica::Replica> make_node(World& world,
+                                                      replica::ReplicaOptions options) = 0;
   virtual Status before_ready() { return {}; }
   virtual void after_ready() {}
 

@@ -165,9 +165,9 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
   options.clients_max = std::min(options.clients_max, descriptors_for_clients());
   options.notice = [self = world.self](const Notice& notice) { log_notice(self, notice); };
   options.nodes = [this] { return nodes(); };
-  RaftNode made = driver_->make_node(*node_world_, std::move(options));
-  replica_ = &made.replica;
-  return std::move(made.node);
+  std::unique_ptr<replica::Replica> made = driver_->make_node(*node_world_, std::move(options));
+  replica_ = made.get();
+  return made;
 }
 
 void ReplicaProcess::listening(const Result<Address>& where) {

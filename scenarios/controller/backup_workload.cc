@@ -54,8 +54,7 @@ Workload controller_backup_workload() {
 
 std::optional<Violation> check_controller_backups(SimCluster& cluster) {
   const auto make_node = [](World& world, replica::ReplicaOptions options) {
-    return std::make_unique<controller::ControllerNode>(world, std::move(options),
-                                                        controller::Options());
+    return std::make_unique<controller::Node>(world, std::move(options), controller::Options());
   };
   return check_downloads(cluster, {1, controller::restore_store, make_node, read_saved_keys});
 }

@@ -13,8 +13,8 @@
 namespace plumbline::scenarios {
 namespace {
 
-std::unique_ptr<replica::ReplicaNode> make_member(const Scenario& scenario, World& world,
-                                                  replica::ReplicaOptions replica) {
+std::unique_ptr<replica::Replica> make_member(const Scenario& scenario, World& world,
+                                              replica::ReplicaOptions replica) {
   controller::Options options;
   if (scenario.option("tokens") != 0) options.admin_token = kAdminToken;
   if (scenario.option("short_history") != 0) options.history_bytes = 2 << 10;
@@ -22,8 +22,7 @@ std::unique_ptr<replica::ReplicaNode> make_member(const Scenario& scenario, Worl
     options.shared_event_bytes = 512;
     options.page_bytes = 256;
   }
-  return std::make_unique<controller::ControllerNode>(world, std::move(replica),
-                                                      std::move(options));
+  return std::make_unique<controller::Node>(world, std::move(replica), std::move(options));
 }
 
 }  // namespace

@@ -77,7 +77,7 @@ std::optional<Violation> check_etcd_backups(SimCluster& cluster) {
     return etcd::restore_store(world, options, store, file);
   };
   const auto make_member = [&](World& world, replica::ReplicaOptions options) {
-    return std::make_unique<etcd::MvccNode>(world, std::move(options), store);
+    return std::make_unique<etcd::Node>(world, std::move(options), store);
   };
   return check_downloads(cluster, {3, restore, make_member, read_all_keys});
 }

@@ -14,7 +14,7 @@ const trace::Probe kForged{"mvcc.state_forged", trace::Probe::Need::kOptional};
 // Adds a lease that no command has granted. It does not expire within a run.
 void forge_lease(World& world) {
   world.workers.run(Yield::never(), [&] {
-    const auto engine = storage::Engine::open(Yield::never(), world, etcd::MvccNode::kDirectory,
+    const auto engine = storage::Engine::open(Yield::never(), world, etcd::Node::kDirectory,
                                               {.group_of = mvcc::group_in});
     PLUMB_ASSERT(engine, "the option `forgery` needs disks without faults");
     etcd::EngineBackend records(**engine);

@@ -34,14 +34,14 @@ etcd::AccountOptions simulated_accounts(World& world) {
   return {.draw_secret = draw_secret, .bcrypt_cost = access::kCostMin};
 }
 
-std::unique_ptr<replica::ReplicaNode> make_mvcc_member(const Scenario& scenario, World& world,
-                                                       replica::ReplicaOptions replica) {
+std::unique_ptr<replica::Replica> make_mvcc_member(const Scenario& scenario, World& world,
+                                                   replica::ReplicaOptions replica) {
   etcd::Options options{.engine = kSmallEngine, .watches = kSmallWatches};
   if (scenario.option("engine") == 0) options.engine.reset();
   options.members = member_options(scenario);
   options.maintenance = maintenance_of(scenario);
   options.accounts = simulated_accounts(world);
-  return std::make_unique<etcd::MvccNode>(world, std::move(replica), options);
+  return std::make_unique<etcd::Node>(world, std::move(replica), options);
 }
 
 }  // namespace

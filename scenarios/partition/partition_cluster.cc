@@ -97,15 +97,15 @@ sim::DiskState PartitionCluster::sibling_disk(NodeId node, std::uint64_t seed) {
 // False also while its node is down.
 bool PartitionCluster::has_its_disk(const mkv::Replica& replica) const {
   const NodeId node(replica.node());
-  const partition::PartitionNode* const own = node_on(node);
-  return own != nullptr && own->as_replica().core()->self().value == replica.member() &&
-         !is_forgetful(node) && !disk_was_wiped(node);
+  const partition::Node* const own = node_on(node);
+  return own != nullptr && own->core()->self().value == replica.member() && !is_forgetful(node) &&
+         !disk_was_wiped(node);
 }
 
 // Each group has all its replicas, and at least two. It may be in the middle of any step.
 bool PartitionCluster::can_lose_a_disk() const {
   const std::optional<NodeId> leading = leader();
-  if (!leading || node_on(*leading)->as_replica().applied() < registry_checked_) return false;
+  if (!leading || node_on(*leading)->applied() < registry_checked_) return false;
   const placement::Registry& registry = node_on(*leading)->registry();
   const auto exists = [this](const mkv::Replica& one) { return has_its_disk(one); };
   for (const auto& [start, one] : registry.placements()) {
@@ -119,11 +119,11 @@ bool PartitionCluster::can_lose_a_disk() const {
   return !registry.placements().empty();
 }
 
-void PartitionCluster::check_departures(const partition::PartitionNode& own) {
-  if (own.as_replica().applied() < own.as_replica().core()->configuration_index()) return;
+void PartitionCluster::check_departures(const partition::Node& own) {
+  if (own.applied() < own.core()->configuration_index()) return;
   for (const auto& [start, one] : own.registry().placements()) {
     for (const mkv::Replica& replica : one.replicas()) {
-      if (raft::is_member(own.as_replica().core()->configuration(), ReplicaId(replica.member())) ||
+      if (raft::is_member(own.core()->configuration(), ReplicaId(replica.member())) ||
           !has_its_disk(replica))
         continue;
       audit_.fail("members leave without replicas",
@@ -134,8 +134,8 @@ void PartitionCluster::check_departures(const partition::PartitionNode& own) {
   }
 }
 
-std::unique_ptr<replica::ReplicaNode> PartitionCluster::make(World& world,
-                                                             replica::ReplicaOptions replica) {
+std::unique_ptr<replica::Replica> PartitionCluster::make(World& world,
+                                                         replica::ReplicaOptions replica) {
   replica.other_client_addresses = {{replica.client_address.host, kControlPort}};
   std::map<NodeId, replica::NodeAddresses> addresses;
   for (const Server& server : servers())
@@ -159,20 +159,20 @@ std::unique_ptr<replica::ReplicaNode> PartitionCluster::make(World& world,
   options.on_apply = [this, node = world.self](const auto&... what) {
     if (!makes_sibling_ && simulation().has_own_disk(node)) audit_.applied(what...);
   };
-  return std::make_unique<partition::PartitionNode>(world, std::move(replica), std::move(options));
+  return std::make_unique<partition::Node>(world, std::move(replica), std::move(options));
 }
 
-const partition::PartitionNode* PartitionCluster::node_on(NodeId node) const {
+const partition::Node* PartitionCluster::node_on(NodeId node) const {
   if (replica_of(simulation(), node) == nullptr) return nullptr;
-  return dynamic_cast<const partition::PartitionNode*>(simulation().node(node));
+  return dynamic_cast<const partition::Node*>(simulation().node(node));
 }
 
 void PartitionCluster::after_event(NodeId node) {
   RaftCluster::after_event(node);
   if (!node || node.value > nodes().size()) return;
-  if (const partition::PartitionNode* const own = node_on(node);
-      own != nullptr && own->as_replica().applied() > registry_checked_) {
-    registry_checked_ = own->as_replica().applied();
+  if (const partition::Node* const own = node_on(node);
+      own != nullptr && own->applied() > registry_checked_) {
+    registry_checked_ = own->applied();
     audit_.check_registry(own->registry());
     check_departures(*own);
   }
@@ -207,7 +207,7 @@ std::string PartitionCluster::not_recovered(const std::set<NodeId>& outside) con
 
 std::string PartitionCluster::unfinished(const std::set<NodeId>& outside) const {
   for (const NodeId node : nodes()) {
-    const partition::PartitionNode* const own = node_on(node);
+    const partition::Node* const own = node_on(node);
     if (own == nullptr || outside.contains(node) || !is_member(node)) continue;
     const auto has = [&](const std::string& what, std::uint32_t group) {
       return "; " + name_of(node) + " has " + what + " group " + std::to_string(group);
@@ -220,8 +220,7 @@ std::string PartitionCluster::unfinished(const std::set<NodeId>& outside) const 
     for (const auto& [start, one] : own->registry().placements()) {
       const std::uint32_t group = one.shape().group();
       for (const mkv::Replica& replica : one.replicas()) {
-        if (!raft::is_member(own->as_replica().core()->configuration(),
-                             ReplicaId(replica.member())))
+        if (!raft::is_member(own->core()->configuration(), ReplicaId(replica.member())))
           return "; the replica of group " + std::to_string(group) + " on " +
                  name_of(NodeId(replica.node())) + " is not rebuilt";
       }
@@ -234,9 +233,8 @@ std::string PartitionCluster::unfinished(const std::set<NodeId>& outside) const 
       if (!ledger.prepared().empty() || !ledger.committed().empty())
         return has("an open transaction in", group);
     }
-    for (const GroupId group : own->as_replica().hosted()->running()) {
-      if (own->registry().find_replica(group, own->as_replica().group(group)->options().self) ==
-          nullptr)
+    for (const GroupId group : own->hosted()->running()) {
+      if (own->registry().find_replica(group, own->group(group)->options().self) == nullptr)
         return has("a removed replica of", group.value);
     }
   }

@@ -37,10 +37,10 @@ class PartitionCluster : public RaftCluster {
  private:
   bool has_its_disk(const mkv::Replica& replica) const;
   bool can_lose_a_disk() const;
-  void check_departures(const partition::PartitionNode& own);
-  std::unique_ptr<replica::ReplicaNode> make(World& world, replica::ReplicaOptions replica);
+  void check_departures(const partition::Node& own);
+  std::unique_ptr<replica::Replica> make(World& world, replica::ReplicaOptions replica);
   // Null while it is down.
-  const partition::PartitionNode* node_on(NodeId node) const;
+  const partition::Node* node_on(NodeId node) const;
   std::string unfinished(const std::set<NodeId>& outside) const;
   void take_violation();
 

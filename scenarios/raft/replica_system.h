@@ -11,10 +11,10 @@
 namespace plumbline::scenarios {
 
 using MakeReplica =
-    std::function<std::unique_ptr<replica::ReplicaNode>(World&, replica::ReplicaOptions)>;
+    std::function<std::unique_ptr<replica::Replica>(World&, replica::ReplicaOptions)>;
 
-using MakeReplicaOf = std::function<std::unique_ptr<replica::ReplicaNode>(const Scenario&, World&,
-                                                                          replica::ReplicaOptions)>;
+using MakeReplicaOf = std::function<std::unique_ptr<replica::Replica>(const Scenario&, World&,
+                                                                      replica::ReplicaOptions)>;
 
 // An option that each such store may offer.
 inline constexpr const char* kUpgrade = "upgrade";

@@ -35,7 +35,7 @@ std::unique_ptr<Node> make_discovery_node(const NodeContext& context) {
   options.snapshot_log_entries = 32;
   options.log.segment_bytes = 64 << 10;
   options.log.identity.node = context.world.self;
-  return std::make_unique<discovery::Node>(context.world, std::move(options), "");
+  return discovery::make_node(context.world, std::move(options), "");
 }
 
 // With 32 positions, points collide and keys fall on points.

@@ -22,8 +22,7 @@ struct OneController {
       : cluster({.nodes = 1,
                  .make = [prepare](World& world, std::vector<replica::ReplicaOptions> groups) {
                    if (prepare) prepare(world, groups.front());
-                   return std::make_unique<controller::ControllerNode>(world,
-                                                                       std::move(groups.front()));
+                   return std::make_unique<controller::Node>(world, std::move(groups.front()));
                  }}) {
     cluster.elect();
   }

@@ -16,8 +16,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   GTEST_FLAG_SET(break_on_failure, true);
   replica::test::Cluster cluster{
       {.nodes = 1, .make = [](World& world, std::vector<replica::ReplicaOptions> groups) {
-         return std::make_unique<etcd::MvccNode>(world, std::move(groups.front()),
-                                                 etcd::Options{.engine = std::nullopt});
+         return std::make_unique<etcd::Node>(world, std::move(groups.front()),
+                                             etcd::Options{.engine = std::nullopt});
        }}};
   const NodeId node = cluster.elect();
   cluster.send(node, {reinterpret_cast<const char*>(data), size});

@@ -23,7 +23,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const auto restored = etcd::restore_store(world, groups.front(), {}, *machine::copied(file));
     EXPECT_TRUE(!restored && restored.error().code == Errc::kInvalid);
     EXPECT_TRUE(replica::check_has_no_log(world.disk).ok());
-    return std::make_unique<etcd::MvccNode>(world, groups.front(), etcd::Options{.engine = {}});
+    return std::make_unique<etcd::Node>(world, groups.front(), etcd::Options{.engine = {}});
   };
   replica::test::Cluster({.nodes = 1, .make = make}).elect();
   return 0;

@@ -28,7 +28,7 @@ class Cluster {
     // Called with the one group that a node has; may change it, and add others.
     std::function<void(World&, std::vector<ReplicaOptions>&)> groups;
     // Makes the replicas of first members; absent: as they are.
-    std::function<std::unique_ptr<ReplicaNode>(World&, std::vector<ReplicaOptions>)> make;
+    std::function<std::unique_ptr<Replica>(World&, std::vector<ReplicaOptions>)> make;
   };
   using Script = std::function<void(Yield&, World&)>;
   using Calls = std::function<void(Yield&, World&, client::KvClient&)>;

@@ -99,7 +99,7 @@ Result<LoadedBackup> load_records(World& world, storage::EngineOptions options,
                                   machine::Snapshot& backup, Revision first) {
   Yield& yield = Yield::never();
   options.group_of = mvcc::group_in;
-  const auto loaded = storage::Engine::load(yield, world, MvccNode::kDirectory, backup, options);
+  const auto loaded = storage::Engine::load(yield, world, Node::kDirectory, backup, options);
   if (!loaded) return loaded.error();
   storage::Engine& engine = **loaded;
   const std::optional<LogIndex> applied = DiskMachine::applied_in(engine);

@@ -7,6 +7,7 @@
 #include "nodes/etcd/members/cluster.h"
 #include "nodes/etcd/state/memory_machine.h"
 #include "nodes/replica/store.h"
+#include "nodes/replica/store_node.h"
 #include "nodes/ring/discovery/service.h"
 
 namespace plumbline::discovery {
@@ -60,17 +61,11 @@ class NodeStore final : public replica::Store {
   std::optional<Services> services_;
 };
 
-Node::Node(World& world, replica::ReplicaOptions options, std::string api_key, World* tls_world)
-    : StoreNode(world, std::make_unique<NodeStore>(world, tls_world, std::move(api_key)),
-                {std::move(options)}) {}
-
-Node::~Node() = default;
-
 std::unique_ptr<replica::Replica> make_node(World& world, replica::ReplicaOptions options,
                                             std::string api_key, World* tls_world) {
   auto store = std::make_unique<NodeStore>(world, tls_world, std::move(api_key));
-  return std::make_unique<replica::ReplicaWith<NodeStore>>(world, std::move(store),
-                                                           std::vector{std::move(options)});
+  return std::make_unique<replica::StoreNode<NodeStore>>(world, std::move(store),
+                                                         std::vector{std::move(options)});
 }
 
 }  // namespace plumbline::discovery

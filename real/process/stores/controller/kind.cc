@@ -34,9 +34,10 @@ std::optional<std::string> require_token(ReplicaSettings& settings) {
 struct ControllerDriver final : Driver {
   using Driver::Driver;
 
-  RaftNode make_node(World& world, replica::ReplicaOptions options) override {
-    return RaftNode(console::make_controller(world, std::move(options), settings().controller,
-                                             settings().console));
+  std::unique_ptr<replica::Replica> make_node(World& world,
+                                              replica::ReplicaOptions options) override {
+    return console::make_controller(world, std::move(options), settings().controller,
+                                    settings().console);
   }
 };
 
@@ -48,7 +49,7 @@ Result<std::string> restore_controller(World& world, const ReplicaSettings& sett
 
 // Reading a capture verifies each page.
 Status read_namespaces(Yield& yield, World& world, salvage::Survey& survey) {
-  namespaces::Machine machine(world, controller::ControllerNode::kDirectory, nullptr);
+  namespaces::Machine machine(world, controller::Node::kDirectory, nullptr);
   if (Status opened = machine.open(yield); !opened) return opened;
   const auto pages = machine.capture(yield);
   if (!pages) return pages.error();
@@ -62,8 +63,7 @@ Status read_namespaces(Yield& yield, World& world, salvage::Survey& survey) {
 }
 
 Status survey_controller(Yield& yield, World& world, salvage::Survey& survey) {
-  return survey.note_damage(controller::ControllerNode::kDirectory,
-                            read_namespaces(yield, world, survey));
+  return survey.note_damage(controller::Node::kDirectory, read_namespaces(yield, world, survey));
 }
 
 }  // namespace

@@ -35,7 +35,7 @@ Result<std::string> restore_mvcc(World& world, const ReplicaSettings& settings) 
 
 Status read_mvcc_tables(Yield& yield, World& world) {
   const auto engine =
-      storage::Engine::open(yield, world, etcd::MvccNode::kDirectory, {.group_of = mvcc::group_in});
+      storage::Engine::open(yield, world, etcd::Node::kDirectory, {.group_of = mvcc::group_in});
   if (!engine) return engine.error();
   const auto all = (*engine)->snapshot(storage::ReadFrom::kDisk);
   world.workers.run(yield, [&] {
@@ -47,14 +47,14 @@ Status read_mvcc_tables(Yield& yield, World& world) {
 
 Status read_mvcc(Yield& yield, World& world, salvage::Survey& survey) {
   if (Status whole = read_mvcc_tables(yield, world); !whole) return whole;
-  etcd::DiskMachine machine(world, etcd::MvccNode::kDirectory, {});
+  etcd::DiskMachine machine(world, etcd::Node::kDirectory, {});
   if (Status opened = machine.open(yield); !opened) return opened;
   survey.groups.at(salvage::kMainGroup).applied = machine.durable();
   return {};
 }
 
 Status survey_mvcc(Yield& yield, World& world, salvage::Survey& survey) {
-  return survey.note_damage(etcd::MvccNode::kDirectory, read_mvcc(yield, world, survey));
+  return survey.note_damage(etcd::Node::kDirectory, read_mvcc(yield, world, survey));
 }
 
 // Only a member that runs with the flags of etcd has a name.

@@ -110,7 +110,7 @@ Meters::Meters(const World& inner)
 Result<std::unique_ptr<File>> Meters::open(Yield& yield, std::string_view path, OpenMode mode) {
   Result<std::unique_ptr<File>> file = disk_.open(yield, path, mode);
   const bool is_of_log = is_in_folder(path, replica::Replica::kLogDirectory);
-  if (file && (is_of_log || is_in_folder(path, etcd::MvccNode::kDirectory))) {
+  if (file && (is_of_log || is_in_folder(path, etcd::Node::kDirectory))) {
     *file =
         std::make_unique<MeteredFile>(std::move(*file), world_.clock, is_of_log ? log_ : engine_);
   }

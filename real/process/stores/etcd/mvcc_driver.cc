@@ -73,7 +73,8 @@ Status MvccDriver::prepare_first_start() {
   return {};
 }
 
-RaftNode MvccDriver::make_node(World& world, replica::ReplicaOptions options) {
+std::unique_ptr<replica::Replica> MvccDriver::make_node(World& world,
+                                                        replica::ReplicaOptions options) {
   etcd::Options mvcc = settings().mvcc;
   if (mvcc.engine) mvcc.engine->open_tables_max = descriptors_for_tables(options.clients_max);
   if (settings().tls.peers.has_certificate()) mvcc.members.peer_scheme = "https://";
@@ -87,7 +88,7 @@ RaftNode MvccDriver::make_node(World& world, replica::ReplicaOptions options) {
   auto node = console::make_mvcc(meters_->world(), std::move(options), mvcc, settings().console);
   node_ = node.get();
   rosters_->follow(*replica().group(settings().options.group));
-  return RaftNode(std::move(node));
+  return node;
 }
 
 Status MvccDriver::before_ready() {

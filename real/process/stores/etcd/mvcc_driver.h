@@ -20,7 +20,8 @@ class MvccDriver final : public Driver {
   // Carries out --force-new-cluster.
   Status prepare_first_start() override;
   Transport& transport() override { return *rosters_; }
-  RaftNode make_node(World& world, replica::ReplicaOptions options) override;
+  std::unique_ptr<replica::Replica> make_node(World& world,
+                                              replica::ReplicaOptions options) override;
   // Listens at --listen-metrics-urls.
   Status before_ready() override;
   void after_ready() override { update_rosters(); }
@@ -36,7 +37,7 @@ class MvccDriver final : public Driver {
 
   std::unique_ptr<Rosters> rosters_;
   std::unique_ptr<Meters> meters_;
-  etcd::MvccNode* node_ = nullptr;
+  etcd::Node* node_ = nullptr;
 };
 
 }  // namespace plumbline::process

@@ -11,10 +11,11 @@ namespace {
 struct MapDriver final : Driver {
   using Driver::Driver;
 
-  RaftNode make_node(World& world, replica::ReplicaOptions options) override {
+  std::unique_ptr<replica::Replica> make_node(World& world,
+                                              replica::ReplicaOptions options) override {
     std::vector<replica::ReplicaOptions> groups = settings().other_groups;
     groups.insert(groups.begin(), std::move(options));
-    return RaftNode(console::make_map(world, std::move(groups), settings().console));
+    return console::make_map(world, std::move(groups), settings().console);
   }
 };
 

@@ -19,9 +19,9 @@ void add_partition_command(CommandLine& line) {
 struct PartitionDriver final : Driver {
   using Driver::Driver;
 
-  RaftNode make_node(World& world, replica::ReplicaOptions options) override {
-    return RaftNode(std::make_unique<partition::PartitionNode>(world, std::move(options),
-                                                               settings().partition));
+  std::unique_ptr<replica::Replica> make_node(World& world,
+                                              replica::ReplicaOptions options) override {
+    return std::make_unique<partition::Node>(world, std::move(options), settings().partition);
   }
 };
 

@@ -69,9 +69,10 @@ void add_discovery_command(CommandLine& line) {
 struct DiscoveryDriver final : Driver {
   using Driver::Driver;
 
-  RaftNode make_node(World& world, replica::ReplicaOptions options) override {
-    return RaftNode(std::make_unique<discovery::Node>(
-        world, std::move(options), settings().discovery_api_key, &host().machine.tls_world()));
+  std::unique_ptr<replica::Replica> make_node(World& world,
+                                              replica::ReplicaOptions options) override {
+    return discovery::make_node(world, std::move(options), settings().discovery_api_key,
+                                &host().machine.tls_world());
   }
 };
 

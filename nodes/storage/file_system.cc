@@ -1,6 +1,8 @@
 #include "nodes/storage/file_system.h"
 
 #include <algorithm>
+#include <atomic>
+#include <cstdlib>
 
 #include "nodes/base/crc32c.h"
 #include "nodes/base/little_endian.h"
@@ -43,6 +45,11 @@ constexpr std::size_t kTrailerBytes = 4;
 
 bool is_manifest(std::string_view path) {
   return path.substr(path.rfind('/') + 1).starts_with("MANIFEST-");
+}
+
+// The number in "MANIFEST-000009" or "000009.dbtmp".
+std::uint64_t file_number(const std::string& path) {
+  return std::strtoull(path.c_str() + (path.find_last_of("/-") + 1), nullptr, 10);
 }
 
 // Each table that stays open holds a copy of this pointer, which counts them on all threads.
@@ -265,6 +272,8 @@ class PortFileSystem final : public rocksdb::FileSystem {
   }
 
   IOStatus DeleteFile(const std::string& path, const IOOptions&, IODebugContext*) override {
+    // After a new manifest has failed, RocksDB may take the one that still counts for obsolete.
+    if (is_manifest(path) && file_number(path) == current_manifest_) return IOStatus::OK();
     return io_status_of(disk_.remove(at_once(), clean(path)));
   }
   IOStatus DeleteDir(const std::string& path, const IOOptions&, IODebugContext*) override {
@@ -284,7 +293,10 @@ class PortFileSystem final : public rocksdb::FileSystem {
                       IODebugContext*) override {
     const Status synced = disk_.sync_directory(at_once(), parent_of(clean(to)));
     if (!synced) return io_status_of(synced);
-    return io_status_of(disk_.rename(at_once(), clean(from), clean(to)));
+    const Status renamed = disk_.rename(at_once(), clean(from), clean(to));
+    // The temporary file has the number of the manifest that it names.
+    if (renamed && to.ends_with(kCurrent)) current_manifest_ = file_number(from);
+    return io_status_of(renamed);
   }
   IOStatus LinkFile(const std::string& from, const std::string& to, const IOOptions&,
                     IODebugContext*) override {
@@ -345,6 +357,7 @@ class PortFileSystem final : public rocksdb::FileSystem {
 
   Disk& disk_;
   const OpenTables open_tables_max_;
+  std::atomic<std::uint64_t> current_manifest_ = 0;
 };
 
 }  // namespace

@@ -247,6 +247,58 @@ TEST_F(FullDiskWithThreads, TheEngineGoesOnWhenThereIsSpaceAgain) {
   }
 }
 
+// Only outside the simulator does RocksDB write its file of options.
+TEST_F(FullDiskWithThreads, TheEngineOpensWithoutSpace) {
+  for (const bool is_full : {false, true}) {
+    std::optional<ScarceNode> node;
+    const auto own = node_with_disk();
+    in_fiber(*own, [&](Yield& yield) {
+      node.emplace(own->world(), 1).disk.refused_percent = is_full ? 100 : 0;
+      const auto engine = Engine::open(yield, node->world, "kv", kSmall);
+      if (!expect_ok(engine)) return;
+      if (!is_full) {
+        expect_ok(workload::commit(**engine, 1, yield));
+        expect_ok((*engine)->flush(yield));
+      }
+      expect_eq(workload::read_all(**engine), workload::content_after(1));
+    });
+  }
+}
+
+// The disk fills at each point of a compaction, also within its manifest.
+TEST(FullDisk, TheEngineOpensAfterACompactionHasLackedSpace) {
+  int failures = 0;
+  for (std::uint64_t free = 0; free < 24 << 10; free += 4 << 10) {
+    SCOPED_TRACE(std::to_string(free) + " bytes are free");
+    sim::Options options;
+    options.disk.capacity_bytes = 64 << 10;
+    OneEngine one(1, options);
+    EXPECT_TRUE(one.run([&](Yield& yield, World& world) {
+      const auto engine = Engine::open(yield, world, "kv", kSmall);
+      const auto ballast = world.disk.open(yield, "ballast", OpenMode::kCreate);
+      if (!expect_ok(engine) || !expect_ok(ballast)) return;
+      for (std::uint64_t number = 1; number <= 2; ++number) {
+        expect_ok(workload::commit(**engine, number, yield));
+        expect_ok((*engine)->flush(yield));
+      }
+      idle(yield, world, 1'999);
+      std::uint64_t size = 0;
+      for (std::uint64_t step = 32 << 10; step > 0; step /= 2) {
+        if ((*ballast)->write(yield, size, Bytes(step, 'b'))) size += step;
+      }
+      expect_ok((*ballast)->truncate(yield, size - free));
+      if (!(*engine)->rewrite_tables(yield, "")) ++failures;
+      world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
+    }));
+    EXPECT_TRUE(one.run([](Yield& yield, World& world) {
+      const auto engine = Engine::open(yield, world, "kv", kSmall);
+      if (expect_ok(engine)) expect_eq(workload::read_all(**engine), workload::content_after(2));
+    }));
+  }
+  EXPECT_GT(failures, 0);
+  EXPECT_LT(failures, 6);
+}
+
 TEST(FullDisk, RocksDbPausesOnlyAfterAJobHasFailed) {
   std::optional<ScarceNode> node;
   OneEngine one;

@@ -4,6 +4,7 @@
 #include "nodes/fiber/fiber.h"
 #include "nodes/storage/database.h"
 #include "nodes/storage/image_list.h"
+#include "nodes/storage/rocksdb_version.h"
 #include "nodes/storage/states.h"
 #include "nodes/storage/status.h"
 
@@ -17,8 +18,7 @@ class KeepTables {
  public:
   explicit KeepTables(rocksdb::DB& rocks) : rocks_(rocks), kept_(rocks.DisableFileDeletions()) {}
   ~KeepTables() {
-    // A failure only means that other files stay longer.
-    if (kept_.ok()) rocks_.EnableFileDeletions(/*force=*/false).PermitUncheckedError();
+    if (kept_.ok()) enable_file_deletions(rocks_);
   }
   KeepTables(const KeepTables&) = delete;
   KeepTables& operator=(const KeepTables&) = delete;

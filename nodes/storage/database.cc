@@ -15,6 +15,8 @@
 #include "nodes/storage/env.h"
 #include "nodes/storage/file_system.h"
 #include "nodes/storage/opening_files.h"
+#include "nodes/storage/options_in_memory.h"
+#include "nodes/storage/rocksdb_version.h"
 #include "nodes/storage/states.h"
 #include "nodes/storage/status.h"
 
@@ -60,7 +62,7 @@ std::shared_ptr<rocksdb::TableFactory> make_tables(const EngineOptions& options)
   cache.num_shard_bits = 0;
   cache.metadata_charge_policy = rocksdb::kDontChargeCacheMetadata;
   cache.memory_allocator = std::make_shared<Blocks>();
-  rocksdb::BlockBasedTableOptions tables;
+  rocksdb::BlockBasedTableOptions tables = pinned_table_options();
   tables.block_cache = rocksdb::NewLRUCache(cache);
   // Of groups only.
   tables.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kFilterBitsPerGroup));
@@ -76,7 +78,7 @@ std::shared_ptr<rocksdb::TableFactory> make_tables(const EngineOptions& options)
 // The same calls of the same engine must give the same traffic on the disk. So nothing here may
 // depend on other threads, on time or on addresses.
 rocksdb::Options options_of(const EngineOptions& given, const Database& database) {
-  rocksdb::Options options;
+  rocksdb::Options options = pinned_options();
   options.env = database.env.get();
   options.create_if_missing = true;
   options.info_log = std::make_shared<NoLog>();
@@ -144,7 +146,7 @@ Result<std::shared_ptr<Database>> open_on(World& world, std::string path,
                                           const std::shared_ptr<rocksdb::FileSystem>& files,
                                           const EngineOptions& options) {
   const auto database = std::make_shared<Database>(world, std::move(path));
-  database->env = make_env(world, files);
+  database->env = make_env(world, kOpenNeedsOptionsFile ? keep_options_in_memory(files) : files);
   const rocksdb::Options all = options_of(options, *database);
   rocksdb::DB** const opened = database->recovery->place_of_rocks();
   const rocksdb::Status done = rocksdb::DB::Open(all, database->path, opened);

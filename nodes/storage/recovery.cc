@@ -3,6 +3,8 @@
 #include <limits>
 #include <string>
 
+#include "nodes/storage/rocksdb_version.h"
+
 namespace plumbline::storage {
 namespace {
 
@@ -15,6 +17,14 @@ rocksdb::Status still_stopped() { return rocksdb::Status::NoSpace("a flush has f
 }  // namespace
 
 rocksdb::Status Recovery::with_space(UniqueFunction<rocksdb::Status()> call) {
+  const rocksdb::Status done = resume_and_call(call);
+  // An atomic flush repeats the error of a compaction's manifest, even if there is space by now.
+  const bool may_be_outdated =
+      kFlushesAtomically && done.IsNoSpace() && has_failed_manifest_.exchange(false);
+  return may_be_outdated ? resume_and_call(call) : done;
+}
+
+rocksdb::Status Recovery::resume_and_call(UniqueFunction<rocksdb::Status()>& call) {
   const rocksdb::Status resumed = is_stopped_ ? resume() : rocksdb::Status::OK();
   if (!resumed.ok()) return resumed;
   return unless_resuming([&] {
@@ -54,10 +64,11 @@ void Recovery::OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb:
     // RocksDB repeats the compaction after a pause.
     *error = rocksdb::Status::OK();
     ++failed_compactions_;
+    if (reason == Reason::kManifestWrite) has_failed_manifest_ = true;
     // RocksDB has disabled deletions, because it cannot tell which manifest counts. After NoSpace
     // it is always the old one: see file_system.cc.
-    if (reason == Reason::kManifestWrite)
-      rocks_->EnableFileDeletions(/*force=*/false).PermitUncheckedError();
+    if (kFailedManifestDisablesDeletions && reason == Reason::kManifestWrite)
+      enable_file_deletions(*rocks_);
     return;
   }
   has_ever_stopped_ = true;
@@ -79,13 +90,13 @@ rocksdb::Status Recovery::resume() {
     done = wait_for_jobs();
     // After a failed manifest, Resume() asserts that deletions are disabled. Its success enables
     // them.
-    if (done.ok()) done = rocks_->DisableFileDeletions();
+    if (kFailedManifestDisablesDeletions && done.ok()) done = rocks_->DisableFileDeletions();
     if (done.ok()) {
       is_stopped_ = false;
       done = rocks_->Resume();
       if (!done.ok()) {
         is_stopped_ = true;
-        rocks_->EnableFileDeletions(/*force=*/false).PermitUncheckedError();
+        if (kFailedManifestDisablesDeletions) enable_file_deletions(*rocks_);
       }
     }
   }

@@ -30,7 +30,7 @@ class Recovery final : public rocksdb::EventListener {
 
   // Runs a call that may request a flush, after RocksDB was resumed if necessary. Blocks the
   // thread. Errors: NoSpace, without `call`, while RocksDB stays stopped, or if `call` might wait
-  // for a compaction that lacks space.
+  // for a compaction that lacks space. A `call` that returns NoSpace may be repeated.
   rocksdb::Status with_space(UniqueFunction<rocksdb::Status()> call);
   // Makes all writes durable. REQUIRES: called within with_space().
   rocksdb::Status flush();
@@ -44,6 +44,7 @@ class Recovery final : public rocksdb::EventListener {
   }
 
  private:
+  rocksdb::Status resume_and_call(UniqueFunction<rocksdb::Status()>& call);
   rocksdb::Status unless_resuming(UniqueFunction<rocksdb::Status()> call);
   rocksdb::Status resume();
   rocksdb::Status wait_for_compactions();
@@ -52,6 +53,7 @@ class Recovery final : public rocksdb::EventListener {
   rocksdb::DB* rocks_ = nullptr;
   std::atomic<bool> is_stopped_ = false;
   std::atomic<bool> has_ever_stopped_ = false;
+  std::atomic<bool> has_failed_manifest_ = false;
   std::atomic<std::uint64_t> failed_compactions_ = 0;
   std::atomic<int> calls_ = 0;  // that may request a flush; negative during resume()
 };

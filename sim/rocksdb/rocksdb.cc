@@ -14,6 +14,7 @@
 #include <string>
 
 #include "nodes/base/assert.h"
+#include "nodes/storage/rocksdb_version.h"
 #include "sim/simulated_code.h"
 #include "sim/workers.h"
 
@@ -45,6 +46,8 @@ Function* original(const char* symbol) {
 // RocksDB makes this once for each process, and asks the machine for its processors. So that no
 // node is the first, it is made when the program starts.
 [[maybe_unused]] const rocksdb::Env* const made_before_any_node = rocksdb::Env::Default();
+// The same for the generator of seeds that comes with the first cache. Default options have one.
+[[maybe_unused]] const bool has_made_a_cache = rocksdb::Options().table_factory != nullptr;
 
 }  // namespace
 
@@ -94,16 +97,27 @@ PLUMB_REPLACE(int, core_number, "_ZN7rocksdb4port14PhysicalCoreIDEv", (), ()) {
   return in_simulated_code() ? 0 : original_core_number();
 }
 
+// A cache takes the seed of its hash from this name.
+PLUMB_REPLACE(
+    rocksdb::Status, host_name,
+    "_ZN7rocksdb3Env17GetHostNameStringEPNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE",
+    (void* self, std::string* name), (self, name)) {
+  if (!in_simulated_code()) return original_host_name(self, name);
+  name->clear();
+  return rocksdb::Status::OK();
+}
+
 // Its thread only flushes a log that is not written.
 PLUMB_REPLACE(rocksdb::Status, start_timer, "_ZN7rocksdb6DBImpl26StartPeriodicTaskSchedulerEv",
               (void* self), (self)) {
   return in_simulated_code() ? rocksdb::Status::OK() : original_start_timer(self);
 }
 
-// The file is for people, and has addresses in it.
-PLUMB_REPLACE(rocksdb::Status, write_options, "_ZN7rocksdb6DBImpl16WriteOptionsFileEbb",
-              (void* self, bool lock, bool enter), (self, lock, enter)) {
-  return in_simulated_code() ? rocksdb::Status::OK() : original_write_options(self, lock, enter);
+// The file is for people, and has addresses in it. The parameters differ between versions, but
+// always fit two registers, which are passed on as they are.
+PLUMB_REPLACE(rocksdb::Status, write_options, PLUMB_ROCKSDB_WRITE_OPTIONS,
+              (void* self, std::uintptr_t first, std::uintptr_t second), (self, first, second)) {
+  return in_simulated_code() ? rocksdb::Status::OK() : original_write_options(self, first, second);
 }
 
 }  // namespace plumbline::sim

@@ -14,6 +14,7 @@ read_installed() {
 
 is_installed() { [ -n "${INSTALLED[$1]:-}" ]; }
 
+# apt-cache also succeeds, without output, for a name that other packages only mention.
 is_offered() { [ -n "$(apt-cache show "$1" 2>/dev/null)" ]; }
 
 # first_that CONDITION A|B: prints the first of them for which it holds, or fails.

@@ -1,12 +1,14 @@
-"""Installs, uses, upgrades and purges the packages in a new Debian 12:
+"""Installs, uses, upgrades and purges the packages in a new Debian of this machine's release:
 debian_test.py PACKAGES [CASE], where PACKAGES is the folder of the .deb files.
 
 Needs root, for mmdebstrap and chroot, and this machine's sources of Debian. `Upgrade` takes the
 packages of an earlier commit from the folder in the variable EARLIER_PACKAGES.
 """
 
+import atexit
 import os
 import pathlib
+import platform
 import re
 import shlex
 import shutil
@@ -18,12 +20,15 @@ import installed
 from support import Cluster
 from support.pages import commands_in, missing_line
 
+OWN_SUITE = platform.freedesktop_os_release()["VERSION_CODENAME"]
 
-def debian_sources():
-    """Those of this machine, without the sources of others."""
+
+def debian_sources(suite):
+    """The texts of this machine's sources for the release `suite`, without those of others."""
     files = [pathlib.Path("/etc/apt/sources.list"),
              pathlib.Path("/etc/apt/sources.list.d/debian.sources")]
-    return [file for file in files if file.exists()]
+    return {file.name: file.read_text().replace(OWN_SUITE, suite)
+            for file in files if file.exists()}
 
 
 class Lintian(installed.Case):
@@ -35,13 +40,20 @@ class Lintian(installed.Case):
 
 
 class InNewDebian(installed.Case):
+    suite = OWN_SUITE
+
     def setUp(self):
         super().setUp()
         self.environment = {**os.environ, "DEBIAN_FRONTEND": "noninteractive", "TMPDIR": "/tmp"}
         self.root = pathlib.Path(tempfile.mkdtemp(prefix="plumbline-debian-"))
         self.addCleanup(subprocess.run, ["rm", "-rf", "--one-file-system", self.root], check=True)
+        atexit.register(self.doCleanups)  # unittest skips them after Ctrl-C
         self.root.chmod(0o755)
-        self.call("mmdebstrap", "--variant=apt", "bookworm", self.root, *debian_sources())
+        sources = debian_sources(self.suite)
+        for name, text in sources.items():
+            (self.folder / name).write_text(text)
+        self.call("unshare", "--mount", "mmdebstrap", "--variant=apt", self.suite, self.root,
+                  *(self.folder / name for name in sources))
         (self.root / "empty").mkdir()
         self.inside("apt-get update")
 

@@ -22,6 +22,10 @@ if(PROJECT_IS_TOP_LEVEL)
     # Without these settings, ccache stores nothing that uses a precompiled header.
     set(CMAKE_CXX_COMPILER_LAUNCHER
       env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_PCH_EXTSUM=1 ${CCACHE})
+    if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+      # CMake would also name the header, by a path that keeps checkouts from sharing objects.
+      set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
+    endif()
   endif()
 else()
   # Another project builds each module as one file, and only the modules that it links.

@@ -1,3 +1,5 @@
+#pragma once
+
 // The headers of libraries that most modules use (compile_time.cmake). A source file still includes
 // what it needs, because g++ and clang-tidy do not read this file.
 

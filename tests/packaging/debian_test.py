@@ -52,8 +52,9 @@ class InNewDebian(installed.Case):
         sources = debian_sources(self.suite)
         for name, text in sources.items():
             (self.folder / name).write_text(text)
-        self.call("unshare", "--mount", "mmdebstrap", "--variant=apt", self.suite, self.root,
-                  *(self.folder / name for name in sources))
+        # Without syncs, because this system need not survive a crash.
+        self.call("unshare", "--mount", "mmdebstrap", "--variant=apt", "--dpkgopt=force-unsafe-io",
+                  self.suite, self.root, *(self.folder / name for name in sources))
         (self.root / "empty").mkdir()
         self.inside("apt-get update")
 

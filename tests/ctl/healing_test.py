@@ -5,6 +5,7 @@ docs/operating/lost-disks.md has the rules.
 
 import contextlib
 import json
+import re
 import unittest
 
 import certificates
@@ -12,6 +13,10 @@ import etcd
 from support import NODES, RAFT_STORES, CheckedCluster, insist, main, until
 
 FORGOTTEN = "has forgotten votes or entries"
+
+
+def last_term(node):
+    return max(map(int, re.findall(r"in term (\d+)", node.log())), default=0)
 
 
 class Healing(unittest.TestCase):
@@ -87,6 +92,7 @@ class Healing(unittest.TestCase):
                 nodes[3].replace_data("copy")
                 old, nodes.stored = nodes.stored, common
                 nodes.launch(2, 3)
+                self.pass_term(nodes, last_term(nodes[1]))  # otherwise node 1 could be elected
                 nodes.fill("new", 10)
                 nodes.launch(1)
                 self.assertIn("`plumbd inspect`", nodes[1].await_exit(1))
@@ -98,6 +104,14 @@ class Healing(unittest.TestCase):
                 nodes[1].replace_data("copy")
                 self.recover(nodes, 1)
                 nodes.stored = old
+
+    def pass_term(self, nodes, term):
+        def has_passed():
+            for node in (2, 3):
+                nodes.ctl("transfer", node, "--servers", nodes.servers_of(2, 3))
+            return last_term(nodes[2]) > term
+
+        until(has_passed)
 
     def recover(self, nodes, node):
         for words in (["inspect"], ["recover", "--accept-loss"]):

@@ -138,6 +138,13 @@ def post(server, path, body="", prefix="/v3/", token=""):
     return status, [parsed(line) for line in text.splitlines()]
 
 
+def post_to_leader(server, path, body):
+    """The answer of the member that leads the cluster of `server`, or None."""
+    members = json.loads(curl(server, "/v3/cluster/member/list", "-d", "")[1])["members"]
+    answers = (post(one["clientURLs"][0].partition("//")[2], path, body) for one in members)
+    return next((answer for answer in answers if "not leader" not in str(answer)), None)
+
+
 class Gateway(unittest.TestCase):
     maxDiff = None
 
@@ -220,8 +227,9 @@ class Gateway(unittest.TestCase):
         yield alarm("DEACTIVATE")
         yield curl(server, "/health"), post(server, "maintenance/hash")
         yield post(server, "maintenance/defragment")[0]
-        for path, body in (("maintenance/transfer-leadership", '{"targetID":99}'),
-                           ("cluster/member/add", '{"peerURLs":["no URL"]}'),
+        yield until(lambda: post_to_leader(server, "maintenance/transfer-leadership",
+                                           '{"targetID":99}'))
+        for path, body in (("cluster/member/add", '{"peerURLs":["no URL"]}'),
                            ("cluster/member/remove", '{"ID":99}')):
             yield post(server, path, body)
         _, lines = post(server, "maintenance/snapshot")
@@ -255,8 +263,8 @@ class Gateway(unittest.TestCase):
     def test_the_same_with_tls(self):
         stores = etcd.both_by_flags(self, tls=True)
         self.addCleanup(AUTHORITIES.clear)
-        AUTHORITIES.update({one.servers[0]: one.authority for one in stores})
-        self.compare(*AUTHORITIES)
+        AUTHORITIES.update({server: one.authority for one in stores for server in one.servers})
+        self.compare(*(one.servers[0] for one in stores))
 
     def compare(self, theirs, ours):
         until(lambda: curl(ours, "/v3/cluster/member/list", "-d", "")[1].count('"name"') == 3)

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 
-const { Etcd3, Range } = createRequire(`${process.cwd()}/`)("etcd3");
+const { Etcd3, Range, WatchBuilder } = createRequire(`${process.cwd()}/`)("etcd3");
 const [hosts, authority, username, password] = process.argv.slice(2);
 const client = new Etcd3({
   hosts,
@@ -58,6 +58,12 @@ async function watchesAndLeases() {
   show("no lease", await refusal(client.put("job/2").lease("7").exec()));
 }
 
+// A campaign of etcd3 misses a deletion that arrives together with the confirmation of its watch.
+const nextWatchIsCreated = () => new Promise((resolve) => {
+  const { create } = WatchBuilder.prototype;
+  WatchBuilder.prototype.create = function () { return create.call(this).finally(resolve); };
+});
+
 async function locksAndElections() {
   const lock = await client.lock("mutex").ttl(TTL).acquire();
   show("taken", await refusal(client.lock("mutex").ttl(TTL).acquire()));
@@ -67,7 +73,7 @@ async function locksAndElections() {
   const first = election.campaign("first");
   await first.wait();
   const second = election.campaign("second");
-  await second.getCampaignKey();
+  await Promise.all([second.getCampaignKey(), nextWatchIsCreated()]);
   const observer = await election.observe();
   show("leader", observer.leader());
   const [next] = await Promise.all([once(observer, "change"), second.wait(), first.resign()]);

@@ -1,6 +1,7 @@
 """Nodes that start without some of their files: missing_files_test.py PROGRAMS."""
 
 import random
+import re
 import shutil
 import unittest
 
@@ -16,6 +17,13 @@ def data_files(node):
     """Without those that only reserve space, or that each start writes."""
     return {path: path.read_bytes() for path in node.files.rglob("*")
             if path.suffix in (".wal", ".snap", ".sst", ".db")}
+
+
+def log_ends(node, directory):
+    report = node.place.plumbd("inspect", directory).stdout
+    ends = re.findall(rb"last (?:term|index): .*", report)
+    assert ends, report
+    return ends
 
 
 def remove(path):
@@ -62,11 +70,12 @@ class SoleNode(WithNodes):
                     before = data_files(node)
                     if not node.launch().comes_up():
                         halts += 1
-                        self.follow_advice(node, original, name, before)
+                        self.follow_advice(node, whole, name, before)
                     node.expect(KEYS, SIZE)
         self.assertGreater(halts, 2)
 
-    def follow_advice(self, node, original, name, before):
+    def follow_advice(self, node, whole, name, before):
+        original = whole / name
         self.assertIn("plumbd recover", node.log())
         # No other file has the name of a snapshot, or of an older segment.
         is_known = name.suffix in (".sst", ".db") or name.name.startswith("MANIFEST")
@@ -74,11 +83,16 @@ class SoleNode(WithNodes):
         if name.suffix in (".wal", ".snap"):
             # An engine that is whole may have opened, and so have removed its leftovers.
             before = {path: one for path, one in before.items() if path.suffix in (".wal", ".snap")}
-        self.assertTrue(before.items() <= data_files(node).items(), "data has changed")
+        after = data_files(node)
+        changed = [path for path, content in before.items() if after.get(path) != content]
         if original.is_dir():
             shutil.copytree(original, node.files / name, dirs_exist_ok=True)
         else:
             shutil.copy(original, node.files / name)
+        if changed:
+            # After a kill during a sync, each start writes the records of the last segment anew.
+            self.assertEqual(changed, [max(node.files.glob("log/*.wal"))])
+            self.assertEqual(log_ends(node, node.data), log_ends(node, whole.parent))
         node.start()
 
     def test_map(self):

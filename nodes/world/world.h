@@ -1,5 +1,7 @@
 #pragma once
 
+#include <memory>
+
 #include "nodes/base/ids.h"
 #include "nodes/trace/trace.h"
 #include "nodes/world/clock.h"
@@ -11,6 +13,8 @@
 #include "nodes/world/workers.h"
 
 namespace plumbline {
+
+class MemoryBudget;
 
 // All that a node can use of its environment. Beside its configuration it receives nothing else,
 // and it uses no clock, thread, file or socket of the machine. The ports outlive the node:
@@ -26,6 +30,8 @@ struct World {
   Random& random;
   Workers& workers;
   trace::Sink& trace;
+  // What the work for clients may hold at a time. Use it through nodes/world/memory_budget.h.
+  std::shared_ptr<MemoryBudget> memory = {};
 };
 
 // A node of a service. Its constructor must not suspend, and spawns the tasks that do the work. The

@@ -93,6 +93,9 @@ void fields(V& v, ClusterSpec& s) {
   v("session_idle_entries", s.session_idle_entries,
     {.doc = "Drop a session that was not used for this number of log entries; 0: never.",
      .high = 1'000'000'000});
+  v("memory_kib", s.memory_kib,
+    {.doc = "Budget of memory for the requests and answers of each simulated node; 0: no limit.",
+     .high = 1'048'576});
 }
 
 template <class V>
@@ -106,6 +109,10 @@ void fields(V& v, NetworkSpec& s) {
     {.doc = "Share of messages that are lost, per million.", .high = kPpmMax});
   v("duplicate_ppm", s.duplicate_ppm,
     {.doc = "Share of messages that arrive twice, per million.", .high = kPpmMax});
+  v("window_bytes", s.window_bytes,
+    {.doc = "Unread bytes of a simulated connection at which its writer has to wait.",
+     .low = 1,
+     .high = 1'000'000'000});
 }
 
 template <class V>
@@ -141,7 +148,7 @@ void fields(V& v, WorkloadSpec& s) {
   v("think_ms", s.think_ms,
     {.doc = "Pause before each operation.", .high = kMinuteMsMax, .drawn = Drawn::kKept});
   v("value_bytes", s.value_bytes,
-    {.doc = "Pad values with up to this number of bytes.", .high = 65'536});
+    {.doc = "Pad values with up to this number of bytes.", .high = 1'000'000});
   v("timeout_ms", s.timeout_ms,
     {.doc = "Deadline of an operation.", .low = 1, .high = kMinuteMsMax});
   v("attempt_ms", s.attempt_ms,
@@ -151,6 +158,10 @@ void fields(V& v, WorkloadSpec& s) {
   v("read_ppm", s.read_ppm, {.doc = "Share of reads, per million.", .high = kPpmMax});
   v("cas_ppm", s.cas_ppm,
     {.doc = "Share of compare-and-swaps, per million; the remaining operations are writes.",
+     .high = kPpmMax});
+  v("stall_ppm", s.stall_ppm,
+    {.doc = "Share of requests that a client never finishes, or whose answer it reads slowly or "
+            "never, per million.",
      .high = kPpmMax});
 }
 

@@ -156,6 +156,7 @@ struct WorkloadSpec {
   // Parts per million of operations that read, and that compare-and-swap; the rest write.
   std::int64_t read_ppm = 400'000;
   std::int64_t cas_ppm = 200'000;
+  Range stall_ppm = 0;  // of a client's writes to a connection: see workload/stalling_streams.h
 
   friend bool operator==(const WorkloadSpec&, const WorkloadSpec&) = default;
 };
@@ -186,6 +187,7 @@ struct ClusterSpec {
   Range inflight_bytes = 4'194'304;
   Range uncommitted_bytes = 16'777'216;
   Range session_idle_entries = 1'048'576;  // after which an unused session is dropped; 0: never
+  Range memory_kib = 0;                    // the budget of each node; 0: not bounded
 
   friend bool operator==(const ClusterSpec&, const ClusterSpec&) = default;
 };
@@ -196,6 +198,7 @@ struct NetworkSpec {
   Range slow_latency_us = 50'000;
   Range loss_ppm = 0;
   Range duplicate_ppm = 0;
+  Range window_bytes = 65'536;  // that a connection carries before its reader takes any
 
   friend bool operator==(const NetworkSpec&, const NetworkSpec&) = default;
 };

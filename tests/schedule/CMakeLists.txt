@@ -4,8 +4,8 @@
 set(seconds_max 1200)
 
 # The tests in and below these folders start servers or browsers, or wait in real time.
-set(with_processes bench console ctl embed embed_partition grpcio harness packaging real released
-  reports/pages sdk)
+set(with_processes bench console ctl embed embed_partition front grpcio harness packaging real
+  released reports/pages sdk)
 list(JOIN with_processes | with_processes)
 
 # In a new build ctest knows no durations, and a long test that starts last leaves cores idle.

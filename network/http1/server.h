@@ -1,7 +1,9 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "network/http1/message.h"
@@ -24,6 +26,10 @@ struct Limits : SizeLimits {
 class Server {
  public:
   using Handler = UniqueFunction<Response(Yield&, const Request&)>;
+  // Runs in place of each handler, which it calls by `next` or leaves out. `route` is the method
+  // and path that add() has got, as in "GET /keys/*". It is empty if the server itself refuses.
+  using Wrapper = UniqueFunction<Response(const Request&, std::string_view route,
+                                          const std::function<Response()>& next)>;
   // Null: the connection does not count.
   using Place = std::unique_ptr<ClientPlace>;
 
@@ -36,6 +42,10 @@ class Server {
   void add(std::string method, const std::string& path, Handler run);
   // Answers requests that no route takes with this status, instead of 404 or 405.
   void refuse_others_with(int status) { no_route_ = status; }
+  // A server has at most one wrapper.
+  void wrap(Wrapper wrapper) { wrapper_ = std::move(wrapper); }
+  // From now on, each connection ends after its next answer.
+  void shut_down() { stopping_ = true; }
   // Serves a new connection in a fiber of its own. `received` are the bytes that the caller has
   // read from it already, to find out its protocol.
   void serve(std::unique_ptr<Stream> stream, Bytes received = {}, Place place = {});
@@ -45,6 +55,7 @@ class Server {
     std::string method;
     std::vector<std::string> path;
     Handler run;
+    std::string name = {};  // for the wrapper
   };
 
   struct Client {
@@ -63,6 +74,8 @@ class Server {
   Limits limits_;
   std::vector<Route> routes_;
   int no_route_ = 0;
+  Wrapper wrapper_;
+  bool stopping_ = false;
 };
 
 }  // namespace plumbline::http1

@@ -60,6 +60,8 @@ class Server {
 
   // Calls of other methods get UNIMPLEMENTED.
   void add(std::string method, Method run);
+  // The names that add() has got, sorted.
+  std::vector<std::string> methods() const;
   // The last one that is added runs first.
   void wrap(Wrapper wrapper) { wrappers_.push_back(std::move(wrapper)); }
   // Serves a new connection in fibers of its own. `received` are the bytes that the caller has read

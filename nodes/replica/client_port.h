@@ -10,6 +10,8 @@
 
 namespace plumbline::replica {
 
+class PortObserver;
+
 // Serves the clients of a node over frames of Protobuf (network/wire): commands and reads of the
 // map, and what operators ask for. Each request names its group.
 class ClientPort {
@@ -26,6 +28,10 @@ class ClientPort {
 
   // Spawns the fibers that accept connections.
   void start();
+  // See port_observer.h. REQUIRES: it lives as long as the node's fibers.
+  void set_observer(PortObserver& observer) { observer_ = &observer; }
+  // May be null.
+  PortObserver* observer() const { return observer_; }
 
  private:
   using ServeHttp = ReplicaOptions::ServeHttp;
@@ -45,6 +51,7 @@ class ClientPort {
   World& world_;
   const ReplicaOptions& options_;
   const Groups& groups_;
+  PortObserver* observer_ = nullptr;
   const std::shared_ptr<Clients> clients_;
 };
 

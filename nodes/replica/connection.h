@@ -12,6 +12,8 @@
 
 namespace plumbline::replica {
 
+class RequestObserver;
+
 // One client's connection: replies leave in the order in which they are made, requests need not be
 // answered in theirs. Shared by the two fibers that read and write it and by whatever waits to
 // answer on it. Each request is answered once, so who leaves answers unread is read no further.
@@ -33,6 +35,8 @@ class Connection {
   // Queues a reply; nothing when the client has gone.
   void reply(wire::ClientReply reply);
   const Stream& stream() const { return *stream_; }
+  // Sees each reply (port_observer.h). May be null.
+  std::shared_ptr<RequestObserver>& observer() { return observer_; }
 
  private:
   static void read_requests(Yield& yield, const std::shared_ptr<Connection>& self, Handler& handler,
@@ -48,6 +52,7 @@ class Connection {
   std::size_t unread_ = 0;  // bytes of replies that are not written yet
   std::size_t owed_ = 0;
   fiber::Event owes_less_;
+  std::shared_ptr<RequestObserver> observer_;
 };
 
 // The beginning of every reply.

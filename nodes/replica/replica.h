@@ -42,6 +42,9 @@ class Replica : public Node {
   // Nothing when the node has no such group. A hosted group may be gone after each suspension.
   Group* group(GroupId id);
   const Group* group(GroupId id) const;
+  // The groups that the constructor has got.
+  const ClientPort::Groups& fixed_groups() const { return groups_; }
+  ClientPort& client_port() { return *clients_; }
   // Null without a host.
   HostedGroups* hosted() { return hosted_.get(); }
   const HostedGroups* hosted() const { return hosted_.get(); }

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
+#include "network/http1/body_reader.h"
 #include "network/http1/message.h"
 #include "nodes/fiber/sync.h"
 #include "nodes/world/world.h"
@@ -34,13 +36,13 @@ class Client {
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
-  // Suspends until the whole answer has arrived. The answer must say how long it is, or come in
-  // chunks. Of a request, only the method, the path, the query, the headers and the body are used.
+  // Suspends until the whole answer has arrived. Of a request, only the method, the path, the
+  // query, the headers and the body are used.
   Reply call(Yield& yield, const Request& request, Instant deadline);
   // Suspends until the headers have arrived, on a connection of its own. The body, which may be
   // endless, follows by read(). REQUIRES: only begin() is called after this.
   Reply begin(Yield& yield, const Request& request, Instant deadline);
-  // Further bytes of that body. Empty: the connection has ended, or the time is over.
+  // Further bytes of that body. Empty: the body or the connection has ended, or the time is over.
   Bytes read(Yield& yield, Instant deadline);
 
  private:
@@ -49,7 +51,9 @@ class Client {
     std::unique_ptr<Stream> stream;
     bool ended = false;
     std::string problem;  // why it has ended
+    bool broken = false;  // it has not ended in order
     Bytes received;
+    std::optional<BodyReader> body;  // of the current answer; none if it ends with the connection
     fiber::Event changed;
     fiber::Event taken;  // there is room for further bytes
   };
@@ -59,6 +63,7 @@ class Client {
   static void receive(Yield& yield, Connection& connection);
   // False when the connection has ended, or the time is over.
   bool wait_for_bytes(Yield& yield, Instant deadline);
+  Reply read_head(Yield& yield, Instant deadline);
   bool read_body(Yield& yield, Reply& reply, Instant deadline);
   // Ends the connection.
   Reply fail(Reply reply, std::string problem);

@@ -23,6 +23,8 @@ class RequestReader {
   // Not 0: the status for a client that has sent something else than a request, or too much. No
   // further request is read.
   int error() const { return error_; }
+  // The answer for that error, as bytes.
+  Bytes refusal() const;
 
  private:
   void read_head();
@@ -34,6 +36,7 @@ class RequestReader {
   std::optional<BodyReader> body_;  // when the head is complete
   bool expects_continue_ = false;
   int error_ = 0;
+  const char* problem_ = nullptr;  // why the head was refused
 };
 
 }  // namespace plumbline::http1

@@ -63,6 +63,8 @@ struct Progress {
   // A learner's present stretch of catching up: where it ends, when it began.
   LogIndex stretch_end;
   Instant stretch_began;
+  // Its connection was closed, and it has not answered since.
+  bool disconnected = false;
 
   bool may_send_entries(const Options& options) const;
   // An append with entries up to `last` has left.

@@ -222,6 +222,13 @@ class Raft {
   void lead_on(Step& s);
   void heartbeat(Step& s);
   bool still_has_a_quorum(Step& s);
+  // silence.cc
+  void disconnected(Step& s, ReplicaId peer);
+  void begin_grace();
+  void end_grace(Step& s);
+  Instant grace_ends_at() const;
+  bool expects_its_leader(Instant now) const;
+  bool excuses_failed_check(Step& s);
   // sleep.cc
   void offer_sleep(Step& s, const Sleep& sleep);
   void accept_sleep(Step& s, const Message& m);

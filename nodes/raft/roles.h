@@ -29,6 +29,8 @@ struct Follower {
   // When the leader was last heard; means nothing without one.
   Instant heard;
   ForwardedReads reads = {};
+  // The election timer does not run yet. It starts Options::grace() after `heard`.
+  bool in_grace = false;
 
   friend bool operator==(const Follower&, const Follower&) = default;
 };
@@ -112,6 +114,8 @@ struct Leader {
   LogIndex in_doubt_at;
   // Payloads behind the commit index.
   std::uint64_t uncommitted_bytes = 0;
+  // Checks of the quorum that have failed since the last one that passed.
+  std::uint32_t failed_checks = 0;
 
   Progress* find(ReplicaId id);
   friend bool operator==(const Leader&, const Leader&) = default;

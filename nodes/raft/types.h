@@ -322,10 +322,14 @@ struct Wake {
   // Stands for election at once, unless it hears a leader.
   bool first = false;
 };
+// The connection with this replica was closed, so its silence is no longer excused (silence.cc).
+struct Disconnected {
+  ReplicaId peer;
+};
 
-using Event =
-    std::variant<Receive, Propose, ReadRequest, Synced, DeadlineReached, ChangeMembers,
-                 TransferLeadership, SnapshotTaken, SnapshotFailed, SendHeartbeat, Sleep, Wake>;
+using Event = std::variant<Receive, Propose, ReadRequest, Synced, DeadlineReached, ChangeMembers,
+                           TransferLeadership, SnapshotTaken, SnapshotFailed, SendHeartbeat, Sleep,
+                           Wake, Disconnected>;
 
 struct Options {
   ReplicaId self;
@@ -368,6 +372,17 @@ struct Options {
   // that is restarted with it off, or with a shorter time-out, breaks what it has promised.
   bool lease_reads = false;
   std::uint32_t clock_drift_max_ppm = 10'000;
+  // If this is longer than election_timeout, it takes its place between a leader and its followers
+  // until their connection is closed. Promises and leases always use election_timeout.
+  Duration silence_timeout = {};
+
+  // How much longer than election_timeout a connected replica may be silent.
+  Duration grace() const {
+    return silence_timeout > election_timeout ? silence_timeout - election_timeout : Duration();
+  }
 };
+
+// The silence_timeout of a store whose operator has set no timeout.
+inline constexpr std::int64_t kDefaultSilenceTimeoutMs = 1000;
 
 }  // namespace plumbline::raft

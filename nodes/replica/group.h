@@ -136,6 +136,7 @@ class Group {
   void start_snapshots();
   // False: the message is not from where it says.
   bool receive(NodeId from, PeerMessage&& message);
+  void connection_closed(NodeId peer);
   void deadline_reached();
   void flush_begins();
   void flushed();

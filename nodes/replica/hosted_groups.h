@@ -57,6 +57,7 @@ class HostedGroups {
   bool receive(NodeId from, PeerMessage&& message);
   // A message that is for no group.
   bool receive(NodeId from, BytesView payload);
+  void connection_closed(NodeId peer);
   void flush_begins();
   void flushed();
   std::uint64_t reserve_bytes() const;

@@ -26,6 +26,8 @@ class Neighbours {
   void receive(NodeId from, const wire::NodeHeartbeat& heartbeat);
   // Of any other message: under load a heartbeat may wait after many of them.
   void note_message(NodeId from);
+  // The node counts as silent unless it sends something within the election timeout.
+  void connection_closed(NodeId node);
 
   std::uint64_t own_life() const { return life_; }
   // Zero unless the node is alive.
@@ -39,7 +41,8 @@ class Neighbours {
     std::uint64_t life = 0;  // zero: silent
     bool hears_us = false;
     Instant heard_at;
-    // Not a time: if this node stalls, it has not read the heartbeats that have arrived.
+    // Not a time: if this node stalls, it has not read the heartbeats that have arrived. A closed
+    // connection skips the ticks of the grace.
     std::int64_t silent_ticks = 0;
   };
 
@@ -50,6 +53,7 @@ class Neighbours {
   World& world_;
   Duration interval_;
   Duration timeout_;
+  std::int64_t grace_ticks_ = 0;  // before the timeout begins
   Changed changed_;
   std::uint64_t life_;
   std::uint64_t ticks_ = 0;

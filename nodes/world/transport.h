@@ -24,12 +24,17 @@ struct MessageLabel {
 class Transport {
  public:
   using Receiver = UniqueFunction<void(NodeId from, BytesView payload)>;
+  using CloseHandler = UniqueFunction<void(NodeId peer)>;
 
   virtual ~Transport() = default;
   virtual void send(NodeId to, MessageLabel label, Bytes payload) = 0;
   // Called for each message that arrives, while no task runs. It must not suspend. Messages that
   // arrive before a receiver is set are lost.
   virtual void set_receiver(Receiver receiver) = 0;
+  // Called like the receiver, when the connection with a node was closed or reset. Usually its
+  // process has ended, but a proxy can cause the same. A power loss or a partition closes nothing.
+  // A transport that wraps another one must pass the handler on.
+  virtual void set_close_handler(CloseHandler /*handler*/) {}
 };
 
 }  // namespace plumbline

@@ -188,6 +188,7 @@ struct ClusterSpec {
   Range uncommitted_bytes = 16'777'216;
   Range session_idle_entries = 1'048'576;  // after which an unused session is dropped; 0: never
   Range memory_kib = 0;                    // the budget of each node; 0: not bounded
+  Range silence_timeout_ms = 0;            // see raft::Options
 
   friend bool operator==(const ClusterSpec&, const ClusterSpec&) = default;
 };

@@ -33,6 +33,8 @@ struct Request {
   // The client wants to send further requests on this connection.
   bool keep_alive = true;
   bool takes_chunks = true;  // not in HTTP/1.0
+  // The common name in the verified certificate of the client; empty without one.
+  std::string certified_name = {};
 };
 
 // Sends further bytes of a body. False when the client is gone.

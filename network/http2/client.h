@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -11,6 +12,8 @@ namespace plumbline::http2 {
 struct CallOptions {
   Instant deadline = Instant::never();
   Metadata metadata;
+  // Asked every few milliseconds while begin() or call() waits. False cancels the call.
+  std::function<bool()> is_wanted = {};
 };
 
 // A call as its client sees it. The call is cancelled when this is destroyed before its end.

@@ -70,6 +70,11 @@ class Group {
   void catch_up(bool from_here, Done done) {
     requests_.begin_read({std::nullopt, std::move(done), {}}, from_here);
   }
+  // Done when a majority has confirmed the leader. No command that was answered before this call
+  // has a later entry than Reply::index. This replica may not have applied that yet.
+  void confirm_leader(Done done) {
+    requests_.begin_read({std::nullopt, std::move(done), {}, true}, false);
+  }
   // Done when this replica has applied the entry, or a snapshot that has it.
   void wait_until_applied(LogIndex index, Done done) {
     requests_.wait_until_applied(index, std::move(done));

@@ -30,12 +30,20 @@ enum class Ended : std::uint8_t {
   kMembersDiffer,  // the members are not those that the change was meant for
 };
 
+// Why a request ended with kUnknown or kNotLeader.
+enum class Cause : std::uint8_t {
+  kLeadership,  // there is no leader, or it has changed
+  kTime,        // the time was over, under one leader
+  kConnection,  // there is a leader, but calls to it fail
+};
+
 struct Reply {
   Ended how = Ended::kDone;
   machine::Answer answer = {};  // kDone, of commands and reads
   LogIndex index = {};          // kDone, of commands: the entry
   NodeId leader = {};           // kNotLeader, and after a transfer; zero: not known
   std::string detail = {};      // for a person; may be empty
+  Cause cause = Cause::kLeadership;
 };
 
 // Called once for each request, before the call that makes the request returns or later. It must

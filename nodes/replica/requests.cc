@@ -195,6 +195,7 @@ void Requests::finish_read_index(const raft::ReadResult& result) {
   reads_.erase(found);
   if (!result.ok) return read.done(not_leader());
   group_.replay().limit(result.index);
+  if (read.wants_only_index) return read.done({.index = result.index});
   if (result.index > group_.applied()) {
     world_.trace.reached(kReadWaitedForApply);
     reads_at_index_.emplace(result.index, std::move(read));

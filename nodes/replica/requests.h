@@ -32,6 +32,7 @@ class Requests {
     std::optional<Bytes> request;  // none: it only waits until a read could begin
     Done done;
     UniqueFunction<void()> begun;
+    bool wants_only_index = false;  // it does not wait for the state machine
   };
 
   Requests(Group& group, World& world, NodeLog& log);

@@ -109,6 +109,8 @@ void fields(V& v, NetworkSpec& s) {
     {.doc = "Share of messages that are lost, per million.", .high = kPpmMax});
   v("duplicate_ppm", s.duplicate_ppm,
     {.doc = "Share of messages that arrive twice, per million.", .high = kPpmMax});
+  v("peer_ports_only", s.peer_ports_only,
+    {.doc = "1: nodes cannot reach each other's addresses for clients.", .high = 1});
   v("window_bytes", s.window_bytes,
     {.doc = "Unread bytes of a simulated connection at which its writer has to wait.",
      .low = 1,

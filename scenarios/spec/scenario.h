@@ -200,6 +200,7 @@ struct NetworkSpec {
   Range loss_ppm = 0;
   Range duplicate_ppm = 0;
   Range window_bytes = 65'536;  // that a connection carries before its reader takes any
+  Range peer_ports_only = 0;    // 1: nodes cannot reach each other's addresses for clients
 
   friend bool operator==(const NetworkSpec&, const NetworkSpec&) = default;
 };

@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "network/forward/messages.pb.h"
@@ -63,6 +64,8 @@ class Executor {
   replica::Ended admit_member(Yield& yield, const http2::ServerCall& call);
 
   bool leads() const;
+  // For a person: why this member's calls to the leader keep failing. It is not ready then.
+  std::optional<std::string> forwarding_problem() const { return problem_; }
   // What this member must publish, so that others find it.
   replica::NodeAddresses own_addresses() const;
   // A client of the member, with the credentials of this one. nullptr when its address is not
@@ -84,6 +87,7 @@ class Executor {
   const Options options_;
   std::vector<replica::Proposal> to_propose_;
   std::deque<replica::Proposal> to_forward_;
+  std::optional<std::string> problem_;
   Address leader_;  // of the client
   std::shared_ptr<http2::Client> client_;
 };

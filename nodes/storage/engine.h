@@ -71,6 +71,9 @@ struct EngineOptions {
   BytesView (*group_of)(BytesView key) = [](BytesView) { return BytesView(); };
   // Tables that keep a file descriptor. Each further one is opened for each read from the disk.
   std::uint64_t open_tables_max = 256;
+  // An attempt() that writes more begins a large commit, which keeps only this much in memory.
+  // Zero: all writes stay in memory until their commit.
+  std::uint64_t large_commit_bytes = 0;
 
   // A compaction writes about this much at most before it removes the old tables.
   std::uint64_t rewritten_bytes_max() const { return 8 * table_bytes; }
@@ -133,6 +136,9 @@ class Engine final : public Reader {
   // Applies all writes since the last commit, or none. After kNoSpace they are still there, for the
   // next call.
   Status commit(Yield& yield);
+  // From the attempt() that has exceeded EngineOptions::large_commit_bytes until commit() succeeds.
+  // Meanwhile snapshots and a restart find the commit before, and checkpoints wait.
+  bool is_in_large_commit() const;
   // Makes all commits durable.
   Status flush(Yield& yield);
 

@@ -21,6 +21,8 @@ class ServerCall : public Call {
   void set_metadata(const std::string& name, std::string value);
   // The client's end of the connection: see nodes/world/certified_stream.h.
   const Stream& stream() const;
+  // Ends the call after the messages that were written, although its method has not returned yet.
+  void finish(GrpcStatus status);
 
  private:
   friend class Server;

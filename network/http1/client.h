@@ -36,8 +36,8 @@ class Client {
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
-  // Suspends until the whole answer has arrived. Of a request, only the method, the path, the
-  // query, the headers and the body are used.
+  // Suspends until the whole answer has arrived. The answer must say how long it is, or come in
+  // chunks. Of a request, only the method, the path, the query, the headers and the body are used.
   Reply call(Yield& yield, const Request& request, Instant deadline);
   // Suspends until the headers have arrived, on a connection of its own. The body, which may be
   // endless, follows by read(). REQUIRES: only begin() is called after this.
@@ -51,7 +51,6 @@ class Client {
     std::unique_ptr<Stream> stream;
     bool ended = false;
     std::string problem;  // why it has ended
-    bool broken = false;  // it has not ended in order
     Bytes received;
     std::optional<BodyReader> body;  // of the current answer; none if it ends with the connection
     fiber::Event changed;

@@ -50,6 +50,8 @@ struct Response {
   // The same for a body that has an end. It is sent in chunks, so the connection stays open. If the
   // function returns false, the connection ends, and the client sees that the body is incomplete.
   std::function<bool(Yield&, WriteBody)> chunks = {};
+  // Called after `chunks` has returned true, for the fields that follow the body. May be absent.
+  std::function<Headers()> trailers = {};
 };
 
 // The answer to `request` as bytes. After an answer with `last`, the server closes the connection.

@@ -29,6 +29,9 @@ class Call {
   // Suspends while the peer has not read Limits::unread_bytes of earlier messages. False when the
   // call is over.
   bool write(Yield& yield, Bytes message);
+  // As write(), for a message that is not in memory at once. The first part begins with
+  // message_prefix() of the whole length. No other message may come between the parts.
+  bool write_part(Yield& yield, Bytes part);
   // Suspends for as long as the next write() would.
   void wait_until_writable(Yield& yield);
 

@@ -107,6 +107,8 @@ class Session {
 
   // -- Calls at both.
   void send(CallId call, Bytes message);
+  // Bytes of messages with their prefixes. REQUIRES: it is not empty.
+  void send_part(CallId call, Bytes part);
   // Ends the call at once, whatever was sent. The event kOver has the same status.
   void abort(CallId call, GrpcStatus status);
   // The caller has taken a message out of its queue: the peer may send as many bytes again.

@@ -94,6 +94,8 @@ class Machine {
   // not understand is an error: another kind of machine or a later version has proposed it, and
   // without it this replica would differ from others.
   virtual Result<Answer> apply(Yield& yield, LogIndex index, BytesView command) = 0;
+  // The commands of this batch hold much memory, so the batch ends before the next entry.
+  virtual bool is_batch_full() const { return false; }
   // Ends a batch of commands. The log is now applied up to `applied`, which may be an entry without
   // a command. A machine with files writes the effects of the batch and this index, all or nothing;
   // it need not sync them. After kNoSpace, the group repeats the call. Other errors halt the node.

@@ -8,6 +8,7 @@
 
 #include "nodes/base/bytes.h"
 #include "nodes/base/unique_function.h"
+#include "nodes/world/room.h"
 
 namespace plumbline {
 class Yield;
@@ -37,7 +38,8 @@ struct Request {
   std::string certified_name = {};
 };
 
-// Sends further bytes of a body. False when the client is gone.
+// Sends further bytes of a body. False when the client is gone. The server neither keeps nor
+// counts them, so several connections can write the same SharedBytes.
 using WriteBody = UniqueFunction<bool(BytesView)>;
 
 struct Response {
@@ -50,6 +52,10 @@ struct Response {
   // The same for a body that has an end. It is sent in chunks, so the connection stays open. If the
   // function returns false, the connection ends, and the client sees that the body is incomplete.
   std::function<bool(Yield&, WriteBody)> chunks = {};
+  // Taken before a large answer was built (nodes/fiber/wait_for_room.h), and held until it is sent.
+  // Without it the server counts `body`. If that finds no room and the method is GET, the server
+  // drops the answer, waits for room and calls the handler again.
+  Room room = {};
   // Called after `chunks` has returned true, for the fields that follow the body. May be absent.
   std::function<Headers()> trailers = {};
 };

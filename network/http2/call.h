@@ -3,9 +3,11 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "network/http2/session.h"
 #include "nodes/fiber/sync.h"
+#include "nodes/world/room.h"
 
 namespace plumbline::http2 {
 
@@ -32,6 +34,13 @@ class Call {
   // As write(), for a message that is not in memory at once. The first part begins with
   // message_prefix() of the whole length. No other message may come between the parts.
   bool write_part(Yield& yield, Bytes part);
+  // Suspends until the call is writable and the node has room for an answer of `bytes`, which the
+  // caller then builds. Null when the call is over. REQUIRES: the caller holds no such room.
+  Room wait_for_room(Yield& yield, std::size_t bytes);
+  // Sets `room` to the size of the message, and holds it until that is sent.
+  bool write(Yield& yield, Bytes message, Room room);
+  // Sends one message that consists of these parts, without copying them.
+  bool write_shared(Yield& yield, std::vector<SharedBytes> parts);
   // Suspends for as long as the next write() would.
   void wait_until_writable(Yield& yield);
 

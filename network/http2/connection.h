@@ -23,6 +23,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Call update() after each use, which carries out what the session asks for.
   Session& session() { return session_; }
   void update();
+  World& world() { return world_; }
   const Stream& stream() const { return *stream_; }
 
   // At a client. REQUIRES: session().accepts_calls().

@@ -12,6 +12,7 @@
 #include "real/harness/launch_command.h"
 #include "real/harness/node_process.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/workload/stalling_streams.h"
 
 namespace plumbline::harness {
 
@@ -257,8 +258,8 @@ void ProcessCluster::start_client(ClientSlot& slot) {
   PLUMB_ASSERT(world.ok(), world.error().message());
   node.world = std::move(*world);
   node.world->start([&](World& ports) {
-    return workload->make_client(
-        {ports, slot, recorder_, random_, scenario_, servers_, faults_over_});
+    return make_client_with_stalls(
+        *workload, {ports, slot, recorder_, random_, scenario_, servers_, faults_over_});
   });
 }
 

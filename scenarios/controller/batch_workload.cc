@@ -48,8 +48,8 @@ class BatchClient final : public ControllerLoop {
     std::vector<client::KeyWrite> writes;
     for (std::uint64_t i = 0; i < count; ++i) {
       const std::string& key = keys[(first + i) % keys.size()];
-      writes.push_back({key, encode_number(unique_value(n))});
-      steps.emplace_back(Values{"w", key, unique_value(n)});
+      writes.push_back({key, encode_number(padded_value(n))});
+      steps.emplace_back(Values{"w", key, padded_value(n)});
     }
     if (draw("batch.fails", n, 8) == 0) writes.back().if_text = "never written";
     const std::size_t index = invoked(Function::kTxn, "", steps);

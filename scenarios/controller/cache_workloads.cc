@@ -19,7 +19,7 @@ class CacheClient final : public ControllerLoop {
     const std::string key = pick_key(n);
     const bool is_rare = draw("cache.rare", n, 5) == 0;
     if (!draw_read(n)) {
-      put_number(yield, space_, key, is_rare ? std::nullopt : std::optional(unique_value(n)));
+      put_number(yield, space_, key, is_rare ? std::nullopt : std::optional(padded_value(n)));
     } else if (is_rare) {
       http_.record(yield, Function::kGet, key, {}, key_request("GET", space_name(), key),
                    number_in);
@@ -58,8 +58,8 @@ class HandOverClient final : public ControllerLoop {
   void operate(Yield& yield, std::uint64_t n) override {
     const std::string job = pick_key(n);
     if (!draw_read(n)) {
-      if (!put_number(yield, space_, job + ".result", unique_value(n)).ok()) return;
-      put_number(yield, space_, job + ".done", unique_value(n));
+      if (!put_number(yield, space_, job + ".result", padded_value(n)).ok()) return;
+      put_number(yield, space_, job + ".done", padded_value(n));
     } else if (get_number(yield, space_, job + ".done", cache_name()).value) {
       get_number(yield, space_, job + ".result", cache_name());
       put_number(yield, space_, job + ".done", std::nullopt);
@@ -78,10 +78,10 @@ class CrashClient final : public ControllerLoop {
  private:
   void operate(Yield& yield, std::uint64_t n) override {
     if (!is_running_) {
-      is_running_ = recover(yield) && put_number(yield, *space_, flag_, unique_value(n)).ok();
+      is_running_ = recover(yield) && put_number(yield, *space_, flag_, padded_value(n)).ok();
       return;
     }
-    put_number(yield, *space_, progress_, unique_value(n));
+    put_number(yield, *space_, progress_, padded_value(n));
     const std::uint64_t ending = draw("crash.ending", n, 8);
     if (ending == 0) put_number(yield, *space_, flag_, std::nullopt);
     is_running_ = ending > 1;

@@ -49,6 +49,10 @@ bool ControllerLoop::draw_read(std::uint64_t n) {
   return context_.random.chance(key_for("workload.kind", n), reads);
 }
 
+std::int64_t ControllerLoop::padded_value(std::uint64_t n) const {
+  return with_padding(unique_value(n), context_.slot.spec.value_bytes.low);
+}
+
 Instant ControllerLoop::deadline() const {
   return context_.world.clock.now() + milliseconds(context_.slot.spec.timeout_ms);
 }

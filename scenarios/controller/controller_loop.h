@@ -29,6 +29,8 @@ class ControllerLoop : public ClientLoop {
 
   std::uint64_t draw(const char* purpose, std::uint64_t n, std::uint64_t bound);
   bool draw_read(std::uint64_t n);
+  // A unique number whose value is as long as the scenario asks.
+  std::int64_t padded_value(std::uint64_t n) const;
   Instant deadline() const;
   void sleep(Yield& yield, Duration time);
   // Sleeps until the checkers demand that a cache has all changes so far.

@@ -1,9 +1,11 @@
 #include "scenarios/controller/typed_number.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <string>
 
 #include "nodes/base/base64.h"
+#include "nodes/base/hash.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -11,6 +13,8 @@ namespace {
 constexpr std::int64_t kUnwritten = -1;
 constexpr std::size_t kPaddingBytes = 1'100;  // enough to be stored compressed
 constexpr std::size_t kFrameHeaderBytes = 9;
+constexpr std::int64_t kPaddingUnit = 10'000'000'000;  // above each unique number
+constexpr std::int64_t kPaddingMax = 1'000'000;
 
 // A file that a user has compressed: a frame of zstd with one raw block (RFC 8878).
 // REQUIRES: the text has less than 32 bytes.
@@ -21,8 +25,16 @@ std::string compressed_file(const std::string& text) {
 
 }  // namespace
 
+std::int64_t with_padding(std::int64_t unique, std::int64_t bytes_max) {
+  const auto drawn = static_cast<std::int64_t>(mix(static_cast<std::uint64_t>(unique)) >> 1);
+  return unique + drawn % (bytes_max + 1) * kPaddingUnit;
+}
+
 cache::Value encode_number(std::int64_t number) {
   const std::string text = std::to_string(number);
+  if (const std::int64_t padding = std::min(number / kPaddingUnit, kPaddingMax); padding > 0) {
+    return {text + std::string(static_cast<std::size_t>(padding), '.'), "string"};
+  }
   switch (number % 5) {
     case 0: return {text, "int"};
     case 1: return {text + ".00390625", "double"};

@@ -10,6 +10,8 @@
 // lengths, so that a value that has lost a byte or has another one's type is found.
 namespace plumbline::scenarios {
 
+// Another unique number, whose value is padded by up to so many bytes.
+std::int64_t with_padding(std::int64_t unique, std::int64_t bytes_max);
 cache::Value encode_number(std::int64_t number);
 // Nil for an absent key. For a value that is no encoded number, a number that no client writes.
 checker::Value decode_number(const std::optional<cache::Value>& value);

@@ -24,8 +24,8 @@ class ValueClient final : public ControllerLoop {
       http_.record(yield, Function::kDelete, key, {},
                    key_request("DELETE", space_name(), stored_name(key)));
     } else {
-      http_.record(yield, Function::kPut, key, {unique_value(n)},
-                   put_request(space_name(), stored_name(key), unique_value(n)));
+      http_.record(yield, Function::kPut, key, {padded_value(n)},
+                   put_request(space_name(), stored_name(key), padded_value(n)));
     }
   }
 

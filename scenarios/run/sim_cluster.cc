@@ -4,6 +4,7 @@
 
 #include "scenarios/run/sim_directory.h"
 #include "scenarios/spec/fault_kinds.h"
+#include "scenarios/workload/stalling_streams.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -54,12 +55,12 @@ void SimCluster::add_clients() {
   for (ClientSlot& slot : slots_) {
     const Workload* const workload = system_.find_workload(slot.spec.kind);
     PLUMB_ASSERT(workload != nullptr, "a drawn scenario has known workloads: " + slot.spec.kind);
-    simulation_.add_node(
-        NodeId(kFirstClient + slot.id - 1), "c" + std::to_string(slot.id),
-        [this, workload, &slot](World& world) {
-          return workload->make_client(
-              {world, slot, recorder_, simulation_.random(), scenario_, servers_, faults_over_});
-        });
+    simulation_.add_node(NodeId(kFirstClient + slot.id - 1), "c" + std::to_string(slot.id),
+                         [this, workload, &slot](World& world) {
+                           return make_client_with_stalls(
+                               *workload, {world, slot, recorder_, simulation_.random(), scenario_,
+                                           servers_, faults_over_});
+                         });
   }
 }
 
@@ -209,7 +210,7 @@ View SimCluster::view() const {
   View view;
   for (const NodeId node : nodes_) view.nodes.push_back(simulation_.node(node));
   for (const ClientSlot& slot : slots_) {
-    view.clients.push_back(simulation_.node(NodeId(kFirstClient + slot.id - 1)));
+    view.clients.push_back(workloads_client(simulation_.node(NodeId(kFirstClient + slot.id - 1))));
   }
   return view;
 }

@@ -47,6 +47,7 @@ sim::Options sim_options(const RunRequest& request) {
       .loss_ppm = static_cast<std::uint32_t>(scenario.network.loss_ppm.low),
       .duplicate_ppm = static_cast<std::uint32_t>(scenario.network.duplicate_ppm.low),
   };
+  options.stream_window_bytes = static_cast<std::uint64_t>(scenario.network.window_bytes.low);
   options.disk.write_min = microseconds(scenario.disk.write_us.low);
   options.disk.write_max = microseconds(scenario.disk.write_us.high);
   options.disk.sync_min = microseconds(scenario.disk.sync_us.low);

@@ -60,8 +60,8 @@ Problem check_raft_settings(const System& system, Scenario scenario) {
   std::map<std::string, Range> defaults;
   Scenario unchanged;
   for_each_range(unchanged, [&](const std::string& path, Range& range, Drawn) {
-    const bool has_spares = path == "cluster/spares" && system.make_cluster;
-    if (path != "cluster/nodes" && !has_spares) defaults[path] = range;
+    const bool is_for_stores = path == "cluster/spares" || path == "cluster/memory_kib";
+    if (path != "cluster/nodes" && !(is_for_stores && system.make_cluster)) defaults[path] = range;
   });
   Problem problem;
   for_each_range(scenario, [&](const std::string& path, Range& range, Drawn) {

@@ -47,8 +47,8 @@ void SimRun::tally(RunResult& result) const {
 }
 
 void SimRun::decide(RunResult& result) const {
-  if (const auto violation = cluster_.violation()) {
-    return take(result, RunVerdict::kViolation, *violation);
+  for (const auto& violation : {cluster_.violation(), cluster_.memory().violation()}) {
+    if (violation) return take(result, RunVerdict::kViolation, *violation);
   }
   for (const checker::Report& report : result.checked.reports) {
     if (report.verdict != checker::Verdict::kInvalid) continue;

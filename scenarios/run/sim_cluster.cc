@@ -30,6 +30,7 @@ SimCluster::SimCluster(const System& system, const Scenario& scenario, sim::Opti
     : system_(system),
       scenario_(scenario),
       simulation_(std::move(options)),
+      memory_(simulation_, static_cast<std::size_t>(scenario.cluster.memory_kib.low) << 10),
       recorder_([this] { return simulation_.now(); }) {
   const std::int64_t all = scenario.cluster.nodes.low + scenario.cluster.spares.low;
   for (std::int64_t i = 1; i <= all; ++i) {
@@ -40,6 +41,7 @@ SimCluster::SimCluster(const System& system, const Scenario& scenario, sim::Opti
       if (keeps_identity(system_, scenario_)) {
         open_directory(world, *simulation_.current_image(world.self), system_.name);
       }
+      memory_.give_budget(world);
       return make_node(world);
     });
   }

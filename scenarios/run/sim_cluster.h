@@ -11,6 +11,7 @@
 
 #include "scenarios/client/recorder.h"
 #include "scenarios/cluster/cluster.h"
+#include "scenarios/run/memory_check.h"
 #include "scenarios/run/run_result.h"
 #include "scenarios/run/violation.h"
 #include "scenarios/system/system.h"
@@ -58,6 +59,7 @@ class SimCluster : public Cluster {
   const std::vector<FaultPeriod>& fault_periods() const { return periods_; }
 
   // -- Checks, called by SimRun.
+  MemoryCheck& memory() { return memory_; }
   virtual void after_event(NodeId node);
   virtual void message_sent(NodeId /*from*/, std::string_view /*kind*/, BytesView /*payload*/) {}
   virtual void at_end() {}
@@ -161,6 +163,7 @@ class SimCluster : public Cluster {
   const System& system_;
   const Scenario& scenario_;
   sim::Simulation simulation_;
+  MemoryCheck memory_;
   Recorder recorder_;
   std::vector<NodeId> nodes_;
   std::vector<Server> servers_;

@@ -69,7 +69,10 @@ SimRun::SimRun(const RunRequest& request)
       futures_(request.futures) {
   sim::Simulation& simulation = cluster_.simulation();
   if (request.check_invariants) {
-    simulation.set_after_event([this](NodeId node) { cluster_.after_event(node); });
+    simulation.set_after_event([this](NodeId node) {
+      cluster_.after_event(node);
+      cluster_.memory().after_event(node);
+    });
     simulation.set_on_message([this](NodeId from, std::string_view kind, BytesView payload) {
       cluster_.message_sent(from, kind, payload);
     });

@@ -1,2 +1,1 @@
-plumbline_room(network_http1
-  DEPS nodes_base nodes_trace nodes_world nodes_fiber LIBS Boost::headers)
+plumbline_room(network_http1 DEPS nodes_base nodes_trace nodes_world nodes_fiber)

@@ -3,14 +3,12 @@
 #include <algorithm>
 #include <charconv>
 
+#include "network/http1/head.h"
+
 namespace plumbline::http1 {
 namespace {
 
 constexpr BytesView kLineEnd = "\r\n";
-
-// A proxy may take a single CR or LF for the end of a line, and see other requests than this
-// server.
-bool is_control(char c) { return static_cast<unsigned char>(c) < ' ' && c != '\t'; }
 
 }  // namespace
 
@@ -43,7 +41,8 @@ bool BodyReader::read_size(BytesView& bytes) {
   const char* const end = line->data() + line->size();
   const auto [digits_end, problem] = std::from_chars(line->data(), end, size, 16);
   if (problem == std::errc::result_out_of_range) return fail(413);
-  if (problem != std::errc() || (digits_end != end && *digits_end != ';')) return fail(400);
+  const bool has_extensions = without_spaces({digits_end, end}).starts_with(';');
+  if (problem != std::errc() || (digits_end != end && !has_extensions)) return fail(400);
   if (size != 0) return expect_data(size);
   part_ = Part::kTrailers;
   return true;
@@ -80,21 +79,22 @@ bool BodyReader::read_trailer(BytesView& bytes) {
   if (!line) return false;
   trailers_bytes_ += line->size() + kLineEnd.size();
   if (line->empty()) part_ = Part::kEnd;
-  return line->empty() || line->find(':') != BytesView::npos || fail(400);
+  Headers ignored;
+  return !parse_headers(*line, ignored) || fail(400);
 }
 
 std::optional<BytesView> BodyReader::read_line(BytesView& bytes, std::size_t most) {
-  const std::size_t size = bytes.substr(0, most).find(kLineEnd);
+  const std::size_t size = bytes.substr(0, most).find('\n');
   if (size == BytesView::npos) {
     if (bytes.size() >= most) fail(431);
     return std::nullopt;
   }
-  const BytesView line = bytes.substr(0, size);
-  if (std::any_of(line.begin(), line.end(), is_control)) {
+  const BytesView line = take_line(bytes);
+  // A proxy may disagree on whether a single CR or LF ends a line, and so see other requests.
+  if (line.size() == size || has_control(line)) {
     fail(400);
     return std::nullopt;
   }
-  bytes.remove_prefix(size + kLineEnd.size());
   return line;
 }
 

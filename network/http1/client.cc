@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <array>
+#include <limits>
 #include <optional>
 #include <utility>
 
 #include "network/http1/body_reader.h"
+#include "network/http1/head.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/world/address.h"
 #include "nodes/world/time_limit.h"
@@ -28,32 +30,40 @@ Bytes encode(const Request& request, const Address& server) {
   return bytes + "\r\n" + request.body;
 }
 
-BytesView without_spaces(BytesView text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
-  return text;
+// False if it is malformed.
+bool parse_reply_head(BytesView head, Reply& reply) {
+  constexpr std::size_t kStatusAt = 9;  // "HTTP/1.1 200 OK"
+  const BytesView line = take_line(head);
+  reply.status = parse_number<int>(line.substr(std::min(kStatusAt, line.size()), 3)).value_or(0);
+  reply.headers.clear();
+  return line.starts_with("HTTP/1.") && reply.status >= 100 && !parse_headers(head, reply.headers);
 }
 
-char to_lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
-// `head` has the status line and the headers, each with its end. False if it is malformed.
-bool parse_head(BytesView head, Reply& reply) {
-  constexpr BytesView kVersion = "HTTP/1.";
-  constexpr std::size_t kStatusAt = 9;  // "HTTP/1.1 200 OK"
-  const auto status = parse_number<int>(head.substr(std::min(kStatusAt, head.size()), 3));
-  if (!head.starts_with(kVersion) || !status || *status < 100) return false;
-  head.remove_prefix(head.find("\r\n") + 2);
-  while (!head.empty()) {
-    const BytesView line = head.substr(0, head.find("\r\n"));
-    head.remove_prefix(line.size() + 2);
-    const std::size_t colon = line.find(':');
-    if (colon == BytesView::npos) return false;
-    std::string name(line.substr(0, colon));
-    std::transform(name.begin(), name.end(), name.begin(), to_lower);
-    reply.headers.emplace_back(std::move(name), without_spaces(line.substr(colon + 1)));
+// Leaves no reader if the body ends with the connection. False if the headers are in conflict.
+bool expect_body(const Request& request, const Reply& reply, const SizeLimits& limits,
+                 std::optional<BodyReader>& body) {
+  body.reset();
+  Framing framing;
+  if (request.method == "HEAD" || reply.status == 204 || reply.status == 304) {
+    framing.length = 0;
+  } else if (parse_framing(reply.headers, framing)) {
+    return false;
   }
-  reply.status = *status;
+  if (framing.is_chunked || framing.length) body.emplace(limits, framing.length);
   return true;
+}
+
+// Moves what `body` understands out of `received`. True if the body needs further bytes.
+bool feed(BodyReader& body, Bytes& received) {
+  BytesView rest = received;
+  body.read(rest);
+  received.erase(0, received.size() - rest.size());
+  return !body.complete() && body.error() == 0;
+}
+
+// A user can correct a failure of TLS only with its reason.
+std::string describe(const Error& error, const std::string& otherwise) {
+  return error.detail.starts_with("TLS ") ? error.detail : otherwise;
 }
 
 }  // namespace
@@ -90,7 +100,7 @@ bool Client::connect(Yield& yield, Instant deadline) {
       connection->changed.set();
       receive(own, *connection);
     } else {
-      connection->problem = "no connection to " + text_of(server);
+      connection->problem = describe(stream.error(), "no connection to " + text_of(server));
     }
     connection->ended = true;
     connection->changed.set();
@@ -106,7 +116,11 @@ void Client::receive(Yield& yield, Connection& connection) {
   std::array<char, kChunkBytes> chunk;
   for (;;) {
     const Result<std::size_t> size = connection.stream->read(yield, chunk);
-    if (!size || *size == 0) break;
+    if (!size || *size == 0) {
+      const std::string closed = "the server has closed the connection";
+      connection.problem = size ? closed : describe(size.error(), closed);
+      return;
+    }
     connection.received.append(chunk.data(), *size);
     connection.changed.set();
     while (connection.received.size() > kUnreadBytesMax) {
@@ -114,7 +128,6 @@ void Client::receive(Yield& yield, Connection& connection) {
       connection.taken.wait(yield);
     }
   }
-  connection.problem = "the server has closed the connection";
 }
 
 bool Client::wait_for_bytes(Yield& yield, Instant deadline) {
@@ -132,7 +145,10 @@ Reply Client::fail(Reply reply, std::string problem) {
 
 Reply Client::begin(Yield& yield, const Request& request, Instant deadline) {
   drop();
-  return ask(yield, request, deadline);
+  Reply reply = ask(yield, request, deadline);
+  const SizeLimits endless{limits_.head_bytes, std::numeric_limits<std::size_t>::max()};
+  if (reply.status == 0 || expect_body(request, reply, endless, connection_->body)) return reply;
+  return fail(std::move(reply), "the length of the answer is malformed");
 }
 
 Reply Client::ask(Yield& yield, const Request& request, Instant deadline) {
@@ -149,48 +165,48 @@ Reply Client::ask(Yield& yield, const Request& request, Instant deadline) {
       return fail(std::move(reply), "the connection has broken");
     }
   }
+  return read_head(yield, deadline);
+}
+
+// Skips interim answers, such as "103 Early Hints".
+Reply Client::read_head(Yield& yield, Instant deadline) {
+  Reply reply{.fate = Reply::Fate::kAnswered};
   Bytes& received = connection_->received;
-  constexpr BytesView kEmptyLine = "\r\n\r\n";
-  std::size_t end = 0;
-  while ((end = received.find(kEmptyLine)) == Bytes::npos) {
-    if (received.size() > limits_.head_bytes) return fail(std::move(reply), "endless headers");
-    if (wait_for_bytes(yield, deadline)) continue;
-    return fail(std::move(reply), connection_->ended ? connection_->problem : "no answer in time");
+  for (std::size_t room = limits_.head_bytes; reply.status < 200;) {
+    const std::size_t size = size_of_head(BytesView(received).substr(0, room));
+    if (size == 0) {
+      if (received.size() >= room) return fail(std::move(reply), "endless headers");
+      if (wait_for_bytes(yield, deadline)) continue;
+      return fail(std::move(reply),
+                  connection_->ended ? connection_->problem : "no answer in time");
+    }
+    if (!parse_reply_head(BytesView(received).substr(0, size), reply))
+      return fail(std::move(reply), "the answer is no HTTP/1.1");
+    received.erase(0, size);
+    room -= size;
   }
-  if (!parse_head(BytesView(received).substr(0, end + 2), reply)) {
-    return fail(std::move(reply), "the answer is no HTTP/1.1");
-  }
-  received.erase(0, end + kEmptyLine.size());
-  reply.fate = Reply::Fate::kAnswered;
   return reply;
 }
 
 Reply Client::call(Yield& yield, const Request& request, Instant deadline) {
   Reply reply = ask(yield, request, deadline);
   if (reply.status == 0) return reply;
-  if (request.method != "HEAD" && reply.status != 204 && !read_body(yield, reply, deadline)) {
+  if (!expect_body(request, reply, limits_, connection_->body) ||
+      !read_body(yield, reply, deadline)) {
     return fail(std::move(reply), "the answer is incomplete");
   }
-  if (reply.header("connection") == "close") drop();
+  if (lists(reply.headers, "connection", "close")) drop();
   return reply;
 }
 
 bool Client::read_body(Yield& yield, Reply& reply, Instant deadline) {
-  const bool chunked = reply.header("transfer-encoding") == "chunked";
-  const auto length = parse_number<std::uint64_t>(reply.header("content-length"));
-  if (chunked == length.has_value()) return false;  // its end would not be clear
-  BodyReader body(limits_, chunked ? std::nullopt : length);
-  for (;;) {
-    BytesView rest = connection_->received;
-    body.read(rest);
-    connection_->received.erase(0, connection_->received.size() - rest.size());
+  if (!connection_->body) return false;  // it could be cut off without a sign
+  BodyReader& body = *connection_->body;
+  do {
     connection_->taken.set();
-    if (body.error() != 0) return false;
-    if (body.complete()) break;
-    if (!wait_for_bytes(yield, deadline)) return false;
-  }
-  reply.body = body.take();
-  return true;
+  } while (feed(body, connection_->received) && wait_for_bytes(yield, deadline));
+  if (body.complete()) reply.body = body.take();
+  return body.complete();
 }
 
 Reply ask(Yield& yield, World& world, const Address& server, const Request& request,
@@ -199,12 +215,14 @@ Reply ask(Yield& yield, World& world, const Address& server, const Request& requ
 }
 
 Bytes Client::read(Yield& yield, Instant deadline) {
-  while (connection_ != nullptr && connection_->received.empty()) {
-    if (!wait_for_bytes(yield, deadline)) return {};
-  }
   if (connection_ == nullptr) return {};
-  connection_->taken.set();
-  return std::exchange(connection_->received, {});
+  std::optional<BodyReader>& body = connection_->body;
+  for (;;) {
+    const bool continues = !body || feed(*body, connection_->received);
+    Bytes bytes = body ? body->take() : std::exchange(connection_->received, {});
+    connection_->taken.set();
+    if (!bytes.empty() || !continues || !wait_for_bytes(yield, deadline)) return bytes;
+  }
 }
 
 }  // namespace plumbline::http1

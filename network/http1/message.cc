@@ -17,6 +17,7 @@ const char* reason(int status) {
     case 410: return "Gone";
     case 412: return "Precondition Failed";
     case 413: return "Content Too Large";
+    case 414: return "URI Too Long";
     case 429: return "Too Many Requests";
     case 431: return "Request Header Fields Too Large";
     case 500: return "Internal Server Error";
@@ -41,6 +42,8 @@ Bytes encode(const Response& response, const std::string& method, bool last) {
     bytes.append(name).append(": ").append(value).append("\r\n");
   };
   for (const auto& [name, value] : response.headers) add(name, value);
+  // Otherwise nginx holds the body back until a buffer is full.
+  if (response.stream || response.chunks) add("x-accel-buffering", "no");
   add("connection", last ? "close" : "keep-alive");
   if (response.status != 204) {
     add("content-type", response.content_type);

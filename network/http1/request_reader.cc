@@ -1,33 +1,24 @@
-// The only file that includes Boost.Beast, which compiles slowly. Its parser reads heads alone: for
-// some malformed chunks it ends the process by an assertion.
-
 #include "network/http1/request_reader.h"
 
-#include <algorithm>
-#include <boost/beast/http/empty_body.hpp>
-#include <boost/beast/http/parser.hpp>
+#include "network/http1/request_head.h"
 
 namespace plumbline::http1 {
 namespace {
 
-namespace beast = boost::beast;
-namespace http = boost::beast::http;
-
-constexpr BytesView kHeadEnd = "\r\n\r\n";
-constexpr unsigned kVersion11 = 11;
-
-std::string lower_case(beast::string_view text) {
-  std::string result(text);
-  for (char& c : result) c = beast::detail::ascii_tolower(c);
-  return result;
+// Some clients send an empty line after a body.
+void drop_empty_lines(Bytes& bytes) {
+  BytesView rest = bytes;
+  while (rest.starts_with('\n') || rest.starts_with("\r\n")) take_line(rest);
+  bytes.erase(0, bytes.size() - rest.size());
 }
 
-// The body has an encoding that BodyReader does not know, or an end that is not clear.
-bool has_other_encoding(const http::request<http::empty_body>& message) {
-  const auto [first, last] = message.equal_range(http::field::transfer_encoding);
-  if (first == last) return false;
-  return message.version() != kVersion11 || std::next(first) != last ||
-         !beast::iequals(first->value(), "chunked");
+const char* explain(int error) {
+  switch (error) {
+    case 413: return "the body of the request is too long";
+    case 414: return "the path and the query of the request are too long";
+    case 431: return "the headers of the request are too long";
+    default: return "a chunk or a trailer is malformed; check its size, and end lines with CR LF";
+  }
 }
 
 }  // namespace
@@ -47,44 +38,35 @@ std::optional<Request> RequestReader::next() {
 }
 
 void RequestReader::read_head() {
-  const std::size_t end = BytesView(unread_).substr(0, limits_.head_bytes).find(kHeadEnd);
-  if (end == BytesView::npos) {
-    if (unread_.size() >= limits_.head_bytes) error_ = 431;
+  drop_empty_lines(unread_);
+  const BytesView bytes = BytesView(unread_).substr(0, limits_.head_bytes);
+  const std::size_t size = size_of_head(bytes);
+  if (size == 0) {
+    if (bytes.size() < limits_.head_bytes) return;
+    request_.method = bytes.substr(0, bytes.find(' '));  // for refusal()
+    error_ = bytes.find('\n') == BytesView::npos ? 414 : 431;
     return;
   }
-  const std::size_t size = end + kHeadEnd.size();
   parse_head(BytesView(unread_).substr(0, size));
   unread_.erase(0, size);
 }
 
 void RequestReader::parse_head(BytesView head) {
-  http::request_parser<http::empty_body> parser;
-  parser.header_limit(static_cast<std::uint32_t>(limits_.head_bytes));
-  parser.skip(true);
-  beast::error_code problem;
-  const std::size_t used = parser.put({head.data(), head.size()}, problem);
-  if (problem || used != head.size() || !parser.is_done()) {
-    error_ = problem == http::error::bad_version ? 505 : 400;
+  Framing framing;
+  if (const std::optional<Malformed> problem = parse_request_head(head, request_, framing)) {
+    error_ = problem->status;
+    problem_ = problem->why;
     return;
   }
-  const auto& message = parser.get();
-  if (has_other_encoding(message)) {
-    error_ = 501;
-    return;
-  }
-  const beast::string_view target = message.target();
-  const std::size_t path_size = std::min(target.find('?'), target.size());
-  request_ = {.method = std::string(message.method_string()),
-              .path = std::string(target.substr(0, path_size)),
-              .query = std::string(target.substr(std::min(path_size + 1, target.size()))),
-              .keep_alive = message.keep_alive(),
-              .takes_chunks = message.version() > 10};
-  for (const auto& field : message) {
-    request_.headers.emplace_back(lower_case(field.name_string()), std::string(field.value()));
-  }
-  const auto length = parser.content_length();
-  body_.emplace(limits_, parser.chunked() ? std::nullopt : std::optional(length.value_or(0)));
-  expects_continue_ = beast::iequals(message[http::field::expect], "100-continue");
+  if (!framing.is_chunked && !framing.length) framing.length = 0;
+  body_.emplace(limits_, framing.length);
+  // A client of HTTP/1.0 would take "100 Continue" for the answer.
+  expects_continue_ = request_.takes_chunks && lists(request_.headers, "expect", "100-continue");
+}
+
+Bytes RequestReader::refusal() const {
+  const Bytes why = problem_ != nullptr ? problem_ : explain(error_);
+  return encode({.status = error_, .body = why + "\n"}, request_.method, /*last=*/true);
 }
 
 }  // namespace plumbline::http1

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "network/http1/departure.h"
+#include "network/http1/head.h"
 #include "network/http1/path.h"
 #include "nodes/base/hex.h"
 #include "nodes/world/time_limit.h"
@@ -17,16 +18,12 @@ constexpr std::size_t kWriteBytes = 64u << 10;
 // For the client to read the last answer and to close its end.
 constexpr Duration kLinger = seconds(5);
 
-Response problem(int status) {
-  switch (status) {
-    case 413: return {.status = status, .body = "the body of the request is too long\n"};
-    case 431: return {.status = status, .body = "the headers of the request are too long\n"};
-    case 501:
-      return {.status = status,
-              .body = "unknown transfer encoding; use chunked, or content-length\n"};
-    case 505: return {.status = status, .body = "unknown version; use HTTP/1.1\n"};
-    default: return {.status = status, .body = "this is no HTTP request\n"};
-  }
+// In HTTP/1.0 the body ends with the connection, so only a reset shows that it is incomplete.
+void send_without_chunks(Response& response, Stream& stream) {
+  response.stream = [chunks = std::exchange(response.chunks, {}), &stream](Yield& yield,
+                                                                           WriteBody write) {
+    if (!chunks(yield, std::move(write))) stream.reset();
+  };
 }
 
 // Nothing when the path does not fit, or an argument is empty.
@@ -80,9 +77,7 @@ void Server::answer_all(Yield& yield, Client& client, BytesView received) {
     if (std::optional<Request> next = reader->next()) {
       ServedRequest request{std::move(*next), stream, *reader};
       Response response = answer(yield, request);
-      if (response.chunks && !request.takes_chunks) {
-        response.stream = std::exchange(response.chunks, {});
-      }
+      if (response.chunks && !request.takes_chunks) send_without_chunks(response, stream);
       head_end.reset();
       last = !request.keep_alive || response.stream;
       if (!write(yield, client, encode(response, request.method, last))) return;
@@ -94,7 +89,7 @@ void Server::answer_all(Yield& yield, Client& client, BytesView received) {
       }
     } else if (reader->error() != 0) {
       last = true;
-      if (!write(yield, client, encode(problem(reader->error()), "", last))) return;
+      if (!write(yield, client, reader->refusal())) return;
     } else {
       if (reader->take_expectation() && !write(yield, client, "HTTP/1.1 100 Continue\r\n\r\n"))
         return;
@@ -144,6 +139,9 @@ bool Server::write_chunks(Yield& yield, Client& client, const Response& response
 }
 
 Response Server::answer(Yield& yield, Request& request) {
+  if (request.takes_chunks && !has_header(request.headers, "host"))
+    return {.status = 400, .body = "a request of HTTP/1.1 needs the header Host\n"};
+  if (request.path == "*") return {};  // OPTIONS for the server as a whole
   const std::vector<std::string> path = split_path(request.path);
   std::string allowed;
   for (Route& route : routes_) {

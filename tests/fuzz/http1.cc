@@ -26,6 +26,7 @@ std::string requests_of(BytesView bytes, std::size_t piece) {
     reader.receive(bytes.substr(0, piece));
     while (std::optional<Request> request = reader.next()) {
       require(request->body.size() <= kLimits.body_bytes, "no body is too long");
+      require(request->path.starts_with('/') || request->path == "*", "a path is absolute");
       text += request->method + " " + request->path + "?" + request->query + "\n";
       for (const auto& [name, value] : request->headers) text += name + ": " + value + "\n";
       text += request->body + (request->keep_alive ? "\n" : "\nthe last\n");

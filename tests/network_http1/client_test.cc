@@ -90,6 +90,15 @@ TEST(Http1Client, ReadsChunks) {
   EXPECT_EQ(done.reply.body, "value!");
 }
 
+TEST(Http1Client, SkipsInterimAnswers) {
+  const Exchange done =
+      exchange_with({"HTTP/1.1 103 Early Hints\r\nLink: a\r\n\r\n",
+                     "HTTP/1.1 200\nTransfer-Encoding: Chunked\n\n2;a\r\nok\r\n0\r\nB: c\r\n\r\n"});
+  EXPECT_EQ(done.reply.status, 200);
+  EXPECT_EQ(done.reply.header("link"), "");
+  EXPECT_EQ(done.reply.body, "ok");
+}
+
 TEST(Http1Client, DistinguishesWhatWasNeverSentFromWhatWasNotAnswered) {
   EXPECT_EQ(exchange_with({}).reply.fate, Reply::Fate::kNotSent);
   for (const char* const answer :

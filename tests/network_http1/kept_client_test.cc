@@ -34,6 +34,11 @@ class EchoNode : public Node {
       };
       return response;
     });
+    server_.add("GET", "/chunks", [](Yield&, const Request&) {
+      return Response{.chunks = [](Yield&, WriteBody write) {
+        return write("first") && write(Bytes(3'000'000, 'x'));
+      }};
+    });
     world.tasks.spawn("accept", [this, &world](Yield& yield) {
       const std::unique_ptr<Listener> listener = std::move(*world.streams.listen(kServerAddress));
       while (Result<std::unique_ptr<Stream>> stream = listener->accept(yield)) {
@@ -122,6 +127,17 @@ TEST(Client, ReadsABodyWhileItIsWritten) {
     EXPECT_EQ(client.read(yield, limit), "tick ");
     EXPECT_EQ(client.read(yield, limit), "");
     EXPECT_LT(world.clock.now(), begin + seconds(4));
+  });
+}
+
+TEST(Client, DecodesAStreamOfChunksBeyondTheLimitOfABody) {
+  run_calls([](Yield& yield, World& world, Client& client) {
+    const Instant limit = world.clock.now() + seconds(50);
+    EXPECT_EQ(client.begin(yield, {.method = "GET", .path = "/chunks"}, limit).status, 200);
+    Bytes body;
+    for (Bytes piece; !(piece = client.read(yield, limit)).empty();) body += piece;
+    EXPECT_TRUE(body == "first" + Bytes(3'000'000, 'x'));
+    EXPECT_LT(world.clock.now(), limit) << "the body ends before the connection";
   });
 }
 

@@ -65,6 +65,53 @@ TEST(RequestReader, RefusesWhatIsNoRequest) {
   EXPECT_EQ(error_of("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n"), 400);
 }
 
+TEST(RequestReader, TakesHostAndPathFromAUrl) {
+  const auto read = [](const Bytes& line) {
+    RequestReader reader(kSmall);
+    reader.receive(line + " HTTP/1.1\r\nHost: other\r\n\r\n");
+    const std::optional<Request> request = reader.next();
+    if (!request) return std::to_string(reader.error());
+    return request->headers.at(0).second + " " + request->path + " " + request->query;
+  };
+  EXPECT_EQ(read("GET HTTPS://[::1]:80/a//b?c=/d"), "[::1]:80 /a//b c=/d");
+  EXPECT_EQ(read("GET http://a?b"), "a / b");
+  EXPECT_EQ(read("GET //a/b"), "other //a/b ");
+  EXPECT_EQ(read("OPTIONS http://a"), "a * ");
+  EXPECT_EQ(read("CONNECT a:443"), "501");
+  for (const char* const target : {"", "*", "a", "ftp://a/", "http:///", "http://u@a/", "/a b"})
+    EXPECT_EQ(read("GET " + Bytes(target)), "400") << target;
+}
+
+TEST(RequestReader, RefusesAMalformedOrSecondHost) {
+  for (const char* const host : {"a b", "a/b", "u@a", "a:b", "[::1", "[::1]1", "a\r\nHost: a"})
+    EXPECT_EQ(error_of("GET / HTTP/1.1\r\nHost: " + Bytes(host) + "\r\n\r\n"), 400) << host;
+  for (const char* const host : {"", "a_b.:", "[fe80::1%eth0]:80"})
+    EXPECT_EQ(error_of("GET / HTTP/1.1\r\nHost: " + Bytes(host) + "\r\n\r\n"), 0) << host;
+}
+
+TEST(RequestReader, TakesEmptyLinesBareLineFeedsAndFoldedHeaders) {
+  RequestReader reader(kSmall);
+  reader.receive("\r\n\nGET / HTTP/1.1\nA: b\r\n\t c\n\n\r\n");
+  EXPECT_EQ(reader.next().value().headers, (Headers{{"a", "b c"}}));
+  EXPECT_FALSE(reader.next());
+  EXPECT_FALSE(reader.in_head());
+}
+
+TEST(RequestReader, IgnoresAnExpectationInHttp10) {
+  RequestReader reader(kSmall);
+  reader.receive("PUT /a HTTP/1.0\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n");
+  EXPECT_FALSE(reader.next());
+  EXPECT_FALSE(reader.take_expectation());
+}
+
+TEST(RequestReader, RefusesHeadWithoutABody) {
+  RequestReader reader(kSmall);
+  reader.receive("HEAD / HTTP/1.1\r\nno colon\r\n\r\n");
+  EXPECT_FALSE(reader.next());
+  EXPECT_TRUE(reader.refusal().starts_with("HTTP/1.1 400"));
+  EXPECT_TRUE(reader.refusal().ends_with("\r\n\r\n"));
+}
+
 TEST(RequestReader, RefusesMalformedChunks) {
   const auto error_after = [](const Bytes& chunks) {
     return error_of("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n" + chunks);
@@ -87,15 +134,20 @@ TEST(RequestReader, RefusesBodiesWhoseEndIsNotClear) {
             400);
   for (const char* const line :
        {"1.1\r\nTransfer-Encoding: gzip", "1.0\r\nTransfer-Encoding: chunked",
-        "1.1\r\nTransfer-Encoding: gzip, chunked"}) {
-    EXPECT_EQ(error_of("POST / HTTP/" + Bytes(line) + "\r\n\r\n0\r\n\r\n"), 501) << line;
+        "1.1\r\nTransfer-Encoding: chunked, gzip", "1.1\r\nTransfer-Encoding: chunked, chunked",
+        "1.1\r\nTransfer-Encoding:", "1.1\r\nTransfer-Encoding : chunked",
+        "1.1\r\n Content-Length: 5", "1.1\r\nContent-Length: +5", "1.1\r\nContent-Length: 5,",
+        "1.1\r\nContent-Length:", "1.1\r\nA: b\rContent-Length: 5"}) {
+    EXPECT_EQ(error_of("POST / HTTP/" + Bytes(line) + "\r\n\r\n0\r\n\r\n"), 400) << line;
   }
+  EXPECT_EQ(error_of("POST / HTTP/1.1\r\nTransfer-Encoding: gzip, chunked\r\n\r\n"), 501);
+  EXPECT_EQ(error_of("POST / HTTP/1.1\r\nContent-Length: 1, 1\r\nContent-Length: 1\r\n\r\na"), 0);
 }
 
 TEST(RequestReader, HasLimits) {
   EXPECT_EQ(error_of("GET / HTTP/1.1\r\nA: " + Bytes(174, 'x') + "\r\n\r\n"), 0);
   EXPECT_EQ(error_of("GET / HTTP/1.1\r\nA: " + Bytes(200, 'x') + "\r\n\r\n"), 431);
-  EXPECT_EQ(error_of("GET /" + Bytes(200, 'x')), 431);
+  EXPECT_EQ(error_of("GET /" + Bytes(200, 'x')), 414);
   const Bytes post = "POST / HTTP/1.1\r\n";
   EXPECT_EQ(error_of(post + "Content-Length: 100\r\n\r\n" + Bytes(100, 'x')), 0);
   EXPECT_EQ(error_of(post + "Content-Length: 101\r\n\r\n"), 413);

@@ -26,6 +26,12 @@ class ServerNode : public Node {
     server_.add("POST", "/echo", [](Yield&, const Request& request) {
       return Response{.content_type = "application/json", .body = request.body};
     });
+    server_.add("GET", "/half", [](Yield&, const Request&) {
+      return Response{.chunks = [](Yield&, WriteBody write) {
+        write("half");
+        return false;
+      }};
+    });
     server_.add("GET", "/long",
                 [](Yield&, const Request&) { return Response{.body = Bytes(3'000'000, 'x')}; });
     const auto clients =
@@ -94,9 +100,9 @@ Received send(const Bytes& bytes) {
 
 TEST(Server, AnswersRequestsOfAConnectionInTheirOrder) {
   const Received received = send(
-      "GET /key/a%2Fb HTTP/1.1\r\n\r\n"
-      "POST /echo HTTP/1.1\r\nContent-Length: 2\r\n\r\n{}"
-      "DELETE /key/a HTTP/1.1\r\nConnection: close\r\n\r\n");
+      "GET /key/a%2Fb HTTP/1.1\r\nHost: localhost\r\n\r\n"
+      "POST /echo HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n\r\n{}"
+      "DELETE /key/a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
   EXPECT_EQ(received.bytes,
             "HTTP/1.1 200 OK\r\nconnection: keep-alive\r\ncontent-type: text/plain\r\n"
             "content-length: 12\r\n\r\nvalue of a/b"
@@ -111,7 +117,7 @@ TEST(Server, ClientsShareOneLimitForUnreadAnswers) {
   run([&](Yield& yield, World& world, Stream& first) {
     const std::unique_ptr<Stream> second = std::move(*world.streams.connect(yield, kAddress));
     for (Stream* const stream : {&first, second.get()}) {
-      EXPECT_TRUE(stream->write(yield, "GET /long HTTP/1.1\r\n\r\n"));
+      EXPECT_TRUE(stream->write(yield, "GET /long HTTP/1.1\r\nHost: localhost\r\n\r\n"));
     }
     world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
     std::array<char, 1'000> chunk;
@@ -144,10 +150,16 @@ TEST(Server, LeavesOutTheBodyForHead) {
   EXPECT_EQ(answer.find("value"), Bytes::npos);
 }
 
+TEST(Server, AnIncompleteBodyNeverLooksComplete) {
+  EXPECT_TRUE(send("GET /half HTTP/1.1\r\nHost: n1\r\n\r\n").bytes.ends_with("4\r\nhalf\r\n"));
+  EXPECT_TRUE(send("GET /half HTTP/1.0\r\n\r\n").reset);
+}
+
 // Bytes that nobody reads would break the connection, and the answer would be lost.
 TEST(Server, AnswersATooLongBodyBeforeItCloses) {
   const Received received =
-      send("POST /echo HTTP/1.1\r\nContent-Length: 300000\r\n\r\n" + Bytes(300'000, 'x'));
+      send("POST /echo HTTP/1.1\r\nHost: localhost\r\nContent-Length: 300000\r\n\r\n" +
+           Bytes(300'000, 'x'));
   EXPECT_EQ(received.bytes.substr(0, 30), "HTTP/1.1 413 Content Too Large");
   EXPECT_FALSE(received.reset);
 }
@@ -155,7 +167,8 @@ TEST(Server, AnswersATooLongBodyBeforeItCloses) {
 TEST(Server, PermitsABodyThatWaits) {
   const Received received = run([](Yield& yield, World&, Stream& stream) {
     (void)stream.write(yield,
-                       "POST /echo HTTP/1.0\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n");
+                       "POST /echo HTTP/1.1\r\nHost: n1\r\nConnection: close\r\n"
+                       "Expect: 100-continue\r\nContent-Length: 2\r\n\r\n");
     std::array<char, 25> go_on;
     EXPECT_EQ(*stream.read(yield, go_on), go_on.size());
     EXPECT_EQ(BytesView(go_on.data(), go_on.size()), "HTTP/1.1 100 Continue\r\n\r\n");
@@ -180,7 +193,8 @@ TEST(Server, ClosesConnectionsThatDoNothing) {
 TEST(Server, ClosesConnectionsWhoseAnswersAreNotRead) {
   const Received received = run([](Yield& yield, World& world, Stream& stream) {
     const Bytes body(100'000, 'x');
-    const Bytes request = "POST /echo HTTP/1.1\r\nContent-Length: 100000\r\n\r\n" + body;
+    const Bytes request =
+        "POST /echo HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100000\r\n\r\n" + body;
     world.tasks.spawn("writer", [&stream, request](Yield& own) {
       while (stream.write(own, request)) continue;
     });

@@ -16,7 +16,8 @@ inline std::unique_ptr<replica::Replica> make_node(World& world,
 }
 
 inline Bytes encode_request(const std::string& line, const Bytes& body) {
-  return line + " HTTP/1.1\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
+  return line + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + std::to_string(body.size()) +
+         "\r\n\r\n" + body;
 }
 
 // The status, a space and the body.

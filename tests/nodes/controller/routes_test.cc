@@ -123,7 +123,8 @@ TEST_F(ControllerRoutes, RefuseBadRequestsAndChangeNothing) {
 
 TEST_F(ControllerRoutes, AreClosedToPagesOfOtherWebsites) {
   const auto ask_from = [&](const std::string& line, const std::string& origin) {
-    return cluster_.send(leader_, line + " HTTP/1.1\r\nOrigin: " + origin + "\r\n\r\n");
+    return cluster_.send(leader_,
+                         line + " HTTP/1.1\r\nHost: localhost\r\nOrigin: " + origin + "\r\n\r\n");
   };
   EXPECT_EQ(ask_from("GET /v1/kv", "http://example.com").substr(9, 3), "403");
   EXPECT_EQ(ask_from("GET /v1/kv", "null").substr(9, 3), "403");

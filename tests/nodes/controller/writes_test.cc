@@ -249,7 +249,8 @@ TEST_F(ControllerWrites, OfAllClientsTogetherHaveALimit) {
     cluster_->start_client(
         [&, address = cluster_->server(server_).address](Yield& yield, World& world) {
           const auto stream = std::move(*world.streams.connect(yield, address));
-          const Bytes head = "PUT /v1/kv/a/k HTTP/1.1\r\ncontent-length: 8388608\r\n\r\n";
+          const Bytes head =
+              "PUT /v1/kv/a/k HTTP/1.1\r\nHost: localhost\r\ncontent-length: 8388608\r\n\r\n";
           if (stream->write(yield, head + Bytes(kSent, ' '))) ++waiting;
           while (!leave) world.tasks.sleep_until(yield, world.clock.now() + milliseconds(50));
         });

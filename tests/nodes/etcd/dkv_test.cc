@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "network/http1/client.h"
 #include "network/http2/client.h"
 #include "nodes/etcd/node.h"
 #include "tests/nodes/etcd/elect.h"
@@ -24,8 +25,8 @@ class DkvService : public ::testing::Test {
   // The status and the body.
   std::string rest(NodeId server, const std::string& line, const Bytes& body = "") {
     const Bytes answer =
-        cluster_.send(server, line + " HTTP/1.1\r\nContent-Length: " + std::to_string(body.size()) +
-                                  "\r\n\r\n" + body);
+        cluster_.send(server, line + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: " +
+                                  std::to_string(body.size()) + "\r\n\r\n" + body);
     return answer.substr(9, 4) + answer.substr(answer.find("\r\n\r\n") + 4);
   }
   template <class Reply, class Request>
@@ -112,7 +113,8 @@ TEST_F(DkvService, RefusesBadRequests) {
   const Bytes long_value = R"({"key":"aaaa","value":")" + Bytes(2 << 20, 'a') + "\"}";
   EXPECT_EQ(status_of("POST /v0/kv", long_value), "413");
   const Bytes from_page =
-      "POST /v0/kv HTTP/1.1\r\nOrigin: https://other.example\r\nConnection: close\r\n"
+      "POST /v0/kv HTTP/1.1\r\nHost: localhost\r\nOrigin: https://other.example\r\nConnection: "
+      "close\r\n"
       "Content-Length: 14\r\n\r\n{\"key\":\"aaaa\"}";
   EXPECT_EQ(cluster_.send(leader_, from_page).substr(0, 12), "HTTP/1.1 403");
   EXPECT_EQ(cluster_.send(leader_, "HELO mail\r\n\r\n").substr(0, 12), "HTTP/1.1 400");

@@ -70,7 +70,8 @@ TEST_F(Port, ServesOthersWhileClientsMisbehave) {
   Bytes pings = kPreface + encode({.type = Type::kSettings});
   for (int i = 0; i < 10'000; ++i) pings += encode({.type = Type::kPing, .payload = Bytes(8, 'p')});
   Bytes requests;
-  for (int i = 0; i < 1'000; ++i) requests += "GET /v0/cluster/status HTTP/1.1\r\n\r\n";
+  for (int i = 0; i < 1'000; ++i)
+    requests += "GET /v0/cluster/status HTTP/1.1\r\nHost: localhost\r\n\r\n";
   for (const Bytes& bytes : {Bytes("GET"), Bytes("\xff\xff\x7f\0data", 8), pings, requests}) {
     for (int i = 0; i < 20; ++i) send_and_stay(bytes);
   }

@@ -1,5 +1,6 @@
 add_subdirectory(asio)
 add_subdirectory(tls)
+add_subdirectory(meters)
 add_subdirectory(browse)
 add_subdirectory(console)
 add_subdirectory(command_line)

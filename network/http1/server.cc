@@ -58,7 +58,8 @@ bool decode(std::vector<std::string>& arguments) {
 }  // namespace
 
 void Server::add(std::string method, const std::string& path, Handler run) {
-  routes_.push_back({std::move(method), split_path(path), std::move(run)});
+  std::string name = method + " " + path;
+  routes_.push_back({std::move(method), split_path(path), std::move(run), std::move(name)});
 }
 
 void Server::serve(std::unique_ptr<Stream> stream, Bytes received, Place place) {
@@ -79,7 +80,7 @@ void Server::answer_all(Yield& yield, Client& client, BytesView received) {
       Response response = answer(yield, request);
       if (response.chunks && !request.takes_chunks) send_without_chunks(response, stream);
       head_end.reset();
-      last = !request.keep_alive || response.stream;
+      last = !request.keep_alive || response.stream || stopping_;
       if (!write(yield, client, encode(response, request.method, last))) return;
       if (response.stream && request.method != "HEAD") {
         response.stream(yield, [&](BytesView bytes) { return write(yield, client, bytes); });
@@ -143,6 +144,10 @@ Response Server::answer(Yield& yield, Request& request) {
     return {.status = 400, .body = "a request of HTTP/1.1 needs the header Host\n"};
   if (request.path == "*") return {};  // OPTIONS for the server as a whole
   const std::vector<std::string> path = split_path(request.path);
+  const auto run = [&](std::string_view route, const auto& handle) {
+    return wrapper_ ? wrapper_(request, route, std::cref(handle)) : handle();
+  };
+  const auto refuse = [&](const Response& refusal) { return run("", [&] { return refusal; }); };
   std::string allowed;
   for (Route& route : routes_) {
     std::optional<std::vector<std::string>> arguments = match(route.path, path);
@@ -150,22 +155,23 @@ Response Server::answer(Yield& yield, Request& request) {
     // HEAD is GET without the body, which encode() leaves out.
     if (route.method == request.method || (request.method == "HEAD" && route.method == "GET")) {
       if (!decode(*arguments)) {
-        return {.status = 400, .body = "the path has a % without two hexadecimal digits\n"};
+        return refuse({.status = 400, .body = "the path has a % without two hexadecimal digits\n"});
       }
       request.arguments = std::move(*arguments);
-      return route.run(yield, request);
+      return run(route.name, [&] { return route.run(yield, request); });
     }
     if (allowed.find(route.method) != std::string::npos) continue;
     allowed += (allowed.empty() ? "" : ", ") + route.method;
   }
   if (no_route_ != 0) {
-    return {.status = no_route_,
-            .body = "unknown request " + request.method + " " + request.path + "\n"};
+    return refuse({.status = no_route_,
+                   .body = "unknown request " + request.method + " " + request.path + "\n"});
   }
-  if (allowed.empty()) return {.status = 404, .body = "unknown path " + request.path + "\n"};
-  return {.status = 405,
-          .body = "use " + allowed + " for this path\n",
-          .headers = {{"allow", allowed}}};
+  if (allowed.empty())
+    return refuse({.status = 404, .body = "unknown path " + request.path + "\n"});
+  return refuse({.status = 405,
+                 .body = "use " + allowed + " for this path\n",
+                 .headers = {{"allow", allowed}}});
 }
 
 }  // namespace plumbline::http1

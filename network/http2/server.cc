@@ -25,6 +25,12 @@ void Server::add(std::string method, Method run) {
   PLUMB_ASSERT(added, "a method has two implementations");
 }
 
+std::vector<std::string> Server::methods() const {
+  std::vector<std::string> names;
+  for (const auto& [name, run] : methods_) names.push_back(name);
+  return names;
+}
+
 void Server::serve(std::unique_ptr<Stream> stream, Bytes received, Place place) {
   std::erase_if(connections_, [](const auto& connection) { return connection.expired(); });
   connections_.push_back(Connection::open(

@@ -10,6 +10,7 @@
 #include "nodes/controller/routes.h"
 #include "nodes/replica/store.h"
 #include "nodes/service/access/rights.h"
+#include "nodes/service/raft_front/raft_front.h"
 
 namespace plumbline::controller {
 namespace {
@@ -18,17 +19,27 @@ namespace {
 constexpr http1::SizeLimits kRequestSize{.head_bytes = 64 << 10, .body_bytes = 8 << 20};
 constexpr std::size_t kMessageBytesMax = Store::kCommandBytesMax + (64 << 10);
 
+// Only the console takes the server's own pages. The routes of the API refuse them.
+service::FrontOptions front_options(const replica::Group& group, const Options& options) {
+  return {.http = {kRequestSize},
+          .grpc = {.limits = {.message_bytes = kMessageBytesMax}},
+          .origins = {{access::Pages::kOwn, group.options().client_address.host, options.origins}},
+          .refuse = [](int status, const std::string& why) {
+            return refuse({status, why});
+          }};
+}
+
 }  // namespace
 
 class Service {
  public:
   Service(World& world, replica::Group& group, std::shared_ptr<LiveState> live, Options options)
-      : http1_(world, {kRequestSize}),
-        http2_(world, {.limits = {.message_bytes = kMessageBytesMax}}),
-        store_(world, group, http2_, std::move(live), std::move(options)),
+      : front_(world, group, front_options(group, options)),
+        store_(world, group, front_.grpc(), std::move(live), std::move(options)),
         feed_(world, store_, event_to_json),
-        router_(http1_, store_, group.options().client_address),
-        grpc_(world, store_, http2_) {
+        router_(front_.http(), store_, group.options().client_address),
+        grpc_(world, store_, front_.grpc()) {
+    front_.check_forwarding(store_.executor());
     add_write_routes(router_, store_);
     add_read_routes(router_, store_, feed_);
     add_usage_routes(router_, store_);
@@ -37,18 +48,16 @@ class Service {
   }
 
   void serve(replica::HttpClient client) {
-    if (client.speaks_http2()) return client.hand_to(http2_);
-    client.stream = intake_.count(std::move(client.stream));
-    client.hand_to(http1_);
+    if (!client.speaks_http2()) client.stream = intake_.count(std::move(client.stream));
+    client.hand_to(front_);
   }
 
-  http1::Server& http() { return http1_; }
+  service::RaftFront& front() { return front_; }
   Store& store() { return store_; }
 
  private:
   Intake intake_;
-  http1::Server http1_;
-  http2::Server http2_;
+  service::RaftFront front_;
   Store store_;
   Feed feed_;
   Router router_;
@@ -74,6 +83,7 @@ class NodeStore final : public replica::Store {
 
   void attach(replica::Replica& replica) override {
     service_.emplace(world_, *replica.group(replica.options().group), live_, options_);
+    service_->front().attach(replica);
   }
 
   // No bytes of a frame may become a command, which names its own caller. The machine refuses this.
@@ -110,7 +120,7 @@ Node::Node(World& world, replica::ReplicaOptions replica, Options options)
 
 Node::~Node() = default;
 
-http1::Server& Node::http() { return own_store().service().http(); }
+http1::Server& Node::http() { return own_store().service().front().http(); }
 Store& Node::store() { return own_store().service().store(); }
 
 }  // namespace plumbline::controller

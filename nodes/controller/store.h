@@ -69,6 +69,7 @@ class Store {
 
   const namespaces::Machine& machine() const { return machine_of(group_); }
   LiveState& live() { return *live_; }
+  const forward::Executor& executor() const { return executor_; }
   const Guard& guard() const { return guard_; }
   const Options& options() const { return options_; }
 

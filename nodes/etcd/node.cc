@@ -36,6 +36,7 @@ class NodeStore final : public replica::Store {
 
   void attach(replica::Replica& replica) override {
     service_.emplace(world_, *replica.group(replica.options().group), live_, options_);
+    service_->front().attach(replica);
   }
 
   Blob encode_command(replica::Command&& command) const override {

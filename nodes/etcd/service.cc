@@ -32,7 +32,8 @@ Service::Service(World& world, replica::Group& group, const std::shared_ptr<Live
                  Options options)
     : options_(std::move(options)),
       group_(group),
-      server_(world, {.limits = options_.connections}),
+      front_(make_front(world, group, options_)),
+      server_(front_->grpc()),
       shut_out_(world),
       live_(live),
       executor_(world, group, server_, options_.requests),
@@ -43,9 +44,9 @@ Service::Service(World& world, replica::Group& group, const std::shared_ptr<Live
       leases_(world, group, *live, executor_, server_),
       maintenance_(world, group, *live, executor_, server_, options_.maintenance),
       responder_(world, group, options_.maintenance.response_bytes),
-      dkv_(world, group, executor_, server_, options_.requests),
+      dkv_(world, group, executor_, server_, options_.requests, &http()),
       own_client_(world, server_),
-      monitor_(world, group, executor_, watches_, server_, options_) {
+      monitor_(front_, group, executor_, watches_, options_) {
   for (const char* const method : {"GET", "POST"}) {
     shut_out_.add(method, "/**", [](Yield&, const http1::Request&) {
       return http1::Response{.status = 403, .body = Bytes(Guard::kShutOut) + "\n"};
@@ -53,7 +54,6 @@ Service::Service(World& world, replica::Group& group, const std::shared_ptr<Live
   }
   locks::add_services(world, server_, own_client_);
   gateway::add_routes(world, http(), own_client_);
-  monitor_.add_routes(http());
   const auto add = [&](const char* name, Method method) {
     server_.add(name, [this, method](Yield& yield, http2::ServerCall call) {
       return answer(yield, call, method);
@@ -73,14 +73,10 @@ Service::Service(World& world, replica::Group& group, const std::shared_ptr<Live
 }
 
 void Service::serve(std::unique_ptr<Stream> stream, Bytes received, Place place) {
-  stream = monitor_.traffic().count(std::move(stream), received.size());
-  if (received == "PRI ") {
-    server_.serve(std::move(stream), std::move(received), std::move(place));
-  } else if (guard_.shuts_out(*stream)) {
-    shut_out_.serve(std::move(stream), std::move(received), std::move(place));
-  } else {
-    dkv_.serve(std::move(stream), std::move(received), std::move(place));
-  }
+  // The guard itself refuses the calls of gRPC.
+  if (received != "PRI " && guard_.shuts_out(*stream))
+    return shut_out_.serve(std::move(stream), std::move(received), std::move(place));
+  front_->serve(std::move(stream), std::move(received), std::move(place));
 }
 
 // R-etcd-23. A client is a session, whose number is the index of the entry that opens it.

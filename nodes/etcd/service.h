@@ -35,7 +35,8 @@ class Service {
   // Serves a client that speaks HTTP/2 or HTTP/1. `received` are its first four bytes.
   void serve(std::unique_ptr<Stream> stream, Bytes received, Place place);
 
-  http1::Server& http() { return dkv_.http(); }
+  service::RaftFront& front() { return *front_; }
+  http1::Server& http() { return front_->http(); }
   Executor& executor() { return executor_; }
   Guard& guard() { return guard_; }
   LeaseService& leases() { return leases_; }
@@ -47,7 +48,8 @@ class Service {
 
   const Options options_;
   replica::Group& group_;
-  http2::Server server_;
+  const std::shared_ptr<service::RaftFront> front_;
+  http2::Server& server_;
   http1::Server shut_out_;  // refuses each request
   std::shared_ptr<LiveState> live_;
   Executor executor_;
@@ -60,7 +62,7 @@ class Service {
   Responder responder_;
   Dkv dkv_;
   http2::LocalClient own_client_;
-  Monitor monitor_;  // the last, so that it also counts calls that others refuse
+  Monitor monitor_;
 };
 
 }  // namespace plumbline::etcd

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "nodes/replica/store.h"
+#include "nodes/service/raft_front/raft_front.h"
 
 namespace plumbline::map {
 
@@ -11,12 +12,23 @@ namespace plumbline::map {
 // there, because a program that is built on plumbd's process may have replaced them.
 class NodeStore final : public replica::Store {
  public:
-  explicit NodeStore(replica::ReplicaOptions options) : options_(std::move(options)) {}
+  NodeStore(World& world, replica::ReplicaOptions options,
+            std::optional<service::FrontOptions> front)
+      : world_(world), options_(std::move(options)), front_options_(std::move(front)) {}
 
   Traits traits() override {
-    return {options_.store, options_.state_folders, options_.rewritten_bytes_max};
+    return {.name = options_.store,
+            .state_folders = options_.state_folders,
+            .rewritten_bytes_max = options_.rewritten_bytes_max,
+            .speaks_http = front_options_.has_value()};
   }
   replica::MakeMachine machines() override { return options_.make_machine; }
+
+  void attach(replica::Replica& node) override {
+    if (!front_options_) return;
+    front_.emplace(world_, *node.group(options_.group), *front_options_).attach(node);
+  }
+  void serve_http(replica::HttpClient client) override { client.hand_to(*front_); }
 
   Blob encode_command(replica::Command&& command) const override {
     return options_.encode_command(std::move(command));
@@ -27,14 +39,19 @@ class NodeStore final : public replica::Store {
   }
 
  private:
+  World& world_;
   const replica::ReplicaOptions options_;
+  const std::optional<service::FrontOptions> front_options_;
+  std::optional<service::RaftFront> front_;
 };
 
 Node::Node(World& world, replica::ReplicaOptions replica)
     : Node(world, std::vector{std::move(replica)}) {}
 
-Node::Node(World& world, const std::vector<replica::ReplicaOptions>& groups)
-    : StoreNode(world, std::make_unique<NodeStore>(groups.at(0)), groups) {}
+Node::Node(World& world, const std::vector<replica::ReplicaOptions>& groups,
+           std::optional<service::FrontOptions> front)
+    : StoreNode(world, std::make_unique<NodeStore>(world, groups.at(0), std::move(front)), groups) {
+}
 
 Node::~Node() = default;
 

@@ -1,1 +1,1 @@
-plumbline_room(nodes_partition DEPS nodes_partition_host nodes_partition_client)
+plumbline_room(nodes_partition DEPS nodes_partition_host nodes_partition_client nodes_raft_front)

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "nodes/base/host.h"
 #include "nodes/partition/clock_watch.h"
 #include "nodes/partition/departures.h"
 #include "nodes/partition/driver.h"
@@ -16,10 +17,12 @@
 #include "nodes/partition/host/machine.h"
 #include "nodes/partition/host/registry_machine.h"
 #include "nodes/partition/keeper.h"
+#include "nodes/partition/monitoring.h"
 #include "nodes/partition/service.h"
 #include "nodes/partition/steps.h"
 #include "nodes/partition/transactions.h"
 #include "nodes/replica/store.h"
+#include "nodes/service/raft_front/raft_front.h"
 
 namespace plumbline::partition {
 namespace {
@@ -29,6 +32,14 @@ replica::ReplicaOptions registry_group(replica::ReplicaOptions options) {
   // No snapshot may replace the source of a merge during the batch that absorbs it.
   options.appliers = 1;
   return options;
+}
+
+// Both ports have the same routes, so a name is unknown only if both are on loopback.
+access::OriginPolicy origin_policy(const replica::ReplicaOptions& options) {
+  for (const Address& other : options.other_client_addresses) {
+    if (!is_loopback_host(other.host)) return {};
+  }
+  return {.listen_host = options.client_address.host};
 }
 
 }  // namespace
@@ -43,6 +54,8 @@ struct Components {
     const Options& own = context.options;
     context.parts = std::make_shared<Parts>(world, node, own.make_store(world),
                                             Parts::Ports{own.functions, own.on_apply, on_change});
+    add_monitoring(front, context, directory, router);
+    front.attach(node);
   }
 
   mkv::Reply execute(Yield& yield, GroupId group, const mkv::Call& call, Instant deadline) {
@@ -67,10 +80,12 @@ struct Components {
   }
 
   Context context;
-  http2::Server data_server{context.world};
-  http2::Server control_server{context.world};
+  service::RaftFront front{context.world,
+                           *context.node.group(kRegistryGroup),
+                           {.origins = origin_policy(context.node.options())}};
+  service::Front::Port& control_port = front.add_port();
   Directory directory{context};
-  Router router{context, directory, data_server,
+  Router router{context, directory, front.grpc(),
                 [this](Yield& yield, GroupId group, const mkv::Call& call, Instant deadline) {
                   return execute(yield, group, call, deadline);
                 }};
@@ -83,9 +98,9 @@ struct Components {
   Survivors survivors{context, router};
   Healer healer{context, router, survivors};
   ClockWatch clocks{context, router};
-  std::unique_ptr<Service> data = make_data_service(context, directory, router, data_server);
+  std::unique_ptr<Service> data = make_data_service(context, directory, router, front.grpc());
   std::unique_ptr<Service> control =
-      make_control_service(context, directory, router, control_server);
+      make_control_service(context, directory, router, control_port.grpc);
 };
 
 class NodeStore final : public replica::Store, public replica::GroupHost {
@@ -123,9 +138,10 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
            std::all_of(command->operations().begin(), command->operations().end(), removes);
   }
 
-  void serve_http(replica::HttpClient client) override { client.hand_to(all->data_server); }
+  void serve_http(replica::HttpClient client) override { client.hand_to(all->front); }
   void serve_other_http(replica::HttpClient client) override {
-    client.hand_to(all->control_server);
+    all->front.serve(all->control_port, std::move(client.stream), std::move(client.received),
+                     std::move(client.place));
   }
 
   Status open(Yield& yield) override { return parts().open(yield); }

@@ -8,6 +8,7 @@
 #include "network/wire/frame.h"
 #include "nodes/replica/codec.h"
 #include "nodes/replica/member_guard.h"
+#include "nodes/replica/port_observer.h"
 #include "nodes/world/time_limit.h"
 
 namespace plumbline::replica {
@@ -154,6 +155,7 @@ void ClientPort::tell_protocol(Yield& yield, const ServeHttp& serve_http,
 }
 
 void ClientPort::serve(std::unique_ptr<Stream> stream, Connection::Place place, Bytes received) {
+  if (observer_ != nullptr) stream = observer_->observe(std::move(stream), received.size());
   Connection::serve(
       world_, std::move(stream),
       [this](const std::shared_ptr<Connection>& client, BytesView request) {
@@ -165,6 +167,10 @@ void ClientPort::serve(std::unique_ptr<Stream> stream, Connection::Place place, 
 void ClientPort::handle(const std::shared_ptr<Connection>& client, BytesView bytes) {
   wire::ClientRequest request;
   const bool parsed = request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+  if (observer_ != nullptr) {
+    if (!client->observer()) client->observer() = observer_->observe_requests();
+    client->observer()->begin(request);
+  }
   const auto refuse = [&](std::string why) {
     client->reply(invalid(request.id(), std::move(why)));
   };

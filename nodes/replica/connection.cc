@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "network/wire/frame.h"
+#include "nodes/replica/port_observer.h"
 
 namespace plumbline::replica {
 
@@ -76,6 +77,7 @@ void Connection::disconnect() {
 }
 
 void Connection::reply(wire::ClientReply reply) {
+  if (observer_) observer_->end(reply);
   if (replies_.closed()) return;
   reply.set_version(1);
   Bytes bytes = wire::frame(reply.SerializeAsString());

@@ -8,6 +8,7 @@
 #include "nodes/replica/codec.h"
 #include "nodes/replica/hosted_groups.h"
 #include "nodes/replica/lost_files.h"
+#include "nodes/replica/port_observer.h"
 #include "nodes/world/aside.h"
 
 namespace plumbline::replica {
@@ -314,9 +315,13 @@ void Replica::wind_down(UniqueFunction<void()> done) {
     };
     wait(
         kHandOverLimit, [](Group& group) { return group.hand_over(); }, &HostedGroups::hand_over);
-    wait(
-        kSaveLimit, [](Group& group) { return group.save_machine(); },
-        &HostedGroups::save_machines);
+    // Not earlier, because the other members send their commands to a leader as its clients.
+    PortObserver* const front = clients_->observer();
+    if (front != nullptr) front->send_clients_away();
+    const auto has_finished = [front](Group& group) {
+      return group.save_machine() && (front == nullptr || front->clients_have_left());
+    };
+    wait(kSaveLimit, has_finished, &HostedGroups::save_machines);
     wait(
         kFlushLimit, [](Group& group) { return group.has_flushed(); }, &HostedGroups::has_flushed);
     const Instant end = world_.clock.now() + kSaveLimit;

@@ -63,6 +63,7 @@ Status Node::start(Yield& yield) {
 }
 
 void Node::deregister(Yield& yield) {
+  if (parts_.controller) parts_.controller->drain_callers(yield);
   if (!local_.is_full()) local_.update(yield, [](State&) {});  // stores what it has seen of others
   const Status done = parts_.discovery ? parts_.discovery->deregister(yield) : Status();
   if (!done) options_.notice({.text = "could not deregister: " + done.error().detail});

@@ -28,6 +28,7 @@ class Node final : public plumbline::Node {
   Processor& processor() { return processor_; }
   LocalKVRepo& local() { return local_; }
   const LocalKVRepo& local() const { return local_; }
+  const RemoteKVRepo& remote() const { return remote_; }
   Membership& membership() { return membership_; }
   const Repair& repair() const { return repair_; }
   const Peers& peers() const { return peers_; }

@@ -31,6 +31,8 @@ class Controller {
   // Called once, when the node has recovered. Spawns the tasks that serve.
   virtual Status start(Node& node) = 0;
   virtual Counts metrics() const { return {}; }
+  // Called before the node stops in good order. It may wait up to a second for its callers.
+  virtual void drain_callers(Yield& /*yield*/) {}
 };
 
 // Keeps the record of a ring (R-ring-9). While it fails, members cannot change; reads and writes go

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "nodes/service/raft_front/raft_front.h"
 #include "real/browse/routes.h"
 #include "real/browse/stores.h"
 #include "real/console/routes.h"
@@ -35,11 +36,13 @@ std::unique_ptr<etcd::Node> make_mvcc(World& world, replica::ReplicaOptions repl
 
 std::unique_ptr<map::Node> make_map(World& world, std::vector<replica::ReplicaOptions> groups,
                                     const Options& options) {
-  if (options.mode == Mode::kOff) return std::make_unique<map::Node>(world, groups);
-  const auto server = std::make_shared<http1::Server>(world);
-  groups.front().serve_http = [server](auto... client) { server->serve(std::move(client)...); };
-  auto node = std::make_unique<map::Node>(world, groups);
-  add_console(*server, world, *node, nullptr, options);
+  const bool has_console = options.mode != Mode::kOff;
+  // A program that is built on plumbd's process may serve HTTP itself.
+  if (!has_console && groups.front().serve_http) return std::make_unique<map::Node>(world, groups);
+  const access::OriginPolicy origins{access::Pages::kOwn, groups.front().client_address.host,
+                                     options.origins};
+  auto node = std::make_unique<map::Node>(world, groups, service::FrontOptions{.origins = origins});
+  if (has_console) add_console(service::front_of(*node)->http(), world, *node, nullptr, options);
   return node;
 }
 

@@ -12,6 +12,7 @@
 #include "real/asio/data_directory.h"
 #include "real/asio/loop.h"
 #include "real/embed/setup.h"
+#include "real/meters/meters.h"
 #include "real/tls/node_tls.h"
 
 namespace plumbline::embed {
@@ -69,6 +70,7 @@ struct Client::Parts {
   real::EventLoop loop;
   trace::NullSink silent;
   tls::NodeTls tls;
+  std::optional<real::Meters> meters;
   std::unique_ptr<real::AsioWorld> world;
   ring::Node* node = nullptr;  // while it is ready
   std::string address;         // for clients
@@ -89,6 +91,7 @@ Status Client::Parts::run() {
     setup->http.listen.port = real::local_address(listener).port;  // also after a restart
     address = real::text_of(real::local_address(listener));
   };
+  setup->http.report_process = [this](service::MetricsText& text) { meters->report(text); };
   take_signals();
   Result<tls::NodeTls> opened = tls::NodeTls::open(
       options.tls, setup->discovery_has_tls || setup->carrier_has_tls, options.notice);
@@ -150,8 +153,10 @@ Status Client::Parts::run_once() {
   if (!made) return made.error();
   world = std::move(*made);
   ring::Node* starting = nullptr;
-  world->start([&](World& ports) {
-    auto own = std::make_unique<ring::Node>(ports, setup->ring, make_parts(options, *setup, *world),
+  world->start([&](World& machine) {
+    World& ports = meters.emplace(machine, options.data).world();
+    auto own = std::make_unique<ring::Node>(ports, setup->ring,
+                                            make_parts(options, *setup, *world, &ports),
                                             [&] { become_ready(starting, **directory); });
     starting = own.get();
     return own;

@@ -23,8 +23,8 @@ Status read_address(const std::string& what, const std::string& text, Address& i
 
 class DiallingCarrier final : public ring::MessageCarrier {
  public:
-  explicit DiallingCarrier(real::AsioWorld& asio)
-      : MessageCarrier(asio.world().transport), asio_(asio) {}
+  DiallingCarrier(Transport& transport, real::AsioWorld& asio)
+      : MessageCarrier(transport), asio_(asio) {}
   void set_addresses(NodeId node, const hash_ring::Addresses& addresses) override {
     if (const auto address = parse_address(addresses.peers)) asio_.set_peer(node, *address);
   }
@@ -110,8 +110,9 @@ Result<Setup> understand(const Options& options) {
   return setup;
 }
 
-ring::Parts make_parts(const Options& options, const Setup& setup, real::AsioWorld& asio) {
-  World& world = asio.world();
+ring::Parts make_parts(const Options& options, const Setup& setup, real::AsioWorld& asio,
+                       World* ports) {
+  World& world = ports != nullptr ? *ports : asio.world();
   ring::Parts parts;
   if (options.make_storage) parts.storage = options.make_storage(world);
   if (!parts.storage) {
@@ -120,8 +121,9 @@ ring::Parts make_parts(const Options& options, const Setup& setup, real::AsioWor
   if (options.make_carrier) parts.carrier = options.make_carrier(world);
   if (!parts.carrier) {
     World& caller = setup.carrier_has_tls ? asio.tls_world() : world;
-    parts.carrier = options.peers_by_http ? ring::make_http_carrier(caller, options.api_key)
-                                          : std::make_unique<DiallingCarrier>(asio);
+    parts.carrier = options.peers_by_http
+                        ? ring::make_http_carrier(caller, options.api_key)
+                        : std::make_unique<DiallingCarrier>(world.transport, asio);
   }
   parts.controller = options.make_controller ? options.make_controller(world)
                                              : ring::make_http_controller(world, setup.http);

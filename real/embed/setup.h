@@ -22,7 +22,9 @@ struct Setup {
 // Errors: kInvalid, with a line for the operator.
 Result<Setup> understand(const Options& options);
 
-// The application's parts, and defaults for the others.
-ring::Parts make_parts(const Options& options, const Setup& setup, real::AsioWorld& asio);
+// The application's parts, and defaults for the others. They use `ports`, or those of `asio` if
+// that is null.
+ring::Parts make_parts(const Options& options, const Setup& setup, real::AsioWorld& asio,
+                       World* ports = nullptr);
 
 }  // namespace plumbline::embed

@@ -1,13 +1,16 @@
 #include "real/partition/server.h"
 
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "nodes/log/owner.h"
 #include "nodes/partition/node.h"
+#include "nodes/service/raft_front/raft_front.h"
 #include "real/asio/address.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
+#include "real/meters/meters.h"
 
 namespace plumbline::partition {
 namespace {
@@ -110,11 +113,15 @@ Result<bool> Server::run_once() {
     loop_.stop();
   };
   trace::NullSink silent;
+  std::optional<real::Meters> meters;
   const auto asio = real::AsioWorld::open(loop_, std::move(ports), silent);
   if (!asio) return asio.error();
-  (*asio)->start([&](World& world) {
+  (*asio)->start([&](World& machine) {
+    World& world = meters.emplace(machine, options_.data).world();
     auto node = std::make_unique<Node>(world, replica_options(options_, directory.replica()),
                                        options_.store);
+    service::front_of(*node)->add_metrics(
+        [&meters](service::MetricsText& text) { meters->report(text); });
     node_ = node.get();
     return node;
   });

@@ -8,6 +8,7 @@
 #include "nodes/replica/replica.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/loop.h"
+#include "real/meters/meters.h"
 #include "real/process/stores/settings.h"
 
 namespace plumbline::process {
@@ -37,6 +38,8 @@ class Driver {
   virtual Status before_ready() { return {}; }
   virtual void after_ready() {}
 
+  // Adds to /metrics, after the process has reported these meters.
+  virtual void report(const real::Meters& /*meters*/, service::MetricsText& /*text*/) {}
   // The process has read this address from --peers-file again.
   virtual void peer_listed(NodeId /*node*/, const Address& /*address*/) {}
   // The driver may end the process with a line of its own.

@@ -13,6 +13,11 @@ namespace plumbline::process {
 void log_line(const char* level, const std::string& text);
 // From now on no line of this level is printed. REQUIRES: no other thread runs yet.
 void hide_log_lines(const char* level);
+// From now on each line is a JSON object with "time", "level" and "message". REQUIRES: the same.
+void log_as_json();
+bool logs_as_json();
+// Why a command cannot run. As text, this line has no time and no level.
+void log_refusal(const std::string& text, const char* program = "plumbd");
 void log_notice(NodeId self, const Notice& notice);
 
 }  // namespace plumbline::process

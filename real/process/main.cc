@@ -6,6 +6,7 @@
 #include "real/command_line/manual.h"
 #include "real/command_line/parse.h"
 #include "real/command_line/refusal.h"
+#include "real/process/log_flags.h"
 #include "real/process/node_flags.h"
 #include "real/process/salvage_commands.h"
 #include "real/process/signals.h"
@@ -56,6 +57,8 @@ int main(int argc, char** argv) {
   add_store_commands(line);
   plumbline::process::SalvageFlags salvage;
   add_salvage_commands(app, salvage);
+  for (CLI::App* const command : app.get_subcommands([](CLI::App*) { return true; }))
+    plumbline::process::add_log_flags(*command);
   if (const std::optional<int> exit = parse(app, line.argc, line.argv)) return *exit;
   if (salvage.command != plumbline::process::SalvageFlags::Command::kNone)
     return static_cast<int>(run_salvage(salvage));

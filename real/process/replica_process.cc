@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "nodes/log/owner.h"
+#include "nodes/service/raft_front/raft_front.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
 #include "real/asio/loop.h"
@@ -79,6 +80,7 @@ class ReplicaProcess {
   std::unique_ptr<Introductions> introductions_;
   std::unique_ptr<TlsRoutes> routes_;
   std::optional<World> node_world_;
+  std::optional<real::Meters> meters_;
   std::unique_ptr<real::AsioWorld> world_;
   replica::Replica* replica_ = nullptr;  // of the node, which the world owns
   std::vector<Address> addresses_;       // where the node listens for clients
@@ -165,7 +167,14 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
   options.clients_max = std::min(options.clients_max, descriptors_for_clients());
   options.notice = [self = world.self](const Notice& notice) { log_notice(self, notice); };
   options.nodes = [this] { return nodes(); };
-  std::unique_ptr<replica::Replica> made = driver_->make_node(*node_world_, std::move(options));
+  meters_.emplace(*node_world_, settings_.data);
+  std::unique_ptr<replica::Replica> made = driver_->make_node(meters_->world(), std::move(options));
+  if (service::Front* const front = service::front_of(*made)) {
+    front->add_metrics([this](service::MetricsText& text) {
+      meters_->report(text);
+      driver_->report(*meters_, text);
+    });
+  }
   replica_ = made.get();
   return made;
 }
@@ -284,7 +293,7 @@ Exit run_replica(ReplicaSettings settings) {
 
 Exit run_or_refuse(const Result<ReplicaSettings>& settings, const char* program) {
   if (settings) return run_replica(*settings);
-  std::fprintf(stderr, "%s: %s\n", program, settings.error().detail.c_str());
+  log_refusal(settings.error().detail, program);
   return exit_of(settings.error());
 }
 

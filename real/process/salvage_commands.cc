@@ -18,6 +18,7 @@
 #include "real/asio/directory_view.h"
 #include "real/asio/loop.h"
 #include "real/process/descriptors.h"
+#include "real/process/log_line.h"
 #include "real/process/node_flags.h"
 #include "real/process/scratch_disk.h"
 #include "real/process/stores/table.h"
@@ -177,7 +178,7 @@ Exit run_salvage(const SalvageFlags& flags) {
   const Status done = open_and_run(flags);
   if (done) return Exit::kStopped;
   const Error& why = done.error();
-  std::fprintf(stderr, "plumbd: %s\n", (why.detail.empty() ? why.message() : why.detail).c_str());
+  log_refusal(why.detail.empty() ? why.message() : why.detail);
   return why.code == Errc::kCorrupt ? Exit::kHalted : exit_of(why);
 }
 

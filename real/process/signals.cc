@@ -23,8 +23,10 @@ sigset_t hang_up() {
 
 // The first process of a container ignores each signal that has no handler.
 void end_now(int /*signal*/) {
-  constexpr std::string_view kLine = "plumbd: did not stop in time, and ends now\n";
-  [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, kLine.data(), kLine.size());
+  const std::string_view line =
+      logs_as_json() ? "{\"level\":\"error\",\"message\":\"did not stop in time, and ends now\"}\n"
+                     : "plumbd: did not stop in time, and ends now\n";
+  [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, line.data(), line.size());
   ::_exit(static_cast<int>(Exit::kHalted));
 }
 

@@ -4,6 +4,8 @@
 #include <cinttypes>
 #include <cstdio>
 
+#include "real/process/log_line.h"
+
 namespace plumbline::process {
 namespace {
 
@@ -40,6 +42,8 @@ std::string text_of(const trace::Kind& kind, const std::uint64_t (&numbers)[4]) 
 
 void TraceLog::emit(const trace::Kind& kind, std::uint64_t a, std::uint64_t b, std::uint64_t c,
                     std::uint64_t d) {
+  if (logs_as_json())
+    return log_line("debug", std::string(kind.name) + ": " + text_of(kind, {a, b, c, d}));
   static const auto start = std::chrono::steady_clock::now();
   const std::chrono::duration<double> since = std::chrono::steady_clock::now() - start;
   std::fprintf(stderr, "%10.6f %s: %s\n", since.count(), kind.name,

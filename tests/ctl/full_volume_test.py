@@ -11,6 +11,7 @@ import unittest
 
 from disk_node import DiskNode, value_of
 from support import Cluster, enter_namespaces, in_background, insist, main
+from support.calls import ask_http
 
 SIZE = 900_000
 FULL = "refuses writes: its disk is full"
@@ -59,6 +60,9 @@ class EachStore:
         self.node.put(keys, SIZE)
         with kept_full(self.volume) as fill:
             keys += self.put_until_refused()
+            while ask_http(self.node.address, "GET", "/readyz/disk_space")[0] == 200:
+                self.assertIn("accepts writes again", self.node.log())
+                keys += self.put_until_refused()
             for _ in range(2):
                 self.node.kill()
                 fill()

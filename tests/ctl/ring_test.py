@@ -42,7 +42,8 @@ class Ring(unittest.TestCase):
         """Requests, hits, misses, writes and errors, each summed over the nodes."""
         text = "".join(self.ask("GET", "/metrics", server=server)[1] for server in range(3))
         for line in text.splitlines():
-            self.assertRegex(line, r'^(# (HELP|TYPE) \w+ .+|\w+(\{part="\w+"\})? [\d.]+)$')
+            labels = r'(\w+="[^"]+",?)+' if line.startswith("plumbline_") else r'part="\w+"'
+            self.assertRegex(line, rf'^(# (HELP|TYPE) \w+ .+|\w+(\{{{labels}\}})? [\d.]+)$')
         return [sum(map(int, re.findall(rf'ring_{name}_total{{part="{part}"}} (\d+)', text)))
                 for name in ("requests", "hits", "misses", "writes", "errors")]
 

@@ -67,6 +67,7 @@ constexpr std::array kMethodRules = {
     MethodRule{"/etcdserverpb.Cluster/MemberList", Callers::kAnyone},
     MethodRule{"/etcdserverpb.Maintenance/Status", Callers::kAnyone},
     MethodRule{"/grpc.health.", Callers::kAnyone},
+    MethodRule{"/grpc.reflection.", Callers::kAnyone},
     // Its calls have no caller, so the machine refuses those about keys.
     MethodRule{"/dkv.v0.", Callers::kAnyone},
 };

@@ -29,13 +29,6 @@ int http_status_of(GrpcCode code) {
   }
 }
 
-// A body has room for the largest request as Base64.
-http1::Limits http_limits_for(const RequestLimits& requests) {
-  http1::Limits limits;
-  limits.body_bytes = std::max(limits.body_bytes, requests.bytes / 3 * 4);
-  return limits;
-}
-
 http1::Response response_to(const GrpcStatus& failure) {
   return {.status = http_status_of(failure.code),
           .content_type = "application/json",
@@ -44,9 +37,17 @@ http1::Response response_to(const GrpcStatus& failure) {
 
 }  // namespace
 
+http1::Limits http_limits_for(const RequestLimits& requests) {
+  http1::Limits limits;
+  limits.body_bytes = std::max(limits.body_bytes, requests.bytes / 3 * 4);
+  return limits;
+}
+
 Dkv::Dkv(World& world, replica::Group& group, Executor& executor, http2::Server& grpc,
-         const RequestLimits& limits)
-    : group_(group), executor_(executor), rest_(world, http_limits_for(limits)) {
+         const RequestLimits& limits, http1::Server* http)
+    : group_(group),
+      executor_(executor),
+      rest_(http != nullptr ? *http : own_rest_.emplace(world, http_limits_for(limits))) {
   add(grpc, "/dkv.v0.KVStore/Put", &Dkv::put);
   add(grpc, "/dkv.v0.KVStore/Get", &Dkv::get);
   add(grpc, "/dkv.v0.ClusterService/Status", &Dkv::describe);

@@ -12,12 +12,16 @@
 
 namespace plumbline::etcd {
 
+// A body has room for the largest request as Base64.
+http1::Limits http_limits_for(const RequestLimits& requests);
+
 // The API dkv.v0: keys and values, and who leads. By gRPC, and as JSON under /v0.
 class Dkv {
  public:
+  // Adds its routes to `http`, or to a server of its own if that is null.
   // REQUIRES: all of them live as long as the node, as this does.
   Dkv(World& world, replica::Group& group, Executor& executor, http2::Server& grpc,
-      const RequestLimits& limits);
+      const RequestLimits& limits, http1::Server* http = nullptr);
 
   // See http1::Server.
   void serve(std::unique_ptr<Stream> stream, Bytes received, http1::Server::Place place) {
@@ -44,7 +48,8 @@ class Dkv {
 
   const replica::Group& group_;
   Executor& executor_;
-  http1::Server rest_;
+  std::optional<http1::Server> own_rest_;
+  http1::Server& rest_;
 };
 
 }  // namespace plumbline::etcd

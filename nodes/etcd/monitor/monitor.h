@@ -12,39 +12,42 @@
 #include "nodes/etcd/options.h"
 #include "nodes/etcd/watch/watch_service.h"
 #include "nodes/replica/group.h"
+#include "nodes/service/raft_front/raft_front.h"
 #include "nodes/world/world.h"
 
 namespace plumbline::etcd {
 
-// What monitoring asks a member: /metrics, /version, and the checks of its health.
+// A front with the limits and checks of an MVCC store.
+std::shared_ptr<service::RaftFront> make_front(World& world, replica::Group& group,
+                                               const Options& options);
+
+// Gives a front what etcd's tools expect of /health, /version and /metrics.
 class Monitor {
  public:
-  // Counts calls as Traffic does. REQUIRES: all of them live as long as the node, as this does.
+  // REQUIRES: all of them live as long as the node, as this does.
+  Monitor(std::shared_ptr<service::RaftFront> front, replica::Group& group, Executor& executor,
+          const WatchService& watches, const Options& options);
+  // For a program that has servers of its own: adds health checks to `grpc`, and counts its calls.
   Monitor(World& world, replica::Group& group, Executor& executor, const WatchService& watches,
           http2::Server& grpc, const Options& options);
 
+  // Adds probes and metrics to a further server.
   void add_routes(http1::Server& http);
-  // Serves these routes, and nothing else, at a further address. REQUIRES: the log is recovered.
+  // Serves them, and no keys, at a further address. REQUIRES: the log is recovered.
   void serve_at(std::unique_ptr<Listener> listener);
-  Traffic& traffic() { return traffic_; }
+  Traffic& traffic() { return front_->traffic(); }
 
  private:
-  void accept(Yield& yield, Listener& listener);
-  void look_at_leader();
-  http1::Response answer_metrics();
+  void add_own_routes(http1::Server& http);
+  void report(MetricsText& text) const;
   void report_raft(MetricsText& text) const;
   void report_store(MetricsText& text) const;
 
-  World& world_;
+  const std::shared_ptr<service::RaftFront> front_;
   replica::Group& group_;
   const WatchService& watches_;
   const Options& options_;
-  Health health_;
-  Traffic traffic_;
-  http1::Server alone_;                      // for serve_at()
-  const std::shared_ptr<Clients> scrapers_;  // its clients
-  Term led_in_;                              // the last term with a leader
-  std::uint64_t leader_changes_ = 0;
+  const std::shared_ptr<Clients> scrapers_;  // the clients of serve_at()
 };
 
 }  // namespace plumbline::etcd

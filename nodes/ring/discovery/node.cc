@@ -9,6 +9,7 @@
 #include "nodes/replica/store.h"
 #include "nodes/replica/store_node.h"
 #include "nodes/ring/discovery/service.h"
+#include "nodes/service/raft_front/raft_front.h"
 
 namespace plumbline::discovery {
 
@@ -28,25 +29,25 @@ class NodeStore final : public replica::Store {
 
   void attach(replica::Replica& replica) override {
     services_.emplace(*this, *replica.group(replica.options().group));
+    services_->front.attach(replica);
   }
 
   Bytes encode_read(Bytes&&) const override { return etcd::encode({etcd::Method::kMapRead, {}}); }
 
-  void serve_http(replica::HttpClient client) override {
-    if (client.speaks_http2()) return client.hand_to(services_->grpc);
-    client.hand_to(services_->service.http());
-  }
+  void serve_http(replica::HttpClient client) override { client.hand_to(services_->front); }
 
  private:
   struct Services {
     Services(const NodeStore& store, replica::Group& group)
-        : grpc(store.world_),
-          executor(store.world_, group, grpc, {}),
-          cluster(store.world_, group, executor, grpc, store.members_),
+        : front(store.world_, group),
+          executor(store.world_, group, front.grpc(), {}),
+          cluster(store.world_, group, executor, front.grpc(), store.members_),
           table(store.world_, executor),
-          service(store.world_, store.tls_world_, table, store.api_key_) {}
+          service(store.world_, store.tls_world_, table, store.api_key_, &front.http()) {
+      front.check_forwarding(executor);
+    }
 
-    http2::Server grpc;  // for commands that other members forward
+    plumbline::service::RaftFront front;
     etcd::Executor executor;
     etcd::Cluster cluster;
     Table table;

@@ -32,12 +32,13 @@ bool call_url(Yield& yield, World& plain, World& tls, const char* method, const 
 
 }  // namespace
 
-Service::Service(World& world, World& tls_world, Table& table, std::string api_key)
+Service::Service(World& world, World& tls_world, Table& table, std::string api_key,
+                 http1::Server* http)
     : world_(world),
       tls_world_(tls_world),
       table_(table),
       api_key_(std::move(api_key)),
-      http_(world) {
+      http_(http != nullptr ? *http : own_http_.emplace(world)) {
   add("POST", "/node", &Service::register_node);
   add("GET", "/node", &Service::list_nodes);
   add("GET", "/node/*", &Service::list_nodes);

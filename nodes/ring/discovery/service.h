@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,8 +16,10 @@ namespace plumbline::discovery {
 // the record of each ring. A process that is down is still a member of its ring.
 class Service {
  public:
-  // `tls_world` connects to https:// addresses.
-  Service(World& world, World& tls_world, Table& table, std::string api_key);
+  // `tls_world` connects to https:// addresses. The routes are added to `http`, or to a server of
+  // its own if that is null.
+  Service(World& world, World& tls_world, Table& table, std::string api_key,
+          http1::Server* http = nullptr);
   http1::Server& http() { return http_; }
 
  private:
@@ -42,7 +45,8 @@ class Service {
   World& tls_world_;
   Table& table_;
   const std::string api_key_;
-  http1::Server http_;
+  std::optional<http1::Server> own_http_;
+  http1::Server& http_;
   std::size_t calls_ = 0;
 };
 

@@ -1,1 +1,1 @@
-plumbline_room(nodes_ring_http DEPS nodes_ring network_http1 nodes_json)
+plumbline_room(nodes_ring_http DEPS nodes_ring network_http1 nodes_json nodes_front)

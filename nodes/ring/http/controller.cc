@@ -3,6 +3,7 @@
 #include "network/http1/server.h"
 #include "nodes/ring/http/answers.h"
 #include "nodes/ring/http/http.h"
+#include "nodes/ring/http/monitoring.h"
 #include "nodes/ring/http/routes.h"
 
 namespace plumbline::ring {
@@ -10,6 +11,8 @@ namespace {
 
 // A page of a repair may end with a value that several owners' copies were merged into.
 constexpr std::size_t kPeerBodyBytesMax = 4u << 20;
+constexpr Duration kDrainLimit = seconds(1);
+constexpr Duration kDrainPoll = milliseconds(2);
 
 http1::Limits http_limits(const HttpOptions& options) {
   http1::Limits limits;
@@ -20,20 +23,32 @@ http1::Limits http_limits(const HttpOptions& options) {
 class HttpController final : public Controller {
  public:
   HttpController(World& world, HttpOptions options)
-      : world_(world), options_(std::move(options)), http_(world, http_limits(options_)) {}
+      : world_(world),
+        options_(std::move(options)),
+        front_(world, "ring", {.http = http_limits(options_)}) {}
 
   Status start(Node& node) override {
     auto listener = world_.streams.listen(options_.listen);
     if (!listener) return listener.error();
     node_ = &node;
     add_routes();
+    add_monitoring(front_, world_, node);
+    if (options_.report_process) front_.add_metrics(options_.report_process);
     options_.listening(**listener);
-    world_.tasks.spawn("ring.accept",
-                       [this, own = std::move(*listener)](Yield& yield) { accept(yield, *own); });
+    front_.serve_at(std::move(*listener),
+                    std::make_shared<Clients>(Clients::Limits{.connections = options_.clients_max},
+                                              node.options().notice));
     return {};
   }
 
   Counts metrics() const override { return counts_; }
+
+  void drain_callers(Yield& yield) override {
+    front_.shut_down();
+    const Instant end = world_.clock.now() + kDrainLimit;
+    while (!front_.is_drained() && world_.clock.now() < end)
+      world_.tasks.sleep_until(yield, world_.clock.now() + kDrainPoll);
+  }
 
  private:
   using Route = http1::Response (*)(Yield&, Node&, const http1::Request&);
@@ -45,11 +60,16 @@ class HttpController final : public Controller {
     add("GET", "/copies/**", routes::get_copy);
     add("GET", "/copies", routes::list_copies);
     add("GET", "/status", routes::get_status);
-    add("GET", "/metrics", routes::get_metrics);
+    http_.add("GET", "/metrics", [this](Yield& yield, const http1::Request& request) {
+      http1::Response answer = run(yield, routes::get_metrics, request);
+      if (answer.status == 200) answer.body += front_.answer_metrics().body;
+      return answer;
+    });
     add("GET", "/ring", routes::get_record);
     add("DELETE", "/members/*", routes::remove_member);
     if (options_.serves_peers) add("POST", "/peer/*", routes::take_messages);
-    // A discovery calls these two without a key. So a push only makes the node ask it.
+    // A discovery calls these two without a key. So a push only makes the node ask it. It pushes
+    // only to healthy nodes, so /health must not depend on a quorum.
     http_.add("GET", "/health", [](Yield&, const http1::Request&) { return http1::Response(); });
     http_.add("POST", "/updateMe", [this](Yield&, const http1::Request& request) {
       if (auto refusal = check_access(request, "")) return *refusal;
@@ -84,23 +104,10 @@ class HttpController final : public Controller {
     });
   }
 
-  void accept(Yield& yield, Listener& listener) {
-    const auto clients = std::make_shared<Clients>(
-        Clients::Limits{.connections = options_.clients_max}, node_->options().notice);
-    for (;;) {
-      auto stream = listener.accept(yield);
-      if (!stream) return world_.tasks.halt("cannot accept a client: " + stream.error().message());
-      if (http1::Server::Place place = clients->admit()) {
-        http_.serve(std::move(*stream), {}, std::move(place));
-      } else {
-        (*stream)->reset();
-      }
-    }
-  }
-
   World& world_;
   const HttpOptions options_;
-  http1::Server http_;
+  service::Front front_;
+  http1::Server& http_ = front_.http();
   Node* node_ = nullptr;
   Counts counts_;
 };

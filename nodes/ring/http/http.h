@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "nodes/ring/parts.h"
+#include "nodes/service/front/metrics_text.h"
 #include "nodes/world/world.h"
 
 // The parts of a node that speak HTTP. docs/stores/ring.md has the routes.
@@ -18,6 +19,8 @@ struct HttpOptions {
   std::uint64_t clients_max = 0;  // connections at a time; 0: no limit
   bool serves_peers = false;      // the other nodes use make_http_carrier()
   std::function<void(const Listener&)> listening = [](const Listener&) {};
+  // Adds to /metrics what only the environment knows. May be absent.
+  std::function<void(service::MetricsText&)> report_process = {};
 };
 
 // R-ring-16

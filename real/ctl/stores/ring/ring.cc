@@ -71,6 +71,9 @@ Answer answer_to(const http1::Request& request, const http1::Reply& reply) {
     if (reads) return {Outcome::kUnreachable, "no server answered in time"};
     return {Outcome::kUnknown, kAnswerLost};
   }
+  // Other stores answer the paths of a ring with 404 too, but not in JSON.
+  if (reply.status == 404 && !reply.body.starts_with('{'))
+    return {Outcome::kRefused, "this server is no node of a ring; name it as HOST:PORT"};
   switch (reply.status) {
     case 200: return {Outcome::kDone, {}};
     case 404: return {Outcome::kAbsent, message_in(reply)};

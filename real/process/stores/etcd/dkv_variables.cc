@@ -9,6 +9,7 @@
 
 #include "real/asio/address.h"
 #include "real/command_line/parse.h"
+#include "real/process/log_flags.h"
 #include "real/process/stores/etcd/kind.h"
 #include "real/process/tls_flags.h"
 
@@ -78,11 +79,15 @@ Result<std::vector<DkvNode>> read_cluster() {
   return nodes;
 }
 
-// Whether each event is printed. Otherwise plumbd reports only what operators must know.
-Result<bool> read_trace() {
+// Sets the level of the log. Returns whether each event is printed too.
+Result<bool> apply_log_level() {
   const Result<std::string> level = read("DKV_LOG_LEVEL", "info");
-  if (!level || *level == "info" || *level == "warn" || *level == "error") return false;
-  if (*level == "debug") return true;
+  if (!level) return false;
+  const std::string word = CLI::detail::to_lower(*level);
+  if (word == "debug" || word == "info" || word == "warn" || word == "warning" || word == "error") {
+    set_log_level(word);
+    return word == "debug";
+  }
   return bad_variable("DKV_LOG_LEVEL " + *level + " is unknown; use debug, info, warn or error");
 }
 
@@ -151,7 +156,7 @@ Result<ReplicaSettings> read_dkv_variables() {
   if (!data) return data.error();
   const Result<std::vector<DkvNode>> nodes = read_cluster();
   if (!nodes) return nodes.error();
-  const Result<bool> trace = read_trace();
+  const Result<bool> trace = apply_log_level();
   if (!trace) return trace.error();
   const auto self = std::find_if(nodes->begin(), nodes->end(),
                                  [&](const DkvNode& node) { return node.id == *id; });

@@ -2,9 +2,13 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdlib>
+#include <filesystem>
 #include <utility>
 #include <vector>
 
+#include "nodes/etcd/node.h"
+#include "real/process/log_flags.h"
 #include "real/process/log_line.h"
 #include "real/process/node_flags.h"
 #include "real/process/stores/etcd/etcd_member_flags.h"
@@ -190,15 +194,33 @@ Result<ReplicaSettings> understand_numbered(const CLI::App& command, const Repli
   return advertised ? settings : advertised.error();
 }
 
+// In release 0.2.0, --log-level was one of etcd's options, and so implied an MVCC store. Such a
+// command still opens its directory, and still starts etcd's default member.
+bool continues_as_mvcc(const CLI::App& command, const ReplicaFlags& flags) {
+  if (command.count("--log-level") == 0) return false;
+  const bool has_numbers = first_given(command, kFlagsOfNumbers) != nullptr;
+  if (command.count("--store") != 0) return &kind_named(flags.store) == &kMvccKind;
+  if (!has_numbers) return true;
+  std::error_code failed;
+  if (!std::filesystem::exists(flags.data + "/store/" + etcd::Node::kDirectory, failed))
+    return false;
+  log_line("warning", flags.data + " has an MVCC store; add --store mvcc, because on an empty " +
+                          "directory this command starts a map");
+  return true;
+}
+
 }  // namespace
 
 void add_flags(CLI::App& command, EtcdFlags& flags) {
   for (const char* name : kRequiredWithNumbers) command.get_option(name)->required(false);
   add_etcd_member_flags(command, flags);
   add_etcd_limit_flags(command, flags);
-  etcd_adder(command)("--log-level", flags.log_level, "the least important lines to print")
-      ->check(CLI::IsMember({"debug", "info", "warn", "error", "panic", "fatal"}))
-      ->capture_default_str();
+  add_log_flags(command);
+  CLI::Option& level = *command.get_option("--log-level");
+  level.each([&flags](const std::string& given) { flags.log_level = given; });
+  if (std::getenv(level.get_envname().c_str()) == nullptr &&
+      std::getenv("ETCD_LOG_LEVEL") != nullptr)
+    level.envname("ETCD_LOG_LEVEL");
   const std::string ignored = "accepted without effect";
   for (const char* name : kIgnoredValues) as_in_etcd(command.add_option(name, ignored));
   for (const char* name : kIgnoredSwitches) as_in_etcd(command.add_flag(name, ignored));
@@ -213,7 +235,7 @@ bool has_etcd_option(const CLI::App& command) {
 
 Result<ReplicaSettings> understand(const CLI::App& command, ReplicaFlags flags,
                                    const EtcdFlags& etcd) {
-  const bool is_etcd = has_etcd_option(command);
+  const bool is_etcd = has_etcd_option(command) || continues_as_mvcc(command, flags);
   if (is_etcd && command.count("--store") != 0 && &kind_named(flags.store) != &kMvccKind) {
     return invalid("--store " + flags.store + " cannot be used with the flags of etcd or its " +
                    "variables ETCD_...; remove them, or pass --store mvcc");
@@ -241,10 +263,6 @@ Result<ReplicaSettings> understand(const CLI::App& command, ReplicaFlags flags,
   };
   note_ignored(kIgnoredValues);
   note_ignored(kIgnoredSwitches);
-  if (etcd.log_level != "debug" && etcd.log_level != "info") hide_log_lines("info");
-  if (etcd.log_level == "error" || etcd.log_level == "panic" || etcd.log_level == "fatal") {
-    hide_log_lines("warning");
-  }
   return settings;
 }
 

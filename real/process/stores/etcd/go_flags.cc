@@ -5,6 +5,7 @@
 #include <cmath>
 #include <map>
 
+#include "real/process/log_flags.h"
 #include "real/process/stores/etcd/etcd_option.h"
 #include "real/process/tls_flags.h"
 
@@ -35,7 +36,8 @@ std::optional<Duration> parse_go_duration(std::string_view text) {
 GoArguments::GoArguments(CLI::App& command, int argc, char** argv) {
   std::map<std::string, const CLI::Option*> options;
   for (CLI::Option* option : command.get_options()) {
-    if (option->get_group() != kEtcdOptions && option->get_group() != kTlsGroup) continue;
+    const std::string& group = option->get_group();
+    if (group != kEtcdOptions && group != kTlsGroup && group != kLogGroup) continue;
     if (option->get_expected_max() == 1) option->take_last();
     for (const std::string& name : option->get_lnames()) options["--" + name] = option;
   }

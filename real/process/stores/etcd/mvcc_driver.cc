@@ -83,9 +83,7 @@ std::unique_ptr<replica::Replica> MvccDriver::make_node(World& world,
     mvcc.members.client_scheme = "https://";
   }
   mvcc.members.changed = [this] { rosters_->update(); };
-  meters_ = std::make_unique<Meters>(world);
-  mvcc.report_process = [this](etcd::MetricsText& text) { meters_->report(text); };
-  auto node = console::make_mvcc(meters_->world(), std::move(options), mvcc, settings().console);
+  auto node = console::make_mvcc(world, std::move(options), mvcc, settings().console);
   node_ = node.get();
   rosters_->follow(*replica().group(settings().options.group));
   return node;

@@ -10,8 +10,7 @@
 
 namespace plumbline::process {
 
-// Beside its node, a member of an MVCC store has rosters for the addresses of its peers, and
-// meters.
+// Beside its node, a member of an MVCC store has rosters for the addresses of its peers.
 class MvccDriver final : public Driver {
  public:
   using Driver::Driver;
@@ -25,6 +24,9 @@ class MvccDriver final : public Driver {
   // Listens at --listen-metrics-urls.
   Status before_ready() override;
   void after_ready() override { update_rosters(); }
+  void report(const real::Meters& meters, service::MetricsText& text) override {
+    report_as_etcd(meters, text);
+  }
   void peer_listed(NodeId node, const Address& address) override { rosters_->pin(node, address); }
   void before_halt(const std::string& reason) override;
 
@@ -36,7 +38,6 @@ class MvccDriver final : public Driver {
   replica::Replica& replica() { return *node_; }
 
   std::unique_ptr<Rosters> rosters_;
-  std::unique_ptr<Meters> meters_;
   etcd::Node* node_ = nullptr;
 };
 

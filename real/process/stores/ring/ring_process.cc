@@ -138,7 +138,7 @@ void add_flags(CLI::App& command, RingFlags& flags) {
 Exit run_ring(const RingFlags& flags) {
   auto options = understand_ring(flags);
   if (!options) {
-    std::fprintf(stderr, "plumbd: %s\n", options.error().detail.c_str());
+    log_refusal(options.error().detail);
     return exit_of(options.error());
   }
   TraceLog trace;

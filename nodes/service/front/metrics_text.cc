@@ -1,6 +1,6 @@
-#include "nodes/etcd/monitor/metrics_text.h"
+#include "nodes/service/front/metrics_text.h"
 
-namespace plumbline::etcd {
+namespace plumbline::service {
 namespace {
 
 // Without needless zeros, because queries compare the bounds of buckets as text.
@@ -12,6 +12,15 @@ std::string as_seconds(Duration time) {
 }
 
 }  // namespace
+
+std::string label(std::string_view name, std::string_view value) {
+  std::string text = std::string(name) + "=\"";
+  for (const char c : value) {
+    if (c == '"' || c == '\\' || c == '\n') text += '\\';
+    text += c == '\n' ? 'n' : c;
+  }
+  return text + '"';
+}
 
 void Histogram::add(Duration time) {
   ++count;
@@ -31,7 +40,8 @@ MetricsText& MetricsText::counter(std::string_view name, std::string_view help) 
 }
 
 MetricsText& MetricsText::gauge(std::string_view name, std::string_view help) {
-  return begin(name, help, "gauge");
+  // Prometheus reserves this ending for counters, but some gauges of etcd have it.
+  return begin(name, help, name.ends_with("_total") ? "untyped" : "gauge");
 }
 
 MetricsText& MetricsText::histogram(std::string_view name, std::string_view help) {
@@ -78,4 +88,4 @@ void MetricsText::add_sample(std::string_view suffix, std::string_view labels,
   text_.append(" ").append(value).append("\n");
 }
 
-}  // namespace plumbline::etcd
+}  // namespace plumbline::service

@@ -1,0 +1,84 @@
+#include "nodes/partition/monitoring.h"
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include "nodes/replica/hosted_groups.h"
+
+namespace plumbline::partition {
+namespace {
+
+// Partitions that are available together: they have the same members and policy, and this node
+// knows the same leader for them, or none.
+using Kin = std::tuple<std::vector<std::uint32_t>, int, NodeId>;
+
+struct Sampled {
+  mkv::Shape first;
+  std::size_t count = 0;
+};
+
+// A probe must not wake thousands of sleeping groups, so one partition stands for its kin.
+std::map<Kin, Sampled> sample_partitions(const Context& context, const Directory& directory) {
+  std::map<Kin, Sampled> samples;
+  for (const auto& [start, one] : context.registry().placements()) {
+    const mkv::Shape& shape = one.shape();
+    if (shape.id() == 0 || shape.frozen_for() != 0) continue;
+    std::vector<std::uint32_t> members;
+    for (const mkv::Replica& replica : one.replicas()) members.push_back(replica.member());
+    Sampled& sample =
+        samples[{members, shape.policy(), directory.leader_of(GroupId(shape.group()))}];
+    if (sample.count++ == 0) sample.first = shape;
+  }
+  return samples;
+}
+
+service::Problem check_partitions(Yield& yield, const Context& context, const Directory& directory,
+                                  Router& router) {
+  if (context.registry().placements().empty()) return "this node knows no partitions yet";
+  const std::map<Kin, Sampled> samples = sample_partitions(context, directory);
+  std::vector<mkv::Call> pings;
+  for (const auto& [kin, sample] : samples) pings.push_back(ping_of(GroupId(sample.first.group())));
+  const std::vector<mkv::Reply> replies = router.send_all(yield, pings);
+  std::string names;
+  auto reply = replies.begin();
+  for (const auto& [kin, sample] : samples) {
+    const bool has_ended = context.registry().find(GroupId(sample.first.group())) == nullptr;
+    if ((reply++)->fate() == mkv::Reply::DONE || has_ended) continue;
+    names += (names.empty() ? "" : ", ") + placement::name_of(sample.first);
+    if (sample.count > 1)
+      names += " and " + std::to_string(sample.count - 1) + " more on its nodes";
+  }
+  return names.empty() ? service::Problem() : "no leader with a quorum answers for " + names;
+}
+
+void report_partitions(const Context& context, const Directory& directory,
+                       service::MetricsText& text) {
+  std::uint64_t partitions = 0;
+  for (const auto& [start, one] : context.registry().placements())
+    partitions += one.shape().id() != 0;
+  const std::vector<GroupId> groups = context.node.hosted()->running();
+  std::map<NodeId, std::uint64_t> led_by;
+  for (const GroupId group : groups) ++led_by[directory.leader_of(group)];
+  text.gauge("plumbline_partitions", "Partitions of the store.").add(partitions);
+  text.gauge("plumbline_partition_replicas", "Replicas on this node.").add(groups.size());
+  text.gauge("plumbline_partition_replicas_leading", "Replicas on this node that lead.")
+      .add(led_by[context.world.self]);
+  text.gauge("plumbline_partition_replicas_leaderless", "Replicas on this node without a leader.")
+      .add(led_by[NodeId()]);
+}
+
+}  // namespace
+
+void add_monitoring(service::Front& front, Context& context, Directory& directory, Router& router) {
+  front.probes().add({"partitions", [&context, &directory, &router](Yield& yield) {
+                        return check_partitions(yield, context, directory, router);
+                      }});
+  front.add_metrics([&context, &directory](service::MetricsText& text) {
+    report_partitions(context, directory, text);
+  });
+}
+
+}  // namespace plumbline::partition

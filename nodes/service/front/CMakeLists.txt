@@ -1,0 +1,2 @@
+plumbline_room(nodes_front
+  DEPS nodes_origin network_http1 network_http2 network_grpc network_grpc_descriptors)

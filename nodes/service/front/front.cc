@@ -1,0 +1,154 @@
+#include "nodes/service/front/front.h"
+
+#include <algorithm>
+#include <array>
+
+#include "nodes/base/quote_json.h"
+#include "nodes/service/front/reflection.h"
+#include "nodes/world/memory_budget.h"
+#include "nodes/world/time_limit.h"
+
+namespace plumbline::service {
+namespace {
+
+constexpr BytesView kHttp2Start = "PRI ";
+constexpr std::uint64_t kAcceptedAtOnce = 16;
+
+// A load balancer may send any name as Host, and these answers show no data.
+bool is_probe(const std::string& path) {
+  return path == "/health" || path.starts_with("/livez") || path.starts_with("/readyz");
+}
+
+void report_budget(const MemoryBudget& budget, MetricsText& text) {
+  text.gauge("plumbline_memory_budget_bytes", "Memory that the work for clients may hold.")
+      .add(budget.limit());
+  text.gauge("plumbline_memory_held_bytes", "Memory that it holds.").add(budget.held());
+  text.gauge("plumbline_memory_held_peak_bytes", "The most that it has held.").add(budget.peak());
+  text.gauge("plumbline_memory_waiters", "Requests and answers that wait for memory.")
+      .add(budget.waiters());
+}
+
+}  // namespace
+
+Front::Front(World& world, std::string store, FrontOptions options)
+    : world_(world), store_(std::move(store)), options_(std::move(options)), traffic_(world.clock) {
+  add_port();
+  for (const Check& check : options_.checks) probes_.add(check);
+  probes_.add({.name = "shutdown",
+               .run = [this](Yield&) { return is_stopping_ ? "the node is stopping" : Problem(); },
+               .is_quiet = true});
+}
+
+// This waits for the first connection. So the store's routes come first, and calls that the store's
+// wrappers refuse are counted.
+void Front::complete(Port& port) {
+  add_routes(port.http);
+  port.http.wrap(std::bind_front(&Front::answer, this));
+  add_grpc_health(world_, port.grpc, probes_, options_.health);
+  add_reflection(port.grpc);
+  traffic_.count_calls(port.grpc);
+  port.is_complete = true;
+}
+
+void Front::add_routes(http1::Server& http) {
+  probes_.add_routes(http);
+  http.add("GET", "/metrics", [this](Yield&, const http1::Request&) { return answer_metrics(); });
+  http.add("GET", "/version", [this](Yield&, const http1::Request&) {
+    return http1::Response{
+        .content_type = "application/json",
+        .body = R"({"version":")" PLUMBLINE_VERSION R"(","store":)" + quote_json(store_) + "}"};
+  });
+}
+
+http1::Response Front::answer_metrics() const {
+  MetricsText text;
+  text.gauge("plumbline_version", "The version of this program.")
+      .add(1, label("version", PLUMBLINE_VERSION));
+  text.gauge("plumbline_store", "The kind of store.").add(1, label("store", store_));
+  traffic_.report(text);
+  report_budget(*memory_of(world_), text);
+  for (const Report& report : reports_) report(text);
+  return {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = text.text()};
+}
+
+http1::Response Front::answer(const http1::Request& request, std::string_view route,
+                              const std::function<http1::Response()>& next) {
+  Requests& requests = traffic_.begin(kHttp, route.empty() ? "unknown" : route);
+  const Instant began = world_.clock.now();
+  std::optional<http1::Response> refusal = refuse_origin(request);
+  http1::Response response = refusal ? std::move(*refusal) : next();
+  requests.end(response.status, world_.clock.now() - began);
+  return response;
+}
+
+std::optional<http1::Response> Front::refuse_origin(const http1::Request& request) const {
+  if (!options_.origins || is_probe(request.path)) return std::nullopt;
+  const std::optional<std::string> why = access::check_origin(*options_.origins, request.headers);
+  if (!why) return std::nullopt;
+  if (options_.refuse) return options_.refuse(403, *why);
+  return http1::Response{.status = 403, .body = *why + "\n"};
+}
+
+void Front::serve(Port& port, std::unique_ptr<Stream> stream, Bytes received, Place place) {
+  if (!port.is_complete) complete(port);
+  stream = traffic_.count(std::move(stream), received.size());
+  if (received == kHttp2Start) {
+    port.grpc.serve(std::move(stream), std::move(received), std::move(place));
+  } else {
+    port.http.serve(std::move(stream), std::move(received), std::move(place));
+  }
+}
+
+void Front::serve_at(std::unique_ptr<Listener> listener, std::shared_ptr<Clients> clients,
+                     Port* port) {
+  world_.tasks.spawn("front.accept", [this, port, listener = std::move(listener),
+                                      clients = std::move(clients)](Yield& yield) {
+    accept(yield, *listener, *clients, port == nullptr ? ports_.front() : *port);
+  });
+}
+
+void Front::accept(Yield& yield, Listener& listener, Clients& clients, Port& port) {
+  for (std::uint64_t accepted = 1;; ++accepted) {
+    // The node has other work while many clients connect.
+    if (accepted % kAcceptedAtOnce == 0) world_.tasks.sleep_until(yield, world_.clock.now());
+    Result<std::unique_ptr<Stream>> stream = listener.accept(yield);
+    if (!stream) return world_.tasks.halt("cannot accept a client: " + stream.error().message());
+    Place place = clients.admit();
+    if (!place) {
+      (*stream)->reset();
+      continue;
+    }
+    world_.tasks.spawn("front.protocol", [this, &port, place = std::move(place),
+                                          client = std::move(*stream)](Yield& own) mutable {
+      if (std::optional<Bytes> received = read_first_bytes(own, *client))
+        serve(port, std::move(client), std::move(*received), std::move(place));
+    });
+  }
+}
+
+std::optional<Bytes> Front::read_first_bytes(Yield& yield, Stream& stream) {
+  const TimeLimit limit(world_.tasks, world_.clock.now() + options_.http.silence, stream);
+  Bytes received;
+  std::array<char, kHttp2Start.size()> chunk;
+  while (received.size() < chunk.size() && kHttp2Start.starts_with(received)) {
+    const auto got = stream.read(yield, {chunk.data(), chunk.size() - received.size()});
+    if (!got || *got == 0) return std::nullopt;
+    received.append(chunk.data(), *got);
+  }
+  return received;
+}
+
+void Front::shut_down() {
+  is_stopping_ = true;
+  for (Port& port : ports_) {
+    port.http.shut_down();
+    port.grpc.shut_down();
+  }
+}
+
+bool Front::is_drained() const {
+  const auto is_closed = [](const Port& port) { return port.grpc.connections() == 0; };
+  return traffic_.running() == 0 && std::ranges::all_of(ports_, is_closed);
+}
+
+}  // namespace plumbline::service

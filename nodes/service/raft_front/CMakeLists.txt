@@ -1,0 +1,1 @@
+plumbline_room(nodes_raft_front DEPS nodes_front nodes_replica)

@@ -1,0 +1,1 @@
+plumbline_room(real_meters DEPS nodes_front)

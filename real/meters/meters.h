@@ -1,0 +1,88 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <utility>
+
+#include "nodes/service/front/metrics_text.h"
+#include "nodes/world/world.h"
+
+namespace plumbline::real {
+
+// Measures what a node does with its disk and its peers, and what its process uses.
+class Meters : private Disk, private Transport {
+ public:
+  struct Files {
+    service::Histogram syncs;
+    std::uint64_t read_bytes = 0;
+    std::uint64_t written_bytes = 0;
+  };
+  struct Peer {
+    std::uint64_t received_bytes = 0;
+    std::uint64_t sent_bytes = 0;
+  };
+
+  // It reports the space of the volume that has `directory`, unless that is empty.
+  // REQUIRES: the ports of `inner` outlive this, and this outlives the node.
+  explicit Meters(const World& inner, std::string directory = {});
+
+  // The same ports, measured.
+  World& world() { return world_; }
+  void report(service::MetricsText& text) const;
+
+  Files log() const { return log_.copy(); }
+  Files engine() const { return engine_.copy(); }
+  const std::map<NodeId, Peer>& peers() const { return peers_; }
+
+ private:
+  // An engine uses its files on workers.
+  struct SharedFiles : Files {
+    Files copy() const {
+      const std::lock_guard lock(mutex);
+      return *this;
+    }
+
+    mutable std::mutex mutex;
+  };
+  class MeteredFile;
+
+  Result<std::unique_ptr<File>> open(Yield& yield, std::string_view path, OpenMode mode) override;
+  Status remove(Yield& yield, std::string_view path) override { return disk_.remove(yield, path); }
+  Status rename(Yield& yield, std::string_view from, std::string_view to) override {
+    return disk_.rename(yield, from, to);
+  }
+  Status link(Yield& yield, std::string_view from, std::string_view to) override {
+    return disk_.link(yield, from, to);
+  }
+  Status make_directory(Yield& yield, std::string_view path) override {
+    return disk_.make_directory(yield, path);
+  }
+  Status sync_directory(Yield& yield, std::string_view path) override {
+    return disk_.sync_directory(yield, path);
+  }
+  Result<std::vector<std::string>> list(Yield& yield, std::string_view path) override {
+    return disk_.list(yield, path);
+  }
+
+  void send(NodeId to, MessageLabel label, Bytes payload) override;
+  void set_receiver(Receiver receiver) override;
+  void set_close_handler(CloseHandler handler) override {
+    transport_.set_close_handler(std::move(handler));
+  }
+
+  SharedFiles& files_of(std::string_view path);
+
+  Disk& disk_;
+  Transport& transport_;
+  World world_;
+  const std::string directory_;
+  SharedFiles log_;
+  SharedFiles engine_;
+  SharedFiles others_;
+  std::map<NodeId, Peer> peers_;
+};
+
+}  // namespace plumbline::real

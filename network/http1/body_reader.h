@@ -20,6 +20,13 @@ class BodyReader {
   // Not 0: the HTTP status for a client whose body is malformed or too long.
   int error() const { return error_; }
   Bytes take() { return std::move(body_); }
+  std::size_t size() const { return body_.size(); }
+  // Of the complete body.
+  std::size_t size_max() const { return chunked_ ? limits_.body_bytes : body_.size() + missing_; }
+  // Makes space for a body of known length at once.
+  void reserve() {
+    if (!chunked_) body_.reserve(size_max());
+  }
 
  private:
   enum class Part : std::uint8_t {

@@ -35,7 +35,7 @@ const char* reason(int status) {
 Bytes encode(const Response& response, const std::string& method, bool last) {
   constexpr std::size_t kUsualHeadBytes = 256;
   Bytes bytes;
-  bytes.reserve(kUsualHeadBytes + response.body.size());
+  bytes.reserve(kUsualHeadBytes + (method == "HEAD" ? 0 : response.body.size()));
   bytes.append("HTTP/1.1 ").append(std::to_string(response.status)).append(" ");
   bytes.append(reason(response.status)).append("\r\n");
   const auto add = [&](BytesView name, BytesView value) {

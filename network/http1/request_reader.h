@@ -18,6 +18,10 @@ class RequestReader {
   std::optional<Request> next();
   // A part of the next request has arrived.
   bool in_head() const { return !unread_.empty() && !body_; }
+  // The body that is arriving; null between requests and within a head.
+  BodyReader* body() { return body_ ? &*body_ : nullptr; }
+  // The path of that request.
+  const std::string& path() const { return request_.path; }
   // True once for a request whose client waits for "100 Continue" before it sends the body.
   bool take_expectation() { return std::exchange(expects_continue_, false); }
   // Not 0: the status for a client that has sent something else than a request, or too much. No

@@ -8,12 +8,14 @@
 #include "network/http1/head.h"
 #include "network/http1/path.h"
 #include "nodes/base/hex.h"
+#include "nodes/fiber/wait_for_room.h"
+#include "nodes/world/stall_limit.h"
 #include "nodes/world/time_limit.h"
 
 namespace plumbline::http1 {
 namespace {
 
-constexpr std::size_t kReadBytes = 16u << 10;
+constexpr std::size_t kReadBytes = MemoryBudget::kBufferBytes;
 constexpr std::size_t kWriteBytes = 64u << 10;
 // For the client to read the last answer and to close its end.
 constexpr Duration kLinger = seconds(5);
@@ -55,6 +57,29 @@ bool decode(std::vector<std::string>& arguments) {
   return true;
 }
 
+// Runs a handler, and returns its answer with room. GET has no effect, so an answer that finds no
+// room is dropped, and built again later.
+Response run_with_room(Yield& yield, World& world, Server::Handler& run, const Request& request) {
+  MemoryBudget& memory = *memory_of(world);
+  for (Room room;;) {
+    std::size_t size = 0;
+    {
+      Response response = run(yield, request);
+      size = response.body.size();
+      if (response.stream || response.chunks) return response;
+      if (response.room) response.room->resize(size);
+      if (response.room || size <= MemoryBudget::kBufferBytes) return response;
+      if (room && !room->try_resize(size)) room = nullptr;
+      if (!room) room = memory.try_take(MemoryUse::kAnswer, size);
+      if (!room && request.method != "GET") room = memory.count(MemoryUse::kAnswer, size);
+      response.room = room;
+      if (room) return response;
+    }
+    // The answer may grow meanwhile.
+    room = wait_for_room(yield, world, MemoryUse::kAnswer, size + std::min(size / 64, kReadBytes));
+  }
+}
+
 }  // namespace
 
 void Server::add(std::string method, const std::string& path, Handler run) {
@@ -64,7 +89,6 @@ void Server::add(std::string method, const std::string& path, Handler run) {
 
 void Server::serve(std::unique_ptr<Stream> stream, Bytes received, Place place) {
   Client client{std::move(stream), std::move(place)};
-  if (client.place) client.place->on_overflow([stream = client.stream.get()] { stream->reset(); });
   world_.tasks.spawn("http1", [this, client = std::move(client), received = std::move(received)](
                                   Yield& yield) mutable { answer_all(yield, client, received); });
 }
@@ -76,18 +100,20 @@ void Server::answer_all(Yield& yield, Client& client, BytesView received) {
   std::optional<Instant> head_end;
   for (bool last = false; !last;) {
     if (std::optional<Request> next = reader->next()) {
+      if (client.room) client.room->resize(next->body.size());
       ServedRequest request{std::move(*next), stream, *reader};
       Response response = answer(yield, request);
       if (response.chunks && !request.takes_chunks) send_without_chunks(response, stream);
       head_end.reset();
       last = !request.keep_alive || response.stream || stopping_;
-      if (!write(yield, client, encode(response, request.method, last))) return;
+      if (!write_answer(yield, client, request, response, last)) return;
       if (response.stream && request.method != "HEAD") {
         response.stream(yield, [&](BytesView bytes) { return write(yield, client, bytes); });
       }
       if (response.chunks && request.method != "HEAD") {
         last = !write_chunks(yield, client, response) || last;
       }
+      client.room = nullptr;
     } else if (reader->error() != 0) {
       last = true;
       if (!write(yield, client, reader->refusal())) return;
@@ -97,12 +123,15 @@ void Server::answer_all(Yield& yield, Client& client, BytesView received) {
       const Instant now = world_.clock.now();
       if (!reader->in_head()) head_end.reset();
       if (reader->in_head() && !head_end) head_end = now + limits_.head_wait;
-      const Bytes bytes = read(yield, stream, head_end.value_or(now + limits_.silence));
+      const Bytes bytes = reader->body() != nullptr
+                              ? read_body(yield, client, *reader)
+                              : read(yield, stream, head_end.value_or(now + limits_.silence));
       last = bytes.empty();
       reader->receive(bytes);
     }
   }
   reader.reset();  // it may hold a large part of a body
+  client.room = nullptr;
   // A stream that is destroyed earlier takes the last answer with it.
   stream.finish_writing();
   const Instant end = world_.clock.now() + kLinger;
@@ -117,15 +146,46 @@ Bytes Server::read(Yield& yield, Stream& stream, Instant end) {
   return Bytes(chunk.data(), size ? *size : 0);
 }
 
+// A client that only announces a body gets no room.
+Bytes Server::read_body(Yield& yield, Client& client, RequestReader& reader) {
+  BodyReader& body = *reader.body();
+  if (!client.room && body.size() >= MemoryBudget::kBufferBytes) {
+    const bool is_peer =
+        !limits_.peer_paths.empty() && reader.path().starts_with(limits_.peer_paths);
+    client.room = wait_for_room(
+        yield, world_, is_peer ? MemoryUse::kForwarded : MemoryUse::kRequest, body.size_max());
+    body.reserve();
+  }
+  std::array<char, kReadBytes> chunk;
+  const std::size_t most = client.room ? chunk.size() : MemoryBudget::kBufferBytes - body.size();
+  const StallLimit limit(world_, *client.stream, client.place.get(), Stall::kSending,
+                         limits_.silence);
+  const Result<std::size_t> size = client.stream->read(yield, {chunk.data(), most});
+  return Bytes(chunk.data(), size ? *size : 0);
+}
+
+bool Server::write_answer(Yield& yield, Client& client, Request& request, const Response& response,
+                          bool last) {
+  // The writer of a stream may still use the request.
+  if (!response.stream && !response.chunks) {
+    Bytes().swap(request.body);
+    client.room = nullptr;
+  }
+  const bool has_long_body =
+      response.body.size() > kReadBytes && response.status != 204 && request.method != "HEAD";
+  if (!has_long_body) return write(yield, client, encode(response, request.method, last));
+  return write(yield, client, encode(response, "HEAD", last)) &&
+         write(yield, client, response.body);
+}
+
 bool Server::write(Yield& yield, Client& client, BytesView bytes) {
   bool is_open = true;
   while (is_open && !bytes.empty()) {
-    if (client.place) client.place->set_unread(bytes.size());
-    const TimeLimit limit(world_.tasks, world_.clock.now() + limits_.silence, *client.stream);
+    const StallLimit limit(world_, *client.stream, client.place.get(), Stall::kReading,
+                           limits_.silence);
     is_open = client.stream->write(yield, bytes.substr(0, kWriteBytes)).ok();
     bytes.remove_prefix(std::min(bytes.size(), kWriteBytes));
   }
-  if (client.place) client.place->set_unread(0);
   return is_open;
 }
 
@@ -134,6 +194,10 @@ bool Server::write_chunks(Yield& yield, Client& client, const Response& response
     if (bytes.empty()) return true;  // such a chunk would end the body
     Bytes chunk = hex16(bytes.size());
     chunk.erase(0, chunk.find_first_not_of('0'));
+    if (bytes.size() > kReadBytes) {
+      return write(yield, client, chunk + "\r\n") && write(yield, client, bytes) &&
+             write(yield, client, "\r\n");
+    }
     return write(yield, client, chunk.append("\r\n").append(bytes).append("\r\n"));
   };
   return response.chunks(yield, write_chunk) && write(yield, client, "0\r\n\r\n");
@@ -158,7 +222,7 @@ Response Server::answer(Yield& yield, Request& request) {
         return refuse({.status = 400, .body = "the path has a % without two hexadecimal digits\n"});
       }
       request.arguments = std::move(*arguments);
-      return run(route.name, [&] { return route.run(yield, request); });
+      return run(route.name, [&] { return run_with_room(yield, world_, route.run, request); });
     }
     if (allowed.find(route.method) != std::string::npos) continue;
     allowed += (allowed.empty() ? "" : ", ") + route.method;

@@ -18,6 +18,8 @@ struct Limits : SizeLimits {
   // For further bytes of a body, for the next request, and until the client has read more of an
   // answer.
   Duration silence = seconds(60);
+  // Requests whose paths begin with this come from other nodes, and use their share of the memory.
+  std::string_view peer_paths = {};
 };
 
 // Answers HTTP/1 requests on any number of connections, those of one connection in their order.
@@ -61,13 +63,19 @@ class Server {
   struct Client {
     std::unique_ptr<Stream> stream;
     Place place;
+    Room room = {};  // of the current request
   };
 
   void answer_all(Yield& yield, Client& client, BytesView received);
   Response answer(Yield& yield, Request& request);
   // Empty when the client has finished writing, or the connection has broken.
   Bytes read(Yield& yield, Stream& stream, Instant end);
+  // The same within a body. It first waits for room for all of a long one.
+  Bytes read_body(Yield& yield, Client& client, RequestReader& reader);
   bool write(Yield& yield, Client& client, BytesView bytes);
+  // Writes all but a streamed body.
+  bool write_answer(Yield& yield, Client& client, Request& request, const Response& response,
+                    bool last);
   bool write_chunks(Yield& yield, Client& client, const Response& response);
 
   World& world_;

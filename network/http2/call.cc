@@ -6,14 +6,18 @@
 namespace plumbline::http2 {
 
 std::optional<Bytes> Call::read(Yield& yield) {
+  state_->room = nullptr;
+  if (!state_->over) connection_->session().release_taken(state_->id);
   ++state_->readers;
-  std::optional<Bytes> message = state_->messages.pop(yield);
+  std::optional<HeldBytes> message = state_->messages.pop(yield);
   --state_->readers;
-  if (message && !state_->over) {
-    connection_->session().taken(state_->id, message->size());
+  if (!message) return std::nullopt;
+  state_->room = std::move(message->room);
+  if (!state_->over) {
+    connection_->session().taken(state_->id, message->bytes.size());
     connection_->update();
   }
-  return message;
+  return std::move(message->bytes);
 }
 
 void Call::wait_until_writable(Yield& yield) {
@@ -23,35 +27,72 @@ void Call::wait_until_writable(Yield& yield) {
   }
 }
 
-bool Call::write(Yield& yield, Bytes message) {
-  wait_until_writable(yield);
-  if (state_->over) return false;
-  connection_->session().send(state_->id, std::move(message));
-  connection_->update();
-  return true;
+bool Call::needs_room(std::size_t bytes) const {
+  return connection_->is_server() &&
+         connection_->session().unread(state_->id) + bytes > kCallBufferBytes;
 }
 
 Room Call::wait_for_room(Yield& yield, std::size_t bytes) {
   wait_until_writable(yield);
-  const Room room = memory_of(connection_->world())->ask(MemoryUse::kAnswer, bytes, [this] {
-    state_->writable.set();
-  });
-  while (!state_->over && !room->granted()) {
-    state_->writable.clear();
-    state_->writable.wait(yield);
-  }
+  if (state_->over) return nullptr;
+  const fiber::Waker waker = yield.waker();
+  Room room = connection_->memory().ask(MemoryUse::kAnswer, needs_room(bytes) ? bytes : 0,
+                                        [waker] { waker.wake(); });
+  if (room->granted()) return room;
+  state_->waiting_for_room.push_back(waker);
+  yield.suspend();
+  std::erase_if(state_->waiting_for_room,
+                [&](const auto& one) { return one.fiber == waker.fiber; });
   return state_->over ? nullptr : room;
 }
 
-bool Call::write(Yield& yield, Bytes message, Room room) {
-  if (room) room->resize(message.size());
-  return write(yield, std::move(message));
+// Waiting slows a stream of small messages down. A large one is freed sooner by sending it.
+Room Call::room_to_write(Yield& yield, std::size_t bytes, Room room) {
+  const bool has_room = room && room->bytes() != 0;
+  if (has_room) room->resize(bytes);
+  wait_until_writable(yield);
+  if (has_room) return room;
+  if (state_->over || !needs_room(bytes)) return nullptr;
+  if (bytes <= MemoryBudget::kSmallBytes) return wait_for_room(yield, bytes);
+  return connection_->memory().count(MemoryUse::kAnswer, bytes);
 }
 
+bool Call::write(Yield& yield, Bytes message) { return write(yield, std::move(message), nullptr); }
+
+bool Call::write(Yield& yield, Bytes message, Room room) {
+  room = room_to_write(yield, message.size(), std::move(room));
+  if (state_->over) return false;
+  connection_->session().send_piece(state_->id, {{message_prefix(message.size())}});
+  connection_->session().send_piece(state_->id, {{std::move(message), std::move(room)}});
+  connection_->update();
+  return true;
+}
+
+bool Call::write_part(Yield& yield, Bytes part) {
+  Room room = room_to_write(yield, part.size(), nullptr);
+  if (state_->over) return false;
+  connection_->session().send_piece(state_->id, {{std::move(part), std::move(room)}});
+  connection_->update();
+  return true;
+}
+
+// The parts may hold room, so this must not wait for more.
 bool Call::write_shared(Yield& yield, std::vector<SharedBytes> parts) {
-  Bytes message;
-  for (const SharedBytes& part : parts) message += part->bytes;
-  return write(yield, std::move(message));
+  wait_until_writable(yield);
+  if (state_->over) return false;
+  std::size_t length = 0;
+  std::size_t uncounted = 0;
+  for (const SharedBytes& part : parts) {
+    length += part->bytes.size();
+    if (!part->room) uncounted += part->bytes.size();
+  }
+  const Room room =
+      needs_room(uncounted) ? connection_->memory().count(MemoryUse::kAnswer, uncounted) : nullptr;
+  Session& session = connection_->session();
+  session.send_piece(state_->id, {{message_prefix(length)}});
+  for (SharedBytes& part : parts) session.send_piece(state_->id, {{.room = room}, std::move(part)});
+  connection_->update();
+  return true;
 }
 
 }  // namespace plumbline::http2

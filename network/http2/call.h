@@ -28,6 +28,8 @@ class Call {
   // Suspends until the peer's next message. Nothing when the peer has sent its last one, or when
   // the call is over.
   std::optional<Bytes> read(Yield& yield);
+  // Of the last message, until the next read(). Null for a short one.
+  const Room& room_of_message() const { return state_->room; }
   // Suspends while the peer has not read Limits::unread_bytes of earlier messages. False when the
   // call is over.
   bool write(Yield& yield, Bytes message);
@@ -57,14 +59,16 @@ class Call {
     std::string method;
     Instant deadline = Instant::never();
     Metadata metadata;
-    fiber::Channel<Bytes> messages;  // closed after the last
-    std::size_t readers = 0;         // fibers that wait for a message
+    fiber::Channel<HeldBytes> messages;  // closed after the last
+    std::size_t readers = 0;             // fibers that wait for a message
     fiber::Event writable;
     bool over = false;
     fiber::Event ended;
     GrpcStatus status;  // when over
     Metadata trailers;
     bool unprocessed = false;  // client: the server has certainly not begun the call
+    Room room;                 // of the message that was read last
+    std::vector<fiber::Waker> waiting_for_room;
   };
 
   Call(std::shared_ptr<Connection> connection, std::shared_ptr<State> state)
@@ -72,6 +76,11 @@ class Call {
 
   std::shared_ptr<Connection> connection_;
   std::shared_ptr<State> state_;
+
+ private:
+  bool needs_room(std::size_t bytes) const;
+  // Suspends until a message that is built already may be queued. `room` may be null.
+  Room room_to_write(Yield& yield, std::size_t bytes, Room room);
 };
 
 }  // namespace plumbline::http2

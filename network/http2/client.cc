@@ -88,6 +88,7 @@ Reply Client::call(Yield& yield, const std::string& method, Bytes request,
     reply.status = {GrpcCode::kInternal, "the server has answered without a message"};
   }
   if (reply.status.ok()) reply.message = std::move(*message);
+  reply.room = call.room_of_message();
   return reply;
 }
 

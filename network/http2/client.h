@@ -43,6 +43,7 @@ struct Reply {
   GrpcStatus status;
   bool unprocessed = false;  // the server has certainly not begun the call
   Bytes message;             // when the status is OK
+  Room room = {};            // of a long message that a LocalClient has received
 };
 
 struct ClientOptions {

@@ -2,6 +2,9 @@
 
 #include <array>
 
+#include "nodes/world/stall_limit.h"
+#include "nodes/world/stream_origin.h"
+
 namespace plumbline::http2 {
 namespace {
 
@@ -16,15 +19,33 @@ Connection::Connection(World& world, Session::Side side, const Limits& limits,
                        std::unique_ptr<Stream> stream, OnCall on_call,
                        std::unique_ptr<ClientPlace> place)
     : world_(world),
+      calls_max_(limits.calls),
       place_(std::move(place)),
       on_call_(std::move(on_call)),
       stream_(std::move(stream)),
-      session_(side, limits, world.clock.now()) {
-  if (!place_) return;
-  place_->on_overflow([this] {
-    stream_->reset();
-    lose();
-  });
+      session_(side, limits, world.clock.now()) {}
+
+// Within a node, the caller has counted its request already, and passes the answer on to a client.
+void Connection::use_memory() {
+  const bool is_local = dynamic_cast<const LocalStream*>(stream_.get()) != nullptr;
+  if (is_local == is_server()) return;
+  const bool is_node = origin_of(*stream_) == StreamOrigin::kNode;
+  const auto tick = [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
+    self->session_.tick(self->world_.clock.now());
+    self->update();
+  };
+  session_.use_memory({.budget = memory_of(world_),
+                       .use = is_local  ? MemoryUse::kRelayed
+                              : is_node ? MemoryUse::kForwarded
+                                        : MemoryUse::kRequest,
+                       .wake = [&tasks = world_.tasks, &clock = world_.clock,
+                                tick] { tasks.call_at(clock.now(), tick); },
+                       .report =
+                           [this](Stall stall) {
+                             if (place_) place_->report(stall, world_.clock.now());
+                           }});
 }
 
 std::shared_ptr<Connection> Connection::open(World& world, Session::Side side, const Limits& limits,
@@ -32,6 +53,7 @@ std::shared_ptr<Connection> Connection::open(World& world, Session::Side side, c
                                              OnCall on_call, std::unique_ptr<ClientPlace> place) {
   const std::shared_ptr<Connection> self(
       new Connection(world, side, limits, std::move(stream), std::move(on_call), std::move(place)));
+  self->use_memory();
   world.tasks.spawn("http2 input", [self, received = std::move(received)](Yield& yield) {
     self->read_stream(yield, received);
   });
@@ -44,6 +66,10 @@ void Connection::read_stream(Yield& yield, BytesView received) {
   for (;;) {
     session_.receive(world_.clock.now(), received);
     update();
+    while (!session_.wants_input()) {
+      input_.clear();
+      input_.wait(yield);
+    }
     const Result<std::size_t> got = stream_->read(yield, chunk);
     if (!got) return lose();
     if (*got == 0) break;
@@ -82,8 +108,8 @@ void Connection::update() {
   while (std::optional<Event> event = session_.next_event()) deliver(std::move(*event));
   if (session_.has_output() || closing_) output_.set();
   read_.set();
+  if (session_.wants_input()) input_.set();
   arm_timer();
-  if (place_) place_->set_unread(session_.unread());
 }
 
 void Connection::close() {
@@ -117,13 +143,20 @@ void Connection::deliver(Event event) {
     state->deadline = event.deadline;
     state->metadata = std::move(event.metadata);
     calls_.emplace(event.call, state);
+    if (place_ && calls_.size() == calls_max_) {
+      place_->warn("has a client with " + std::to_string(calls_max_) +
+                       " open calls on one connection, which is the limit: its further calls wait",
+                   world_.clock.now());
+    }
     return on_call_(Call(shared_from_this(), state));
   }
   const auto found = calls_.find(event.call);
   if (found == calls_.end()) return;
   Call::State& state = *found->second;
   switch (event.kind) {
-    case Event::Kind::kMessage: state.messages.push(std::move(event.message)); break;
+    case Event::Kind::kMessage:
+      state.messages.push({std::move(event.message), std::move(event.room)});
+      break;
     case Event::Kind::kFinished: state.messages.close(); break;
     case Event::Kind::kWritable: state.writable.set(); break;
     case Event::Kind::kMetadata: state.metadata = std::move(event.metadata); break;
@@ -145,6 +178,7 @@ void Connection::end(CallId id) {
   state->messages.close();
   state->writable.set();
   state->ended.set();
+  for (const fiber::Waker& waker : state->waiting_for_room) waker.wake();
 }
 
 Call Connection::begin(const std::string& method, const std::string& authority,

@@ -9,6 +9,9 @@
 
 namespace plumbline::http2 {
 
+// Marks both ends of a connection within one node.
+class LocalStream : public Stream {};
+
 // A session on a stream, in two fibers that read and write. They end with the connection.
 class Connection : public std::enable_shared_from_this<Connection> {
  public:
@@ -23,7 +26,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Call update() after each use, which carries out what the session asks for.
   Session& session() { return session_; }
   void update();
-  World& world() { return world_; }
+  MemoryBudget& memory() { return *memory_of(world_); }
+  std::size_t calls() const { return calls_.size(); }
+  bool is_server() const { return static_cast<bool>(on_call_); }
   const Stream& stream() const { return *stream_; }
 
   // At a client. REQUIRES: session().accepts_calls().
@@ -41,6 +46,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Connection(World& world, Session::Side side, const Limits& limits, std::unique_ptr<Stream> stream,
              OnCall on_call, std::unique_ptr<ClientPlace> place);
 
+  void use_memory();
   void read_stream(Yield& yield, BytesView received);
   void write_stream(Yield& yield);
   void lose();
@@ -49,13 +55,15 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void arm_timer();
 
   World& world_;
+  const std::size_t calls_max_;
   const std::unique_ptr<ClientPlace> place_;
   OnCall on_call_;
   std::unique_ptr<Stream> stream_;
   Session session_;
   std::map<CallId, std::shared_ptr<Call::State>> calls_;
   fiber::Event output_;  // there may be something to write
-  fiber::Event read_;    // the peer has read something
+  fiber::Event read_;    // the peer may have read something
+  fiber::Event input_;   // the session wants input
   TimerId timer_;
   Instant timer_at_ = Instant::never();
   bool closing_ = false;

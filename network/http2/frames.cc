@@ -98,7 +98,8 @@ struct Frames {
     } else if (frame->hd.type == NGHTTP2_DATA) {
       if (call != nullptr && last) session.read_end(*call);
     } else if (frame->hd.type == NGHTTP2_RST_STREAM) {
-      session.count_reset();
+      // Cancelling is the usual end of a stream, and a client may have thousands.
+      if (call == nullptr || !call->headers_sent) session.count_reset();
     } else if (frame->hd.type == NGHTTP2_GOAWAY && session.side_ == Session::Side::kServer) {
       // nghttp2 would serve the client's next call only if it arrives in the same piece.
       if (!session.last_call_) session.shut_down();
@@ -147,7 +148,7 @@ struct Frames {
     if (call == nullptr) return NGHTTP2_ERR_DEFERRED;
     std::size_t filled = 0;
     while (filled < most && !call->queue.empty()) {
-      const BytesView rest = BytesView(call->queue.front()).substr(call->sent);
+      const BytesView rest = call->queue.front().bytes().substr(call->sent);
       const std::size_t size = std::min(rest.size(), most - filled);
       std::memcpy(into + filled, rest.data(), size);
       filled += size;

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "network/http2/connection.h"
 #include "nodes/fiber/sync.h"
 
 namespace plumbline::http2 {
@@ -22,7 +23,7 @@ struct Pipe {
   fiber::Event changed;
 };
 
-class PipeEnd final : public Stream {
+class PipeEnd final : public LocalStream {
  public:
   PipeEnd(std::shared_ptr<Pipe> in, std::shared_ptr<Pipe> out)
       : in_(std::move(in)), out_(std::move(out)) {}
@@ -68,8 +69,8 @@ class PipeEnd final : public Stream {
 }  // namespace
 
 LocalClient::LocalClient(World& world, Server& server)
-    : world_{world.self, world.incarnation, world.clock,  world.tasks,   world.transport,
-             *this,      world.disk,        world.random, world.workers, world.trace},
+    : world_{world.self, world.incarnation, world.clock,   world.tasks, world.transport, *this,
+             world.disk, world.random,      world.workers, world.trace, memory_of(world)},
       server_(server) {}
 
 Reply LocalClient::call(Yield& yield, const std::string& method, Bytes request,

@@ -6,6 +6,14 @@
 #include "nodes/base/assert.h"
 
 namespace plumbline::http2 {
+namespace {
+
+// The stack of a fiber takes two of the 65,530 mappings that Linux allows a process by default.
+// With this many fibers, connections that have many calls get no further ones.
+constexpr std::size_t kManyFibers = 21'000;
+constexpr std::size_t kManyCalls = 1'000;
+
+}  // namespace
 
 void ServerCall::respond_with(const Metadata& metadata) {
   connection_->session().respond(state_->id, metadata);
@@ -56,8 +64,19 @@ GrpcStatus Server::answer(Yield& yield, ServerCall& call) {
   if (method == methods_.end()) {
     return {GrpcCode::kUnimplemented, "unknown method " + call.method()};
   }
-  const Instant patience = world_.clock.now() + options_.unread_wait;
-  if (!call.connection_->wait_until_read(yield, options_.unread_bytes, patience)) {
+  Connection& connection = *call.connection_;
+  if (connection.calls() > kManyCalls && yield.scheduler().fiber_count() > kManyFibers) {
+    return {GrpcCode::kResourceExhausted,
+            "the server has too many open calls, " + std::to_string(connection.calls()) +
+                " of them on this connection; end some of its streams"};
+  }
+  while (!call.over()) {
+    const std::uint64_t sent = connection.session().sent();
+    const Instant patience = world_.clock.now() + options_.unread_wait;
+    if (connection.wait_until_read(yield, options_.unread_bytes, patience)) break;
+    // A local caller reads as soon as it has room.
+    const bool is_local = dynamic_cast<const LocalStream*>(&call.stream()) != nullptr;
+    if (is_local || connection.session().sent() != sent) continue;
     return {GrpcCode::kResourceExhausted,
             "the client has not read the answers to its earlier calls on this connection"};
   }

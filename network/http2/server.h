@@ -31,8 +31,8 @@ class ServerCall : public Call {
 
 struct ServerOptions {
   Limits limits;
-  // When the client has not read so much of its answers, its next calls wait, and are refused after
-  // `unread_wait`.
+  // When the client has not read so much of its answers, its next calls wait. They are
+  // refused if it reads nothing for `unread_wait`.
   std::size_t unread_bytes = 16u << 20;
   Duration unread_wait = seconds(10);
 };

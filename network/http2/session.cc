@@ -71,7 +71,7 @@ bool Session::over() const {
 }
 
 Instant Session::wake_at() const {
-  Instant wake = std::min(headers_by_, end_by_.value_or(Instant::never()));
+  Instant wake = std::min({headers_by_, check_at_, end_by_.value_or(Instant::never())});
   wake = std::min(wake, ping_answer_by_.value_or(heard_ + limits_.silence));
   if (!deadlines_.empty()) wake = std::min(wake, deadlines_.begin()->first);
   return wake;
@@ -79,6 +79,13 @@ Instant Session::wake_at() const {
 
 void Session::tick(Instant now) {
   now_ = now;
+  if (!wants_input()) {
+    // The peer is not silent: its bytes are left unread.
+    heard_ = now;
+    ping_answer_by_.reset();
+  }
+  reserve_long_messages();
+  if (now >= check_at_) check_stalls();
   while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
     abort(deadlines_.begin()->second,
           {GrpcCode::kDeadlineExceeded, "the call has taken longer than its time limit"});
@@ -234,11 +241,16 @@ void Session::submit_response(Call& call, const Metadata& trailers, Then then) {
 }
 
 void Session::send(CallId id, Bytes message) {
+  send_piece(id, {{message_prefix(message.size())}});
+  send_piece(id, {{std::move(message)}});
+}
+
+void Session::send_piece(CallId id, Piece piece) {
   Call* const call = find(id);
-  if (call == nullptr) return;
-  const std::size_t size = kPrefixBytes + message.size();
-  call->queue.push_back(message_prefix(message.size()));
-  if (!message.empty()) call->queue.push_back(std::move(message));
+  const std::size_t size = piece.bytes().size();
+  if (call == nullptr || size == 0) return;
+  if (piece.own.room || piece.shared) check_stalls_soon();
+  call->queue.push_back(std::move(piece));
   call->unread += size;
   unread_ += size;
   if (call->responded) {
@@ -252,6 +264,8 @@ void Session::count_sent(Call& call, std::size_t bytes) {
   const bool full = call.unread > limits_.unread_bytes;
   call.unread -= bytes;
   unread_ -= bytes;
+  sent_ += bytes;
+  call.unread_for = {};
   if (full && call.unread <= limits_.unread_bytes && !call.over) {
     events_.push_back({.kind = Event::Kind::kWritable, .call = call.id});
   }
@@ -284,13 +298,19 @@ void Session::retire(Call& call) {
   call.over = true;
   deadlines_.erase({call.deadline, call.id});
   waiting_.erase(call.id);
+  if (asking_ == call.id) asking_ = 0;
+  // An assignment would keep the buffer.
+  [[maybe_unused]] const MessageReader dropped = std::exchange(call.reader, MessageReader(0));
+  call.early = call.room = nullptr;
   reserved_ -= std::exchange(call.reserved, 0);
   reserve_long_messages();
 }
 
-bool Session::is_full(CallId id) const {
+bool Session::is_full(CallId id) const { return unread(id) > limits_.unread_bytes; }
+
+std::size_t Session::unread(CallId id) const {
   const Call* const call = find(id);
-  return call != nullptr && call->unread > limits_.unread_bytes;
+  return call == nullptr ? 0 : call->unread;
 }
 
 }  // namespace plumbline::http2

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -10,6 +11,8 @@
 #include "network/http2/message_reader.h"
 #include "network/http2/rate_limit.h"
 #include "network/http2/status.h"
+#include "nodes/world/clients.h"
+#include "nodes/world/memory_budget.h"
 
 struct nghttp2_session;
 
@@ -19,7 +22,7 @@ struct Frames;  // the callbacks of nghttp2
 
 // What one connection may use. README.md says what happens beyond each limit.
 struct Limits {
-  std::uint32_t calls = 1000;  // at the same time
+  std::uint32_t calls = 10'000;  // at the same time
   std::size_t header_bytes = 16u << 10;
   std::size_t message_bytes = 2u << 20;  // received: etcd's 1.5 MiB for a request and 512 KiB
   // Received messages of more than 64 KiB that are incomplete or that nobody has taken yet.
@@ -34,6 +37,27 @@ struct Limits {
   Rate resets{.burst = 1000, .per_second = 100};
   // PING, SETTINGS and other frames that carry nothing, beyond those that our messages cause.
   Rate idle_frames{.burst = 1000, .per_second = 100};
+  // At a server: for further bytes of an incomplete message.
+  Duration message_wait = seconds(60);
+};
+
+// Of each call, in each direction. They are outside the budget, so that keep-alives never wait.
+inline constexpr std::size_t kCallBufferBytes = 4u << 10;
+
+// Where a session finds room for the messages that it receives.
+struct SessionMemory {
+  std::shared_ptr<MemoryBudget> budget;  // null: they do not count
+  MemoryUse use = MemoryUse::kRequest;
+  std::function<void()> wake;         // asks for a tick() soon
+  std::function<void(Stall)> report;  // a server has ended a call
+};
+
+// Bytes that wait to be sent.
+struct Piece {
+  HeldBytes own;
+  SharedBytes shared = {};  // instead of own.bytes
+
+  BytesView bytes() const { return shared ? shared->bytes : own.bytes; }
 };
 
 using CallId = std::int32_t;  // HTTP/2's stream identifier
@@ -57,6 +81,7 @@ struct Event {
   GrpcStatus status;
   // Client: the server has certainly not begun the call.
   bool unprocessed = false;
+  Room room = {};  // of a long `message`
 };
 
 // One end of a connection that carries gRPC calls over HTTP/2: a value without I/O or clock. Bytes
@@ -72,6 +97,10 @@ class Session {
   Session& operator=(const Session&) = delete;
 
   // -- The connection.
+  // Before the first receive().
+  void use_memory(SessionMemory memory) { memory_ = std::move(memory); }
+  // False while all calls wait for room, and further bytes would take scarce memory.
+  bool wants_input() const;
   void receive(Instant now, BytesView bytes);
   std::optional<Event> next_event();
   // Appends what can be sent now, until `out` has about `most` bytes.
@@ -107,16 +136,21 @@ class Session {
 
   // -- Calls at both.
   void send(CallId call, Bytes message);
-  // Bytes of messages with their prefixes. REQUIRES: it is not empty.
-  void send_part(CallId call, Bytes part);
+  // Bytes of messages with their prefixes.
+  void send_piece(CallId call, Piece piece);
   // Ends the call at once, whatever was sent. The event kOver has the same status.
   void abort(CallId call, GrpcStatus status);
   // The caller has taken a message out of its queue: the peer may send as many bytes again.
   void taken(CallId call, std::size_t message_bytes);
+  // The caller no longer needs the messages that it has taken.
+  void release_taken(CallId call);
   // The peer has more unread messages than Limits::unread_bytes; kWritable follows.
   bool is_full(CallId call) const;
   // Bytes of all calls that wait here to be sent.
   std::size_t unread() const { return unread_; }
+  std::size_t unread(CallId call) const;
+  // Bytes of messages that have left.
+  std::uint64_t sent() const { return sent_; }
 
  private:
   friend struct Frames;
@@ -148,6 +182,17 @@ class Session {
   void end(Call& call, GrpcStatus status, Metadata metadata = {});
   void retire(Call& call);
 
+  // The budget of memory.
+  bool serves_client() const { return side_ == Side::kServer && memory_.budget; }
+  // Counts what has arrived outside a long message. False when there is no room.
+  bool count_early(Call& call);
+  static void shrink_early(Call& call);
+  // For a long message. False while it has to wait.
+  bool ask_for_room(Call& call);
+  void check_stalls_soon();
+  void check_stalls();
+  void drop_unread(Call& call);
+
   const Side side_;
   const Limits limits_;
   nghttp2_session* session_ = nullptr;
@@ -158,6 +203,11 @@ class Session {
   // Long messages: the bytes set aside for them, and the calls that wait for such bytes.
   std::size_t reserved_ = 0;
   std::set<CallId> waiting_;
+  CallId asking_ = 0;  // the one of these that is in the queue of the budget
+  SessionMemory memory_;
+  std::uint64_t sent_ = 0;
+  std::uint64_t checked_sent_ = 0;  // at the last check_stalls()
+  Instant check_at_ = Instant::never();
 
   Instant now_;
   Instant heard_;       // when the peer last sent something

@@ -11,6 +11,10 @@
 // Shared by session.cc, which decides, and frames.cc, which nghttp2 calls.
 namespace plumbline::http2 {
 
+inline constexpr std::size_t kWindowBytes = NGHTTP2_INITIAL_WINDOW_SIZE;
+// A longer message does not fit into the window of its call.
+inline constexpr std::size_t kShortBytes = kWindowBytes - kPrefixBytes;
+
 struct Session::Call {
   Call(CallId call, std::size_t message_max) : id(call), reader(message_max) {}
 
@@ -29,7 +33,7 @@ struct Session::Call {
   bool peer_finished = false;                        // the peer sends no more
 
   Metadata response;                 // server: to be sent before the first message
-  std::deque<Bytes> queue;           // to be sent: each message, after its prefix
+  std::deque<Piece> queue;           // to be sent: each message, after its prefix
   std::size_t sent = 0;              // bytes of the first in the queue
   std::size_t unread = 0;            // bytes in the queue
   std::optional<GrpcStatus> status;  // server: to be sent after the last message
@@ -37,6 +41,12 @@ struct Session::Call {
   bool headers_sent = false;
   bool refused = false;   // client: the server has not begun it
   bool finished = false;  // nothing will be added to the queue
+
+  std::size_t in_use = 0;        // the short message that was taken last
+  Room early;                    // for `untaken` and `in_use`
+  Room room;                     // for the long message, until it is complete
+  Duration unfinished_for = {};  // since bytes of a message arrived
+  Duration unread_for = {};      // since bytes left the queue
 };
 
 // Headers to be sent. What is added must outlive them.

@@ -8,10 +8,6 @@
 namespace plumbline::http2 {
 namespace {
 
-constexpr std::size_t kWindowBytes = NGHTTP2_INITIAL_WINDOW_SIZE;
-// A longer message does not fit into the window of its call.
-constexpr std::size_t kShortBytes = kWindowBytes - kPrefixBytes;
-
 // What gRPC makes of a response that is not by a gRPC server.
 GrpcStatus status_of_http(std::string_view http) {
   constexpr std::array<std::pair<std::string_view, GrpcCode>, 8> kCodes = {{
@@ -132,17 +128,28 @@ void Session::read_response(Call& call, bool last) {
 
 void Session::read_data(Call& call, BytesView bytes) {
   call.window -= bytes.size();
+  call.unfinished_for = {};
+  const std::size_t earlier_events = events_.size();
   while (!bytes.empty()) {
     const std::size_t before = bytes.size();
     std::optional<Bytes> message = call.reader.next(bytes);
     if (!call.arriving) call.untaken += before - bytes.size();
     if (!message) break;
     call.arriving = false;
-    events_.push_back(
-        {.kind = Event::Kind::kMessage, .call = call.id, .message = std::move(*message)});
+    events_.push_back({.kind = Event::Kind::kMessage,
+                       .call = call.id,
+                       .message = std::move(*message),
+                       .room = std::exchange(call.room, nullptr)});
   }
   if (!call.reader.problem().ok()) return abort(call.id, call.reader.problem());
   open_window(call);
+  if (!count_early(call)) {
+    events_.resize(earlier_events);  // a refused request must not take effect
+    return abort(call.id, {GrpcCode::kResourceExhausted,
+                           "too many requests wait for the server's memory; send fewer at a time, "
+                           "or raise --memory-mib-max"});
+  }
+  if (!call.reader.between_messages()) check_stalls_soon();
 }
 
 void Session::taken(CallId id, std::size_t message_bytes) {
@@ -153,12 +160,16 @@ void Session::taken(CallId id, std::size_t message_bytes) {
     reserve_long_messages();
   } else {
     call->untaken -= kPrefixBytes + message_bytes;
+    call->in_use = message_bytes;
   }
   open_window(*call);
 }
 
 void Session::open_window(Call& call) {
-  if (call.reader.length() > kShortBytes && call.reserved == 0) {
+  // A client that only announces a message gets no room.
+  const bool has_begun =
+      !serves_client() || call.reader.length() >= call.reader.missing() + kCallBufferBytes;
+  if (call.reader.length() > kShortBytes && call.reserved == 0 && has_begun) {
     waiting_.insert(call.id);
     reserve_long_messages();
   }
@@ -175,14 +186,16 @@ void Session::open_window(Call& call) {
 // Older calls come first. A message of more than the limit arrives alone.
 void Session::reserve_long_messages() {
   while (!waiting_.empty()) {
-    Call& call = *calls_.at(*waiting_.begin());
+    Call& call = *calls_.at(asking_ != 0 ? asking_ : *waiting_.begin());
     const std::size_t size = call.reader.length();
     if (reserved_ != 0 && reserved_ + size > limits_.long_message_bytes) return;
-    waiting_.erase(waiting_.begin());
+    if (!ask_for_room(call)) return;
+    waiting_.erase(call.id);
     reserved_ += size;
     call.reserved = size;
     call.arriving = true;
     call.untaken -= kPrefixBytes + size - call.reader.missing();
+    shrink_early(call);
     call.reader.reserve();
     open_window(call);
   }

@@ -12,6 +12,10 @@ Bytes frame(BytesView payload) {
   return bytes;
 }
 
+std::size_t FrameReader::length() const {
+  return buffered() < kFrameHeaderBytes ? 0 : load<std::uint32_t>(buffer_.data() + consumed_);
+}
+
 Result<std::optional<Bytes>> FrameReader::next() {
   const BytesView rest = BytesView(buffer_).substr(consumed_);
   if (rest.size() < kFrameHeaderBytes) return std::optional<Bytes>();

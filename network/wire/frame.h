@@ -27,6 +27,17 @@ class FrameReader {
   // The next whole payload, or nothing until more bytes are fed. Errors: kInvalid for a length that
   // no frame of ours has; the stream is then good for nothing.
   Result<std::optional<Bytes>> next();
+  // Bytes that were fed, and that next() has not returned.
+  std::size_t buffered() const { return buffer_.size() - consumed_; }
+  // Of the next payload; 0 while it is not known.
+  std::size_t length() const;
+  // Makes space for the next frame and `more` bytes at once. REQUIRES: next() has not refused it.
+  void reserve(std::size_t more) { buffer_.reserve(kFrameHeaderBytes + length() + more); }
+  // Frees the space of earlier frames.
+  void shrink() {
+    feed({});
+    buffer_.shrink_to_fit();
+  }
 
  private:
   Bytes buffer_;

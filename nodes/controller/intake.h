@@ -9,6 +9,7 @@ namespace plumbline::controller {
 
 // Limits the memory for the HTTP requests of all connections together. A request counts from its
 // first byte until it is answered. One that exceeds the limit gets 503, and its connection ends.
+// It is for programs that prefer this to waiting: the controller uses the budget of memory.
 class Intake {
  public:
   static constexpr std::size_t kBytesMax = 64 << 20;

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "nodes/controller/grpc_service.h"
-#include "nodes/controller/intake.h"
 #include "nodes/controller/json.h"
 #include "nodes/controller/routes.h"
 #include "nodes/replica/store.h"
@@ -47,16 +46,12 @@ class Service {
     add_backup_route(router_, store_);
   }
 
-  void serve(replica::HttpClient client) {
-    if (!client.speaks_http2()) client.stream = intake_.count(std::move(client.stream));
-    client.hand_to(front_);
-  }
+  void serve(replica::HttpClient client) { client.hand_to(front_); }
 
   service::RaftFront& front() { return front_; }
   Store& store() { return store_; }
 
  private:
-  Intake intake_;
   service::RaftFront front_;
   Store store_;
   Feed feed_;

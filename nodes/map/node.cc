@@ -20,7 +20,8 @@ class NodeStore final : public replica::Store {
     return {.name = options_.store,
             .state_folders = options_.state_folders,
             .rewritten_bytes_max = options_.rewritten_bytes_max,
-            .speaks_http = front_options_.has_value()};
+            .speaks_http = front_options_.has_value(),
+            .clients_connect_early = true};
   }
   replica::MakeMachine machines() override { return options_.make_machine; }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "nodes/replica/stamp_codec.h"
+#include "nodes/world/memory_budget.h"
 
 namespace plumbline::replica {
 namespace {
@@ -26,8 +27,9 @@ constexpr int kAdviseAfterElections = 5;
 
 Attendance::Attendance(World& world, NodeLog& log)
     : world_(world),
-      stamped_world_{world.self,    world.incarnation, world.clock,  world.tasks,   *this,
-                     world.streams, world.disk,        world.random, world.workers, world.trace},
+      stamped_world_{world.self,    world.incarnation, world.clock,     world.tasks,
+                     *this,         world.streams,     world.disk,      world.random,
+                     world.workers, world.trace,       memory_of(world)},
       log_(log) {}
 
 witness::Witness::Local Attendance::local() const {

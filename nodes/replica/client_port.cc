@@ -90,6 +90,40 @@ bool is_about_members(const wire::ClientRequest& request) {
   return request.has_change() || request.has_transfer();
 }
 
+wire::ClientReply to_wire(std::uint64_t request, const Group& group, Reply reply) {
+  if (reply.answer.outcome == machine::Outcome::kInvalid && group.options().reason_of) {
+    reply.detail = group.options().reason_of(reply.answer);
+    reply.answer.value.reset();
+  }
+  return to_wire(request, std::move(reply));
+}
+
+// A read or a command. Only reads and failed comparisons have long replies. They change nothing, so
+// they run again if the reply finds no room.
+struct KeyRequest {
+  std::weak_ptr<Connection> client;  // which keeps this while it waits for room
+  Group* group = nullptr;
+  std::uint64_t id = 0;
+  Room room;
+  std::optional<Blob> command = {};
+  Bytes read = {};
+  bool from_here = false;
+};
+
+void run_request(const std::shared_ptr<const KeyRequest>& request, Room room = nullptr) {
+  Done done = [request, client = request->client.lock(),
+               room = std::move(room)](Reply reply) mutable {
+    const bool may_repeat =
+        !request->command || reply.answer.outcome == machine::Outcome::kMismatch;
+    UniqueFunction<void(Room)> repeat;
+    if (may_repeat) repeat = [request](Room given) { run_request(request, std::move(given)); };
+    client->reply_or_repeat(to_wire(request->id, *request->group, std::move(reply)),
+                            std::move(room), std::move(repeat));
+  };
+  if (request->command) return request->group->propose(*request->command, std::move(done));
+  request->group->read(request->read, request->from_here, std::move(done));
+}
+
 }  // namespace
 
 void ClientPort::start() {
@@ -134,12 +168,11 @@ void ClientPort::tell_protocol(Yield& yield, const ServeHttp& serve_http,
                                std::unique_ptr<Stream> stream, Connection::Place place) {
   Bytes received;
   {
-    // Clients of the released map may connect long before their first request.
     std::optional<TimeLimit> limit;
-    if (options_.store != "map")
-      limit.emplace(world_.tasks, world_.clock.now() + kProtocolWait, *stream);
     std::array<char, wire::kFrameHeaderBytes> chunk;
     while (received.size() < chunk.size()) {
+      if (!limit && (!options_.clients_connect_early || !received.empty()))
+        limit.emplace(world_.tasks, world_.clock.now() + kProtocolWait, *stream);
       const auto got = stream->read(yield, {chunk.data(), chunk.size() - received.size()});
       if (!got || *got == 0) return;
       received.append(chunk.data(), *got);
@@ -189,7 +222,7 @@ void ClientPort::handle(const std::shared_ptr<Connection>& client, BytesView byt
   if (options_.authorize && (is_about_members(request) || !group->has_replayed())) {
     return execute_with_current_rights(client, group, std::move(request));
   }
-  execute(client, group, request);
+  execute(client, group, request, client->room_of_request());
 }
 
 // The machine decides again on each command. But it never sees a change of members or of the
@@ -198,16 +231,19 @@ void ClientPort::execute_with_current_rights(const std::shared_ptr<Connection>& 
                                              Group* group, wire::ClientRequest request) {
   const bool from_here = !is_about_members(request);
   const auto kept = std::make_shared<wire::ClientRequest>(std::move(request));
-  group->catch_up(from_here, [this, client, group, kept](Reply reply) {
-    if (reply.how != Ended::kDone) return client->reply(to_wire(kept->id(), std::move(reply)));
-    // The group is in the middle of a step.
-    world_.tasks.call_at(world_.clock.now(),
-                         [this, client, group, kept] { execute(client, group, *kept); });
-  });
+  group->catch_up(from_here,
+                  [this, client, group, kept, room = client->room_of_request()](Reply reply) {
+                    if (reply.how != Ended::kDone)
+                      return client->reply(to_wire(kept->id(), std::move(reply)));
+                    // The group is in the middle of a step.
+                    world_.tasks.call_at(world_.clock.now(), [this, client, group, kept, room] {
+                      execute(client, group, *kept, room);
+                    });
+                  });
 }
 
 void ClientPort::execute(const std::shared_ptr<Connection>& client, Group* group,
-                         wire::ClientRequest& request) {
+                         wire::ClientRequest& request, Room room) {
   const auto refuse = [&](std::string why) {
     client->reply(invalid(request.id(), std::move(why)));
   };
@@ -217,18 +253,16 @@ void ClientPort::execute(const std::shared_ptr<Connection>& client, Group* group
                                 is_about_members(request) ? Subject::kMembers : Subject::kKeys);
     if (!caller) return refuse(caller.error().detail);
   }
-  Done done = [client, group, id = request.id()](Reply reply) {
-    if (reply.answer.outcome == machine::Outcome::kInvalid && group->options().reason_of) {
-      reply.detail = group->options().reason_of(reply.answer);
-      reply.answer.value.reset();
-    }
-    client->reply(to_wire(id, std::move(reply)));
-  };
+  KeyRequest keys{client, group, request.id(), std::move(room)};
   if (request.has_get()) {
-    const bool from_here = request.get().serializable();
-    Bytes read = group->options().encode_read(std::move(*request.mutable_get()->mutable_key()));
-    return group->read(*caller + std::move(read), from_here, std::move(done));
+    keys.from_here = request.get().serializable();
+    keys.read =
+        *caller + group->options().encode_read(std::move(*request.mutable_get()->mutable_key()));
+    return run_request(std::make_shared<KeyRequest>(std::move(keys)));
   }
+  const auto done = [client, group, id = request.id()](Reply reply) {
+    client->reply(to_wire(id, *group, std::move(reply)));
+  };
   if (request.has_change()) {
     const auto change = from_wire(request.change());
     if (!change) {
@@ -236,11 +270,11 @@ void ClientPort::execute(const std::shared_ptr<Connection>& client, Group* group
                     " changes, each of a known kind and with the number of a replica");
     }
     if (const auto* const guard = dynamic_cast<const MemberGuard*>(&group->state()))
-      return guard->change_members(*change, std::move(done));
-    return group->change_members(*change, std::move(done));
+      return guard->change_members(*change, done);
+    return group->change_members(*change, done);
   }
   if (request.has_transfer()) {
-    return group->transfer_leadership(ReplicaId(request.transfer().to()), std::move(done));
+    return group->transfer_leadership(ReplicaId(request.transfer().to()), done);
   }
   std::optional<Command> command = from_wire(std::move(*request.mutable_command()));
   if (!command) {
@@ -252,7 +286,8 @@ void ClientPort::execute(const std::shared_ptr<Connection>& client, Group* group
       command->kind == CommandKind::kOpenSession ? group->options().session_idle_entries : 0;
   Blob encoded = group->options().encode_command(std::move(*command));
   if (!caller->empty()) encoded = Blob(std::move(caller->append(encoded.view())));
-  group->propose(std::move(encoded), std::move(done));
+  keys.command = std::move(encoded);
+  run_request(std::make_shared<KeyRequest>(std::move(keys)));
 }
 
 void ClientPort::handle_status(Connection& client, std::uint64_t request, const Group& group) {

@@ -44,7 +44,7 @@ class ClientPort {
   void execute_with_current_rights(const std::shared_ptr<Connection>& client, Group* group,
                                    wire::ClientRequest request);
   void execute(const std::shared_ptr<Connection>& client, Group* group,
-               wire::ClientRequest& request);
+               wire::ClientRequest& request, Room room);
   void handle_status(Connection& client, std::uint64_t request, const Group& group);
   std::string unknown_group(GroupId id) const;
 

@@ -2,12 +2,16 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 
+#include "network/wire/frame.h"
 #include "network/wire/messages.pb.h"
 #include "nodes/fiber/sync.h"
 #include "nodes/world/clients.h"
+#include "nodes/world/room.h"
 #include "nodes/world/world.h"
 
 namespace plumbline::replica {
@@ -34,6 +38,11 @@ class Connection {
                     Bytes received = {});
   // Queues a reply; nothing when the client has gone.
   void reply(wire::ClientReply reply);
+  // If the node has no room for the reply, this drops it, and calls `repeat` when there is room.
+  // `repeat` is absent if the request has had an effect. `room` is what it was given, or null.
+  void reply_or_repeat(wire::ClientReply reply, Room room, UniqueFunction<void(Room)> repeat);
+  // While the handler runs: the room of its request, which it keeps until it replies. May be null.
+  const Room& room_of_request() const { return request_room_; }
   const Stream& stream() const { return *stream_; }
   // Sees each reply (port_observer.h). May be null.
   std::shared_ptr<RequestObserver>& observer() { return observer_; }
@@ -43,12 +52,27 @@ class Connection {
                             BytesView received);
   void wait_until_owing(Yield& yield, std::size_t most);
   void write_replies(Yield& yield);
-  void set_unread(std::size_t bytes);
-  void disconnect();
+  // Nothing at the end of the requests.
+  std::optional<Bytes> read_request(Yield& yield, wire::FrameReader& frames);
+  bool write(Yield& yield, BytesView bytes);
+  bool needs_room(std::size_t reply_bytes) const;
+  void queue(wire::ClientReply reply, Room room);
+  void repeat_next();
 
+  struct Postponed {
+    std::size_t bytes = 0;
+    UniqueFunction<void(Room)> repeat;
+    Room room = {};  // only the first one asks the budget
+  };
+
+  World* world_ = nullptr;  // set by serve()
   Place place_;
   std::unique_ptr<Stream> stream_;
-  fiber::Channel<Bytes> replies_;
+  Room request_room_;
+  fiber::Event work_;  // for the fiber that writes
+  std::deque<Postponed> postponed_;
+  bool is_repeating_ = false;  // a repeated request holds room for its reply
+  fiber::Channel<HeldBytes> replies_;
   std::size_t unread_ = 0;  // bytes of replies that are not written yet
   std::size_t owed_ = 0;
   fiber::Event owes_less_;

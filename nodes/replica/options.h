@@ -129,6 +129,8 @@ struct ReplicaOptions {
   // Whether a command only removes data, or is needed for that. A leader accepts such commands on
   // a full disk, while some of its reserve is left. Absent: those that delete keys of a map.
   std::function<bool(BytesView command)> frees_space;
+  // Node, with serve_http: a new connection may stay silent for any time. Otherwise it has 10 s.
+  bool clients_connect_early = true;
 };
 
 // What `log_bytes_max` asks of the core.

@@ -14,6 +14,7 @@ std::vector<ReplicaOptions> bind_first_group(std::vector<ReplicaOptions> groups,
   options.store = traits.name;
   options.state_folders = traits.state_folders;
   options.rewritten_bytes_max = traits.rewritten_bytes_max;
+  options.clients_connect_early = traits.clients_connect_early;
   options.make_machine = store.machines();
   options.encode_command = std::bind_front(&Store::encode_command, &store);
   options.encode_read = std::bind_front(&Store::encode_read, &store);

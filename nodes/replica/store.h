@@ -34,10 +34,11 @@ class Store {
     std::string name;
     std::vector<std::string> state_folders = {};
     std::uint64_t rewritten_bytes_max = 0;
-    bool gives_reasons = false;  // reason_of() is called
-    bool checks_rights = false;  // authorize() is called
-    bool speaks_http = false;    // serve_http() and serve_other_http() are called
-    GroupHost* host = nullptr;   // for groups that begin and end while the node runs
+    bool gives_reasons = false;          // reason_of() is called
+    bool checks_rights = false;          // authorize() is called
+    bool speaks_http = false;            // serve_http() and serve_other_http() are called
+    GroupHost* host = nullptr;           // for groups that begin and end while the node runs
+    bool clients_connect_early = false;  // long before their first request
   };
 
   virtual ~Store() = default;

@@ -45,6 +45,19 @@ ClientPlace::~ClientPlace() {
   clients_->places_.erase(number_);
 }
 
+void ClientPlace::warn(const std::string& text, Instant now) {
+  const auto [last, is_first] = clients_->warned_.try_emplace(text, now);
+  if (!is_first && now < last->second + seconds(60)) return;
+  last->second = now;
+  if (clients_->notice_) clients_->notice_({.text = text});
+}
+
+void ClientPlace::report(Stall stall, Instant now) {
+  warn(stall == Stall::kReading ? "disconnects clients that do not read their answers"
+                                : "disconnects clients that do not finish their requests",
+       now);
+}
+
 void ClientPlace::set_unread(std::size_t bytes) {
   const bool grows = bytes > unread_;
   clients_->unread_ += bytes - unread_;

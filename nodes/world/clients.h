@@ -3,7 +3,9 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <string>
 
+#include "nodes/base/time.h"
 #include "nodes/base/unique_function.h"
 #include "nodes/world/notice.h"
 
@@ -11,14 +13,17 @@ namespace plumbline {
 
 class ClientPlace;
 
-// The connections of a node's clients, whatever their protocol. They share one limit for answers
-// that wait in memory because clients do not read them.
+// What a client has stopped doing.
+enum class Stall : std::uint8_t { kSending, kReading };
+
+// The connections of a node's clients, whatever their protocol. memory_budget.h limits their
+// memory.
 class Clients : public std::enable_shared_from_this<Clients> {
  public:
   struct Limits {
     std::uint64_t connections = 0;  // at a time; zero: no limit
-    // The client with the most unread bytes does not count, so that one long answer is always
-    // possible. It is disconnected when the others together exceed this.
+    // Only for ClientPlace::set_unread(). The client with the most unread bytes is disconnected
+    // when the others together exceed this.
     std::size_t unread_bytes = 64u << 20;
   };
 
@@ -42,6 +47,7 @@ class Clients : public std::enable_shared_from_this<Clients> {
   std::size_t unread_ = 0;
   bool told_refusal_ = false;
   bool told_unread_ = false;
+  std::map<std::string, Instant> warned_;  // when each line was last logged
 };
 
 // Held as long as a client's connection lives.
@@ -52,8 +58,13 @@ class ClientPlace {
   ClientPlace(const ClientPlace&) = delete;
   ClientPlace& operator=(const ClientPlace&) = delete;
 
-  // `disconnect` ends the connection and frees its answers. It may be called by the set_unread() of
-  // any client.
+  // Logs a line, at most once a minute for all clients. REQUIRES: the text names no client.
+  void warn(const std::string& text, Instant now);
+  // Logs that this client loses its connection or a call.
+  void report(Stall stall, Instant now);
+
+  // These two are for a program's own server that does not use the budget of memory. `disconnect`
+  // ends the connection and frees its answers. It may be called by the set_unread() of any client.
   void on_overflow(UniqueFunction<void()> disconnect) { disconnect_ = std::move(disconnect); }
   // The bytes of all answers that wait to be sent.
   void set_unread(std::size_t bytes);

@@ -7,9 +7,9 @@ namespace plumbline {
 namespace {
 
 // The pools are the shares in the order of MemoryUse, and then the reserves.
-constexpr std::size_t kRequestReserve = 4;
-constexpr std::size_t kAnswerReserve = 5;
-constexpr std::array<std::size_t, 6> kSixteenths = {2, 4, 6, 2, 1, 1};
+constexpr std::size_t kRequestReserve = 5;
+constexpr std::size_t kAnswerReserve = 6;
+constexpr std::array<std::size_t, 7> kSixteenths = {2, 3, 1, 6, 2, 1, 1};
 
 std::size_t share_of(MemoryUse use) { return static_cast<std::size_t>(use); }
 
@@ -54,6 +54,7 @@ std::size_t MemoryBudget::waiters() const {
 
 bool MemoryBudget::is_short(MemoryUse use) const {
   const Pool& pool = pools_[share_of(use)];
+  if (use == MemoryUse::kEarly) return pool.held > share(use) / 2;
   return pool.held > share(use) || !pool.waiting.empty() ||
          !pools_[queue_of(use, 0)].waiting.empty();
 }

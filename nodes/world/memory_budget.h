@@ -15,10 +15,11 @@ namespace plumbline {
 // Each use has its own share of the budget. The holder of room may wait only for room of a later
 // use, so waiting cannot form a cycle.
 enum class MemoryUse : std::uint8_t {
-  kEarly,    // bytes that HTTP/2 lets a client send before its request has room
-  kRequest,  // from admission until it is answered
-  kAnswer,   // from before it is built until it is sent; also events
-  kRelayed,  // an answer of a gRPC server that this node passes on
+  kEarly,      // bytes that HTTP/2 lets a client send before its request has room
+  kRequest,    // from admission until it is answered
+  kForwarded,  // the same from another node, so that stalled clients do not delay it
+  kAnswer,     // from before it is built until it is sent; also events
+  kRelayed,    // an answer of a gRPC server that this node passes on
 };
 
 // Limits the bytes that a node holds for its clients. Raft and applying never wait for it.
@@ -51,7 +52,8 @@ class MemoryBudget : public std::enable_shared_from_this<MemoryBudget> {
   std::size_t held() const { return held_; }
   std::size_t peak() const { return peak_; }
   std::size_t waiters() const;
-  // Something waits for room of this use, or its share is exceeded.
+  // Something waits for room of this use, or its share is exceeded. Early bytes cannot wait, so
+  // their share is short when half of it is used.
   bool is_short(MemoryUse use) const;
 
  private:
@@ -62,7 +64,7 @@ class MemoryBudget : public std::enable_shared_from_this<MemoryBudget> {
     std::size_t held = 0;
     std::list<MemoryGrant*> waiting;
   };
-  static constexpr std::size_t kPools = 6;
+  static constexpr std::size_t kPools = 7;
 
   std::size_t capacity(std::size_t pool) const;
   bool fits(std::size_t pool, std::size_t bytes) const;

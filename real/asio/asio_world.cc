@@ -5,10 +5,12 @@
 #include <cstdio>
 
 #include "nodes/base/hash.h"
+#include "nodes/world/memory_budget.h"
 #include "real/asio/clock.h"
 #include "real/asio/disk.h"
 #include "real/asio/life.h"
 #include "real/asio/loop.h"
+#include "real/asio/machine_memory.h"
 #include "real/asio/random.h"
 #include "real/asio/streams.h"
 #include "real/asio/tasks.h"
@@ -94,9 +96,10 @@ Status AsioWorld::Parts::open_ports(trace::Sink& trace) {
     disk = std::move(*root);
   }
   world.emplace(World{options.self, options.incarnation, clock, tasks, *transport, streams, *disk,
-                      random, workers, trace});
+                      random, workers, trace,
+                      std::make_shared<MemoryBudget>(default_memory_budget())});
   tls_world.emplace(World{options.self, options.incarnation, clock, tasks, *transport, tls_streams,
-                          *disk, random, workers, trace});
+                          *disk, random, workers, trace, world->memory});
   return {};
 }
 

@@ -174,4 +174,13 @@ void prepare(Tcp::socket& socket) {
   socket.non_blocking(true, ignored);
 }
 
+void allow_slow_reader(Tcp::socket& socket) {
+  // Linux applies this time to a closed window too.
+  constexpr int kClientSilenceMaxMs = 120'000;
+  set_number(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, kClientSilenceMaxMs);
+  // Otherwise the kernel takes megabytes, and a slow reader shows no progress until they have left.
+  constexpr int kUnsentBytesMax = 256 << 10;
+  set_number(socket, IPPROTO_TCP, TCP_NOTSENT_LOWAT, kUnsentBytesMax);
+}
+
 }  // namespace plumbline::real

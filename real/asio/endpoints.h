@@ -34,5 +34,8 @@ bool self_connected(const Tcp::socket& socket);
 // seconds when the machine at the other end has vanished without a word, or leaves no room for what
 // is sent to it: whoever is gone must not hold a descriptor for ever.
 void prepare(Tcp::socket& socket);
+// After prepare(), between a client and a node. Either may leave bytes unread for a while, and the
+// protocols have their own time limits.
+void allow_slow_reader(Tcp::socket& socket);
 
 }  // namespace plumbline::real

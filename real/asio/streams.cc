@@ -59,6 +59,7 @@ class AsioListener : public Listener {
  private:
   std::unique_ptr<Stream> opened(Tcp::socket socket) {
     prepare(socket);
+    allow_slow_reader(socket);
     const Tcp::endpoint peer = peer_of(socket);
     auto stream = std::make_unique<AsioStream>(
         life_, std::move(socket),
@@ -197,6 +198,8 @@ Result<std::unique_ptr<Stream>> AsioStreams::open(Yield& yield, const Address& a
                                                   const std::shared_ptr<Ciphers>& ciphers) {
   Result<Tcp::socket> socket = dial(yield, address);
   if (!socket) return socket.error();
+  // What a node connects to is another node.
+  if (transport_ == nullptr || !transport_->options().listen) allow_slow_reader(*socket);
   auto plain = std::make_unique<AsioStream>(life_, std::move(*socket));
   if (!ciphers) return std::unique_ptr<Stream>(std::move(plain));
   auto stream = std::make_unique<CipherStream>(

@@ -8,6 +8,7 @@
 
 #include "nodes/log/owner.h"
 #include "nodes/ring/node.h"
+#include "nodes/world/memory_budget.h"
 #include "real/asio/address.h"
 #include "real/asio/data_directory.h"
 #include "real/asio/loop.h"
@@ -152,6 +153,7 @@ Status Client::Parts::run_once() {
   auto made = real::AsioWorld::open(loop, world_options(**directory), trace);
   if (!made) return made.error();
   world = std::move(*made);
+  if (options.memory_mib_max) world->world().memory->set_limit(*options.memory_mib_max << 20);
   ring::Node* starting = nullptr;
   world->start([&](World& machine) {
     World& ports = meters.emplace(machine, options.data).world();

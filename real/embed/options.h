@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -102,6 +103,8 @@ struct Options {
 
   // Tables on the disk that keep a file descriptor. Further ones are opened for each read.
   std::uint64_t open_tables_max = 256;
+  // The budget for requests and answers; 0: no limit. Absent: a quarter of the usable memory.
+  std::optional<std::uint64_t> memory_mib_max = {};
 };
 
 }  // namespace plumbline::embed

@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <cctype>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -45,6 +46,15 @@ inline auto adder(CLI::App& command) {
     for (char& c : variable) c = c == '-' ? '_' : static_cast<char>(std::toupper(c));
     return command.add_option(name, value, what)->envname(variable);
   };
+}
+
+inline constexpr char kMemoryFlag[] = "--memory-mib-max";
+
+inline void add_memory_flag(CLI::App& command, std::optional<std::uint64_t>& mib) {
+  adder(command)(kMemoryFlag, mib,
+                 "memory for requests and responses; 0: no limit (default: a quarter of the "
+                 "machine's or the cgroup's)")
+      ->check(CLI::Range(0, 1 << 30));
 }
 
 inline void add_local_locks(CLI::App& command, bool& allow) {

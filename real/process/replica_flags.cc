@@ -265,6 +265,7 @@ void add_flags(CLI::App& command, ReplicaFlags& flags) {
       ->check(CLI::Range(0, 1 << 30))
       ->capture_default_str();
   add_snapshot_flags(command, flags);
+  add_memory_flag(command, flags.memory_mib_max);
   add_tls_flags(command, flags.tls);
   command.add_flag("--insecure", flags.insecure,
                    "listen on addresses that other machines can reach, without any protection");
@@ -312,7 +313,8 @@ Result<ReplicaSettings> understand(const ReplicaFlags& flags) {
                          .trace = flags.trace,
                          .options = to_options(flags, *members, *listen),
                          .tls = flags.tls,
-                         .insecure = flags.insecure};
+                         .insecure = flags.insecure,
+                         .memory_mib_max = flags.memory_mib_max};
 }
 
 Result<std::map<NodeId, Address>> read_peers(const std::string& path) {

@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -52,6 +53,7 @@ struct ReplicaFlags {
   bool trace = false;
   std::string plant;
   tls::Options tls;
+  std::optional<std::uint64_t> memory_mib_max = {};
 
   // With TLS, guard_public_addresses() decides later.
   bool may_be_public() const { return insecure || tls.listens_with_tls(); }

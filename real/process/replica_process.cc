@@ -11,6 +11,7 @@
 
 #include "nodes/log/owner.h"
 #include "nodes/service/raft_front/raft_front.h"
+#include "nodes/world/memory_budget.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
 #include "real/asio/loop.h"
@@ -128,6 +129,7 @@ Status ReplicaProcess::open() {
   auto world = real::AsioWorld::open(loop_, std::move(options), trace);
   if (!world) return world.error();
   world_ = std::move(*world);
+  if (settings_.memory_mib_max) world_->world().memory->set_limit(*settings_.memory_mib_max << 20);
   driver_ = kind_.make_driver({settings_, loop_, *world_, book_});
   return driver_->open();
 }
@@ -160,7 +162,7 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
   routes_ = std::make_unique<TlsRoutes>(*streams_, *introductions_, settings_.tls);
   node_world_.emplace(World{world.self, world.incarnation, world.clock, world.tasks,
                             *introductions_, *routes_, world.disk, world.random, world.workers,
-                            world.trace});
+                            world.trace, world.memory});
   replica::ReplicaOptions options = settings_.options;
   options.join = options.join || options.self != directory_->replica();
   options.self = directory_->replica();

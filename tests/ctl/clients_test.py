@@ -31,9 +31,9 @@ GET_BIG_REQUEST = frame(b"\x2a\x05\x0a\x03big")
 
 
 class OneNode(unittest.TestCase):
-    def serve(self, kind, files_max=1024):
+    def serve(self, kind, *flags, files_max=1024):
         """The address of a server with one member."""
-        cluster = self.enterContext(Cluster(kind, members=[1]))
+        cluster = self.enterContext(Cluster(kind, *flags, members=[1]))
         self.node = cluster[1].start(files_max=files_max)
         return "127.0.0.1", cluster.base + 1
 
@@ -107,7 +107,7 @@ class Unread(OneNode):
         return done.stdout
 
     def test_answers_to_many_requests(self):
-        address = self.serve("map")
+        address = self.serve("map", "--store", "map", "--memory-mib-max", "128")
         self.ctl("put", "big", "-", input=b"x" * MIB)
         with self.clients(address, GET_BIG_REQUEST * 200):
             self.assertEqual(len(self.ctl("get", "big")), MIB)

@@ -8,6 +8,7 @@
 #include <functional>
 #include <optional>
 
+#include "nodes/world/memory_budget.h"
 #include "sim/world.h"
 
 namespace plumbline::http1 {
@@ -19,6 +20,8 @@ class ServerNode : public Node {
  public:
   explicit ServerNode(World& world)
       : server_(world, {{.head_bytes = 1'000, .body_bytes = 100'000}}) {
+    // Room for one long request, and one long answer runs alone.
+    memory_of(world)->set_limit(1 << 20);
     server_.add("GET", "/key/*", [](Yield&, const Request& request) {
       return Response{.body = "value of " + request.arguments[0]};
     });
@@ -34,8 +37,7 @@ class ServerNode : public Node {
     });
     server_.add("GET", "/long",
                 [](Yield&, const Request&) { return Response{.body = Bytes(3'000'000, 'x')}; });
-    const auto clients =
-        std::make_shared<Clients>(Clients::Limits{.unread_bytes = 1'000'000}, TakeNotice());
+    const auto clients = std::make_shared<Clients>(Clients::Limits(), TakeNotice());
     world.tasks.spawn("accept", [this, &world, clients](Yield& yield) {
       const std::unique_ptr<Listener> listener = std::move(*world.streams.listen(kAddress));
       while (Result<std::unique_ptr<Stream>> stream = listener->accept(yield)) {
@@ -112,21 +114,54 @@ TEST(Server, AnswersRequestsOfAConnectionInTheirOrder) {
   EXPECT_FALSE(received.reset);
 }
 
-TEST(Server, ClientsShareOneLimitForUnreadAnswers) {
-  int resets = 0;
-  run([&](Yield& yield, World& world, Stream& first) {
-    const std::unique_ptr<Stream> second = std::move(*world.streams.connect(yield, kAddress));
-    for (Stream* const stream : {&first, second.get()}) {
-      EXPECT_TRUE(stream->write(yield, "GET /long HTTP/1.1\r\nHost: localhost\r\n\r\n"));
-    }
-    world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
-    std::array<char, 1'000> chunk;
-    for (Stream* const stream : {&first, second.get()}) {
-      if (!stream->read(yield, chunk)) ++resets;
-    }
-    first.reset();
+// Until the answer begins, on a connection of its own.
+Duration time_to_answer(Yield& yield, World& world, const Bytes& request) {
+  const Instant begin = world.clock.now();
+  const std::unique_ptr<Stream> stream = std::move(*world.streams.connect(yield, kAddress));
+  std::array<char, 1> first;
+  EXPECT_TRUE(stream->write(yield, request) && stream->read(yield, first));
+  return world.clock.now() - begin;
+}
+
+Bytes echo_request(std::size_t size) {
+  return "POST /echo HTTP/1.0\r\ncontent-length: " + std::to_string(size) + "\r\n\r\n" +
+         Bytes(size, 'x');
+}
+
+TEST(Server, AStalledClientDelaysOnlyLongWorkAndForTenSeconds) {
+  for (const Bytes& request : {Bytes("GET /long HTTP/1.0\r\n\r\n"), echo_request(100'000)}) {
+    const Received stalled = run([&](Yield& yield, World& world, Stream& stream) {
+      EXPECT_TRUE(stream.write(yield, request.substr(0, 90'000)));
+      world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
+      EXPECT_LT(time_to_answer(yield, world, echo_request(60'000)), seconds(1));
+      const Duration time = time_to_answer(yield, world, request);
+      EXPECT_GT(time, seconds(8));
+      EXPECT_LT(time, seconds(11));
+    });
+    EXPECT_TRUE(stalled.reset);
+  }
+}
+
+TEST(Server, AnAnnouncedBodyTakesNoRoom) {
+  run([](Yield& yield, World& world, Stream& stream) {
+    EXPECT_TRUE(stream.write(yield, echo_request(100'000).substr(0, 1'000)));
+    EXPECT_LT(time_to_answer(yield, world, echo_request(100'000)), seconds(1));
   });
-  EXPECT_EQ(resets, 1);
+}
+
+TEST(Server, ASlowReaderStaysConnectedWhileMemoryIsShort) {
+  const Received rest = run([](Yield& yield, World& world, Stream& stream) {
+    EXPECT_TRUE(stream.write(yield, "GET /long HTTP/1.0\r\n\r\n"));
+    std::array<char, 1'000> chunk;
+    for (std::size_t bytes = 0; bytes < 2'000'000;) {
+      const Result<std::size_t> size = stream.read(yield, chunk);
+      ASSERT_TRUE(size);
+      bytes += *size;
+      world.tasks.sleep_until(yield, world.clock.now() + milliseconds(50));
+    }
+  });
+  EXPECT_FALSE(rest.reset);
+  EXPECT_GT(rest.time, seconds(90));
 }
 
 TEST(Server, KnowsItsRoutes) {

@@ -151,7 +151,7 @@ TEST(Limits, ResetsWithoutEndEndTheConnection) {
 }
 
 TEST(Limits, AClientThatNeverReadsMayNotMakeTheServerWrite) {
-  RawClient client;
+  RawClient client({.calls = 1'000});
   Bytes requests;
   CallId call = 1;
   for (; call < 2 * 10'000; call += 2) {

@@ -9,11 +9,10 @@ const Address kAddress{"n1", 2379};
 
 class ServerNode : public Node {
  public:
-  ServerNode(World& world, const ServerOptions& options, const Clients::Limits& limits,
-             const Network::AddMethods& add_methods)
+  ServerNode(World& world, const ServerOptions& options, const Network::AddMethods& add_methods)
       : server(world, options) {
     add_methods(world, server);
-    const auto clients = std::make_shared<Clients>(limits, TakeNotice());
+    const auto clients = std::make_shared<Clients>(Clients::Limits(), TakeNotice());
     world.tasks.spawn("accept", [this, &world, clients](Yield& yield) {
       const std::unique_ptr<Listener> listener = std::move(*world.streams.listen(kAddress));
       while (Result<std::unique_ptr<Stream>> stream = listener->accept(yield)) {
@@ -40,11 +39,10 @@ class ClientNode : public Node {
 
 }  // namespace
 
-Network::Network(AddMethods add_methods, sim::Options options, ServerOptions server,
-                 Clients::Limits clients)
+Network::Network(AddMethods add_methods, sim::Options options, ServerOptions server)
     : simulation(std::move(options)) {
   simulation.add_node(kServer, "n1", [=](World& world) {
-    return std::make_unique<ServerNode>(world, server, clients, add_methods);
+    return std::make_unique<ServerNode>(world, server, add_methods);
   });
   simulation.start(kServer);
   simulation.add_node(kClient, "n2", [this](World& world) {

@@ -19,8 +19,7 @@ class Network {
   using Task = std::function<void(Yield&, World&, Client&)>;
   using AddMethods = std::function<void(World&, Server&)>;
 
-  explicit Network(AddMethods add_methods, sim::Options options = {}, ServerOptions server = {},
-                   Clients::Limits clients = {});
+  explicit Network(AddMethods add_methods, sim::Options options = {}, ServerOptions server = {});
 
   // Once: runs each of the tasks with a client of its own until all have ended. False when that
   // takes longer than a simulated hour.

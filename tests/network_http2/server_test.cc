@@ -162,39 +162,6 @@ TEST(Server, AClientThatLeavesItsAnswersUnreadIsRefused) {
   }));
 }
 
-TEST(Server, ClientsShareOneLimitForUnreadAnswers) {
-  Network network(
-      [](World&, Server& server) {
-        server.add("/Long", [](Yield& yield, ServerCall call) -> GrpcStatus {
-          call.write(yield, Bytes(1'000'000, 'x'));
-          call.wait_until_over(yield);
-          return {};
-        });
-      },
-      {}, {}, {.unread_bytes = 1'500'000});
-  EXPECT_TRUE(network.run([&](Yield& yield, World& world, Client&) {
-    // A client that reads nothing still receives its first answer.
-    const auto ask = [&](Client& client, int calls) {
-      std::vector<ClientCall> unread;
-      for (int i = 0; i < calls; ++i) unread.push_back(client.begin(yield, "/Long"));
-      world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
-      return unread;
-    };
-    const Address server{"n1", 2379};
-    const ClientOptions options{.limits = {.long_message_bytes = 1}};
-    Client first(world, server, options);
-    Client greedy(world, server, options);
-    Client last(world, server, options);
-    std::vector<ClientCall> kept = ask(first, 2);
-    std::vector<ClientCall> lost = ask(greedy, 3);
-    EXPECT_EQ(network.server().connections(), 2U);
-    ask(last, 2);
-    EXPECT_EQ(network.server().connections(), 2U) << "the one with the most is disconnected";
-    EXPECT_EQ(lost.back().wait_for_status(yield).code, GrpcCode::kUnavailable);
-    for (ClientCall& call : kept) EXPECT_EQ(call.read(yield)->size(), 1'000'000U);
-  }));
-}
-
 TEST(Server, ShutsDownWhenItsCallsHaveEnded) {
   Network network([](World& world, Server& server) {
     server.add("/Shout", shout);

@@ -104,7 +104,7 @@ bool append_response(Yield& yield, World& world, Bytes& json, const Route& route
 
 http1::Response respond(Yield& yield, World& world, const Route& route, const http2::Reply& reply) {
   if (!reply.status.ok()) return failure(reply.status);
-  http1::Response response{.content_type = kJson};
+  http1::Response response{.content_type = kJson, .room = reply.room};
   if (!append_response(yield, world, response.body, route, reply.message)) {
     return failure(unreadable());
   }
@@ -128,6 +128,8 @@ bool write_lines(Yield& yield, World& world, const Route& route, OpenCall& open,
     if (!append_response(yield, world, line, route, *open.next)) {
       return write(failure_line(unreadable()));
     }
+    open.next.reset();
+    if (const Room& room = open.call->room_of_message()) room->resize(line.size());
     if (!write(line.append("}\n"))) return false;
   }
   const GrpcStatus status = open.call->wait_for_status(yield);

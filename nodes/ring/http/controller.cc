@@ -17,6 +17,7 @@ constexpr Duration kDrainPoll = milliseconds(2);
 http1::Limits http_limits(const HttpOptions& options) {
   http1::Limits limits;
   if (options.serves_peers) limits.body_bytes = kPeerBodyBytesMax;
+  if (options.serves_peers) limits.peer_paths = "/peer/";
   return limits;
 }
 

@@ -52,6 +52,7 @@ struct ReplicaSettings {
   bool insecure = false;
   // What the command of a store passes to its Driver.
   std::any store_options;
+  std::optional<std::uint64_t> memory_mib_max = {};  // absent: it follows the machine
 
   // Of --allow-origin, for each kind of store.
   std::vector<std::string>& origins() { return controller.origins; }

@@ -1,4 +1,5 @@
 #include "tests/nodes/controller/served_store.h"
+#include "nodes/world/memory_budget.h"
 
 #include <utility>
 
@@ -28,6 +29,7 @@ void ServedStore::start(const Options& options,
   options_ = options;
   token_ = options.admin_token;
   const auto make = [this](World& world, std::vector<replica::ReplicaOptions> groups) {
+    memory_[world.self] = memory_of(world);
     return std::make_unique<Node>(world, std::move(groups.front()), options_);
   };
   cluster_.emplace(replica::test::Cluster::Settings{.tune = tune, .make = make});

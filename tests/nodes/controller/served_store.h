@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -57,6 +58,7 @@ class ServedStore : public ::testing::Test {
 
   Options options_;  // for the next start of a member
   std::optional<replica::test::Cluster> cluster_;
+  std::map<NodeId, std::shared_ptr<MemoryBudget>> memory_;
   NodeId server_;
   std::string token_;
 

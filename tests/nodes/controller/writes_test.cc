@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "nodes/base/plain_json.h"
-#include "nodes/controller/intake.h"
 #include "nodes/service/lease/log_clock.h"
+#include "nodes/world/memory_budget.h"
 #include "tests/nodes/controller/served_store.h"
 
 namespace plumbline::controller::test {
@@ -245,7 +245,9 @@ TEST_F(ControllerWrites, OfAllClientsTogetherHaveALimit) {
   constexpr std::size_t kSent = (8 << 20) - 1000;
   bool leave = false;
   std::size_t waiting = 0;
-  for (std::size_t i = 0; i < Intake::kBytesMax / kSent; ++i) {
+  MemoryBudget& memory = *memory_.at(server_);
+  memory.set_limit(344 << 20);  // 64.5 MiB for requests
+  for (int i = 0; i < 8; ++i) {
     cluster_->start_client(
         [&, address = cluster_->server(server_).address](Yield& yield, World& world) {
           const auto stream = std::move(*world.streams.connect(yield, address));
@@ -259,10 +261,6 @@ TEST_F(ControllerWrites, OfAllClientsTogetherHaveALimit) {
   ASSERT_EQ(waiting, 8U);
   pass(seconds(1));
   const Bytes large = one_ + Bytes(1 << 20, ' ');
-  const http1::Reply refused = ask("PUT /v1/kv/a/large", large);
-  EXPECT_EQ(refused.status, 503);
-  EXPECT_EQ(refused.header("retry-after"), "1");
-  EXPECT_EQ(value("a/large"), "404");
   put("a/small", Bytes(60'000, 'v'));
   // A request that is answered no longer counts, although its connection stays.
   int answered = 0;
@@ -275,9 +273,18 @@ TEST_F(ControllerWrites, OfAllClientsTogetherHaveALimit) {
     }
   });
   EXPECT_EQ(answered, 3);
+  int large_status = 0;
+  cluster_->start_client([&](Yield& yield, World& world) {
+    http1::Client client(world, cluster_->server(server_).address);
+    const http1::Request request{.method = "PUT", .path = "/v1/kv/a/large", .body = large};
+    large_status = client.call(yield, request, world.clock.now() + seconds(9)).status;
+  });
+  pass(seconds(1));
+  EXPECT_EQ(memory.waiters(), 1U);
+  EXPECT_EQ(value("a/large"), "404");
   leave = true;
   pass(seconds(1));
-  EXPECT_EQ(status("PUT /v1/kv/a/large", large), 200);
+  EXPECT_EQ(large_status, 200);
 }
 
 TEST(PlainJson, IsParsedAsByTheLibraryOrLeftToIt) {

@@ -227,7 +227,11 @@ void add_flags(CLI::App& command, EtcdFlags& flags) {
 }
 
 bool has_etcd_option(const CLI::App& command) {
-  const auto is_given = [](const CLI::Option* option) {
+  const auto is_given = [&](const CLI::Option* option) {
+    // All stores have this flag, so it does not contradict --store.
+    if (option->check_name(kMemoryFlag) && command.count("--store") != 0 &&
+        command.get_option("--store")->as<std::string>() != kMvccKind.name)
+      return false;
     return option->get_group() == kEtcdOptions && option->count() != 0;
   };
   return !command.get_options(is_given).empty();

@@ -8,6 +8,7 @@
 #include "real/process/node_flags.h"
 #include "real/process/stores/etcd/etcd_option.h"
 #include "real/process/stores/etcd/go_flags.h"
+#include "real/process/stores/etcd/kind.h"
 
 namespace plumbline::process {
 namespace {
@@ -86,10 +87,12 @@ void add_flags(CLI::App& command, MaintenanceFlags& flags) {
       "the version that it reports to clients; Kubernetes uses more features from 3.5.13 on")
       ->capture_default_str()
       ->group(kEtcdOptions);
-  adder(command)("--memory-mib-max", flags.memory_mib_max,
-                 "memory for caches, write buffers, the log and responses together; 0: no limit")
-      ->check(CLI::Range(0, 1 << 30))
-      ->group(kEtcdOptions);
+  if (command.get_option_no_throw(kMemoryFlag) == nullptr)
+    adder(command)(kMemoryFlag, flags.memory_mib_max, "");
+  CLI::Option& memory = *command.get_option(kMemoryFlag)->group(kEtcdOptions);
+  memory.description(
+      memory.get_description() +
+      ". It also sizes the caches and the log of mvcc. For the map, add --store map");
   adder(command)("--restore", flags.restore,
                  "start a new cluster with this file of `etcdctl snapshot save`; only for the "
                  "first start of each member")
@@ -115,7 +118,9 @@ Result<ReplicaSettings> with_maintenance(Result<ReplicaSettings> settings,
       static_cast<std::uint64_t>(std::max<std::int64_t>(flags.quota_backend_bytes, 0));
   Status done = set_retention(flags, options);
   if (done) done = set_version(flags.etcd_version, options);
-  if (done) done = set_memory(flags.memory_mib_max, *settings);
+  if (flags.memory_mib_max != 0) settings->memory_mib_max = flags.memory_mib_max;
+  if (done && settings->store == kMvccKind.name)
+    done = set_memory(settings->memory_mib_max.value_or(0), *settings);
   if (done && flags.restore) done = set_snapshot(*flags.restore, *settings);
   return done ? settings : done.error();
 }

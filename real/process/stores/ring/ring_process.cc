@@ -125,6 +125,7 @@ void add_flags(CLI::App& command, RingFlags& flags) {
   add("--api-key", flags.options.api_key,
       "clients must send it in the header X-Api-Key (default: none)");
   add_ring_setting_flags(command, flags);
+  add_memory_flag(command, flags.options.memory_mib_max);
   add_tls_flags(command, flags.options.tls);
   add_tls_call_flags(command, flags.options.tls);
   command.add_flag("--insecure", flags.insecure,

@@ -37,8 +37,10 @@ std::map<Kin, Sampled> sample_partitions(const Context& context, const Directory
 
 service::Problem check_partitions(Yield& yield, const Context& context, const Directory& directory,
                                   Router& router) {
-  if (context.registry().placements().empty()) return "this node knows no partitions yet";
+  const mkv::RegistryState& state = context.registry().state();
+  if (state.endings().empty() && !state.jobs().empty()) return "the store is being created";
   const std::map<Kin, Sampled> samples = sample_partitions(context, directory);
+  if (samples.empty()) return "the store has no partitions";
   std::vector<mkv::Call> pings;
   for (const auto& [kin, sample] : samples) pings.push_back(ping_of(GroupId(sample.first.group())));
   const std::vector<mkv::Reply> replies = router.send_all(yield, pings);

@@ -225,6 +225,7 @@ class Partitions(EachProcess, unittest.TestCase):
     def test_an_unavailable_partition_is_named_by_a_node_without_a_replica(self):
         self.start("--split-at=m", members=(1, 2, 3))
         self.await_ready()
+        self.assertIn("\nplumbline_partitions 2\n", get(self.node.address, "/metrics")[1])
         self.node.insist("partition", "move", "2", "--nodes=3")
         self.await_ready()
         self.nodes.kill(3)

@@ -39,6 +39,7 @@ Result<ReplicaSettings> with_console(Result<ReplicaSettings> settings, const Con
     if (!origin) return origin.error();
     settings->origins().push_back(*origin);
   }
+  settings->console.origins = settings->origins();  // a map needs them without a console too
   if (flags.mode == "off") return settings;
   if (flags.files.empty()) {
     return invalid("--console " + flags.mode +

@@ -177,7 +177,8 @@ class Map(EachProcess, unittest.TestCase):
     kind = "map"
 
     def test_a_foreign_name_gets_probes_but_no_metrics(self):
-        self.start("--console=off")
+        self.start("--console=off", "--allow-origin=https://proxy.example")
+        self.assertEqual(get(self.node.address, "/metrics", {"Host": "proxy.example"})[0], 200)
         self.assertEqual(get(self.node.address, "/livez", {"Host": "example.org"})[0], 200)
         self.assertEqual(get(self.node.address, "/metrics", {"Host": "example.org"})[0], 403)
 

@@ -1,1 +1,2 @@
-plumbline_room(scenarios_workload DEPS nodes_world nodes_fiber nodes_client scenarios_spec scenarios_client)
+plumbline_room(scenarios_workload
+  DEPS nodes_world nodes_fiber nodes_client scenarios_spec scenarios_client)

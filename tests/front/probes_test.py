@@ -160,11 +160,10 @@ class EachProcess:
         self.node.await_exit(0)
 
     def test_the_log_has_a_level_and_a_format(self):
-        self.start("--log-level=warn")
+        self.start()
         self.node.stop()
+        self.node.start("--log-level=warn").stop()
         self.assertNotIn(" info ", self.node.log(["err"]))
-        # The directory would refuse this start if the level had chosen another kind of store.
-        self.nodes.flags = ()
         self.node.start("--log-format=json", variables={"PLUMBLINE_ODD": "1"}).stop()
         lines = [json.loads(line) for line in self.node.log(["err"]).splitlines()]
         self.assertEqual({tuple(line) for line in lines}, {("time", "level", "message")})
@@ -175,6 +174,16 @@ class EachProcess:
 
 class Map(EachProcess, unittest.TestCase):
     kind = "map"
+
+    def test_a_common_flag_chooses_a_store_only_if_nothing_else_does(self):
+        for flag in "--log-level=warn", "--memory-mib-max=256":
+            for store, is_mvcc in ((), True), (["--store=map"], False):
+                self.start(flag, *store)
+                self.assertEqual("makes an MVCC store" in self.node.log(), is_mvcc)
+                self.node.stop()
+                self.nodes.flags = ()
+                self.node.start(flag).stop()
+                self.assertEqual((self.node.data / "store/mvcc").exists(), is_mvcc)
 
     def test_a_foreign_name_gets_probes_but_no_metrics(self):
         self.start("--console=off", "--allow-origin=https://proxy.example")

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
-#include <filesystem>
 #include <utility>
 #include <vector>
 
-#include "nodes/etcd/node.h"
+#include "nodes/service/directory/layout.h"
+#include "real/asio/directory_view.h"
 #include "real/process/log_flags.h"
 #include "real/process/log_line.h"
 #include "real/process/node_flags.h"
@@ -194,18 +194,29 @@ Result<ReplicaSettings> understand_numbered(const CLI::App& command, const Repli
   return advertised ? settings : advertised.error();
 }
 
-// In release 0.2.0, --log-level was one of etcd's options, and so implied an MVCC store. Such a
-// command still opens its directory, and still starts etcd's default member.
-bool continues_as_mvcc(const CLI::App& command, const ReplicaFlags& flags) {
-  if (command.count("--log-level") == 0) return false;
-  const bool has_numbers = first_given(command, kFlagsOfNumbers) != nullptr;
+// Empty if there is none, or if the directory cannot be read. The start reports the latter.
+std::string store_in(const std::string& path) {
+  const auto view = real::DirectoryView::open(path, nullptr);
+  if (!view) return {};
+  const auto contents = directory::read_contents(view->place());
+  if (!contents) return {};
+  const std::string& store = contents->owner().store;
+  return store.empty() && contents->has_data ? directory::kKindsWithoutFolder : store;
+}
+
+// All stores have these two flags, but in release 0.2.0 each chose the MVCC store. They still do
+// where nothing else says which store it is. PLUMBLINE_LOG_LEVEL came later, and chooses nothing.
+bool common_flag_chooses_mvcc(const CLI::App& command, const ReplicaFlags& flags) {
+  const bool has_level =
+      command.count("--log-level") != 0 && std::getenv("PLUMBLINE_LOG_LEVEL") == nullptr;
+  if (!has_level && command.count(kMemoryFlag) == 0) return false;
   if (command.count("--store") != 0) return &kind_named(flags.store) == &kMvccKind;
-  if (!has_numbers) return true;
-  std::error_code failed;
-  if (!std::filesystem::exists(flags.data + "/store/" + etcd::Node::kDirectory, failed))
-    return false;
-  log_line("warning", flags.data + " has an MVCC store; add --store mvcc, because on an empty " +
-                          "directory this command starts a map");
+  if (first_given(command, kFlagsOfNumbers) == nullptr) return true;
+  if (const std::string store = store_in(flags.data); !store.empty())
+    return store == kMvccKind.name;
+  log_line("warning", std::string(has_level ? "--log-level" : kMemoryFlag) +
+                          " without --store makes an MVCC store; add --store mvcc, or use "
+                          "--store map on an empty directory");
   return true;
 }
 
@@ -227,19 +238,16 @@ void add_flags(CLI::App& command, EtcdFlags& flags) {
 }
 
 bool has_etcd_option(const CLI::App& command) {
-  const auto is_given = [&](const CLI::Option* option) {
-    // All stores have this flag, so it does not contradict --store.
-    if (option->check_name(kMemoryFlag) && command.count("--store") != 0 &&
-        command.get_option("--store")->as<std::string>() != kMvccKind.name)
-      return false;
-    return option->get_group() == kEtcdOptions && option->count() != 0;
+  const auto is_given = [](const CLI::Option* option) {
+    return option->get_group() == kEtcdOptions && option->count() != 0 &&
+           !option->check_name(kMemoryFlag);
   };
   return !command.get_options(is_given).empty();
 }
 
 Result<ReplicaSettings> understand(const CLI::App& command, ReplicaFlags flags,
                                    const EtcdFlags& etcd) {
-  const bool is_etcd = has_etcd_option(command) || continues_as_mvcc(command, flags);
+  const bool is_etcd = has_etcd_option(command) || common_flag_chooses_mvcc(command, flags);
   if (is_etcd && command.count("--store") != 0 && &kind_named(flags.store) != &kMvccKind) {
     return invalid("--store " + flags.store + " cannot be used with the flags of etcd or its " +
                    "variables ETCD_...; remove them, or pass --store mvcc");

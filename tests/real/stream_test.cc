@@ -132,7 +132,7 @@ TEST_F(RealStreams, WriterWaitsForASlowReader) {
   bool finished = false;
   fiber::Event drain;
   serve([&](Yield& yield, Stream& stream) {
-    const std::string block(1 << 20, 'b');
+    const std::string block(1 << 16, 'b');
     for (; written < kTotal; written += block.size()) ASSERT_TRUE(stream.write(yield, block).ok());
     finished = true;
     stream.finish_writing();

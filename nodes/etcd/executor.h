@@ -4,6 +4,7 @@
 #include "nodes/etcd/requests.h"
 #include "nodes/etcd/state/machine.h"
 #include "nodes/service/forward/executor.h"
+#include "nodes/etcd/write_responses.h"
 
 namespace plumbline::etcd {
 
@@ -18,12 +19,15 @@ class Executor : public forward::Executor {
     http2::GrpcStatus status;
     Revision revision;
     Bytes response;  // without its header
+    Room room = {};  // of a long response
   };
   // Executes the request of a client, or refuses it as etcd does.
   Answer answer(Yield& yield, const Request& request, Instant deadline);
 
  private:
+  const replica::Group& member_;
   const RequestLimits limits_;
+  const WriteResponses responses_;
 };
 
 }  // namespace plumbline::etcd

@@ -9,6 +9,7 @@ namespace plumbline::etcd {
 void limit_memory(std::uint64_t mib, Options& store, replica::ReplicaOptions& replica) {
   const std::uint64_t bytes = mib << 20;
   store.maintenance.response_bytes = bytes / 4;
+  store.requests.response_bytes = bytes / 4;
   store.watches.shared_bytes = std::min<std::uint64_t>(store.watches.shared_bytes, bytes / 64);
   if (store.engine) {
     store.engine->cache_bytes = bytes / 5;

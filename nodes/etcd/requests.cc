@@ -10,6 +10,8 @@
 #include "nodes/etcd/maintenance/maintenance_requests.h"
 #include "nodes/etcd/mvcc/validate.h"
 #include "nodes/etcd/range_response.h"
+#include "nodes/etcd/outline.h"
+#include "nodes/etcd/mvcc/range.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -49,6 +51,25 @@ void set_level(const pb::TxnRequest& txn, Review& review) {
 template <class Message>
 void set_level(const Message& /*writes*/, Review& /*review*/) {}
 
+std::uint64_t keys_max_of(const mvcc::Operation& operation) {
+  const auto keys_in = [](const KeyRange& keys) { return keys.single() ? 1 : UINT32_MAX; };
+  if (const auto* put = std::get_if<mvcc::PutRequest>(&operation.request)) {
+    return put->prev_kv || put->ignore_value ? 1 : 0;
+  }
+  if (const auto* erase = std::get_if<mvcc::DeleteRequest>(&operation.request)) {
+    return erase->prev_kv ? keys_in(erase->keys) : 0;
+  }
+  if (const auto* range = std::get_if<mvcc::RangeRequest>(&operation.request)) {
+    return range->count_only ? 0 : std::min<std::uint64_t>(keys_in(range->keys), limit_of(*range));
+  }
+  std::uint64_t keys = 0;
+  if (const auto* txn = std::get_if<mvcc::TxnRequest>(&operation.request)) {
+    for (const mvcc::Operation& one : txn->success) keys += keys_max_of(one);
+    for (const mvcc::Operation& one : txn->failure) keys += keys_max_of(one);
+  }
+  return keys;
+}
+
 // False when the bytes are no such message.
 template <class Message>
 bool parse_operation(BytesView bytes, Parsed& parsed) {
@@ -57,6 +78,7 @@ bool parse_operation(BytesView bytes, Parsed& parsed) {
   set_level(message, parsed.review);
   if (parsed.review.read_only) parsed.reading = reading_of(bytes);
   parsed.operation = {etcd::from_wire(std::move(message))};
+  parsed.review.keys_max = keys_max_of(parsed.operation);
   if (const auto refusal = mvcc::validate(parsed.operation, parsed.txn_operations_max)) {
     parsed.review.refusal = grpc_status(*refusal);
   }
@@ -152,6 +174,10 @@ Review review(const Request& request, std::size_t txn_operations_max) {
 }
 
 std::optional<machine::Answer> execute(mvcc::Store& store, const Request& request) {
+  return execute(store, request, mvcc::Reading::kUnlimited);
+}
+
+std::optional<machine::Answer> execute(mvcc::Store& store, const Request& request, std::uint64_t bytes_max) {
   if (is_about_leases(request.method)) {
     if (review_lease_request(request).refusal) return std::nullopt;
     return execute_lease_request(store, request);
@@ -162,8 +188,16 @@ std::optional<machine::Answer> execute(mvcc::Store& store, const Request& reques
     return answer_range(store, parsed.operation, parsed.reading);
   }
   if (parsed.review.read_only) return answer(store, store.read(parsed.operation, parsed.reading));
-  return request.method == Method::kCompact ? answer(store, store.compact(parsed.compaction))
-                                            : answer(store, store.apply(parsed.operation));
+  if (request.method == Method::kCompact) return answer(store, store.compact(parsed.compaction));
+  const Revision before = store.revision();
+  bool is_whole = true;
+  machine::Answer written = answer(store, store.write(parsed.operation, bytes_max, is_whole));
+  if (!is_whole) written.value = encode_outline(request, before, *written.value);
+  return written;
+}
+
+std::uint64_t measure(const mvcc::Store& store, const Request& request, std::uint64_t bytes_max) {
+  return store.measure(parse(request).operation, bytes_max);
 }
 
 std::optional<Bytes> key_put_by(const Request& request) {

@@ -59,6 +59,7 @@ struct Review {
   std::optional<http2::GrpcStatus> refusal;
   bool read_only = false;     // it needs no place in the log
   bool serializable = false;  // any member may answer it from what it has
+  std::uint64_t keys_max = 0;  // stored keys that it may return or copy
 };
 // The limit is that of the member which a client has asked. A request in the log has none.
 Review review(const Request& request, std::size_t txn_operations_max = SIZE_MAX);
@@ -67,6 +68,11 @@ Review review(const Request& request, std::size_t txn_operations_max = SIZE_MAX)
 // With the outcome kInvalid, the present state allows no such request; status_of() says why.
 // Nothing when review() has a refusal.
 std::optional<machine::Answer> execute(mvcc::Store& store, const Request& request);
+// The same, but a write whose keys need more than `bytes_max` gets an outline (outline.h).
+std::optional<machine::Answer> execute(mvcc::Store& store, const Request& request,
+                                       std::uint64_t bytes_max);
+// As mvcc::Store::measure(). REQUIRES: review() has no refusal.
+std::uint64_t measure(const mvcc::Store& store, const Request& request, std::uint64_t bytes_max);
 http2::GrpcStatus status_of(const machine::Answer& answer);
 // The key of a put.
 std::optional<Bytes> key_put_by(const Request& request);

@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <memory>
 
 #include "network/http2/server.h"
 #include "nodes/etcd/executor.h"
@@ -11,7 +10,7 @@
 
 namespace plumbline::etcd {
 
-// Sends the responses to requests about keys. Long responses to reads share a limited memory, from
+// Sends the responses to requests about keys. Long responses hold room in the budget, from
 // before they are read until their client has taken them.
 class Responder {
  public:
@@ -28,16 +27,13 @@ class Responder {
                            const Ask& ask);
 
  private:
-  class Share;
-
   // Asks with a small limit first, and with larger ones as needed.
-  Executor::Answer read_whole(Yield& yield, Share& share, BytesView message, const Ask& ask);
-  Executor::Answer read_page(Yield& yield, Share& share, BytesView message, const Ask& ask);
+  Executor::Answer read_whole(Yield& yield, http2::Call& call, BytesView message, const Ask& ask);
+  Executor::Answer read_page(Yield& yield, http2::Call& call, BytesView message, const Ask& ask);
 
   World& world_;
   const replica::Group& group_;
   const std::uint64_t bytes_;
-  std::shared_ptr<std::uint64_t> used_ = std::make_shared<std::uint64_t>(0);  // by all shares
 };
 
 }  // namespace plumbline::etcd

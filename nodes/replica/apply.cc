@@ -66,6 +66,7 @@ Status Group::apply_batch(Yield& yield) {
     Result<Applied> applied = apply(yield, last);
     if (!applied) return applied.error();
     at_once ? publish(*applied) : batch.push_back(std::move(*applied));
+    if (machine_->is_batch_full()) break;
   }
   Status ended = end_batch(yield, last);
   // If the replica has ended meanwhile, its machine may have skipped or dropped these commands.

@@ -227,11 +227,11 @@ GrpcStatus Guard::admit(Yield& yield, http2::ServerCall& call) {
     return grpc_status(*identity.denied);
   }
   Origin origin = origin_for(std::move(identity.caller));
+  status = read_attempt(call, origin.attempt);
   // The machine checks requests about keys in any case. So anonymous ones need no origin in the
   // log.
-  if (callers == Callers::kUsers && call.method().starts_with("/etcdserverpb.KV/"))
+  if (callers == Callers::kUsers && call.method().starts_with("/etcdserverpb.KV/") && !origin.attempt.session)
     origin.is_binding = false;
-  status = read_attempt(call, origin.attempt);
   call.set_metadata(kOriginName, encode(origin));
   // Locks and elections call other methods with this token.
   if (accounts().enabled() && call.method().starts_with("/v3")) {

@@ -16,7 +16,7 @@ struct Origin {
   access::Caller caller;
   machine::Attempt attempt;  // without a session: the client does not repeat the request
   // From protocol 2 on: the machine checks the caller also of a request that names no keys, and a
-  // session that the request opens belongs to the caller.
+  // session that the request opens belongs to the caller. A session may keep an outline.
   bool is_binding = false;
 };
 

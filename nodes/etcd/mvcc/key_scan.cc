@@ -69,11 +69,14 @@ bool KeyScan::in_group() const { return cursor_->valid() && cursor_->key().start
 // Goes to the newest version that is not newer than the revision. False if there is none, or the
 // key was deleted with it.
 bool KeyScan::find_version() {
-  for (int steps = 0; in_group() && position_of(cursor_->key()).revision > at_; ++steps) {
+  const auto is_later = [this](Position one) {
+    return one.revision > at_ || (one.revision == at_ && one.sub > last_sub_);
+  };
+  for (int steps = 0; in_group() && is_later(position()); ++steps) {
     if (steps < kStepsBeforeSeek) {
       cursor_->next();
     } else {
-      cursor_->seek(version_key(key(), {at_, ~std::uint32_t{0}}));
+      cursor_->seek(version_key(key(), {at_, last_sub_}));
     }
   }
   if (!in_group()) return false;

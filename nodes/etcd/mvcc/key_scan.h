@@ -17,6 +17,13 @@ class KeyScan {
   KeyScan(const Backend& backend, Span versions, Revision at);
   KeyScan(const Backend& backend, const KeyRange& keys, Revision at);
 
+  // As they were just after one change, which may be in the middle of its revision.
+  static KeyScan after(const Backend& backend, const KeyRange& keys, Position change) {
+    KeyScan scan(backend, keys, change.revision);
+    scan.last_sub_ = change.sub;
+    return scan;
+  }
+
   // Goes to the next key that existed; false when there is none.
   bool next();
   // How many more there are.
@@ -39,6 +46,7 @@ class KeyScan {
   std::unique_ptr<Cursor> cursor_;
   Bytes end_;
   Revision at_;
+  std::uint32_t last_sub_ = ~std::uint32_t{0};  // of the visible changes of that revision
   Bytes group_;  // of the key that the cursor is at; empty before the first
   Version version_;
   std::uint64_t groups_passed_ = 0;

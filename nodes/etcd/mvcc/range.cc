@@ -1,3 +1,5 @@
+#include "nodes/etcd/mvcc/range.h"
+
 #include <algorithm>
 #include <compare>
 #include <limits>
@@ -12,12 +14,6 @@ namespace {
 // Of a bound, 0 means that there is none.
 bool within(Revision revision, std::int64_t min, std::int64_t max) {
   return (min == 0 || number_of(revision) >= min) && (max == 0 || number_of(revision) <= max);
-}
-
-bool passes(const RangeRequest& request, const KeyScan& scan) {
-  return within(scan.mod_revision(), request.min_mod_revision, request.max_mod_revision) &&
-         within(scan.version().create_revision, request.min_create_revision,
-                request.max_create_revision);
 }
 
 std::strong_ordering order_of(const KeyValue& a, const KeyValue& b, SortTarget target) {
@@ -40,16 +36,19 @@ void sort(const RangeRequest& request, std::vector<KeyValue>& kvs) {
   });
 }
 
+std::uint64_t memory_of(const KeyValue& kv) { return memory_for(kv.key.size() + kv.value.size()); }
+
+}  // namespace
+
+bool passes(const RangeRequest& request, const KeyScan& scan) {
+  return within(scan.mod_revision(), request.min_mod_revision, request.max_mod_revision) &&
+         within(scan.version().create_revision, request.min_create_revision,
+                request.max_create_revision);
+}
+
 std::size_t limit_of(const RangeRequest& request) {
   return request.limit > 0 ? request.limit : std::numeric_limits<std::int64_t>::max();
 }
-
-// A key that is returned in a response is copied once more into a message.
-std::uint64_t memory_of(const KeyValue& kv) { return 2 * (kv.key.size() + kv.value.size()) + 256; }
-// The numbers of a key in a message, at most.
-constexpr std::uint64_t kTakenKeyBytes = 64;
-
-}  // namespace
 
 Answer<OperationResponse> Store::read(const Operation& operation, const Reading& reading) {
   reading_ = &reading;
@@ -71,13 +70,14 @@ RangeResponse Store::execute(const RangeRequest& request) {
   RangeResponse response;
   response.revision = present();
   const Revision at = request.revision > 0 ? Revision(request.revision) : present();
-  if (request.count_only) {
-    response.count = count(request.keys, at);
-  } else if (request.in_order_of_keys()) {
+  const bool collects = !request.count_only && !is_over_limit();
+  if (collects && request.in_order_of_keys()) {
     read_in_order(request, at, response);
-  } else {
-    read_sorted(request, at, response);
+  } else if (collects) {
+    const std::uint64_t left = reading_ ? reading_->bytes_max - read_bytes_ : Reading::kUnlimited;
+    read_bytes_ += read_sorted(request, KeyScan(backend_, request.keys, at), left, response);
   }
+  if (is_over_limit() ? needs_counts_ : request.count_only) response.count = count(request.keys, at);
   return response;
 }
 
@@ -115,29 +115,31 @@ void Store::read_in_order(const RangeRequest& request, Revision at, RangeRespons
 }
 
 // With a limit, it holds at most twice as many keys.
-void Store::read_sorted(const RangeRequest& request, Revision at, RangeResponse& response) {
+std::uint64_t read_sorted(const RangeRequest& request, KeyScan scan, std::uint64_t bytes_max, RangeResponse& response) {
+  std::uint64_t bytes = 0;
   const bool by_value = request.target == SortTarget::kValue;
   const std::size_t limit = limit_of(request);
   std::vector<KeyValue>& kvs = response.kvs;
   const auto keep_first = [&] {
     sort(request, kvs);
     for (; kvs.size() > limit; kvs.pop_back()) {
-      read_bytes_ -= memory_of(kvs.back());
+      bytes -= memory_of(kvs.back());
       response.more = true;
     }
   };
-  for (KeyScan scan(backend_, request.keys, at); scan.next();) {
+  while (scan.next()) {
     ++response.count;
     if (!passes(request, scan)) continue;
     kvs.push_back(scan.key_value(!request.keys_only || by_value));
-    read_bytes_ += memory_of(kvs.back());
-    if (is_over_limit()) return;
+    bytes += memory_of(kvs.back());
+    if (bytes > bytes_max) return bytes;
     if (kvs.size() / 2 >= limit) keep_first();
   }
   keep_first();
   if (request.keys_only && by_value) {
     for (KeyValue& kv : kvs) kv.value.clear();
   }
+  return bytes;
 }
 
 std::uint64_t Store::count(const KeyRange& keys, Revision at) const {

@@ -139,7 +139,7 @@ PutResponse Store::execute(const PutRequest& request) {
     next.version = before.version + 1;
     if (request.ignore_value) next.value = before.value;
     if (request.ignore_lease) next.lease = before.lease;
-    if (request.prev_kv) response.prev_kv = scan.key_value();
+    if (request.prev_kv && has_room_for(scan)) response.prev_kv = scan.key_value();
     position_before = scan.position();
     lease_before = before.lease;
   }
@@ -160,7 +160,7 @@ DeleteResponse Store::execute(const DeleteRequest& request) {
   std::vector<Deleted> all;
   for (KeyScan scan(backend_, request.keys, KeyScan::kNewest); scan.next();) {
     all.push_back({scan.key(), scan.position(), scan.version().lease});
-    if (request.prev_kv) response.prev_kvs.push_back(scan.key_value());
+    if (request.prev_kv && has_room_for(scan)) response.prev_kvs.push_back(scan.key_value());
   }
   for (const Deleted& deleted : all) {
     attach(deleted.key, deleted.lease, {});
@@ -183,6 +183,7 @@ void Store::change(BytesView key, Position before, const Bytes& record) {
   const Position at{revision_.next(), changes_++};
   const Bytes version = version_key(key, at);
   backend_.put(version, record);
+  written_bytes_ += version.size() + record.size();
   backend_.put(change_key(at), encode(Change{before, record.empty(), key}));
   digest_ = combine(digest_, hash_bytes(record, hash_bytes(version)));
 }

@@ -51,6 +51,13 @@ class Store {
   Answer<OperationResponse> apply(const Operation& operation);
   // REQUIRES: the operation only reads.
   Answer<OperationResponse> read(const Operation& operation, const Reading& reading);
+  // As apply(). If the returned keys need more memory than `bytes_max`, `is_whole` becomes false,
+  // and the response lacks all keys and `more`. The changes are the same in both cases.
+  Answer<OperationResponse> write(const Operation& operation, std::uint64_t bytes_max,
+                                  bool& is_whole);
+  // An upper bound of the memory for what the operation would return or copy if it were applied
+  // now. The count stops above `bytes_max`.
+  std::uint64_t measure(const Operation& operation, std::uint64_t bytes_max) const;
   // No revision before this one can be read any more. Returns the present revision.
   Answer<Revision> compact(std::int64_t revision);
   // Removes what up to `changes_max` compacted changes have made unreadable, without waiting for
@@ -78,6 +85,8 @@ class Store {
   std::int64_t compacted() const { return compacted_; }
   // Of all changes and compactions in their order.
   std::uint64_t digest() const { return digest_; }
+  // Of the versions that this store has written.
+  std::uint64_t written_bytes() const { return written_bytes_; }
 
  private:
   // Which branch each transaction takes, nested ones included, in the order in which they are met.
@@ -99,7 +108,8 @@ class Store {
 
   std::uint64_t count(const KeyRange& keys, Revision at) const;
   void read_in_order(const RangeRequest& request, Revision at, RangeResponse& response);
-  void read_sorted(const RangeRequest& request, Revision at, RangeResponse& response);
+  // Counts a key of the response. False: it exceeds the limit.
+  bool has_room_for(const KeyScan& scan);
   bool is_over_limit() const { return reading_ != nullptr && read_bytes_ > reading_->bytes_max; }
   std::uint64_t count_page(const KeyRange& keys, Revision at, BytesView last, std::uint64_t passed);
   // What a request sees that has made changes already: their revision.
@@ -118,7 +128,9 @@ class Store {
   Position dropped_;  // what the changes before it have made unreadable is removed
   std::uint64_t digest_ = 0;
   std::uint32_t changes_ = 0;         // of the request that is being executed
-  const Reading* reading_ = nullptr;  // during read()
+  const Reading* reading_ = nullptr;  // during read() and write()
+  bool needs_counts_ = false;  // also of the ranges that exceed the limit
+  std::uint64_t written_bytes_ = 0;
   std::uint64_t read_bytes_ = 0;
 };
 

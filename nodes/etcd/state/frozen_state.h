@@ -6,6 +6,7 @@
 #include "nodes/base/ids.h"
 #include "nodes/base/result.h"
 #include "nodes/etcd/mvcc/backend.h"
+#include "nodes/fiber/sync.h"
 
 namespace plumbline::etcd {
 
@@ -24,6 +25,14 @@ struct FrozenState {
   Revision revision;
   std::int64_t compacted = 0;
   std::unique_ptr<FrozenRecords> records;
+};
+
+// Keeps the history for a response that is not built yet. The state is empty until the next
+// compaction, and then has the records from just before it.
+struct HistoryPin {
+  FrozenState state;
+  mutable fiber::Mutex reading;  // frozen records take one reader at a time
+  std::shared_ptr<HistoryPin> next;  // for the compaction after that one
 };
 
 }  // namespace plumbline::etcd

@@ -15,6 +15,7 @@
 #include "nodes/replica/codec.h"
 #include "nodes/replica/group.h"
 #include "nodes/replica/map_machine.h"
+#include "nodes/etcd/outline.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -37,6 +38,7 @@ SessionId fingerprint_of(const std::string& user) {
 
 Status Machine::end_batch(Yield& yield, LogIndex applied) {
   if (Status saved = save_batch(yield, applied); !saved) return saved;
+  batch_bytes_ = 0;
   // Watches and leases follow only after the batch is saved, so a read sees what an event reports.
   for (LiveState::Change& change : std::exchange(changes_, {})) live_->follow(std::move(change));
   return {};
@@ -75,8 +77,12 @@ Result<machine::Answer> Machine::apply(Yield& yield, LogIndex index, BytesView c
   const Revision before = revision();
   // Sessions expire by the log index and not by a clock, so all members drop them at one entry.
   sessions().expire(index);
+  if (request->method == Method::kCompact) freeze_pinned(index);
+  const std::uint64_t written = store().written_bytes();
   Result<machine::Answer> answer = execute_once(yield, index, *request);
   if (!answer) return answer;
+  has_outlined_ = has_outlined_ || is_outline(*answer);
+  batch_bytes_ += store().written_bytes() - written + (answer->value ? answer->value->size() : 0);
   set_digest(combine(combine(combine(digest(), index.value), store().digest()), hash_of(*answer)));
   if (live_ == nullptr) return answer;
   const std::vector<LeaseId> leases = leases_changed_by(*request, *answer);
@@ -86,6 +92,9 @@ Result<machine::Answer> Machine::apply(Yield& yield, LogIndex index, BytesView c
     change = LiveState::read_change(store(), backend(), before, leases, is_watched);
   });
   if (!read) return read.error();
+  for (const std::vector<watch::Event>& events : change.events) {
+    for (const watch::Event& event : events) batch_bytes_ += event.bytes();
+  }
   changes_.push_back(std::move(change));
   return answer;
 }
@@ -112,14 +121,20 @@ Result<machine::Answer> Machine::execute_once(Yield& yield, LogIndex index,
     return unknown;
   }
   Status done;
+  std::optional<machine::Answer> outline;
   std::optional<machine::Answer> answer = sessions().answer_once(index, origin.attempt, [&] {
     Result<machine::Answer> first = execute(yield, index, origin.caller, request, command);
     if (!first) done = first.error();
     machine::Answer kept = first ? std::move(*first) : machine::Answer();
+    if (!origin.is_binding && is_outline(kept)) {
+      outline = kept;
+      done = fill_for_first_protocol(yield, kept);
+    }
     kept.session = owner;
     return kept;
   });
   if (!done) return done.error();
+  if (outline) return std::move(*outline);
   if (answer && std::exchange(answer->session, {}) == owner) return std::move(*answer);
   return unknown;
 }
@@ -154,7 +169,7 @@ Result<machine::Answer> Machine::execute(Yield& yield, LogIndex index, const acc
     answer = refused(store(), *alarm);
   } else {
     const Status done = change(yield, [&](mvcc::Store& store) {
-      answer = command ? etcd::execute(store, *command) : etcd::execute(store, request);
+      answer = command ? etcd::execute(store, *command) : etcd::execute(store, request, kDirectResponseBytes);
     });
     if (!done) return done.error();
   }

@@ -40,6 +40,9 @@ class Machine : public machine::Machine {
   Revision revision() const override { return store().revision(); }
   // Those that override it write in save_batch().
   Status end_batch(Yield& yield, LogIndex applied) final;
+  bool is_batch_full() const final { return batch_bytes_ >= kBatchBytesMax; }
+  // The holder can fill the outline (outline.h) of each command that is applied from now on.
+  std::shared_ptr<const HistoryPin> pin_history() const { return pin_; }
   const Members& members() const { return members_; }
   const access::Accounts& accounts() const { return accounts_; }
   const Alarms& alarms() const { return alarms_; }
@@ -78,6 +81,12 @@ class Machine : public machine::Machine {
   static machine::Answer answer_read(mvcc::Store& store, BytesView request);
 
  private:
+  static constexpr std::uint64_t kBatchBytesMax = 8 << 20;
+
+  // In pinned_history.cc.
+  void freeze_pinned(LogIndex index);
+  Status fill_for_first_protocol(Yield& yield, machine::Answer& answer);
+
   Result<machine::Answer> execute_once(Yield& yield, LogIndex index, const Request& request);
   // `command` is the decoded message of a request with Method::kMapCommand.
   Result<machine::Answer> execute(Yield& yield, LogIndex index, const access::Caller& caller,
@@ -87,6 +96,9 @@ class Machine : public machine::Machine {
   // In maintenance_requests.cc.
   Result<machine::Answer> maintain(Yield& yield, LogIndex index, const Request& request);
 
+  std::shared_ptr<HistoryPin> pin_ = std::make_shared<HistoryPin>();
+  bool has_outlined_ = false;  // since the last compaction
+  std::uint64_t batch_bytes_ = 0;  // of versions, answers and events
   Members members_;
   access::Accounts accounts_;
   Alarms alarms_;
@@ -98,5 +110,8 @@ class Machine : public machine::Machine {
 // A snapshot replaces the machine of a group, so ask again after each suspension. REQUIRES: the
 // group has this kind of machine.
 const Machine& machine_of(const replica::Group& group);
+
+// As Machine::show(), for a long read. If the records are on a disk, `view` runs only on a worker.
+Status show_on_worker(Yield& yield, World& world, const Machine& machine, const Machine::View& view);
 
 }  // namespace plumbline::etcd

@@ -264,6 +264,7 @@ http2::GrpcStatus Executor::answer_member(Yield& yield, http2::ServerCall& call)
   if (batch->open > 0) batch->ended.wait_until(yield, world_.tasks, call.deadline());
   // The member answers its clients when it has applied the commands.
   if (is_meant) group_.send_commit_index(ReplicaId(commands.from()));
+  if (options_.complete) options_.complete(yield, batch->replies, call.deadline());
   Replies answer;
   for (replica::Reply& reply : batch->replies) to_wire(std::move(reply), *answer.add_replies());
   call.write(yield, answer.SerializeAsString());

@@ -31,6 +31,8 @@ struct Options {
   // them; refused commands end with kNotReady. Absent: the leader takes commands from all callers.
   std::function<http2::Metadata()> credentials;
   std::function<bool(const http2::Metadata&)> is_member;
+  // The leader may change its replies to another member before it sends them. May be absent.
+  std::function<void(Yield&, std::vector<replica::Reply>&, Instant deadline)> complete = {};
 };
 
 // The answer to a caller without the credentials of a member.

@@ -7,11 +7,13 @@
 #include "nodes/etcd/watch/watch_service.h"
 
 #include <utility>
+#include <string>
 
 #include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/response.h"
 #include "nodes/etcd/state/machine.h"
-#include "nodes/etcd/watch/events.h"
+#include "network/http2/message_reader.h"
+#include "nodes/etcd/range_response.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -57,11 +59,13 @@ const char* text_of(watch::Response::Refusal refusal) {
   return "";
 }
 
+SharedBytes shared(Bytes bytes) { return std::make_shared<HeldBytes>(HeldBytes{std::move(bytes)}); }
+
 }  // namespace
 
 WatchService::WatchService(World& world, replica::Group& group, LiveState& live, Executor& executor,
                            http2::Server& server, Duration progress_interval)
-    : world_(world), group_(group), live_(live), executor_(executor) {
+    : world_(world), group_(group), live_(live), executor_(executor), pages_(world, group) {
   server.add("/etcdserverpb.Watch/Watch",
              [this](Yield& yield, http2::ServerCall call) { return serve(yield, call); });
   world_.tasks.spawn("watch.wake", [this](Yield& yield) { wake_streams(yield); });
@@ -123,19 +127,7 @@ http2::GrpcStatus WatchService::serve(Yield& yield, http2::ServerCall& call) {
     read_requests(reader, call, *stream);
   });
   while (!stream->status) {
-    follow_accounts(*stream);
-    watch::Watches::Next next = live_.watches.next(stream->id);
-    std::optional<watch::Response> response;
-    if (auto* answer = std::get_if<watch::Response>(&next)) {
-      response = std::move(*answer);
-    } else if (const auto* reading = std::get_if<watch::Reading>(&next)) {
-      response = read_history(yield, *stream, *reading);
-    } else {
-      stream->to_send.clear();
-      stream->to_send.wait(yield);
-    }
-    if (response) count(*stream, *response);
-    if (response && !call.write(yield, encode(*std::move(response)))) stream->end();
+    send_next(yield, call, *stream);
     stream->sent.set();
   }
   streams_.erase(stream->id);
@@ -188,40 +180,87 @@ void WatchService::follow_accounts(Stream& stream) {
   live_.watches.revoke(stream.id, [&](const KeyRange& keys) { return may_read(stream, keys); });
 }
 
-std::optional<watch::Response> WatchService::read_history(Yield& yield, Stream& stream,
-                                                          const watch::Reading& reading) {
-  const auto& machine = machine_of(group_);
-  watch::Page page;
-  std::int64_t compacted = 0;
-  const Status read =
-      machine.show(yield, [&](const mvcc::Store& store, const mvcc::Backend& backend) {
-        compacted = store.compacted();
-        if (mvcc::number_of(reading.from.revision) < compacted) return;
-        page = read_events(backend, compacted, reading);
+void WatchService::send_next(Yield& yield, http2::Call& call, Stream& stream) {
+  call.wait_until_writable(yield);
+  if (stream.status) return;
+  follow_accounts(stream);
+  SharedBytes events;
+  watch::Watches::Next next =
+      live_.watches.next(stream.id, [&](const watch::Reading& reading, const watch::Page& page) {
+        events = pages_.encode(reading, page);
+        return events != nullptr;
       });
-  if (!read) {
-    group_.report_damage(read.error());
-    stream.end({http2::GrpcCode::kUnavailable, "the history cannot be read"});
-    return std::nullopt;
+  if (auto* response = std::get_if<watch::Response>(&next)) {
+    count(stream, *response);
+    events_ += std::exchange(response->events, {}).size();
+    Bytes head = encode(*response);
+    const bool is_shared = events && events->room;
+    if (events && !is_shared) head += events->bytes;
+    const bool sent = is_shared ? call.write_shared(yield, {shared(std::move(head)), events})
+                                : call.write(yield, std::move(head));
+    if (!sent) stream.end();
+  } else if (const auto* reading = std::get_if<watch::Reading>(&next)) {
+    send_history(yield, call, stream, *reading);
+  } else {
+    stream.to_send.clear();
+    stream.to_send.wait(yield);
   }
+}
+
+void WatchService::send_history(Yield& yield, http2::Call& call, Stream& stream,
+                                const watch::Reading& reading) {
+  Result<std::vector<EventPages::Page>> pages = pages_.read_response(yield, reading);
+  if (!pages) return end_by_damage(stream, pages.error());
+  const EventPages::Extent& last = *pages->back().extent;
   // Events that the watcher needs are gone. It is cancelled with the compacted revision, because
   // its client would not notice a gap. The events of that revision itself still exist.
-  if (mvcc::number_of(reading.from.revision) < compacted) {
-    live_.watches.compacted(Revision(static_cast<std::uint64_t>(compacted)));
-    return std::nullopt;
-  }
+  if (last.compacted) return live_.watches.compacted(last.compacted);
   // The read may have suspended, and a permission may have been revoked meanwhile.
   follow_accounts(stream);
-  auto response = live_.watches.finish(stream.id, std::move(page));
-  if (!response) world_.tasks.sleep_until(yield, world_.clock.now());  // others have their turn
-  return response;
+  // The core needs only the revision of the last event.
+  watch::Page read{.next = last.next};
+  if (const Revision revision = pages->front().extent->last) read.events = {{.revision = revision}};
+  const std::optional<watch::Response> response = live_.watches.finish(stream.id, std::move(read));
+  if (response) send_pages(yield, call, stream, encode(*response), std::move(*pages));
+}
+
+// A revision may be larger than the memory, so its message leaves one page at a time.
+void WatchService::send_pages(Yield& yield, http2::Call& call, Stream& stream, const Bytes& head,
+                              std::vector<EventPages::Page> pages) {
+  std::uint64_t bytes = head.size();
+  for (const EventPages::Page& page : pages) bytes += page.extent->bytes;
+  if (bytes > kResponseBytesMax) {
+    return stream.end({http2::GrpcCode::kResourceExhausted,
+                       "the events of one revision have " + std::to_string(bytes) +
+                           " bytes, which no message can hold; watch with the option fragment"});
+  }
+  if (!call.write_part(yield, shared(http2::message_prefix(bytes) + head))) return stream.end();
+  for (auto& [extent, events] : pages) {
+    if (extent->bytes == 0) continue;
+    if (!events) {
+      call.wait_until_writable(yield);
+      Result<EventPages::Page> again = pages_.read(yield, extent->reading);
+      if (!again) return end_by_damage(stream, again.error());
+      if (again->extent->bytes != extent->bytes || again->extent->next != extent->next) {
+        return stream.end({http2::GrpcCode::kUnavailable,
+                           "the history was compacted while its events were sent; watch again"});
+      }
+      events = std::move(again->bytes);
+    }
+    if (!call.write_part(yield, std::move(events))) return stream.end();
+    events_ += extent->events;
+  }
+}
+
+void WatchService::end_by_damage(Stream& stream, const Error& error) {
+  group_.report_damage(error);
+  stream.end({http2::GrpcCode::kUnavailable, "the history cannot be read"});
 }
 
 void WatchService::count(Stream& stream, const watch::Response& response) {
   using Kind = watch::Response::Kind;
   if (response.kind == Kind::kCreated) ++stream.watchers;
   if (response.kind == Kind::kCanceled || response.kind == Kind::kCompacted) --stream.watchers;
-  events_ += response.events.size();
 }
 
 WatchService::Counts WatchService::counts() const {
@@ -230,7 +269,7 @@ WatchService::Counts WatchService::counts() const {
   return counts;
 }
 
-Bytes WatchService::encode(watch::Response&& response) const {
+Bytes WatchService::encode(const watch::Response& response) const {
   using Kind = watch::Response::Kind;
   pb::WatchResponse message;
   message.set_watch_id(response.watcher ? response.watcher->value : kNoWatcher);
@@ -240,9 +279,6 @@ Bytes WatchService::encode(watch::Response&& response) const {
   message.set_compact_revision(mvcc::number_of(response.compacted));
   message.set_cancel_reason(text_of(response.refusal));
   message.set_fragment(response.is_fragment);
-  for (const watch::Event& event : response.events) {
-    message.add_events(Bytes(event.value.view()).append(event.previous.view()));
-  }
   return header_at(group_, response.revision) + message.SerializeAsString();
 }
 

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "network/etcd/messages.pb.h"
 #include "network/http2/server.h"
@@ -14,6 +15,7 @@
 #include "nodes/replica/group.h"
 #include "nodes/service/watch/watches.h"
 #include "nodes/world/world.h"
+#include "nodes/etcd/watch/event_pages.h"
 
 namespace plumbline::etcd {
 
@@ -59,15 +61,20 @@ class WatchService {
   void wake_streams(Yield& yield);
   void report_progress(Yield& yield, Duration interval);
   void end_without_leader(Yield& yield);
-  std::optional<watch::Response> read_history(Yield& yield, Stream& stream,
-                                              const watch::Reading& reading);
+  void send_next(Yield& yield, http2::Call& call, Stream& stream);
+  void send_history(Yield& yield, http2::Call& call, Stream& stream, const watch::Reading& reading);
+  void send_pages(Yield& yield, http2::Call& call, Stream& stream, const Bytes& head,
+                  std::vector<EventPages::Page> pages);
+  void end_by_damage(Stream& stream, const Error& error);
   void count(Stream& stream, const watch::Response& response);
-  Bytes encode(watch::Response&& response) const;
+  // Without its events.
+  Bytes encode(const watch::Response& response) const;
 
   World& world_;
   replica::Group& group_;
   LiveState& live_;
   Executor& executor_;
+  EventPages pages_;
   std::map<watch::StreamId, std::shared_ptr<Stream>> streams_;
   std::uint64_t events_ = 0;
 };

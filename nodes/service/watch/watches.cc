@@ -185,11 +185,13 @@ void Watches::wake(StreamId id, Stream& stream) {
   if (std::exchange(stream.waits, false)) woken_.push_back(id);
 }
 
-Watches::Next Watches::next(StreamId id) {
+Watches::Next Watches::next(StreamId id) { return next(id, nullptr); }
+
+Watches::Next Watches::next(StreamId id, const HasRoom& has_room) {
   Stream& stream = streams_.at(id);
   // Nothing may come between the fragments of a revision.
   while (stream.unfinished != 0) {
-    Next next = serve(stream, stream.unfinished);
+    Next next = serve(stream, stream.unfinished, has_room);
     if (next.index() != 0) return next;
   }
   if (!stream.answers.empty()) {
@@ -202,7 +204,7 @@ Watches::Next Watches::next(StreamId id) {
     auto turn = stream.behind.upper_bound(stream.last_served);
     if (turn == stream.behind.end()) turn = stream.behind.begin();
     stream.last_served = *turn;
-    Next next = serve(stream, stream.last_served);
+    Next next = serve(stream, stream.last_served, has_room);
     if (next.index() != 0) return next;
   }
   if (stream.wants_progress && !holds_back_progress(id, stream)) {
@@ -240,7 +242,7 @@ std::optional<Response> Watches::next_progress(Stream& stream) {
   return std::nullopt;
 }
 
-Watches::Next Watches::serve(Stream& stream, Number number) {
+Watches::Next Watches::serve(Stream& stream, Number number, const HasRoom& has_room) {
   const Watcher& watcher = watchers_.at(number);
   Reading reading{.selection = watcher.selection,
                   .from = watcher.from,
@@ -248,8 +250,11 @@ Watches::Next Watches::serve(Stream& stream, Number number) {
                   .bytes = options_.response_bytes,
                   .splits_revisions = watcher.splits_revisions};
   if (watcher.from.revision >= recent_.first()) {
-    auto response = deliver(stream, number, recent_.read(reading));
+    Page page = recent_.read(reading);
+    if (!has_room || page.events.empty() || has_room(reading, page)) {
+    auto response = deliver(stream, number, std::move(page));
     return response ? Next(*std::move(response)) : Next();
+    }
   }
   if (watcher.from.revision < compacted_) {
     Response response{.kind = Response::Kind::kCompacted,

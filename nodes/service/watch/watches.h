@@ -105,6 +105,10 @@ class Watches {
   // or read history and give it to finish().
   using Next = std::variant<std::monostate, Response, Reading>;
   Next next(StreamId stream);
+  // The same, but a page of the shared events becomes a response only if the shell has room for
+  // it. Otherwise the shell gets the reading, so that it holds no event while it waits.
+  using HasRoom = std::function<bool(const Reading&, const Page&)>;
+  Next next(StreamId stream, const HasRoom& has_room);
   // The result of a reading that next() has asked for, to be sent if there is any. If the history
   // was compacted meanwhile, call compacted() and next() instead.
   std::optional<Response> finish(StreamId stream, Page page);
@@ -151,7 +155,7 @@ class Watches {
   bool holds_back_progress(StreamId id, Stream& stream);
   void wake_held_back();
   std::optional<Response> next_progress(Stream& stream);
-  Next serve(Stream& stream, Number number);
+  Next serve(Stream& stream, Number number, const HasRoom& has_room);
   std::optional<Response> deliver(Stream& stream, Number number, Page page);
 
   Options options_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "nodes/storage/sqlite_pages.h"
+#include "nodes/storage/sqlite_wal.h"
 
 namespace plumbline::storage {
 namespace {
@@ -155,6 +156,17 @@ Status Sqlite::commit() {
     sqlite3_exec(database_.get(), "ROLLBACK", nullptr, nullptr, nullptr);
   }
   return std::exchange(status_, {});
+}
+
+Status Sqlite::spill_during(const std::function<Status()>& transaction) {
+  if (Status begun = vfs_.wal().begin_spilling(); !begun) return begun;
+  // These take effect when they are prepared, so they cannot be kept as statements.
+  sqlite3_exec(database_.get(), "PRAGMA cache_spill=ON", nullptr, nullptr, nullptr);
+  Status done = transaction();
+  if (!status_) done = commit();  // which takes the transaction back
+  sqlite3_exec(database_.get(), "PRAGMA cache_spill=OFF", nullptr, nullptr, nullptr);
+  vfs_.wal().end_spilling();
+  return done;
 }
 
 Status Sqlite::checkpoint() {

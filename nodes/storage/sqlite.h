@@ -73,6 +73,9 @@ class Sqlite {
   // Ends the transaction that run("BEGIN") has begun. After kNoSpace, which is not kept, the
   // transaction has had no effect, and another one may begin.
   Status commit();
+  // Runs a whole transaction that may change more pages than fit into memory. They go to the log
+  // before the commit, so any statement may find the disk full. kNoSpace is as after commit().
+  Status spill_during(const std::function<Status()>& transaction);
   // Makes all commits durable in the database file itself, which does not change until the next
   // checkpoint. After kNoSpace, which is not kept, it can be repeated. REQUIRES: no connection is
   // in a transaction.

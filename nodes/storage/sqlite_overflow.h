@@ -30,6 +30,10 @@ class OverflowingFile : public SqliteFile {
   // Errors: kNoSpace while bytes wait.
   Status sync() override;
 
+ protected:
+  // Never holds the bytes in memory, and keeps those after them. REQUIRES: no bytes wait.
+  Status write_in_place(std::uint64_t offset, BytesView bytes) { return SqliteFile::write(offset, bytes); }
+
  private:
   static sqlite3_mutex* make_mutex();
   // Replaces what waits from `offset` on.

@@ -39,6 +39,14 @@ void WalFile::End::add_to_sum(BytesView bytes) {
   second = odd;
 }
 
+void WalFile::End::pass(char* frame) {
+  add_to_sum({frame, kSaltInFrame});
+  add_to_sum({frame + kPageInFrame, kSqlitePageBytes});
+  offset += kFrameBytes;
+  store(frame + kSumInFrame, __builtin_bswap32(first));
+  store(frame + kSumInFrame + 4, __builtin_bswap32(second));
+}
+
 Result<std::size_t> WalFile::read(std::uint64_t offset, std::span<char> into) {
   const std::size_t in_frame =
       offset < kWalHeaderBytes ? 0 : (offset - kWalHeaderBytes) % kFrameBytes;
@@ -65,11 +73,12 @@ Status WalFile::write(std::uint64_t offset, BytesView bytes) {
     salt_ = number_at<std::uint64_t>(bytes, kSaltInHeader);
     committed_ = {.offset = kWalHeaderBytes};
     committed_.add_to_sum(bytes.substr(0, kSumInHeader));
-    return OverflowingFile::write(offset, bytes);
+    return is_spilling_ ? write_in_place(offset, bytes) : OverflowingFile::write(offset, bytes);
   }
   if (committed_.offset == 0) {
     if (Status found = continue_at(offset); !found) return found;
   }
+  if (is_spilling_) return spill(offset, bytes);
   // The commit before this one may have failed in its middle.
   if (offset == committed_.offset) end_ = committed_;
   const std::size_t begun = unwritten_.size() % kFrameBytes;
@@ -103,17 +112,55 @@ Status WalFile::sync() {
 Status WalFile::finish_frame() {
   char* const frame = &unwritten_[unwritten_.size() - kFrameBytes];
   seal_page(page_offset_of(frame), frame + kPageInFrame);
-  end_.add_to_sum({frame, kSaltInFrame});
-  end_.add_to_sum({frame + kPageInFrame, kSqlitePageBytes});
-  end_.offset += kFrameBytes;
-  store(frame + kSumInFrame, __builtin_bswap32(end_.first));
-  store(frame + kSumInFrame + 4, __builtin_bswap32(end_.second));
+  end_.pass(frame);
   const std::uint32_t pages = __builtin_bswap32(load<std::uint32_t>(frame + kCommitInFrame));
   const bool commits = pages != 0;
   if (!commits && unwritten_.size() < kUnwrittenBytesMax) return {};
   Status written = OverflowingFile::write(end_.offset - unwritten_.size(), unwritten_);
   unwritten_.clear();
   if (!written || !commits) return written;
+  committed_ = end_;
+  committed_pages_ = pages;
+  return {};
+}
+
+Status WalFile::begin_spilling() {
+  Status synced = OverflowingFile::sync();
+  is_spilling_ = synced.ok();
+  return synced;
+}
+
+// The frames have no checksums until the commit, so no recovery takes one with an outdated page.
+Status WalFile::spill(std::uint64_t offset, BytesView bytes) {
+  // After the commit, SQLite writes the same checksums as commit_spilled() has.
+  if (offset < committed_.offset) return {};
+  const std::size_t in_frame = (offset - kWalHeaderBytes) % kFrameBytes;
+  std::array<char, kFrameBytes> frame{};
+  if (in_frame == 0 && bytes.size() == kPageInFrame) {
+    bytes.copy(frame.data(), kSaltInFrame);
+    store(&frame[kSaltInFrame], salt_);
+    return write_in_place(offset, {frame.data(), kPageInFrame});
+  }
+  if (in_frame != kPageInFrame || bytes.size() != kSqlitePageBytes) {
+    return Error{Errc::kUnsupported, "SQLite writes a part of a frame of " + path_};
+  }
+  const auto head = OverflowingFile::read(offset - in_frame, {frame.data(), kPageInFrame});
+  if (!head) return head.error();
+  bytes.copy(&frame[kPageInFrame], bytes.size());
+  seal_page(page_offset_of(frame.data()), &frame[kPageInFrame]);
+  Status written = write_in_place(offset, {&frame[kPageInFrame], kSqlitePageBytes});
+  const std::uint32_t pages = __builtin_bswap32(load<std::uint32_t>(&frame[kCommitInFrame]));
+  return written && pages != 0 ? commit_spilled(offset + bytes.size(), pages) : written;
+}
+
+Status WalFile::commit_spilled(std::uint64_t end, std::uint32_t pages) {
+  std::array<char, kFrameBytes> frame{};
+  for (end_ = committed_; end_.offset < end;) {
+    const std::uint64_t offset = end_.offset;
+    if (const auto count = OverflowingFile::read(offset, frame); !count) return count.error();
+    end_.pass(frame.data());
+    if (Status done = write_in_place(offset, {frame.data(), kPageInFrame}); !done) return done;
+  }
   committed_ = end_;
   committed_pages_ = pages;
   return {};

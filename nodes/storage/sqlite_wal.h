@@ -14,7 +14,7 @@ namespace plumbline::storage {
 // Pages get their hashes here already. SQLite checks the log only when it opens the database, and
 // the program `sqlite3` copies the log into the database when it closes that.
 //
-// REQUIRES: SQLite writes frames only in commits.
+// REQUIRES: SQLite writes frames only in commits, except while it is spilling.
 class WalFile final : public OverflowingFile {
  public:
   using OverflowingFile::OverflowingFile;
@@ -26,6 +26,11 @@ class WalFile final : public OverflowingFile {
   Status truncate(std::uint64_t size) override;
   std::uint32_t committed_pages() const { return committed_pages_; }
 
+  // Between two transactions. In the next one, SQLite may write frames early, read them and write
+  // them again. Errors: kNoSpace while earlier bytes wait for space.
+  Status begin_spilling();
+  void end_spilling() { is_spilling_ = false; }
+
  private:
   // A place between two frames, with SQLite's checksum of all before it.
   struct End {
@@ -34,16 +39,21 @@ class WalFile final : public OverflowingFile {
     std::uint32_t second = 0;
 
     void add_to_sum(BytesView bytes);
+    // Goes to the end of this frame, and stores the checksum in it.
+    void pass(char* frame);
   };
 
   Status continue_at(std::uint64_t offset);
   Status finish_frame();
+  Status spill(std::uint64_t offset, BytesView bytes);
+  Status commit_spilled(std::uint64_t end, std::uint32_t pages);
 
   std::uint64_t salt_ = 0;  // distinguishes frames from those of earlier logs in this file
   End committed_;
   std::uint32_t committed_pages_ = 0;  // of the database
   End end_;
   Bytes unwritten_;
+  bool is_spilling_ = false;
 };
 
 }  // namespace plumbline::storage

@@ -147,6 +147,12 @@ std::optional<Problem> problem_of(const Command& command) {
   if (command.writes.size() > kItemsMax) {
     return too_long("the batch", command.writes.size(), "items", kItemsMax);
   }
+  if (repeated_name_bytes(command) > kRepeatedNameBytesMax) {
+    Problem problem = too_long("the name of the namespace, counted once for each item,",
+                               repeated_name_bytes(command), "bytes", kRepeatedNameBytesMax);
+    problem.text += "; split the batch";
+    return problem;
+  }
   for (const Item& item : command.writes) {
     if (auto problem = problem_of_item(item)) return problem;
   }

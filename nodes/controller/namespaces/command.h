@@ -15,6 +15,8 @@ namespace plumbline::namespaces {
 inline constexpr std::size_t kNameBytesMax = 4096;  // of a key, and of a namespace
 inline constexpr std::size_t kValueBytesMax = 1 << 20;
 inline constexpr std::size_t kItemsMax = 50'000;
+// Rows, indexes and events repeat the name of the namespace for each item of a batch.
+inline constexpr std::size_t kRepeatedNameBytesMax = 8 << 20;
 // Replaced values move to the history, and SQLite keeps them in memory until the commit.
 inline constexpr std::size_t kReplacedBytesMax = 32 << 20;
 inline constexpr std::int64_t kTtlMsMax = 1'000'000'000'000;  // 31 years
@@ -67,6 +69,9 @@ struct Command {
 bool is_allowed(const Command& command, const access::Rights& rights);
 // It deletes keys, and writes none.
 bool only_deletes(const Command& command);
+inline std::size_t repeated_name_bytes(const Command& command) {
+  return command.writes.size() * command.space.size();
+}
 inline bool may_replace_too_much(const Command& command) {
   return command.writes.size() * kValueBytesMax > kReplacedBytesMax;
 }

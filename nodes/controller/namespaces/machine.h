@@ -42,9 +42,10 @@ class Machine final : public machine::Machine {
     return tables_ ? tables_->durable() : LogIndex();
   }
   std::optional<std::string> refusal(BytesView command) const override;
-  // Executes the whole batch. apply() returns the answers.
+  // Executes the batch until it is full. apply() returns the answers.
   void expect(Yield& yield, const std::vector<Blob>& commands) override;
   Result<machine::Answer> apply(Yield& yield, LogIndex index, BytesView command) override;
+  bool is_batch_full() const override { return last_of_cut_ && position_.applied == last_of_cut_; }
   Status end_batch(Yield& yield, LogIndex applied) override;
   // Answers with the revision. What clients read comes from show().
   void read(BytesView request, Answered done) override;
@@ -80,6 +81,7 @@ class Machine final : public machine::Machine {
   // Of this batch.
   Batch batch_;
   LogIndex first_;
+  LogIndex last_of_cut_;  // zero: it has all entries that were expected
   bool is_forecast_ = false;
   Status done_;
 };

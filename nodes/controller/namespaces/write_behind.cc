@@ -22,6 +22,13 @@ constexpr std::uint64_t kCachedBytesMax = 12 << 20;
 // Of SQLite's own log. A checkpoint then copies it into the database.
 constexpr std::uint64_t kLogPagesMax = 4000;
 
+// Version 0.2.0 has logged batches whose pages take gigabytes.
+bool exceeds_limit_of_names(const Blob& bytes) {
+  if (bytes.size() * kNameBytesMax <= kRepeatedNameBytesMax) return false;
+  const std::optional<Command> command = decode_command(bytes.view());
+  return command && repeated_name_bytes(*command) > kRepeatedNameBytesMax;
+}
+
 }  // namespace
 
 void add_to_position(Position& position, BytesView command, const machine::Answer& answer,
@@ -62,7 +69,7 @@ Status WriteBehind::enqueue(Yield& yield, const Batch& batch) {
   for (std::size_t i = 0; i < batch.commands.size(); ++i) {
     const Batch::Executed& executed = batch.executed[i];
     const std::uint64_t weight =
-        batch.commands[i].size() + kKeyWeight * executed.command.writes.size();
+        batch.commands[i].size() + kKeyWeight * executed.command.writes.size() + repeated_name_bytes(executed.command);
     queue_.push_back({batch.commands[i], executed.position.digest, weight});
     weight_ += weight;
   }
@@ -104,10 +111,18 @@ Status WriteBehind::commit(Yield& yield, Batch* batch) {
   if (has_failed()) return status_;
   const Queue queue = queue_;  // the event loop adds to it meanwhile
   Result<Position> reached = Errc::kCrashed;
-  status_ = store_->write(yield, [&] {
+  const auto transact = [&] {
     reached = begin(queue, /*must_have_all=*/batch != nullptr);
     if (!reached) return end(reached.error());
     return end(batch == nullptr ? Status() : execute_batch(*reached, *batch));
+  };
+  status_ = store_->write(yield, [&] {
+    if (batch != nullptr && std::ranges::any_of(batch->commands, exceeds_limit_of_names)) {
+      Status done = store_->database().spill_during(transact);
+      // On a full disk, only a transaction in memory finds the answers.
+      if (done || done.error().code != Errc::kNoSpace) return done;
+    }
+    return transact();
   });
   if (!status_) return status_;
   const std::uint64_t entries = reached->applied.value - written_.applied.value;
@@ -137,11 +152,17 @@ Result<Position> WriteBehind::begin(const Queue& queue, bool must_have_all) {
 }
 
 Status WriteBehind::execute_batch(Position& position, Batch& batch) {
-  batch.executed.clear();
+  // The forecast, or an earlier attempt, has answered these already.
+  const std::size_t known = std::exchange(batch.executed, {}).size();
+  std::uint64_t command_bytes = 0;
   for (const Blob& bytes : batch.commands) {
     Result<Batch::Executed> executed = execute_next(position, bytes.view());
     if (!executed) return executed.error();
     batch.executed.push_back(std::move(*executed));
+    command_bytes += bytes.size();
+    const bool is_full = command_bytes > kWeightMax || store_->database().cached_bytes() > kCachedBytesMax;
+    // The batch can end only after a command, because the machine sees no other entry.
+    if (is_full && !bytes.empty() && batch.executed.size() > known) break;
   }
   batch.changes = writer_.save(position);
   return {};

@@ -52,6 +52,7 @@ class WriteBehind : public std::enable_shared_from_this<WriteBehind> {
 
   Result<Position> open(Yield& yield);
   // Executes and commits the commands after the queue. It has their answers also after kNoSpace.
+  // If their changes take much memory, it executes only the first ones.
   Status execute(Yield& yield, Batch& batch);
   // Suspends while the queue is long. REQUIRES: all commands are executed, by a Forecast.
   Status enqueue(Yield& yield, const Batch& batch);

@@ -14,12 +14,18 @@
 #include <utility>
 #include <variant>
 
+#include "nodes/fiber/read_in_room.h"
+
 namespace plumbline::controller {
 namespace {
 
 using namespaces::Tables;
 
 constexpr Duration kHeartbeatEvery = seconds(1);
+// A stream holds these without room, and each may have 4 KiB.
+constexpr std::size_t kSpacesAtOnce = 16;
+// Streams read a commit with more bytes of events from the history.
+constexpr std::size_t kEncodedCommitBytesMax = 16 << 20;
 
 // Keys of one namespace are together, because names have no NUL.
 Bytes watched_key(const std::string& space, const Bytes& key) { return space + '\0' + key; }
@@ -91,12 +97,25 @@ class Feed::Sender {
     return !failure && !has_gap_;
   }
 
+  // Sends the events of `read`, which may be called again when there is room for them.
+  using Events = std::optional<std::vector<Event>>;
+  bool emit_in_room(const std::function<Events()>& read) {
+    Room room;
+    const Events events = read_in_room(yield_, feed_.world_, room, read, [](const Events& all) {
+      std::size_t bytes = 0;
+      if (!all) return bytes;
+      for (const Event& event : *all) bytes += sizeof(event) + event.data.size();
+      return bytes;
+    });
+    return events && emit(*events);
+  }
+
   bool send_state(Revision at) {
     if (!access_.space.empty()) return send_keys(access_.space, at);
     namespaces::Page<namespaces::Usage, std::string> page{.next = ""};
     while (page.next) {
       const std::string after = *page.next;
-      if (!show(at, [&](const Tables& tables) { page = tables.spaces(after, page_size()); }))
+      if (!show(at, [&](const Tables& tables) { page = tables.spaces(after, {page_size().bytes, kSpacesAtOnce}); }))
         return false;
       for (const namespaces::Usage& usage : page.items) {
         if (!send_keys(usage.space, at)) return false;
@@ -109,14 +128,17 @@ class Feed::Sender {
     namespaces::Page<namespaces::Entry, std::string> page{.next = ""};
     while (page.next) {
       const namespaces::Listing listing{.space = space, .after = *page.next, .at = at};
+      const auto read = [&]() -> Events {
       if (!show(at, [&](const Tables& tables) { page = tables.list(listing, page_size()); }))
-        return false;
+        return std::nullopt;
       std::vector<Event> events;
       for (namespaces::Entry& entry : std::exchange(page.items, {})) {
         events.push_back({"kv", Blob(feed_.encode_(space, {entry.key, std::move(entry.value)},
                                                    entry.revision))});
       }
-      if (!emit(events)) return false;
+      return events;
+ };
+      if (!emit_in_room(read)) return false;
     }
     return true;
   }
@@ -126,7 +148,8 @@ class Feed::Sender {
     while (page.next && page.next->revision <= wanted.until) {
       wanted.from = *page.next;
       const auto view = [&](const Tables& tables) { page = tables.changes(wanted, page_size()); };
-      if (!show(wanted.from.revision.previous(), view)) return false;
+      const auto read = [&]() -> Events {
+      if (!show(wanted.from.revision.previous(), view)) return std::nullopt;
       std::vector<Event> events;
       for (const namespaces::Change& change : std::exchange(page.items, {})) {
         events.push_back({"kv", Blob(feed_.encode_(change.space, change.write, change.revision))});
@@ -135,13 +158,17 @@ class Feed::Sender {
       }
       keep_last_ids(events,
                     page.next && !events.empty() && events.back().id == page.next->revision);
-      if (!emit(events)) return false;
+      return events;
+ };
+      if (!emit_in_room(read)) return false;
     }
     return true;
   }
 
   bool send_next() {
-    const watch::Watches::Next next = feed_.watches_.next(id_);
+    Room room;
+    const watch::Watches::Next next = feed_.watches_.next(
+        id_, [&](const watch::Reading&, const watch::Page& page) { return feed_.find_room(page, room); });
     if (const auto* const response = std::get_if<watch::Response>(&next))
       return send_shared(*response);
     if (const auto* const reading = std::get_if<watch::Reading>(&next))
@@ -161,7 +188,7 @@ class Feed::Sender {
     return emit(events);
   }
 
-  // The client lags by more than the shared events.
+  // The client lags by more than the shared events, or the budget has no room for them.
   bool send_latest(watch::Position from) {
     const Revision until = revision();
     feed_.watches_.finish(id_, {.next = {until.next(), 0}});
@@ -203,6 +230,18 @@ void Feed::send_heartbeats(Yield& yield) {
   wake_listeners();
 }
 
+bool Feed::find_room(const watch::Page& page, Room& room) {
+  std::size_t bytes = 0;
+  for (const watch::Event& event : page.events) bytes += event.bytes();
+  if (bytes <= MemoryBudget::kBufferBytes) return true;
+  const watch::Event& first = page.events.front();
+  const std::tuple key(first.revision, Bytes(first.key.view()), bytes);
+  room = rooms_.find(key);
+  if (!room) room = memory_of(world_)->try_take(MemoryUse::kAnswer, bytes);
+  if (room) rooms_.put(key, room);
+  return room != nullptr;
+}
+
 void Feed::wake_listeners() {
   for (const watch::StreamId id : watches_.woken()) {
     if (const auto found = listeners_.find(id); found != listeners_.end())
@@ -223,13 +262,20 @@ void Feed::follow(const namespaces::Changes& changes) {
   if (listeners_.empty()) return begin(changes.summary);
   for (const namespaces::Commit& commit : changes.commits) {
     std::vector<watch::Event> events;
+    std::size_t bytes = 0;
     for (const namespaces::Write& write : commit.writes) {
+      if (bytes > kEncodedCommitBytesMax) break;
       events.push_back({.revision = commit.revision,
                         .deleted = !write.value,
                         .key = Blob(watched_key(commit.space, write.key)),
                         .value = Blob(encode_(commit.space, write, commit.revision))});
+      bytes += events.back().bytes();
     }
-    watches_.changed(std::move(events));
+    if (events.size() < commit.writes.size()) {
+      watches_.changed_up_to(commit.revision);
+    } else {
+      watches_.changed(std::move(events));
+    }
   }
   wake_listeners();
 }

@@ -5,9 +5,12 @@
 #include <optional>
 #include <string_view>
 #include <vector>
+#include <tuple>
 
 #include "nodes/controller/store.h"
 #include "nodes/service/watch/watches.h"
+#include "nodes/service/watch/weak_table.h"
+#include "nodes/world/room.h"
 
 namespace plumbline::controller {
 
@@ -58,6 +61,8 @@ class Feed final : public namespaces::Follower {
   watch::StreamId listen(KeyRange keys);
   void close(watch::StreamId id);
   std::optional<Refusal> check_room() const;
+  // Streams that send the same events share their room. False: the budget has none.
+  bool find_room(const watch::Page& page, Room& room);
   void wake_listeners();
   void send_heartbeats(Yield& yield);
 
@@ -65,6 +70,8 @@ class Feed final : public namespaces::Follower {
   Store& store_;
   const Encode encode_;
   watch::Watches watches_;
+  // By the revision and key of the first event, and the size of all.
+  watch::WeakTable<std::tuple<Revision, Bytes, std::size_t>, MemoryGrant> rooms_;
   std::map<watch::StreamId, Listener> listeners_;
   std::shared_ptr<const access::Rights> rights_;  // that the listeners have checked
 };

@@ -3,11 +3,16 @@
 #include <algorithm>
 #include <type_traits>
 #include <utility>
+#include <memory>
 
 #include "network/controller/kv.pb.h"
+#include "nodes/fiber/read_in_room.h"
+#include "network/http2/message_reader.h"
 
 namespace plumbline::controller {
 namespace {
+
+constexpr std::size_t kFieldsBytes = 64;  // of a response, besides its value
 
 http2::GrpcCode code_of(const Refusal& refusal) {
   switch (refusal.status) {
@@ -34,11 +39,20 @@ Bytes event_to_message(std::string_view space, const namespaces::Write& write, R
 }
 
 // Two messages in a row are one message with the fields of both.
-Bytes message_of(const Feed::Event& event) {
+bool write_event(Yield& yield, http2::Call& call, const Feed::Event& event) {
   KVEvent rest;
   rest.set_event(event.name);
   if (event.id) rest.set_id(event.id->value);
-  return rest.SerializeAsString().append(event.data.view());
+  Bytes part = rest.SerializeAsString();
+  const BytesView data = event.data.view();
+  if (data.size() <= MemoryBudget::kBufferBytes) return call.write(yield, part.append(data));
+  // All streams share the data, and each copies only what its client is about to read.
+  part.insert(0, http2::message_prefix(part.size() + data.size()));
+  for (std::size_t at = 0; at < data.size(); at += MemoryBudget::kBufferBytes) {
+    part += data.substr(at, MemoryBudget::kBufferBytes);
+    if (!call.write_part(yield, shared(std::exchange(part, {})))) return false;
+  }
+  return true;
 }
 
 // Reads the request of a call, completes `access`, and checks both.
@@ -94,7 +108,10 @@ std::optional<Refusal> GrpcService::get(Yield& yield, http2::ServerCall& call) {
   if (auto refusal = receive(yield, store_, call, request, access)) return refusal;
   if (const auto problem = namespaces::problem_of_name("key", request.key()))
     return refusal_of(*problem);
-  const Store::Found found = store_.find(yield, access, request.key());
+  Room room;
+  const Store::Found found = read_in_room(
+      yield, store_.world(), room, [&] { return store_.find(yield, access, request.key()); },
+      [](const Store::Found& one) { return kFieldsBytes + (one.entry ? one.entry->value.data.size() : 0); });
   if (found.refusal) return found.refusal;
   if (!found.entry) return Refusal{404, "the namespace has no such key"};
   KVGetResponse response;
@@ -102,7 +119,7 @@ std::optional<Refusal> GrpcService::get(Yield& yield, http2::ServerCall& call) {
   response.set_type(name_of(found.entry->value.type));
   response.set_revision(found.entry->revision.value);
   response.set_updated_at(found.entry->updated_at);
-  call.write(yield, response.SerializeAsString());
+  call.write(yield, response.SerializeAsString(), std::move(room));
   return std::nullopt;
 }
 
@@ -113,7 +130,7 @@ std::optional<Refusal> GrpcService::watch(Yield& yield, http2::ServerCall& call)
   subscription.state = request.state();
   if (request.has_since()) subscription.since = Revision(request.since());
   if (auto refusal = feed_.accept(yield, subscription)) return refusal;
-  const auto send = [&](const Feed::Event& event) { return call.write(yield, message_of(event)); };
+  const auto send = [&](const Feed::Event& event) { return write_event(yield, call, event); };
   return feed_.stream(yield, subscription,
                       [&](const auto& events) { return std::ranges::all_of(events, send); });
 }

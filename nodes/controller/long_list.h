@@ -15,6 +15,7 @@ struct LongList {
     std::optional<Refusal> refusal;
     Bytes elements;                   // with commas between them
     std::optional<std::string> next;  // none: this is the last page
+    Room room = {};
   };
 
   Bytes head;  // up to the opening bracket
@@ -23,6 +24,9 @@ struct LongList {
   // Also called after the handler of the request has returned.
   std::function<Page(Yield&, const std::string& after)> read;
 };
+
+// The same list, whose pages wait for room in the budget.
+LongList within_budget(World& world, LongList list);
 
 // With the parameter `limit`, only the first page is sent.
 http1::Response respond_with(Yield& yield, const Call& call, LongList list);

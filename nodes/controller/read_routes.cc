@@ -7,6 +7,7 @@
 #include "nodes/controller/json.h"
 #include "nodes/controller/long_list.h"
 #include "nodes/controller/routes.h"
+#include "nodes/world/memory_budget.h"
 
 namespace plumbline::controller {
 namespace {
@@ -122,7 +123,7 @@ Response list_keys(Store& store, Feed& feed, bool values, Yield& yield, const Ca
     return page;
   };
   const Bytes head = values ? "[" : "{\"namespace\":" + quote(listing.space) + ",\"keys\":[";
-  Response response = respond_with(yield, call, {head, values ? "]" : "]}", listing.at, read});
+  Response response = respond_with(yield, call, within_budget(store.world(), {head, values ? "]" : "]}", listing.at, read}));
   if (response.status != 410 || call.revision("revision")) return response;
   return refuse({503, "keys change faster than the history keeps them; repeat the request"});
 }
@@ -146,14 +147,23 @@ Response get_history(Store& store, Yield& yield, const Call& call) {
   return refusal ? refuse(*refusal) : response;
 }
 
-Bytes to_event_stream(const std::vector<Feed::Event>& events) {
+// Long data leaves from the bytes that all streams share. It is JSON, which has a single line.
+bool write_events(const std::vector<Feed::Event>& events, http1::WriteBody& write) {
+  constexpr BytesView kEnd = "\n\n";
   Bytes bytes;
   for (const auto& [name, data, id] : events) {
-    http1::ServerEvent event{name, data.empty() ? "{}" : Bytes(data.view())};
+    if (bytes.size() > MemoryBudget::kBufferBytes && !write(std::exchange(bytes, {}))) return false;
+    const bool is_long = data.size() > MemoryBudget::kBufferBytes;
+    http1::ServerEvent event{name};
+    if (!is_long) event.data = data.empty() ? "{}" : data.view();
     if (id) event.id = std::to_string(id->value);
     bytes += http1::encode(event);
+    if (!is_long) continue;
+    bytes.resize(bytes.size() - kEnd.size());
+    if (!write(bytes) || !write(data.view())) return false;
+    bytes = kEnd;
   }
-  return bytes;
+  return write(bytes);
 }
 
 Response open_stream(Feed& feed, Yield& yield, const Call& call) {
@@ -168,7 +178,7 @@ Response open_stream(Feed& feed, Yield& yield, const Call& call) {
                     .headers = {{"cache-control", "no-store"}}};
   response.stream = [&feed, subscription](Yield& own, http1::WriteBody write) {
     feed.stream(own, subscription,
-                [&](const auto& events) { return write(to_event_stream(events)); });
+                [&](const auto& events) { return write_events(events, write); });
   };
   return response;
 }

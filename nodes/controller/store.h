@@ -68,6 +68,7 @@ class Store {
   Refusal report_damage(const Error& error);
 
   const namespaces::Machine& machine() const { return machine_of(group_); }
+  World& world() const { return world_; }
   LiveState& live() { return *live_; }
   const forward::Executor& executor() const { return executor_; }
   const Guard& guard() const { return guard_; }

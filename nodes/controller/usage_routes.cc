@@ -41,7 +41,7 @@ Response with_spaces(Store& store, Yield& yield, const Call& call, const Bytes& 
   };
   return respond_with(
       yield, call,
-      {"{" + members + "\"namespaces\":[", "]}", store.live().summary().revision, read});
+      within_budget(store.world(), {"{" + members + "\"namespaces\":[", "]}", store.live().summary().revision, read}));
 }
 
 Response list_spaces(Store& store, Yield& yield, const Call& call) {

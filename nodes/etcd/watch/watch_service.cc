@@ -14,6 +14,7 @@
 #include "nodes/etcd/state/machine.h"
 #include "network/http2/message_reader.h"
 #include "nodes/etcd/range_response.h"
+#include "nodes/fiber/read_in_room.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -58,8 +59,6 @@ const char* text_of(watch::Response::Refusal refusal) {
   }
   return "";
 }
-
-SharedBytes shared(Bytes bytes) { return std::make_shared<HeldBytes>(HeldBytes{std::move(bytes)}); }
 
 }  // namespace
 

@@ -2,9 +2,12 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <algorithm>
 
 #include "nodes/partition/service.h"
 #include "nodes/world/address.h"
+#include "nodes/fiber/read_in_room.h"
+#include "nodes/partition/two_phase/coordinator.h"
 
 namespace plumbline::partition {
 namespace {
@@ -13,6 +16,15 @@ const trace::Probe kForwarded{"partition.forwarded", trace::Probe::Need::kOption
 
 constexpr int kTxnOperationsMax = 128;
 constexpr int kLocatedMax = 1000;
+
+std::size_t result_bytes_max(const mkv::Command& command) {
+  std::size_t bytes = 0;
+  for (const mkv::Operation& one : command.operations()) {
+    if (one.kind() == mkv::Operation::GET || one.kind() == mkv::Operation::CALL)
+      bytes += pipeline::kRequestBytesMax;
+  }
+  return std::min(bytes, two_phase::kAnswerBytesMax);
+}
 
 class DataService final : public Service {
  public:
@@ -46,7 +58,7 @@ class DataService final : public Service {
   Answer get(Yield& yield, mkv::GetRequest& request, Instant deadline) {
     mkv::Call call;
     add_operation(call, mkv::Operation::GET, request.key());
-    return answer_of_row(execute(yield, call, deadline));
+    return read(yield, deadline, [&](Instant end) { return answer_of_row(execute(yield, call, end)); });
   }
 
   Answer remove(Yield& yield, mkv::RemoveRequest& request, Instant deadline) {
@@ -63,7 +75,18 @@ class DataService final : public Service {
     }
     mkv::Call call;
     call.mutable_command()->mutable_operations()->Swap(request.mutable_operations());
-    return answer_of(execute(yield, call, deadline));
+    const auto run = [&](Instant end) { return answer_of(execute(yield, call, end)); };
+    if (pipeline::only_reads(call.command())) return read(yield, deadline, run);
+    // A write cannot be repeated, so it needs room for its longest answer before it begins.
+    const std::size_t bytes = std::min(result_bytes_max(call.command()), memory_of(context_.world)->share(MemoryUse::kAnswer));
+    Room room = wait_for_room(yield, context_.world, MemoryUse::kAnswer, bytes, deadline);
+    if (!room) {
+      return {http2::GrpcCode::kResourceExhausted,
+              "nothing was done, because the answers to other clients fill the memory; try again"};
+    }
+    Answer answer = run(deadline);
+    if (bytes > 0) answer.room = std::move(room);
+    return answer;
   }
 
   Answer scan(Yield& yield, mkv::ScanRequest& request, Instant deadline) {
@@ -75,7 +98,7 @@ class DataService final : public Service {
     call.set_kind(mkv::Call::SCAN);
     call.set_key(request.start());
     *call.mutable_scan() = request;
-    return answer_of(route(yield, call, deadline));
+    return read(yield, deadline, [&](Instant end) { return answer_of(route(yield, call, end)); });
   }
 
   Answer binlog(Yield& yield, mkv::BinlogRequest& request, Instant deadline) {
@@ -83,11 +106,27 @@ class DataService final : public Service {
     call.set_kind(mkv::Call::BINLOG);
     call.set_key(request.key());
     *call.mutable_binlog() = request;
-    return answer_of(route(yield, call, deadline));
+    return read(yield, deadline, [&](Instant end) { return answer_of(route(yield, call, end)); });
+  }
+
+  Answer locate(Yield& yield, mkv::GetRequest& request, Instant deadline) {
+    return read(yield, deadline, [&](Instant) { return find_partitions(request); });
+  }
+
+  // The wait for room does not count for the time of an attempt.
+  template <class Run>
+  Answer read(Yield& yield, Instant deadline, const Run& run) {
+    const Duration time = deadline - context_.world.clock.now();
+    Room room;
+    Answer answer = read_in_room(
+        yield, context_.world, room, [&] { return run(context_.after(time)); },
+        [](const Answer& one) { return one.message.size(); });
+    answer.room = std::move(room);
+    return answer;
   }
 
   // While the store is being created, the answer has no partitions.
-  Answer locate(Yield& /*yield*/, mkv::GetRequest& request, Instant /*deadline*/) {
+  Answer find_partitions(const mkv::GetRequest& request) {
     mkv::Partitions found;
     const auto& jobs = context_.registry().state().jobs();
     if (context_.registry().placements().empty() ||

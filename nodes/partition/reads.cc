@@ -14,6 +14,8 @@
 #include "nodes/partition/host/reader.h"
 #include "nodes/partition/pipeline/timestamps.h"
 #include "nodes/partition/two_phase/ledger.h"
+#include "nodes/fiber/read_in_room.h"
+#include "nodes/partition/two_phase/coordinator.h"
 
 namespace plumbline::partition {
 namespace {
@@ -109,7 +111,7 @@ std::optional<Reading> Reads::settle(Yield& yield, GroupId group, Instant deadli
 
 Result<mkv::Reply> Reads::get(Yield& yield, const Reading& at, const mkv::Command& command,
                               std::uint64_t& first_expiry) const {
-  auto rows = read_rows(yield, *at.view, *at.record, command);
+  auto rows = read_rows(yield, *at.view, *at.record, command, {}, &context_.options.functions);
   if (!rows) return rows.error();
   for (const auto& [key, row] : *rows) note_expiry(row, at, first_expiry);
   return pipeline::evaluate(command, std::move(*rows), at.record->state().timestamp(),
@@ -135,10 +137,12 @@ mkv::Reply Reads::read(Yield& yield, GroupId group, const mkv::Call& call, Insta
     // A split may have taken the keys away during the wait.
     if (!range_of(shape).contains(call.key()) || !pipeline::serves(shape, call.command())) break;
     std::uint64_t first_expiry = UINT64_MAX;
+    Room reading = wait_to_read(yield, context_.world, two_phase::kAnswerBytesMax);
     Result<mkv::Reply> reply =
         call.kind() == mkv::Call::SCAN     ? scan(yield, *at, call.scan(), first_expiry)
         : call.kind() == mkv::Call::BINLOG ? read_binlog(yield, *at, call.binlog())
                                            : get(yield, *at, call.command(), first_expiry);
+    reading.reset();
     if (!reply) {
       context_.parts->storage().halt(reply.error());
       break;

@@ -10,6 +10,7 @@
 #include "nodes/replica/hosted_groups.h"
 #include "nodes/world/address.h"
 #include "nodes/world/node_streams.h"
+#include "nodes/partition/two_phase/coordinator.h"
 
 namespace plumbline::partition {
 namespace {
@@ -113,11 +114,14 @@ std::vector<mkv::Reply> Router::send_all(Yield& yield, const std::vector<mkv::Ca
   constexpr std::size_t kFibersMax = 32;
   std::vector<mkv::Reply> replies(calls.size());
   std::size_t next = 0;
+  std::size_t result_bytes = 0;
   std::size_t running = std::min(calls.size(), kFibersMax);
   fiber::Event ended;
   const auto work = [&](Yield& own) {
-    for (std::size_t i = next++; i < calls.size(); i = next++)
+    for (std::size_t i = next++; i < calls.size(); i = next++) {
       replies[i] = send(own, calls[i], context_.after(context_.options.patience));
+      two_phase::drop_excess_results(replies[i], result_bytes);
+    }
     if (--running == 0) ended.set();
   };
   if (calls.empty()) return replies;

@@ -26,6 +26,7 @@ class Service {
 
     http2::GrpcStatus status;
     Bytes message;
+    Room room;  // of a long message
   };
 
   virtual ~Service() = default;

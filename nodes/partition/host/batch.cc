@@ -65,7 +65,7 @@ Result<mkv::Reply> Batch::apply(Yield& yield, LogIndex index, const mkv::Command
   if (!pipeline::keys_to_read(command).empty() && pipeline::serves(state.shape(), command)) {
     // A command must see the earlier writes of its batch. Replicas cut the log into different
     // batches, and would otherwise decide a comparison differently.
-    rows = read_rows(yield, *parts_.storage().view(), record_, command, writes_);
+    rows = read_rows(yield, *parts_.storage().view(), record_, command, writes_, &ports.functions);
     if (!rows) return rows.error();
   }
   // After a crash, entries may meet other writes that were not logged.

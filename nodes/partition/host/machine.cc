@@ -13,6 +13,7 @@ namespace {
 
 const trace::Probe kImageLoaded{"partition.snapshot_loaded", trace::Probe::Need::kOptional};
 constexpr const char* kNoCommand = "no command of a partition, or one of another version";
+constexpr std::size_t kBatchBytesMax = 4 << 20;
 
 class PartMachine final : public machine::Machine {
  public:
@@ -53,10 +54,14 @@ class PartMachine final : public machine::Machine {
     if (!command) return Error{Errc::kInvalid, kNoCommand};
     const Result<mkv::Reply> reply = batch(yield).apply(yield, index, *command);
     if (!reply) return reply.error();
-    return machine::Answer{.revision = revision(), .value = reply->SerializeAsString()};
+    machine::Answer answer{.revision = revision(), .value = reply->SerializeAsString()};
+    batch_bytes_ += bytes.size() + answer.value->size();
+    return answer;
   }
+  bool is_batch_full() const override { return batch_bytes_ >= kBatchBytesMax; }
 
   Status end_batch(Yield& yield, LogIndex applied) override {
+    batch_bytes_ = 0;
     if (loaded_ != nullptr) {
       if (!parts_->has_group(group_)) return {};
       parts_->world().trace.reached(kImageLoaded);
@@ -105,6 +110,7 @@ class PartMachine final : public machine::Machine {
   GroupId group_;
   std::shared_ptr<Part> part_;
   std::unique_ptr<Batch> batch_;
+  std::size_t batch_bytes_ = 0;  // of its commands and answers, which have all values that it writes
   std::unique_ptr<Loaded> loaded_;
 };
 

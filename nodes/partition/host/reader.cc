@@ -3,7 +3,9 @@
 namespace plumbline::partition {
 
 Result<pipeline::Rows> read_rows(Yield& yield, state_store::View& view, const mkv::Record& record,
-                                 const mkv::Command& command, const state_store::Writes& recent) {
+                                 const mkv::Command& command, const state_store::Writes& recent, const pipeline::Functions* functions) {
+  constexpr std::size_t kDropEveryBytes = 4 << 20;
+  std::size_t bytes = 0;
   pipeline::Rows rows;
   for (const auto& [key, with_value] : pipeline::keys_to_read(command)) {
     const Bytes place = row_key(record, key);
@@ -11,6 +13,10 @@ Result<pipeline::Rows> read_rows(Yield& yield, state_store::View& view, const mk
     const auto stored = written == recent.end() ? view.get(yield, place) : written->second;
     if (!stored) return stored.error();
     if (*stored) rows.emplace(key, decode_row(key, **stored, with_value));
+    if (*stored && with_value) bytes += (*stored)->size();
+    if (functions == nullptr || bytes < kDropEveryBytes) continue;
+    pipeline::drop_needless_values(command, rows, *functions);
+    bytes = 0;
   }
   return rows;
 }

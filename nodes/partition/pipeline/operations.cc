@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "nodes/partition/placement/shape.h"
 #include "nodes/partition/two_phase/coordinator.h"
@@ -14,6 +15,7 @@ constexpr int kTtlSecondsMax = 1'000'000'000;
 constexpr int kMicrosecondsPerSecond = 1'000'000;
 // With its key, the result of a function fits into a request.
 constexpr std::size_t kResultBytesMax = kRequestBytesMax - 2 * placement::kKeyBytesMax;
+constexpr std::size_t kShortValueBytes = 4096;
 
 std::uint64_t expiry_of(const mkv::Operation& write, std::uint64_t timestamp) {
   if (write.ttl_seconds() == 0) return 0;
@@ -83,6 +85,37 @@ std::map<BytesView, bool> keys_to_read(const mkv::Command& command) {
 
 bool has_expired(const mkv::Row& row, std::uint64_t timestamp) {
   return row.expires() != 0 && row.expires() <= timestamp;
+}
+
+void drop_needless_values(const mkv::Command& command, Rows& rows, const Functions& functions) {
+  // In this order, a row is alive only if all before it are. Zero, for no expiry, comes first.
+  std::vector<mkv::Row*> by_expiry;
+  for (auto& [key, row] : rows) {
+    if (row.value().size() > kShortValueBytes) by_expiry.push_back(&row);
+  }
+  std::stable_sort(by_expiry.begin(), by_expiry.end(), [](const mkv::Row* a, const mkv::Row* b) {
+    return a->expires() - 1 > b->expires() - 1;
+  });
+  std::size_t reported = 0;
+  bool is_refused = false;
+  for (mkv::Row* const row : by_expiry) {
+    mkv::Command own;
+    bool is_expected = false;
+    for (const mkv::Operation& one : command.operations()) {
+      if (one.key() != row->key()) continue;
+      *own.add_operations() = one;
+      is_expected = is_expected || one.equals() == row->value();
+    }
+    bool is_needless = is_refused;
+    if (!is_refused) {
+      const mkv::Reply alone = evaluate(own, {{row->key(), *row}}, 0, functions).reply;
+      for (const mkv::Row& result : alone.response().rows()) reported += result.value().size();
+      is_refused = alone.response().status() != mkv::SUCCESS || reported > two_phase::kAnswerBytesMax;
+      const mkv::Operation::Kind first = own.operations(0).kind();
+      is_needless = !is_refused && (first == mkv::Operation::PUT || first == mkv::Operation::REMOVE);
+    }
+    if (is_needless && !is_expected) Bytes().swap(*row->mutable_value());
+  }
 }
 
 Evaluation evaluate(const mkv::Command& command, Rows rows, std::uint64_t timestamp,

@@ -29,6 +29,11 @@ struct Evaluation {
   std::vector<mkv::Row> writes;  // sorted by key, without etags
 };
 
+// Empties long values that evaluate() does not need: they are only replaced, or it refuses the
+// command in any case. What the command writes stays the same, for each timestamp. REQUIRES: rows
+// that are added later have greater keys; no problem_of().
+void drop_needless_values(const mkv::Command& command, Rows& rows, const Functions& functions);
+
 // Executes the operations on those rows of keys_to_read() that exist. REQUIRES: no problem_of().
 Evaluation evaluate(const mkv::Command& command, Rows rows, std::uint64_t timestamp,
                     const Functions& functions);

@@ -26,6 +26,14 @@ mkv::Reply refuse_long_answer() {
       "the results have more than " + std::to_string(kAnswerBytesMax) + " bytes; use fewer keys");
 }
 
+void drop_excess_results(mkv::Reply& vote, std::size_t& bytes) {
+  if (vote.response().status() != mkv::SUCCESS) return;
+  for (mkv::Row& row : *vote.mutable_response()->mutable_rows()) {
+    if (bytes > kAnswerBytesMax) Bytes().swap(*row.mutable_value());
+    bytes += row.value().size();
+  }
+}
+
 Coordinator::Coordinator(Bytes id, std::uint64_t round, mkv::Command request)
     : request_(std::move(request)) {
   txn_.set_id(std::move(id));

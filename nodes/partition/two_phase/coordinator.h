@@ -17,6 +17,9 @@ namespace plumbline::two_phase {
 // that nothing was done.
 inline constexpr std::size_t kAnswerBytesMax = 3 << 20;
 mkv::Reply refuse_long_answer();
+// Adds the values of a vote to `bytes`, which has those of the earlier votes. Once these exceed the
+// limit, the coordinator will refuse the transaction, so further values are emptied.
+void drop_excess_results(mkv::Reply& vote, std::size_t& bytes);
 
 // Takes one transaction through two-phase commit, in rounds of calls. Votes and decision are in the
 // logs of the groups, so a coordinator may vanish at any time: participants then resume its work.

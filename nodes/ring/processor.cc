@@ -13,6 +13,9 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
+#include <memory>
+
+#include "nodes/fiber/read_in_room.h"
 
 namespace plumbline::ring {
 namespace {
@@ -21,6 +24,10 @@ using quorum::Operation;
 
 const trace::Probe kSentOn{"ring.read_sends_copy_on", trace::Probe::Need::kOptional};
 const trace::Probe kRedirected{"ring.operation_meets_new_ring", trace::Probe::Need::kOptional};
+
+// The copies of the owners, and the joined one.
+constexpr std::size_t kReadBytesMax = 4 * kValueBytesMax;
+constexpr Duration kReadTurn = milliseconds(250);
 
 // The count of starts begins again on an empty disk, so versions name a start by a random number.
 Incarnation draw_incarnation(World& world) {
@@ -43,7 +50,13 @@ Processor::Processor(World& world, const Options& options, LocalKVRepo& local, R
 }
 
 Answer Processor::get(Yield& yield, const Bytes& key) {
-  return run(yield, key, Operation(key, *options_.merger));
+  // A read that waits for silent owners gives up its turn, so that other keys stay available.
+  const auto turn = std::make_shared<Room>(wait_to_read(yield, world_, kReadBytesMax));
+  const TimerId timer = world_.tasks.call_at(world_.clock.now() + kReadTurn, [turn] { turn->reset(); });
+  Answer answer = run(yield, key, Operation(key, *options_.merger));
+  world_.tasks.cancel_timer(timer);
+  turn->reset();
+  return answer;
 }
 
 Answer Processor::add_or_update(Yield& yield, const Bytes& key, Bytes value) {

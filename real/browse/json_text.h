@@ -5,6 +5,7 @@
 
 #include "nodes/base/base64.h"
 #include "nodes/controller/json.h"
+#include "nodes/world/room.h"
 
 // Writes the JSON of responses.
 namespace plumbline::browse {
@@ -25,6 +26,8 @@ class Object {
 
   std::size_t size() const { return members_.size(); }
   Bytes finish() const { return "{" + members_ + "}"; }
+
+  Room room;  // of a whole response
 
  private:
   Bytes members_;

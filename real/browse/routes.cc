@@ -5,6 +5,7 @@
 
 #include "network/http2/status.h"
 #include "nodes/controller/router.h"
+#include "nodes/fiber/read_in_room.h"
 
 namespace plumbline::browse {
 namespace {
@@ -31,6 +32,11 @@ constexpr std::array<Route, 11> kRoutes{{
     {"delete-prefix", Needs::kWrite, "namespace, prefix, after, revision", delete_prefix},
 }};
 
+std::size_t size_of(const Answer& answer) {
+  const auto* const object = std::get_if<Object>(&answer);
+  return object != nullptr ? object->size() + 2 : 0;  // with its braces
+}
+
 Answer run_route(const Route& route, Yield& yield, World& world, Store& store,
                  const http1::Request& request) {
   Result<Arguments> arguments = parse_arguments(request.body, route.members);
@@ -39,7 +45,11 @@ Answer run_route(const Route& route, Yield& yield, World& world, Store& store,
   if (access.needs == Needs::kToken && !access.space.empty()) access.needs = Needs::kRead;
   if (const auto refusal = store.admit(yield, access)) return *refusal;
   Call call{std::move(*arguments), yield, world, store, std::move(access)};
-  return route.run(call);
+  if (route.needs == Needs::kWrite) return route.run(call);
+  Room room;
+  Answer answer = read_in_room(yield, world, room, [&] { return route.run(call); }, size_of);
+  if (auto* const object = std::get_if<Object>(&answer)) object->room = std::move(room);
+  return answer;
 }
 
 }  // namespace
@@ -55,7 +65,8 @@ void add_route(const Mount& mount, const char* name,
                      http1::Response response = object != nullptr
                                                     ? controller::json_response(object->finish())
                                                     : controller::refuse(std::get<Refusal>(answer));
-                     response.headers.emplace_back("cache-control", "no-store");
+if (object != nullptr) response.room = object->room;
+ response.headers.emplace_back("cache-control", "no-store");
                      response.headers.emplace_back("x-content-type-options", "nosniff");
                      return response;
                    });

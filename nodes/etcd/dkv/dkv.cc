@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <utility>
+#include <type_traits>
 
 #include "network/etcd/messages.pb.h"
 #include "nodes/base/base64.h"
 #include "nodes/etcd/dkv/dkv_json.h"
 #include "nodes/raft/membership.h"
+#include "nodes/fiber/read_in_room.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -45,7 +47,8 @@ http1::Limits http_limits_for(const RequestLimits& requests) {
 
 Dkv::Dkv(World& world, replica::Group& group, Executor& executor, http2::Server& grpc,
          const RequestLimits& limits, http1::Server* http)
-    : group_(group),
+    : world_(world),
+      group_(group),
       executor_(executor),
       rest_(http != nullptr ? *http : own_rest_.emplace(world, http_limits_for(limits))) {
   add(grpc, "/dkv.v0.KVStore/Put", &Dkv::put);
@@ -79,9 +82,16 @@ void Dkv::add(http2::Server& grpc, const char* name, Run<Request, Reply> run) {
     if (!message || !request.ParseFromString(*message)) {
       return {GrpcCode::kInternal, "the request is no message of its method"};
     }
-    Reply reply;
-    GrpcStatus status = (this->*run)(yield, request, call.deadline(), reply);
-    if (status.ok()) call.write(yield, reply.SerializeAsString());
+    GrpcStatus status;
+    const auto ask = [&] {
+      Reply reply;
+      status = (this->*run)(yield, request, call.deadline(), reply);
+      return reply.SerializeAsString();
+    };
+    Room room;
+    Bytes reply = std::is_same_v<Request, v0::GetRequest>
+                      ? read_in_room(yield, world_, room, ask, std::ranges::size) : ask();
+    if (status.ok()) call.write(yield, std::move(reply), std::move(room));
     return status;
   });
 }

@@ -46,6 +46,7 @@ class Dkv {
   http1::Response answer(Yield& yield, const std::optional<Request>& request,
                          Run<Request, Reply> run);
 
+  World& world_;
   const replica::Group& group_;
   Executor& executor_;
   std::optional<http1::Server> own_rest_;

@@ -26,21 +26,24 @@ void append_varint(Bytes& bytes, std::uint64_t number) {
 
 }  // namespace
 
+std::optional<Piece> take_piece(BytesView& message) {
+  const std::optional<std::uint64_t> tag = take_varint(message);
+  const std::optional<std::uint64_t> number = take_varint(message);
+  if (!tag || !number) return std::nullopt;
+  const std::uint64_t encoding = *tag % (1U << kEncodingBits);
+  if (encoding == kVarint) return Piece{.field = *tag >> kEncodingBits, .number = *number};
+  if (encoding != kWithLength || *number > message.size()) return std::nullopt;
+  const Piece piece{.field = *tag >> kEncodingBits, .bytes = message.substr(0, *number)};
+  message.remove_prefix(*number);
+  return piece;
+}
+
 std::optional<std::vector<Piece>> split_message(BytesView message) {
   std::vector<Piece> pieces;
   while (!message.empty()) {
-    const std::optional<std::uint64_t> tag = take_varint(message);
-    const std::optional<std::uint64_t> number = take_varint(message);
-    if (!tag || !number) return std::nullopt;
-    const std::uint64_t encoding = *tag % (1U << kEncodingBits);
-    if (encoding == kVarint) {
-      pieces.push_back({.field = *tag >> kEncodingBits, .number = *number});
-    } else if (encoding == kWithLength && *number <= message.size()) {
-      pieces.push_back({.field = *tag >> kEncodingBits, .bytes = message.substr(0, *number)});
-      message.remove_prefix(*number);
-    } else {
-      return std::nullopt;
-    }
+    const std::optional<Piece> piece = take_piece(message);
+    if (!piece) return std::nullopt;
+    pieces.push_back(*piece);
   }
   return pieces;
 }

@@ -16,6 +16,8 @@ struct Piece {
   BytesView bytes;
 };
 
+// Removes the first field. Nothing when the bytes begin with none.
+std::optional<Piece> take_piece(BytesView& message);
 // Nothing when the bytes are no message.
 std::optional<std::vector<Piece>> split_message(BytesView message);
 

@@ -44,14 +44,14 @@ bool write_event(Yield& yield, http2::Call& call, const Feed::Event& event) {
   rest.set_event(event.name);
   if (event.id) rest.set_id(event.id->value);
   Bytes part = rest.SerializeAsString();
-  const BytesView data = event.data.view();
-  if (data.size() <= MemoryBudget::kBufferBytes) return call.write(yield, part.append(data));
-  // All streams share the data, and each copies only what its client is about to read.
+  BytesView data = event.data.view();
   part.insert(0, http2::message_prefix(part.size() + data.size()));
-  for (std::size_t at = 0; at < data.size(); at += MemoryBudget::kBufferBytes) {
-    part += data.substr(at, MemoryBudget::kBufferBytes);
-    if (!call.write_part(yield, shared(std::exchange(part, {})))) return false;
-  }
+  // All streams share the data, and each copies only what its client is about to read.
+  do {
+    const BytesView piece = data.substr(0, MemoryBudget::kBufferBytes);
+    data.remove_prefix(piece.size());
+    if (!call.write_part(yield, shared(std::exchange(part, {}).append(piece)))) return false;
+  } while (!data.empty());
   return true;
 }
 

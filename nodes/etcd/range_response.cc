@@ -13,7 +13,8 @@
 namespace plumbline::etcd {
 
 std::uint64_t response_limit(const MemoryBudget& budget, std::uint64_t chosen) {
-  const std::uint64_t bytes = chosen != 0 ? chosen : budget.limit();
+  // The default budget is a quarter of the memory, so a response and one copy of it still fit.
+  const std::uint64_t bytes = chosen != 0 ? chosen : budget.limit() / 2 * 3;
   return bytes != 0 ? std::min(bytes, kResponseBytesMax) : kResponseBytesMax;
 }
 

@@ -12,7 +12,7 @@ namespace plumbline::etcd {
 // Protobuf has no longer messages.
 inline constexpr std::uint64_t kResponseBytesMax = (std::uint64_t{1} << 31) - 1024;
 
-// The memory that one response may take: `chosen`, or the whole budget if that is zero.
+// The memory that one response may take: `chosen`. If that is zero, it follows the budget.
 std::uint64_t response_limit(const MemoryBudget& budget, std::uint64_t chosen);
 // The size of a response is not known before it is read. This is the limit of the next attempt,
 // after one with `bytes` has failed.

@@ -267,6 +267,7 @@ void SqliteVfs::allow_overflow(std::uint64_t bytes) {
 }
 
 PageFile& SqliteVfs::pages() { return *registered_->shared->pages; }
+WalFile& SqliteVfs::wal() { return *registered_->shared->wal; }
 
 std::optional<Error> SqliteVfs::take_problem() {
   return std::exchange(registered_->problem, std::nullopt);

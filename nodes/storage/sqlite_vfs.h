@@ -10,6 +10,7 @@
 namespace plumbline::storage {
 
 class PageFile;
+class WalFile;
 
 // Lets one connection of SQLite use the files of a node. The connection is opened with name(), and
 // closed before this is destroyed. SQLite blocks the thread for the disk.
@@ -25,6 +26,7 @@ class SqliteVfs {
   const char* name() const;
   // REQUIRES: the database is open.
   PageFile& pages();
+  WalFile& wal();
   // See OverflowingFile, for the write-ahead log. REQUIRES: the database is open.
   void allow_overflow(std::uint64_t bytes);
   // The size of the database that the last commit has written to the log; 0 before the first one.

@@ -12,6 +12,7 @@
 #include "nodes/etcd/mvcc/memory_backend.h"
 #include "nodes/etcd/requests.h"
 #include "nodes/service/access/secrets.h"
+#include "nodes/etcd/outline.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -33,11 +34,16 @@ std::size_t take_byte(BytesView& input) {
   return byte;
 }
 
-void check(mvcc::Store& store, const Request& request) {
+void check(mvcc::Store& store, const mvcc::Backend& records, const Request& request) {
   const std::uint64_t digest = store.digest();
   const Revision revision = store.revision();
   const Review reviewed = review(request);
-  const std::optional<machine::Answer> answer = execute(store, request);
+  const std::optional<machine::Answer> answer = execute(store, request, /*bytes_max=*/300);
+  const auto fills = [&](BytesView outline) {
+    return fill_outline(records, store.compacted(), outline, {1 << 20, 1 << 20}).index() == 0;
+  };
+  fills(request.message);
+  require(!answer || !is_outline(*answer) || fills(*answer->value), "an outline can be filled");
   require(answer.has_value() == !reviewed.refusal, "a request is refused before the log, or never");
   if (!answer || reviewed.read_only || !status_of(*answer).ok()) {
     require(store.digest() == digest, "reads and refused requests change nothing");
@@ -76,7 +82,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const std::size_t length = etcd::take_byte(input);
     const BytesView message = input.substr(0, length);
     input.remove_prefix(message.size());
-    etcd::check(store, {method, message});
+    etcd::check(store, state, {method, message});
   }
   return 0;
 }

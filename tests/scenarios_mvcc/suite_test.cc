@@ -56,6 +56,13 @@ RunResult run_file(const std::string& name, std::uint64_t seed) {
 }
 
 // R-etcd-22
+TEST(MvccSuite, LongResponsesToWritesAreRight) {
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    const RunResult result = run_file("mvcc-answers/long-answers", seed);
+    EXPECT_EQ(result.verdict, RunVerdict::kPass) << seed << ": " << result.sentence;
+  }
+}
+
 TEST(MvccSuite, LocksHaveOneOwnerAndFenceTheirResource) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     const RunResult result = run_file("mvcc-lock/mvcc-lock", seed);

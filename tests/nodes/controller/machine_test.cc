@@ -90,6 +90,33 @@ Item put_item(std::string key, std::string text) {
   return {.key = std::move(key), .value = Value{Type::kString, std::move(text)}};
 }
 
+TEST(ControllerMachine, LongNamesEndABatchAndAreAppliedAlsoBeyondTheirLimit) {
+  Command command{.space = std::string(kNameBytesMax, 'n')};
+  const auto with_items = [&](std::size_t count) {
+    while (command.writes.size() < count) {
+      command.writes.push_back(put_item(std::to_string(command.writes.size()), "v"));
+    }
+    return Blob(encode(command));
+  };
+  const Blob legal = with_items(800);
+  const Blob excessive = with_items(2049);
+  storage::OneEngine one;
+  EXPECT_TRUE(one.run([&](Yield& yield, World& world) {
+    Machine machine(world, "db", nullptr);
+    expect_ok(machine.open(yield));
+    expect_eq(machine.refusal(excessive.view()).has_value(), true);
+    LogIndex applied(1);
+    machine.expect(yield, {legal, legal});
+    expect_ok(machine.apply(yield, applied, legal.view()));
+    expect_eq(machine.is_batch_full(), true);
+    expect_ok(machine.end_batch(yield, applied));
+    expect_eq(apply_batch(yield, machine, applied, {excessive})[0].revision.value, 2U);
+    expect_ok(machine.show(yield, [&](const Tables& tables) {
+      expect_eq(tables.count(command.space, names_with("")), 2049U);
+    }));
+  }));
+}
+
 std::string list_at(const Tables& tables, Revision at) {
   std::string all;
   for (const Entry& entry : tables.list({.space = "a", .at = at}, {1 << 20}).items) {

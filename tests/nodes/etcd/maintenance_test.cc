@@ -22,6 +22,7 @@
 #include "tests/nodes/etcd/elect.h"
 #include "tests/nodes/etcd/sealed.h"
 #include "tests/nodes_replica/cluster.h"
+#include "nodes/world/memory_budget.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -448,8 +449,44 @@ TEST(Responses, ThatExceedTheirMemoryAreRefused) {
   EXPECT_EQ(store.ask<pb::RangeResponse>("KV/Range", range).kvs(0).key(), "k9");
 }
 
+// Answers get 768 KiB of it.
+void set_small_budget(World& world, const replica::ReplicaOptions& /*options*/) {
+  memory_of(world)->set_limit(2 << 20);
+}
+
+TEST(Responses, OfWatchersHaveARevisionThatExceedsTheBudget) {
+  std::shared_ptr<MemoryBudget> budget;
+  MaintainedStore store({}, [&](World& world, const auto&) { budget = memory_of(world); }, 1);
+  store.fill(10, 500 << 10);
+  budget->set_limit(4 << 20);
+  ASSERT_TRUE(store.erase_all().ok());
+  pb::WatchRequest request;
+  pb::WatchCreateRequest& create = *request.mutable_create_request();
+  create.set_key("k");
+  create.set_range_end("l");
+  create.set_prev_kv(true);
+  create.set_start_revision(mvcc::number_of(store.machine(store.server).revision()));
+  int served = 0;
+  for (int i = 0; i < 3; ++i) {
+    store.cluster.start_client([&](Yield& yield, World& world) {
+      http2::Client client(world, store.cluster.server(store.server).address);
+      http2::ClientCall call = client.begin(yield, "/etcdserverpb.Watch/Watch");
+      call.write(yield, request.SerializeAsString());
+      call.read(yield);
+      pb::WatchResponse response;
+      EXPECT_TRUE(response.ParseFromString(call.read(yield).value_or("")));
+      EXPECT_EQ(response.events_size(), 10);
+      EXPECT_GT(response.ByteSizeLong(), 5000U << 10);
+      ++served;
+    });
+  }
+  store.cluster.simulation.run_until([&] { return served == 3; }, store.cluster.simulation.now() + seconds(20));
+  EXPECT_EQ(served, 3);
+  EXPECT_LE(budget->peak(), budget->limit() / 2);
+}
+
 TEST(Responses, ThatAreNotReadKeepOtherLongOnesWaiting) {
-  MaintainedStore store({.response_bytes = 1 << 20}, {}, 1);
+  MaintainedStore store({.response_bytes = 1 << 20}, set_small_budget, 1);
   store.fill(10, 50 << 10);
   store.cluster.run_client([&](Yield& yield, World& world) {
     const Address address = store.cluster.server(store.server).address;
@@ -463,8 +500,8 @@ TEST(Responses, ThatAreNotReadKeepOtherLongOnesWaiting) {
       world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
     }
     http2::Client other(world, address);
-    EXPECT_EQ(other.call(yield, method, range.SerializeAsString()).status.message,
-              "etcdserver: too many requests");
+    EXPECT_EQ(other.call(yield, method, range.SerializeAsString(), {world.clock.now() + seconds(2)}).status.code,
+              GrpcCode::kDeadlineExceeded);
     range.set_limit(1);
     EXPECT_TRUE(other.call(yield, method, range.SerializeAsString()).status.ok());
     unread.clear();

@@ -8,6 +8,7 @@
 #include "nodes/base/hash.h"
 #include "nodes/partition/client/backup.h"
 #include "nodes/partition/pipeline/json_fields.h"
+#include "nodes/partition/pipeline/operations.h"
 #include "nodes/partition/pipeline/stages.h"
 #include "nodes/partition/placement/life_cycle.h"
 #include "nodes/partition/placement/map.h"
@@ -38,6 +39,28 @@ TEST(PartitionMap, EachKeyHasTheNewestPartitionThatWasLearned) {
         ASSERT_EQ(found == nullptr ? 0 : found->version(), newest[key]) << seed;
       }
     }
+  }
+}
+
+TEST(Operations, DroppedValuesChangeNoResultAtAnyTime) {
+  mkv::Command command;
+  pipeline::Rows all;
+  pipeline::Rows kept;
+  for (const std::uint64_t expires : {3, 7, 0, 1, 9, 5, 2, 8}) {
+    mkv::Row row;
+    row.set_key(std::to_string(all.size()));
+    row.set_value(Bytes(1'000'000, 'v'));
+    row.set_expires(expires);
+    mkv::Operation& get = *command.add_operations();
+    get.set_kind(mkv::Operation::GET);
+    get.set_key(row.key());
+    all[row.key()] = kept[row.key()] = row;
+    pipeline::drop_needless_values(command, kept, {});
+  }
+  EXPECT_EQ(std::ranges::count_if(kept, [](const auto& one) { return !one.second.value().empty(); }), 4);
+  for (std::uint64_t time = 0; time < 10; ++time) {
+    EXPECT_TRUE(pipeline::evaluate(command, kept, time, {}).reply.SerializeAsString() ==
+                pipeline::evaluate(command, all, time, {}).reply.SerializeAsString()) << time;
   }
 }
 

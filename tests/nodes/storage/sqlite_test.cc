@@ -44,6 +44,40 @@ TEST(SqliteStore, ACaptureKeepsItsStateAndReplacesAnother) {
   }));
 }
 
+// Adds 12 MB, and changes its first pages again. `halfway` runs between the two.
+Status spill_numbers(Sqlite& database, const std::function<void()>& halfway) {
+  return database.spill_during([&] {
+    database.run("BEGIN");
+    for (int i = 0; i < 6'000; ++i) add_number(database, 2);
+    expect_eq(database.cached_bytes() < 10 << 20, true);
+    halfway();
+    for (std::int64_t row = 1; row <= 6'001; ++row) database.run("UPDATE numbers SET n=3 WHERE rowid=?", {row});
+    return database.commit();
+  });
+}
+
+TEST(SqliteStore, ASpilledTransactionIsRecoveredFromTheLogOrHasNoEffect) {
+  OneEngine one;
+  const auto set_full = [&](bool full) {
+    const sim::OutsideScope outside;
+    one.simulation.set_disk_faults(kNode, {.full = full});
+  };
+  EXPECT_TRUE(one.run([&](Yield&, World& world) {
+    const auto store = *SqliteStore::open(world, "db");
+    Sqlite& database = store->database();
+    add_number(database, 1);
+    expect_eq(spill_numbers(database, [&] { set_full(true); }).error().code == Errc::kNoSpace, true);
+    set_full(false);
+    expect_eq(numbers(database), Numbers{1});
+    expect_ok(spill_numbers(database, [] {}));
+    add_number(database, 3);
+  }));
+  EXPECT_TRUE(one.run([](Yield&, World& world) {
+    const auto store = SqliteStore::open(world, "db");
+    if (expect_ok(store)) expect_eq(numbers((*store)->database()), Numbers(6'002, 3));
+  }));
+}
+
 TEST(SqliteStore, WhatWasLoadedForNothingIsForgotten) {
   OneEngine one;
   EXPECT_TRUE(one.run([](Yield& yield, World& world) {

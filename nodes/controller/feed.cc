@@ -115,7 +115,9 @@ class Feed::Sender {
     namespaces::Page<namespaces::Usage, std::string> page{.next = ""};
     while (page.next) {
       const std::string after = *page.next;
-      if (!show(at, [&](const Tables& tables) { page = tables.spaces(after, {page_size().bytes, kSpacesAtOnce}); }))
+      if (!show(at, [&](const Tables& tables) {
+            page = tables.spaces(after, {page_size().bytes, kSpacesAtOnce});
+          }))
         return false;
       for (const namespaces::Usage& usage : page.items) {
         if (!send_keys(usage.space, at)) return false;
@@ -129,15 +131,15 @@ class Feed::Sender {
     while (page.next) {
       const namespaces::Listing listing{.space = space, .after = *page.next, .at = at};
       const auto read = [&]() -> Events {
-      if (!show(at, [&](const Tables& tables) { page = tables.list(listing, page_size()); }))
-        return std::nullopt;
-      std::vector<Event> events;
-      for (namespaces::Entry& entry : std::exchange(page.items, {})) {
-        events.push_back({"kv", Blob(feed_.encode_(space, {entry.key, std::move(entry.value)},
-                                                   entry.revision))});
-      }
-      return events;
- };
+        if (!show(at, [&](const Tables& tables) { page = tables.list(listing, page_size()); }))
+          return std::nullopt;
+        std::vector<Event> events;
+        for (namespaces::Entry& entry : std::exchange(page.items, {})) {
+          events.push_back({"kv", Blob(feed_.encode_(space, {entry.key, std::move(entry.value)},
+                                                     entry.revision))});
+        }
+        return events;
+      };
       if (!emit_in_room(read)) return false;
     }
     return true;
@@ -149,17 +151,18 @@ class Feed::Sender {
       wanted.from = *page.next;
       const auto view = [&](const Tables& tables) { page = tables.changes(wanted, page_size()); };
       const auto read = [&]() -> Events {
-      if (!show(wanted.from.revision.previous(), view)) return std::nullopt;
-      std::vector<Event> events;
-      for (const namespaces::Change& change : std::exchange(page.items, {})) {
-        events.push_back({"kv", Blob(feed_.encode_(change.space, change.write, change.revision))});
-        // Without the replaced values, the client has a state that existed only at the end.
-        if (!wanted.latest_only) events.back().id = change.revision;
-      }
-      keep_last_ids(events,
-                    page.next && !events.empty() && events.back().id == page.next->revision);
-      return events;
- };
+        if (!show(wanted.from.revision.previous(), view)) return std::nullopt;
+        std::vector<Event> events;
+        for (const namespaces::Change& change : std::exchange(page.items, {})) {
+          events.push_back(
+              {"kv", Blob(feed_.encode_(change.space, change.write, change.revision))});
+          // Without the replaced values, the client has a state that existed only at the end.
+          if (!wanted.latest_only) events.back().id = change.revision;
+        }
+        keep_last_ids(events,
+                      page.next && !events.empty() && events.back().id == page.next->revision);
+        return events;
+      };
       if (!emit_in_room(read)) return false;
     }
     return true;
@@ -167,8 +170,10 @@ class Feed::Sender {
 
   bool send_next() {
     Room room;
-    const watch::Watches::Next next = feed_.watches_.next(
-        id_, [&](const watch::Reading&, const watch::Page& page) { return feed_.find_room(page, room); });
+    const watch::Watches::Next next =
+        feed_.watches_.next(id_, [&](const watch::Reading&, const watch::Page& page) {
+          return feed_.find_room(page, room);
+        });
     if (const auto* const response = std::get_if<watch::Response>(&next))
       return send_shared(*response);
     if (const auto* const reading = std::get_if<watch::Reading>(&next))

@@ -4,8 +4,8 @@
 #include <map>
 #include <optional>
 #include <string_view>
-#include <vector>
 #include <tuple>
+#include <vector>
 
 #include "nodes/controller/store.h"
 #include "nodes/service/watch/watches.h"

@@ -1,13 +1,13 @@
 #include "nodes/controller/grpc_service.h"
 
 #include <algorithm>
+#include <memory>
 #include <type_traits>
 #include <utility>
-#include <memory>
 
 #include "network/controller/kv.pb.h"
-#include "nodes/fiber/read_in_room.h"
 #include "network/http2/message_reader.h"
+#include "nodes/fiber/read_in_room.h"
 
 namespace plumbline::controller {
 namespace {
@@ -111,7 +111,9 @@ std::optional<Refusal> GrpcService::get(Yield& yield, http2::ServerCall& call) {
   Room room;
   const Store::Found found = read_in_room(
       yield, store_.world(), room, [&] { return store_.find(yield, access, request.key()); },
-      [](const Store::Found& one) { return kFieldsBytes + (one.entry ? one.entry->value.data.size() : 0); });
+      [](const Store::Found& one) {
+        return kFieldsBytes + (one.entry ? one.entry->value.data.size() : 0);
+      });
   if (found.refusal) return found.refusal;
   if (!found.entry) return Refusal{404, "the namespace has no such key"};
   KVGetResponse response;

@@ -123,7 +123,8 @@ Response list_keys(Store& store, Feed& feed, bool values, Yield& yield, const Ca
     return page;
   };
   const Bytes head = values ? "[" : "{\"namespace\":" + quote(listing.space) + ",\"keys\":[";
-  Response response = respond_with(yield, call, within_budget(store.world(), {head, values ? "]" : "]}", listing.at, read}));
+  Response response = respond_with(
+      yield, call, within_budget(store.world(), {head, values ? "]" : "]}", listing.at, read}));
   if (response.status != 410 || call.revision("revision")) return response;
   return refuse({503, "keys change faster than the history keeps them; repeat the request"});
 }
@@ -177,8 +178,7 @@ Response open_stream(Feed& feed, Yield& yield, const Call& call) {
   Response response{.content_type = "text/event-stream",
                     .headers = {{"cache-control", "no-store"}}};
   response.stream = [&feed, subscription](Yield& own, http1::WriteBody write) {
-    feed.stream(own, subscription,
-                [&](const auto& events) { return write_events(events, write); });
+    feed.stream(own, subscription, [&](const auto& events) { return write_events(events, write); });
   };
   return response;
 }

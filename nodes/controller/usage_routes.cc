@@ -39,9 +39,9 @@ Response with_spaces(Store& store, Yield& yield, const Call& call, const Bytes& 
     page.next = std::move(found.next);
     return page;
   };
-  return respond_with(
-      yield, call,
-      within_budget(store.world(), {"{" + members + "\"namespaces\":[", "]}", store.live().summary().revision, read}));
+  return respond_with(yield, call,
+                      within_budget(store.world(), {"{" + members + "\"namespaces\":[", "]}",
+                                                    store.live().summary().revision, read}));
 }
 
 Response list_spaces(Store& store, Yield& yield, const Call& call) {

@@ -1,12 +1,12 @@
 #include "nodes/etcd/executor.h"
 
 #include <algorithm>
-#include <utility>
 #include <functional>
+#include <utility>
 
 #include "nodes/etcd/auth/guard.h"
-#include "nodes/etcd/response.h"
 #include "nodes/etcd/outline.h"
+#include "nodes/etcd/response.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -24,13 +24,16 @@ forward::Options forwarding_of(replica::Group& group, const WriteResponses& resp
               [&group](const http2::Metadata& sent) {
                 return are_member_credentials(machine_of(group).accounts(), sent);
               },
- .complete = std::bind_front(&WriteResponses::fill_for_first_protocol, responses)};
+          .complete = std::bind_front(&WriteResponses::fill_for_first_protocol, responses)};
 }
 
 }  // namespace
 
 Executor::Executor(World& world, replica::Group& group, http2::Server& server, RequestLimits limits)
-    : forward::Executor(world, group, server, forwarding_of(group, {world, group, limits})), member_(group), limits_(limits), responses_(world, group, limits) {}
+    : forward::Executor(world, group, server, forwarding_of(group, {world, group, limits})),
+      member_(group),
+      limits_(limits),
+      responses_(world, group, limits) {}
 
 Executor::Answer Executor::answer(Yield& yield, const Request& request, Instant deadline) {
   const Review reviewed = review(request, limits_.txn_operations);
@@ -43,7 +46,8 @@ Executor::Answer Executor::answer(Yield& yield, const Request& request, Instant 
     if (ready.how != replica::Ended::kDone) return {.status = failure_of(ready)};
     if (auto checked = responses_.check(yield, request); !checked.ok()) return {std::move(checked)};
   }
-  const bool may_be_long = !reviewed.read_only && reviewed.keys_max > 0 && member_.core() != nullptr;
+  const bool may_be_long =
+      !reviewed.read_only && reviewed.keys_max > 0 && member_.core() != nullptr;
   const auto pin = may_be_long ? machine_of(member_).pin_history() : nullptr;
   // A transaction that may write enters the log with both branches. If this member chose the
   // branch, another write could come between the comparison and its effect.
@@ -58,7 +62,9 @@ Executor::Answer Executor::answer(Yield& yield, const Request& request, Instant 
     filled = responses_.fill(yield, reply, pin.get(), deadline);
   }
   if (!filled.status.ok()) return {.status = std::move(filled.status)};
-  return {.revision = reply.answer.revision, .response = std::move(*reply.answer.value), .room = std::move(filled.room)};
+  return {.revision = reply.answer.revision,
+          .response = std::move(*reply.answer.value),
+          .room = std::move(filled.room)};
 }
 
 }  // namespace plumbline::etcd

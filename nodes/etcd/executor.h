@@ -3,8 +3,8 @@
 #include "nodes/etcd/members/member_options.h"
 #include "nodes/etcd/requests.h"
 #include "nodes/etcd/state/machine.h"
-#include "nodes/service/forward/executor.h"
 #include "nodes/etcd/write_responses.h"
+#include "nodes/service/forward/executor.h"
 
 namespace plumbline::etcd {
 

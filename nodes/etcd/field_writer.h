@@ -41,7 +41,8 @@ struct FieldWriter {
   }
 };
 
-inline void write_key_value(FieldWriter& out, BytesView key, const mvcc::KeyScan& scan, bool keys_only) {
+inline void write_key_value(FieldWriter& out, BytesView key, const mvcc::KeyScan& scan,
+                            bool keys_only) {
   using Fields = etcdserverpb::KeyValue;
   const mvcc::Version& version = scan.version();
   out.bytes(Fields::kKeyFieldNumber, key);

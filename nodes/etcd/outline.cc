@@ -114,7 +114,8 @@ class Filler {
   void fill(const pb::TxnRequest& request, const pb::TxnResponse& response) {
     out_.number(pb::TxnResponse::kSucceededFieldNumber, response.succeeded() ? 1 : 0);
     const auto& operations = response.succeeded() ? request.success() : request.failure();
-    for (int i = 0; i < std::min(operations.size(), response.responses_size()) && has_room(0); ++i) {
+    for (int i = 0; i < std::min(operations.size(), response.responses_size()) && has_room(0);
+         ++i) {
       const pb::RequestOp& asked = operations[i];
       const pb::ResponseOp& done = response.responses(i);
       const std::size_t begin = bytes_.size();

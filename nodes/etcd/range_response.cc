@@ -6,9 +6,9 @@
 
 #include "network/etcd/forward.pb.h"
 #include "network/etcd/messages.pb.h"
+#include "nodes/etcd/field_writer.h"
 #include "nodes/etcd/mvcc/key_scan.h"
 #include "nodes/etcd/requests.h"
-#include "nodes/etcd/field_writer.h"
 
 namespace plumbline::etcd {
 

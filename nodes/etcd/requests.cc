@@ -8,10 +8,10 @@
 #include "nodes/etcd/convert.h"
 #include "nodes/etcd/lease/lease_requests.h"
 #include "nodes/etcd/maintenance/maintenance_requests.h"
-#include "nodes/etcd/mvcc/validate.h"
-#include "nodes/etcd/range_response.h"
-#include "nodes/etcd/outline.h"
 #include "nodes/etcd/mvcc/range.h"
+#include "nodes/etcd/mvcc/validate.h"
+#include "nodes/etcd/outline.h"
+#include "nodes/etcd/range_response.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -177,7 +177,8 @@ std::optional<machine::Answer> execute(mvcc::Store& store, const Request& reques
   return execute(store, request, mvcc::Reading::kUnlimited);
 }
 
-std::optional<machine::Answer> execute(mvcc::Store& store, const Request& request, std::uint64_t bytes_max) {
+std::optional<machine::Answer> execute(mvcc::Store& store, const Request& request,
+                                       std::uint64_t bytes_max) {
   if (is_about_leases(request.method)) {
     if (review_lease_request(request).refusal) return std::nullopt;
     return execute_lease_request(store, request);

@@ -57,8 +57,8 @@ std::optional<Request> decode(BytesView bytes);
 struct Review {
   // Why no state could execute the request. It must then not enter the log (R-raft-23).
   std::optional<http2::GrpcStatus> refusal;
-  bool read_only = false;     // it needs no place in the log
-  bool serializable = false;  // any member may answer it from what it has
+  bool read_only = false;      // it needs no place in the log
+  bool serializable = false;   // any member may answer it from what it has
   std::uint64_t keys_max = 0;  // stored keys that it may return or copy
 };
 // The limit is that of the member which a client has asked. A request in the log has none.

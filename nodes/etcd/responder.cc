@@ -7,10 +7,10 @@
 
 #include "network/etcd/admin.pb.h"
 #include "nodes/etcd/convert.h"
+#include "nodes/etcd/field_writer.h"
 #include "nodes/etcd/range_response.h"
 #include "nodes/etcd/response.h"
 #include "nodes/fiber/read_in_room.h"
-#include "nodes/etcd/field_writer.h"
 
 namespace plumbline::etcd {
 namespace {

@@ -32,7 +32,8 @@ std::uint64_t WriteResponses::bytes_max() const {
 }
 
 bool WriteResponses::may_be_too_large(const Review& reviewed) const {
-  return reviewed.keys_max > bytes_max() / kCopiesOfKeyMax / std::max<std::size_t>(limits_.bytes, 1);
+  return reviewed.keys_max >
+         bytes_max() / kCopiesOfKeyMax / std::max<std::size_t>(limits_.bytes, 1);
 }
 
 http2::GrpcStatus WriteResponses::check(Yield& yield, const Request& request) const {

@@ -34,6 +34,8 @@ inline Room wait_to_read(Yield& yield, World& world, std::size_t bytes_max) {
   return wait_for_room(yield, world, MemoryUse::kRelayed, bytes);
 }
 
-inline SharedBytes shared(Bytes bytes) { return std::make_shared<HeldBytes>(HeldBytes{std::move(bytes)}); }
+inline SharedBytes shared(Bytes bytes) {
+  return std::make_shared<HeldBytes>(HeldBytes{std::move(bytes)});
+}
 
 }  // namespace plumbline

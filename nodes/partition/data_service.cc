@@ -1,13 +1,13 @@
+#include <algorithm>
 #include <memory>
 #include <set>
 #include <string>
 #include <utility>
-#include <algorithm>
 
-#include "nodes/partition/service.h"
-#include "nodes/world/address.h"
 #include "nodes/fiber/read_in_room.h"
+#include "nodes/partition/service.h"
 #include "nodes/partition/two_phase/coordinator.h"
+#include "nodes/world/address.h"
 
 namespace plumbline::partition {
 namespace {
@@ -58,7 +58,8 @@ class DataService final : public Service {
   Answer get(Yield& yield, mkv::GetRequest& request, Instant deadline) {
     mkv::Call call;
     add_operation(call, mkv::Operation::GET, request.key());
-    return read(yield, deadline, [&](Instant end) { return answer_of_row(execute(yield, call, end)); });
+    return read(yield, deadline,
+                [&](Instant end) { return answer_of_row(execute(yield, call, end)); });
   }
 
   Answer remove(Yield& yield, mkv::RemoveRequest& request, Instant deadline) {
@@ -78,7 +79,8 @@ class DataService final : public Service {
     const auto run = [&](Instant end) { return answer_of(execute(yield, call, end)); };
     if (pipeline::only_reads(call.command())) return read(yield, deadline, run);
     // A write cannot be repeated, so it needs room for its longest answer before it begins.
-    const std::size_t bytes = std::min(result_bytes_max(call.command()), memory_of(context_.world)->share(MemoryUse::kAnswer));
+    const std::size_t bytes = std::min(result_bytes_max(call.command()),
+                                       memory_of(context_.world)->share(MemoryUse::kAnswer));
     Room room = wait_for_room(yield, context_.world, MemoryUse::kAnswer, bytes, deadline);
     if (!room) {
       return {http2::GrpcCode::kResourceExhausted,

@@ -11,11 +11,11 @@
 #include <string>
 #include <utility>
 
+#include "nodes/fiber/read_in_room.h"
 #include "nodes/partition/host/reader.h"
 #include "nodes/partition/pipeline/timestamps.h"
-#include "nodes/partition/two_phase/ledger.h"
-#include "nodes/fiber/read_in_room.h"
 #include "nodes/partition/two_phase/coordinator.h"
+#include "nodes/partition/two_phase/ledger.h"
 
 namespace plumbline::partition {
 namespace {

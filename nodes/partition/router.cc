@@ -7,10 +7,10 @@
 
 #include "nodes/base/hash.h"
 #include "nodes/base/secret.h"
+#include "nodes/partition/two_phase/coordinator.h"
 #include "nodes/replica/hosted_groups.h"
 #include "nodes/world/address.h"
 #include "nodes/world/node_streams.h"
-#include "nodes/partition/two_phase/coordinator.h"
 
 namespace plumbline::partition {
 namespace {

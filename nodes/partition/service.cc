@@ -10,7 +10,8 @@ void Service::add(const char* method, Method run) {
   server_.add("/" + rules_.name + "/" + method,
               [this, run = std::move(run)](Yield& yield, http2::ServerCall call) {
                 Answer answer = admit(yield, call, run);
-                if (answer.status.ok()) call.write(yield, std::move(answer.message), std::move(answer.room));
+                if (answer.status.ok())
+                  call.write(yield, std::move(answer.message), std::move(answer.room));
                 return answer.status;
               });
 }

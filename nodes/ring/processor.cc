@@ -11,9 +11,9 @@
 #include "nodes/ring/processor.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <utility>
-#include <memory>
 
 #include "nodes/fiber/read_in_room.h"
 
@@ -52,7 +52,8 @@ Processor::Processor(World& world, const Options& options, LocalKVRepo& local, R
 Answer Processor::get(Yield& yield, const Bytes& key) {
   // A read that waits for silent owners gives up its turn, so that other keys stay available.
   const auto turn = std::make_shared<Room>(wait_to_read(yield, world_, kReadBytesMax));
-  const TimerId timer = world_.tasks.call_at(world_.clock.now() + kReadTurn, [turn] { turn->reset(); });
+  const TimerId timer =
+      world_.tasks.call_at(world_.clock.now() + kReadTurn, [turn] { turn->reset(); });
   Answer answer = run(yield, key, Operation(key, *options_.merger));
   world_.tasks.cancel_timer(timer);
   turn->reset();

@@ -32,7 +32,9 @@ class OverflowingFile : public SqliteFile {
 
  protected:
   // Never holds the bytes in memory, and keeps those after them. REQUIRES: no bytes wait.
-  Status write_in_place(std::uint64_t offset, BytesView bytes) { return SqliteFile::write(offset, bytes); }
+  Status write_in_place(std::uint64_t offset, BytesView bytes) {
+    return SqliteFile::write(offset, bytes);
+  }
 
  private:
   static sqlite3_mutex* make_mutex();

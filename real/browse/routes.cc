@@ -47,7 +47,8 @@ Answer run_route(const Route& route, Yield& yield, World& world, Store& store,
   Call call{std::move(*arguments), yield, world, store, std::move(access)};
   if (route.needs == Needs::kWrite) return route.run(call);
   Room room;
-  Answer answer = read_in_room(yield, world, room, [&] { return route.run(call); }, size_of);
+  Answer answer = read_in_room(
+      yield, world, room, [&] { return route.run(call); }, size_of);
   if (auto* const object = std::get_if<Object>(&answer)) object->room = std::move(room);
   return answer;
 }
@@ -65,8 +66,8 @@ void add_route(const Mount& mount, const char* name,
                      http1::Response response = object != nullptr
                                                     ? controller::json_response(object->finish())
                                                     : controller::refuse(std::get<Refusal>(answer));
-if (object != nullptr) response.room = object->room;
- response.headers.emplace_back("cache-control", "no-store");
+                     if (object != nullptr) response.room = object->room;
+                     response.headers.emplace_back("cache-control", "no-store");
                      response.headers.emplace_back("x-content-type-options", "nosniff");
                      return response;
                    });

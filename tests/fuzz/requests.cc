@@ -10,9 +10,9 @@
 #include "nodes/base/base64.h"
 #include "nodes/etcd/auth/tokens.h"
 #include "nodes/etcd/mvcc/memory_backend.h"
+#include "nodes/etcd/outline.h"
 #include "nodes/etcd/requests.h"
 #include "nodes/service/access/secrets.h"
-#include "nodes/etcd/outline.h"
 
 namespace plumbline::etcd {
 namespace {

@@ -55,7 +55,6 @@ RunResult run_file(const std::string& name, std::uint64_t seed) {
   return run(draw_request(systems, scenario, seed));
 }
 
-// R-etcd-22
 TEST(MvccSuite, LongResponsesToWritesAreRight) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     const RunResult result = run_file("mvcc-answers/long-answers", seed);
@@ -63,6 +62,7 @@ TEST(MvccSuite, LongResponsesToWritesAreRight) {
   }
 }
 
+// R-etcd-22
 TEST(MvccSuite, LocksHaveOneOwnerAndFenceTheirResource) {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     const RunResult result = run_file("mvcc-lock/mvcc-lock", seed);

@@ -78,7 +78,8 @@ void Machine::expect(Yield& yield, const std::vector<Blob>& commands) {
   // are durable in the Raft log, which repeats them after a crash.
   is_forecast_ = forecast_ && known == commands.size();
   done_ = is_forecast_ ? Status() : tables_->execute(yield, batch_);
-  const bool is_cut = (done_ || lacks_space()) && !batch_.executed.empty() && batch_.executed.size() < commands.size();
+  const bool is_cut = (done_ || lacks_space()) && !batch_.executed.empty() &&
+                      batch_.executed.size() < commands.size();
   if (is_cut) batch_.commands.resize(batch_.executed.size());
   last_of_cut_ = is_cut ? position_.applied.plus(batch_.commands.size()) : LogIndex();
   if (!forecast_ || (!done_ && !lacks_space())) return;

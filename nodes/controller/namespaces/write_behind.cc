@@ -68,8 +68,9 @@ Status WriteBehind::enqueue(Yield& yield, const Batch& batch) {
   }
   for (std::size_t i = 0; i < batch.commands.size(); ++i) {
     const Batch::Executed& executed = batch.executed[i];
-    const std::uint64_t weight =
-        batch.commands[i].size() + kKeyWeight * executed.command.writes.size() + repeated_name_bytes(executed.command);
+    const std::uint64_t weight = batch.commands[i].size() +
+                                 kKeyWeight * executed.command.writes.size() +
+                                 repeated_name_bytes(executed.command);
     queue_.push_back({batch.commands[i], executed.position.digest, weight});
     weight_ += weight;
   }
@@ -160,7 +161,8 @@ Status WriteBehind::execute_batch(Position& position, Batch& batch) {
     if (!executed) return executed.error();
     batch.executed.push_back(std::move(*executed));
     command_bytes += bytes.size();
-    const bool is_full = command_bytes > kWeightMax || store_->database().cached_bytes() > kCachedBytesMax;
+    const bool is_full =
+        command_bytes > kWeightMax || store_->database().cached_bytes() > kCachedBytesMax;
     // The batch can end only after a command, because the machine sees no other entry.
     if (is_full && !bytes.empty() && batch.executed.size() > known) break;
   }

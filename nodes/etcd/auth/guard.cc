@@ -230,7 +230,8 @@ GrpcStatus Guard::admit(Yield& yield, http2::ServerCall& call) {
   status = read_attempt(call, origin.attempt);
   // The machine checks requests about keys in any case. So anonymous ones need no origin in the
   // log.
-  if (callers == Callers::kUsers && call.method().starts_with("/etcdserverpb.KV/") && !origin.attempt.session)
+  if (callers == Callers::kUsers && call.method().starts_with("/etcdserverpb.KV/") &&
+      !origin.attempt.session)
     origin.is_binding = false;
   call.set_metadata(kOriginName, encode(origin));
   // Locks and elections call other methods with this token.

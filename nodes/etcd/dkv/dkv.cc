@@ -1,14 +1,14 @@
 #include "nodes/etcd/dkv/dkv.h"
 
 #include <algorithm>
-#include <utility>
 #include <type_traits>
+#include <utility>
 
 #include "network/etcd/messages.pb.h"
 #include "nodes/base/base64.h"
 #include "nodes/etcd/dkv/dkv_json.h"
-#include "nodes/raft/membership.h"
 #include "nodes/fiber/read_in_room.h"
+#include "nodes/raft/membership.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -90,7 +90,8 @@ void Dkv::add(http2::Server& grpc, const char* name, Run<Request, Reply> run) {
     };
     Room room;
     Bytes reply = std::is_same_v<Request, v0::GetRequest>
-                      ? read_in_room(yield, world_, room, ask, std::ranges::size) : ask();
+                      ? read_in_room(yield, world_, room, ask, std::ranges::size)
+                      : ask();
     if (status.ok()) call.write(yield, std::move(reply), std::move(room));
     return status;
   });

@@ -30,7 +30,10 @@ class Estimate {
  public:
   Estimate(const Backend& backend, Revision present, std::vector<bool> branches,
            std::uint64_t bytes_max)
-      : backend_(backend), present_(present), branches_(std::move(branches)), bytes_max_(bytes_max) {}
+      : backend_(backend),
+        present_(present),
+        branches_(std::move(branches)),
+        bytes_max_(bytes_max) {}
 
   void add_operation(const Operation& operation) {
     bytes_ += kTakenKeyBytes;

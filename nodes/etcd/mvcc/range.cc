@@ -77,7 +77,8 @@ RangeResponse Store::execute(const RangeRequest& request) {
     const std::uint64_t left = reading_ ? reading_->bytes_max - read_bytes_ : Reading::kUnlimited;
     read_bytes_ += read_sorted(request, KeyScan(backend_, request.keys, at), left, response);
   }
-  if (is_over_limit() ? needs_counts_ : request.count_only) response.count = count(request.keys, at);
+  if (is_over_limit() ? needs_counts_ : request.count_only)
+    response.count = count(request.keys, at);
   return response;
 }
 
@@ -115,7 +116,8 @@ void Store::read_in_order(const RangeRequest& request, Revision at, RangeRespons
 }
 
 // With a limit, it holds at most twice as many keys.
-std::uint64_t read_sorted(const RangeRequest& request, KeyScan scan, std::uint64_t bytes_max, RangeResponse& response) {
+std::uint64_t read_sorted(const RangeRequest& request, KeyScan scan, std::uint64_t bytes_max,
+                          RangeResponse& response) {
   std::uint64_t bytes = 0;
   const bool by_value = request.target == SortTarget::kValue;
   const std::size_t limit = limit_of(request);

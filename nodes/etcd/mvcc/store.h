@@ -129,7 +129,7 @@ class Store {
   std::uint64_t digest_ = 0;
   std::uint32_t changes_ = 0;         // of the request that is being executed
   const Reading* reading_ = nullptr;  // during read() and write()
-  bool needs_counts_ = false;  // also of the ranges that exceed the limit
+  bool needs_counts_ = false;         // also of the ranges that exceed the limit
   std::uint64_t written_bytes_ = 0;
   std::uint64_t read_bytes_ = 0;
 };

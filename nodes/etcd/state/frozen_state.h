@@ -31,7 +31,7 @@ struct FrozenState {
 // compaction, and then has the records from just before it.
 struct HistoryPin {
   FrozenState state;
-  mutable fiber::Mutex reading;  // frozen records take one reader at a time
+  mutable fiber::Mutex reading;      // frozen records take one reader at a time
   std::shared_ptr<HistoryPin> next;  // for the compaction after that one
 };
 

@@ -10,12 +10,12 @@
 #include "nodes/etcd/auth/permissions.h"
 #include "nodes/etcd/lease/lease_requests.h"
 #include "nodes/etcd/maintenance/maintenance_requests.h"
+#include "nodes/etcd/outline.h"
 #include "nodes/etcd/requests.h"
 #include "nodes/etcd/state/map_commands.h"
 #include "nodes/replica/codec.h"
 #include "nodes/replica/group.h"
 #include "nodes/replica/map_machine.h"
-#include "nodes/etcd/outline.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -169,7 +169,8 @@ Result<machine::Answer> Machine::execute(Yield& yield, LogIndex index, const acc
     answer = refused(store(), *alarm);
   } else {
     const Status done = change(yield, [&](mvcc::Store& store) {
-      answer = command ? etcd::execute(store, *command) : etcd::execute(store, request, kDirectResponseBytes);
+      answer = command ? etcd::execute(store, *command)
+                       : etcd::execute(store, request, kDirectResponseBytes);
     });
     if (!done) return done.error();
   }

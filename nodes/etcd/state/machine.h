@@ -97,7 +97,7 @@ class Machine : public machine::Machine {
   Result<machine::Answer> maintain(Yield& yield, LogIndex index, const Request& request);
 
   std::shared_ptr<HistoryPin> pin_ = std::make_shared<HistoryPin>();
-  bool has_outlined_ = false;  // since the last compaction
+  bool has_outlined_ = false;      // since the last compaction
   std::uint64_t batch_bytes_ = 0;  // of versions, answers and events
   Members members_;
   access::Accounts accounts_;
@@ -112,6 +112,7 @@ class Machine : public machine::Machine {
 const Machine& machine_of(const replica::Group& group);
 
 // As Machine::show(), for a long read. If the records are on a disk, `view` runs only on a worker.
-Status show_on_worker(Yield& yield, World& world, const Machine& machine, const Machine::View& view);
+Status show_on_worker(Yield& yield, World& world, const Machine& machine,
+                      const Machine::View& view);
 
 }  // namespace plumbline::etcd

@@ -29,7 +29,8 @@ Status Machine::fill_for_first_protocol(Yield& yield, machine::Answer& answer) {
   return read;
 }
 
-Status show_on_worker(Yield& yield, World& world, const Machine& machine, const Machine::View& view) {
+Status show_on_worker(Yield& yield, World& world, const Machine& machine,
+                      const Machine::View& view) {
   if (machine.engine() == nullptr) return machine.show(yield, view);
   const auto snapshot = machine.engine()->snapshot(storage::ReadFrom::kDisk);
   world.workers.run(yield, [&] {

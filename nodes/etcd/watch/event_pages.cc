@@ -40,7 +40,8 @@ SharedBytes hold(Bytes bytes, Room room) {
 
 EventPages::Wanted EventPages::wanted_by(const watch::Reading& reading) {
   const auto& [keys, puts, deletes, previous] = reading.selection;
-  return {keys.key, keys.end, puts, deletes, previous, reading.from, reading.until, reading.splits_revisions};
+  return {keys.key, keys.end,     puts,          deletes,
+          previous, reading.from, reading.until, reading.splits_revisions};
 }
 
 EventPages::Content EventPages::content_of(watch::Reading reading, watch::Position next,
@@ -85,15 +86,18 @@ Result<EventPages::Page> EventPages::read_history(Yield& yield, const watch::Rea
   Bytes bytes;
   const auto view = [&](const mvcc::Store& store, const mvcc::Backend& backend) {
     const bool is_lost = mvcc::number_of(reading.from.revision) < store.compacted();
-    const watch::Page page = is_lost ? watch::Page() : read_events(backend, store.compacted(), reading);
+    const watch::Page page =
+        is_lost ? watch::Page() : read_events(backend, store.compacted(), reading);
     bytes = encode_events(page);
-    *extent = {.reading = reading, .events = page.events.size(), .bytes = bytes.size(), .next = page.next};
+    *extent = {
+        .reading = reading, .events = page.events.size(), .bytes = bytes.size(), .next = page.next};
     if (!page.events.empty()) extent->last = page.events.back().revision;
     if (is_lost) extent->compacted = Revision(static_cast<std::uint64_t>(store.compacted()));
   };
   const Machine& machine = machine_of(group_);
   const bool is_long = reading.from.sub > 0;
-  const Status shown = is_long ? show_on_worker(yield, world_, machine, view) : machine.show(yield, view);
+  const Status shown =
+      is_long ? show_on_worker(yield, world_, machine, view) : machine.show(yield, view);
   if (!shown) return shown.error();
   extents_.put(wanted_by(reading), extent);
   Content content = content_of(reading, extent->next, extent->bytes);
@@ -108,10 +112,12 @@ Result<EventPages::Page> EventPages::read_history(Yield& yield, const watch::Rea
 Result<EventPages::Page> EventPages::read(Yield& yield, const watch::Reading& reading) {
   Result<Page> page = load(yield, reading, nullptr);
   if (!page || page->bytes) return page;
-  return load(yield, reading, wait_for_room(yield, world_, MemoryUse::kAnswer, page->extent->bytes));
+  return load(yield, reading,
+              wait_for_room(yield, world_, MemoryUse::kAnswer, page->extent->bytes));
 }
 
-Result<std::vector<EventPages::Page>> EventPages::read_response(Yield& yield, watch::Reading reading) {
+Result<std::vector<EventPages::Page>> EventPages::read_response(Yield& yield,
+                                                                watch::Reading reading) {
   const bool takes_fragments = std::exchange(reading.splits_revisions, true);
   Result<Page> page = read(yield, reading);
   if (!page) return page.error();

@@ -6,14 +6,14 @@
 
 #include "nodes/etcd/watch/watch_service.h"
 
-#include <utility>
 #include <string>
+#include <utility>
 
+#include "network/http2/message_reader.h"
 #include "nodes/etcd/auth/origin.h"
+#include "nodes/etcd/range_response.h"
 #include "nodes/etcd/response.h"
 #include "nodes/etcd/state/machine.h"
-#include "network/http2/message_reader.h"
-#include "nodes/etcd/range_response.h"
 #include "nodes/fiber/read_in_room.h"
 
 namespace plumbline::etcd {

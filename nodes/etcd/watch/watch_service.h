@@ -11,11 +11,11 @@
 #include "network/http2/server.h"
 #include "nodes/etcd/executor.h"
 #include "nodes/etcd/state/live_state.h"
+#include "nodes/etcd/watch/event_pages.h"
 #include "nodes/fiber/sync.h"
 #include "nodes/replica/group.h"
 #include "nodes/service/watch/watches.h"
 #include "nodes/world/world.h"
-#include "nodes/etcd/watch/event_pages.h"
 
 namespace plumbline::etcd {
 

@@ -3,7 +3,8 @@
 namespace plumbline::partition {
 
 Result<pipeline::Rows> read_rows(Yield& yield, state_store::View& view, const mkv::Record& record,
-                                 const mkv::Command& command, const state_store::Writes& recent, const pipeline::Functions* functions) {
+                                 const mkv::Command& command, const state_store::Writes& recent,
+                                 const pipeline::Functions* functions) {
   constexpr std::size_t kDropEveryBytes = 4 << 20;
   std::size_t bytes = 0;
   pipeline::Rows rows;

@@ -16,7 +16,8 @@ namespace plumbline::partition {
 // drops needless values while it reads.
 Result<pipeline::Rows> read_rows(Yield& yield, state_store::View& view, const mkv::Record& record,
                                  const mkv::Command& command,
-                                 const state_store::Writes& recent = {}, const pipeline::Functions* functions = nullptr);
+                                 const state_store::Writes& recent = {},
+                                 const pipeline::Functions* functions = nullptr);
 // The first rows that the record has in the range, at most `count`. Empty: there are none.
 Result<std::vector<mkv::Row>> scan_rows(Yield& yield, state_store::View& view,
                                         const mkv::Record& record, placement::Range range,

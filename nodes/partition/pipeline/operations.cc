@@ -110,9 +110,11 @@ void drop_needless_values(const mkv::Command& command, Rows& rows, const Functio
     if (!is_refused) {
       const mkv::Reply alone = evaluate(own, {{row->key(), *row}}, 0, functions).reply;
       for (const mkv::Row& result : alone.response().rows()) reported += result.value().size();
-      is_refused = alone.response().status() != mkv::SUCCESS || reported > two_phase::kAnswerBytesMax;
+      is_refused =
+          alone.response().status() != mkv::SUCCESS || reported > two_phase::kAnswerBytesMax;
       const mkv::Operation::Kind first = own.operations(0).kind();
-      is_needless = !is_refused && (first == mkv::Operation::PUT || first == mkv::Operation::REMOVE);
+      is_needless =
+          !is_refused && (first == mkv::Operation::PUT || first == mkv::Operation::REMOVE);
     }
     if (is_needless && !is_expected) Bytes().swap(*row->mutable_value());
   }

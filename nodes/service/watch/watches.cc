@@ -252,8 +252,8 @@ Watches::Next Watches::serve(Stream& stream, Number number, const HasRoom& has_r
   if (watcher.from.revision >= recent_.first()) {
     Page page = recent_.read(reading);
     if (!has_room || page.events.empty() || has_room(reading, page)) {
-    auto response = deliver(stream, number, std::move(page));
-    return response ? Next(*std::move(response)) : Next();
+      auto response = deliver(stream, number, std::move(page));
+      return response ? Next(*std::move(response)) : Next();
     }
   }
   if (watcher.from.revision < compacted_) {

@@ -19,10 +19,10 @@
 #include "nodes/etcd/node.h"
 #include "nodes/etcd/state/engine_backend.h"
 #include "nodes/replica/first_log.h"
+#include "nodes/world/memory_budget.h"
 #include "tests/nodes/etcd/elect.h"
 #include "tests/nodes/etcd/sealed.h"
 #include "tests/nodes_replica/cluster.h"
-#include "nodes/world/memory_budget.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -456,7 +456,8 @@ void set_small_budget(World& world, const replica::ReplicaOptions& /*options*/) 
 
 TEST(Responses, OfWatchersHaveARevisionThatExceedsTheBudget) {
   std::shared_ptr<MemoryBudget> budget;
-  MaintainedStore store({}, [&](World& world, const auto&) { budget = memory_of(world); }, 1);
+  MaintainedStore store(
+      {}, [&](World& world, const auto&) { budget = memory_of(world); }, 1);
   store.fill(10, 500 << 10);
   budget->set_limit(4 << 20);
   ASSERT_TRUE(store.erase_all().ok());
@@ -480,7 +481,8 @@ TEST(Responses, OfWatchersHaveARevisionThatExceedsTheBudget) {
       ++served;
     });
   }
-  store.cluster.simulation.run_until([&] { return served == 3; }, store.cluster.simulation.now() + seconds(20));
+  store.cluster.simulation.run_until([&] { return served == 3; },
+                                     store.cluster.simulation.now() + seconds(20));
   EXPECT_EQ(served, 3);
   EXPECT_LE(budget->peak(), budget->limit() / 2);
 }
@@ -500,7 +502,8 @@ TEST(Responses, ThatAreNotReadKeepOtherLongOnesWaiting) {
       world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
     }
     http2::Client other(world, address);
-    EXPECT_EQ(other.call(yield, method, range.SerializeAsString(), {world.clock.now() + seconds(2)}).status.code,
+    EXPECT_EQ(other.call(yield, method, range.SerializeAsString(), {world.clock.now() + seconds(2)})
+                  .status.code,
               GrpcCode::kDeadlineExceeded);
     range.set_limit(1);
     EXPECT_TRUE(other.call(yield, method, range.SerializeAsString()).status.ok());

@@ -131,7 +131,8 @@ TEST_F(LongAnswers, OutliveACompactionOnlyWithAPin) {
   compaction.set_revision(mvcc::number_of(machine_.revision()));
   apply({Method::kCompact, compaction.SerializeAsString()});
   const mvcc::Backend& frozen = pin->state.records->backend();
-  EXPECT_GT(std::get<Bytes>(fill_outline(frozen, pin->state.compacted, outline, kAmple)).size(), 1'000'000U);
+  EXPECT_GT(std::get<Bytes>(fill_outline(frozen, pin->state.compacted, outline, kAmple)).size(),
+            1'000'000U);
   EXPECT_EQ(std::get<mvcc::Refusal>(fill_outline(frozen, machine_.compacted(), outline, kAmple)),
             mvcc::Refusal::kCompacted);
 }

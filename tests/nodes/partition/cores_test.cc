@@ -57,10 +57,12 @@ TEST(Operations, DroppedValuesChangeNoResultAtAnyTime) {
     all[row.key()] = kept[row.key()] = row;
     pipeline::drop_needless_values(command, kept, {});
   }
-  EXPECT_EQ(std::ranges::count_if(kept, [](const auto& one) { return !one.second.value().empty(); }), 4);
+  EXPECT_EQ(
+      std::ranges::count_if(kept, [](const auto& one) { return !one.second.value().empty(); }), 4);
   for (std::uint64_t time = 0; time < 10; ++time) {
     EXPECT_TRUE(pipeline::evaluate(command, kept, time, {}).reply.SerializeAsString() ==
-                pipeline::evaluate(command, all, time, {}).reply.SerializeAsString()) << time;
+                pipeline::evaluate(command, all, time, {}).reply.SerializeAsString())
+        << time;
   }
 }
 

@@ -51,7 +51,8 @@ Status spill_numbers(Sqlite& database, const std::function<void()>& halfway) {
     for (int i = 0; i < 6'000; ++i) add_number(database, 2);
     expect_eq(database.cached_bytes() < 10 << 20, true);
     halfway();
-    for (std::int64_t row = 1; row <= 6'001; ++row) database.run("UPDATE numbers SET n=3 WHERE rowid=?", {row});
+    for (std::int64_t row = 1; row <= 6'001; ++row)
+      database.run("UPDATE numbers SET n=3 WHERE rowid=?", {row});
     return database.commit();
   });
 }
@@ -66,7 +67,8 @@ TEST(SqliteStore, ASpilledTransactionIsRecoveredFromTheLogOrHasNoEffect) {
     const auto store = *SqliteStore::open(world, "db");
     Sqlite& database = store->database();
     add_number(database, 1);
-    expect_eq(spill_numbers(database, [&] { set_full(true); }).error().code == Errc::kNoSpace, true);
+    expect_eq(spill_numbers(database, [&] { set_full(true); }).error().code == Errc::kNoSpace,
+              true);
     set_full(false);
     expect_eq(numbers(database), Numbers{1});
     expect_ok(spill_numbers(database, [] {}));

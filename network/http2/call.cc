@@ -68,10 +68,14 @@ bool Call::write(Yield& yield, Bytes message, Room room) {
   return true;
 }
 
-bool Call::write_part(Yield& yield, Bytes part) {
-  Room room = room_to_write(yield, part.size(), nullptr);
+bool Call::write_part(Yield& yield, SharedBytes part) {
+  wait_until_writable(yield);
   if (state_->over) return false;
-  connection_->session().send_piece(state_->id, {{std::move(part), std::move(room)}});
+  Room room;
+  if (!part->room && needs_room(part->bytes.size())) {
+    room = connection_->memory().count(MemoryUse::kAnswer, part->bytes.size());
+  }
+  connection_->session().send_piece(state_->id, {{.room = std::move(room)}, std::move(part)});
   connection_->update();
   return true;
 }

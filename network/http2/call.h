@@ -35,7 +35,8 @@ class Call {
   bool write(Yield& yield, Bytes message);
   // As write(), for a message that is not in memory at once. The first part begins with
   // message_prefix() of the whole length. No other message may come between the parts.
-  bool write_part(Yield& yield, Bytes part);
+  // It never waits for room, so the caller may hold some.
+  bool write_part(Yield& yield, SharedBytes part);
   // Suspends until the call is writable and the node has room for an answer of `bytes`, which the
   // caller then builds. Null when the call is over. REQUIRES: the caller holds no such room.
   Room wait_for_room(Yield& yield, std::size_t bytes);

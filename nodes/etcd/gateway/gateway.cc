@@ -23,6 +23,7 @@ constexpr char kJson[] = "application/json";
 constexpr BytesView kMetadataPrefix = "grpc-metadata-";
 // Longer bodies and messages are converted on a worker.
 constexpr std::size_t kShortBytes = 64u << 10;
+constexpr std::size_t kWholeBytesMax = 256u << 10;
 
 struct HttpStatus {
   int number;
@@ -102,8 +103,23 @@ bool append_response(Yield& yield, World& world, Bytes& json, const Route& route
   return is_message;
 }
 
-http1::Response respond(Yield& yield, World& world, const Route& route, const http2::Reply& reply) {
+// The JSON may be several times as long as its message, so it is never in memory at once.
+http1::Response respond_in_pieces(World& world, const Route& route, http2::Reply reply) {
+  auto send = [&world, &route, reply = std::move(reply)](Yield& yield, http1::WriteBody write) {
+    Bytes json;
+    const auto take = [&](BytesView piece) {
+      world.tasks.sleep_until(yield, world.clock.now());  // others have their turn
+      return write(piece);
+    };
+    return append_json(json, *route.response, reply.message, take) && write(json);
+  };
+  return {.content_type = kJson, .chunks = std::move(send)};
+}
+
+http1::Response respond(Yield& yield, World& world, const Route& route, http2::Reply reply) {
   if (!reply.status.ok()) return failure(reply.status);
+  if (reply.message.size() > kWholeBytesMax)
+    return respond_in_pieces(world, route, std::move(reply));
   http1::Response response{.content_type = kJson, .room = reply.room};
   if (!append_response(yield, world, response.body, route, reply.message)) {
     return failure(unreadable());

@@ -42,6 +42,8 @@ class EventPages {
 
   // These read the history. An error: it is damaged.
   //
+  // Never waits for room. With `room`, the page has its bytes.
+  Result<Page> load(Yield& yield, const watch::Reading& reading, Room room);
   // Waits for room, so the page has its bytes. REQUIRES: the caller holds no room.
   Result<Page> read(Yield& yield, const watch::Reading& reading);
   // The pages of one response. They end with a revision unless the reading splits revisions, or
@@ -57,8 +59,6 @@ class EventPages {
   static Wanted wanted_by(const watch::Reading& reading);
   static Content content_of(watch::Reading reading, watch::Position next, std::size_t bytes);
   Page find(const watch::Reading& reading) const;
-  // Never waits for room. With `room`, the page has its bytes.
-  Result<Page> load(Yield& yield, const watch::Reading& reading, Room room);
   Result<Page> read_history(Yield& yield, const watch::Reading& reading, Room room);
 
   World& world_;

@@ -6,9 +6,11 @@
 
 #include "nodes/etcd/watch/watch_service.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
+#include "network/http2/connection.h"
 #include "network/http2/message_reader.h"
 #include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/range_response.h"
@@ -121,6 +123,7 @@ http2::GrpcStatus WatchService::serve(Yield& yield, http2::ServerCall& call) {
   stream->id = live_.watches.open();
   stream->metadata = call.metadata();
   stream->caller = decode_origin(origin_in(call.metadata())).caller;
+  stream->is_relayed = dynamic_cast<const http2::LocalStream*>(&call.stream()) != nullptr;
   streams_.emplace(stream->id, stream);
   world_.tasks.spawn("watch.read", [this, call, stream](Yield& reader) mutable {
     read_requests(reader, call, *stream);
@@ -228,17 +231,23 @@ void WatchService::send_pages(Yield& yield, http2::Call& call, Stream& stream, c
                               std::vector<EventPages::Page> pages) {
   std::uint64_t bytes = head.size();
   for (const EventPages::Page& page : pages) bytes += page.extent->bytes;
-  if (bytes > kResponseBytesMax) {
+  MemoryBudget& budget = *memory_of(world_);
+  const std::uint64_t relayed_max = stream.is_relayed ? budget.share(MemoryUse::kRelayed) : bytes;
+  if (pages.size() > 1 && bytes > std::min(kResponseBytesMax, relayed_max)) {
     return stream.end({http2::GrpcCode::kResourceExhausted,
                        "the events of one revision have " + std::to_string(bytes) +
-                           " bytes, which no message can hold; watch with the option fragment"});
+                           " bytes, too many for one message; watch with the option fragment"});
   }
   if (!call.write_part(yield, shared(http2::message_prefix(bytes) + head))) return stream.end();
   for (auto& [extent, events] : pages) {
     if (extent->bytes == 0) continue;
     if (!events) {
       call.wait_until_writable(yield);
-      Result<EventPages::Page> again = pages_.read(yield, extent->reading);
+      // The relay has room for the whole message, for which the holders of other answers may wait.
+      Result<EventPages::Page> again =
+          stream.is_relayed
+              ? pages_.load(yield, extent->reading, budget.count(MemoryUse::kAnswer, extent->bytes))
+              : pages_.read(yield, extent->reading);
       if (!again) return end_by_damage(stream, again.error());
       if (again->extent->bytes != extent->bytes || again->extent->next != extent->next) {
         return stream.end({http2::GrpcCode::kUnavailable,

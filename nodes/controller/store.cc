@@ -102,6 +102,7 @@ Store::Written Store::write(Yield& yield, const Access& access, namespaces::Comm
   // The state machine checks the caller again, because a revocation may enter the log first.
   if (!guard_.has_all_rights(access.caller)) command.caller = access.caller;
   const Blob encoded(namespaces::encode(command));
+  command = {};  // short items take many times the memory of their request
   if (encoded.size() > kCommandBytesMax) {
     return {Refusal{413, "the write has " + std::to_string(encoded.size()) +
                              " bytes; the limit is " + std::to_string(kCommandBytesMax)}};

@@ -82,10 +82,7 @@ class DataService final : public Service {
     const std::size_t bytes = std::min(result_bytes_max(call.command()),
                                        memory_of(context_.world)->share(MemoryUse::kAnswer));
     Room room = wait_for_room(yield, context_.world, MemoryUse::kAnswer, bytes, deadline);
-    if (!room) {
-      return {http2::GrpcCode::kResourceExhausted,
-              "nothing was done, because the answers to other clients fill the memory; try again"};
-    }
+    if (!room) return no_room();
     Answer answer = run(deadline);
     if (bytes > 0) answer.room = std::move(room);
     return answer;

@@ -1,10 +1,25 @@
 #include "nodes/partition/service.h"
 
+#include <algorithm>
 #include <optional>
+
+#include "nodes/fiber/wait_for_room.h"
 
 namespace plumbline::partition {
 
 using http2::GrpcCode;
+
+namespace {
+
+// The memory that a batch takes once it is parsed. An item may have only a few bytes.
+std::size_t bytes_of_items(const http2::Call& call, const Bytes& message) {
+  constexpr std::size_t kShortBatchBytes = 2048;
+  if (message.size() <= kShortBatchBytes || !call.method().ends_with("/Upsert")) return 0;
+  mkv::UpsertRequest batch;
+  return batch.ParseFromString(message) ? pipeline::kOperationBytes * batch.items().size() : 0;
+}
+
+}  // namespace
 
 void Service::add(const char* method, Method run) {
   server_.add("/" + rules_.name + "/" + method,
@@ -35,7 +50,19 @@ Service::Answer Service::admit(Yield& yield, http2::ServerCall& call, const Meth
     return invalid("the request has " + std::to_string(message->size()) + " bytes; the limit is " +
                    std::to_string(pipeline::kRequestBytesMax));
   }
+  Room room;
+  if (const std::size_t bytes = bytes_of_items(call, *message)) {
+    const std::size_t most = memory_of(context_.world)->share(MemoryUse::kAnswer) / 8 * 7;
+    room = wait_for_room(yield, context_.world, MemoryUse::kAnswer, std::min(bytes, most),
+                         call.deadline());
+    if (!room || call.over()) return no_room();
+  }
   return run(yield, *message, limit_of(context_, call, rules_.time_max));
+}
+
+Service::Answer Service::no_room() {
+  return {GrpcCode::kResourceExhausted,
+          "nothing was done, because the requests of other clients fill the memory; try again"};
 }
 
 Service::Answer Service::failure_of(const mkv::Reply& reply) {

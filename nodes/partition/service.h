@@ -54,6 +54,7 @@ class Service {
   static Answer invalid(std::string why) {
     return {http2::GrpcCode::kInvalidArgument, std::move(why)};
   }
+  static Answer no_room();
   // For a reply that is not DONE.
   static Answer failure_of(const mkv::Reply& reply);
 

@@ -21,12 +21,18 @@ constexpr std::uint64_t kWeightMax = 2 * kDueWeight;
 constexpr std::uint64_t kCachedBytesMax = 12 << 20;
 // Of SQLite's own log. A checkpoint then copies it into the database.
 constexpr std::uint64_t kLogPagesMax = 4000;
+constexpr std::uint64_t kNameBytesInMemory = 2 << 20;
 
-// Version 0.2.0 has logged batches whose pages take gigabytes.
-bool exceeds_limit_of_names(const Blob& bytes) {
-  if (bytes.size() * kNameBytesMax <= kRepeatedNameBytesMax) return false;
+std::uint64_t weight_of(BytesView bytes, const Command& command) {
+  return bytes.size() + kKeyWeight * command.writes.size() + repeated_name_bytes(command);
+}
+
+// The pages of a batch take up to twenty times the bytes of its repeated names. Version 0.2.0 has
+// logged batches without a limit for these.
+bool must_spill(const Blob& bytes) {
+  if (bytes.size() * kNameBytesMax <= kNameBytesInMemory) return false;
   const std::optional<Command> command = decode_command(bytes.view());
-  return command && repeated_name_bytes(*command) > kRepeatedNameBytesMax;
+  return command && repeated_name_bytes(*command) > kNameBytesInMemory;
 }
 
 }  // namespace
@@ -68,9 +74,7 @@ Status WriteBehind::enqueue(Yield& yield, const Batch& batch) {
   }
   for (std::size_t i = 0; i < batch.commands.size(); ++i) {
     const Batch::Executed& executed = batch.executed[i];
-    const std::uint64_t weight = batch.commands[i].size() +
-                                 kKeyWeight * executed.command.writes.size() +
-                                 repeated_name_bytes(executed.command);
+    const std::uint64_t weight = weight_of(batch.commands[i].view(), executed.command);
     queue_.push_back({batch.commands[i], executed.position.digest, weight});
     weight_ += weight;
   }
@@ -118,7 +122,7 @@ Status WriteBehind::commit(Yield& yield, Batch* batch) {
     return end(batch == nullptr ? Status() : execute_batch(*reached, *batch));
   };
   status_ = store_->write(yield, [&] {
-    if (batch != nullptr && std::ranges::any_of(batch->commands, exceeds_limit_of_names)) {
+    if (batch != nullptr && std::ranges::any_of(batch->commands, must_spill)) {
       Status done = store_->database().spill_during(transact);
       // On a full disk, only a transaction in memory finds the answers.
       if (done || done.error().code != Errc::kNoSpace) return done;
@@ -155,14 +159,13 @@ Result<Position> WriteBehind::begin(const Queue& queue, bool must_have_all) {
 Status WriteBehind::execute_batch(Position& position, Batch& batch) {
   // The forecast, or an earlier attempt, has answered these already.
   const std::size_t known = std::exchange(batch.executed, {}).size();
-  std::uint64_t command_bytes = 0;
+  std::uint64_t weight = 0;
   for (const Blob& bytes : batch.commands) {
     Result<Batch::Executed> executed = execute_next(position, bytes.view());
     if (!executed) return executed.error();
+    weight += executed->weight;
     batch.executed.push_back(std::move(*executed));
-    command_bytes += bytes.size();
-    const bool is_full =
-        command_bytes > kWeightMax || store_->database().cached_bytes() > kCachedBytesMax;
+    const bool is_full = weight > kWeightMax || store_->database().cached_bytes() > kCachedBytesMax;
     // The batch can end only after a command, because the machine sees no other entry.
     if (is_full && !bytes.empty() && batch.executed.size() > known) break;
   }
@@ -177,8 +180,9 @@ Result<Batch::Executed> WriteBehind::execute_next(Position& position, BytesView 
   if (!command) return Error{Errc::kInvalid, kUnknownCommand};
   machine::Answer answer = writer_.execute(position.applied, *command);
   add_to_position(position, bytes, answer, writer_.summary().revision);
+  const std::uint64_t weight = weight_of(bytes, *command);
   command->writes.clear();
-  return Batch::Executed{std::move(*command), std::move(answer), position};
+  return Batch::Executed{std::move(*command), std::move(answer), position, weight};
 }
 
 Status WriteBehind::end(Status executed) {

@@ -21,7 +21,8 @@ struct Batch {
   struct Executed {
     Command command;  // the keys and values of its items may be gone
     machine::Answer answer;
-    Position position;  // after the entry
+    Position position;         // after the entry
+    std::uint64_t weight = 0;  // zero after a Forecast
   };
 
   std::vector<Blob> commands;      // one for each entry; empty if that is no command

@@ -55,7 +55,8 @@ class PartMachine final : public machine::Machine {
     const Result<mkv::Reply> reply = batch(yield).apply(yield, index, *command);
     if (!reply) return reply.error();
     machine::Answer answer{.revision = revision(), .value = reply->SerializeAsString()};
-    batch_bytes_ += bytes.size() + answer.value->size();
+    batch_bytes_ += bytes.size() + answer.value->size() +
+                    pipeline::kOperationBytes * command->operations().size();
     return answer;
   }
   bool is_batch_full() const override { return batch_bytes_ >= kBatchBytesMax; }

@@ -14,6 +14,8 @@ namespace plumbline::pipeline {
 
 // Of an encoded request of a client.
 inline constexpr std::size_t kRequestBytesMax = 1 << 20;
+// The memory for one operation on its way through a node, besides its key and value.
+inline constexpr std::size_t kOperationBytes = 1024;
 
 using Rows = std::map<Bytes, mkv::Row, std::less<>>;
 

@@ -98,7 +98,7 @@ TEST(ControllerMachine, LongNamesEndABatchAndAreAppliedAlsoBeyondTheirLimit) {
     }
     return Blob(encode(command));
   };
-  const Blob legal = with_items(800);
+  const Blob legal = with_items(1100);
   const Blob excessive = with_items(2049);
   storage::OneEngine one;
   EXPECT_TRUE(one.run([&](Yield& yield, World& world) {

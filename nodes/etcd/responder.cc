@@ -29,6 +29,15 @@ Executor::Answer ask_in_room(Yield& yield, World& world, BytesView message,
   return answer;
 }
 
+// While a large budget is mostly free, one attempt suffices for most ranges. Otherwise null.
+Room take_ample_room(MemoryBudget& budget) {
+  const std::size_t share = budget.share(MemoryUse::kAnswer);
+  const std::size_t bytes = share / 128;
+  const bool is_ample =
+      budget.limit() != 0 && bytes > kShortResponseBytes && budget.held() < share / 4;
+  return is_ample ? budget.try_take(MemoryUse::kAnswer, bytes) : nullptr;
+}
+
 }  // namespace
 
 Responder::Responder(World& world, const replica::Group& group, std::uint64_t bytes)
@@ -51,11 +60,15 @@ http2::GrpcStatus Responder::respond(Yield& yield, http2::ServerCall& call, cons
 
 Executor::Answer Responder::read_whole(Yield& yield, http2::Call& call, BytesView message,
                                        const Ask& ask) {
-  const MemoryBudget& budget = *memory_of(world_);
+  MemoryBudget& budget = *memory_of(world_);
   const std::uint64_t most = response_limit(budget, bytes_ / 2);
-  std::uint64_t bytes = std::min(kShortResponseBytes, most);
-  const auto limited = [&] { return with_read_limit(message, bytes, /*ends_early=*/false); };
-  for (Executor::Answer answer = ask_in_room(yield, world_, limited(), ask);;) {
+  if (most == kResponseBytesMax && budget.limit() == 0)
+    return ask_in_room(yield, world_, message, ask);
+  Room room = take_ample_room(budget);
+  for (auto bytes = std::min<std::uint64_t>(room ? room->bytes() : kShortResponseBytes, most);;) {
+    const Bytes limited = with_read_limit(message, bytes, /*ends_early=*/false);
+    Executor::Answer answer = room ? ask(limited) : ask_in_room(yield, world_, limited, ask);
+    if (room) answer.room = std::exchange(room, nullptr);
     if (answer.status.ok() || answer.status != grpc_status(mvcc::Refusal::kResponseTooLarge)) {
       return answer;
     }
@@ -65,14 +78,10 @@ Executor::Answer Responder::read_whole(Yield& yield, http2::Call& call, BytesVie
                                " with a limit, or with RangeStream";
       return answer;
     }
-    // A large budget saves attempts.
-    bytes = std::max<std::uint64_t>(bytes, budget.share(MemoryUse::kAnswer) / 1024);
     bytes = next_response_limit(budget, bytes, most);
     answer.room.reset();
-    Room room = call.wait_for_room(yield, bytes);
+    room = call.wait_for_room(yield, bytes);
     if (!room) return {.status = failure_of({.how = replica::Ended::kOverloaded})};
-    answer = ask(limited());
-    answer.room = std::move(room);
   }
 }
 

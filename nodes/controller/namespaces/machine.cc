@@ -84,7 +84,7 @@ void Machine::expect(Yield& yield, const std::vector<Blob>& commands) {
   last_of_cut_ = is_cut ? position_.applied.plus(batch_.commands.size()) : LogIndex();
   if (!forecast_ || (!done_ && !lacks_space())) return;
   for (std::size_t i = known; i < batch_.executed.size(); ++i) {
-    const auto& [command, answer, position] = batch_.executed[i];
+    const auto& [command, answer, position, weight] = batch_.executed[i];
     forecast_->note(position.applied, command, answer);
   }
 }

@@ -37,7 +37,8 @@ def fill(node, keys):
 
 
 def put_and_ranges(count):
-    return rpc.TxnRequest(success=[{"request_put": {"key": b"x"}}] + [{"request_range": ALL}] * count)
+    ranges = [{"request_range": ALL}] * count
+    return rpc.TxnRequest(success=[{"request_put": {"key": b"x"}}, *ranges])
 
 
 class Writes(unittest.TestCase):

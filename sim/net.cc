@@ -23,6 +23,7 @@ constexpr trace::Kind kStale{
     "net.stale", "{b:name} from n{a} is dropped: it was sent to an earlier incarnation ({c}, {d})"};
 constexpr trace::Kind kUnheard{
     "net.unheard", "{b:name} from n{a} is dropped: the node does not receive yet ({c}, {d})"};
+constexpr trace::Kind kPeerClosed{"net.closed", "finds the connection from n{a} closed"};
 constexpr trace::Kind kLink{
     "link.set", "link n{a} to n{b}: flags {c:x} (1 blocked, 2 clogged), extra delay {d:ms}"};
 constexpr trace::Kind kLinkChances{"link.chances",
@@ -30,6 +31,8 @@ constexpr trace::Kind kLinkChances{"link.chances",
 
 // What a lost segment of a stream costs: the usual smallest retransmission time-out of TCP.
 constexpr Duration kRetransmission = milliseconds(200);
+// The longest first pause of the real transport before it dials again.
+constexpr Duration kRedial = milliseconds(20);
 
 std::uint64_t label_hash(const Machine& from, NodeId to, const MessageLabel& label) {
   std::uint64_t hash = combine(hash_name(label.kind), from.id.value);
@@ -90,6 +93,7 @@ void Net::send(Machine& from, NodeId to, MessageLabel label, Bytes payload) {
   if (receiver == nullptr || !receiver->up()) return drop(from, to, label, kNobody);
   Link& way = link(from.index, receiver->index);
   if (way.state.blocked) return drop(from, to, label, kBlocked);
+  if (engine_.now < way.reconnects_at) return drop(from, to, label, kLost);
   const std::uint64_t attempt = attempts_.next(label_hash(from, to, label));
   const network::Fate fate = network::decide(
       way.settings, way.state,
@@ -98,12 +102,43 @@ void Net::send(Machine& from, NodeId to, MessageLabel label, Bytes payload) {
   const auto copies = static_cast<std::uint32_t>(fate.deliveries.size());
   const std::uint32_t stored = store(from, receiver->index, label, std::move(payload), copies);
   for (const Duration delay : fate.deliveries) {
+    way.last_arrival = std::max(way.last_arrival, engine_.now + delay);
     if (way.state.clogged) {
       way.held.push_back({delay, /*packet=*/false, receiver->owner(), Copy(*this, stored)});
     } else {
       engine_.post(engine_.now + delay, receiver->owner(), Copy(*this, stored));
     }
   }
+}
+
+void Net::close_connections_from(const Machine& sender) {
+  for (const auto& other : machines_) close_connection(sender, *other);
+}
+
+void Net::reset_connections_of(const Machine& machine) {
+  const auto reset = [this](const Machine& from, const Machine& to) {
+    if (from.up() && close_connection(from, to)) {
+      link(from.index, to.index).reconnects_at = engine_.now + kRedial;
+    }
+  };
+  for (const auto& other : machines_) {
+    reset(machine, *other);
+    reset(*other, machine);
+  }
+}
+
+// False if there is none. Its end arrives after the messages in flight, and not through a
+// partition.
+bool Net::close_connection(const Machine& from, const Machine& to) {
+  const Link& way = link(from.index, to.index);
+  if (from.id == to.id || way.last_arrival == TrueTime()) return false;
+  if (!to.up() || !to.runtime->has_close_handler()) return false;
+  const TrueTime arrival = std::max(way.last_arrival, engine_.now + way.settings.delay_max);
+  send_packet(from.index, to.index, to.owner(), arrival, [this, peer = from.id, &to] {
+    engine_.tell(to.id, to.incarnation, kPeerClosed, peer.value);
+    to.runtime->report_close(peer);
+  });
+  return true;
 }
 
 std::uint32_t Net::store(const Machine& from, std::uint32_t to, const MessageLabel& label,

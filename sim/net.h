@@ -27,6 +27,10 @@ class Net {
   // nullptr when there is no such node.
   Machine* find(NodeId id) const;
   void send(Machine& from, NodeId to, MessageLabel label, Bytes payload);
+  // Messages to a node that has a close handler travel on a connection. The end of the sender's
+  // process closes it. So does a reset at either end, after which messages are lost for a moment.
+  void close_connections_from(const Machine& sender);
+  void reset_connections_of(const Machine& machine);
 
   // What a stream sends: it is never lost, stalls while the link is blocked or clogged, and arrives
   // after `delay` otherwise.
@@ -65,12 +69,15 @@ class Net {
     network::LinkState state;
     network::LinkSettings settings;
     std::vector<Held> held;
-    TrueTime packet_floor;  // packets released together arrive by then; none sent later may
-                            // overtake them
+    TrueTime packet_floor;   // packets released together arrive by then; none sent later may
+                             // overtake them
+    TrueTime last_arrival;   // of its messages; zero: it has carried none
+    TrueTime reconnects_at;  // after a reset
   };
 
   Link& link(std::uint32_t from, std::uint32_t to);
   const Link& link(std::uint32_t from, std::uint32_t to) const;
+  bool close_connection(const Machine& from, const Machine& to);
   void release(Link& link);
   void drop(const Machine& from, NodeId to, const MessageLabel& label, const trace::Kind& why);
   std::uint32_t store(const Machine& from, std::uint32_t to, const MessageLabel& label,

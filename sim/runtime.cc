@@ -105,8 +105,8 @@ Runtime::Runtime(Engine& engine, Net& net, Connections& connections, Machine& ma
       timers_(engine, machine),
       disk_(std::make_unique<SimDisk>(engine, machine)),
       workers_(std::make_unique<SimWorkers>(engine, machine)),
-      world_{machine.id, machine.incarnation, *this, *this,      *this,
-             *this,      *disk_,              *this, *workers_, *this} {}
+      world_{machine.id, machine.incarnation, *this, *this, *this, *this, *disk_,
+             *this,      *workers_,           *this} {}
 
 Runtime::~Runtime() = default;
 
@@ -114,6 +114,10 @@ bool Runtime::deliver(NodeId from, BytesView payload) {
   if (!receiver_ || ending_) return false;
   receiver_(from, payload);
   return true;
+}
+
+void Runtime::report_close(NodeId peer) {
+  if (close_handler_ && !ending_) close_handler_(peer);
 }
 
 void Runtime::stop() {
@@ -125,6 +129,7 @@ void Runtime::unwind() { scheduler_.end_all(); }
 
 void Runtime::drop_callbacks() {
   const Receiver dropped = std::move(receiver_);
+  close_handler_ = {};
   timers_.clear();
 }
 
@@ -179,6 +184,10 @@ void Runtime::send(NodeId to, MessageLabel label, Bytes payload) {
 
 void Runtime::set_receiver(Receiver receiver) {
   if (!ending_) receiver_ = std::move(receiver);
+}
+
+void Runtime::set_close_handler(CloseHandler handler) {
+  if (!ending_) close_handler_ = std::move(handler);
 }
 
 Result<std::unique_ptr<Listener>> Runtime::listen(const Address& address) {

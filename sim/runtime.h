@@ -75,6 +75,8 @@ class Runtime final : private Clock,
   bool running() const { return running_; }
   // A message for this incarnation; false when nobody receives yet.
   bool deliver(NodeId from, BytesView payload);
+  bool has_close_handler() const { return static_cast<bool>(close_handler_); }
+  void report_close(NodeId peer);
 
   bool ending() const { return ending_; }
   // Nothing that the node does from now on has an effect; its next wait never ends.
@@ -99,6 +101,7 @@ class Runtime final : private Clock,
 
   void send(NodeId to, MessageLabel label, Bytes payload) override;
   void set_receiver(Receiver receiver) override;
+  void set_close_handler(CloseHandler handler) override;
 
   Result<std::unique_ptr<Listener>> listen(const Address& address) override;
   Result<std::unique_ptr<Stream>> connect(Yield& yield, const Address& address) override;
@@ -119,6 +122,7 @@ class Runtime final : private Clock,
   std::unique_ptr<SimDisk> disk_;
   std::unique_ptr<SimWorkers> workers_;
   Receiver receiver_;
+  CloseHandler close_handler_;
   World world_;
   bool running_ = false;
   bool ending_ = false;

@@ -142,6 +142,7 @@ void Simulation::take_down(Machine& m, CrashKind kind) {
   const trace::Kind& how = kind == CrashKind::kPower ? kPowerLoss : by_itself ? kStopped : kKill;
   engine_->tell(m.id, m.incarnation, how);
   unwind(m, kind);
+  if (kind == CrashKind::kProcess) net_->close_connections_from(m);
   m.held.clear();
   engine_->queue.cancel(m.release);
   m.release_armed = false;
@@ -216,6 +217,7 @@ void Simulation::set_link_settings(NodeId from, NodeId to, const network::LinkSe
 void Simulation::reset_connections(NodeId id) {
   engine_->tell(id, machine(id).incarnation, kResets);
   connections_->reset_all_of(machine(id));
+  net_->reset_connections_of(machine(id));
 }
 
 // -- Clocks

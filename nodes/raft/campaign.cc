@@ -25,11 +25,15 @@ void Raft::wait_on(Step& s) {
   Follower* follower = as_follower();
   if (follower != nullptr && !follower->reads.asked.empty() && s.now >= follower->reads.again_at) {
     // One that may not campaign would ask a dead leader for ever.
-    if (hears_a_leader(s.now)) {
+    if (expects_its_leader(s.now)) {
       ask_leader(s);
     } else {
       fail_forwarded(s);
     }
+  }
+  if (follower != nullptr && follower->in_grace) {
+    if (s.now >= grace_ends_at()) end_grace(s);
+    return;
   }
   if (may_campaign() && s.now >= volatile_.election_at) campaign(s);
 }

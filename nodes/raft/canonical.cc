@@ -85,6 +85,7 @@ class Folder {
     add(peer.inflight);
     add(peer.stretch_end);
     add(peer.stretch_began);
+    if (peer.disconnected) add(peer.disconnected);
   }
   void add(const ForwardedReads& reads) {
     add(reads.asked);
@@ -96,6 +97,7 @@ class Folder {
     add(follower.leader);
     add(follower.heard);
     add(follower.reads);
+    if (follower.in_grace) add(follower.in_grace);
   }
   void add(const PreCandidate& asking) { add(asking.ballot); }
   void add(const Candidate& candidate) { add(candidate.ballot); }
@@ -125,6 +127,7 @@ class Folder {
     add(leader.lease_forfeited);
     add(leader.transfer);
     add(leader.uncommitted_bytes);
+    if (leader.failed_checks != 0) add(std::uint64_t{leader.failed_checks});
   }
   void add(const Durability& durability) { hash_ = durability.hash(hash_); }
 

@@ -40,6 +40,7 @@ void Raft::follow(Step& s, ReplicaId leader) {
     become_follower(s, term(), leader);
   }
   as_follower()->heard = s.now;
+  begin_grace();
   restart_election_timer(s);
 }
 

@@ -34,16 +34,24 @@ void Raft::heartbeat(Step& s) {
   for (Progress& peer : as_leader()->peers) send_append(s, peer, Entries());
 }
 
-// Thesis 6.2. Only answers to what was sent since the last check count: an old one may have been on
-// its way for as long as the network likes.
+// Thesis 6.2. Only answers to what was sent since the last passed check count: an old one may have
+// been on its way for as long as the network likes.
 bool Raft::still_has_a_quorum(Step& s) {
   Voters heard{self()};
-  for (Progress& peer : as_leader()->peers) {
-    peer.silent = peer.acked_round <= peer.checked_round;
-    peer.silent ? peer.fell_behind() : heard.push_back(peer.id);
-    peer.checked_round = peer.round;
+  for (const Progress& peer : leading()->peers) {
+    if (peer.acked_round > peer.checked_round) heard.push_back(peer.id);
   }
-  if (is_quorum(configuration(), heard)) return true;
+  if (is_quorum(configuration(), heard)) {
+    for (Progress& peer : as_leader()->peers) {
+      peer.silent = !contains(heard, peer.id);
+      if (peer.silent) peer.fell_behind();
+      peer.checked_round = peer.round;
+    }
+    as_leader()->failed_checks = 0;
+    return true;
+  }
+  // No follower is marked as silent, because this leader may be the one that has paused.
+  if (excuses_failed_check(s)) return true;
   s.sink.emit(kQuorumLost, term().value, heard.size(), configuration().voters.size());
   return false;
 }

@@ -95,6 +95,8 @@ Update Raft::step(Instant now, const Event& event, trace::Sink& sink) {
     offer_sleep(s, *sleep);
   } else if (const auto* woken = std::get_if<Wake>(&event)) {
     wake(s, *woken, /*wakes_leader=*/true);
+  } else if (const auto* closed = std::get_if<Disconnected>(&event)) {
+    disconnected(s, closed->peer);
   } else if (now >= next_deadline()) {
     leading() != nullptr ? lead_on(s) : wait_on(s);
   }
@@ -108,8 +110,10 @@ Instant Raft::next_deadline() const {
     const Instant next = std::min(leader->heartbeat_at, leader->check_quorum_at);
     return leader->transfer.to ? std::min(next, leader->transfer.until) : next;
   }
-  Instant deadline = may_campaign() ? volatile_.election_at : Instant::never();
   const auto* follower = std::get_if<Follower>(&volatile_.role);
+  const Instant timer =
+      follower != nullptr && follower->in_grace ? grace_ends_at() : volatile_.election_at;
+  Instant deadline = may_campaign() ? timer : Instant::never();
   if (follower != nullptr && !follower->reads.asked.empty()) {
     deadline = std::min(deadline, follower->reads.again_at);
   }

@@ -34,6 +34,7 @@ void Raft::receive_append_reply(Step& s, const Message& m) {
   // Refused or not, it says that this replica still led when the message of that round arrived.
   peer->acked_round = std::max(peer->acked_round, m.round);
   peer->in_doubt = m.doubt;
+  peer->disconnected = false;
   peer->asleep = m.sleep && m.index == last_index();
   confirm_lease();
   m.reject ? follower_refused(s, *peer, m) : follower_accepted(s, *peer, m);

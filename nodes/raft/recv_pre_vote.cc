@@ -21,14 +21,14 @@ const trace::Probe kRefusedBySticky{"raft.pre_vote_refused_by_stickiness"};
 }  // namespace
 
 // Thesis 9.6. Answers what a vote would be and promises nothing: neither term nor vote changes, and
-// the answer waits for no disk.
+// the answer waits for no disk. A leader that asks has stepped down, so it gets no grace.
 void Raft::receive_pre_vote(Step& s, const Message& m) {
   Message reply = message_to(m.from, MessageKind::kPreVoteReply);
   reply.round = m.round;
   if (m.term <= term()) {
     reply.reject = true;
     s.sink.emit(kPreVoteRefusedTerm, m.term.value, m.from.value, term().value);
-  } else if (hears_a_leader(s.now)) {
+  } else if (m.from == leader() ? hears_a_leader(s.now) : expects_its_leader(s.now)) {
     reply.reject = true;
     s.sink.reached(kRefusedBySticky);
     s.sink.emit(kRefusedLeader, m.term.value, m.from.value, leader().value);

@@ -86,6 +86,7 @@ void Raft::wake(Step& s, const Wake& wake, bool wakes_leader) {
     for (Progress& peer : leader->peers) peer.asleep = false;
     if (!slept) return;
     for (Progress& peer : leader->peers) peer.checked_round = peer.round;
+    leader->failed_checks = 0;
     leader->heartbeat_at = s.now + options_.heartbeat_interval;
     leader->check_quorum_at = s.now + options_.election_timeout;
     return;
@@ -93,7 +94,7 @@ void Raft::wake(Step& s, const Wake& wake, bool wakes_leader) {
   if (slept) {
     Instant& heard = as_follower()->heard;
     heard = std::max(heard, s.now - wake.leader_silent_for);
-    if (!hears_a_leader(s.now)) {
+    if (!expects_its_leader(s.now)) {
       s.sink.reached(kWokeAlone);
       become_follower(s, term(), ReplicaId());
     } else if (wakes_leader) {

@@ -178,6 +178,19 @@ void Group::flushed() {
   drive(raft::Synced{synced_});
 }
 
+void Group::connection_closed(NodeId peer) {
+  if (options_.raft.grace() == Duration()) return;
+  raft::Voters there;
+  if (const raft::Leader* const leader = core_->leading()) {
+    for (const raft::Progress& follower : leader->peers) {
+      if (node_of(follower.id) == peer) there.push_back(follower.id);
+    }
+  } else if (core_->leader() && leader_node() == peer) {
+    there.push_back(core_->leader());
+  }
+  for (const ReplicaId replica : there) drive(raft::Disconnected{replica});
+}
+
 void Group::deadline_reached() {
   if (core_->next_deadline() <= world_.clock.now()) return drive(raft::DeadlineReached{});
   set_deadline();

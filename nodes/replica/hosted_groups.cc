@@ -106,6 +106,14 @@ bool HostedGroups::receive(NodeId from, BytesView payload) {
   return message.has_heartbeat();
 }
 
+// After a mere reset, no message would renew the grace of a sleeping group. It goes by Neighbours.
+void HostedGroups::connection_closed(NodeId peer) {
+  node_->neighbours.connection_closed(peer);
+  for (const auto& [id, group] : node_->running) {
+    if (!group->core()->is_asleep()) group->connection_closed(peer);
+  }
+}
+
 void HostedGroups::flush_begins() {
   for (const GroupId id : node_->written) {
     if (HostedGroup* const group = node_->find(id)) group->flush_begins();

@@ -45,13 +45,17 @@ void HostedGroup::on_deadline() {
   }
   sleep_.parked = !core()->leader() && !has_live_quorum();
   if (sleep_.parked) return;
-  const bool has_timed_out = core()->leading() == nullptr &&
+  const auto* const follower = std::get_if<raft::Follower>(&core()->volatile_state().role);
+  const bool in_grace = follower != nullptr && follower->in_grace;
+  const bool has_timed_out = core()->leading() == nullptr && !in_grace &&
                              node_.world.clock.now() >= core()->volatile_state().election_at;
   if (!has_timed_out || node_.wake_ups.may_campaign(options().group))
     drive(raft::DeadlineReached{});
 }
 
 void HostedGroup::neighbour_changed(NodeId node) {
+  // The node has had its grace, so the group grants no second one.
+  if (!node_.neighbours.is_alive(node)) connection_closed(node);
   if (sleep_.parked) {
     if (has_live_quorum()) queue_wake_up();
   } else if (const raft::Leader* const leader = core()->leading()) {
@@ -103,9 +107,13 @@ void HostedGroup::wake_for(NodeId from, PeerMessage& message) {
 void HostedGroup::wake(bool first, bool leader_is_gone) {
   raft::Wake wake{.leader_silent_for = options().raft.election_timeout, .first = first};
   const bool follows = core()->is_asleep() && core()->leading() == nullptr && !leader_is_gone;
-  if (follows && node_.neighbours.is_alive(leader_node()) &&
-      node_.neighbours.life_of(leader_node()) == sleep_.leader_life) {
+  const bool leader_lives = follows && node_.neighbours.is_alive(leader_node()) &&
+                            node_.neighbours.life_of(leader_node()) == sleep_.leader_life;
+  if (leader_lives) {
     wake.leader_silent_for = node_.world.clock.now() - node_.neighbours.heard_at(leader_node());
+  }
+  if (!leader_lives || !node_.neighbours.is_in_grace(leader_node())) {
+    connection_closed(leader_node());
   }
   sleep_ = {.parked = false};
   drive(wake);

@@ -1,5 +1,6 @@
 #include "nodes/replica/neighbours.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace plumbline::replica {
@@ -15,6 +16,7 @@ Neighbours::Neighbours(World& world, const raft::Options& timing, Changed change
     : world_(world),
       interval_(timing.heartbeat_interval),
       timeout_(timing.election_timeout),
+      grace_ticks_((timing.grace().ns + interval_.ns - 1) / interval_.ns),
       changed_(std::move(changed)),
       life_(world.random.bits(Key("replica.life")) | 1) {}
 
@@ -29,7 +31,7 @@ void Neighbours::add(NodeId node) {
 void Neighbours::tick() {
   ++ticks_;
   for (auto& [node, neighbour] : nodes_) {
-    if (neighbour.life != 0 && interval_ * neighbour.silent_ticks++ >= timeout_) {
+    if (neighbour.life != 0 && interval_ * (neighbour.silent_ticks++ - grace_ticks_) >= timeout_) {
       const std::uint64_t before = life_of(node);
       neighbour = {};
       report_change(node, before);
@@ -61,6 +63,12 @@ void Neighbours::note_message(NodeId from) {
   if (found == nodes_.end()) return;
   found->second.heard_at = world_.clock.now();
   found->second.silent_ticks = 0;
+}
+
+void Neighbours::connection_closed(NodeId node) {
+  const auto found = nodes_.find(node);
+  if (found == nodes_.end()) return;
+  found->second.silent_ticks = std::max(found->second.silent_ticks, grace_ticks_);
 }
 
 void Neighbours::report_change(NodeId node, std::uint64_t life_before) {

@@ -33,7 +33,8 @@ class Neighbours {
   // Zero unless the node is alive.
   std::uint64_t life_of(NodeId node) const;
   bool is_alive(NodeId node) const { return life_of(node) != 0; }
-  // REQUIRES: the node is another one, and alive.
+  // REQUIRES of these: the node is another one, and alive.
+  bool is_in_grace(NodeId node) const { return nodes_.at(node).silent_ticks < grace_ticks_; }
   Instant heard_at(NodeId node) const { return nodes_.at(node).heard_at; }
 
  private:

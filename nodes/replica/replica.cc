@@ -230,6 +230,14 @@ Status Replica::rename_old_directory(Yield& yield) {
 
 void Replica::start(Yield& yield) {
   attendance_->set_receiver([this](NodeId from, BytesView payload) { receive(from, payload); });
+  if (std::any_of(groups_.begin(), groups_.end(), [](const auto& one) {
+        return one.second->options().raft.grace() > Duration();
+      })) {
+    world_.transport.set_close_handler([this](NodeId peer) {
+      for (const auto& [id, group] : groups_) group->connection_closed(peer);
+      if (hosted_) hosted_->connection_closed(peer);
+    });
+  }
   log_.start();
   for (const auto& [id, group] : groups_) group->start_applying();
   // Data may be an old copy, which no client must see or change.

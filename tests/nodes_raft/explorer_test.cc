@@ -27,7 +27,7 @@ class Walk {
   explicit Walk(std::uint64_t seed, bool tell)
       : state_(mix(seed + 1)),
         narrator_(tell),
-        cluster_(static_cast<std::uint32_t>(3 + below(3)), draw_options(), narrator_) {
+        cluster_(static_cast<std::uint32_t>(3 + below(3)), draw_options(seed), narrator_) {
     deliver_ = 30 + below(60);
     drop_ = chance(70) ? below(12) : 0;
     duplicate_ = chance(70) ? below(10) : 0;
@@ -94,8 +94,9 @@ class Walk {
   }
   bool chance(std::uint64_t percent) { return below(100) < percent; }
 
-  Options draw_options() {
+  Options draw_options(std::uint64_t seed) {
     Options options;
+    if (seed % 5 == 0) options.silence_timeout = options.election_timeout * 3;
     options.pre_vote = chance(60);
     options.check_quorum = chance(60);
     options.noop_on_election = chance(80);
@@ -134,6 +135,9 @@ class Walk {
       // Where nothing else crashes, so that its leader is likely to lead on.
       if (may_damage_ && crash_ == 0 && chance(10)) forget_acknowledged(id);
     } else if (is(deadline_)) {
+      if (cluster_.at(id).options.grace() > Duration() && chance(50)) {
+        cluster_.step(id, Disconnected{any_node()});
+      }
       if (cluster_.at(id).core->is_asleep()) return wake(id);
       if (may_sleep_ && chance(30)) return offer_sleep(id);
       // Most of the time those who lead are heard before those who wait lose their patience.

@@ -54,9 +54,16 @@ void TransportCore::take_in(Tcp::socket socket) {
   strangers_.back()->start();
 }
 
+// Only the end of the connection on which a peer sends is reported, because it comes after the
+// peer's last message. The end of a connection that the peer has replaced means nothing.
 void TransportCore::forget(const std::shared_ptr<Incoming>& connection) {
   std::erase(strangers_, connection);
-  for (auto& [peer, connections] : senders_) std::erase(connections, connection);
+  NodeId lost;
+  for (auto& [peer, connections] : senders_) {
+    if (!connections.empty() && connections.back() == connection) lost = peer;
+    std::erase(connections, connection);
+  }
+  if (lost && life_->alive() && close_handler_) close_handler_(lost);
 }
 
 void TransportCore::send(NodeId to, BytesView payload) {
@@ -126,6 +133,7 @@ void TransportCore::close() {
   strangers_.clear();
   senders_.clear();
   receiver_ = {};
+  close_handler_ = {};
 }
 
 AsioTransport::AsioTransport(std::shared_ptr<TransportCore> core) : core_(std::move(core)) {}
@@ -150,6 +158,9 @@ void AsioTransport::send(NodeId to, MessageLabel, Bytes payload) {
 }
 
 void AsioTransport::set_receiver(Receiver receiver) { core_->set_receiver(std::move(receiver)); }
+void AsioTransport::set_close_handler(CloseHandler handler) {
+  core_->set_close_handler(std::move(handler));
+}
 Address AsioTransport::address() const { return core_->address(); }
 void AsioTransport::set_peer(NodeId peer, const Address& address) {
   core_->set_peer(peer, address);

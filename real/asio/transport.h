@@ -52,6 +52,7 @@ class AsioTransport : public Transport {
 
   void send(NodeId to, MessageLabel label, Bytes payload) override;
   void set_receiver(Receiver receiver) override;
+  void set_close_handler(CloseHandler handler) override;
 
   // Where it listens, with the port that the kernel chose. REQUIRES: options.listen.
   Address address() const;

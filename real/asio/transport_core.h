@@ -23,6 +23,7 @@ class TransportCore : public std::enable_shared_from_this<TransportCore> {
   void start();
   void send(NodeId to, BytesView payload);
   void set_receiver(Transport::Receiver receiver) { receiver_ = std::move(receiver); }
+  void set_close_handler(Transport::CloseHandler handler) { close_handler_ = std::move(handler); }
   void set_peer(NodeId peer, const Address& address);
   void remove_peer(NodeId peer);
   bool connected(NodeId peer) const;
@@ -50,6 +51,7 @@ class TransportCore : public std::enable_shared_from_this<TransportCore> {
   std::shared_ptr<Life> life_;
   trace::Sink& trace_;
   Transport::Receiver receiver_;
+  Transport::CloseHandler close_handler_;
   std::unique_ptr<Acceptors> acceptors_;  // null: it only sends
   std::map<NodeId, std::shared_ptr<PeerLink>> links_;
   std::deque<std::shared_ptr<Incoming>> strangers_;  // have not said hello; the oldest is in front

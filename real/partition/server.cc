@@ -42,7 +42,8 @@ replica::ReplicaOptions replica_options(const ServerOptions& options, ReplicaId 
   // Starts are counted in the data directory, so the count cannot show that it was emptied.
   result.empty_disk_is_new = true;
   result.log.identity = {.cluster = options.cluster, .node = NodeId(options.node)};
-  // These two limits are the defaults of plumbd.
+  // These three limits are the defaults of plumbd.
+  result.raft.silence_timeout = milliseconds(raft::kDefaultSilenceTimeoutMs);
   result.log_bytes_max = 64 << 20;
   result.raft.catch_up_entries = 64 << 10;
   result.client_address = own.data;

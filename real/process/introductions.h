@@ -19,6 +19,9 @@ class Introductions : public Transport {
     inner_.send(to, label, std::move(payload));
   }
   void set_receiver(Receiver receiver) override;
+  void set_close_handler(CloseHandler handler) override {
+    inner_.set_close_handler(std::move(handler));
+  }
 
   // Where this node listens for clients, and whether it has TLS for them.
   void set_own(const Address& address, bool has_tls) { known_[self_] = {address, has_tls}; }

@@ -40,6 +40,11 @@ Status check_numbers(const ReplicaFlags& flags) {
                    " is not less than --election-timeout-ms " +
                    std::to_string(flags.election_timeout_ms));
   }
+  if (flags.silence_timeout_ms != 0 && flags.silence_timeout_ms < flags.election_timeout_ms) {
+    return invalid("--silence-timeout-ms " + std::to_string(flags.silence_timeout_ms) +
+                   " is less than --election-timeout-ms " +
+                   std::to_string(flags.election_timeout_ms) + "; raise it, or leave it out");
+  }
   const std::uint64_t segment_kib_max = flags.log_mib_max * 1024 / kSegmentsInLog;
   if (flags.log_mib_max != 0 && flags.segment_kib > segment_kib_max) {
     return invalid("--log-mib-max " + std::to_string(flags.log_mib_max) + " holds fewer than " +
@@ -92,6 +97,12 @@ Status check_membership(const ReplicaFlags& flags, const std::vector<replica::Me
   return {};
 }
 
+Duration silence_timeout(const ReplicaFlags& flags) {
+  if (flags.silence_timeout_ms != 0) return milliseconds(flags.silence_timeout_ms);
+  return milliseconds(flags.has_election_timeout ? flags.election_timeout_ms
+                                                 : raft::kDefaultSilenceTimeoutMs);
+}
+
 replica::ReplicaOptions to_options(const ReplicaFlags& flags,
                                    const std::vector<replica::Member>& members,
                                    const Address& listen) {
@@ -103,6 +114,7 @@ replica::ReplicaOptions to_options(const ReplicaFlags& flags,
   options.empty_disk_is_new = true;
   options.client_address = listen;
   options.raft.election_timeout = milliseconds(flags.election_timeout_ms);
+  options.raft.silence_timeout = silence_timeout(flags);
   options.raft.heartbeat_interval = milliseconds(flags.heartbeat_ms);
   options.raft.entries_per_append_max = flags.entries_per_append;
   options.raft.inflight_appends_max = flags.inflight_appends;
@@ -250,7 +262,12 @@ void add_flags(CLI::App& command, ReplicaFlags& flags) {
   add("--election-timeout-ms", flags.election_timeout_ms,
       "time without a leader after which a node starts an election")
       ->check(positive)
+      ->each([&flags](const std::string&) { flags.has_election_timeout = true; })
       ->capture_default_str();
+  add("--silence-timeout-ms", flags.silence_timeout_ms,
+      "time after which a silent leader is replaced although its connection is open (default: 1000,"
+      " or the election timeout if that is set)")
+      ->check(positive);
   add("--heartbeat-ms", flags.heartbeat_ms, "time between two heartbeats of a leader")
       ->check(positive)
       ->capture_default_str();

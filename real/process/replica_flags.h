@@ -29,6 +29,8 @@ struct ReplicaFlags {
   std::string listen_peers;
   std::string listen;
   std::int64_t election_timeout_ms = 150;
+  bool has_election_timeout = false;    // the operator has set it
+  std::int64_t silence_timeout_ms = 0;  // zero: not set
   std::int64_t heartbeat_ms = 40;
   std::uint64_t segment_kib = 1024;
   std::uint32_t entries_per_append = 64;

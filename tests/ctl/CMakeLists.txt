@@ -28,6 +28,7 @@ foreach(script accounts clients dkv etcd3 full_volume healing history identity l
     maintenance members messages missing_files open_tables pages stores tls_limits)
   ctl_release_test(${script} ${script})
 endforeach()
+ctl_release_test(elections elections)
 set_tests_properties(ctl_dkv PROPERTIES RESOURCE_LOCK install)
 
 foreach(part FixedMembers WithDiscovery OneNode)

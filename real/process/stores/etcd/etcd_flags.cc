@@ -148,6 +148,7 @@ void set_etcd_timing(const CLI::App& command, const EtcdFlags& etcd, ReplicaFlag
   constexpr std::int64_t kHeartbeatsPerElection = 5;
   flags.snapshot_log_entries = etcd.snapshot_count.value_or(flags.snapshot_log_entries);
   if (!etcd.heartbeat_interval && !etcd.election_timeout) return;
+  flags.has_election_timeout = true;
   if (command.count("--election-timeout-ms") == 0) {
     flags.election_timeout_ms = etcd.election_timeout.value_or(kEtcdElectionMs);
   }

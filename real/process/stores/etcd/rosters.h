@@ -42,6 +42,9 @@ class Rosters : public Transport {
     inner_.send(to, label, std::move(payload));
   }
   void set_receiver(Receiver receiver) override;
+  void set_close_handler(CloseHandler handler) override {
+    inner_.set_close_handler(std::move(handler));
+  }
 
   // The operator has given the address of this node, so no roster changes it.
   void pin(NodeId node, const Address& address);

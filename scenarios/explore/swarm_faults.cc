@@ -8,6 +8,7 @@
 #include "nodes/base/assert.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/spec/timeouts.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -108,7 +109,8 @@ class FaultDraw {
         random_(random),
         nodes_(static_cast<std::uint32_t>(scenario.cluster.nodes.low)),
         end_us_(faults_end(scenario).ns / kUsPerMs),
-        timeout_us_(scenario.cluster.election_timeout_ms.low * kUsPerMs) {
+        timeout_us_(scenario.cluster.election_timeout_ms.low * kUsPerMs),
+        grace_us_(grace_ms(scenario.cluster) * kUsPerMs) {
     draw_schedule();
     draw_doomed_nodes();
     take_out_damage();
@@ -333,6 +335,9 @@ class FaultDraw {
     Range range(timeout_us_ * 20, timeout_us_ * 50);
     if (length < 8) range = Range(timeout_us_, timeout_us_ * 10);
     if (length < 4) range = Range(timeout_us_ / 4, timeout_us_ * 2);
+    // These faults close no connection, so they are noticed later.
+    if (shape.family == FaultFamily::kNetwork || shape.kind == FaultKind::kPause)
+      range = {length < 4 ? range.low : range.low + grace_us_, range.high + grace_us_};
     if (shape.kind == FaultKind::kKillInDiskCall)
       range = {range.low + kDiskCallUs, range.high + kDiskCallUs};
     // A change waits for a leader, for others, and for who is to catch up.
@@ -414,6 +419,7 @@ class FaultDraw {
   std::uint32_t nodes_;
   std::int64_t end_us_;
   std::int64_t timeout_us_;
+  std::int64_t grace_us_;
   std::uint64_t burst_ppm_ = 0;
   std::uint64_t aimed_ppm_ = 0;
   std::int64_t first_us_ = 0;

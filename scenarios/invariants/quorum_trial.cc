@@ -32,7 +32,8 @@ class QuorumTrial {
   std::optional<raft::Violation> run() {
     for (std::size_t i = 0; i < cores_.size(); ++i) end_pending_work(i);
     deliver_all();
-    const Duration limit = cores_.front().options().election_timeout * kTrialTimeouts;
+    const raft::Options& options = cores_.front().options();
+    const Duration limit = options.grace() * 2 + options.election_timeout * kTrialTimeouts;
     while (is_quorum() && !commits_a_command()) {
       const std::size_t next = next_due();
       passed_ = std::max(passed_, due_after(next));

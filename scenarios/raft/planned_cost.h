@@ -21,7 +21,8 @@ class PlannedCost {
   static constexpr char kProperty[] = "cost of a planned action";
 
   // True if a drawn scenario has one operator, no faults, no lost or slow messages, and links and
-  // disks that are fast enough for these limits.
+  // disks that are fast enough for these limits. In place of the operator, it may have resets and
+  // short pauses, which must cost no election.
   static bool applies_to(const Scenario& scenario);
 
   // To be called after each event of a replica. Returns a sentence if a limit is exceeded.

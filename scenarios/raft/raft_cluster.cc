@@ -30,6 +30,7 @@ replica::ReplicaOptions replica_options(const Scenario& scenario, NodeId node) {
   }
   options.client_address = {name_of(node), SimCluster::kClientPort};
   options.raft.election_timeout = milliseconds(cluster.election_timeout_ms.low);
+  options.raft.silence_timeout = milliseconds(cluster.silence_timeout_ms.low);
   options.raft.election_spread_percent =
       static_cast<std::uint32_t>(cluster.election_spread_percent.low);
   options.raft.heartbeat_interval = milliseconds(cluster.heartbeat_ms.low);

@@ -6,6 +6,7 @@
 #include "nodes/world/address.h"
 #include "scenarios/raft/raft_cluster.h"
 #include "scenarios/raft/replica_observer.h"
+#include "scenarios/spec/timeouts.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -34,6 +35,7 @@ std::vector<std::string> plumbd_arguments(const ProcessContext& process) {
   const ClusterSpec& spec = process.scenario.cluster;
   number("--cluster-id", static_cast<std::int64_t>(process.cluster));
   number("--election-timeout-ms", spec.election_timeout_ms.low);
+  if (grace_ms(spec) > 0) number("--silence-timeout-ms", spec.silence_timeout_ms.low);
   number("--heartbeat-ms", spec.heartbeat_ms.low);
   number("--segment-kib", spec.segment_kib.low);
   number("--entries-per-append", spec.entries_per_append_max.low);

@@ -31,6 +31,7 @@ std::unique_ptr<Node> make_discovery_node(const NodeContext& context) {
   options.client_address = context.address();
   options.empty_disk_is_new = true;
   options.raft.election_timeout = milliseconds(400);
+  options.raft.silence_timeout = milliseconds(raft::kDefaultSilenceTimeoutMs);
   options.raft.heartbeat_interval = milliseconds(100);
   options.snapshot_log_entries = 32;
   options.log.segment_bytes = 64 << 10;

@@ -6,6 +6,7 @@
 
 #include "scenarios/run/first_writes.h"
 #include "scenarios/run/sim_run.h"
+#include "scenarios/spec/timeouts.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -40,14 +41,16 @@ std::optional<TrueTime> SimRun::healed_at() const {
 // Looks when the time is up, for what is wrong then may be well again at the end of the run.
 void SimRun::ask_for_recovery() {
   const Duration timeout = milliseconds(scenario_.cluster.election_timeout_ms.low);
-  const Duration bound = timeout * scenario_.recovery_timeouts;
-  cluster_.at(peace_at_ + bound, [this, timeout, bound] {
+  const Duration detection = milliseconds(detection_ms(scenario_.cluster));
+  const Duration bound = detection + timeout * scenario_.recovery_timeouts;
+  cluster_.at(peace_at_ + bound, [this, timeout, detection, bound] {
     const sim::Simulation& simulation = cluster_.simulation();
     const checker::History& history = cluster_.recorder().history();
     const SuccessfulWrites writes(history);
     const auto first = writes.first_after(peace_at_);
     const bool in_time = first && *first <= peace_at_ + bound;
-    const bool tried = writes_were_tried(history, peace_at_, timeout, scenario_.recovery_timeouts);
+    const bool tried =
+        writes_were_tried(history, peace_at_ + detection, timeout, scenario_.recovery_timeouts);
     if (in_time || !tried || cluster_.has_stopped_for_damage()) return;
     late_recovery_ =
         Violation{.property = "liveness",
@@ -61,7 +64,8 @@ void SimRun::ask_for_recovery() {
 
 void SimRun::ask_for_steady_terms() {
   const Duration timeout = milliseconds(scenario_.cluster.election_timeout_ms.low);
-  const TrueTime from = peace_at_ + timeout * scenario_.steady_timeouts;
+  const TrueTime from = peace_at_ + milliseconds(detection_ms(scenario_.cluster)) +
+                        timeout * scenario_.steady_timeouts;
   steady_until_ = from + timeout * scenario_.steady_timeouts;
   for (std::int64_t n = 0; n <= scenario_.steady_timeouts; ++n) {
     cluster_.at(from + timeout * n, [this] { look_at_terms(); });

@@ -3,6 +3,7 @@
 
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/spec/timeouts.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -39,9 +40,10 @@ Problem check_patience(const Scenario& scenario) {
     const std::string given = "/" + std::string(key) + ": " + number(timeouts);
     if (scenario.mode == Mode::kSafety)
       return given + " is not allowed in mode \"safety\", which does not check it";
-    if (needed * timeout_ms <= scenario.quiet_ms) return {};
+    const std::int64_t needed_ms = needed * timeout_ms + detection_ms(scenario.cluster);
+    if (needed_ms <= scenario.quiet_ms) return {};
     return given + " election timeouts of " + number(timeout_ms) + " ms need a quiet_ms of " +
-           number(needed * timeout_ms) + " or more; it is " + number(scenario.quiet_ms);
+           number(needed_ms) + " or more; it is " + number(scenario.quiet_ms);
   };
   Problem problem =
       late("recovery_timeouts", scenario.recovery_timeouts, scenario.recovery_timeouts);

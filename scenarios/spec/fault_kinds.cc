@@ -180,7 +180,8 @@ bool is_drawn_unnamed(FaultKind kind) {
 }
 
 bool may_be_aimed(FaultKind kind) {
-  return is_aimed_when_drawn(kind) || kind == kKill || kind == kTerminate || kind == kOneWayDelay;
+  return is_aimed_when_drawn(kind) || kind == kKill || kind == kTerminate || kind == kOneWayDelay ||
+         kind == kResetConnections;
 }
 
 bool is_aimed_when_drawn(FaultKind kind) {

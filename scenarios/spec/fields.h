@@ -28,13 +28,14 @@ inline constexpr std::int64_t kOptionMax = 1'000'000'000'000;
 inline constexpr std::int64_t kDayUsMax = kDayMsMax * 1'000;
 
 template <class V>
-void fields(V& v, ClusterSpec& s) {
-  v("nodes", s.nodes, {.doc = "Store nodes.", .low = 1, .high = 9});
-  v("spares", s.spares,
-    {.doc = "Further nodes. They become members only when a fault adds them.", .high = 4});
+void timing_fields(V& v, ClusterSpec& s) {
   v("election_timeout_ms", s.election_timeout_ms,
     {.doc = "Shortest election timeout; greater than the heartbeat interval.",
      .low = 2,
+     .high = kMinuteMsMax});
+  v("silence_timeout_ms", s.silence_timeout_ms,
+    {.doc = "Takes the place of a shorter election timeout while the connection to a leader is "
+            "open; plumbd has 1000. Bounds of liveness begin later by twice the difference.",
      .high = kMinuteMsMax});
   v("election_spread_percent", s.election_spread_percent,
     {.doc =
@@ -43,6 +44,14 @@ void fields(V& v, ClusterSpec& s) {
      .high = 100});
   v("heartbeat_ms", s.heartbeat_ms,
     {.doc = "Interval between the heartbeats of a leader.", .low = 1, .high = kMinuteMsMax});
+}
+
+template <class V>
+void fields(V& v, ClusterSpec& s) {
+  v("nodes", s.nodes, {.doc = "Store nodes.", .low = 1, .high = 9});
+  v("spares", s.spares,
+    {.doc = "Further nodes. They become members only when a fault adds them.", .high = 4});
+  timing_fields(v, s);
   v("segment_kib", s.segment_kib,
     {.doc = "Size of a segment of the write-ahead log.", .low = 4, .high = 1'048'576});
   v("entries_per_append_max", s.entries_per_append_max,

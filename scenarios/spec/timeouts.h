@@ -1,0 +1,20 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "scenarios/spec/scenario.h"
+
+namespace plumbline::scenarios {
+
+// By how much the silence timeout can exceed the election timeout.
+inline std::int64_t grace_ms(const ClusterSpec& cluster) {
+  return std::max<std::int64_t>(cluster.silence_timeout_ms.high - cluster.election_timeout_ms.low,
+                                0);
+}
+
+// Bounds of liveness begin this long after the last fault. A leader that receives nothing uses up
+// its grace before it steps down, and only then does that of its followers begin.
+inline std::int64_t detection_ms(const ClusterSpec& cluster) { return 2 * grace_ms(cluster); }
+
+}  // namespace plumbline::scenarios

@@ -1,9 +1,7 @@
 #include "scenarios/workload/stalling_streams.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
-#include <vector>
 
 #include "nodes/fiber/sync.h"
 
@@ -18,12 +16,12 @@ constexpr trace::Kind kReadsSlowly{"client.reads_slowly", "begins to read a conn
 
 constexpr std::size_t kSlowReadBytes = 2048;
 constexpr Duration kSlowReadPause = milliseconds(10);
+constexpr Duration kLookForPeaceEvery = milliseconds(250);
 
 // What the connections of one client share.
 struct Stalls {
   ClientContext context;
   std::uint64_t writes = 0;
-  std::vector<std::shared_ptr<Stream>> abandoned = {};
 };
 
 class StallingStream final : public Stream {
@@ -99,7 +97,13 @@ class StallingStream final : public Stream {
   Status abandon(Yield& yield, BytesView last_bytes) {
     Status written = stream_->write(yield, last_bytes);
     if (!written) return written;
-    stalls_->abandoned.push_back(std::exchange(stream_, nullptr));
+    world_.tasks.spawn("stall", [context = stalls_->context,
+                                 stream = std::exchange(stream_, nullptr)](Yield& its) {
+      World& world = context.world;
+      while (!context.faults_over)
+        world.tasks.sleep_until(its, world.clock.now() + kLookForPeaceEvery);
+      stream->reset();
+    });
     if (reading_) reading_->ended.set();
     return written;
   }

@@ -11,10 +11,11 @@ namespace plumbline::scenarios {
 //
 // - It sends only a part of these bytes, and nothing more.
 // - It sends them, and never reads again.
-// - It reads slowly from now on, until the faults are over.
+// - It reads slowly from now on.
 //
 // In the first two cases the workload sees a broken connection and goes on with a new one, while
 // the server's end stays open. So this works with each protocol, and the usual checks apply.
+// A stall is a fault, so it ends with the other faults.
 std::unique_ptr<Node> make_client_with_stalls(const Workload& workload, ClientContext context);
 
 // For a result of that function, or null: the node that the workload has made.

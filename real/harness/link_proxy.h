@@ -19,8 +19,8 @@ struct LinkState {
 };
 
 // Stands between one node and the address of another: the node dials us, and what it sends goes on
-// to `target`, or is held. What comes back on such a connection (the answer to a greeting, never a
-// message) is not hindered.
+// to `target`, or is held. What comes back on such a connection (the answer to a greeting or to a
+// forwarded call) is not hindered.
 //
 // While blocked, connections are accepted and nothing is carried on: like a cable that is cut, not
 // like a machine that refuses. A connection that the target breaks is broken here at once, and with

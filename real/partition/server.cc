@@ -1,5 +1,6 @@
 #include "real/partition/server.h"
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -7,6 +8,7 @@
 #include "nodes/log/owner.h"
 #include "nodes/partition/node.h"
 #include "nodes/service/raft_front/raft_front.h"
+#include "nodes/world/node_streams.h"
 #include "real/asio/address.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
@@ -14,6 +16,27 @@
 
 namespace plumbline::partition {
 namespace {
+
+// Calls other nodes through their peer ports, as soon as all of them take calls there.
+class PeerRoutes final : public NodeStreams {
+ public:
+  PeerRoutes(Streams& inner, std::function<bool()> all_take_calls)
+      : inner_(inner), all_take_calls_(std::move(all_take_calls)) {}
+
+  Result<std::unique_ptr<Listener>> listen(const Address& address) override {
+    return inner_.listen(address);
+  }
+  Result<std::unique_ptr<Stream>> connect(Yield& yield, const Address& address) override {
+    return inner_.connect(yield, address);
+  }
+  std::optional<Address> route_to(NodeId node) const override {
+    return all_take_calls_() ? std::optional(real::route_through_peer_port(node)) : std::nullopt;
+  }
+
+ private:
+  Streams& inner_;
+  std::function<bool()> all_take_calls_;
+};
 
 Status check_addresses(const ServerOptions& options) {
   if (options.nodes.contains(0)) return Error{Errc::kInvalid, "nodes are numbered from 1"};
@@ -65,6 +88,7 @@ real::AsioWorldOptions world_options(const ServerOptions& options,
   result.incarnation = directory.incarnation();
   result.cluster = options.cluster;
   result.directory = directory.store();
+  result.serves_nodes = true;
   result.listen = options.nodes.at(options.node).peers;
   for (const auto& [node, member] : options.nodes) result.book[NodeId(node)] = member.peers;
   result.notice = options.notice;
@@ -115,11 +139,17 @@ Result<bool> Server::run_once() {
   };
   trace::NullSink silent;
   std::optional<real::Meters> meters;
+  std::optional<PeerRoutes> routes;
+  std::optional<World> routed;
   const auto asio = real::AsioWorld::open(loop_, std::move(ports), silent);
   if (!asio) return asio.error();
   (*asio)->start([&](World& machine) {
     World& world = meters.emplace(machine, options_.data).world();
-    auto node = std::make_unique<Node>(world, replica_options(options_, directory.replica()),
+    routes.emplace(world.streams, [this] {
+      return node_->group(node_->options().group)->protocol() > raft::kFirstProtocol;
+    });
+    routed.emplace(with_streams(world, *routes));
+    auto node = std::make_unique<Node>(*routed, replica_options(options_, directory.replica()),
                                        options_.store);
     service::front_of(*node)->add_metrics(
         [&meters](service::MetricsText& text) { meters->report(text); });

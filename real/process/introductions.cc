@@ -28,7 +28,7 @@ void Introductions::learn(NodeId from, BytesView payload) {
   const BytesView text = message.client_address();
   const bool has_tls = text.starts_with(kTlsScheme);
   const auto address = real::parse_address(text.substr(has_tls ? kTlsScheme.size() : 0));
-  if (address) known_[from] = {*address, has_tls};
+  if (address) known_[from] = {*address, has_tls, !message.has_stamp()};
 }
 
 void Introductions::send_to(NodeId peer) {
@@ -36,6 +36,7 @@ void Introductions::send_to(NodeId peer) {
   wire::PeerMessage message;
   const Known& own = known_.at(self_);
   message.set_client_address(Bytes(own.has_tls ? kTlsScheme : "") + real::text_of(own.address));
+  message.mutable_stamp();  // its presence distinguishes this node from one of 0.2.0
   inner_.send(peer, {.kind = "introduction"}, message.SerializeAsString());
 }
 
@@ -45,6 +46,11 @@ std::string Introductions::client_address_of(NodeId node, const std::string& hos
   Address address = found->second.address;
   if (is_any_host(address.host)) address.host = host;
   return real::text_of(address);
+}
+
+bool Introductions::is_of_earlier_release(NodeId node) const {
+  const auto found = known_.find(node);
+  return found != known_.end() && found->second.is_of_earlier_release;
 }
 
 std::optional<bool> Introductions::has_tls(NodeId node) const {

@@ -32,11 +32,14 @@ class Introductions : public Transport {
   std::string client_address_of(NodeId node, const std::string& host) const;
   // Nothing when the node has not sent it yet.
   std::optional<bool> has_tls(NodeId node) const;
+  // The node is known to run 0.2.0.
+  bool is_of_earlier_release(NodeId node) const;
 
  private:
   struct Known {
     Address address;
     bool has_tls = false;
+    bool is_of_earlier_release = false;
   };
 
   void learn(NodeId from, BytesView payload);

@@ -106,7 +106,7 @@ Status ReplicaProcess::open() {
   real::AsioWorldOptions options;
   options.encryption = tls_.encryption();
   options.encryption.plain_listeners = settings_.plain_client_addresses;
-  options.serves_nodes = settings_.tls.listens_with_tls();
+  options.serves_nodes = true;
   options.self = self;
   options.incarnation = directory_->incarnation();
   options.cluster = settings_.cluster;

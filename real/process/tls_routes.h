@@ -10,11 +10,10 @@
 
 namespace plumbline::process {
 
-// A node's Streams, which know when another node must be called through its port for nodes.
+// A node's Streams, which call other nodes through their peer ports. An address for clients may be
+// unreachable for nodes, or ask for a certificate that only clients have.
 //
-// A node has no certificate that a port for clients must accept, and cannot verify that of
-// --auto-tls. The port for nodes has neither problem. Nodes without any TLS are called at their
-// address for clients, as earlier releases expect it.
+// A node of 0.2.0 takes such calls only if it has TLS. Otherwise it is called as clients call it.
 class TlsRoutes : public NodeStreams {
  public:
   // All arguments outlive this.
@@ -29,9 +28,10 @@ class TlsRoutes : public NodeStreams {
   }
   // Until a node has introduced itself, it is taken to be like this one.
   std::optional<Address> route_to(NodeId node) const override {
-    const bool has_tls = options_.peers.has_certificate() ||
-                         introductions_.has_tls(node).value_or(options_.clients.has_certificate());
-    return has_tls ? std::optional(real::route_through_peer_port(node)) : std::nullopt;
+    const bool has_tls =
+        options_.peers.has_certificate() || introductions_.has_tls(node).value_or(false);
+    if (introductions_.is_of_earlier_release(node) && !has_tls) return std::nullopt;
+    return real::route_through_peer_port(node);
   }
 
  private:

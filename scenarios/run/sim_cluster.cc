@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "scenarios/run/peer_ports.h"
 #include "scenarios/run/sim_directory.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/workload/stalling_streams.h"
@@ -37,12 +38,14 @@ SimCluster::SimCluster(const System& system, const Scenario& scenario, sim::Opti
     const NodeId node(static_cast<std::uint32_t>(i));
     nodes_.push_back(node);
     servers_.push_back({node, {name_of(node), kClientPort}});
-    simulation_.add_node(node, name_of(node), [this](World& world) {
+    const auto ports = std::make_shared<std::optional<PeerPorts>>();
+    simulation_.add_node(node, name_of(node), [this, ports](World& world) {
       if (keeps_identity(system_, scenario_)) {
         open_directory(world, *simulation_.current_image(world.self), system_.name);
       }
       memory_.give_budget(world);
-      return make_node(world);
+      if (scenario_.network.peer_ports_only.low == 0) return make_node(world);
+      return make_node(ports->emplace(world, servers_).world());
     });
   }
   add_clients();

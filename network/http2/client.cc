@@ -1,8 +1,42 @@
 #include "network/http2/client.h"
 
+#include <algorithm>
+
 #include "network/http2/connection.h"
 
 namespace plumbline::http2 {
+namespace {
+
+constexpr Duration kAskIfWantedEvery = milliseconds(20);
+
+// Cancels a call as soon as it is no longer wanted, for as long as this lives.
+class Canceller {
+ public:
+  Canceller(World& world, ClientCall& call, const CallOptions& options)
+      : world_(world), call_(call), options_(options) {
+    if (options.is_wanted) ask_later();
+  }
+  ~Canceller() {
+    if (timer_) world_.tasks.cancel_timer(timer_);
+  }
+  Canceller(const Canceller&) = delete;
+  Canceller& operator=(const Canceller&) = delete;
+
+ private:
+  void ask_later() {
+    timer_ = world_.tasks.call_at(world_.clock.now() + kAskIfWantedEvery, [this] {
+      timer_ = {};
+      options_.is_wanted() ? ask_later() : call_.cancel();
+    });
+  }
+
+  World& world_;
+  ClientCall& call_;
+  const CallOptions& options_;
+  TimerId timer_;
+};
+
+}  // namespace
 
 ClientCall::ClientCall(GrpcStatus failure) : Call(nullptr, std::make_shared<State>()) {
   state_->status = std::move(failure);
@@ -68,7 +102,14 @@ std::shared_ptr<Connection> Client::connect(Yield& yield, Instant deadline, std:
 
 ClientCall Client::begin(Yield& yield, const std::string& method, const CallOptions& options) {
   std::string problem;
-  const std::shared_ptr<Connection> connection = connect(yield, options.deadline, problem);
+  std::shared_ptr<Connection> connection;
+  for (;;) {
+    const Instant ask_at =
+        options.is_wanted ? world_.clock.now() + kAskIfWantedEvery : Instant::never();
+    connection = connect(yield, std::min(ask_at, options.deadline), problem);
+    const bool is_connecting = connection == nullptr && attempt_ != nullptr;
+    if (!is_connecting || ask_at >= options.deadline || !options.is_wanted()) break;
+  }
   if (connection != nullptr && connection->session().accepts_calls()) {
     return ClientCall(connection->begin(method, server_.host + ":" + std::to_string(server_.port),
                                         options.metadata.empty() ? credentials_ : options.metadata,
@@ -80,6 +121,7 @@ ClientCall Client::begin(Yield& yield, const std::string& method, const CallOpti
 Reply Client::call(Yield& yield, const std::string& method, Bytes request,
                    const CallOptions& options) {
   ClientCall call = begin(yield, method, options);
+  const Canceller canceller(world_, call, options);
   call.write(yield, std::move(request));
   call.finish_writing();
   std::optional<Bytes> message = call.read(yield);

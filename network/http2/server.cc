@@ -24,6 +24,13 @@ void ServerCall::set_metadata(const std::string& name, std::string value) {
   if (!value.empty()) state_->metadata.emplace_back(name, std::move(value));
 }
 
+void ServerCall::finish(GrpcStatus status) {
+  if (over()) return;
+  connection_->session().finish(state_->id, std::move(status));
+  connection_->end(state_->id);
+  connection_->update();
+}
+
 const Stream& ServerCall::stream() const { return connection_->stream(); }
 
 Server::Server(World& world, ServerOptions options) : world_(world), options_(options) {}
@@ -51,13 +58,7 @@ void Server::serve(std::unique_ptr<Stream> stream, Bytes received, Place place) 
   if (stopping_) shut_down();
 }
 
-void Server::run(Yield& yield, ServerCall call) {
-  GrpcStatus status = answer(yield, call);
-  if (call.over()) return;
-  call.connection_->session().finish(call.state_->id, std::move(status));
-  call.connection_->end(call.state_->id);
-  call.connection_->update();
-}
+void Server::run(Yield& yield, ServerCall call) { call.finish(answer(yield, call)); }
 
 GrpcStatus Server::answer(Yield& yield, ServerCall& call) {
   const auto method = methods_.find(call.method());

@@ -14,6 +14,10 @@ constexpr Duration kTimeMax = seconds(4);
 Refusal failure_of(const replica::Reply& reply) {
   switch (reply.how) {
     case replica::Ended::kNotLeader:
+      if (reply.cause == replica::Cause::kConnection)
+        return {503, "this member cannot reach the leader; ask another one"};
+      if (reply.cause == replica::Cause::kTime)
+        return {503, "the leader is not ready yet; repeat the request"};
       return {503, "this member reaches no leader; ask another one, or repeat the request"};
     case replica::Ended::kNotCommitted:
     case replica::Ended::kTransferring: return {503, "the leader has changed; repeat the request"};
@@ -34,8 +38,10 @@ Refusal failure_of(const replica::Reply& reply) {
 // A read has no outcome that could be unknown.
 std::optional<Refusal> failure_of_read(const replica::Reply& reply) {
   if (reply.how == replica::Ended::kDone) return std::nullopt;
-  if (reply.how == replica::Ended::kUnknown) return Refusal{503, "no leader has answered in time"};
-  return failure_of(reply);
+  if (reply.how != replica::Ended::kUnknown) return failure_of(reply);
+  return Refusal{503, reply.cause == replica::Cause::kTime
+                          ? "this member has not caught up in time; repeat the request"
+                          : "no leader has answered in time"};
 }
 
 // Whether the guard's consent depends on the stored tokens. Requests that any token may make show
@@ -107,7 +113,9 @@ Store::Written Store::write(Yield& yield, const Access& access, namespaces::Comm
     return {Refusal{413, "the write has " + std::to_string(encoded.size()) +
                              " bytes; the limit is " + std::to_string(kCommandBytesMax)}};
   }
-  const replica::Reply reply = executor_.execute(yield, encoded, Instant::never());
+  // A token may lose its rights between two attempts, and the refusal would hide the first outcome.
+  const replica::Repeat repeat{command.attempt.session && guard_.has_all_rights(access.caller)};
+  const replica::Reply reply = executor_.execute(yield, encoded, Instant::never(), repeat);
   if (reply.how != replica::Ended::kDone) return {failure_of(reply)};
   return written_by(namespaces::outcome_of(reply.answer));
 }

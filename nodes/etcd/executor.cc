@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "nodes/etcd/auth/guard.h"
+#include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/outline.h"
 #include "nodes/etcd/response.h"
 
@@ -49,11 +50,12 @@ Executor::Answer Executor::answer(Yield& yield, const Request& request, Instant 
   const bool may_be_long =
       !reviewed.read_only && reviewed.keys_max > 0 && member_.core() != nullptr;
   const auto pin = may_be_long ? machine_of(member_).pin_history() : nullptr;
+  const replica::Repeat repeat{static_cast<bool>(decode_origin(request.origin).attempt.session)};
   // A transaction that may write enters the log with both branches. If this member chose the
   // branch, another write could come between the comparison and its effect.
   replica::Reply reply = reviewed.read_only
                              ? read(yield, encode(request), reviewed.serializable, deadline)
-                             : execute(yield, Blob(encode(request)), deadline);
+                             : execute(yield, Blob(encode(request)), deadline, repeat);
   if (reply.how != replica::Ended::kDone) return {.status = failure_of(reply)};
   http2::GrpcStatus status = status_of(reply.answer);
   if (!status.ok()) return {.status = std::move(status)};

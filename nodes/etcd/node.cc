@@ -53,6 +53,7 @@ class NodeStore final : public replica::Store {
       case Method::kDeleteRange:
       case Method::kCompact:
       case Method::kSweep:
+      case Method::kLeaseCheckpoint:  // a keep-alive may need it
       case Method::kLeaseRevoke:
       case Method::kLeaseExpire: return true;
       default: return false;

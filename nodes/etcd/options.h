@@ -8,6 +8,7 @@
 #include "nodes/etcd/maintenance/maintenance_options.h"
 #include "nodes/etcd/members/member_options.h"
 #include "nodes/etcd/monitor/metrics_text.h"
+#include "nodes/service/lease/leases.h"
 #include "nodes/service/watch/watches.h"
 #include "nodes/storage/engine.h"
 
@@ -33,6 +34,8 @@ struct Options {
   std::function<void(MetricsText&)> report_process = {};
 
   AccountOptions accounts;
+
+  Duration lease_checkpoint_interval = lease::kCheckpointInterval;
 };
 
 }  // namespace plumbline::etcd

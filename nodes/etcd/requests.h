@@ -32,6 +32,7 @@ enum class Method : std::uint8_t {
   // becomes the record if there is none.
   kUpdateMember = 14,
   kIntroduceMember = 15,
+  kLeaseCheckpoint = 16,  // from protocol 2 on: the leader records the time that leases have left
   kAlarm = 20,
   // Not of etcd: see maintenance_requests.h.
   kSweep = 21,

@@ -38,10 +38,11 @@ Service::Service(World& world, replica::Group& group, const std::shared_ptr<Live
       live_(live),
       executor_(world, group, server_, options_.requests),
       guard_(world, group, executor_, server_, options_.accounts),
+      leader_check_(world, group, server_),
       auth_(world, group, executor_, guard_, server_, options_.accounts),
       cluster_(world, group, executor_, server_, options_.members),
       watches_(world, group, *live, executor_, server_, options_.progress_interval),
-      leases_(world, group, *live, executor_, server_),
+      leases_(world, group, *live, executor_, server_, options_.lease_checkpoint_interval),
       maintenance_(world, group, *live, executor_, server_, options_.maintenance),
       responder_(world, group, options_.maintenance.response_bytes),
       dkv_(world, group, executor_, server_, options_.requests, &http()),
@@ -96,7 +97,6 @@ GrpcStatus Service::open_client(Yield& yield, http2::ServerCall& call) {
 }
 
 GrpcStatus Service::answer(Yield& yield, http2::ServerCall& call, Method method) {
-  if (lacks_leader(group_, call.metadata())) return failure_of({.how = replica::Ended::kNotLeader});
   const std::optional<Bytes> message = call.read(yield);
   if (!message) return {GrpcCode::kInternal, "the call has no request"};
   const auto ask = [&](BytesView request) {

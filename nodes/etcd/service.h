@@ -8,6 +8,7 @@
 #include "nodes/etcd/auth/guard.h"
 #include "nodes/etcd/dkv/dkv.h"
 #include "nodes/etcd/executor.h"
+#include "nodes/etcd/leader_check.h"
 #include "nodes/etcd/lease/lease_service.h"
 #include "nodes/etcd/maintenance/maintenance.h"
 #include "nodes/etcd/members/cluster.h"
@@ -54,6 +55,7 @@ class Service {
   std::shared_ptr<LiveState> live_;
   Executor executor_;
   Guard guard_;
+  LeaderCheck leader_check_;  // after the guard, so that it runs before the guard can wait
   AuthService auth_;
   Cluster cluster_;
   WatchService watches_;

@@ -7,8 +7,10 @@
 
 #include "nodes/base/hash.h"
 #include "nodes/base/secret.h"
+#include "nodes/partition/pipeline/operations.h"
 #include "nodes/partition/two_phase/coordinator.h"
 #include "nodes/replica/hosted_groups.h"
+#include "nodes/replica/later_term.h"
 #include "nodes/world/address.h"
 #include "nodes/world/node_streams.h"
 
@@ -20,6 +22,18 @@ constexpr const char* kPeerMethod = "/mkv.Peer/Call";
 constexpr const char* kReceiverField = "plumbline-node";
 constexpr Duration kRoutePause = milliseconds(5);
 constexpr int kRoutePausesMax = 10;
+
+bool has_no_effect(const mkv::Call& call) {
+  switch (call.kind()) {
+    case mkv::Call::EXECUTE:
+    case mkv::Call::REQUEST:
+      return call.command().kind() == mkv::Command::TXN && pipeline::only_reads(call.command());
+    case mkv::Call::SCAN:
+    case mkv::Call::BINLOG:
+    case mkv::Call::PING: return true;
+    default: return false;
+  }
+}
 
 }  // namespace
 
@@ -95,6 +109,8 @@ mkv::Reply Router::send(Yield& yield, const mkv::Call& call, Instant deadline) {
     node = known->second;
   for (int attempt = 0;; ++attempt) {
     const GroupId group = group_of(call);
+    // Not at each attempt, because this node's replica may be cut off from its group.
+    if (!node && attempt % 2 == 1) node = directory_.leader_of(group);
     if (!node) node = next_node(group);
     mkv::Reply reply = ask(yield, node, call, deadline);
     leaders_.erase(group);
@@ -143,6 +159,19 @@ std::string Router::name_of(NodeId node) const {
          std::to_string(node.value);
 }
 
+// Only a node with a replica of the group learns of its terms.
+std::function<bool()> Router::while_leading(NodeId node, const mkv::Call& call) const {
+  if (call.node() != 0) return {};
+  const GroupId group = group_of(call);
+  // A node that is asked during an election may win it, so the call waits for the result.
+  const auto is_deposed = [this, node, group, former = directory_.leader_of(group)] {
+    const NodeId leader = directory_.leader_of(group);
+    return leader && leader != former && leader != node;
+  };
+  return replica::until_deposed(context_.world.clock, replica::Repeat{has_no_effect(call)},
+                                is_deposed);
+}
+
 mkv::Reply Router::ask(Yield& yield, NodeId node, const mkv::Call& call, Instant deadline) {
   if (node == context_.world.self) return try_here(yield, call, deadline);
   const std::optional<Address> route = route_to(context_.world.streams, node);
@@ -150,9 +179,13 @@ mkv::Reply Router::ask(Yield& yield, NodeId node, const mkv::Call& call, Instant
   if (!address) return make_reply(mkv::Reply::ELSEWHERE);
   http2::CallOptions options{deadline, credentials_of(context_.options.token)};
   options.metadata.emplace_back(kReceiverField, name_of(node));
+  options.is_wanted = while_leading(node, call);
   const http2::Reply sent =
       connections_.call(yield, *address, kPeerMethod, call.SerializeAsString(), options);
-  if (sent.unprocessed) return make_reply(mkv::Reply::ELSEWHERE);
+  const bool is_cut_short = sent.status.code == http2::GrpcCode::kCancelled ||
+                            sent.status.code == http2::GrpcCode::kUnavailable;
+  if (sent.unprocessed || (is_cut_short && call.node() == 0 && has_no_effect(call)))
+    return make_reply(mkv::Reply::ELSEWHERE);
   if (sent.status.code == http2::GrpcCode::kUnauthenticated) {
     return make_reply(mkv::Reply::INVALID, "node " + std::to_string(node.value) +
                                                " has another token; give all nodes the same");

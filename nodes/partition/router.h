@@ -36,6 +36,7 @@ class Router {
   GroupId group_of(const mkv::Call& call) const;
   NodeId next_node(GroupId group);
   bool is_hopeless(const mkv::Call& call, const mkv::Reply& reply) const;
+  std::function<bool()> while_leading(NodeId node, const mkv::Call& call) const;
   mkv::Reply ask(Yield& yield, NodeId node, const mkv::Call& call, Instant deadline);
   http2::GrpcStatus answer(Yield& yield, http2::ServerCall& call);
   std::string name_of(NodeId node) const;

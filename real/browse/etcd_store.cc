@@ -23,7 +23,7 @@ Refusal no_leader() {
 
 Refusal refusal_of(const http2::GrpcStatus& status) {
   const auto is = [&](replica::Ended how) { return status == etcd::failure_of({.how = how}); };
-  if (is(replica::Ended::kUnknown)) {
+  if (etcd::is_timeout(status)) {
     return {504, "the outcome is unknown: a write may have taken effect, or may yet"};
   }
   if (is(replica::Ended::kNoSpace)) return {507, "the disk of the server is full"};

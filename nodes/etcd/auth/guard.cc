@@ -170,7 +170,7 @@ GrpcStatus Guard::identify(Yield& yield, const std::string& token, const std::st
   identity = identify(token, certified);
   if (!identity.denied && (token.empty() || !identity.caller.user.empty())) return {};
   const replica::Reply reply = executor_.catch_up(yield, deadline);
-  if (reply.how != replica::Ended::kDone) return failure_of({.how = replica::Ended::kNotLeader});
+  if (reply.how != replica::Ended::kDone) return failure_to_begin(reply);
   identity = identify(token, certified);
   return {};
 }
@@ -183,14 +183,12 @@ Origin Guard::origin_for(access::Caller caller) const {
 GrpcStatus Guard::wait_for_accounts(Yield& yield, const http2::ServerCall& call, bool newest) {
   // Until a restarted member has replayed its log, its accounts may have rights that were revoked.
   if (!newest && group_.has_replayed()) return {};
-  if (!lacks_leader(group_, call.metadata())) {
-    const replica::Reply reply = newest ? executor_.catch_up(yield, call.deadline())
-                                        : executor_.catch_up_once(yield, call.deadline());
-    if (reply.how == replica::Ended::kDone) return {};
-  }
+  const replica::Reply reply = newest ? executor_.catch_up(yield, call.deadline())
+                                      : executor_.catch_up_once(yield, call.deadline());
+  if (reply.how == replica::Ended::kDone) return {};
   // etcdctl would repeat this call for ever after UNAVAILABLE.
   if (call.method() == kSnapshotMethod) return {GrpcCode::kFailedPrecondition, kNoSnapshot};
-  return failure_of({.how = replica::Ended::kNotLeader});
+  return failure_to_begin(reply);
 }
 
 GrpcStatus Guard::admit(Yield& yield, http2::ServerCall& call) {
@@ -198,8 +196,8 @@ GrpcStatus Guard::admit(Yield& yield, http2::ServerCall& call) {
   call.set_metadata(kOriginName, {});
   // The node's own calls have no origin. It makes them for clients that it has admitted.
   if (shuts_out(call.stream()) && dynamic_cast<const KnowsOrigin*>(&call.stream()) != nullptr) {
-    const bool knows = executor_.catch_up(yield, call.deadline()).how == replica::Ended::kDone;
-    if (!knows) return failure_of({.how = replica::Ended::kNotLeader});
+    const replica::Reply reply = executor_.catch_up(yield, call.deadline());
+    if (reply.how != replica::Ended::kDone) return failure_to_begin(reply);
     if (shuts_out(call.stream())) return {GrpcCode::kFailedPrecondition, kShutOut};
   }
   const Callers callers = callers_of(call.method());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "network/etcd/forward.pb.h"
 #include "network/etcd/messages.pb.h"
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
@@ -91,7 +92,8 @@ machine::Answer list(const mvcc::Store& store) {
 }  // namespace
 
 bool is_about_leases(Method method) {
-  return method >= Method::kLeaseGrant && method <= Method::kLeaseExpire;
+  return (method >= Method::kLeaseGrant && method <= Method::kLeaseExpire) ||
+         method == Method::kLeaseCheckpoint;
 }
 
 Review review_lease_request(const Request& request) {
@@ -100,6 +102,7 @@ Review review_lease_request(const Request& request) {
     case Method::kLeaseRevoke: return reviewed<pb::LeaseRevokeRequest>(request, false);
     case Method::kLeaseTimeToLive: return reviewed<pb::LeaseTimeToLiveRequest>(request, true);
     case Method::kLeaseLeases: return reviewed<pb::LeaseLeasesRequest>(request, true);
+    case Method::kLeaseCheckpoint: return reviewed<forward::LeaseCheckpoints>(request, false);
     default: return reviewed<pb::ExpiredLeases>(request, false);
   }
 }
@@ -111,6 +114,11 @@ machine::Answer execute_lease_request(mvcc::Store& store, const Request& request
     case Method::kLeaseTimeToLive:
       return look_up(store, *parsed<pb::LeaseTimeToLiveRequest>(request));
     case Method::kLeaseLeases: return list(store);
+    case Method::kLeaseCheckpoint:
+      for (const auto& [lease, left] : checkpoints_in(request)) {
+        store.set_checkpoint(lease, left.ns / seconds(1).ns);
+      }
+      return {.revision = store.revision(), .value = Bytes()};
     default:
       // The order is that of the command, so the deletes get the same revisions on all members. A
       // client may have revoked one of the leases since the leader found it expired.
@@ -138,6 +146,27 @@ Bytes revoke_command(const std::vector<LeaseId>& leases) {
   pb::ExpiredLeases message;
   for (const LeaseId lease : leases) message.add_leases(lease.value);
   return encode({Method::kLeaseExpire, message.SerializeAsString()});
+}
+
+Bytes checkpoint_command(const std::vector<lease::Checkpoint>& checkpoints) {
+  forward::LeaseCheckpoints message;
+  for (const auto& [lease, left] : checkpoints) {
+    forward::LeaseCheckpoints::Checkpoint& one = *message.add_checkpoints();
+    one.set_lease(lease.value);
+    one.set_left(left.ns / seconds(1).ns);
+  }
+  return encode({Method::kLeaseCheckpoint, message.SerializeAsString()});
+}
+
+std::vector<lease::Checkpoint> checkpoints_in(const Request& request) {
+  if (request.method != Method::kLeaseCheckpoint) return {};
+  std::vector<lease::Checkpoint> checkpoints;
+  const auto message = parsed<forward::LeaseCheckpoints>(request);
+  for (const auto& one : message->checkpoints()) {
+    checkpoints.push_back(
+        {LeaseId(one.lease()), seconds(std::clamp<std::int64_t>(one.left(), 0, kTtlMax))});
+  }
+  return checkpoints;
 }
 
 }  // namespace plumbline::etcd

@@ -6,6 +6,7 @@
 #include "nodes/etcd/mvcc/store.h"
 #include "nodes/etcd/requests.h"
 #include "nodes/machine/answer.h"
+#include "nodes/service/lease/leases.h"
 
 // Requests about leases, as requests.h has those about keys.
 namespace plumbline::etcd {
@@ -19,5 +20,9 @@ std::vector<LeaseId> leases_changed_by(const Request& request, const machine::An
 
 // Revokes all of them; those that are gone already do not matter.
 Bytes revoke_command(const std::vector<LeaseId>& leases);
+
+Bytes checkpoint_command(const std::vector<lease::Checkpoint>& checkpoints);
+// Empty for other commands. REQUIRES: the request has passed its review.
+std::vector<lease::Checkpoint> checkpoints_in(const Request& request);
 
 }  // namespace plumbline::etcd

@@ -1,21 +1,19 @@
-// The service Lease of etcd's v3 API. The log grants and ends leases. Only the leader has their
-// deadlines, in memory.
-//
-// 1. A member passes each keep-alive to the leader.
-// 2. The leader has a majority confirm that it still leads, and then moves the deadline.
-// 3. When a deadline has passed, the leader proposes the revocation, which deletes the keys.
-//
-// Without the confirmation, a deposed leader would promise time that its successor does not grant.
+// The service Lease of etcd's v3 API, on any member. A stream reads on while it waits for the
+// leader (lease_keeper.cc), and then asks about all keep-alives that have arrived meanwhile.
 
 #include "nodes/etcd/lease/lease_service.h"
 
+#include <algorithm>
+#include <memory>
+#include <optional>
 #include <utility>
 
 #include "network/etcd/forward.pb.h"
 #include "network/etcd/messages.pb.h"
+#include "nodes/etcd/auth/guard.h"
 #include "nodes/etcd/auth/origin.h"
-#include "nodes/etcd/lease/lease_requests.h"
 #include "nodes/etcd/response.h"
+#include "nodes/fiber/sync.h"
 #include "nodes/replica/attempts.h"
 
 namespace plumbline::etcd {
@@ -26,170 +24,184 @@ using http2::GrpcStatus;
 using lease::Standing;
 
 constexpr char kAskLeader[] = "/plumbline.Member/Lease";
-// Leases that expire within this time are revoked together.
-constexpr Duration kRevokeEvery = milliseconds(500);
-constexpr Duration kAskAgainEvery = milliseconds(20);
+// Of one stream. Further keep-alives are read when these are answered.
+constexpr std::size_t kUnansweredMax = 4096;
 constexpr Duration kAnswerWithin = seconds(7);
 
 const GrpcStatus kNoMessage{http2::GrpcCode::kInternal, "the request is no message of its method"};
 
 std::int64_t seconds_of(Duration span) { return span.ns / seconds(1).ns; }
 
-// An overloaded leader has room again when an entry is applied. Repeats the command at each such
-// moment, because clients would have taken the room at any later one.
-void propose_in_this_term(Yield& yield, World& world, replica::Group& group, const Blob& command) {
-  for (const Term term = group.core()->term(); group.core()->term() == term;) {
-    fiber::Event ended;
-    bool overloaded = false;
-    group.propose(command, [&](const replica::Reply& reply) {
-      overloaded = reply.how == replica::Ended::kOverloaded;
-      ended.set();
-    });
-    ended.wait(yield);
-    if (!overloaded) return;
-    const replica::Reply next =
-        replica::wait_for(yield, world, world.clock.now() + kRevokeEvery, [&](replica::Done done) {
-          group.wait_until_applied(group.applied().next(), std::move(done));
-        });
-    if (next.how != replica::Ended::kDone) return;
+// The keep-alives of a stream that are read and not answered yet.
+struct KeepAlives {
+  void read_from(Yield& yield, http2::ServerCall& call) {
+    pb::LeaseKeepAliveRequest request;
+    while (const std::optional<Bytes> message = call.read(yield)) {
+      if (!request.ParseFromString(*message)) return finish(kNoMessage);
+      while (leases.size() >= kUnansweredMax && !end) {
+        answered.clear();
+        answered.wait(yield);
+      }
+      if (end) return;
+      leases.emplace_back(request.id());
+      arrived.set();
+    }
+    finish({});
   }
+  void finish(GrpcStatus status) {
+    end = std::move(status);
+    arrived.set();
+    answered.set();
+  }
+
+  std::vector<LeaseId> leases;
+  std::optional<GrpcStatus> end;  // no more are read
+  fiber::Event arrived;
+  fiber::Event answered;
+};
+
+void put_standing(const std::optional<Standing>& decided, forward::LeaseAnswer& answer) {
+  const Standing standing = decided.value_or(Standing{Standing::Kind::kNotLeading});
+  answer.set_standing(static_cast<std::uint32_t>(standing.kind));
+  answer.set_ttl(standing.ttl.ns);
+  answer.set_left(standing.left.ns);
+}
+
+std::optional<Standing> standing_in(const forward::LeaseAnswer& answer) {
+  const auto kind = static_cast<Standing::Kind>(answer.standing());
+  if (kind != Standing::Kind::kAlive && kind != Standing::Kind::kAbsent) return std::nullopt;
+  return Standing{kind, {answer.ttl()}, {answer.left()}};
 }
 
 }  // namespace
 
 LeaseService::LeaseService(World& world, replica::Group& group, LiveState& live, Executor& executor,
-                           http2::Server& server)
-    : world_(world), group_(group), live_(live), executor_(executor) {
+                           http2::Server& server, Duration checkpoint_interval)
+    : world_(world),
+      group_(group),
+      executor_(executor),
+      keeper_(world, group, live, executor, checkpoint_interval) {
   server.add(kAskLeader,
              [this](Yield& yield, http2::ServerCall call) { return answer_member(yield, call); });
   server.add("/etcdserverpb.Lease/LeaseKeepAlive",
              [this](Yield& yield, http2::ServerCall call) { return keep_alive(yield, call); });
   server.add("/etcdserverpb.Lease/LeaseTimeToLive",
              [this](Yield& yield, http2::ServerCall call) { return look_up(yield, call); });
-  idle_.set();
-  world_.tasks.spawn("lease.revoke", [this](Yield& yield) {
-    for (;;) {
-      world_.tasks.sleep_until(yield, world_.clock.now() + kRevokeEvery);
-      revoke_expired(yield);
-    }
-  });
 }
 
-void LeaseService::follow_role() {
-  const raft::Raft* const core = group_.core();
-  const bool leads = core != nullptr && core->role() == raft::Role::kLeader;
-  const Term term = leads ? core->term() : Term();
-  // Deadlines hold for one term. Between two terms of this member, another leader may have renewed
-  // any lease.
-  if (term == live_.leases.leading()) return;
-  term ? live_.leases.lead(world_.clock.now(), term) : live_.leases.follow();
+Standing LeaseService::standing_of(Yield& yield, LeaseId lease) {
+  return ask(yield, {lease}, false).standings[0].value_or(Standing{Standing::Kind::kNotLeading});
 }
 
-// The command enters the log in the term in which it was decided, or never. A later leader that has
-// it in its log answers no keep-alive before it has applied it.
-void LeaseService::revoke_expired(Yield& yield) {
-  follow_role();
-  while (live_.leases.next_deadline() <= world_.clock.now()) {
-    const auto revocation = live_.leases.revoke_expired(world_.clock.now());
-    if (revocation) {
-      idle_.clear();
-      // The executor would forward the command to a new leader, which may have renewed the leases.
-      propose_in_this_term(yield, world_, group_, Blob(revoke_command(revocation->leases)));
-      live_.leases.revocation_ended(world_.clock.now());
-      idle_.set();
-    } else {
-      world_.tasks.sleep_until(yield, world_.clock.now());  // others have their turn
-    }
-    follow_role();
-  }
-}
-
-Standing LeaseService::ask(Yield& yield, LeaseId lease, bool keep_alive) {
+// `leases` may grow meanwhile. Each attempt asks about all, so that none waits for another.
+LeaseService::Answer LeaseService::ask(Yield& yield, const std::vector<LeaseId>& leases,
+                                       bool keep_alive) {
   const Instant deadline = world_.clock.now() + kAnswerWithin;
-  for (;;) {
-    follow_role();
-    const Standing standing = live_.leases.leading()
-                                  ? ask_here(yield, lease, keep_alive, deadline)
-                                  : ask_leader(yield, lease, keep_alive, deadline);
-    const Instant again_at = world_.clock.now() + kAskAgainEvery;
-    if (standing.kind != Standing::Kind::kNotLeading || again_at > deadline) return standing;
-    world_.tasks.sleep_until(yield, again_at);
-  }
+  const Term term = executor_.term();
+  Answer answer;
+  const replica::Reply last = replica::try_until(yield, world_, deadline, [&] {
+    const std::vector<LeaseId> asked(leases.begin(), leases.end());
+    answer = executor_.leads() ? Answer{keeper_.ask(yield, asked, keep_alive, deadline)}
+                               : ask_leader(yield, asked, keep_alive, deadline);
+    const auto is_decided = [](const auto& standing) { return standing.has_value(); };
+    if (std::ranges::any_of(answer.standings, is_decided)) return replica::Reply();
+    return replica::Reply{.how = replica::Ended::kNotLeader, .cause = answer.reply.cause};
+  });
+  answer.reply = executor_.with_cause(last, term, deadline);
+  return answer;
 }
 
-Standing LeaseService::ask_here(Yield& yield, LeaseId lease, bool keep_alive, Instant deadline) {
-  const Term term = live_.leases.leading();
-  for (;;) {
-    // A linearizable read confirms that this member leads, if it still does in the same term.
-    const replica::Reply reply = executor_.catch_up(yield, deadline);
-    follow_role();
-    if (reply.how != replica::Ended::kDone) return {Standing::Kind::kNotLeading};
-    const Instant now = world_.clock.now();
-    const Standing standing = keep_alive ? live_.leases.keep_alive(now, term, lease)
-                                         : live_.leases.look_up(now, term, lease);
-    // A revocation that is proposed may or may not commit. Neither "alive" nor "gone" is a safe
-    // answer before that is decided.
-    if (standing.kind != Standing::Kind::kEnding) return standing;
-    if (!idle_.wait_until(yield, world_.tasks, deadline)) return {Standing::Kind::kNotLeading};
-  }
-}
-
-Standing LeaseService::ask_leader(Yield& yield, LeaseId lease, bool keep_alive, Instant deadline) {
-  const ReplicaId leader = group_.core() == nullptr ? ReplicaId() : group_.core()->leader();
-  const std::shared_ptr<http2::Client> client = executor_.client_of(leader);
-  if (client == nullptr) return {Standing::Kind::kNotLeading};
+LeaseService::Answer LeaseService::ask_leader(Yield& yield, std::span<const LeaseId> leases,
+                                              bool keep_alive, Instant deadline) {
   forward::LeaseQuestion question;
   question.set_cluster(group_.options().log.identity.cluster);
-  question.set_to(leader.value);
-  question.set_lease(lease.value);
+  question.set_to(executor_.leader().value);
+  question.set_lease(leases.front().value);
+  for (const LeaseId lease : leases.subspan(1)) question.add_more(lease.value);
   question.set_keep_alive(keep_alive);
-  const http2::Reply reply =
-      client->call(yield, kAskLeader, question.SerializeAsString(), {.deadline = deadline});
-  forward::LeaseAnswer answer;
-  if (!reply.status.ok() || !answer.ParseFromString(reply.message)) {
-    return {Standing::Kind::kNotLeading};
+  const http2::Reply reply = executor_.call_leader(yield, kAskLeader, question.SerializeAsString(),
+                                                   deadline, replica::Repeat::kSafe);
+  Answer answer;
+  forward::LeaseAnswer message;
+  if (reply.status.ok() && message.ParseFromString(reply.message)) {
+    answer.standings.push_back(standing_in(message));
+    for (const auto& one : message.more()) answer.standings.push_back(standing_in(one));
+  } else {
+    answer.reply = Executor::failure_of_call(reply);
   }
-  return {static_cast<Standing::Kind>(answer.standing()), {answer.ttl()}, {answer.left()}};
+  answer.standings.resize(leases.size());
+  return answer;
 }
 
 GrpcStatus LeaseService::answer_member(Yield& yield, http2::ServerCall& call) {
   const std::optional<Bytes> message = call.read(yield);
   forward::LeaseQuestion question;
-  if (!message || !question.ParseFromString(*message)) return kNoMessage;
-  if (executor_.admit_member(yield, call) == replica::Ended::kInvalid)
+  if (!message || !question.ParseFromString(*message) ||
+      static_cast<std::size_t>(question.more_size()) >= kUnansweredMax) {
+    return kNoMessage;
+  }
+  // Executor::admit_member() could wait for a large command.
+  if (!are_member_credentials(machine_of(group_).accounts(), call.metadata())) {
     return forward::only_for_members();
+  }
+  std::vector<LeaseId> leases{LeaseId(question.lease())};
+  for (const std::int64_t lease : question.more()) leases.emplace_back(lease);
   // The address of a member may be that of another server by now.
-  Standing standing{Standing::Kind::kNotLeading};
+  LeaseKeeper::Standings standings(1);
   if (question.cluster() == group_.options().log.identity.cluster &&
       question.to() == group_.options().self.value) {
-    follow_role();
-    standing = ask_here(yield, LeaseId(question.lease()), question.keep_alive(), call.deadline());
+    const Instant deadline = std::min(call.deadline(), world_.clock.now() + kAnswerWithin);
+    standings = keeper_.ask(yield, leases, question.keep_alive(), deadline);
   }
   forward::LeaseAnswer answer;
-  answer.set_standing(static_cast<std::uint32_t>(standing.kind));
-  answer.set_ttl(standing.ttl.ns);
-  answer.set_left(standing.left.ns);
+  put_standing(standings[0], answer);
+  for (std::size_t i = 1; i < standings.size(); ++i) put_standing(standings[i], *answer.add_more());
   call.write(yield, answer.SerializeAsString());
   return {};
 }
 
 GrpcStatus LeaseService::keep_alive(Yield& yield, http2::ServerCall& call) {
-  while (const std::optional<Bytes> message = call.read(yield)) {
-    pb::LeaseKeepAliveRequest request;
-    if (!request.ParseFromString(*message)) return kNoMessage;
-    // The stream may be older than the last change of the accounts.
-    const access::Accounts& accounts = machine_of(group_).accounts();
-    const access::Caller caller = decode_origin(origin_in(call.metadata())).caller;
-    if (const access::Denied denial = accounts.check_user(caller)) return grpc_status(*denial);
-    const Standing standing = ask(yield, LeaseId(request.id()), true);
-    if (standing.kind == Standing::Kind::kNotLeading) {
-      return failure_of({.how = replica::Ended::kNotLeader});
+  const auto open = std::make_shared<KeepAlives>();
+  world_.tasks.spawn("lease.read",
+                     [open, call](Yield& own) mutable { open->read_from(own, call); });
+  GrpcStatus status;
+  while (status.ok() && !call.over()) {
+    if (!open->leases.empty()) {
+      status = renew(yield, call, open->leases);
+      open->answered.set();
+    } else if (open->end) {
+      return *open->end;
+    } else {
+      open->arrived.clear();
+      open->arrived.wait(yield);
+    }
+  }
+  open->finish(status);
+  return status;
+}
+
+// Removes the leases that it has answered. Others may be appended meanwhile.
+GrpcStatus LeaseService::renew(Yield& yield, http2::ServerCall& call,
+                               std::vector<LeaseId>& leases) {
+  // The stream may be older than the last change of the accounts.
+  const access::Accounts& accounts = machine_of(group_).accounts();
+  const access::Caller caller = decode_origin(origin_in(call.metadata())).caller;
+  if (const access::Denied denial = accounts.check_user(caller)) return grpc_status(*denial);
+  const Answer answer = ask(yield, leases, true);
+  if (answer.reply.how != replica::Ended::kDone) return failure_of(answer.reply);
+  const Bytes header = header_at(group_, group_.state().revision());
+  std::size_t kept = 0;
+  for (std::size_t i = 0; i < leases.size(); ++i) {
+    if (i >= answer.standings.size() || !answer.standings[i]) {
+      leases[kept++] = leases[i];
+      continue;
     }
     pb::LeaseKeepAliveResponse response;
-    response.set_id(request.id());
-    response.set_ttl(seconds_of(standing.ttl));  // 0 when there is no such lease
-    call.write(yield, header_at(group_, group_.state().revision()) + response.SerializeAsString());
+    response.set_id(leases[i].value);
+    response.set_ttl(seconds_of(answer.standings[i]->ttl));  // 0 when there is no such lease
+    call.write(yield, header + response.SerializeAsString());
   }
+  leases.resize(kept);
   return {};
 }
 
@@ -197,12 +209,11 @@ GrpcStatus LeaseService::look_up(Yield& yield, http2::ServerCall& call) {
   const std::optional<Bytes> message = call.read(yield);
   pb::LeaseTimeToLiveRequest request;
   if (!message || !request.ParseFromString(*message)) return kNoMessage;
-  const Standing standing = ask(yield, LeaseId(request.id()), false);
+  const Answer answer = ask(yield, {LeaseId(request.id())}, false);
+  if (answer.reply.how != replica::Ended::kDone) return failure_of(answer.reply);
+  const Standing standing = *answer.standings[0];
   const replica::Reply known =
-      standing.kind == Standing::Kind::kNotLeading
-          ? replica::Reply{.how = replica::Ended::kNotLeader}
-          : executor_.read(yield, encode({Method::kLeaseTimeToLive, *message}), false,
-                           call.deadline());
+      executor_.read(yield, encode({Method::kLeaseTimeToLive, *message}), false, call.deadline());
   if (known.how != replica::Ended::kDone) return failure_of(known);
   pb::LeaseTimeToLiveResponse response;
   const access::Accounts& accounts = machine_of(group_).accounts();

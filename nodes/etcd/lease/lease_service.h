@@ -1,9 +1,12 @@
 #pragma once
 
+#include <span>
+#include <vector>
+
 #include "network/http2/server.h"
 #include "nodes/etcd/executor.h"
+#include "nodes/etcd/lease/lease_keeper.h"
 #include "nodes/etcd/state/live_state.h"
-#include "nodes/fiber/sync.h"
 #include "nodes/replica/group.h"
 #include "nodes/service/lease/leases.h"
 #include "nodes/world/world.h"
@@ -16,29 +19,31 @@ class LeaseService {
  public:
   // REQUIRES: all of them live as long as the node, as this does.
   LeaseService(World& world, replica::Group& group, LiveState& live, Executor& executor,
-               http2::Server& server);
+               http2::Server& server, Duration checkpoint_interval = lease::kCheckpointInterval);
 
   // What the leader knows of the lease.
-  lease::Standing standing_of(Yield& yield, LeaseId lease) { return ask(yield, lease, false); }
+  lease::Standing standing_of(Yield& yield, LeaseId lease);
 
  private:
-  void follow_role();
-  void revoke_expired(Yield& yield);
+  struct Answer {
+    LeaseKeeper::Standings standings;
+    replica::Reply reply;  // kDone: at least one lease has a standing
+  };
 
-  // Keeps the lease alive if `keep_alive` is true, and returns what the leader knows of it.
-  lease::Standing ask(Yield& yield, LeaseId lease, bool keep_alive);
-  lease::Standing ask_here(Yield& yield, LeaseId lease, bool keep_alive, Instant deadline);
-  lease::Standing ask_leader(Yield& yield, LeaseId lease, bool keep_alive, Instant deadline);
+  // Keeps the leases alive if `keep_alive` is true, and returns what the leader knows of them.
+  Answer ask(Yield& yield, const std::vector<LeaseId>& leases, bool keep_alive);
+  Answer ask_leader(Yield& yield, std::span<const LeaseId> leases, bool keep_alive,
+                    Instant deadline);
 
   http2::GrpcStatus answer_member(Yield& yield, http2::ServerCall& call);
   http2::GrpcStatus keep_alive(Yield& yield, http2::ServerCall& call);
+  http2::GrpcStatus renew(Yield& yield, http2::ServerCall& call, std::vector<LeaseId>& leases);
   http2::GrpcStatus look_up(Yield& yield, http2::ServerCall& call);
 
   World& world_;
   replica::Group& group_;
-  LiveState& live_;
   Executor& executor_;
-  fiber::Event idle_;  // no revocation is in progress
+  LeaseKeeper keeper_;
 };
 
 }  // namespace plumbline::etcd

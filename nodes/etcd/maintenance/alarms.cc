@@ -99,6 +99,8 @@ bool Alarms::has(pb::AlarmType type) const {
 std::optional<mvcc::Refusal> Alarms::refusal_of(const Request& request) const {
   // Leases expire under any alarm, so the lock of a client that has failed is still released.
   if (all_.empty() || request.method == Method::kLeaseExpire) return std::nullopt;
+  // A keep-alive may have been answered when this entry was committed.
+  if (request.method == Method::kLeaseCheckpoint) return std::nullopt;
   if (has(pb::CORRUPT)) return mvcc::Refusal::kCorrupt;
   // Under NOSPACE, deletes and compactions pass, because the operator needs them to free space.
   return may_add_data(request) ? std::optional(mvcc::Refusal::kNoSpace) : std::nullopt;

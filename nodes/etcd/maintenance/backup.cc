@@ -105,11 +105,14 @@ Result<LoadedBackup> load_records(World& world, storage::EngineOptions options,
   const std::optional<LogIndex> applied = DiskMachine::applied_in(engine);
   if (!applied || !*applied) return Error{Errc::kCorrupt, "it has no MVCC store", true};
   EngineBackend backend(engine);
-  const Revision revision = mvcc::Store(backend).revision();
+  mvcc::Store store(backend);
+  const Revision revision = store.revision();
   if (revision >= first) {
     return Error{Errc::kInvalid, "its revision " + std::to_string(revision.value) +
                                      " is later than the clock of this machine; set the clock"};
   }
+  // Holders may have renewed their leases since the backup.
+  for (const auto& [lease, left] : store.checkpoints()) store.set_checkpoint(lease, 0);
   erase_records(engine, kMemberRecords);
   erase_records(engine, Alarms::kRecords);
   Status done = engine.status();

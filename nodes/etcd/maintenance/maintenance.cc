@@ -58,8 +58,9 @@ GrpcStatus Maintenance::answer_status(Yield& yield, http2::ServerCall& call) {
   const raft::Raft& core = *group_.core();
   // A member that has never had a leader has no earlier state.
   const Instant limit = std::min(call.deadline(), world_.clock.now() + kStatusWaitsForReplay);
-  if (group_.identity() && executor_.catch_up_once(yield, limit).how != replica::Ended::kDone) {
-    return failure_of({.how = replica::Ended::kNotLeader});
+  if (group_.identity()) {
+    const replica::Reply reply = executor_.catch_up_once(yield, limit);
+    if (reply.how != replica::Ended::kDone) return failure_to_begin(reply);
   }
   pb::StatusResponse status;
   status.set_version(etcd_version_);

@@ -172,7 +172,6 @@ http2::GrpcStatus Cluster::list(Yield& yield, http2::ServerCall& call) {
 
 template <class Request, class Response>
 http2::GrpcStatus Cluster::change(Yield& yield, http2::ServerCall& call) {
-  if (lacks_leader(group_, call.metadata())) return failure_of({.how = replica::Ended::kNotLeader});
   Request request;
   if (!read_cluster_request(yield, call, request)) return no_cluster_request();
   membership::Change wanted = change_by(request);

@@ -9,7 +9,6 @@
 #include "nodes/etcd/members/member_changes.h"
 
 #include <algorithm>
-#include <memory>
 #include <optional>
 #include <utility>
 
@@ -36,8 +35,9 @@ membership::Outcome outcome_with(const http2::GrpcStatus& status) {
   return outcome;
 }
 
-membership::Outcome outcome_to_repeat(replica::Ended how) {
-  membership::Outcome outcome = outcome_with(failure_of({.how = how}));
+membership::Outcome outcome_to_repeat(replica::Ended how,
+                                      replica::Cause cause = replica::Cause::kLeadership) {
+  membership::Outcome outcome = outcome_with(failure_of({.how = how, .cause = cause}));
   outcome.set_may_repeat(true);
   return outcome;
 }
@@ -48,7 +48,7 @@ membership::Outcome outcome_of_change(const replica::Reply& reply) {
   const bool is_final = reply.how == replica::Ended::kUnknown ||
                         reply.how == replica::Ended::kInvalid ||
                         reply.how == replica::Ended::kNoSpace;
-  return is_final ? outcome_with(failure_of(reply)) : outcome_to_repeat(reply.how);
+  return is_final ? outcome_with(failure_of(reply)) : outcome_to_repeat(reply.how, reply.cause);
 }
 
 // The client may have lost its role while the change waited for a leader or for its turn.
@@ -100,19 +100,17 @@ membership::Outcome MemberChanges::change(Yield& yield, membership::Change chang
 
 membership::Outcome MemberChanges::ask_leader(Yield& yield, membership::Change& change,
                                               Instant deadline) {
-  const ReplicaId leader = group_.core()->leader();
-  const std::shared_ptr<http2::Client> client = executor_.client_of(leader);
-  if (client == nullptr) return outcome_to_repeat(replica::Ended::kNotLeader);
   change.set_cluster(group_.options().log.identity.cluster);
-  change.set_to(leader.value);
+  change.set_to(executor_.leader().value);
   change.set_from(group_.options().self.value);
-  const http2::Reply reply =
-      client->call(yield, kChangeAtLeader, change.SerializeAsString(), {.deadline = deadline});
-  if (reply.unprocessed || reply.status == forward::only_for_members())
-    return outcome_to_repeat(replica::Ended::kNotLeader);
+  const Term term = executor_.term();
+  http2::Reply reply = executor_.call_leader(yield, kChangeAtLeader, change.SerializeAsString(),
+                                             deadline, replica::Repeat::kUnsafe);
+  if (reply.status == forward::only_for_members()) reply.unprocessed = true;
   membership::Outcome outcome;
   if (!reply.status.ok() || !outcome.ParseFromString(reply.message)) {
-    return outcome_of_change({.how = replica::Ended::kUnknown});
+    return outcome_of_change(
+        executor_.with_cause(Executor::failure_of_call(reply), term, deadline));
   }
   // So that the client of this member finds the change in its next list. A member that the change
   // has removed may never receive the entry.
@@ -166,8 +164,9 @@ membership::Outcome MemberChanges::check(Yield& yield, const membership::Change&
                                          Instant deadline) {
   const raft::Raft& core = *group_.core();
   const Term term = core.term();
-  if (executor_.catch_up(yield, deadline).how != replica::Ended::kDone || !leads_in(term)) {
-    return outcome_to_repeat(replica::Ended::kNotLeader);
+  const replica::Reply read = executor_.catch_up(yield, deadline);
+  if (read.how != replica::Ended::kDone || !leads_in(term)) {
+    return outcome_to_repeat(replica::Ended::kNotLeader, read.cause);
   }
   const Rounds rounds = send_heartbeats();
   const Instant until = std::min(deadline, world_.clock.now() + patience());
@@ -204,16 +203,16 @@ membership::Outcome MemberChanges::carry_out(Yield& yield, const membership::Cha
     const std::optional<Url> url = parse_url(change.peer_urls(0));
     step.node = options_.node_at && url ? options_.node_at(url->address) : NodeId(step.id.value);
     const replica::Reply stored = store_record(yield, Method::kPublish, step.id, change, deadline);
-    if (stored.how != replica::Ended::kDone) return outcome_to_repeat(stored.how);
+    if (stored.how != replica::Ended::kDone) return outcome_to_repeat(stored.how, stored.cause);
     // Another leader may have given the number to another member meanwhile.
     if (!leads_in(term)) return outcome_to_repeat(replica::Ended::kNotLeader);
     if (auto refusal = check_caller(group_, change); refusal.code() != 0) return refusal;
   }
   request.changes.push_back(step);
-  membership::Outcome outcome =
-      outcome_of_change(replica::wait_for(yield, world_, deadline, [&](replica::Done done) {
-        group_.change_members(request, std::move(done));
-      }));
+  const replica::Reply changed = replica::wait_for(
+      yield, world_, deadline,
+      [&](replica::Done done) { group_.change_members(request, std::move(done)); });
+  membership::Outcome outcome = outcome_of_change(executor_.with_cause(changed, term, deadline));
   if (adds) outcome.set_added(step.id.value);
   return outcome;
 }
@@ -223,9 +222,11 @@ replica::Reply MemberChanges::store_record(Yield& yield, Method method, ReplicaI
   etcdserverpb::Member record;
   record.set_id(id.value);
   *record.mutable_peerurls() = change.peer_urls();
-  return replica::wait_for(yield, world_, deadline, [&](replica::Done done) {
+  const Term term = executor_.term();
+  const replica::Reply stored = replica::wait_for(yield, world_, deadline, [&](replica::Done done) {
     group_.propose(Blob(encode({method, record.SerializeAsString()})), std::move(done));
   });
+  return executor_.with_cause(stored, term, deadline);
 }
 
 // REQUIRES: this member leads.

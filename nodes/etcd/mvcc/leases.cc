@@ -53,6 +53,26 @@ std::vector<std::pair<LeaseId, std::int64_t>> Store::leases() const {
   return all;
 }
 
+void Store::set_checkpoint(LeaseId lease, std::int64_t left) {
+  const std::optional<std::int64_t> ttl = ttl_of(lease);
+  if (!ttl) return;
+  Bytes record;
+  append_number(record, *ttl);
+  if (left != 0) append_number(record, left);
+  backend_.put(lease_key(lease), record);
+  digest_ = combine(digest_, hash_bytes(record, hash_bytes(lease_key(lease))));
+}
+
+std::vector<std::pair<LeaseId, std::int64_t>> Store::checkpoints() const {
+  constexpr std::size_t kTtlBytes = sizeof(std::int64_t);
+  std::vector<std::pair<LeaseId, std::int64_t>> all;
+  for_each_with(backend_, kLeases, [&](const Cursor& at) {
+    if (at.value().size() < 2 * kTtlBytes) return;
+    all.emplace_back(lease_of(at.key()), number_at<std::int64_t>(at.value(), kTtlBytes));
+  });
+  return all;
+}
+
 std::vector<Bytes> Store::keys_of(LeaseId lease) const {
   const Bytes prefix = attachments_of(lease);
   std::vector<Bytes> keys;

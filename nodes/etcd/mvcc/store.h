@@ -73,6 +73,9 @@ class Store {
   Answer<Revision> revoke(LeaseId lease);
   std::optional<std::int64_t> ttl_of(LeaseId lease) const;
   std::vector<std::pair<LeaseId, std::int64_t>> leases() const;  // with their times to live
+  // Records the seconds that a lease has left. Zero removes this checkpoint.
+  void set_checkpoint(LeaseId lease, std::int64_t left);
+  std::vector<std::pair<LeaseId, std::int64_t>> checkpoints() const;
   std::vector<Bytes> keys_of(LeaseId lease) const;
 
   // Writes to the backend what the next Store on it needs.

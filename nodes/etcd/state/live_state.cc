@@ -19,7 +19,8 @@ Revision compacted_by(const mvcc::Store& store) {
 }  // namespace
 
 void LiveState::begin(const mvcc::Store& store,
-                      const std::vector<std::pair<LeaseId, std::int64_t>>& leases_of_store) {
+                      const std::vector<std::pair<LeaseId, std::int64_t>>& leases_of_store,
+                      const std::vector<std::pair<LeaseId, std::int64_t>>& checkpoints) {
   watches.compacted(compacted_by(store));
   // A snapshot brings no events. Watchers read the revisions that it has skipped from the history.
   watches.changed_up_to(store.revision());
@@ -28,6 +29,8 @@ void LiveState::begin(const mvcc::Store& store,
   for (const auto& [lease, ttl] : leases_of_store) {
     leases.granted(clock_.now(), lease, seconds(ttl));
   }
+  for (const auto& [lease, left] : checkpoints)
+    leases.recorded(clock_.now(), {lease, seconds(left)});
 }
 
 LiveState::Change LiveState::read_change(const mvcc::Store& store, const mvcc::Backend& backend,
@@ -65,6 +68,7 @@ void LiveState::follow(Change change) {
       leases.ended(lease);
     }
   }
+  for (const lease::Checkpoint& one : change.checkpoints) leases.recorded(clock_.now(), one);
 }
 
 }  // namespace plumbline::etcd

@@ -29,12 +29,14 @@ class LiveState {
     std::vector<std::vector<watch::Event>> events;  // of each revision
     bool is_in_history = false;                     // watchers read further events from there
     std::vector<std::pair<LeaseId, std::optional<std::int64_t>>> leases;  // none: it has ended
+    std::vector<lease::Checkpoint> checkpoints;
   };
 
   // The group continues with the state of this store, which has these leases with their times to
   // live: at a start, and after a leader's snapshot.
   void begin(const mvcc::Store& store,
-             const std::vector<std::pair<LeaseId, std::int64_t>>& leases_of_store);
+             const std::vector<std::pair<LeaseId, std::int64_t>>& leases_of_store,
+             const std::vector<std::pair<LeaseId, std::int64_t>>& checkpoints = {});
   // After a command that may have granted or ended `leases`. Before it, the store had revision
   // `before`. Without events when nobody watches. Only reads, so it may be called again.
   static Change read_change(const mvcc::Store& store, const mvcc::Backend& backend, Revision before,

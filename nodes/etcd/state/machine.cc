@@ -49,7 +49,8 @@ const Machine& machine_of(const replica::Group& group) {
 }
 
 void Machine::begin() {
-  if (live_ != nullptr) live_->begin(store(), std::exchange(leases_, {}));
+  if (live_ == nullptr) return;
+  live_->begin(store(), std::exchange(leases_, {}), std::exchange(checkpoints_, {}));
 }
 
 void Machine::restore_caches() {
@@ -58,6 +59,7 @@ void Machine::restore_caches() {
   alarms_ = Alarms(backend());
   // Without these, a leader would neither renew nor revoke the leases from before its restart.
   leases_ = store().leases();
+  checkpoints_ = store().checkpoints();
 }
 
 std::optional<std::string> Machine::refusal(BytesView command) const {
@@ -95,6 +97,7 @@ Result<machine::Answer> Machine::apply(Yield& yield, LogIndex index, BytesView c
   for (const std::vector<watch::Event>& events : change.events) {
     for (const watch::Event& event : events) batch_bytes_ += event.bytes();
   }
+  change.checkpoints = checkpoints_in(*request);
   changes_.push_back(std::move(change));
   return answer;
 }

@@ -102,7 +102,8 @@ class Machine : public machine::Machine {
   Members members_;
   access::Accounts accounts_;
   Alarms alarms_;
-  std::vector<std::pair<LeaseId, std::int64_t>> leases_;  // for begin()
+  std::vector<std::pair<LeaseId, std::int64_t>> leases_;       // for begin()
+  std::vector<std::pair<LeaseId, std::int64_t>> checkpoints_;  // of them
   std::shared_ptr<LiveState> live_;
   std::vector<LiveState::Change> changes_;  // by the commands of this batch
 };

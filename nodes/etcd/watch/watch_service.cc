@@ -23,11 +23,7 @@ namespace {
 
 namespace pb = etcdserverpb;
 
-// Three times without a leader end a stream, as in etcd.
-constexpr Duration kLeaderCheckEvery = seconds(1);
-constexpr int kChecksWithoutLeader = 3;
 constexpr std::int64_t kNoWatcher = -1;
-const http2::GrpcStatus kNoLeader = failure_of({.how = replica::Ended::kNotLeader});
 
 watch::Request from_wire(pb::WatchCreateRequest&& message) {
   watch::Request request;
@@ -73,7 +69,6 @@ WatchService::WatchService(World& world, replica::Group& group, LiveState& live,
   world_.tasks.spawn("watch.progress", [this, progress_interval](Yield& yield) {
     report_progress(yield, progress_interval);
   });
-  world_.tasks.spawn("watch.leader", [this](Yield& yield) { end_without_leader(yield); });
 }
 
 void WatchService::wake_streams(Yield& yield) {
@@ -99,29 +94,12 @@ void WatchService::report_progress(Yield& yield, Duration interval) {
   }
 }
 
-// A member without a leader may lag for as long as it has none. Clients that do not accept this get
-// an error, and go to another member.
-void WatchService::end_without_leader(Yield& yield) {
-  int checks = 0;
-  for (;;) {
-    world_.tasks.sleep_until(yield, world_.clock.now() + kLeaderCheckEvery);
-    const bool has_leader = group_.core() != nullptr && group_.core()->leader();
-    checks = has_leader ? 0 : checks + 1;
-    if (checks < kChecksWithoutLeader) continue;
-    for (const auto& [id, stream] : streams_) {
-      if (lacks_leader(group_, stream->metadata)) stream->end(kNoLeader);
-    }
-  }
-}
-
 http2::GrpcStatus WatchService::serve(Yield& yield, http2::ServerCall& call) {
-  if (lacks_leader(group_, call.metadata())) return kNoLeader;
   // After a restart, the member may not have applied all that it had shown to clients before.
   const replica::Reply ready = executor_.catch_up_once(yield, call.deadline());
   if (ready.how != replica::Ended::kDone) return failure_of(ready);
   const auto stream = std::make_shared<Stream>();
   stream->id = live_.watches.open();
-  stream->metadata = call.metadata();
   stream->caller = decode_origin(origin_in(call.metadata())).caller;
   stream->is_relayed = dynamic_cast<const http2::LocalStream*>(&call.stream()) != nullptr;
   streams_.emplace(stream->id, stream);

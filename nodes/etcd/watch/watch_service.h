@@ -43,7 +43,6 @@ class WatchService {
     }
 
     watch::StreamId id;
-    http2::Metadata metadata;  // of the call
     access::Caller caller;
     bool is_relayed = false;              // by this node, which holds each message as a whole
     std::uint64_t accounts_revision = 0;  // by which its watchers were checked
@@ -61,7 +60,6 @@ class WatchService {
   void follow_accounts(Stream& stream);
   void wake_streams(Yield& yield);
   void report_progress(Yield& yield, Duration interval);
-  void end_without_leader(Yield& yield);
   void send_next(Yield& yield, http2::Call& call, Stream& stream);
   void send_history(Yield& yield, http2::Call& call, Stream& stream, const watch::Reading& reading);
   void send_pages(Yield& yield, http2::Call& call, Stream& stream, const Bytes& head,

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/etcd/leader_check.h"
 #include "nodes/etcd/members/cluster.h"
 #include "nodes/etcd/state/memory_machine.h"
 #include "nodes/replica/store.h"
@@ -41,6 +42,7 @@ class NodeStore final : public replica::Store {
     Services(const NodeStore& store, replica::Group& group)
         : front(store.world_, group),
           executor(store.world_, group, front.grpc(), {}),
+          leader_check(store.world_, group, front.grpc()),
           cluster(store.world_, group, executor, front.grpc(), store.members_),
           table(store.world_, executor),
           service(store.world_, store.tls_world_, table, store.api_key_, &front.http()) {
@@ -49,6 +51,7 @@ class NodeStore final : public replica::Store {
 
     plumbline::service::RaftFront front;
     etcd::Executor executor;
+    etcd::LeaderCheck leader_check;
     etcd::Cluster cluster;
     Table table;
     Service service;

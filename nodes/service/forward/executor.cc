@@ -21,6 +21,10 @@ constexpr char kMethod[] = "/plumbline.Member/Execute";
 // In one message, unless a single command has more. A message may have 2 MiB.
 constexpr std::size_t kForwardedBytesMax = 256u << 10;
 constexpr Duration kLongReadMax = seconds(3600);
+constexpr Duration kTestRouteEvery = milliseconds(500);
+constexpr Duration kRouteTestTime = seconds(2);
+// Longer than the election that follows the crash of a leader.
+constexpr Duration kRouteFailsAfter = seconds(2);
 
 struct ReadWait {
   bool has_begun = false;
@@ -64,18 +68,28 @@ Executor::Executor(World& world, replica::Group& group, http2::Server& server, O
              [this](Yield& yield, http2::ServerCall call) { return answer_member(yield, call); });
 }
 
-replica::Reply Executor::execute(Yield& yield, const Blob& command, Instant deadline) {
+replica::Reply Executor::execute(Yield& yield, const Blob& command, Instant deadline,
+                                 replica::Repeat repeat) {
   const Instant limit = limit_of(world_.clock.now(), deadline, options_.time_max);
-  return try_until(yield, world_, limit, [&] {
-    return leads() ? propose(yield, command, limit) : forward(yield, command, limit);
+  const Term first = term();
+  std::optional<replica::Reply> unknown;  // of an earlier attempt
+  replica::Reply last = try_until(yield, world_, limit, [&] {
+    replica::Reply reply =
+        leads() ? propose(yield, command, limit) : forward(yield, command, limit);
+    if (reply.how != replica::Ended::kUnknown || repeat == replica::Repeat::kUnsafe) return reply;
+    unknown = std::move(reply);
+    return replica::Reply{.how = replica::Ended::kNotLeader};
   });
+  if (unknown && last.how != replica::Ended::kDone) last = std::move(*unknown);
+  return with_cause(std::move(last), first, limit);
 }
 
 replica::Reply Executor::read(Yield& yield, const Bytes& request, bool from_here,
                               Instant deadline) {
   const Instant limit = limit_of(world_.clock.now(), deadline, options_.time_max);
   const Instant long_limit = limit_of(world_.clock.now(), deadline, kLongReadMax);
-  return try_until(yield, world_, limit, [&] {
+  const Term first = term();
+  replica::Reply last = try_until(yield, world_, limit, [&] {
     const auto wait = std::make_shared<ReadWait>();
     group_.read(
         request, from_here,
@@ -90,6 +104,22 @@ replica::Reply Executor::read(Yield& yield, const Bytes& request, bool from_here
       wait->ended.wait_until(yield, world_.tasks, long_limit);
     return std::move(wait->reply).value_or(replica::Reply{.how = replica::Ended::kUnknown});
   });
+  return with_cause(std::move(last), first, limit);
+}
+
+replica::Reply Executor::with_cause(replica::Reply reply, Term begun_in, Instant limit) const {
+  const bool is_unknown = reply.how == replica::Ended::kUnknown;
+  if (!is_unknown && reply.how != replica::Ended::kNotLeader) return reply;
+  if (!leader() || (is_unknown && term() != begun_in)) {
+    reply.cause = replica::Cause::kLeadership;
+  } else if (problem_) {
+    reply.cause = replica::Cause::kConnection;
+  } else if (is_unknown && world_.clock.now() >= limit) {
+    reply.cause = replica::Cause::kTime;
+  } else if (!is_unknown && reply.cause != replica::Cause::kConnection) {
+    reply.cause = term() == begun_in ? replica::Cause::kTime : replica::Cause::kLeadership;
+  }
+  return reply;
 }
 
 replica::Reply Executor::catch_up_once(Yield& yield, Instant deadline) {
@@ -142,6 +172,12 @@ void Executor::propose_waiting() {
   group_.propose(std::move(prepared));
 }
 
+ReplicaId Executor::leader() const {
+  return group_.core() == nullptr ? ReplicaId() : group_.core()->leader();
+}
+
+Term Executor::term() const { return group_.core() == nullptr ? Term() : group_.core()->term(); }
+
 bool Executor::leads() const {
   return group_.core() != nullptr && group_.core()->role() == raft::Role::kLeader;
 }
@@ -160,13 +196,17 @@ replica::Reply Executor::forward(Yield& yield, const Blob& command, Instant dead
   return applied.how == replica::Ended::kDone ? reply : applied;
 }
 
-// Those that fit into a message; the others follow at once in another one.
-void Executor::forward_waiting(Yield& yield) {
-  const ReplicaId leader = group_.core() == nullptr ? ReplicaId() : group_.core()->leader();
+Commands Executor::no_commands() const {
   Commands message;
   message.set_cluster(group_.options().log.identity.cluster);
-  message.set_to(leader.value);
+  message.set_to(leader().value);
   message.set_from(group_.options().self.value);
+  return message;
+}
+
+// Those that fit into a message; the others follow at once in another one.
+void Executor::forward_waiting(Yield& yield) {
+  Commands message = no_commands();
   std::vector<replica::Done> waiting;
   std::size_t bytes = 0;
   while (!to_forward_.empty()) {
@@ -180,37 +220,92 @@ void Executor::forward_waiting(Yield& yield) {
   if (!to_forward_.empty()) {
     world_.tasks.spawn("forward", [this](Yield& own) { forward_waiting(own); });
   }
-  std::vector<replica::Reply> replies = call_leader(yield, leader, message);
+  std::vector<replica::Reply> replies = send_commands(yield, message);
   for (std::size_t i = 0; i < waiting.size(); ++i) waiting[i](std::move(replies[i]));
 }
 
-std::vector<replica::Reply> Executor::call_leader(Yield& yield, ReplicaId leader,
-                                                  const Commands& message) {
-  const auto all = [&](replica::Ended how) {
-    return std::vector<replica::Reply>(message.commands_size(), {.how = how});
+std::vector<replica::Reply> Executor::send_commands(Yield& yield, const Commands& message) {
+  const auto all = [&](const replica::Reply& reply) {
+    return std::vector<replica::Reply>(message.commands_size(), reply);
   };
-  const std::shared_ptr<http2::Client> client = client_of(leader);
-  if (client == nullptr) return all(replica::Ended::kNotLeader);
   const Instant deadline = world_.clock.now() + options_.time_max;
   const http2::Metadata credentials =
       options_.credentials ? options_.credentials() : http2::Metadata();
   const http2::Reply sent =
-      client->call(yield, kMethod, message.SerializeAsString(), {deadline, credentials});
-  if (sent.unprocessed) return all(replica::Ended::kNotLeader);
+      call_leader(yield, kMethod, message.SerializeAsString(), deadline, replica::Repeat::kUnsafe);
   if (sent.status.code == http2::GrpcCode::kUnauthenticated) {
     // An entry that this member has not applied yet may have changed the credentials.
     const bool is_stuck = catch_up(yield, deadline).how == replica::Ended::kDone &&
                           (!options_.credentials || options_.credentials() == credentials);
-    return all(is_stuck ? replica::Ended::kNotReady : replica::Ended::kNotLeader);
+    return all({.how = is_stuck ? replica::Ended::kNotReady : replica::Ended::kNotLeader});
   }
   Replies answer;
   if (!sent.status.ok() || !answer.ParseFromString(sent.message) ||
       answer.replies_size() != message.commands_size()) {
-    return all(replica::Ended::kUnknown);
+    return all(failure_of_call(sent));
   }
   std::vector<replica::Reply> replies;
   for (Reply& reply : *answer.mutable_replies()) replies.push_back(from_wire(std::move(reply)));
+  if (replies.front().how == replica::Ended::kNotLeader) doubt_route();
   return replies;
+}
+
+http2::Reply Executor::call_leader(Yield& yield, const char* method, Bytes request,
+                                   Instant deadline, replica::Repeat repeat) {
+  http2::Reply reply{.unprocessed = true};
+  const std::shared_ptr<http2::Client> client = client_of(leader());
+  if (client == nullptr) {
+    reply.status = {http2::GrpcCode::kUnavailable, "its address is not known"};
+  } else {
+    const auto is_deposed = [this, called_in = term()] { return term() != called_in; };
+    reply = client->call(yield, method, std::move(request),
+                         {.deadline = deadline,
+                          .is_wanted = replica::until_deposed(world_.clock, repeat, is_deposed)});
+  }
+  if (reply.status.ok()) return reply;
+  // The leader's machine may have restarted, and then nothing ends the connection soon.
+  if (client_ == client && world_.clock.now() >= deadline) client_ = nullptr;
+  doubt_route();
+  return reply;
+}
+
+replica::Reply Executor::failure_of_call(const http2::Reply& reply) {
+  const bool is_late = reply.status.code == http2::GrpcCode::kDeadlineExceeded;
+  return {.how = reply.unprocessed ? replica::Ended::kNotLeader : replica::Ended::kUnknown,
+          .cause = is_late ? replica::Cause::kTime : replica::Cause::kConnection};
+}
+
+void Executor::doubt_route() {
+  if (!leader() || std::exchange(tests_route_, true)) return;
+  world_.tasks.spawn("forward.test", [this](Yield& yield) {
+    test_route(yield);
+    tests_route_ = false;
+  });
+}
+
+// Until a call succeeds. A member that is not ready gets no requests that could show this.
+void Executor::test_route(Yield& yield) {
+  Instant since = world_.clock.now();
+  for (Term tested = term(); !leads();) {
+    world_.tasks.sleep_until(yield, world_.clock.now() + kTestRouteEvery);
+    if (leads()) break;
+    const http2::Reply reply =
+        call_leader(yield, kMethod, no_commands().SerializeAsString(),
+                    world_.clock.now() + kRouteTestTime, replica::Repeat::kSafe);
+    if (reply.status.ok()) break;
+    if (std::exchange(tested, term()) != term() || !leader()) since = world_.clock.now();
+    const Duration patience = kRouteFailsAfter + group_.options().raft.election_timeout * 2;
+    if (world_.clock.now() < since + patience) continue;
+    const bool is_refused = reply.status.code == http2::GrpcCode::kUnauthenticated;
+    const bool is_new = !problem_;
+    problem_ = "cannot forward requests to the leader, node " +
+               std::to_string(group_.leader_node().value) + ": " + reply.status.message +
+               (is_refused ? "; give all members the same credentials"
+                           : "; check its peer port, or its client address if it runs 0.2.0");
+    if (is_new) group_.notice(*problem_);
+  }
+  if (problem_) group_.notice("reaches the leader again", Notice::Level::kInfo);
+  problem_.reset();
 }
 
 replica::NodeAddresses Executor::own_addresses() const {
@@ -219,11 +314,11 @@ replica::NodeAddresses Executor::own_addresses() const {
   return {.for_clients = text_of(options.client_address)};
 }
 
-std::shared_ptr<http2::Client> Executor::client_of(ReplicaId leader) {
+std::shared_ptr<http2::Client> Executor::client_of(ReplicaId member) {
   const NodeId node =
-      group_.core() == nullptr ? NodeId() : raft::node_of(group_.core()->configuration(), leader);
+      group_.core() == nullptr ? NodeId() : raft::node_of(group_.core()->configuration(), member);
   std::optional<Address> address = node ? route_to(world_.streams, node) : std::nullopt;
-  if (!address) address = options_.address_of(leader);
+  if (!address) address = options_.address_of(member);
   if (!address) return nullptr;
   if (client_ == nullptr || leader_ != *address) {
     leader_ = *address;
@@ -240,6 +335,14 @@ http2::GrpcStatus Executor::answer_member(Yield& yield, http2::ServerCall& call)
   if (!message || !commands.ParseFromString(*message)) {
     return {http2::GrpcCode::kInternal, "the request is no message of its method"};
   }
+  // The address of a member may be that of another server by now.
+  const bool is_addressee = commands.cluster() == group_.options().log.identity.cluster &&
+                            commands.to() == group_.options().self.value;
+  if (commands.commands().empty()) {
+    if (!is_addressee) return {http2::GrpcCode::kNotFound, "its address leads to another server"};
+    call.write(yield, {});
+    return {};
+  }
   const replica::Ended admitted = admit_member(yield, call);
   if (admitted == replica::Ended::kInvalid) return only_for_members();
   struct Batch {
@@ -248,10 +351,7 @@ http2::GrpcStatus Executor::answer_member(Yield& yield, http2::ServerCall& call)
     fiber::Event ended;
   };
   const auto batch = std::make_shared<Batch>();
-  // The address of a member may be that of another server by now.
-  const bool is_meant = admitted == replica::Ended::kDone &&
-                        commands.cluster() == group_.options().log.identity.cluster &&
-                        commands.to() == group_.options().self.value;
+  const bool is_meant = admitted == replica::Ended::kDone && is_addressee;
   const replica::Ended how = is_meant ? replica::Ended::kUnknown : replica::Ended::kNotLeader;
   batch->replies.resize(commands.commands_size(), {.how = how});
   for (Bytes& command : *commands.mutable_commands()) {

@@ -11,6 +11,7 @@
 #include "network/http2/client.h"
 #include "network/http2/server.h"
 #include "nodes/replica/group.h"
+#include "nodes/replica/later_term.h"
 #include "nodes/world/world.h"
 
 namespace plumbline::forward {
@@ -21,7 +22,7 @@ struct Options {
   Duration time_max;
   // A read that the machine answers without work.
   Bytes empty_read;
-  // Where a member serves clients. None: it is not known.
+  // Where a member serves clients, in case its peer port takes no calls. None: it is not known.
   std::function<std::optional<Address>(ReplicaId)> address_of;
   // The leader calls this at the moment at which it proposes a command, and logs the result. None:
   // the command is done without an entry, and its reply has no index. Absent: commands stay as they
@@ -51,8 +52,9 @@ class Executor {
 
   // Ends when this member has applied the command too: its client then sees the effect also with
   // serializable reads. `deadline` is that of the client; it is answered before, and in any case
-  // within some seconds.
-  replica::Reply execute(Yield& yield, const Blob& command, Instant deadline);
+  // within some seconds. A command of a session is safe to repeat.
+  replica::Reply execute(Yield& yield, const Blob& command, Instant deadline,
+                         replica::Repeat repeat = replica::Repeat::kUnsafe);
   // `from_here`: see Group::read. Once the state machine has begun, it may take up to an hour.
   replica::Reply read(Yield& yield, const Bytes& request, bool from_here, Instant deadline);
   // Ends when this member has applied all commands that were answered before the call.
@@ -65,6 +67,18 @@ class Executor {
   // they are wrong. Otherwise kNotLeader.
   replica::Ended admit_member(Yield& yield, const http2::ServerCall& call);
 
+  // Calls a method of leader(). The call ends when this member learns of a later term.
+  http2::Reply call_leader(Yield& yield, const char* method, Bytes request, Instant deadline,
+                           replica::Repeat repeat);
+  // How a request has ended whose call to the leader has failed.
+  static replica::Reply failure_of_call(const http2::Reply& reply);
+  // Sets the cause of a failure. The request began in the term `begun_in`, and had time until
+  // `limit`.
+  replica::Reply with_cause(replica::Reply reply, Term begun_in, Instant limit) const;
+
+  // Zero: there is none, or the log is not recovered yet.
+  ReplicaId leader() const;
+  Term term() const;
   bool leads() const;
   // For a person: why this member's calls to the leader keep failing. It is not ready then.
   std::optional<std::string> forwarding_problem() const { return problem_; }
@@ -72,7 +86,7 @@ class Executor {
   replica::NodeAddresses own_addresses() const;
   // A client of the member, with the credentials of this one. nullptr when its address is not
   // known.
-  std::shared_ptr<http2::Client> client_of(ReplicaId leader);
+  std::shared_ptr<http2::Client> client_of(ReplicaId member);
 
  private:
   replica::Reply propose(Yield& yield, const Blob& command, Instant deadline);
@@ -81,7 +95,10 @@ class Executor {
   replica::Reply forward(Yield& yield, const Blob& command, Instant deadline);
   void forward_waiting(Yield& yield);
   // As many replies as there are commands.
-  std::vector<replica::Reply> call_leader(Yield& yield, ReplicaId leader, const Commands& message);
+  std::vector<replica::Reply> send_commands(Yield& yield, const Commands& message);
+  Commands no_commands() const;
+  void doubt_route();
+  void test_route(Yield& yield);
   http2::GrpcStatus answer_member(Yield& yield, http2::ServerCall& call);
 
   World& world_;
@@ -89,6 +106,7 @@ class Executor {
   const Options options_;
   std::vector<replica::Proposal> to_propose_;
   std::deque<replica::Proposal> to_forward_;
+  bool tests_route_ = false;
   std::optional<std::string> problem_;
   Address leader_;  // of the client
   std::shared_ptr<http2::Client> client_;

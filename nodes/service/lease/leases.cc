@@ -8,6 +8,14 @@ namespace {
 // Leases that one call looks at. Most were kept alive since they were queued.
 constexpr std::size_t kExaminedMax = 4 * Leases::kRevokedMax;
 constexpr Duration kRetryAfter = milliseconds(500);
+constexpr std::size_t kCheckpointsMax = 500;  // of one command
+constexpr int kIntervalsOfShortLease = 6;
+// Within one time to live, unless they would be more than this number of intervals apart.
+constexpr int kCheckpointsPerLease = 30;
+
+Duration in_whole_seconds(Duration span) {
+  return seconds((span.ns + seconds(1).ns - 1) / seconds(1).ns);
+}
 
 Instant after(Instant start, Duration span) {
   return span >= Instant::never() - start ? Instant::never() : start + span;
@@ -16,16 +24,34 @@ Instant after(Instant start, Duration span) {
 }  // namespace
 
 void Leases::granted(Instant now, LeaseId id, Duration ttl) {
-  const auto [at, is_new] = leases_.try_emplace(id, Lease{ttl, now, now});
-  if (is_new) queue(id, at->second, after(now, ttl));
+  const auto [at, is_new] = leases_.try_emplace(id, Lease{ttl, now, now, now});
+  if (!is_new) return;
+  queue(id, at->second, after(now, ttl));
+  to_record_.emplace(now, id);
 }
 
 void Leases::ended(LeaseId id) {
   const auto found = leases_.find(id);
   if (found == leases_.end()) return;
   queue_.erase({found->second.queued_at, id});
+  to_record_.erase({found->second.record_at, id});
   revoking_.erase(id);
   leases_.erase(found);
+}
+
+void Leases::recorded(Instant now, const Checkpoint& checkpoint) {
+  const auto found = leases_.find(checkpoint.lease);
+  if (found == leases_.end()) return;
+  auto& [id, lease] = *found;
+  lease.checkpoint = checkpoint.left;
+  if (lease.checkpoint == Duration() || lease.fixed_in == period_) return;
+  // The deadline may now be earlier than the place in the queue.
+  if (queue_.erase({lease.queued_at, id}) != 0) queue(id, lease, std::min(lease.queued_at, now));
+}
+
+bool Leases::has_checkpoint(LeaseId id) const {
+  const auto found = leases_.find(id);
+  return found != leases_.end() && found->second.checkpoint != Duration();
 }
 
 void Leases::lead(Instant now, Term term) {
@@ -36,6 +62,7 @@ void Leases::lead(Instant now, Term term) {
 
 void Leases::follow() {
   leading_ = {};
+  ++period_;
   for (const LeaseId id : revoking_) queue(id, leases_.at(id), leases_.at(id).queued_at);
   revoking_.clear();
 }
@@ -52,7 +79,9 @@ Standing Leases::look_up(Instant now, Term confirmed, LeaseId id) const {
 Standing Leases::keep_alive(Instant now, Term confirmed, LeaseId id) {
   Standing standing = look_up(now, confirmed, id);
   if (standing.kind != Standing::Kind::kAlive) return standing;
-  leases_.at(id).renewed_at = now;
+  Lease& lease = leases_.at(id);
+  lease.renewed_at = now;
+  fix_deadline(lease, after(now, lease.ttl));
   standing.left = standing.ttl;
   return standing;
 }
@@ -87,8 +116,36 @@ Instant Leases::next_deadline() const {
   return waits ? Instant::never() : queue_.begin()->first;
 }
 
+std::optional<std::vector<Checkpoint>> Leases::take_checkpoints(Instant now, Duration interval) {
+  const auto is_due = [&] { return !to_record_.empty() && to_record_.begin()->first <= now; };
+  if (!leading_ || !is_due()) return std::nullopt;
+  std::vector<Checkpoint> checkpoints;
+  for (std::size_t examined = 0; examined < kCheckpointsMax && is_due(); ++examined) {
+    const LeaseId id = to_record_.extract(to_record_.begin()).value().second;
+    Lease& lease = leases_.at(id);
+    if (lease.ttl <= interval * kIntervalsOfShortLease) continue;
+    const Duration step =
+        std::clamp(lease.ttl / kCheckpointsPerLease, interval, interval * kCheckpointsPerLease);
+    const Duration left = in_whole_seconds(deadline(lease) - now);
+    const Duration passed = std::max(lease.time_for_new_leader() - left, Duration());
+    if (passed >= step && left >= interval) {
+      fix_deadline(lease, deadline(lease));
+      checkpoints.push_back({id, left});
+    }
+    lease.record_at = now + (passed >= step ? step : step - passed);
+    to_record_.emplace(lease.record_at, id);
+  }
+  return checkpoints;
+}
+
 Instant Leases::deadline(const Lease& lease) const {
-  return after(std::max(lease.renewed_at, leading_since_), lease.ttl);
+  if (lease.fixed_in == period_) return lease.fixed;
+  return after(std::max(lease.renewed_at, leading_since_), lease.time_for_new_leader());
+}
+
+void Leases::fix_deadline(Lease& lease, Instant at) const {
+  lease.fixed_in = period_;
+  lease.fixed = at;
 }
 
 void Leases::queue(LeaseId id, Lease& lease, Instant at) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -36,12 +37,25 @@ struct Revocation {
   friend bool operator==(const Revocation&, const Revocation&) = default;
 };
 
+// For the log: a later leader gives the lease only this time. Zero: its full time again.
+struct Checkpoint {
+  LeaseId lease;
+  Duration left;  // in whole seconds
+
+  friend bool operator==(const Checkpoint&, const Checkpoint&) = default;
+};
+
+// The least time between two checkpoints of a lease, and the least that one leaves it. Leases of up
+// to six such intervals get none.
+inline constexpr Duration kCheckpointInterval = seconds(10);
+
 // When leases expire. The log grants and ends them, so all members know the same ones. Only the
 // leader counts their time, on its own clock.
 //
 //  1. A lease is not revoked before its time to live has passed since it was granted and since each
 //     of its keep-alives that was answered was sent, whatever leaders there were meanwhile: each
-//     gives all leases their full time again.
+//     gives a lease its full time again, or that of its checkpoint. So the log must have withdrawn
+//     the checkpoint before a keep-alive is answered.
 //  2. While there is a leader that can commit, each lease whose holder is silent is revoked.
 //  3. The work of each call is bounded, also when many leases expire at once or a leader begins.
 //     keep_alive() costs a search by id.
@@ -55,6 +69,9 @@ class Leases {
   void granted(Instant now, LeaseId lease, Duration ttl);
   // The log has ended a lease, for any reason.
   void ended(LeaseId lease);
+  // The log has recorded a checkpoint, or this member has found it in its state.
+  void recorded(Instant now, const Checkpoint& checkpoint);
+  bool has_checkpoint(LeaseId lease) const;
 
   // This member leads from now on, or leads no more.
   void lead(Instant now, Term term);
@@ -62,9 +79,8 @@ class Leases {
   Term leading() const { return leading_; }  // zero: it does not lead
 
   // Gives a lease its full time again. `confirmed` is the term in which this member was confirmed
-  // as the leader by a majority after the request had arrived, and had applied all that was
-  // committed by then. Without that, a leader that was deposed could answer for a lease that has
-  // ended.
+  // as the leader by a majority after the request had arrived, because a deposed leader
+  // could answer for a lease that has ended. The answer ignores entries that are not applied yet.
   Standing keep_alive(Instant now, Term confirmed, LeaseId lease);
   // The same without an effect.
   Standing look_up(Instant now, Term confirmed, LeaseId lease) const;
@@ -76,21 +92,35 @@ class Leases {
   // When to call revoke_expired() next; it may be past. Instant::never(): when something changes.
   Instant next_deadline() const;
 
+  // What to propose now, in this term. Nothing when no lease is left to look at.
+  std::optional<std::vector<Checkpoint>> take_checkpoints(Instant now, Duration interval);
+
  private:
   struct Lease {
     Duration ttl;
     Instant renewed_at;
     Instant queued_at;  // its place in queue_
+    Instant record_at;  // its place in to_record_
+    Duration checkpoint = {};
+    // The deadline, if it was set in the present period of leading. A leader's own checkpoints do
+    // not move it.
+    std::uint64_t fixed_in = 0;
+    Instant fixed = {};
+
+    Duration time_for_new_leader() const { return checkpoint == Duration() ? ttl : checkpoint; }
   };
 
   Instant deadline(const Lease& lease) const;
+  void fix_deadline(Lease& lease, Instant at) const;
   void queue(LeaseId id, Lease& lease, Instant at);
 
   std::map<LeaseId, Lease> leases_;
   // When to look at each lease again. A keep-alive makes its deadline later, but does not change
   // this.
   std::set<std::pair<Instant, LeaseId>> queue_;
-  std::set<LeaseId> revoking_;  // not in the queue
+  std::set<LeaseId> revoking_;                       // not in the queue
+  std::set<std::pair<Instant, LeaseId>> to_record_;  // when each may need a checkpoint
+  std::uint64_t period_ = 1;                         // counts the changes of the role
   Term leading_;
   Instant leading_since_;
 };

@@ -79,6 +79,16 @@ TEST_F(Partitions, EachGatewayAnswersAsTheLeaderDoes) {
   }
 }
 
+TEST_F(Partitions, AForwardedReadLeavesAFrozenLeader) {
+  options_.gateway = true;
+  start();
+  put({{"a", "1"}});
+  const auto all = ask<mkv::Partitions>(NodeId(1), "ControlPlane/ListPart", mkv::ListPartRequest());
+  const NodeId leader(all.partitions(0).leader());
+  cluster_.simulation.pause(leader);
+  EXPECT_EQ(shown(get_at(NodeId(leader.value % 3 + 1), "a")), "1");
+}
+
 // R-mkv-2
 TEST_F(Partitions, ABatchIsStoredAsAWholeOrRefused) {
   start();

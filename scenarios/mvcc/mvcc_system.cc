@@ -24,6 +24,9 @@ constexpr storage::EngineOptions kSmallEngine{
 // Slow watchers need the history, and a response ends before many events are in it.
 constexpr watch::Watches::Options kSmallWatches{.shared_bytes = 8 << 10, .response_bytes = 4 << 10};
 
+// Leases of 4 s get checkpoints, and shorter ones do not.
+constexpr Duration kShortCheckpointInterval = milliseconds(500);
+
 etcd::AccountOptions simulated_accounts(World& world) {
   const auto draw_secret = [&world, drawn = std::make_shared<std::uint64_t>(0)](std::size_t bytes) {
     Bytes secret;
@@ -41,6 +44,7 @@ std::unique_ptr<replica::Replica> make_mvcc_member(const Scenario& scenario, Wor
   options.members = member_options(scenario);
   options.maintenance = maintenance_of(scenario);
   options.accounts = simulated_accounts(world);
+  options.lease_checkpoint_interval = kShortCheckpointInterval;
   return std::make_unique<etcd::Node>(world, std::move(replica), options);
 }
 
@@ -67,6 +71,7 @@ System mvcc_system() {
        make_watch_client},
       {"lease", "keys that are attached to leases, which clients keep alive, revoke and forget",
        make_lease_client},
+      {"keep-alive", "200 leases on one stream, of which none may expire", make_keep_alive_client},
       {"lock", "locks whose fencing tokens protect resources from holders that stall",
        make_lock_client},
       {"believed-lock", "the same, judged as if no two clients could believe that they hold a lock",

@@ -11,6 +11,7 @@ std::unique_ptr<Node> make_unauthorised_etcd_client(ClientContext context);
 std::unique_ptr<Node> make_mvcc_client(ClientContext context);
 std::unique_ptr<Node> make_watch_client(ClientContext context);
 std::unique_ptr<Node> make_lease_client(ClientContext context);
+std::unique_ptr<Node> make_keep_alive_client(ClientContext context);
 std::unique_ptr<Node> make_lock_client(ClientContext context);
 std::unique_ptr<Node> make_believed_lock_client(ClientContext context);
 

@@ -3,12 +3,18 @@
 #include <algorithm>
 #include <utility>
 
+#include "network/http1/effect.h"
+#include "network/http1/head.h"
 #include "network/http1/path.h"
+#include "nodes/base/hex.h"
 #include "nodes/base/parse_number.h"
+#include "nodes/base/utf8.h"
 #include "nodes/controller/json.h"
 
 namespace plumbline::controller {
 namespace {
+
+constexpr const char* kEventStream = "text/event-stream";
 
 // As http1::Server takes it.
 std::string pattern_of(const Route& route) {
@@ -70,6 +76,34 @@ std::optional<Refusal> take_names(const Route& route, Call& call) {
   return problem ? std::optional(refusal_of(*problem)) : std::nullopt;
 }
 
+// A reason may quote a name from the request, which can have any bytes.
+std::string to_line(const std::string& why) {
+  const bool is_text = is_utf8(why);
+  std::string line;
+  for (const char c : why) {
+    const auto byte = static_cast<unsigned char>(c);
+    if ((byte >= ' ' && byte <= '~') || (byte >= 0x80 && is_text)) {
+      line += c;
+    } else {
+      line.append("\\x").append(to_hex({&c, 1}));
+    }
+  }
+  return line + "\n";
+}
+
+// EventSource gives up for ever after any status but 200, and reconnects after a stream has ended.
+// The body has no empty line: that would end an event, and could clear the client's last id.
+http1::Server::Handler with_reconnection(http1::Server::Handler run) {
+  return [run = std::move(run)](Yield& yield, const http1::Request& request) mutable {
+    http1::Response response = run(yield, request);
+    if (response.status < 500 || !http1::lists(request.headers, "accept", kEventStream))
+      return response;
+    return http1::Response{.content_type = kEventStream,
+                           .body = "retry: 1000\n: " + response.body,
+                           .headers = {{"cache-control", "no-store"}}};
+  };
+}
+
 }  // namespace
 
 std::string Call::text(const char* name) const {
@@ -107,7 +141,9 @@ void Router::add(const Route& route, Handler run) {
       return refuse({413, "the JSON has too many elements; send smaller batches"});
     return run(yield, call);
   };
-  serve(route.method, pattern_of(route), std::move(answer));
+  http1::Server::Handler handler = std::move(answer);
+  if (route.content_type == kEventStream) handler = with_reconnection(std::move(handler));
+  serve(route.method, pattern_of(route), std::move(handler));
   if (std::ranges::count(routes_, route.path, &Route::path) == 0) {
     serve("OPTIONS", pattern_of(route), [](Yield&, const http1::Request&) { return preflight(); });
   }
@@ -128,9 +164,12 @@ void Router::serve(const std::string& method, const std::string& pattern,
 http1::Response refuse(const Refusal& refusal) {
   http1::Response response{.status = refusal.status,
                            .content_type = "text/plain; charset=utf-8",
-                           .body = refusal.why + "\n"};
+                           .body = to_line(refusal.why)};
   if (refusal.status == 401) response.headers.emplace_back("www-authenticate", "Bearer");
-  if (refusal.status == 503) response.headers.emplace_back("retry-after", "1");
+  if (refusal.status == 503) {
+    response.headers.emplace_back("retry-after", "1");
+    http1::mark_as_not_executed(response);
+  }
   if (refusal.revision)
     response.headers.emplace_back("plum-revision", std::to_string(refusal.revision->value));
   return response;

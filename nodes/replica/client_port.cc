@@ -19,7 +19,8 @@ constexpr int kChangesMax = 16;
 // For the first four bytes of a connection.
 constexpr Duration kProtocolWait = seconds(10);
 
-bool is_text(char c) { return c >= ' ' && c <= '~'; }
+// Empty lines may precede a request of HTTP/1.
+bool is_text(char c) { return (c >= ' ' && c <= '~') || c == '\r' || c == '\n'; }
 
 wire::ClientReply::Result wire_result(machine::Outcome outcome) {
   switch (outcome) {

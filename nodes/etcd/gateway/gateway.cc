@@ -10,6 +10,7 @@
 
 #include "network/http1/departure.h"
 #include "nodes/etcd/gateway/from_json.h"
+#include "nodes/etcd/gateway/heartbeat.h"
 #include "nodes/etcd/gateway/routes.h"
 #include "nodes/etcd/gateway/to_json.h"
 
@@ -130,16 +131,23 @@ http1::Response respond(Yield& yield, World& world, const Route& route, http2::R
 // A call that ends when its client leaves.
 struct OpenCall {
   OpenCall(World& world, const http1::Request& request, std::shared_ptr<http2::ClientCall> begun)
-      : call(std::move(begun)), departure(world.tasks, request, [this] { call->cancel(); }) {}
+      : call(std::move(begun)),
+        departure(world.tasks, request, [this] { call->cancel(); }),
+        is_proxied(comes_through_proxy(request)) {}
 
   std::shared_ptr<http2::ClientCall> call;
   http1::Departure departure;
+  const bool is_proxied;
   std::optional<Bytes> next;  // response
 };
 
 bool write_lines(Yield& yield, World& world, const Route& route, OpenCall& open,
                  http1::WriteBody& write) {
-  for (; open.next; open.next = open.call->read(yield)) {
+  const auto read = [&] {
+    return open.is_proxied ? read_with_heartbeats(yield, world, open.call, write)
+                           : open.call->read(yield);
+  };
+  for (; open.next; open.next = read()) {
     Bytes line = R"({"result":)";
     if (!append_response(yield, world, line, route, *open.next)) {
       return write(failure_line(unreadable()));

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "network/http1/effect.h"
 #include "network/http1/path.h"
 #include "nodes/base/json/json.h"
 #include "nodes/base/secret.h"
@@ -16,7 +17,9 @@ http1::Response answer_json(std::string text, int status) {
 
 http1::Response refuse(int status, const std::string& message) {
   const json object = {{"message", message}};
-  return answer_json(dump_json_lossy(object), status);
+  http1::Response response = answer_json(dump_json_lossy(object), status);
+  if (status == 503) http1::mark_as_not_executed(response);
+  return response;
 }
 
 std::string message_in(const http1::Reply& reply) {

@@ -121,5 +121,22 @@ TEST_F(DkvService, RefusesBadRequests) {
   EXPECT_EQ(cluster_.last_index(leader_), last) << "nothing was logged";
 }
 
+TEST_F(DkvService, AnIdleWatchOfTheGatewayHasHeartbeatsOnlyForAProxy) {
+  for (const bool has_proxy : {true, false}) {
+    cluster_.run_client([&, address = cluster_.server(leader_).address](Yield& yield,
+                                                                        World& world) {
+      http1::Request watch{
+          .method = "POST", .path = "/v3/watch", .body = R"({"create_request":{"key":"aaaa"}})"};
+      if (has_proxy) watch.headers = {{"via", "1.1 proxy"}};
+      http1::Client client(world, address);
+      const Instant end = world.clock.now() + seconds(25);
+      ASSERT_EQ(client.begin(yield, watch, end).status, 200);
+      Bytes body;
+      for (Bytes piece; !(piece = client.read(yield, end)).empty();) body += piece;
+      EXPECT_TRUE(body.ends_with(has_proxy ? "}}\n " : "}}\n")) << body;
+    });
+  }
+}
+
 }  // namespace
 }  // namespace plumbline::etcd

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "network/http1/message.h"
+#include "network/http2/client.h"
+#include "nodes/world/world.h"
+
+// A proxy ends a stream that is silent, as nginx does after 60 s. JSON permits spaces before the
+// next response, so those keep it open. Clients without a proxy get only the bytes that etcd sends.
+namespace plumbline::gateway {
+
+bool comes_through_proxy(const http1::Request& request);
+
+// As call->read(), but writes a space after every 20 s. Cancels the call if that fails.
+std::optional<Bytes> read_with_heartbeats(Yield& yield, World& world,
+                                          const std::shared_ptr<http2::ClientCall>& call,
+                                          http1::WriteBody& write);
+
+}  // namespace plumbline::gateway

@@ -49,6 +49,7 @@ constexpr const char* kMembersDiffer =
     "the members have changed meanwhile; see `plumbctl members`, and try again";
 constexpr const char* kAnswerLost =
     "the request was sent and its answer was lost: it may have taken effect, or may yet";
+constexpr const char* kMayHaveEffect = "; the request may have taken effect, or may yet";
 constexpr const char* kNoLeader = "there is no leader: a majority of the members must run";
 
 }  // namespace plumbline::ctl

@@ -6,6 +6,7 @@
 #include <cstring>
 #include <utility>
 
+#include "network/http1/effect.h"
 #include "nodes/base/base64.h"
 #include "nodes/base/json/json.h"
 #include "nodes/base/parse_number.h"
@@ -29,11 +30,12 @@ const StoreKind* browsable_kind(std::string_view name) {
 
 Failure failure_of(const http1::Reply& reply, bool changes) {
   std::string why = printable(reply.body.substr(0, reply.body.find_last_not_of('\n') + 1));
-  if (why.empty()) why = "the server has answered with HTTP status " + std::to_string(reply.status);
-  // 502 is from a proxy.
-  if (changes &&
-      (reply.fate == http1::Reply::Fate::kSilent || reply.status == 502 || reply.status == 504)) {
-    return {Outcome::kUnknown, kAnswerLost};
+  // A proxy sends a whole page.
+  if (why.empty() || reply.header("content-type").starts_with("text/html"))
+    why = "the server has answered with HTTP status " + std::to_string(reply.status);
+  if (changes && http1::leaves_doubt(reply)) {
+    const bool is_lost = reply.status == 0 || reply.status == 504;
+    return {Outcome::kUnknown, is_lost ? kAnswerLost : why + kMayHaveEffect};
   }
   if (reply.status == 0) return {Outcome::kUnreachable, reply.problem};
   if (reply.status >= 502 && reply.status <= 504) return {Outcome::kUnreachable, why};

@@ -11,6 +11,8 @@ void add_tls_flags(CLI::App& command, TlsFlags& flags) {
   const auto add = [&](const char* name, std::string& path, const char* what) {
     command.add_option(name, path, what)->type_name("FILE")->group("TLS");
   };
+  command.add_flag("--tls", flags.is_on, "use TLS; each of the flags below implies it")
+      ->group("TLS");
   add("--cacert", flags.cacert, "authorities of the servers' certificates (PLUMBCTL_CACERT)");
   add("--cert", flags.cert, "certificate of this client (PLUMBCTL_CERT)");
   add("--key", flags.key, "its private key (PLUMBCTL_KEY)");
@@ -34,7 +36,7 @@ TlsFlags with_variables(TlsFlags flags) {
 
 bool asks_for_tls(const TlsFlags& flags) {
   return !flags.cacert.empty() || !flags.cert.empty() || !flags.key.empty() ||
-         flags.skips_verification;
+         flags.skips_verification || flags.is_on;
 }
 
 Result<std::shared_ptr<real::Ciphers>> make_ciphers(const TlsFlags& flags, TakeNotice failed) {

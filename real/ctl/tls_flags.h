@@ -16,6 +16,7 @@ struct TlsFlags {
   std::string cert;
   std::string key;
   bool skips_verification = false;
+  bool is_on = false;  // also without any of the above
 };
 
 void add_tls_flags(CLI::App& command, TlsFlags& flags);

@@ -8,14 +8,14 @@ import { PACKAGES, utf8 } from "./server.mjs";
 
 const { outputFiles } = createRequire(PACKAGES)("esbuild").buildSync({
   stdin: {
-    contents: 'export * from "./value"; export * from "./diff"; export * from "./level";',
+    contents: ["value", "diff", "level", "commands"].map((name) => `export * from "./${name}";`).join(""),
     resolveDir: `${PACKAGES}/../src`,
   },
   bundle: true,
   format: "esm",
   write: false,
 });
-const { Level, PART_BYTES, TYPES, diff, fromBuffer, indentJson, toBuffer } = await import(
+const { Level, PART_BYTES, TYPES, diff, fromBuffer, indentJson, toBuffer, toCommand } = await import(
   `data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`
 );
 
@@ -88,5 +88,17 @@ test("a level shows names before counts, and is exact again after each change, i
     }
     const described = (children) => children.map((child) => [child.name, child.keys ?? 1]);
     assert.deepEqual(described([...level.parts()]), described(read(0, Infinity).items));
+  }
+});
+
+test("a command names the port and the scheme of the page", () => {
+  for (const [page, namespace, flags] of [
+    ["http://kv.example", "", "kv.example:80"],
+    ["https://kv.example", "", "kv.example:443 --tls"],
+    ["https://kv.example", "app", "https://kv.example:443 -n app"],
+    ["https://[::1]:8080", "", "'[::1]:8080' --tls"],
+  ]) {
+    globalThis.location = new URL(page);
+    assert.equal(toCommand("get", namespace, "k"), `plumbctl get --servers ${flags} k`);
   }
 });

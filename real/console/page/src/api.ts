@@ -116,6 +116,7 @@ const converting = (convert: (text: string) => string) => (name: string, value: 
 async function post(name: string, body: object, ifSilent: Problem["kind"], stop?: AbortSignal) {
   let status: number;
   let text: string;
+  let isRefusal: boolean;
   try {
     const response = await fetch(`/kv-store/api/${name}`, {
       method: "POST",
@@ -124,6 +125,7 @@ async function post(name: string, body: object, ifSilent: Problem["kind"], stop?
       signal: AbortSignal.any([AbortSignal.timeout(TIMEOUT_MS), ...(stop ? [stop] : [])]),
     });
     [status, text] = [response.status, await response.text()];
+    isRefusal = status < 500 || status === 507 || response.headers.get("plum-executed") === "no";
     if (status === 200) return JSON.parse(text, converting(atob));
   } catch {
     stop?.throwIfAborted();
@@ -131,7 +133,10 @@ async function post(name: string, body: object, ifSilent: Problem["kind"], stop?
   }
   if (status === 401 && info.value) info.value = { ...info.value, admitted: false };
   if (status === 401 || status === 403) throw new Problem("rights", text);
-  if (status === 502 || status === 504) throw new Problem(ifSilent);
+  // The server explains why it cannot read its database.
+  if (status === 500 && ifSilent === "server") throw new Problem("refused", text);
+  // A proxy may report an error, even 503, after it has passed the request on.
+  if (!isRefusal) throw new Problem(ifSilent);
   throw new Problem(status === 503 ? "leader" : "refused", text);
 }
 

@@ -10,6 +10,14 @@ export const quote = (word: string) => (/^[\w./:@-]+$/.test(word) ? word : `'${w
 const isPlain = (bytes: Bytes) =>
   bytes.length <= ARGUMENT_BYTES_MAX && !bytes.includes("\t") && toText(bytes, true) === fromUtf8(bytes);
 
+/** With a URL, plumbctl uses only HTTP, which a proxy passes on. It takes URLs for commands in a namespace. */
+function serverFlags(namespace: string): string {
+  const hasTls = location.protocol === "https:";
+  const address = `${location.hostname}:${location.port || (hasTls ? 443 : 80)}`;
+  if (hasTls && namespace) return `--servers ${quote(`https://${address}`)}`;
+  return `--servers ${quote(address)}${hasTls ? " --tls" : ""}`;
+}
+
 /** `words` are the command and its options. */
 export function toCommand(words: string, namespace: string, key?: Bytes, value?: Bytes): string {
   const given = [key, value].filter((one) => one !== undefined);
@@ -19,7 +27,7 @@ export function toCommand(words: string, namespace: string, key?: Bytes, value?:
   return (
     pipe +
     [
-      `plumbctl ${words} --servers ${quote(`${location.hostname}:${location.port || 80}`)}`,
+      `plumbctl ${words} ${serverFlags(namespace)}`,
       namespace && `-n ${quote(namespace)}`,
       isHex && "--hex",
       texts.some((text) => text.startsWith("-")) && "--",

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "network/http1/client.h"
+#include "network/http1/effect.h"
 #include "network/http1/path.h"
 #include "nodes/base/base64.h"
 #include "nodes/base/json/json.h"
@@ -48,7 +49,7 @@ http1::Reply ask_one(Session& session, const http1::Request& request) {
           ask_server(yield, session, session.servers()[server], request, limit);
       // A server that has received the request counts for more than one that cannot be reached.
       if (next.fate != Fate::kNotSent) reply = next;
-      if (next.fate == Fate::kSilent) return {Retry::kUnknown};
+      if (http1::leaves_doubt(next)) return {Retry::kUnknown};
       return {next.fate == Fate::kNotSent || next.status == 503 ? Retry::kFailed
                                                                 : Retry::kAnswered};
     });
@@ -74,11 +75,14 @@ Answer answer_to(const http1::Request& request, const http1::Reply& reply) {
   // Other stores answer the paths of a ring with 404 too, but not in JSON.
   if (reply.status == 404 && !reply.body.starts_with('{'))
     return {Outcome::kRefused, "this server is no node of a ring; name it as HOST:PORT"};
+  if (http1::leaves_doubt(reply)) {
+    if (reads) return {Outcome::kUnreachable, message_in(reply)};
+    return {Outcome::kUnknown, message_in(reply) + (reply.status == 504 ? "" : kMayHaveEffect)};
+  }
   switch (reply.status) {
     case 200: return {Outcome::kDone, {}};
     case 404: return {Outcome::kAbsent, message_in(reply)};
     case 503: return {Outcome::kUnreachable, message_in(reply)};
-    case 504: return {Outcome::kUnknown, message_in(reply)};
     default: return {Outcome::kRefused, message_in(reply)};
   }
 }

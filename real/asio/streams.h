@@ -33,6 +33,9 @@ class AsioStreams : public Streams {
   Result<std::unique_ptr<Listener>> listen_aside(const Address& address, bool has_tls);
   // Errors: also kUnsupported, without Encryption::servers.
   Result<std::unique_ptr<Stream>> connect_with_tls(Yield& yield, const Address& address);
+  // Plain if `ciphers` is null.
+  Result<std::unique_ptr<Stream>> open(Yield& yield, const Address& address,
+                                       const std::shared_ptr<Ciphers>& ciphers);
 
   // Knows where the other nodes are. REQUIRES: called before connect(); it outlives this.
   void set_transport(const AsioTransport& transport) { transport_ = &transport; }
@@ -42,9 +45,6 @@ class AsioStreams : public Streams {
 
  private:
   Result<Tcp::socket> dial(Yield& yield, const Address& address);
-  // Plain if `ciphers` is null.
-  Result<std::unique_ptr<Stream>> open(Yield& yield, const Address& address,
-                                       const std::shared_ptr<Ciphers>& ciphers);
   Result<std::unique_ptr<Stream>> connect_to_node(Yield& yield, NodeId node);
 
   std::shared_ptr<Life> life_;

@@ -4,7 +4,13 @@ include(GNUInstallDirs)
 plumbline_sources(sources)
 add_library(plumkv SHARED ${sources})
 add_library(plumkv::plumkv ALIAS plumkv)
-target_link_libraries(plumkv PRIVATE nodes_cache_client real_asio)
+set(tls "")
+if(TARGET real_tls)
+  set(tls real_tls)
+else()
+  target_compile_definitions(plumkv PRIVATE PLUMKV_WITHOUT_TLS)
+endif()
+target_link_libraries(plumkv PRIVATE nodes_cache_client real_asio ${tls})
 target_compile_features(plumkv INTERFACE cxx_std_17)
 target_include_directories(plumkv INTERFACE
   $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
@@ -17,7 +23,7 @@ target_link_options(plumkv PRIVATE LINKER:--version-script=${exports} LINKER:-z,
 
 # The programs link the same objects, whose functions must still be inlined.
 foreach(part nodes_base nodes_trace nodes_world nodes_fiber nodes_cache nodes_cache_client
-    nodes_json nodes_directory network_http1 real_asio)
+    nodes_json nodes_directory network_http1 real_asio ${tls})
   set_target_properties(${part} PROPERTIES POSITION_INDEPENDENT_CODE ON)
   target_compile_options(${part} PRIVATE -fno-semantic-interposition)
 endforeach()

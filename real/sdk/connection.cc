@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "real/asio/worker_pool.h"
+#include "real/sdk/ciphers.h"
 
 namespace plumbline::sdk {
 
@@ -17,7 +18,10 @@ Connection* Connection::open(const Settings& settings, const Connection* parent)
   const std::shared_ptr<Connection> connection(
       new Connection(settings, parent == nullptr ? cache::View() : *parent->view()),
       delete_on_loop);
-  if (parent != nullptr) connection->subscribers_.inherit(parent->subscribers_);
+  if (parent != nullptr) {
+    connection->subscribers_.inherit(parent->subscribers_);
+    connection->ciphers_ = parent->ciphers_;  // the child may have lost the right to read the files
+  }
   const bool subscribed = !connection->subscribers_.empty();
   connection->runtime_.run([&](Yield&) { connection->open_namespace(subscribed); });
   if (subscribed) connection->start_callback_thread();
@@ -26,14 +30,15 @@ Connection* Connection::open(const Settings& settings, const Connection* parent)
 }
 
 void Connection::open_namespace(bool subscribed) {
+  if (settings_.tls && !ciphers_) ciphers_ = load_ciphers(*settings_.tls);
+  World& world = ciphers_ ? runtime_.world_with(ciphers_) : runtime_.world();
   space_ = std::make_unique<client::CachedNamespace>(
-      runtime_.world(), client::NamespaceOptions{.controller = settings_.controller,
-                                                 .name = settings_.name,
-                                                 .sync = settings_.sync,
-                                                 .start = *view(),
-                                                 .publish = [this](const cache::View& latest) {
-                                                   published_.publish(latest);
-                                                 }});
+      world, client::NamespaceOptions{
+                 .controller = settings_.controller,
+                 .name = settings_.name,
+                 .sync = settings_.sync,
+                 .start = *view(),
+                 .publish = [this](const cache::View& latest) { published_.publish(latest); }});
   if (subscribed) space_->subscribe();
 }
 

@@ -47,6 +47,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   const Settings settings_;
   Runtime& runtime_;
+  std::shared_ptr<real::Ciphers> ciphers_;  // null without TLS
   PublishedView published_;
   std::unique_ptr<client::CachedNamespace> space_;  // only for the event loop
   Subscribers subscribers_;

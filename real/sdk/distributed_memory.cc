@@ -23,14 +23,25 @@ Result<> wait_for_first_copy(sdk::Connection& connection) {
 
 }  // namespace
 
+// Earlier releases of the library export this symbol.
 DistributedMemory::DistributedMemory(const std::string& name, const Options& options)
-    : handle_(std::make_unique<sdk::Handle>(sdk::read_settings(name, options))) {}
+    : DistributedMemory(name, options, Tls()) {}
+
+DistributedMemory::DistributedMemory(const std::string& name, const Options& options,
+                                     const Tls& tls)
+    : handle_(std::make_unique<sdk::Handle>(sdk::read_settings(name, options, tls))) {}
 
 DistributedMemory::~DistributedMemory() = default;
 
 std::shared_ptr<DistributedMemory> DistributedMemory::create(const std::string& name,
                                                              const Options& options) {
-  std::shared_ptr<DistributedMemory> memory(new DistributedMemory(name, options));
+  return create(name, options, Tls());
+}
+
+std::shared_ptr<DistributedMemory> DistributedMemory::create(const std::string& name,
+                                                             const Options& options,
+                                                             const Tls& tls) {
+  std::shared_ptr<DistributedMemory> memory(new DistributedMemory(name, options, tls));
   wait_for_first_copy(memory->handle_->connection());
   return memory;
 }
@@ -42,11 +53,21 @@ std::shared_ptr<DistributedMemory> DistributedMemory::create(const std::string& 
 
 Result<std::shared_ptr<DistributedMemory>> DistributedMemory::tryCreate(
     const std::string& name, const Options& options) noexcept {
+  return tryCreate(name, options, Tls());
+}
+
+Result<std::shared_ptr<DistributedMemory>> DistributedMemory::tryCreate(const std::string& name,
+                                                                        const Options& options,
+                                                                        const Tls& tls) noexcept {
   return sdk::catch_as(Outcome::kRefused, [&]() -> Result<std::shared_ptr<DistributedMemory>> {
     // NOLINTNEXTLINE(bugprone-unhandled-exception-at-new): catch_as() handles it
-    const std::shared_ptr<DistributedMemory> memory(new DistributedMemory(name, options));
+    const std::shared_ptr<DistributedMemory> memory(new DistributedMemory(name, options, tls));
     return {wait_for_first_copy(memory->handle_->connection()), memory};
   });
+}
+
+std::string DistributedMemory::getNamespace() const {
+  return handle_->connection().settings().name;
 }
 
 Subscription DistributedMemory::subscribe(OnChange callback) {

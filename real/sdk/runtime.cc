@@ -24,9 +24,16 @@ struct Completion {
   Completion(const Completion&) = delete;
   Completion& operator=(const Completion&) = delete;
 
+  void wait() {
+    while (sem_wait(&done) != 0) continue;  // a signal has interrupted the wait
+  }
+
   sem_t done;
   std::exception_ptr failure;
 };
+
+// Null unless the loop is paused. process_mutex() guards it.
+std::shared_ptr<Completion> resume_after_fork;
 
 // The loop may be in a fiber when the program ends, and Asio keeps memory on the thread's stack.
 void add_own_stack_as_leak_root() {
@@ -57,13 +64,36 @@ std::mutex& process_mutex() {
 Runtime& Runtime::of_this_process() {
   if (last_runtime != nullptr && !last_runtime->inherited_) return *last_runtime;
   if (std::exchange(last_runtime, new Runtime()) == nullptr) {
-    pthread_atfork([] { process_mutex().lock(); }, [] { process_mutex().unlock(); },
-                   continue_in_child);
+    pthread_atfork(prepare_fork, continue_in_parent, continue_in_child);
   }
   return *last_runtime;
 }
 
+World& Runtime::world_with(const std::shared_ptr<real::Ciphers>& ciphers) {
+  return encrypted_worlds_.try_emplace(ciphers.get(), world(), ciphers).first->second.world();
+}
+
+// Pauses the loop. A lock of OpenSSL that it held at the fork would stay locked in the child.
+void Runtime::prepare_fork() {
+  process_mutex().lock();
+  Runtime& runtime = *last_runtime;
+  if (runtime.inherited_ || runtime.encrypted_worlds_.empty()) return;
+  Completion paused;
+  resume_after_fork = std::make_shared<Completion>();
+  runtime.post([&paused, resume = resume_after_fork] {
+    sem_post(&paused.done);
+    resume->wait();
+  });
+  paused.wait();
+}
+
+void Runtime::continue_in_parent() {
+  if (const auto resume = std::exchange(resume_after_fork, nullptr)) sem_post(&resume->done);
+  process_mutex().unlock();
+}
+
 void Runtime::continue_in_child() {
+  resume_after_fork = nullptr;
   last_runtime->inherited_ = true;
   PublishedView::forget_readers();
   process_mutex().unlock();
@@ -95,7 +125,7 @@ void Runtime::run(UniqueFunction<void(Yield&)> task) {
     sem_post(&completion.done);
   };
   post([&] { world().tasks.spawn("call", complete); });
-  while (sem_wait(&completion.done) != 0) continue;  // a signal has interrupted the wait
+  completion.wait();
   if (completion.failure) std::rethrow_exception(completion.failure);
 }
 

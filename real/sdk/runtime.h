@@ -2,11 +2,13 @@
 
 #include <signal.h>
 
+#include <map>
 #include <memory>
 #include <mutex>
 
 #include "nodes/trace/trace.h"
 #include "real/asio/asio_world.h"
+#include "real/asio/encrypted_world.h"
 #include "real/asio/loop.h"
 
 namespace plumbline::sdk {
@@ -39,6 +41,8 @@ class Runtime {
   bool is_inherited() const { return inherited_; }
   // Only for the thread of the loop.
   World& world() { return world_->world(); }
+  // The same, with TLS. REQUIRES: the thread that waits for this task holds process_mutex().
+  World& world_with(const std::shared_ptr<real::Ciphers>& ciphers);
 
   void post(UniqueFunction<void()> call);
   // Runs a task on the loop and waits for its end, without a lock. Throws what the task throws.
@@ -46,11 +50,14 @@ class Runtime {
 
  private:
   Runtime();
+  static void prepare_fork();
+  static void continue_in_parent();
   static void continue_in_child();
 
   real::EventLoop loop_;
   trace::NullSink silent_;
   std::unique_ptr<real::AsioWorld> world_;
+  std::map<const real::Ciphers*, real::EncryptedWorld> encrypted_worlds_;
   bool inherited_ = false;
 };
 

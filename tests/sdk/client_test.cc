@@ -99,12 +99,13 @@ TEST(Client, WrongSettingsAreNamed) {
   const std::string url = std::getenv("CONTROLLER_BASE");
   const std::string address = url.substr(url.rfind('/') + 1);
   EXPECT_TRUE(open_own({" HTTP://" + address + "/ , " + address + "\r\n", "", "SSE"})->refresh());
-  for (const Options& wrong : {Options{"https://" + address}, Options{url + "/v1"},
+  for (const Options& wrong : {Options{"https://" + address + "," + url}, Options{url + "/v1"},
                                Options{"", "a\r\nb"}, Options{"", "", "fast"}}) {
     EXPECT_THROW(DistributedMemory::create("n", wrong), std::invalid_argument);
     EXPECT_EQ(DistributedMemory::tryCreate("n", wrong).outcome, Outcome::kRefused);
   }
   EXPECT_THROW(DistributedMemory::create(""), std::invalid_argument);
+  EXPECT_THROW(DistributedMemory::create("n", {url}, Tls{"ca.pem"}), std::invalid_argument);
 }
 
 // R-plum-31, R-plum-34, R-plum-40
@@ -168,6 +169,30 @@ TEST(Client, WithoutAControllerOnlyTheCopyAnswers) {
   EXPECT_THROW(never_loaded.value->exists("k"), Error);
   EXPECT_THROW(never_loaded.value->getAll(), Error);
   controller("start");
+}
+
+TEST(Client, AMissDoesNotWaitForAControllerThatIsDown) {
+  const Memory streaming = open_own({"", "", "sse", 24h});
+  const Memory on_demand = open_own({"", "", "disabled", 24h});
+  controller("kill");
+  EXPECT_EQ(streaming->get("none", "default"), "default");
+  EXPECT_EQ(on_demand->get("none", "default"), "default");
+  controller("start");
+  ASSERT_TRUE(streaming->put("k", "v"));
+  while (on_demand->get("k") != "v") std::this_thread::yield();
+}
+
+TEST(Client, LoadsAndFollowsManyKeys) {
+  DistributedMemory::Map values;
+  for (int i = 0; i < 600; ++i) values[std::to_string(i)] = std::string(50, 'v');
+  const Memory writer = open_own();
+  ASSERT_TRUE(writer->putBatch(values));
+  const Memory reader = open_own();
+  EXPECT_EQ(reader->getNamespace(), "LoadsAndFollowsManyKeys");
+  EXPECT_EQ(reader->getAll(), values);
+  std::future<Change> changed = change_to(reader, "0", "new");
+  ASSERT_TRUE(writer->put("0", "new"));
+  EXPECT_EQ(changed.get().previous, values["0"]);
 }
 
 // R-plum-64
@@ -249,6 +274,25 @@ TEST(Client, FollowsANewStoreAtTheSameAddress) {
   removed.wait();
   EXPECT_TRUE(memory->put("new", "2"));
   EXPECT_EQ(memory->getAll(), (DistributedMemory::Map{{"new", "2"}}));
+}
+
+// The controller has a certificate for 127.0.0.1, and requires one of its clients.
+TEST(WithTls, WrongCertificatesAreNamed) {
+  const auto expect_failure = [](const Options& options, const Tls& tls, const char* reason) {
+    const auto opened = DistributedMemory::tryCreate("n", options, tls);
+    // The first calls may end before the handshake does.
+    for (Result<> result = opened; result.message.find(reason) == std::string::npos;) {
+      ASSERT_EQ(result.outcome, Outcome::kUnreachable);
+      result = opened.value->tryGetAll();
+    }
+  };
+  const std::string url = std::getenv("CONTROLLER_BASE");
+  expect_failure({url, "", "", 50ms}, {"other.pem"}, "TLS with");
+  expect_failure({"https://localhost" + url.substr(url.rfind(':')), "", "", 50ms}, {},
+                 "not for this host");
+  const auto refused = DistributedMemory::tryCreate("n", {}, {"missing.pem"});
+  EXPECT_EQ(refused.outcome, Outcome::kRefused);
+  EXPECT_NE(refused.message.find("missing.pem cannot be read"), std::string::npos);
 }
 
 }  // namespace

@@ -5,7 +5,7 @@ import signal
 import subprocess
 
 import members
-from support import SECONDS_MAX, given, main
+from support import SECONDS_MAX, Nginx, given, main
 
 ADMIN = "the-secret-of-the-administrator"
 PRINTED = [
@@ -95,11 +95,30 @@ class Sdk(members.Case):
                 self.assertEqual(response.status, 204)
 
     def test_client(self):
-        """Runs client_test.cc, and does to the controller what that asks for."""
         (self.place.path / "token").write_text(ADMIN)
         self.start(1, "--admin-token-file", "token")
         self.environment["PLUM_KV_TOKEN"] = ADMIN
-        tests = self.begin("sdk_client")
+        self.run_client("Client.*")
+
+    def test_client_through_nginx(self):
+        self.start()
+        self.environment["CONTROLLER_BASE"] = Nginx(self.members[0]).address
+        self.run_client("*.LoadsAndFollows*:*.AMissDoesNotWait*")
+
+    def test_client_with_tls(self):
+        for name in ("own", "other"):
+            self.place.run("openssl", "req", "-x509", "-newkey", "ed25519", "-noenc", "-subj",
+                           f"/CN={name}", "-addext", "subjectAltName=IP:127.0.0.1",
+                           "-keyout", f"{name}.key", "-out", f"{name}.pem").check_returncode()
+        self.start(1, "--cert-file=own.pem", "--key-file=own.key", "--trusted-ca-file=own.pem")
+        self.environment.update(CONTROLLER_BASE=f"https://{self.members[0].address}",
+                                PLUM_KV_CACERT="own.pem", PLUM_KV_CERT="own.pem",
+                                PLUM_KV_KEY="own.key")
+        self.run_client("*.LoadsAndFollows*:*.AChildContinues*:WithTls.*")
+
+    def run_client(self, names):
+        """Runs these tests of client_test.cc, and does to the controller what they ask for."""
+        tests = self.begin("sdk_client", f"--gtest_filter={names}")
         for line in tests.stdout:
             print(line, end="", flush=True)
             if line.startswith("controller: "):

@@ -4,6 +4,7 @@ from .calls import ask_http, compile_messages, open_http
 from .checked_cluster import CheckedCluster
 from .cluster import NODES, RAFT_STORES, STORES, Cluster, Node
 from .controller import Controller
+from .nginx import Nginx
 from .place import UNKNOWN, Place, bytes_in
 from .program import ROOT, enter_namespaces, given, main
 from .server import Server

@@ -101,10 +101,12 @@ bool CachedNamespace::read_stream(Yield& yield, const Address& member) {
     reply.body = client.read(yield, opened_by);
     // A client that has lost its right must not go on reading from its copy.
     if (reply.status == kNoToken || reply.status == kNoRight) cache_ = {};
+    requests_.count_stream(reply);
     stream_failure_ = failure_of({ending_of(reply), reply});
     publish_view();
     return false;
   }
+  requests_.count_stream(reply);
   stream_failure_.reset();
   StreamReader reader(cache_);
   while (!reader.failed() && (options_.sync == Sync::kStream || !reader.synced())) {
@@ -167,9 +169,14 @@ NamespaceOutcome CachedNamespace::get(Yield& yield, const std::string& key, Inst
   // Without a copy, the result is an error. "Absent" would make the caller use a default value.
   if (NamespaceOutcome loaded = wait_until_loaded(yield, deadline); !loaded.ok()) return loaded;
   if (const cache::Change* const known = view().find(key)) return outcome_of_read(*known);
+  if (requests_.is_controller_down()) return *stream_failure_;
+  const auto gives_up = [this] {
+    wanted_.set();  // a client that polls would not notice the outage otherwise
+    return requests_.is_controller_down();
+  };
   const std::string query = "values=length&key=" + http1::encode_percent(key);
-  const ControllerAnswer answer =
-      requests_.read(yield, {.method = "GET", .path = path("/v1/kv/"), .query = query}, deadline);
+  const ControllerAnswer answer = requests_.read(
+      yield, {.method = "GET", .path = path("/v1/kv/"), .query = query}, deadline, gives_up);
   const bool is_absent = answer.reply.status == kNotFound;
   if (!is_absent && answer.ending != Ending::kOk) return failure_of(answer);
   const std::optional<Revision> revision = revision_of(answer.reply);

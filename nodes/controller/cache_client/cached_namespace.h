@@ -56,7 +56,8 @@ class CachedNamespace {
   NamespaceOutcome wait_until_loaded(Yield& yield, Instant deadline);
   // Waits until the copy has all changes that were committed before this call.
   NamespaceOutcome refresh(Yield& yield, Instant deadline);
-  // Answers from the copy if the key is there. Otherwise it asks the controller.
+  // Answers from the copy if the key is there. Otherwise it asks the controller, or ends at once
+  // with kUnreachable while that is known to be down.
   NamespaceOutcome get(Yield& yield, const std::string& key, Instant deadline);
 
   // All writes take effect together, or none does.

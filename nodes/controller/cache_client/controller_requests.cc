@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "network/http1/effect.h"
 #include "nodes/base/assert.h"
 #include "nodes/base/retry.h"
 #include "nodes/controller/cache_client/namespace_json.h"
@@ -20,7 +21,6 @@ constexpr int kPauseDoublingsMax = 4;
 constexpr int kCannotIncrement = 409;
 constexpr int kSessionGone = 410;
 constexpr int kConditionFailed = 412;
-constexpr int kUnavailable = 503;
 constexpr int kDiskFull = 507;
 
 Retry::Verdict verdict_on(const http1::Reply& reply) {
@@ -29,17 +29,15 @@ Retry::Verdict verdict_on(const http1::Reply& reply) {
       reply.status == kCannotIncrement)
     return Retry::kAnswered;
   if (ending_of(reply) != Ending::kUnreachable) return Retry::kRefused;
-  // A proxy in front of the controller may report any other error of the class 500 for a request
-  // that it has passed on.
-  const bool has_failed =
-      reply.fate == http1::Reply::Fate::kNotSent || reply.status == kUnavailable;
-  return has_failed ? Retry::kFailed : Retry::kUnknown;
+  return http1::leaves_doubt(reply) ? Retry::kUnknown : Retry::kFailed;
 }
 
 }  // namespace
 
 std::string ControllerAnswer::problem() const {
   if (!reply.problem.empty()) return reply.problem;
+  if (reply.header("content-type").starts_with("text/html"))
+    return "status " + std::to_string(reply.status) + " from a proxy or another server";
   return "status " + std::to_string(reply.status) + ": " +
          reply.body.substr(0, std::min(reply.body.find('\n'), kProblemBytesMax));
 }
@@ -65,6 +63,10 @@ ControllerRequests::ControllerRequests(World& world, ControllerOptions options)
   PLUMB_ASSERT(!options_.members.empty());
 }
 
+void ControllerRequests::count_stream(const http1::Reply& reply) {
+  failed_streams_ = ending_of(reply) == Ending::kUnreachable ? failed_streams_ + 1 : 0;
+}
+
 http1::Reply ControllerRequests::attempt(Yield& yield, const http1::Request& request,
                                          Instant deadline) {
   const std::size_t asked = current_;
@@ -76,6 +78,7 @@ http1::Reply ControllerRequests::attempt(Yield& yield, const http1::Request& req
     idle_.pop_back();
   }
   http1::Reply reply = client->call(yield, request, deadline);
+  if (ending_of(reply) != Ending::kUnreachable) failed_streams_ = 0;
   if (asked != current_) return reply;
   if (ending_of(reply) == Ending::kUnreachable) {
     idle_.clear();
@@ -86,7 +89,7 @@ http1::Reply ControllerRequests::attempt(Yield& yield, const http1::Request& req
 }
 
 ControllerRequests::Attempts ControllerRequests::repeat(Yield& yield, http1::Request request,
-                                                        Instant deadline) {
+                                                        Instant deadline, const GivesUp& gives_up) {
   authorize(request, options_);
   if (!request.body.empty()) request.headers.emplace_back("content-type", "application/json");
   const Retry retry{.server = current_,
@@ -99,13 +102,15 @@ ControllerRequests::Attempts ControllerRequests::repeat(Yield& yield, http1::Req
   http1::Reply last;
   const Retry::Verdict ended = retry.run(yield, world_, [&](Instant limit) -> Retry::Attempt {
     last = attempt(yield, request, limit);
+    if (gives_up && ending_of(last) == Ending::kUnreachable && gives_up()) return {Retry::kRefused};
     return {verdict_on(last)};
   });
   return {std::move(last), ended == Retry::kUnknown};
 }
 
-ControllerAnswer ControllerRequests::read(Yield& yield, http1::Request request, Instant deadline) {
-  Attempts attempts = repeat(yield, std::move(request), deadline);
+ControllerAnswer ControllerRequests::read(Yield& yield, http1::Request request, Instant deadline,
+                                          const GivesUp& gives_up) {
+  Attempts attempts = repeat(yield, std::move(request), deadline, gives_up);
   return {ending_of(attempts.last), std::move(attempts.last)};
 }
 

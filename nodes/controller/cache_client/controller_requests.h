@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -39,13 +40,23 @@ void authorize(http1::Request& request, const ControllerOptions& options);
 // member executes or refuses it, or until its deadline.
 class ControllerRequests {
  public:
+  // Called after each attempt that has failed. True ends the request before its deadline.
+  using GivesUp = std::function<bool()>;
+
   // REQUIRES: there is a member.
   ControllerRequests(World& world, ControllerOptions options);
 
-  ControllerAnswer read(Yield& yield, http1::Request request, Instant deadline);
+  ControllerAnswer read(Yield& yield, http1::Request request, Instant deadline,
+                        const GivesUp& gives_up = {});
   // The request takes effect at most once.
   ControllerAnswer write(Yield& yield, const http1::Request& request, Instant deadline);
   void close_idle_connections() { idle_.clear(); }
+
+  // Takes the result of an attempt to open the event stream, which goes to each member in turn.
+  void count_stream(const http1::Reply& reply);
+  // That has failed at every member, and none has served a request since. Failed requests do not
+  // count, because only the stream is tried until the controller is back.
+  bool is_controller_down() const { return failed_streams_ >= options_.members.size(); }
 
  private:
   struct Session {
@@ -59,7 +70,8 @@ class ControllerRequests {
   };
 
   http1::Reply attempt(Yield& yield, const http1::Request& request, Instant deadline);
-  Attempts repeat(Yield& yield, http1::Request request, Instant deadline);
+  Attempts repeat(Yield& yield, http1::Request request, Instant deadline,
+                  const GivesUp& gives_up = {});
   // With kOk, `session_` can take one more write.
   ControllerAnswer ensure_session(Yield& yield, Instant deadline);
 
@@ -69,6 +81,7 @@ class ControllerRequests {
   std::vector<std::unique_ptr<http1::Client>> idle_;  // connections to it
   std::shared_ptr<Session> session_;
   fiber::Mutex opening_session_;
+  std::size_t failed_streams_ = 0;
 };
 
 }  // namespace plumbline::client

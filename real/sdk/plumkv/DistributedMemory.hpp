@@ -82,6 +82,13 @@ struct Options {
   std::chrono::milliseconds timeout = std::chrono::seconds(5);  // of a call with all its attempts
 };
 
+// PEM files for URLs with https://. An empty name is taken from the variable in its comment.
+struct Tls {
+  std::string caFile;    // PLUM_KV_CACERT: the trusted authorities; by default those of the system
+  std::string certFile;  // PLUM_KV_CERT: the certificate of this client, if the server needs one
+  std::string keyFile;   // PLUM_KV_KEY: its private key
+};
+
 // One namespace of the controller. Every process that opens it has a copy of all its keys, which an
 // event stream keeps up to date. Reads take the copy, writes go to the controller.
 //
@@ -106,10 +113,15 @@ class [[gnu::visibility("default")]] DistributedMemory {
   static std::shared_ptr<DistributedMemory> create(const std::string& name,
                                                    const Options& options = {});
   static std::shared_ptr<DistributedMemory> create(const std::string& name, const std::string& url);
+  static std::shared_ptr<DistributedMemory> create(const std::string& name, const Options& options,
+                                                   const Tls& tls);
   // Waits for a callback that runs in another thread. None runs afterwards.
   ~DistributedMemory();
   DistributedMemory(const DistributedMemory&) = delete;
   DistributedMemory& operator=(const DistributedMemory&) = delete;
+
+  // The name that was given to create().
+  std::string getNamespace() const;
 
   // -- Writes. True: the change is durable. False is any other Outcome, also kUnknown.
 
@@ -172,6 +184,9 @@ class [[gnu::visibility("default")]] DistributedMemory {
   // Unless a name or option is wrong, the value is an object even if it has no copy yet.
   static Result<std::shared_ptr<DistributedMemory>> tryCreate(const std::string& name,
                                                               const Options& options = {}) noexcept;
+  static Result<std::shared_ptr<DistributedMemory>> tryCreate(const std::string& name,
+                                                              const Options& options,
+                                                              const Tls& tls) noexcept;
   Result<> tryPut(const std::string& key, const std::string& value,
                   std::optional<Ttl> ttl = {}) noexcept;
   Result<> tryPutInt(const std::string& key, std::int64_t value) noexcept;
@@ -207,6 +222,7 @@ class [[gnu::visibility("default")]] DistributedMemory {
 
  private:
   DistributedMemory(const std::string& name, const Options& options);
+  DistributedMemory(const std::string& name, const Options& options, const Tls& tls);
   std::unique_ptr<plumbline::sdk::Handle> handle_;
 };
 

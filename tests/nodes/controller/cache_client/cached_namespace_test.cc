@@ -6,6 +6,7 @@
 
 #include <functional>
 
+#include "network/http1/effect.h"
 #include "network/http1/server.h"
 #include "sim/world.h"
 
@@ -20,6 +21,8 @@ struct Script {
   Duration delay = seconds(1);
   int absent_status = 404;
   std::vector<int> write_statuses;  // the last one is repeated
+  bool marks_503 = true;
+  bool has_outage = false;  // from second 1 to 20, a proxy answers reads and streams with 502
 
   // What the server has received.
   int streams = 0;
@@ -29,8 +32,9 @@ struct Script {
 
 class ControllerNode : public Node {
  public:
-  ControllerNode(World& world, Script& script) : server_(world) {
+  ControllerNode(World& world, Script& script) : server_(world), started_(world.clock.now()) {
     server_.add("GET", "/v1/kv/app", [&](Yield&, const http1::Request& request) {
+      if (is_down(world, script)) return answer(502);
       return answer(request.query.ends_with("key=new") ? 200 : script.absent_status);
     });
     server_.add("POST", "/v1/sessions", [&](Yield&, const http1::Request&) {
@@ -42,9 +46,13 @@ class ControllerNode : public Node {
         if (name == "plum-session") script.write_numbers.push_back(value);
       }
       const std::vector<int>& statuses = script.write_statuses;
-      return answer(statuses.at(std::min(script.write_numbers.size(), statuses.size()) - 1));
+      http1::Response response =
+          answer(statuses.at(std::min(script.write_numbers.size(), statuses.size()) - 1));
+      if (response.status == 503 && script.marks_503) http1::mark_as_not_executed(response);
+      return response;
     });
     server_.add("GET", "/v1/stream", [&](Yield&, const http1::Request&) {
+      if (is_down(world, script)) return answer(502);
       ++script.streams;
       http1::Response response;
       response.stream = [&](Yield& yield, http1::WriteBody write) {
@@ -66,11 +74,16 @@ class ControllerNode : public Node {
   }
 
  private:
+  bool is_down(World& world, const Script& script) const {
+    const Duration age = world.clock.now() - started_;
+    return script.has_outage && age >= seconds(1) && age < seconds(20);
+  }
   static http1::Response answer(int status) {
     return {.status = status, .headers = {{"etag", "\"5\""}}};
   }
 
   http1::Server server_;
+  const Instant started_;
 };
 
 using Calls = std::function<void(Yield&, World&, CachedNamespace&)>;
@@ -159,6 +172,30 @@ TEST(CachedNamespace, ALaterRefusalLeavesAnUnknownOutcomeUnknown) {
   expect_write({507}, Ending::kRefused);
   expect_write({504, 412}, Ending::kConflict);
   for (const int refusal : {401, 503, 507}) expect_write({504, refusal}, Ending::kUnknown);
+}
+
+TEST(CachedNamespace, The503OfAProxyLeavesAWriteUnknown) {
+  play({.write_statuses = {503}, .marks_503 = false}, [](Yield& yield, World& world,
+                                                         CachedNamespace& space) {
+    EXPECT_EQ(space.write(yield, {{"k"}}, world.clock.now() + seconds(1)).ending, Ending::kUnknown);
+  });
+}
+
+TEST(CachedNamespace, AMissEndsAtOnceWhileTheControllerIsDown) {
+  const Calls calls = [](Yield& yield, World& world, CachedNamespace& space) {
+    const auto time_of_miss = [&](Ending ending) {
+      const Instant begin = world.clock.now();
+      EXPECT_EQ(space.get(yield, "none", begin + seconds(5)).ending, ending);
+      return world.clock.now() - begin;
+    };
+    world.tasks.sleep_until(yield, world.clock.now() + seconds(8));
+    EXPECT_LT(time_of_miss(Ending::kUnreachable), milliseconds(200));
+    EXPECT_EQ(time_of_miss(Ending::kUnreachable), Duration());
+    world.tasks.sleep_until(yield, world.clock.now() + seconds(13));
+    time_of_miss(Ending::kOk);
+  };
+  for (const Sync sync : {Sync::kStream, Sync::kPolling, Sync::kOnDemand})
+    play({.sync = sync, .has_outage = true}, calls);
 }
 
 }  // namespace

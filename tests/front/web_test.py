@@ -56,9 +56,9 @@ def line_with(part, response):
 
 
 class Web(unittest.TestCase):
-    def start(self, kind, members=(1,)):
+    def start(self, kind, *flags, members=(1,)):
         nodes = self.enterContext(Cluster(kind, members=members, node_type=Controller))
-        return nodes[1].start()
+        return nodes[1].start(*flags)
 
     def test_every_store_reads_requests_as_rfc_9112_says(self):
         for kind in (*STORES, "discovery"):
@@ -118,8 +118,9 @@ class Web(unittest.TestCase):
         self.assertEqual(first_line(), b"retry: 1000\n")
 
     def test_a_store_marks_its_own_503(self):
-        for kind, request in (("controller", ("GET", "/v1/stream")), ("ring", ("DELETE", "/kv/k"))):
-            proxy = Nginx(self.start(kind, members=(1, 2, 3)))
+        for kind, flags, request in (("controller", (), ("GET", "/v1/stream")),
+                                     ("ring", ("--timeout-ms=100",), ("DELETE", "/kv/k"))):
+            proxy = Nginx(self.start(kind, *flags, members=(1, 2, 3)))
             with self.subTest(kind), open_http(proxy.address, *request) as response:
                 self.assertEqual((response.status, response.headers["Plum-Executed"]), (503, "no"))
 

@@ -215,11 +215,19 @@ Reply ask(Yield& yield, World& world, const Address& server, const Request& requ
 }
 
 Bytes Client::read(Yield& yield, Instant deadline) {
+  while (connection_ != nullptr && connection_->received.empty()) {
+    if (!wait_for_bytes(yield, deadline)) return {};
+  }
   if (connection_ == nullptr) return {};
-  std::optional<BodyReader>& body = connection_->body;
+  connection_->taken.set();
+  return std::exchange(connection_->received, {});
+}
+
+Bytes Client::read_decoded(Yield& yield, Instant deadline) {
+  if (connection_ == nullptr || !connection_->body) return read(yield, deadline);
   for (;;) {
-    const bool continues = !body || feed(*body, connection_->received);
-    Bytes bytes = body ? body->take() : std::exchange(connection_->received, {});
+    const bool continues = feed(*connection_->body, connection_->received);
+    Bytes bytes = connection_->body->take();
     connection_->taken.set();
     if (!bytes.empty() || !continues || !wait_for_bytes(yield, deadline)) return bytes;
   }

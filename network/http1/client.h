@@ -40,9 +40,11 @@ class Client {
   // chunks. Of a request, only the method, the path, the query, the headers and the body are used.
   Reply call(Yield& yield, const Request& request, Instant deadline);
   // Suspends until the headers have arrived, on a connection of its own. The body, which may be
-  // endless, follows by read(). REQUIRES: only begin() is called after this.
+  // endless, follows by one of the two functions below. REQUIRES: call() is not used after this.
   Reply begin(Yield& yield, const Request& request, Instant deadline);
   // Further bytes of that body. Empty: the body or the connection has ended, or the time is over.
+  Bytes read_decoded(Yield& yield, Instant deadline);
+  // The bytes as they arrive, with the framing of any chunks, until the connection ends.
   Bytes read(Yield& yield, Instant deadline);
 
  private:

@@ -105,7 +105,7 @@ http1::Reply Remote::send(http1::Request request, Call call, Duration wait) {
       reply = call == Call::kDownload ? client_->begin(yield, request, limit)
                                       : client_->call(yield, request, limit);
       if (reply.status == 200) return {Retry::kAnswered};
-      if (call == Call::kDownload) reply.body = client_->read(yield, limit);
+      if (call == Call::kDownload) reply.body = client_->read_decoded(yield, limit);
       client_.reset();
       const Outcome outcome = failure_of(reply, changes).outcome;
       if (outcome == Outcome::kRefused) return {Retry::kRefused};
@@ -135,7 +135,7 @@ void Remote::download_backup(const std::string& path, const TakeBytes& take) {
   const auto length = parse_number<std::uint64_t>(reply.header("content-length"));
   for (std::uint64_t taken = 0; taken != length;) {
     Bytes piece;
-    session_.run([&](Yield& yield) { piece = client_->read(yield, now() + timeout_); });
+    session_.run([&](Yield& yield) { piece = client_->read_decoded(yield, now() + timeout_); });
     if (piece.empty()) {
       throw Failure{Outcome::kUnreachable,
                     "the backup has ended after " + std::to_string(taken) + " bytes; repeat it"};

@@ -135,7 +135,7 @@ TEST(Client, DecodesAStreamOfChunksBeyondTheLimitOfABody) {
     const Instant limit = world.clock.now() + seconds(50);
     EXPECT_EQ(client.begin(yield, {.method = "GET", .path = "/chunks"}, limit).status, 200);
     Bytes body;
-    for (Bytes piece; !(piece = client.read(yield, limit)).empty();) body += piece;
+    for (Bytes piece; !(piece = client.read_decoded(yield, limit)).empty();) body += piece;
     EXPECT_TRUE(body == "first" + Bytes(3'000'000, 'x'));
     EXPECT_LT(world.clock.now(), limit) << "the body ends before the connection";
   });

@@ -98,7 +98,7 @@ bool CachedNamespace::read_stream(Yield& yield, const Address& member) {
   const Instant opened_by = world_.clock.now() + options_.controller.attempt;
   http1::Reply reply = client.begin(yield, stream_request(), opened_by);
   if (ending_of(reply) != Ending::kOk) {
-    reply.body = client.read(yield, opened_by);
+    reply.body = client.read_decoded(yield, opened_by);
     // A client that has lost its right must not go on reading from its copy.
     if (reply.status == kNoToken || reply.status == kNoRight) cache_ = {};
     requests_.count_stream(reply);
@@ -110,7 +110,7 @@ bool CachedNamespace::read_stream(Yield& yield, const Address& member) {
   stream_failure_.reset();
   StreamReader reader(cache_);
   while (!reader.failed() && (options_.sync == Sync::kStream || !reader.synced())) {
-    const Bytes bytes = client.read(yield, world_.clock.now() + options_.refresh_interval);
+    const Bytes bytes = client.read_decoded(yield, world_.clock.now() + options_.refresh_interval);
     if (bytes.empty()) break;
     reader.receive(bytes);
     while (auto updates = reader.next()) announce(*std::move(updates));

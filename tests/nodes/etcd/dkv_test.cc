@@ -132,7 +132,7 @@ TEST_F(DkvService, AnIdleWatchOfTheGatewayHasHeartbeatsOnlyForAProxy) {
       const Instant end = world.clock.now() + seconds(25);
       ASSERT_EQ(client.begin(yield, watch, end).status, 200);
       Bytes body;
-      for (Bytes piece; !(piece = client.read(yield, end)).empty();) body += piece;
+      for (Bytes piece; !(piece = client.read_decoded(yield, end)).empty();) body += piece;
       EXPECT_TRUE(body.ends_with(has_proxy ? "}}\n " : "}}\n")) << body;
     });
   }

@@ -133,7 +133,9 @@ Report with_session(const CommonFlags& flags, UniqueFunction<Report(Session&)> c
   std::string tls_problem;
   Result<std::shared_ptr<real::Ciphers>> ciphers = std::shared_ptr<real::Ciphers>();
   if (servers->scheme.empty() ? asks_for_tls(tls) : servers->scheme == kHttps) {
-    ciphers = make_ciphers(tls, [&](const Notice& notice) { tls_problem = notice.text; });
+    ciphers = make_ciphers(tls, [&](const Notice& notice) {
+      if (notice.level != Notice::Level::kInfo) tls_problem = notice.text;
+    });
     if (!ciphers) return {Outcome::kUsage, ciphers.error().detail};
   }
   Session session(std::move(servers->addresses),

@@ -10,6 +10,8 @@ namespace plumbline::tls {
 namespace {
 
 constexpr auto kReportEvery = std::chrono::minutes(1);
+// Good files may be unreadable for a while, as when the process has no descriptor left.
+constexpr auto kRetryEvery = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -27,11 +29,30 @@ void Context::set_certificate(std::string cert_file, std::string key_file) {
   setup_.settings.key_file = std::move(key_file);
 }
 
+void Context::follow_files() {
+  std::string version = version_of_files(setup_.settings);
+  if (version == credentials_->version()) return;
+  const auto now = std::chrono::steady_clock::now();
+  const bool is_reported = version == bad_version_;
+  if (is_reported && now < retry_at_) return;
+  const Status loaded = load();
+  if (loaded) {
+    if (setup_.notice) setup_.notice({Notice::Level::kInfo, "has read its certificates again"});
+    return;
+  }
+  bad_version_ = std::move(version);
+  retry_at_ = now + kRetryEvery;
+  if (setup_.notice && !is_reported)
+    setup_.notice({.text = "keeps its certificates: " + loaded.error().detail});
+}
+
 std::unique_ptr<real::Cipher> Context::accept() {
+  follow_files();
   return std::make_unique<Session>(credentials_, credentials_->accept());
 }
 
 std::unique_ptr<real::Cipher> Context::connect(const std::string& host) {
+  follow_files();
   return std::make_unique<Session>(credentials_, credentials_->connect(host));
 }
 

@@ -51,6 +51,7 @@ class Context final : public real::Ciphers {
   // Where read() finds the certificate from now on.
   void set_certificate(std::string cert_file, std::string key_file);
 
+  // Each first reads the files again if they have changed, unless one of them is bad.
   // REQUIRES: it has credentials.
   std::unique_ptr<real::Cipher> accept() override;
   std::unique_ptr<real::Cipher> connect(const std::string& host) override;
@@ -62,9 +63,13 @@ class Context final : public real::Ciphers {
     std::chrono::steady_clock::time_point silent_until;
   };
 
+  void follow_files();
+
   Setup setup_;
   std::shared_ptr<Credentials> credentials_;
   std::map<std::string, Failures> failures_;  // by reason
+  std::string bad_version_;                   // of the files, when they last could not be used
+  std::chrono::steady_clock::time_point retry_at_;
 };
 
 }  // namespace plumbline::tls

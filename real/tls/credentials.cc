@@ -12,6 +12,7 @@
 #include <system_error>
 
 #include "nodes/base/assert.h"
+#include "real/tls/names.h"
 #include "real/tls/self_signed.h"
 
 namespace plumbline::tls {
@@ -30,8 +31,8 @@ Status check_readable(const std::string& flag, const std::string& path) {
   return S_ISREG(status.st_mode) ? Status() : bad_file(flag, path, "is no regular file");
 }
 
-// Servers here speak HTTP/2 only for gRPC, whose clients offer nothing else. So a client that
-// offers both, as curl and browsers do, gets HTTP/1.1.
+// Servers here speak HTTP/2 only for gRPC, and HTTP/1.1 for everything, gRPC included. So a client
+// that offers both, as curl and browsers do, gets HTTP/1.1.
 int choose_protocol(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* chosen_size,
                     const unsigned char* offered, unsigned int offered_size, void* /*unused*/) {
   for (const std::string_view wanted : {"http/1.1", "h2"}) {
@@ -90,6 +91,7 @@ Status set_cipher_suites(SSL_CTX* context, const std::vector<std::string>& names
 
 Credentials::Credentials(const Context::Setup& setup)
     : settings_(setup.settings),
+      version_(version_of_files(settings_)),
       verifies_servers_(setup.verifies_servers),
       context_(SSL_CTX_new(TLS_method())) {
   SSL_CTX* const context = context_.get();
@@ -107,10 +109,8 @@ Credentials::Credentials(const Context::Setup& setup)
     SSL_CTX_set_alpn_protos(context, kHttp2, sizeof kHttp2);
   }
   SSL_CTX_set_cert_verify_callback(context, verify, this);
-  // As in Go: each certificate in the file is trusted, and a common name is no host name.
-  X509_VERIFY_PARAM* const rules = SSL_CTX_get0_param(context);
-  X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_PARTIAL_CHAIN);
-  X509_VERIFY_PARAM_set_hostflags(rules, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
+  // As in Go: each certificate in the file is trusted.
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
 }
 
 Result<std::shared_ptr<Credentials>> Credentials::read(const Context::Setup& setup) {
@@ -203,18 +203,26 @@ Ssl Credentials::connect(const std::string& host) {
   // Neither the zone of fe80::1%eth0 nor the last dot of a name is in a certificate.
   std::string name = host.substr(0, host.find('%'));
   if (name.ends_with('.')) name.pop_back();
-  if (X509_VERIFY_PARAM_set1_ip_asc(rules, name.c_str()) == 1) return ssl;
-  // Without a name OpenSSL would accept any.
+  // Without a name verify() would accept any.
   if (name.empty() || X509_VERIFY_PARAM_set1_host(rules, name.data(), name.size()) != 1) {
     X509_VERIFY_PARAM_set1_host(rules, "invalid", 0);
   }
-  SSL_set_tlsext_host_name(ssl.get(), name.c_str());
+  if (!is_ip_address(name)) SSL_set_tlsext_host_name(ssl.get(), name.c_str());
   return ssl;
 }
 
 int Credentials::verify(X509_STORE_CTX* chain, void* self) {
   const auto& own = *static_cast<const Credentials*>(self);
+  // OpenSSL has other rules for names, so it only carries the host here from connect().
+  X509_VERIFY_PARAM* const rules = X509_STORE_CTX_get0_param(chain);
+  const char* const wanted = X509_VERIFY_PARAM_get0_host(rules, 0);
+  const bool has_host = wanted == nullptr || is_for_host(X509_STORE_CTX_get0_cert(chain), wanted);
+  X509_VERIFY_PARAM_set1_host(rules, nullptr, 0);
   if (X509_verify_cert(chain) != 1) return 0;
+  if (!has_host) {
+    X509_STORE_CTX_set_error(chain, X509_V_ERR_HOSTNAME_MISMATCH);
+    return 0;
+  }
   STACK_OF(X509)* const certificates = X509_STORE_CTX_get0_chain(chain);
   for (int i = 0; i < sk_X509_num(certificates); ++i) {
     if (!own.is_revoked(sk_X509_value(certificates, i))) continue;
@@ -238,9 +246,21 @@ bool Credentials::has_allowed_name(X509* certificate) const {
     return false;
   }
   const std::string& host = settings_.allowed_hostname;
-  return host.empty() || X509_check_ip_asc(certificate, host.c_str(), 0) == 1 ||
-         X509_check_host(certificate, host.data(), host.size(), X509_CHECK_FLAG_NEVER_CHECK_SUBJECT,
-                         nullptr) == 1;
+  return host.empty() || is_for_host(certificate, host);
+}
+
+// stat() follows links, so it also notices a link that now leads to another folder.
+std::string version_of_files(const Settings& settings) {
+  std::string version;
+  for (const std::string* const path :
+       {&settings.cert_file, &settings.key_file, &settings.trusted_ca_file, &settings.crl_file}) {
+    version += ";";
+    struct stat file {};
+    if (path->empty() || ::stat(path->c_str(), &file) != 0) continue;
+    version += std::to_string(file.st_ino) + " " + std::to_string(file.st_size) + " " +
+               std::to_string(file.st_ctim.tv_sec) + " " + std::to_string(file.st_ctim.tv_nsec);
+  }
+  return version;
 }
 
 std::string common_name_of(const X509* certificate) {

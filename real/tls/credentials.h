@@ -27,6 +27,8 @@ class Credentials {
   Ssl accept() const;
   Ssl connect(const std::string& host);
   bool names_users() const { return settings_.client_cert_auth; }
+  // version_of_files() from before they were read, so that a change meanwhile is noticed.
+  const std::string& version() const { return version_; }
 
  private:
   Status read_certificate(const Context::Flags& flags);
@@ -37,12 +39,15 @@ class Credentials {
   bool has_allowed_name(X509* certificate) const;
 
   const Settings settings_;
+  const std::string version_;
   const bool verifies_servers_;
   const Owned<SSL_CTX, SSL_CTX_free> context_;
   std::vector<Owned<X509_CRL, X509_CRL_free>> revocations_;
   bool has_authorities_ = false;
 };
 
+// A text that changes when one of the files does.
+std::string version_of_files(const Settings& settings);
 // The last one, if the subject has several. Empty if it has none.
 std::string common_name_of(const X509* certificate);
 

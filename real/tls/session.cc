@@ -22,8 +22,7 @@ std::string problem_of_certificate(long code) {
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE: return "is not from a trusted authority";
-    case X509_V_ERR_HOSTNAME_MISMATCH:
-    case X509_V_ERR_IP_ADDRESS_MISMATCH: return "is not for this host";
+    case X509_V_ERR_HOSTNAME_MISMATCH: return "is not for this host";
     case X509_V_ERR_INVALID_PURPOSE: return "lacks the key usage clientAuth or serverAuth";
     case X509_V_ERR_APPLICATION_VERIFICATION: return "does not have the allowed name";
     default: return std::string("is not valid: ") + X509_verify_cert_error_string(code);

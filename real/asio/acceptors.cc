@@ -43,6 +43,11 @@ Result<std::unique_ptr<Acceptors>> Acceptors::listen(asio::io_context& loop,
     }
   }
   if (result->acceptors_.empty()) return *foreign;
+  // As in Go, this address stands for both families. The machine may have no IPv6.
+  if (address.host == "0.0.0.0") {
+    auto second = listen_at(loop, {Tcp::v6(), result->address_.port}, /*only_ipv6=*/true);
+    if (second) result->acceptors_.push_back(std::move(*second));
+  }
   return result;
 }
 

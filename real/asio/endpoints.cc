@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <boost/asio/ip/v6_only.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/post.hpp>
 #include <cerrno>
@@ -127,13 +128,16 @@ void resolve_later(asio::io_context& loop, const Address& address,
   answer_later(loop, Endpoints{*known}, std::move(done));
 }
 
-Result<Tcp::acceptor> listen_at(asio::io_context& loop, const Tcp::endpoint& endpoint) {
+Result<Tcp::acceptor> listen_at(asio::io_context& loop, const Tcp::endpoint& endpoint,
+                                bool only_ipv6) {
   Tcp::acceptor acceptor(loop);
   error_code failed;
   acceptor.open(endpoint.protocol(), failed);
   if (!failed) keep_from_children(acceptor.native_handle());
   // A restarted process takes over the port although connections of its predecessor linger.
   if (!failed) acceptor.set_option(Tcp::acceptor::reuse_address(true), failed);
+  if (!failed && endpoint.address().is_v6())
+    acceptor.set_option(asio::ip::v6_only(only_ipv6), failed);
   if (!failed) acceptor.bind(endpoint, failed);
   if (!failed) acceptor.listen(asio::socket_base::max_listen_connections, failed);
   if (!failed) acceptor.non_blocking(true, failed);

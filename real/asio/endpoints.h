@@ -23,7 +23,8 @@ void resolve_later(boost::asio::io_context& loop, const Address& address,
 
 // Bound and listening, non-blocking. Errors: kExists when the port is taken; kInvalid when the
 // address is not this machine's.
-Result<Tcp::acceptor> listen_at(boost::asio::io_context& loop, const Tcp::endpoint& endpoint);
+Result<Tcp::acceptor> listen_at(boost::asio::io_context& loop, const Tcp::endpoint& endpoint,
+                                bool only_ipv6 = false);
 Address address_of(const Tcp::endpoint& endpoint);
 // The other end of a connection; 0.0.0.0:0 if that has broken.
 Tcp::endpoint peer_of(const Tcp::socket& socket);

@@ -197,6 +197,17 @@ const etcd::Url& choose_peer_url(const std::vector<etcd::Url>& urls, const EtcdF
                            [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
 }
 
+// A listener on 0.0.0.0 also takes its port on all addresses of IPv6.
+bool is_served_by_earlier(const std::vector<etcd::Url>& urls, std::size_t index) {
+  const etcd::Url& url = urls[index];
+  if (url.address.host.find(':') == std::string::npos) return false;
+  for (std::size_t i = 0; i < index; ++i) {
+    if (urls[i].address == Address{"0.0.0.0", url.address.port})
+      return urls[i].is_https == url.is_https;
+  }
+  return false;
+}
+
 // As in etcd, the URLs decide where TLS is used. Returns the flags that therefore have no effect.
 Result<std::vector<std::string>> follow_schemes(const std::vector<etcd::Url>& clients,
                                                 const etcd::Url& peer, tls::Options& options) {
@@ -269,6 +280,7 @@ Result<ReplicaSettings> understand_named(const CLI::App& command, ReplicaFlags f
     if (!url.is_https) settings->plain_client_addresses.push_back(url.address);
   }
   for (std::size_t i = 1; i < clients->urls.size(); ++i) {
+    if (is_served_by_earlier(clients->urls, i)) continue;
     settings->options.other_client_addresses.push_back(clients->urls[i].address);
   }
   for (std::size_t i = 0; i < peers->urls.size(); ++i) {

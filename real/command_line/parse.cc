@@ -1,15 +1,43 @@
 #include "real/command_line/parse.h"
 
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
 namespace plumbline {
+namespace {
+
+using Variables = std::vector<std::pair<CLI::Option*, std::string>>;
+
+// CLI11 lets a flag override only its own variable, and refuses that of an option which it
+// excludes.
+void find_overridden(CLI::App& app, const std::string& flag, Variables& found) {
+  if (const CLI::Option* const option = app.get_option_no_throw(flag)) {
+    for (CLI::Option* const other : option->get_excludes())
+      found.emplace_back(other, other->get_envname());
+  }
+  for (CLI::App* const command : app.get_subcommands({})) find_overridden(*command, flag, found);
+}
+
+}  // namespace
 
 std::optional<CLI::ParseError> parse_arguments(CLI::App& app, int argc, const char* const* argv) {
+  Variables overridden;
+  for (int i = 1; i < argc && std::string_view(argv[i]) != "--"; ++i) {
+    const std::string word = argv[i];
+    if (word.starts_with("--")) find_overridden(app, word.substr(0, word.find('=')), overridden);
+  }
+  for (const auto& [option, variable] : overridden) option->envname("");
+  std::optional<CLI::ParseError> ended;
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
-    if (error.get_exit_code() == 0) app.exit(error);
-    return error;
+    ended = error;
   }
-  return std::nullopt;
+  for (const auto& [option, variable] : overridden) option->envname(variable);
+  if (ended && ended->get_exit_code() == 0) app.exit(*ended);
+  return ended;
 }
 
 }  // namespace plumbline

@@ -78,6 +78,9 @@ void add_etcd_member_flags(CLI::App& command, EtcdFlags& flags) {
   const auto add = etcd_adder(command);
   add("--name", flags.name, "name of this member")->capture_default_str();
   add("--data-dir", flags.data_dir, "data directory (default: NAME.etcd)")->excludes("--data");
+  // The image and the systemd unit set PLUMBLINE_DATA, so the user has chosen etcd's variable.
+  if (const char* const folder = std::getenv("ETCD_DATA_DIR"); folder != nullptr && *folder != '\0')
+    command.get_option("--data")->envname("");
   add("--listen-client-urls", flags.listen_client_urls, "URL,...: where it listens for clients")
       ->capture_default_str();
   add("--advertise-client-urls", flags.advertise_client_urls,

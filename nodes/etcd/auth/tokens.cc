@@ -90,6 +90,10 @@ std::optional<Tokens::Verified> Tokens::read(BytesView token) const {
     return std::nullopt;
   }
   const WallTime now = clock_.wall();
+  const nlohmann::json& not_before = claims["nbf"];
+  const nlohmann::json present = static_cast<std::uint64_t>(whole_seconds(now));
+  if (!not_before.is_null() && (!not_before.is_number() || present < not_before))
+    return std::nullopt;
   const auto latest = static_cast<std::uint64_t>(whole_seconds(now + kLongestTtl));
   const auto end = static_cast<std::int64_t>(std::min(claims["exp"].get<std::uint64_t>(), latest));
   const Duration left = WallTime{seconds(end).ns} - now;

@@ -9,6 +9,7 @@
 #include "network/http1/path.h"
 #include "nodes/base/hex.h"
 #include "nodes/fiber/wait_for_room.h"
+#include "nodes/world/certified_stream.h"
 #include "nodes/world/stall_limit.h"
 #include "nodes/world/time_limit.h"
 
@@ -102,6 +103,7 @@ void Server::answer_all(Yield& yield, Client& client, BytesView received) {
     if (std::optional<Request> next = reader->next()) {
       if (client.room) client.room->resize(next->body.size());
       ServedRequest request{std::move(*next), stream, *reader};
+      request.certified_name = peer_name_of(stream);
       Response response = answer(yield, request);
       if (response.chunks && !request.takes_chunks) send_without_chunks(response, stream);
       head_end.reset();
@@ -200,7 +202,11 @@ bool Server::write_chunks(Yield& yield, Client& client, const Response& response
     }
     return write(yield, client, chunk.append("\r\n").append(bytes).append("\r\n"));
   };
-  return response.chunks(yield, write_chunk) && write(yield, client, "0\r\n\r\n");
+  if (!response.chunks(yield, write_chunk)) return false;
+  Bytes end = "0\r\n";
+  for (const auto& [name, value] : response.trailers ? response.trailers() : Headers())
+    end += name + ": " + value + "\r\n";
+  return write(yield, client, end + "\r\n");
 }
 
 Response Server::answer(Yield& yield, Request& request) {

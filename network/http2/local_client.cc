@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "network/http2/connection.h"
+#include "nodes/base/base64.h"
 #include "nodes/fiber/sync.h"
+#include "nodes/world/certified_stream.h"
 
 namespace plumbline::http2 {
 namespace {
@@ -66,7 +68,23 @@ class PipeEnd final : public LocalStream {
   std::shared_ptr<Pipe> out_;
 };
 
+constexpr char kCertifiedName[] = "plumbline-certified-bin";
+
+// The metadata may come from a client, which must not name itself.
+CallOptions with_certified_name(CallOptions options, const std::string& name) {
+  std::erase_if(options.metadata, [](const auto& one) { return one.first == kCertifiedName; });
+  if (!name.empty()) options.metadata.emplace_back(kCertifiedName, encode_base64(name));
+  return options;
+}
+
 }  // namespace
+
+std::string certified_name_of(const ServerCall& call) {
+  const std::string* const name = find(call.metadata(), kCertifiedName);
+  if (name == nullptr || dynamic_cast<const PipeEnd*>(&call.stream()) == nullptr)
+    return peer_name_of(call.stream());
+  return decode_base64(*name).value_or("");
+}
 
 LocalClient::LocalClient(World& world, Server& server)
     : world_{world.self, world.incarnation, world.clock,   world.tasks, world.transport, *this,
@@ -74,16 +92,18 @@ LocalClient::LocalClient(World& world, Server& server)
       server_(server) {}
 
 Reply LocalClient::call(Yield& yield, const std::string& method, Bytes request,
-                        const CallOptions& options) {
+                        const CallOptions& options, const std::string& certified) {
   const std::shared_ptr<Client> client = take_from(for_replies_, kRepliesPerConnection);
-  return client->call(yield, method, std::move(request), options);
+  return client->call(yield, method, std::move(request), with_certified_name(options, certified));
 }
 
 std::shared_ptr<ClientCall> LocalClient::begin(Yield& yield, const std::string& method,
-                                               const CallOptions& options) {
+                                               const CallOptions& options,
+                                               const std::string& certified) {
   const std::shared_ptr<Client> client = take_from(for_streams_, kStreamsPerConnection);
   using Open = std::pair<std::shared_ptr<Client>, ClientCall>;
-  const auto open = std::make_shared<Open>(client, client->begin(yield, method, options));
+  const auto open = std::make_shared<Open>(
+      client, client->begin(yield, method, with_certified_name(options, certified)));
   return {open, &open->second};
 }
 

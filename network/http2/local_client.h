@@ -10,16 +10,18 @@
 namespace plumbline::http2 {
 
 // Calls a server of the same node over connections in memory. The server treats these calls as it
-// treats those of any client without a certificate.
+// treats those of any client.
 class LocalClient : private Streams {
  public:
   // REQUIRES: the server lives as long as the node, as this does.
   LocalClient(World& world, Server& server);
 
-  // As those of Client. Any number of calls may be open.
-  Reply call(Yield& yield, const std::string& method, Bytes request, const CallOptions& options);
+  // As those of Client. Any number of calls may be open. `certified` is the name in the
+  // certificate of the client for which the node makes the call.
+  Reply call(Yield& yield, const std::string& method, Bytes request, const CallOptions& options,
+             const std::string& certified = {});
   std::shared_ptr<ClientCall> begin(Yield& yield, const std::string& method,
-                                    const CallOptions& options);
+                                    const CallOptions& options, const std::string& certified = {});
 
  private:
   // Each open call shares the ownership of its client.
@@ -34,5 +36,8 @@ class LocalClient : private Streams {
   Pool for_replies_;
   Pool for_streams_;
 };
+
+// The name in the verified certificate of the caller, also if a LocalClient calls for it.
+std::string certified_name_of(const ServerCall& call);
 
 }  // namespace plumbline::http2

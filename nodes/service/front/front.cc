@@ -4,6 +4,7 @@
 #include <array>
 
 #include "nodes/base/quote_json.h"
+#include "nodes/service/front/grpc_over_http1.h"
 #include "nodes/service/front/reflection.h"
 #include "nodes/world/memory_budget.h"
 #include "nodes/world/time_limit.h"
@@ -46,6 +47,7 @@ void Front::complete(Port& port) {
   port.http.wrap(std::bind_front(&Front::answer, this));
   add_grpc_health(world_, port.grpc, probes_, options_.health);
   add_reflection(port.grpc);
+  add_grpc_routes(world_, port.http, port.grpc);
   traffic_.count_calls(port.grpc);
   port.is_complete = true;
 }

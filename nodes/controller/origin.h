@@ -6,21 +6,21 @@
 
 #include "network/http1/message.h"
 #include "nodes/controller/refusal.h"
+#include "nodes/service/access/origin.h"
 #include "nodes/world/streams.h"
 
 namespace plumbline::controller {
 
-// Which pages in a browser may use the store: those that this machine has served, and those of
-// configured origins.
+// access::check_origin() for routes that answer with a Refusal.
 class Origins {
  public:
   // `address` is where the server listens.
-  Origins(const Address& address, const std::vector<std::string>& allowed);
+  Origins(const Address& address, const std::vector<std::string>& allowed,
+          access::Pages pages = access::Pages::kListed);
   std::optional<Refusal> check(const http1::Request& request) const;
 
  private:
-  const bool is_local_;  // the server listens for this machine only
-  std::vector<std::string> allowed_;
+  const access::OriginPolicy policy_;
 };
 
 // Lets the page read the response. REQUIRES: the request has passed Origins::check().

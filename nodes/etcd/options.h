@@ -2,6 +2,8 @@
 
 #include <functional>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "network/http2/session.h"
 #include "nodes/etcd/auth/account_options.h"
@@ -34,6 +36,7 @@ struct Options {
   std::function<void(MetricsText&)> report_process = {};
 
   AccountOptions accounts;
+  std::vector<std::string> origins = {};  // for /v0; see access::OriginPolicy
 
   Duration lease_checkpoint_interval = lease::kCheckpointInterval;
 };

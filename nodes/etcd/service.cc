@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "network/etcd/auth.pb.h"
+#include "nodes/base/host.h"
 #include "nodes/etcd/gateway/gateway.h"
 #include "nodes/etcd/locks/services.h"
 #include "nodes/etcd/response.h"
@@ -25,6 +26,16 @@ using http2::GrpcCode;
 using http2::GrpcStatus;
 
 constexpr char kRangeStream[] = "/etcdserverpb.KV/RangeStream";
+
+// All addresses have the same routes, so a name is unknown only if all are on loopback.
+access::OriginPolicy policy_of_dkv(const replica::ReplicaOptions& replica, const Options& options) {
+  for (const Address& other : replica.other_client_addresses) {
+    if (!is_loopback_host(other.host)) return {};
+  }
+  access::OriginPolicy policy{access::Pages::kNone, replica.client_address.host, options.origins};
+  for (const std::string& url : options.members.client_urls) policy.origins.push_back(url);
+  return policy;
+}
 
 }  // namespace
 
@@ -53,6 +64,7 @@ Service::Service(World& world, replica::Group& group, const std::shared_ptr<Live
       return http1::Response{.status = 403, .body = Bytes(Guard::kShutOut) + "\n"};
     });
   }
+  dkv_.protect(guard_, policy_of_dkv(group.options(), options_));
   locks::add_services(world, server_, own_client_);
   gateway::add_routes(world, http(), own_client_);
   const auto add = [&](const char* name, Method method) {

@@ -22,6 +22,7 @@
 #include "nodes/partition/steps.h"
 #include "nodes/partition/transactions.h"
 #include "nodes/replica/store.h"
+#include "nodes/replica/store_secret.h"
 #include "nodes/service/raft_front/raft_front.h"
 
 namespace plumbline::partition {
@@ -35,11 +36,12 @@ replica::ReplicaOptions registry_group(replica::ReplicaOptions options) {
 }
 
 // Both ports have the same routes, so a name is unknown only if both are on loopback.
-access::OriginPolicy origin_policy(const replica::ReplicaOptions& options) {
+access::OriginPolicy origin_policy(const Context& context) {
+  const replica::ReplicaOptions& options = context.node.options();
   for (const Address& other : options.other_client_addresses) {
     if (!is_loopback_host(other.host)) return {};
   }
-  return {.listen_host = options.client_address.host};
+  return {.listen_host = options.client_address.host, .origins = context.options.origins};
 }
 
 }  // namespace
@@ -80,9 +82,8 @@ struct Components {
   }
 
   Context context;
-  service::RaftFront front{context.world,
-                           *context.node.group(kRegistryGroup),
-                           {.origins = origin_policy(context.node.options())}};
+  service::RaftFront front{
+      context.world, *context.node.group(kRegistryGroup), {.origins = origin_policy(context)}};
   service::Front::Port& control_port = front.add_port();
   Directory directory{context};
   Router router{context, directory, front.grpc(),
@@ -110,6 +111,7 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
   Traits traits() override {
     return {.name = "partition",
             .state_folders = {state_store::kEngineFolder, state_store::kBackupFolder},
+            .checks_rights = !options_.token.empty(),
             .speaks_http = true,
             .host = this};
   }
@@ -136,6 +138,12 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
     };
     return command && command->kind() == mkv::Command::TXN && !command->operations().empty() &&
            std::all_of(command->operations().begin(), command->operations().end(), removes);
+  }
+
+  Result<Bytes> authorize(const Stream&, BytesView token, replica::Subject subject) override {
+    const replica::Group& registry = *all->context.node.group(kRegistryGroup);
+    if (replica::admits_frame(registry, all->context.options.token, token, subject)) return Bytes();
+    return Error{Errc::kInvalid, "this request needs the administrator's token in PLUMBCTL_TOKEN"};
   }
 
   void serve_http(replica::HttpClient client) override { client.hand_to(all->front); }

@@ -37,6 +37,9 @@ struct Options {
     return state_store::make_engine_store(world);
   };
   OnApply on_apply;
+
+  // On loopback, the node refuses other names in the header Host than those of these URLs.
+  std::vector<std::string> origins = {};
 };
 
 // The job that creates the store, without its replicas.

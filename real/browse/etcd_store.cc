@@ -17,6 +17,13 @@ constexpr int kRankedChanges = 2000;
 // A request of etcd has 1.5 MiB, and a conditional put has its key twice.
 constexpr std::size_t kPutBytesMax = (3 << 19) - 64;
 
+// A caller is a token, or this byte and the name in a certificate.
+constexpr char kCertified = '\n';
+Bytes token_of(const Bytes& caller) { return caller.starts_with(kCertified) ? Bytes() : caller; }
+Bytes certified_in(const Bytes& caller) {
+  return caller.starts_with(kCertified) ? caller.substr(1) : Bytes();
+}
+
 Refusal no_leader() {
   return {503, "this member reaches no leader; ask another one, or repeat the request"};
 }
@@ -56,14 +63,21 @@ class EtcdStore final : public Store {
   bool has_namespaces() const override { return false; }
   Revision revision() const override { return node_.state().revision(); }
 
-  Bytes caller_in(const http2::Metadata& headers) const override { return etcd::token_in(headers); }
+  Bytes caller_in(const http2::Metadata& headers) const override {
+    return token_of(etcd::token_in(headers));
+  }
+  Bytes caller_of(const http1::Request& request) const override {
+    const Bytes token = caller_in(request.headers);
+    return token.empty() ? kCertified + request.certified_name : token;
+  }
 
   std::optional<Refusal> admit(Yield& yield, const Access& access) override {
     if (!access.space.empty())
       return Refusal{400, "this store has no namespaces; leave the namespace out"};
     etcd::Guard::Identity identity;
-    if (!guard().identify(yield, access.caller, {}, deadline(), identity).ok()) return no_leader();
-    return check(access);
+    const http2::GrpcStatus known = guard().identify(
+        yield, token_of(access.caller), certified_in(access.caller), deadline(), identity);
+    return known.ok() ? check(access) : no_leader();
   }
   bool allows(const Access& access) const override { return !check(access); }
   std::string rights_tag(const Bytes& caller) const override {
@@ -117,7 +131,7 @@ class EtcdStore final : public Store {
   Written write(Yield& yield, const Access& access, const std::vector<Write>& writes) override {
     if (service_.executor().catch_up_once(yield, deadline()).how != replica::Ended::kDone)
       return {no_leader()};
-    const Bytes origin = etcd::encode(guard().origin_for(guard().identify(access.caller).caller));
+    const Bytes origin = etcd::encode(guard().origin_for(identify(access.caller).caller));
     pb::TxnRequest txn;
     std::map<std::int64_t, std::int64_t> leases{{0, 0}};  // by TTL; one that stays unused expires
     for (const Write& write : writes) {
@@ -136,10 +150,13 @@ class EtcdStore final : public Store {
   Instant deadline() const { return clock_.now() + kLeaderWait; }
 
   etcd::Guard& guard() const { return service_.guard(); }
+  etcd::Guard::Identity identify(const Bytes& caller) const {
+    return guard().identify(token_of(caller), certified_in(caller));
+  }
 
   // The routes count and search all keys, so a permission for some is not enough.
   std::optional<Refusal> check(const Access& wanted) const {
-    const etcd::Guard::Identity identity = guard().identify(wanted.caller);
+    const etcd::Guard::Identity identity = identify(wanted.caller);
     if (identity.denied) return Refusal{401, "the store has accounts; send the token of a user"};
     const auto may = [&](access::Right right) {
       return !guard().accounts().check(identity.caller, right, {Bytes(1, '\0'), Bytes(1, '\0')});

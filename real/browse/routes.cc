@@ -3,7 +3,7 @@
 #include <array>
 #include <utility>
 
-#include "network/http2/status.h"
+#include "nodes/controller/origin.h"
 #include "nodes/controller/router.h"
 #include "nodes/fiber/read_in_room.h"
 
@@ -41,7 +41,7 @@ Answer run_route(const Route& route, Yield& yield, World& world, Store& store,
                  const http1::Request& request) {
   Result<Arguments> arguments = parse_arguments(request.body, route.members);
   if (!arguments) return Refusal{400, arguments.error().detail};
-  Access access{store.caller_in(request.headers), route.needs, arguments->space};
+  Access access{store.caller_of(request), route.needs, arguments->space};
   if (access.needs == Needs::kToken && !access.space.empty()) access.needs = Needs::kRead;
   if (const auto refusal = store.admit(yield, access)) return *refusal;
   Call call{std::move(*arguments), yield, world, store, std::move(access)};
@@ -84,11 +84,9 @@ void add_routes(const Mount& mount, World& world, const std::shared_ptr<Store>& 
 }
 
 Mount mount_for_plumbctl(http1::Server& server) {
-  // A browser sends the origin with each POST.
-  return {server, "/plumbctl/v1/", [](const http1::Request& request) -> std::optional<Refusal> {
-            if (http2::find(request.headers, "origin") == nullptr) return std::nullopt;
-            return Refusal{403, "this path is for plumbctl, not for pages in a browser"};
-          }};
+  // A browser sends the origin with each POST, so the host needs no check.
+  const controller::Origins origins({}, {}, access::Pages::kNone);
+  return {server, "/plumbctl/v1/", std::bind_front(&controller::Origins::check, origins)};
 }
 
 }  // namespace plumbline::browse

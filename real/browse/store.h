@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "network/http1/message.h"
 #include "nodes/base/ids.h"
 #include "nodes/base/key_range.h"
 #include "nodes/base/time.h"
@@ -127,6 +128,10 @@ class Store {
   // Access::caller, from the headers of a request.
   virtual Bytes caller_in(const http2::Metadata& headers) const {
     return controller::caller_in(headers);
+  }
+  // The same, but the client's certificate counts too.
+  virtual Bytes caller_of(const http1::Request& request) const {
+    return caller_in(request.headers);
   }
   // The first step of each request. It needs a leader only to refuse a token.
   virtual std::optional<Refusal> admit(Yield& yield, const Access& access) = 0;

@@ -1,9 +1,9 @@
 #include "real/console/routes.h"
 
+#include <functional>
 #include <optional>
 #include <string>
 
-#include "network/http2/status.h"
 #include "nodes/controller/origin.h"
 #include "real/browse/routes.h"
 #include "real/console/cluster.h"
@@ -40,23 +40,12 @@ void add_files(http1::Server& server, std::span<const PageFile> files) {
   }
 }
 
-// Another website can give its own name the address of this server, so not every name counts.
-bool is_from_own_page(const http1::Request& request, const Address& address) {
-  const std::string* const host = http2::find(request.headers, "host");
-  const std::string* const origin = http2::find(request.headers, "origin");
-  if (host == nullptr || origin == nullptr) return false;
-  if (*origin != "http://" + *host && *origin != "https://" + *host) return false;
-  return host->starts_with('[') || host->find_first_not_of("0123456789.:") == host->npos ||
-         host->substr(0, host->find(':')) == address.host;
-}
-
 browse::Mount mount_for_page(http1::Server& server, const Address& address,
                              const Options& options) {
   browse::Mount mount{server, std::string(kPagePath) + "/api/"};
-  mount.check_sender = [address, origins = controller::Origins(address, options.origins)](
-                           const http1::Request& request) {
-    return is_from_own_page(request, address) ? std::nullopt : origins.check(request);
-  };
+  mount.check_sender =
+      std::bind_front(&controller::Origins::check,
+                      controller::Origins(address, options.origins, access::Pages::kOwn));
   if (options.mode == Mode::kReadOnly) {
     mount.refusal_of_changes =
         Refusal{403, "the console is read-only; start plumbd with --console on to change keys"};
@@ -73,7 +62,7 @@ void add_console(http1::Server& server, World& world, const replica::Replica& no
   if (store) browse::add_routes(mount, world, store);
 
   const auto admit = [store](Yield& yield, const http1::Request& request) {
-    return store ? store->admit(yield, {store->caller_in(request.headers), browse::Needs::kToken})
+    return store ? store->admit(yield, {store->caller_of(request), browse::Needs::kToken})
                  : std::nullopt;
   };
   const browse::Object info = browse::Object()

@@ -1,6 +1,7 @@
 #include "real/ctl/members.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <tuple>
 
 #include "real/asio/address.h"
@@ -100,14 +101,20 @@ Report changed(const client::AdminOutcome& outcome) {
   return {Outcome::kUnreachable, "no server that leads answered in time"};
 }
 
+std::string secret_for(const Session& session, const StoreKind& kind) {
+  const char* const own =
+      kind.secret_variable == nullptr ? nullptr : std::getenv(kind.secret_variable);
+  return own == nullptr ? session.token() : own;
+}
+
 // Runs `call` with a client of the leader.
 Report ask_leader(Session& session, const Cluster& seen,
                   UniqueFunction<client::AdminOutcome(client::Admin&, Yield&)> call) {
   return session.call([&](Yield& yield) {
     client::Options options;
-    options.token = session.token();
     for (const Member& member : seen.members) {
       if (!member.status) continue;
+      options.token = secret_for(session, kind_of(*member.status));
       const auto address = real::parse_address(member.server);
       const client::Server server{member.node, *address};
       // The leader first, because a client begins with the first.

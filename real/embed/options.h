@@ -105,6 +105,8 @@ struct Options {
   std::uint64_t open_tables_max = 256;
   // The budget for requests and answers; 0: no limit. Absent: a quarter of the usable memory.
   std::optional<std::uint64_t> memory_mib_max = {};
+  // On loopback, the node refuses other names in the header Host than those of these URLs.
+  std::vector<std::string> origins = {};
 };
 
 }  // namespace plumbline::embed

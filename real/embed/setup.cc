@@ -82,6 +82,8 @@ Status add_addresses(const Options& options, Setup& setup) {
   Address http = setup.http.listen;
   if (is_any_host(http.host)) http.host = setup.listen_peers.host;
   if (own.http.empty() && http.port != 0 && !options.make_controller) own.http = text_of(http);
+  setup.http.origins = options.origins;
+  setup.http.origins.push_back("http://" + own.http);  // where other nodes call this one
   if (options.listen_peers.empty()) return {};
   return read_address("listen_peers", options.listen_peers, setup.listen_peers);
 }

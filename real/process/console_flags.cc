@@ -32,6 +32,15 @@ void add_flags(CLI::App& command, ConsoleFlags& flags) {
       ->delimiter(',');
 }
 
+void add_host_flag(CLI::App& command, std::vector<std::string>& origins) {
+  adder(command)("--allow-origin", origins,
+                 "https://HOST[:PORT],...: other names of a node on loopback, such as a proxy's")
+      ->delimiter(',')
+      ->check([](const std::string& text) {
+        return parse_origin(text) ? "" : text + " is no origin; write it as https://HOST[:PORT]";
+      });
+}
+
 Result<ReplicaSettings> with_console(Result<ReplicaSettings> settings, const ConsoleFlags& flags) {
   if (!settings) return settings;
   for (const std::string& text : flags.origins) {
@@ -40,6 +49,7 @@ Result<ReplicaSettings> with_console(Result<ReplicaSettings> settings, const Con
     settings->origins().push_back(*origin);
   }
   settings->console.origins = settings->origins();  // a map needs them without a console too
+  settings->mvcc.origins = settings->origins();
   if (flags.mode == "off") return settings;
   if (flags.files.empty()) {
     return invalid("--console " + flags.mode +

@@ -17,6 +17,8 @@ struct ConsoleFlags {
 };
 
 void add_flags(CLI::App& command, ConsoleFlags& flags);
+// For stores that serve no pages.
+void add_host_flag(CLI::App& command, std::vector<std::string>& origins);
 // Errors: that of `settings`; kInvalid, with one line for the operator.
 Result<ReplicaSettings> with_console(Result<ReplicaSettings> settings, const ConsoleFlags& flags);
 

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "network/http2/local_client.h"
 #include "nodes/base/base64.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/base/utf8.h"
@@ -68,8 +69,8 @@ constexpr std::array kMethodRules = {
     MethodRule{"/etcdserverpb.Maintenance/Status", Callers::kAnyone},
     MethodRule{"/grpc.health.", Callers::kAnyone},
     MethodRule{"/grpc.reflection.", Callers::kAnyone},
-    // Its calls have no caller, so the machine refuses those about keys.
-    MethodRule{"/dkv.v0.", Callers::kAnyone},
+    MethodRule{"/dkv.v0.KVStore/", Callers::kUsers},
+    MethodRule{"/dkv.v0.ClusterService/", Callers::kAnyone},
 };
 
 Callers callers_of(const std::string& method) {
@@ -216,7 +217,7 @@ GrpcStatus Guard::admit(Yield& yield, http2::ServerCall& call) {
   GrpcStatus status = wait_for_accounts(yield, call, callers == Callers::kRoot);
   if (!status.ok()) return status;
   Identity identity;
-  status = identify(yield, token, peer_name_of(call.stream()), call.deadline(), identity);
+  status = identify(yield, token, http2::certified_name_of(call), call.deadline(), identity);
   if (!status.ok()) return status;
   if (!identity.denied && callers >= Callers::kRootHere) {
     identity.denied = accounts().check_role(identity.caller, access::kRoot);
@@ -228,8 +229,9 @@ GrpcStatus Guard::admit(Yield& yield, http2::ServerCall& call) {
   status = read_attempt(call, origin.attempt);
   // The machine checks requests about keys in any case. So anonymous ones need no origin in the
   // log.
-  if (callers == Callers::kUsers && call.method().starts_with("/etcdserverpb.KV/") &&
-      !origin.attempt.session)
+  const bool is_about_keys =
+      call.method().starts_with("/etcdserverpb.KV/") || call.method().starts_with("/dkv.v0.");
+  if (callers == Callers::kUsers && is_about_keys && !origin.attempt.session)
     origin.is_binding = false;
   call.set_metadata(kOriginName, encode(origin));
   // Locks and elections call other methods with this token.
@@ -237,6 +239,18 @@ GrpcStatus Guard::admit(Yield& yield, http2::ServerCall& call) {
     call.set_metadata(kTokenName, tokens_.issue_for_self(accounts().state().key, origin.caller));
   }
   return status;
+}
+
+GrpcStatus Guard::find_origin(Yield& yield, const http1::Request& request, Bytes& origin) {
+  if (executor_.catch_up_once(yield, Instant::never()).how != replica::Ended::kDone)
+    return failure_of({.how = replica::Ended::kNotLeader});
+  Identity identity;
+  GrpcStatus known = identify(yield, token_in(request.headers), request.certified_name,
+                              Instant::never(), identity);
+  if (!known.ok()) return known;
+  if (identity.denied) return grpc_status(*identity.denied);
+  origin = encode(Origin{.caller = std::move(identity.caller)});
+  return {};
 }
 
 Result<Bytes> Guard::authorize(const Stream& client, BytesView token, replica::Subject subject) {

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "network/http1/message.h"
 #include "network/http2/server.h"
 #include "nodes/etcd/auth/account_options.h"
 #include "nodes/etcd/auth/origin.h"
@@ -38,6 +39,8 @@ class Guard {
       "this member serves other machines only with accounts; run `etcdctl auth enable` on its own "
       "machine";
 
+  // Finds the encoded origin of an HTTP request about keys. An error: the caller is no user.
+  http2::GrpcStatus find_origin(Yield& yield, const http1::Request& request, Bytes& origin);
   // See ReplicaOptions::authorize.
   Result<Bytes> authorize(const Stream& client, BytesView token, replica::Subject subject);
 

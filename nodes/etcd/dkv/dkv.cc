@@ -23,6 +23,7 @@ int http_status_of(GrpcCode code) {
     case GrpcCode::kInvalidArgument:
     case GrpcCode::kFailedPrecondition:
     case GrpcCode::kOutOfRange: return 400;
+    case GrpcCode::kUnauthenticated: return 401;
     case GrpcCode::kPermissionDenied: return 403;
     case GrpcCode::kNotFound: return 404;
     case GrpcCode::kResourceExhausted: return 429;
@@ -55,22 +56,17 @@ Dkv::Dkv(World& world, replica::Group& group, Executor& executor, http2::Server&
   add(grpc, "/dkv.v0.KVStore/Get", &Dkv::get);
   add(grpc, "/dkv.v0.ClusterService/Status", &Dkv::describe);
   rest_.add("POST", "/v0/kv", [this](Yield& yield, const http1::Request& request) {
-    // A browser lets any website send this request without asking the server first.
-    if (http2::find(request.headers, "origin") != nullptr) {
-      return response_to({GrpcCode::kPermissionDenied,
-                          "web pages may not write keys here; send no Origin header"});
-    }
-    return answer(yield, put_from_json(request.body), &Dkv::put);
+    return answer(yield, request, put_from_json(request.body), &Dkv::put);
   });
   rest_.add("GET", "/v0/kv/key/*", [this](Yield& yield, const http1::Request& request) {
     std::optional<v0::GetRequest> message;
     if (std::optional<Bytes> key = decode_base64(request.arguments[0])) {
       message.emplace().set_key(std::move(*key));
     }
-    return answer(yield, message, &Dkv::get);
+    return answer(yield, request, message, &Dkv::get);
   });
-  rest_.add("GET", "/v0/cluster/status", [this](Yield& yield, const http1::Request&) {
-    return answer(yield, std::optional(v0::StatusRequest()), &Dkv::describe);
+  rest_.add("GET", "/v0/cluster/status", [this](Yield& yield, const http1::Request& request) {
+    return answer(yield, request, std::optional(v0::StatusRequest()), &Dkv::describe);
   });
 }
 
@@ -82,10 +78,11 @@ void Dkv::add(http2::Server& grpc, const char* name, Run<Request, Reply> run) {
     if (!message || !request.ParseFromString(*message)) {
       return {GrpcCode::kInternal, "the request is no message of its method"};
     }
+    const Caller caller{Bytes(origin_in(call.metadata())), call.deadline()};
     GrpcStatus status;
     const auto ask = [&] {
       Reply reply;
-      status = (this->*run)(yield, request, call.deadline(), reply);
+      status = (this->*run)(yield, request, caller, reply);
       return reply.SerializeAsString();
     };
     Room room;
@@ -98,32 +95,41 @@ void Dkv::add(http2::Server& grpc, const char* name, Run<Request, Reply> run) {
 }
 
 template <class Request, class Reply>
-http1::Response Dkv::answer(Yield& yield, const std::optional<Request>& request,
-                            Run<Request, Reply> run) {
+http1::Response Dkv::answer(Yield& yield, const http1::Request& sent,
+                            const std::optional<Request>& request, Run<Request, Reply> run) {
+  if (const auto why = access::check_origin(policy_, sent.headers))
+    return response_to({GrpcCode::kPermissionDenied, *why});
+  Caller caller;
+  if (guard_ != nullptr && request && sent.path.starts_with("/v0/kv")) {
+    const GrpcStatus known = guard_->find_origin(yield, sent, caller.origin);
+    if (!known.ok()) return response_to(known);
+  }
   Reply reply;
   const GrpcStatus status =
-      request ? (this->*run)(yield, *request, Instant::never(), reply)
+      request ? (this->*run)(yield, *request, caller, reply)
               : GrpcStatus{GrpcCode::kInvalidArgument,
                            "send a JSON object; keys and values are Base64, as aGVsbG8= for hello"};
   if (!status.ok()) return response_to(status);
   return {.content_type = "application/json", .body = to_json(reply)};
 }
 
-GrpcStatus Dkv::put(Yield& yield, const v0::PutRequest& request, Instant deadline,
+GrpcStatus Dkv::put(Yield& yield, const v0::PutRequest& request, const Caller& caller,
                     v0::PutReply& reply) {
   etcdserverpb::PutRequest put;
   put.set_key(request.key());
   put.set_value(request.value());
   reply.set_message("success");
-  return executor_.answer(yield, {Method::kPut, put.SerializeAsString()}, deadline).status;
+  return executor_
+      .answer(yield, {Method::kPut, put.SerializeAsString(), caller.origin}, caller.deadline)
+      .status;
 }
 
-GrpcStatus Dkv::get(Yield& yield, const v0::GetRequest& request, Instant deadline,
+GrpcStatus Dkv::get(Yield& yield, const v0::GetRequest& request, const Caller& caller,
                     v0::GetReply& reply) {
   etcdserverpb::RangeRequest range;
   range.set_key(request.key());
-  const Executor::Answer answer =
-      executor_.answer(yield, {Method::kRange, range.SerializeAsString()}, deadline);
+  const Executor::Answer answer = executor_.answer(
+      yield, {Method::kRange, range.SerializeAsString(), caller.origin}, caller.deadline);
   if (!answer.status.ok()) return answer.status;
   etcdserverpb::RangeResponse found;
   if (!found.ParseFromString(answer.response) || found.kvs().empty()) {
@@ -135,7 +141,7 @@ GrpcStatus Dkv::get(Yield& yield, const v0::GetRequest& request, Instant deadlin
 }
 
 GrpcStatus Dkv::describe(Yield& /*yield*/, const v0::StatusRequest& /*request*/,
-                         Instant /*deadline*/, v0::StatusReply& reply) {
+                         const Caller& /*caller*/, v0::StatusReply& reply) {
   const raft::Raft& core = *group_.core();
   const Members& members = machine_of(group_).members();
   for (const ReplicaId id : raft::members_of(core.configuration())) {

@@ -6,8 +6,10 @@
 #include "network/etcd/dkv.pb.h"
 #include "network/http1/server.h"
 #include "network/http2/server.h"
+#include "nodes/etcd/auth/guard.h"
 #include "nodes/etcd/executor.h"
 #include "nodes/replica/group.h"
+#include "nodes/service/access/origin.h"
 #include "nodes/world/world.h"
 
 namespace plumbline::etcd {
@@ -23,6 +25,12 @@ class Dkv {
   Dkv(World& world, replica::Group& group, Executor& executor, http2::Server& grpc,
       const RequestLimits& limits, http1::Server* http = nullptr);
 
+  // For requests by HTTP, which are anonymous without a guard.
+  void protect(Guard& guard, access::OriginPolicy policy) {
+    guard_ = &guard;
+    policy_ = std::move(policy);
+  }
+
   // See http1::Server.
   void serve(std::unique_ptr<Stream> stream, Bytes received, http1::Server::Place place) {
     rest_.serve(std::move(stream), std::move(received), std::move(place));
@@ -30,25 +38,31 @@ class Dkv {
   http1::Server& http() { return rest_; }
 
  private:
+  struct Caller {
+    Bytes origin;  // encoded
+    Instant deadline = Instant::never();
+  };
   template <class Request, class Reply>
-  using Run = http2::GrpcStatus (Dkv::*)(Yield&, const Request&, Instant deadline, Reply&);
+  using Run = http2::GrpcStatus (Dkv::*)(Yield&, const Request&, const Caller& caller, Reply&);
 
-  http2::GrpcStatus put(Yield& yield, const dkv::v0::PutRequest& request, Instant deadline,
+  http2::GrpcStatus put(Yield& yield, const dkv::v0::PutRequest& request, const Caller& caller,
                         dkv::v0::PutReply& reply);
-  http2::GrpcStatus get(Yield& yield, const dkv::v0::GetRequest& request, Instant deadline,
+  http2::GrpcStatus get(Yield& yield, const dkv::v0::GetRequest& request, const Caller& caller,
                         dkv::v0::GetReply& reply);
-  http2::GrpcStatus describe(Yield& yield, const dkv::v0::StatusRequest& request, Instant deadline,
-                             dkv::v0::StatusReply& reply);
+  http2::GrpcStatus describe(Yield& yield, const dkv::v0::StatusRequest& request,
+                             const Caller& caller, dkv::v0::StatusReply& reply);
 
   template <class Request, class Reply>
   void add(http2::Server& grpc, const char* name, Run<Request, Reply> run);
   template <class Request, class Reply>
-  http1::Response answer(Yield& yield, const std::optional<Request>& request,
-                         Run<Request, Reply> run);
+  http1::Response answer(Yield& yield, const http1::Request& sent,
+                         const std::optional<Request>& request, Run<Request, Reply> run);
 
   World& world_;
   const replica::Group& group_;
   Executor& executor_;
+  Guard* guard_ = nullptr;
+  access::OriginPolicy policy_;
   std::optional<http1::Server> own_rest_;
   http1::Server& rest_;
 };

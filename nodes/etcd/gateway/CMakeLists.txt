@@ -1,3 +1,3 @@
 plumbline_room(nodes_gateway
-  DEPS network_http1 network_http2 network_etcd_descriptors
+  DEPS network_http1 network_http2 network_etcd_descriptors nodes_origin
   LIBS nlohmann_json::nlohmann_json)

@@ -13,6 +13,7 @@
 #include "nodes/etcd/gateway/heartbeat.h"
 #include "nodes/etcd/gateway/routes.h"
 #include "nodes/etcd/gateway/to_json.h"
+#include "nodes/service/access/origin.h"
 
 namespace plumbline::gateway {
 namespace {
@@ -185,20 +186,19 @@ http1::Response answer(Yield& yield, World& world, http2::LocalClient& grpc,
   const auto found = routes().find(request.arguments[0]);
   if (found == routes().end()) return {.status = 404, .body = "Not Found\n"};
   const Route& route = found->second;
-  // A browser lets any website send this request without asking the server first.
-  if (http2::find(request.headers, "origin") != nullptr) {
-    return failure(
-        {GrpcCode::kPermissionDenied, "web pages may not use the gateway; send no Origin header"});
-  }
+  // A browser sends the origin with each POST, so the host needs no check.
+  if (const auto why = access::check_origin({}, request.headers))
+    return failure({GrpcCode::kPermissionDenied, *why});
   Result<std::vector<Bytes>> messages = read_requests(yield, world, route, request.body);
   if (!messages) return failure({GrpcCode::kInvalidArgument, messages.error().detail});
   const http2::CallOptions options = options_of(request, world.clock.now());
   if (route.shape == Route::Shape::kUnary) {
     return respond(yield, world, route,
-                   grpc.call(yield, route.method, std::move(messages->front()), options));
+                   grpc.call(yield, route.method, std::move(messages->front()), options,
+                             request.certified_name));
   }
-  const auto open =
-      std::make_shared<OpenCall>(world, request, grpc.begin(yield, route.method, options));
+  const auto open = std::make_shared<OpenCall>(
+      world, request, grpc.begin(yield, route.method, options, request.certified_name));
   for (Bytes& message : *messages) open->call->write(yield, std::move(message));
   open->call->finish_writing();
   open->next = open->call->read(yield);

@@ -6,6 +6,7 @@
 #include "network/http1/path.h"
 #include "nodes/base/json/json.h"
 #include "nodes/base/secret.h"
+#include "nodes/service/access/origin.h"
 
 namespace plumbline::ring {
 
@@ -46,10 +47,7 @@ std::optional<std::string> parameter_of(const http1::Request& request, BytesView
 
 std::optional<http1::Response> check_access(const http1::Request& request,
                                             const std::string& api_key) {
-  // Any website can make its visitor's browser send a POST here. Browsers add this header to it.
-  if (!header_of(request, "origin").empty()) {
-    return refuse(403, "requests of web pages are refused; send it without the header Origin");
-  }
+  if (const auto why = access::check_origin({}, request.headers)) return refuse(403, *why);
   if (api_key.empty()) return std::nullopt;
   if (are_equal_secrets(header_of(request, "x-api-key"), api_key)) return std::nullopt;
   return refuse(403, "the header X-Api-Key is missing or wrong");

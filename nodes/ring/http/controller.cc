@@ -26,7 +26,10 @@ class HttpController final : public Controller {
   HttpController(World& world, HttpOptions options)
       : world_(world),
         options_(std::move(options)),
-        front_(world, "ring", {.http = http_limits(options_)}) {}
+        front_(world, "ring",
+               {.http = http_limits(options_),
+                .origins = {{access::Pages::kNone, options_.listen.host, options_.origins}},
+                .refuse = refuse}) {}
 
   Status start(Node& node) override {
     auto listener = world_.streams.listen(options_.listen);
@@ -72,8 +75,7 @@ class HttpController final : public Controller {
     // A discovery calls these two without a key. So a push only makes the node ask it. It pushes
     // only to healthy nodes, so /health must not depend on a quorum.
     http_.add("GET", "/health", [](Yield&, const http1::Request&) { return http1::Response(); });
-    http_.add("POST", "/updateMe", [this](Yield&, const http1::Request& request) {
-      if (auto refusal = check_access(request, "")) return *refusal;
+    http_.add("POST", "/updateMe", [this](Yield&, const http1::Request&) {
       node_->membership().refresh();
       return http1::Response();
     });

@@ -21,6 +21,7 @@ struct HttpOptions {
   std::function<void(const Listener&)> listening = [](const Listener&) {};
   // Adds to /metrics what only the environment knows. May be absent.
   std::function<void(service::MetricsText&)> report_process = {};
+  std::vector<std::string> origins = {};  // see access::OriginPolicy
 };
 
 // R-ring-16

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "network/forward/messages.pb.h"
@@ -62,6 +63,12 @@ class Executor {
   // Ends when Group::has_replayed(). After a crash, that needs a leader once.
   replica::Reply catch_up_once(Yield& yield, Instant deadline);
 
+  // Replaces those of the options, before the first call.
+  void set_credentials(std::function<http2::Metadata()> credentials,
+                       std::function<bool(const http2::Metadata&)> is_member) {
+    options_.credentials = std::move(credentials);
+    options_.is_member = std::move(is_member);
+  }
   // For a request of another member, after it was read. kDone: this member leads, and the
   // credentials are right by all that it has applied, which includes all earlier terms. kInvalid:
   // they are wrong. Otherwise kNotLeader.
@@ -103,7 +110,7 @@ class Executor {
 
   World& world_;
   replica::Group& group_;
-  const Options options_;
+  Options options_;
   std::vector<replica::Proposal> to_propose_;
   std::deque<replica::Proposal> to_forward_;
   bool tests_route_ = false;

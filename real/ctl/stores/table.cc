@@ -35,6 +35,7 @@ constexpr StoreKind kStoreKinds[] = {
      .list_members = ring::list_members,
      .remove_member = ring::remove_member,
      .group = ring::refuse_group},
+    {.name = "discovery", .program = "plumbd discovery", .secret_variable = "PLUMBCTL_API_KEY"},
     {.name = "any other"},
 };
 

@@ -25,6 +25,7 @@ struct StoreKind {
   bool has_urls = false;                 // its servers may be given as http[s]://HOST:PORT
   bool has_browse = false;               // it serves `Remote`: list, watch, history, export, import
   bool has_namespaces = false;
+  const char* secret_variable = nullptr;  // if set, it replaces the token for changes of members
 
   std::unique_ptr<Keys> (*keys)(const Store&) = replica_keys;
   Answer (*increment)(Remote&, const Bytes& key, std::int64_t delta) = nullptr;

@@ -56,6 +56,7 @@ struct ReplicaSettings {
 
   // Of --allow-origin, for each kind of store.
   std::vector<std::string>& origins() { return controller.origins; }
+  const std::vector<std::string>& origins() const { return controller.origins; }
 };
 
 }  // namespace plumbline::process

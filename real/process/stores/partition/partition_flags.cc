@@ -4,6 +4,7 @@
 
 #include "nodes/partition/placement/policy.h"
 #include "nodes/partition/placement/registry.h"
+#include "real/process/console_flags.h"
 #include "real/process/descriptors.h"
 #include "real/process/node_flags.h"
 #include "real/process/stores/partition/kind.h"
@@ -62,9 +63,10 @@ void add_flags(CLI::App& command, PartitionFlags& flags) {
     return adder(command)(name, value, help)->capture_default_str();
   };
   partition::Options& options = flags.options;
+  add_host_flag(command, options.origins);
   add("--listen-control", flags.listen_control, "host:port where this node listens for operators");
   adder(command)("--admin-token-file", flags.admin_token_file,
-                 "has the secret that the control service then needs, the same for all nodes");
+                 "has the secret for changes of partitions and members, the same for all nodes");
   command
       .add_option(
           "--split-at", options.split_at,

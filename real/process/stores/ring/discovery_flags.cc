@@ -1,5 +1,6 @@
 #include "real/process/stores/ring/discovery_flags.h"
 
+#include "real/process/console_flags.h"
 #include "real/process/node_flags.h"
 #include "real/process/stores/ring/kind.h"
 #include "real/process/tls_flags.h"
@@ -15,12 +16,15 @@ void add_flags(CLI::App& command, DiscoveryFlags& flags) {
                    .peers = {"1=127.0.0.1:0"},
                    .listen = "127.0.0.1:6500"};
   add_flags_of_kind(command, flags.replica, kDiscoveryKind.name);
+  add_host_flag(command, flags.origins);
   add_tls_call_flags(command, flags.replica.tls);
 }
 
 Result<ReplicaSettings> understand(const DiscoveryFlags& flags) {
   Result<ReplicaSettings> settings = understand(flags.replica);
-  if (settings) settings->discovery_api_key = flags.api_key;
+  if (!settings) return settings;
+  settings->discovery_api_key = flags.api_key;
+  settings->origins() = flags.origins;
   return settings;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "real/process/replica_flags.h"
 
@@ -10,6 +11,7 @@ namespace plumbline::process {
 struct DiscoveryFlags {
   ReplicaFlags replica;
   std::string api_key;
+  std::vector<std::string> origins = {};
 };
 
 void add_flags(CLI::App& command, DiscoveryFlags& flags);

@@ -71,8 +71,9 @@ struct DiscoveryDriver final : Driver {
 
   std::unique_ptr<replica::Replica> make_node(World& world,
                                               replica::ReplicaOptions options) override {
-    return discovery::make_node(world, std::move(options), settings().discovery_api_key,
-                                &host().machine.tls_world());
+    return discovery::make_member(
+        world, std::move(options),
+        {settings().discovery_api_key, &host().machine.tls_world(), settings().origins()});
   }
 };
 

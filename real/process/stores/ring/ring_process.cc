@@ -8,6 +8,7 @@
 
 #include "real/asio/address.h"
 #include "real/embed/client.h"
+#include "real/process/console_flags.h"
 #include "real/process/descriptors.h"
 #include "real/process/log_line.h"
 #include "real/process/node_flags.h"
@@ -124,6 +125,7 @@ void add_flags(CLI::App& command, RingFlags& flags) {
       ->capture_default_str();
   add("--api-key", flags.options.api_key,
       "clients must send it in the header X-Api-Key (default: none)");
+  add_host_flag(command, flags.options.origins);
   add_ring_setting_flags(command, flags);
   add_memory_flag(command, flags.options.memory_mib_max);
   add_tls_flags(command, flags.options.tls);

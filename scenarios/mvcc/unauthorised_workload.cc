@@ -59,6 +59,8 @@ constexpr std::array kGuardedMethods = {"KV/Range",
                                         "/v3electionpb.Election/Resign",
                                         "/v3electionpb.Election/Leader",
                                         "/v3electionpb.Election/Observe",
+                                        "/dkv.v0.KVStore/Put",
+                                        "/dkv.v0.KVStore/Get",
                                         "/plumbline.Retries/OpenClient",
                                         "/plumbline.Member/Execute",
                                         "/plumbline.Member/Change",
@@ -146,13 +148,6 @@ class UnauthorisedEtcdClient final : public UnauthorisedLoop {
                  [&] { return finish_is_obeyed(yield, delayed[i], kDelayedMethods[i]); });
     }
     return {{"no token", ""}, {name, token}};
-  }
-
-  // Before that, a client id has no owner, and the machine does not check a compaction.
-  bool has_second_protocol(Yield& yield) {
-    wire::ClientRequest request;
-    request.mutable_status();
-    return send_frame(yield, request).status().protocol() >= 2;
   }
 
   // The call has had an effect if it makes the store refuse the next write of root.

@@ -19,6 +19,7 @@ class UnauthorisedControlClient final : public UnauthorisedLoop {
       add(&control_, "/mkv.ControlPlane/" + name);
     }
     add(&server().address, "/mkv.Peer/Call");
+    add_frames({"token"});
   }
 
  private:
@@ -37,6 +38,7 @@ class UnauthorisedControlClient final : public UnauthorisedLoop {
   }
 
   std::vector<Token> grant_and_revoke(Yield& yield, const std::string& name) override {
+    if (!has_second_protocol(yield)) return {};
     mkv::Partitions found;
     found.ParseFromString(
         connections_

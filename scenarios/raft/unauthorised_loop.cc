@@ -94,6 +94,12 @@ wire::ClientReply UnauthorisedLoop::send_frame(Yield& yield, wire::ClientRequest
   return client::Channel(context_.world, server()).call(yield, request, deadline()).reply;
 }
 
+bool UnauthorisedLoop::has_second_protocol(Yield& yield) {
+  wire::ClientRequest request;
+  request.mutable_status();
+  return send_frame(yield, request).status().protocol() >= 2;
+}
+
 void UnauthorisedLoop::add_frames(const std::vector<std::string>& refusals) {
   const auto add = [&](const char* name, const wire::ClientRequest& request) {
     methods_.push_back({name, [this, request, refusals](Yield& yield, const std::string& secret) {

@@ -32,7 +32,7 @@ class UnauthorisedLoop : public ClientLoop {
   // server() must refuse from now on, also after a restart. None: the store has not answered.
   virtual std::vector<Token> grant_and_revoke(Yield& yield, const std::string& name) = 0;
 
-  const Server& server() const;
+  virtual const Server& server() const;
   Instant deadline() const;
   // Each records `call`, and returns its result: whether it has succeeded.
   bool record_grant(const std::string& token, const std::function<bool()>& call);
@@ -42,6 +42,8 @@ class UnauthorisedLoop : public ClientLoop {
   // The requests of `plumbctl`. A refusal is recognised by a word in its text.
   void add_frames(const std::vector<std::string>& refusals);
   wire::ClientReply send_frame(Yield& yield, wire::ClientRequest request);
+  // Some rules begin only with it: owners of client ids, and secrets for changes of members.
+  bool has_second_protocol(Yield& yield);
 
   std::vector<Method> methods_;
 

@@ -36,7 +36,7 @@ std::unique_ptr<Node> make_discovery_node(const NodeContext& context) {
   options.snapshot_log_entries = 32;
   options.log.segment_bytes = 64 << 10;
   options.log.identity.node = context.world.self;
-  return discovery::make_node(context.world, std::move(options), "");
+  return discovery::make_node(context.world, std::move(options), kDiscoveryKey);
 }
 
 // With 32 positions, points collide and keys fall on points.
@@ -87,7 +87,8 @@ std::unique_ptr<Node> make_ring_node(NodeContext context) {
       by_http ? ring::make_http_carrier(world, "")
               : std::make_unique<ring::MessageCarrier>(world.transport),
       ring::make_http_controller(world, {.listen = context.address(), .serves_peers = by_http}),
-      discovery.empty() ? nullptr : ring::make_http_discovery(world, discovery, "ring", "")};
+      discovery.empty() ? nullptr
+                        : ring::make_http_discovery(world, discovery, "ring", kDiscoveryKey)};
   return std::make_unique<ring::Node>(world, ring_options(context), std::move(parts));
 }
 
@@ -114,6 +115,7 @@ std::vector<std::string> plumbd_ring_arguments(const ProcessContext& process) {
   }
   if (!process.plant.empty()) add("--plant", process.plant);
   if (process.trace) arguments.emplace_back("--trace");
+  add(is_discovery ? "--api-key" : "--discovery-api-key", kDiscoveryKey);
   if (is_discovery) return arguments;
   for (const Server& server : discovery) add("--discovery", text_of(server.address));
   add("--copies", std::to_string(scenario.option("copies")));
@@ -137,7 +139,9 @@ System ring_system() {
       {"counter", "each client raises its part of a counter, and reads the sum",
        make_ring_counter_client},
       {"copies", "one client that compares the copies of all nodes after the last fault",
-       make_copies_client}};
+       make_copies_client},
+      {"unauthorised", "calls the routes and methods of the discovery without its key",
+       make_unauthorised_discovery_client}};
   ring.options = {
       {"copies", "nodes that keep each key", 3, {1, 9}},
       {"read_quorum", "copies that a read or write asks for", 2, {1, 9}},

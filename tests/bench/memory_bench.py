@@ -1,10 +1,9 @@
 """Peak resident memory of a node under bad clients: memory_bench.py PROGRAMS [MIB [STORE...]].
 
-MIB is the budget. With 0 there is none, for comparison. The node meets stalled uploads, clients that
-never read, and the largest requests that it accepts, while another client writes small values.
+MIB is the budget. With 0 there is none, for comparison. The node meets stalled uploads, clients
+that never read, and very large requests, while another client writes small values.
 """
 
-import base64
 import contextlib
 import resource
 import socket
@@ -60,8 +59,8 @@ def post(node: Node, path: str, body: object) -> bool:
 def largest_requests(node: Node, kind: str) -> list:
     """Functions that return whether the node has served the request."""
     if kind == "mvcc":
-        steps = [{"request_put": {"key": b"x"}}] + [{"request_range": {"key": b"big"}}] * 33
-        keys = {"key": base64.b64encode(b"long").decode(), "range_end": base64.b64encode(b"m").decode()}
+        steps = [{"request_put": {"key": b"x"}}] + [{"request_range": {"key": b"big"}}] * 64
+        keys = {"key": "bA==", "range_end": "bQ=="}  # from l to m
         return [lambda: call(node, "/etcdserverpb.KV/Txn", etcdrpc.TxnRequest(success=steps)),
                 lambda: post(node, "/v3/kv/range", keys)]
     if kind == "controller":
@@ -70,7 +69,7 @@ def largest_requests(node: Node, kind: str) -> list:
         return [lambda: post(node, f"/v1/kv/{'n' * 167}/batch", {"items": items}),
                 lambda: post(node, "/v1/kv/app/batch", {"items": deletes})]
     if kind == "partition":
-        items = [{"key": number.to_bytes(3, "big")} for number in range(140_000)]
+        items = [{"key": number.to_bytes(3, "big")} for number in range(149_000)]
         return [lambda: call(node, "/mkv.DataPlane/Upsert", mkv.UpsertRequest(items=items))]
     return [lambda: node.ctl("put", "big", "-", "--timeout=300", input=raw.VALUE).returncode == 0]
 

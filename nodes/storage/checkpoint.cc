@@ -122,44 +122,70 @@ class Checkpoint final : public machine::Capture {
   std::uint64_t bytes_ = 0;
 };
 
+struct LiveFiles {
+  std::vector<rocksdb::LiveFileStorageInfo> tables;
+  std::string manifest_name;
+  Bytes manifest;
+};
+
+// Flushes first. The tables stay as long as `keep`.
+Result<LiveFiles> live_files(const Database& database, const KeepTables& keep) {
+  std::vector<rocksdb::LiveFileStorageInfo> files;
+  rocksdb::LiveFilesStorageInfoOptions with_checksums;
+  with_checksums.include_checksum_info = true;
+  rocksdb::Status found = keep.status();
+  if (found.ok()) found = database.recovery->flush();
+  if (found.ok()) found = database.rocks->GetLiveFilesStorageInfo(with_checksums, &files);
+  if (!found.ok()) return status_of(found, database.path).error();
+
+  LiveFiles live;
+  for (rocksdb::LiveFileStorageInfo& file : files) {
+    if (file.file_type == rocksdb::kDescriptorFile) live.manifest_name = file.relative_filename;
+    if (file.file_type == rocksdb::kTableFile) live.tables.push_back(std::move(file));
+  }
+  const std::string folder = database.path + "/";
+  auto content = read_file(database.world.disk, folder + live.manifest_name);
+  if (!content && content.error().code == Errc::kNotFound && !database.old_manifest.empty()) {
+    live.manifest_name = database.old_manifest;
+    content = read_file(database.world.disk, folder + live.manifest_name);
+  }
+  if (!content) return content.error();
+  live.manifest = std::move(*content);
+  return live;
+}
+
 }  // namespace
 
 Result<std::shared_ptr<machine::Capture>> make_checkpoint(const std::shared_ptr<Database>& database,
                                                           std::string links) {
-  const std::string& path = database->path;
-  Disk& disk = database->world.disk;
   const KeepTables keep(*database->rocks);
-  if (!keep.status().ok()) return status_of(keep.status(), path).error();
-  std::vector<rocksdb::LiveFileStorageInfo> files;
-  rocksdb::LiveFilesStorageInfoOptions with_checksums;
-  with_checksums.include_checksum_info = true;
-  rocksdb::Status found = database->recovery->flush();
-  if (found.ok()) found = database->rocks->GetLiveFilesStorageInfo(with_checksums, &files);
-  if (!found.ok()) return status_of(found, path).error();
-
+  Result<LiveFiles> live = live_files(*database, keep);
+  if (!live) return live.error();
+  Disk& disk = database->world.disk;
   if (const Status made = disk.make_directory(Yield::never(), links); !made) return made.error();
   const auto image = std::make_shared<Checkpoint>(database->world, std::move(links));
-  const std::string folder = path + "/";
-  std::string manifest;
-  for (const rocksdb::LiveFileStorageInfo& file : files) {
-    if (file.file_type == rocksdb::kTableFile) {
-      if (const Status added = image->add_table(file); !added) return added.error();
-    } else if (file.file_type == rocksdb::kDescriptorFile) {
-      manifest = file.relative_filename;
-      auto content = read_file(disk, folder + manifest);
-      if (!content && content.error().code == Errc::kNotFound && !database->old_manifest.empty()) {
-        manifest = database->old_manifest;
-        content = read_file(disk, folder + manifest);
-      }
-      if (!content) return content.error();
-      image->add_content(manifest, std::move(*content));
-    } else if (file.file_type == rocksdb::kCurrentFile) {
-      // RocksDB lists it after tables and manifest.
-      image->add_content(file.relative_filename, manifest + "\n");
-    }
+  for (const rocksdb::LiveFileStorageInfo& table : live->tables) {
+    if (const Status added = image->add_table(table); !added) return added.error();
   }
+  image->add_content(live->manifest_name, std::move(live->manifest));
+  image->add_content(kCurrent, live->manifest_name + "\n");
   image->finish();
   return std::shared_ptr<machine::Capture>(image);
+}
+
+Status link_state(const Database& database, const std::string& folder) {
+  const KeepTables keep(*database.rocks);
+  const Result<LiveFiles> live = live_files(database, keep);
+  if (!live) return live.error();
+  Disk& disk = database.world.disk;
+  // Like a table, a manifest never changes (file_system.cc).
+  std::vector<std::string> names{live->manifest_name};
+  for (const auto& table : live->tables) names.push_back(table.relative_filename);
+  for (const std::string& name : names) {
+    Status linked = disk.link(Yield::never(), database.path + "/" + name, folder + "/" + name);
+    if (!linked) return linked;
+  }
+  return mark_complete(Yield::never(), disk, folder, live->manifest_name + "\n");
 }
 
 }  // namespace plumbline::storage

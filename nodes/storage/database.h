@@ -9,6 +9,7 @@
 #include <type_traits>
 
 #include "nodes/fiber/fiber.h"
+#include "nodes/fiber/sync.h"
 #include "nodes/storage/engine.h"
 #include "nodes/storage/recovery.h"
 
@@ -42,6 +43,9 @@ struct Database {
   std::string old_manifest;
   // Runs on a worker after RocksDB was closed.
   UniqueFunction<void()> clean_up;
+  // For tasks. A checkpoint and a large commit (large_commit.h) exclude each other.
+  fiber::Mutex whole_state;
+  bool has_part = false;  // of a large commit that has not ended
 };
 
 // Opens the database in `path`, or makes it. Blocks the thread.
@@ -49,12 +53,16 @@ Result<std::shared_ptr<Database>> open_database(World& world, std::string path,
                                                 const EngineOptions& options);
 
 // See Engine::rewrite_tables(). With an empty `from` it flushes first. Blocks the thread.
-// REQUIRES: called within Recovery::with_space(), as for the next one.
+// REQUIRES: called within Recovery::with_space(), as for the next two.
 Result<std::optional<Bytes>> rewrite_next_table(const Database& database, const Bytes& from);
 
 // An image of all commits so far, whose tables get second names in the folder `links`. Blocks the
 // thread.
 Result<std::shared_ptr<machine::Capture>> make_checkpoint(const std::shared_ptr<Database>& database,
                                                           std::string links);
+
+// Durably makes `folder` a complete state with all commits so far, which shares the tables. Blocks
+// the thread.
+Status link_state(const Database& database, const std::string& folder);
 
 }  // namespace plumbline::storage

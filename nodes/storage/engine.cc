@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "nodes/storage/large_commit.h"
 #include "nodes/storage/load.h"
 #include "nodes/storage/reads.h"
 #include "nodes/storage/states.h"
@@ -12,8 +13,13 @@ namespace plumbline::storage {
 
 // A longer commit runs on a worker. In the event loop it could outlast an election timeout.
 constexpr std::size_t kCommitBytesInLoop = 4 << 20;
+constexpr std::uint32_t kWritesInLoop = 20'000;
 // A crash loses three write buffers at most, and the log may have one more.
 constexpr std::uint64_t kFlushesRepeatedMax = 4;
+// A large commit costs two flushes. It would save no memory for an attempt with a few long values.
+constexpr std::uint32_t kLargeWritesMin = 8;
+// All attempts of an ordinary commit may write this many times as much as a single one.
+constexpr std::uint64_t kAttemptsAtLimit = 8;
 
 // Calls RocksDB on a worker, or at once if `yield` may not suspend. If RocksDB has met a full disk
 // and there is still no space, `call` does not run.
@@ -48,6 +54,20 @@ struct Engine::Parts {
   bool waits_to_take_over = false;
   // From a start until its first flush. Shared with calls that may outlive the engine.
   std::shared_ptr<bool> may_lack_space = std::make_shared<bool>(false);
+  std::unique_ptr<LargeCommit> large = nullptr;
+  bool lacks_space_for_large = false;  // until the next commit
+
+  // The size of `writes` at which the running attempt stops, or writes a part of a large commit.
+  struct Limit {
+    std::uint64_t bytes = UINT64_MAX;
+    std::uint32_t count = 0;
+    bool writes_part = false;
+  };
+  Limit limit = {};
+
+  bool limits_writes() const { return options.large_commit_bytes != 0 && !lacks_space_for_large; }
+  void keep_to_limit();
+  bool try_within_limit(UniqueFunction<void()>& call, ReadFrom from);
 
   // After a flush has failed, RocksDB takes no commit. But a node that starts on a full disk must
   // apply its log again before it serves reads. So the first flush waits for space, unless more is
@@ -87,6 +107,42 @@ Result<std::unique_ptr<Engine::Parts>> Engine::Parts::open(Yield& yield, World& 
   auto parts = std::unique_ptr<Parts>(new Parts{std::move(root), state, options});
   parts->reads = std::make_shared<Reads>(Reads{std::move(*database)});
   return parts;
+}
+
+void Engine::Parts::keep_to_limit() {
+  const rocksdb::WriteBatch& batch = *writes.GetWriteBatch();
+  if (batch.GetDataSize() < limit.bytes || batch.Count() < limit.count) return;
+  if (!limit.writes_part) return reads->note(rocksdb::Status::Incomplete("a large write"));
+  const rocksdb::Status written = large->write_part(writes);
+  // Without space, the writes wait in memory.
+  if (!written.IsNoSpace()) reads->note(written);
+  limit.bytes = batch.GetDataSize() + options.large_commit_bytes;
+}
+
+// False: the call has missed something or written too much, and its writes were taken back.
+bool Engine::Parts::try_within_limit(UniqueFunction<void()>& call, ReadFrom from) {
+  const rocksdb::WriteBatch& batch = *writes.GetWriteBatch();
+  const std::uint64_t bytes_before = batch.GetDataSize();
+  if (limits_writes()) {
+    const std::uint64_t most = options.large_commit_bytes;
+    limit = {std::min(bytes_before + most, kAttemptsAtLimit * most),
+             batch.Count() + kLargeWritesMin};
+  }
+  writes.SetSavePoint();
+  reads->read_from(from);
+  call();
+  reads->read_from(ReadFrom::kDisk);
+  limit = {};
+  // Taking writes back costs time for all that were not committed yet. So nothing is written
+  // after a read has missed something, and most calls read before they write.
+  const bool takes_back = reads->missed && batch.GetDataSize() != bytes_before;
+  const rocksdb::Status ended = database()->run(
+      [&] { return takes_back ? writes.RollbackToSavePoint() : writes.PopSavePoint(); });
+  PLUMB_ASSERT(ended.ok(), ended.ToString());
+  if (!reads->missed) return true;
+  reads->missed = false;
+  reads->failure = {};
+  return false;
 }
 
 // What stays because of an error is removed at the next start.
@@ -172,6 +228,7 @@ std::unique_ptr<Cursor> Engine::cursor_before(BytesView end) const {
 Status Engine::status() const { return parts_->reads->failure; }
 
 std::unique_ptr<Snapshot> Engine::snapshot(ReadFrom from) const {
+  if (parts_->large) return make_snapshot(parts_->database(), from, parts_->large->before());
   return make_snapshot(parts_->database(), from);
 }
 
@@ -193,6 +250,7 @@ void Engine::put(BytesView key, BytesView value) {
     return parts_->writes.Put({key.data(), key.size()}, {value.data(), value.size()});
   });
   PLUMB_ASSERT(done.ok(), done.ToString());
+  parts_->keep_to_limit();
 }
 
 void Engine::erase(BytesView key) {
@@ -201,41 +259,54 @@ void Engine::erase(BytesView key) {
     return parts_->writes.Delete({key.data(), key.size()});
   });
   PLUMB_ASSERT(done.ok(), done.ToString());
+  parts_->keep_to_limit();
 }
 
+// The call runs up to three times: on the event loop, on a worker, and as a large commit.
 Status Engine::attempt(Yield& yield, UniqueFunction<void()> call) {
-  Reads& reads = *parts_->reads;
-  if (!reads.failure) return reads.failure;
-  if (yield.can_suspend()) {
-    const std::size_t bytes_before = parts_->writes.GetWriteBatch()->GetDataSize();
-    parts_->writes.SetSavePoint();
-    reads.read_from(ReadFrom::kMemory);
-    call();
-    reads.read_from(ReadFrom::kDisk);
-    // Taking writes back costs time for all that were not committed yet. So nothing is written
-    // after a read has missed something, and most calls read before they write.
-    const bool writes = parts_->writes.GetWriteBatch()->GetDataSize() != bytes_before;
-    const rocksdb::Status ended = reads.database->run([&] {
-      return reads.missed && writes ? parts_->writes.RollbackToSavePoint()
-                                    : parts_->writes.PopSavePoint();
-    });
-    PLUMB_ASSERT(ended.ok(), ended.ToString());
-    if (!reads.missed) return reads.failure;
-    reads.missed = false;
-    reads.failure = {};
+  Parts& parts = *parts_;
+  const Status& failure = parts.reads->failure;
+  if (!failure) return failure;
+  // Taking back a miss would rebuild the index of a long batch on the event loop.
+  const bool is_long =
+      parts.limits_writes() && parts.writes.GetWriteBatch()->Count() > kWritesInLoop;
+  if (yield.can_suspend() && !is_long && parts.try_within_limit(call, ReadFrom::kMemory)) {
+    return failure;
   }
-  parts_->database()->world.workers.run(yield, std::move(call));
-  return reads.failure;
+  Workers& workers = parts.database()->world.workers;
+  if (parts.limits_writes() && !parts.large) {
+    bool fits = false;
+    workers.run(yield, [&] { fits = parts.try_within_limit(call, ReadFrom::kDisk); });
+    if (fits) return failure;
+    const Status current = take_over(yield);
+    auto large = current ? LargeCommit::begin(yield, parts.database(), parts.options.flush_bytes)
+                         : current.error();
+    if (!large && large.error().code != Errc::kNoSpace) return large.error();
+    parts.lacks_space_for_large = !large;
+    if (large) parts.large = std::move(*large);
+  }
+  if (parts.large) parts.limit = {.bytes = parts.options.large_commit_bytes, .writes_part = true};
+  workers.run(yield, std::move(call));
+  parts.limit = {};
+  return failure;
 }
+
+bool Engine::is_in_large_commit() const { return parts_->large != nullptr; }
 
 Status Engine::commit(Yield& yield) {
+  parts_->lacks_space_for_large = false;
+  if (parts_->large) {
+    if (Status ended = parts_->large->end(yield, parts_->writes); !ended) return ended;
+    parts_->large.reset();
+    parts_->unflushed_bytes = 0;
+  }
   if (!parts_->wrote()) return {};
   rocksdb::WriteOptions without_log;
   without_log.disableWAL = true;
   without_log.no_slowdown = yield.can_suspend();
   rocksdb::WriteBatch* const writes = parts_->writes.GetWriteBatch();
   rocksdb::Status done = rocksdb::Status::Incomplete();
-  if (writes->GetDataSize() <= kCommitBytesInLoop)
+  if (writes->GetDataSize() <= kCommitBytesInLoop && writes->Count() <= kWritesInLoop)
     done = parts_->database()->run([&] { return parts_->rocks().Write(without_log, writes); });
   // The commit is too long, or would have waited for flushes or compactions, or the disk was full.
   if (done.IsIncomplete() || done.IsNoSpace()) {
@@ -266,11 +337,14 @@ Status Engine::flush(Yield& yield) {
 Result<std::shared_ptr<machine::Capture>> Engine::checkpoint(Yield& yield) {
   const std::string links =
       state_path(parts_->root, parts_->state) + "." + std::to_string(++parts_->checkpoints);
-  std::shared_ptr<Database> kept = parts_->database();
+  const std::shared_ptr<Database> kept = parts_->database();
+  const bool has_large_commits = parts_->options.large_commit_bytes != 0;
   if (const Status found = parts_->check_space_for_flush(yield); !found) return found.error();
+  std::optional<fiber::Lock> lock;
+  if (has_large_commits) lock.emplace(kept->whole_state, yield);
+  if (kept->has_part) return Error{Errc::kCrashed, kept->path + " was closed during a commit"};
   return result_with_space<std::shared_ptr<machine::Capture>>(
-      yield, std::move(kept),
-      [&](const auto& database) { return make_checkpoint(database, links); });
+      yield, kept, [&](const auto& database) { return make_checkpoint(database, links); });
 }
 
 Result<std::optional<Bytes>> Engine::rewrite_tables(Yield& yield, const Bytes& from) {

@@ -67,12 +67,13 @@ class RocksCursor final : public Cursor {
 
 class RocksSnapshot final : public Snapshot {
  public:
-  RocksSnapshot(std::shared_ptr<Database> database, ReadFrom from)
-      : reads_(std::make_shared<Reads>(Reads{std::move(database)})) {
-    reads_->options.snapshot = reads_->database->rocks->GetSnapshot();
+  // Without `at`, of the present.
+  RocksSnapshot(std::shared_ptr<Database> database, ReadFrom from, Moment at = nullptr)
+      : reads_(std::make_shared<Reads>(Reads{std::move(database)})),
+        at_(at ? std::move(at) : moment_of(reads_->database)) {
+    reads_->options.snapshot = at_.get();
     reads_->read_from(from);
   }
-  ~RocksSnapshot() override { reads_->database->rocks->ReleaseSnapshot(reads_->options.snapshot); }
   RocksSnapshot(const RocksSnapshot&) = delete;
   RocksSnapshot& operator=(const RocksSnapshot&) = delete;
 
@@ -112,6 +113,7 @@ class RocksSnapshot final : public Snapshot {
 
  private:
   std::shared_ptr<Reads> reads_;
+  Moment at_;
   std::unique_ptr<rocksdb::WriteBatchWithIndex> writes_;  // may be null
 };
 
@@ -143,6 +145,16 @@ std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database,
 
 std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database, ReadFrom from) {
   return std::make_unique<RocksSnapshot>(std::move(database), from);
+}
+
+std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database, ReadFrom from,
+                                        Moment at) {
+  return std::make_unique<RocksSnapshot>(std::move(database), from, std::move(at));
+}
+
+Moment moment_of(const std::shared_ptr<Database>& database) {
+  return {database->rocks->GetSnapshot(),
+          [database](const rocksdb::Snapshot* at) { database->rocks->ReleaseSnapshot(at); }};
 }
 
 }  // namespace plumbline::storage

@@ -41,7 +41,13 @@ enum class Within { kAll, kGroup };
 std::unique_ptr<Cursor> make_cursor(std::shared_ptr<Reads> reads, Within within,
                                     rocksdb::WriteBatchWithIndex* writes = nullptr,
                                     BytesView end = {});
+// What RocksDB holds now stays readable while this lives.
+using Moment = std::shared_ptr<const rocksdb::Snapshot>;
+Moment moment_of(const std::shared_ptr<Database>& database);
+
 std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database, ReadFrom from);
+std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database, ReadFrom from,
+                                        Moment at);
 // See Engine::snapshot_with_writes().
 std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database,
                                         rocksdb::WriteBatchWithIndex& writes);

@@ -172,6 +172,8 @@ Result<std::uint64_t> add_state(Yield& yield, Disk& disk, std::string_view root)
   std::uint64_t last = 0;
   for (const std::string& name : *names) last = std::max(last, number_of_state(name).value_or(0));
   const Status made = disk.make_directory(yield, state_path(root, last + 1));
+  // A load and a large commit may ask at the same time.
+  if (!made && made.error().code == Errc::kExists) return add_state(yield, disk, root);
   if (!made) return made.error();
   if (const Status synced = disk.sync_directory(yield, root); !synced) return synced.error();
   if (const Status synced = disk.sync_directory(yield, parent_of(root)); !synced) {
@@ -199,6 +201,9 @@ Status remove_folder(Yield& yield, Disk& disk, const std::string& path) {
   if (!names) return names.error().code == Errc::kNotFound ? Status() : names.error();
   if (has(*names, kCurrent)) {
     if (Status done = disk.remove(yield, path + "/" + kCurrent); !done) return done;
+  }
+  // A large commit renames CURRENT to LOADED.
+  if (has(*names, kCurrent) || has(*names, kLoaded)) {
     if (Status done = disk.sync_directory(yield, path); !done) return done;
   }
   for (const std::string& name : *names) {

@@ -171,6 +171,44 @@ TEST(FullDisk, TheEngineGoesOnWhenThereIsSpaceAgain) {
   }
 }
 
+TEST(FullDisk, LargeCommitsStayWholeAndEnd) {
+  const auto content_of = [](char letter) {
+    Content content;
+    for (int i = 0; i < 100; ++i) content[std::to_string(i)] = Bytes(100, letter);
+    return content;
+  };
+  EngineOptions options = kSmall;
+  options.large_commit_bytes = 1 << 10;
+  for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    std::optional<ScarceNode> node;
+    OneEngine one(seed);
+    EXPECT_TRUE(one.run([&](Yield& yield, World& own) {
+      const auto engine =
+          std::move(*Engine::open(yield, node.emplace(own, seed).world, "kv", options));
+      for (const char letter : {'a', 'b', 'c', 'd'}) {
+        const Content before = workload::read_all(*engine);
+        node->disk.refused_percent = 10;
+        expect_ok(engine->attempt(yield, [&] {
+          for (const auto& [key, value] : content_of(letter)) engine->put(key, value);
+        }));
+        expect_eq(workload::read_all(*engine->snapshot(ReadFrom::kDisk)), before);
+        expect_ok_or_no_space(engine->commit(yield));
+        node->disk.refused_percent = 0;
+        // A job that failed just before may stop the engine once more.
+        if (engine->commit(yield) && engine->flush(yield)) continue;
+        expect_ok(engine->commit(yield));
+        expect_ok(engine->flush(yield));
+      }
+    }));
+    one.simulation.power_loss(kNode);
+    EXPECT_TRUE(one.run([&](Yield& yield, World& world) {
+      const auto engine = Engine::open(yield, world, "kv", options);
+      if (expect_ok(engine)) expect_eq(workload::read_all(**engine), content_of('d'));
+    }));
+  }
+}
+
 TEST(FullDisk, ASuccessfulFlushIsDurable) {
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));

@@ -19,6 +19,9 @@ const trace::Probe kOvertaken{"replica.snapshot_overtaken_while_loading",
                               trace::Probe::Need::kOptional};
 // Beside its payload, what an entry costs in the log.
 constexpr std::uint64_t kEntryOverhead = 72;
+// A batch ends with the command that reaches this size. Its work on the event loop, and what it
+// holds in memory, are then about those of one large command.
+constexpr std::size_t kBatchBytes = 1 << 20;
 // While the disk is too full to end a batch.
 constexpr Duration kEndAgainEvery = milliseconds(100);
 
@@ -37,8 +40,11 @@ LogIndex Group::last_to_apply() const {
 std::vector<Blob> Group::next_commands() const {
   std::vector<Blob> commands;
   const LogIndex end = std::min(last_to_apply(), applied_.plus(options_.apply_batch));
-  for (LogIndex index = applied_.next(); index <= end; index = index.next()) {
+  std::size_t bytes = 0;
+  for (LogIndex index = applied_.next(); index <= end && bytes < kBatchBytes;
+       index = index.next()) {
     const raft::Entry& entry = core_->entry(index);
+    bytes += entry.payload.size();
     commands.push_back(entry.kind == raft::EntryKind::kCommand ? entry.payload : Blob());
   }
   return commands;
@@ -59,14 +65,16 @@ Status Group::apply_batch(Yield& yield) {
     most = commands.size();
     machine_->expect(yield, commands);
   }
+  std::size_t bytes = 0;
   for (std::uint32_t i = 0; i < most && (!at_once || last < last_to_apply()); ++i) {
     // While the last command was applied a leader's snapshot may have taken the place of the next.
     if (last < core_->base().index) break;
     last = last.next();
     Result<Applied> applied = apply(yield, last);
     if (!applied) return applied.error();
+    bytes += applied->entry.payload.size();
     at_once ? publish(*applied) : batch.push_back(std::move(*applied));
-    if (machine_->is_batch_full()) break;
+    if (bytes >= kBatchBytes || machine_->is_batch_full()) break;
   }
   Status ended = end_batch(yield, last);
   // If the replica has ended meanwhile, its machine may have skipped or dropped these commands.

@@ -34,7 +34,8 @@ Executor::Executor(World& world, replica::Group& group, http2::Server& server, R
     : forward::Executor(world, group, server, forwarding_of(group, {world, group, limits})),
       member_(group),
       limits_(limits),
-      responses_(world, group, limits) {}
+      responses_(world, group, limits),
+      past_(world, group) {}
 
 Executor::Answer Executor::answer(Yield& yield, const Request& request, Instant deadline) {
   const Review reviewed = review(request, limits_.txn_operations);
@@ -50,11 +51,12 @@ Executor::Answer Executor::answer(Yield& yield, const Request& request, Instant 
   const bool may_be_long =
       !reviewed.read_only && reviewed.keys_max > 0 && member_.core() != nullptr;
   const auto pin = may_be_long ? machine_of(member_).pin_history() : nullptr;
+  const bool from_here = reviewed.serializable || past_.catch_up(yield, request, deadline);
   const replica::Repeat repeat{static_cast<bool>(decode_origin(request.origin).attempt.session)};
   // A transaction that may write enters the log with both branches. If this member chose the
   // branch, another write could come between the comparison and its effect.
   replica::Reply reply = reviewed.read_only
-                             ? read(yield, encode(request), reviewed.serializable, deadline)
+                             ? read(yield, encode(request), from_here, deadline)
                              : execute(yield, Blob(encode(request)), deadline, repeat);
   if (reply.how != replica::Ended::kDone) return {.status = failure_of(reply)};
   http2::GrpcStatus status = status_of(reply.answer);

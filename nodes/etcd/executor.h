@@ -1,6 +1,7 @@
 #pragma once
 
 #include "nodes/etcd/members/member_options.h"
+#include "nodes/etcd/past_reads.h"
 #include "nodes/etcd/requests.h"
 #include "nodes/etcd/state/machine.h"
 #include "nodes/etcd/write_responses.h"
@@ -28,6 +29,7 @@ class Executor : public forward::Executor {
   const replica::Group& member_;
   const RequestLimits limits_;
   const WriteResponses responses_;
+  PastReads past_;
 };
 
 }  // namespace plumbline::etcd

@@ -28,9 +28,10 @@ class NodeStore final : public replica::Store {
   // The live state must not outlive the node, because it holds snapshots of the engine.
   replica::MakeMachine machines() override {
     const std::weak_ptr<LiveState> live = live_;
-    if (!options_.engine) return [live] { return std::make_unique<MemoryMachine>(live.lock()); };
-    return [&world = world_, engine = *options_.engine, live] {
-      return std::make_unique<DiskMachine>(world, Node::kDirectory, engine, live.lock());
+    return [&world = world_, engine = options_.engine, slicing = options_.slicing,
+            live]() -> std::unique_ptr<machine::Machine> {
+      if (!engine) return std::make_unique<MemoryMachine>(world, live.lock(), slicing);
+      return std::make_unique<DiskMachine>(world, Node::kDirectory, *engine, live.lock(), slicing);
     };
   }
 

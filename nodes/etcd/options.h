@@ -10,6 +10,7 @@
 #include "nodes/etcd/maintenance/maintenance_options.h"
 #include "nodes/etcd/members/member_options.h"
 #include "nodes/etcd/monitor/metrics_text.h"
+#include "nodes/etcd/state/slicing.h"
 #include "nodes/service/lease/leases.h"
 #include "nodes/service/watch/watches.h"
 #include "nodes/storage/engine.h"
@@ -39,6 +40,7 @@ struct Options {
   std::vector<std::string> origins = {};  // for /v0; see access::OriginPolicy
 
   Duration lease_checkpoint_interval = lease::kCheckpointInterval;
+  Slicing slicing = {};
 };
 
 }  // namespace plumbline::etcd

@@ -4,7 +4,7 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 function(ctl_test name script)
   set(python ${Python3_EXECUTABLE})
   # These need packages of Debian's own Python: gRPC, Protobuf and a client of etcd.
-  if(script MATCHES "^(messages|partitions|partition_mistakes|etcd3|tls_limits)$")
+  if(script MATCHES "^(messages|partitions|partition_mistakes|etcd3|large_commands|tls_limits)$")
     set(python /usr/bin/python3)
   endif()
   add_test(NAME ctl_${name}
@@ -30,6 +30,7 @@ foreach(script accounts clients dkv etcd3 full_volume healing history identity l
 endforeach()
 ctl_release_test(elections elections)
 set_tests_properties(ctl_dkv PROPERTIES RESOURCE_LOCK install)
+ctl_release_test(large_commands large_commands)
 
 foreach(part FixedMembers WithDiscovery OneNode)
   ctl_release_test(ring_mistakes_${part} ring_mistakes ${part})

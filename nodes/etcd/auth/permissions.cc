@@ -50,9 +50,8 @@ class PermissionCheck {
   // lease needs the same: its key could otherwise keep the lease's holder from revoking it.
   bool may_end(LeaseId lease) {
     if (!lease || !checked_.insert(lease).second) return true;
-    const std::vector<Bytes> keys = store_->keys_of(lease);
-    return std::all_of(keys.begin(), keys.end(), [&](const Bytes& key) {
-      return may(Right::kWrite, {key, {}});
+    return store_->visit_keys_of(lease, {}, [&](BytesView key) {
+      return may(Right::kWrite, {Bytes(key), {}});
     });
   }
 

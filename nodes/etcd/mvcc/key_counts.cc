@@ -12,6 +12,10 @@
 namespace plumbline::mvcc {
 namespace {
 
+// Of the removed keys that wait for settle(). Each call passes the segments that earlier calls of
+// the same delete have erased, so it should be rare.
+constexpr std::size_t kRemovedBytesMax = 2 << 20;
+
 bool at_segment(const Cursor& cursor) {
   return cursor.valid() && cursor.key().starts_with(kCounts);
 }
@@ -39,7 +43,11 @@ void KeyCounts::add(BytesView key) {
   write(segment);
 }
 
-void KeyCounts::remove(BytesView key) { deferred_.push_back({Bytes(key), -1}); }
+void KeyCounts::remove(BytesView key) {
+  deferred_.push_back({Bytes(key), -1});
+  removed_bytes_ += sizeof(Deferred) + key.size();
+  if (removed_bytes_ >= kRemovedBytesMax) settle();
+}
 
 void KeyCounts::remove_first_of_segment(BytesView key) {
   Segment segment = segment_before(key);
@@ -54,6 +62,7 @@ void KeyCounts::remove_first_of_segment(BytesView key) {
 // Begins with the last key, because a search finds where a segment begins, not where it ends. In
 // the other order, each search would also pass the erased records of all segments before it.
 void KeyCounts::settle() {
+  removed_bytes_ = 0;
   std::sort(deferred_.begin(), deferred_.end(),
             [](const Deferred& a, const Deferred& b) { return a.key < b.key; });
   while (!deferred_.empty()) {

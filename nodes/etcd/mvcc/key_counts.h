@@ -53,6 +53,7 @@ class KeyCounts {
 
   Backend& backend_;
   std::vector<Deferred> deferred_;
+  std::size_t removed_bytes_ = 0;  // in deferred_
 };
 
 // Remembers how many keys the last pages of ranges have left over: these are the count of the next

@@ -49,6 +49,13 @@ bool KeyScan::next() {
   return false;
 }
 
+bool KeyScan::skip_to(BytesView key) {
+  if (!group_.empty()) leave_group();
+  group_ = first_version_key(key);
+  if (cursor_->valid() && cursor_->key() < group_) cursor_->seek(group_);
+  return find_version();
+}
+
 std::uint64_t KeyScan::count() {
   std::uint64_t keys = 0;
   while (next()) ++keys;

@@ -26,10 +26,12 @@ class KeyScan {
 
   // Goes to the next key that existed; false when there is none.
   bool next();
+  // Goes to this key; false if it did not exist. REQUIRES: it is in the rest of the range.
+  bool skip_to(BytesView key);
   // How many more there are.
   std::uint64_t count();
 
-  // REQUIRES: next() has returned true, as for all below.
+  // REQUIRES: next() or skip_to() has returned true, as for all below.
   Bytes key() const { return key_of_group(group_); }
   const Version& version() const { return version_; }
   Position position() const { return position_of(cursor_->key()); }

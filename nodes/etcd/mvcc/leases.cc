@@ -1,17 +1,23 @@
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 #include "nodes/base/little_endian.h"
+#include "nodes/etcd/mvcc/key_scan.h"
+#include "nodes/etcd/mvcc/slice.h"
 #include "nodes/etcd/mvcc/store.h"
 
 namespace plumbline::mvcc {
 namespace {
 
-template <class Visit>
-void for_each_with(const Backend& backend, BytesView prefix, const Visit& visit) {
-  // Without this bound, the cursor would pass the erased records of all leases that have ended.
+// Without this bound, the cursor would pass the erased records of all leases that have ended.
+std::unique_ptr<Cursor> cursor_within(const Backend& backend, BytesView prefix) {
   Bytes end(prefix.substr(0, prefix.find_last_not_of('\xff') + 1));
   end.back() = static_cast<char>(end.back() + 1);
-  const std::unique_ptr<Cursor> cursor = backend.cursor_before(end);
+  return backend.cursor_before(end);
+}
+
+template <class Visit>
+void for_each_with(const Backend& backend, BytesView prefix, const Visit& visit) {
+  const std::unique_ptr<Cursor> cursor = cursor_within(backend, prefix);
   for (cursor->seek(prefix); cursor->valid() && cursor->key().starts_with(prefix); cursor->next()) {
     visit(*cursor);
   }
@@ -31,8 +37,18 @@ Answer<Revision> Store::grant(LeaseId lease, std::int64_t ttl) {
 
 Answer<Revision> Store::revoke(LeaseId lease) {
   if (!ttl_of(lease)) return Refusal::kLeaseNotFound;
+  Bytes from;
+  for (bool is_last = false; !is_last;) {
+    std::vector<Bytes> slice;
+    SliceSize size;
+    is_last = visit_keys_of(lease, from, [&](BytesView key) {
+      size.add(slice.emplace_back(key));
+      return !size.is_full();
+    });
+    if (!is_last) from = slice.back() + '\0';
+    for (const Deleted& deleted : find_all(std::move(slice))) delete_key(deleted);
+  }
   // All keys of the lease are deleted in one revision, so no client sees only some of them gone.
-  for (const Bytes& key : keys_of(lease)) execute(DeleteRequest{.keys = {key, {}}});
   finish_request();
   backend_.erase(lease_key(lease));
   digest_ = combine(digest_, hash_bytes(lease_key(lease)));
@@ -74,11 +90,35 @@ std::vector<std::pair<LeaseId, std::int64_t>> Store::checkpoints() const {
 }
 
 std::vector<Bytes> Store::keys_of(LeaseId lease) const {
-  const Bytes prefix = attachments_of(lease);
   std::vector<Bytes> keys;
-  for_each_with(backend_, prefix,
-                [&](const Cursor& at) { keys.emplace_back(at.key().substr(prefix.size())); });
+  visit_keys_of(lease, {}, [&](BytesView key) {
+    keys.emplace_back(key);
+    return true;
+  });
   return keys;
+}
+
+bool Store::visit_keys_of(LeaseId lease, BytesView from,
+                          const std::function<bool(BytesView key)>& visit) const {
+  const Bytes prefix = attachments_of(lease);
+  const std::unique_ptr<Cursor> at = cursor_within(backend_, prefix);
+  at->seek(attachment_key(lease, from));
+  for (; at->valid() && at->key().starts_with(prefix); at->next()) {
+    if (!visit(at->key().substr(prefix.size()))) return false;
+  }
+  return true;
+}
+
+// With one scan, so that neighbours cost what they cost in a range. REQUIRES: `keys` is sorted.
+std::vector<Store::Deleted> Store::find_all(std::vector<Bytes> keys) const {
+  if (keys.empty()) return {};
+  const KeyRange range{keys.front(), keys.size() == 1 ? Bytes() : keys.back() + '\0'};
+  KeyScan scan(backend_, range, KeyScan::kNewest);
+  std::vector<Deleted> found;
+  for (Bytes& key : keys) {
+    if (scan.skip_to(key)) found.push_back({std::move(key), scan.position(), scan.version().lease});
+  }
+  return found;
 }
 
 void Store::attach(BytesView key, LeaseId before, LeaseId after) {

@@ -12,6 +12,7 @@
 #include "nodes/base/little_endian.h"
 #include "nodes/etcd/mvcc/key_scan.h"
 #include "nodes/etcd/mvcc/layout.h"
+#include "nodes/etcd/mvcc/slice.h"
 
 namespace plumbline::mvcc {
 namespace {
@@ -43,6 +44,14 @@ Store::Store(Backend& backend, const PageCounts* known)
 
 bool Store::is_saved_in(const Backend& backend) {
   return is_known_state(backend.get(kStateKey).value_or(Bytes()));
+}
+
+void Store::continue_from(const Store& other) {
+  revision_ = other.revision_;
+  compacted_ = other.compacted_;
+  digest_ = other.digest_;
+  dropped_ = other.dropped_;
+  written_bytes_ = other.written_bytes_;
 }
 
 void Store::save() {
@@ -152,23 +161,28 @@ PutResponse Store::execute(const PutRequest& request) {
 
 DeleteResponse Store::execute(const DeleteRequest& request) {
   DeleteResponse response;
-  struct Deleted {
-    Bytes key;
-    Position position;
-    LeaseId lease;
-  };
-  std::vector<Deleted> all;
-  for (KeyScan scan(backend_, request.keys, KeyScan::kNewest); scan.next();) {
-    all.push_back({scan.key(), scan.position(), scan.version().lease});
-    if (request.prev_kv && has_room_for(scan)) response.prev_kvs.push_back(scan.key_value());
+  for (std::optional<KeyRange> rest = request.keys; rest;) {
+    std::vector<Deleted> slice;
+    SliceSize size;
+    for (KeyScan scan(backend_, *std::exchange(rest, {}), KeyScan::kNewest); scan.next();) {
+      if (size.is_full()) {
+        rest = {scan.key(), request.keys.end};
+        break;
+      }
+      slice.push_back({scan.key(), scan.position(), scan.version().lease});
+      size.add(slice.back().key);
+      if (request.prev_kv && has_room_for(scan)) response.prev_kvs.push_back(scan.key_value());
+    }
+    for (const Deleted& deleted : slice) delete_key(deleted);
+    response.deleted += slice.size();
   }
-  for (const Deleted& deleted : all) {
-    attach(deleted.key, deleted.lease, {});
-    change(deleted.key, deleted.position, {});
-  }
-  response.deleted = all.size();
   response.revision = present();
   return response;
+}
+
+void Store::delete_key(const Deleted& deleted) {
+  attach(deleted.key, deleted.lease, {});
+  change(deleted.key, deleted.position, {});
 }
 
 // `before` is the key's present version, if it exists. An empty record deletes it.
@@ -200,19 +214,29 @@ void Store::finish_request() {
 // this has happened yet.
 void Store::drop_unreadable(std::uint64_t changes_max) {
   if (number_of(dropped_.revision) >= compacted_) return;
+  while (drop_slice(changes_max)) {
+  }
+}
+
+// Counts `changes_max` down. True: there is more to remove.
+bool Store::drop_slice(std::uint64_t& changes_max) {
   std::vector<Bytes> unreadable;
+  SliceSize size;
   const std::unique_ptr<Cursor> cursor = backend_.cursor();
   for (cursor->seek(change_key(dropped_));; cursor->next()) {
     const bool is_change = cursor->valid() && cursor->key().starts_with(kChanges);
     dropped_ = is_change ? position_of_change(cursor->key()) : Position{revision_.next(), 0};
+    if (size.is_full()) break;
     // The changes of the compacted revision stay, because a watch may still begin there.
     if (changes_max-- == 0 || number_of(dropped_.revision) >= compacted_) break;
     const Change change = decode_change(cursor->value());
+    size.add(change.key);
     unreadable.emplace_back(cursor->key());
     if (change.before) unreadable.push_back(version_key(change.key, change.before));
     if (change.deletes) unreadable.push_back(version_key(change.key, dropped_));
   }
   for (const Bytes& record : unreadable) backend_.erase(record);
+  return size.is_full();
 }
 
 }  // namespace plumbline::mvcc

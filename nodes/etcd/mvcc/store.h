@@ -77,9 +77,14 @@ class Store {
   void set_checkpoint(LeaseId lease, std::int64_t left);
   std::vector<std::pair<LeaseId, std::int64_t>> checkpoints() const;
   std::vector<Bytes> keys_of(LeaseId lease) const;
+  // Shows them in their order, beginning with `from`. False: `visit` has returned false.
+  bool visit_keys_of(LeaseId lease, BytesView from,
+                     const std::function<bool(BytesView key)>& visit) const;
 
   // Writes to the backend what the next Store on it needs.
   void save();
+  // After another store has changed the same records.
+  void continue_from(const Store& other);
   // The page counts that this store has found itself, which it then forgets.
   PageCounts take_pages() { return std::exchange(pages_, {}); }
 
@@ -94,6 +99,12 @@ class Store {
  private:
   // Which branch each transaction takes, nested ones included, in the order in which they are met.
   using Branches = std::vector<bool>;
+  // The present version of a key that is about to be deleted.
+  struct Deleted {
+    Bytes key;
+    Position position;
+    LeaseId lease;
+  };
 
   void choose(const Operation& operation, Branches& branches) const;
   bool holds(const Compare& compare) const;
@@ -118,9 +129,12 @@ class Store {
   // What a request sees that has made changes already: their revision.
   Revision present() const { return changes_ == 0 ? revision_ : revision_.next(); }
   void change(BytesView key, Position before, const Bytes& record);
+  std::vector<Deleted> find_all(std::vector<Bytes> keys) const;
+  void delete_key(const Deleted& deleted);
   void attach(BytesView key, LeaseId before, LeaseId after);
   void finish_request();
   void drop_unreadable(std::uint64_t changes_max);
+  bool drop_slice(std::uint64_t& changes_max);
 
   Backend& backend_;
   KeyCounts counts_;

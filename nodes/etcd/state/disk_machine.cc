@@ -95,6 +95,7 @@ Status DiskMachine::restore() {
     digest_ = number_at<std::uint64_t>(*position, 12);
   }
   store_.emplace(*backend_);
+  committed_ = revision();
   restore_caches();
   const auto session = engine_->cursor();
   for (session->seek(Bytes(1, kSessions)); session->valid() && session->key() < kAfterSessions;
@@ -129,9 +130,16 @@ Status DiskMachine::change(Yield& yield, const Call& call) {
   const Status done = engine_->attempt(yield, [&] {
     if (++attempts > 1) reads_ahead_ = kReadsAhead;
     next.emplace(*store_);
+    backend_->take_writes();
     call(*next);
   });
   if (!done) return done;
+  // A batch of many commands that each fit the event loop must not occupy it either.
+  records_ += backend_->take_writes();
+  if (records_ >= slicing_.records && yield.can_suspend()) {
+    const auto slices = static_cast<std::int64_t>(std::exchange(records_, 0) / slicing_.records);
+    world_.tasks.sleep_until(yield, world_.clock.now() + slicing_.pause * slices);
+  }
   pages_.remember(next->take_pages());
   store_.emplace(std::move(*next));
   return {};
@@ -140,6 +148,7 @@ Status DiskMachine::change(Yield& yield, const Call& call) {
 Status DiskMachine::save_batch(Yield& yield, LogIndex applied) {
   if (Status done = engine_->take_over(yield); !done) return done;
   backend_->begin_batch({});
+  records_ = 0;
   applied_ = applied;
   Bytes position;
   append_number(position, kPositionVersion);
@@ -157,7 +166,9 @@ Status DiskMachine::save_batch(Yield& yield, LogIndex applied) {
     machine::Sessions::append(record, id, session->second);
     engine_->put(session_key(id), record);
   }
-  return engine_->commit(yield);
+  Status saved = engine_->commit(yield);
+  if (saved) committed_ = revision();
+  return saved;
 }
 
 Result<std::shared_ptr<machine::Capture>> DiskMachine::capture(Yield& yield) {
@@ -213,9 +224,8 @@ void DiskMachine::read_on_worker(Bytes request, Answered done) {
     const mvcc::PageCounts known = pages_;  // which change meanwhile
     Pages pages{known};
     Result<machine::Answer> answer = Errc::kCrashed;
-    world_.workers.run(yield, [&] {
-      answer = read_from(*engine_->snapshot(storage::ReadFrom::kDisk), request, pages);
-    });
+    const auto snapshot = engine_->snapshot(storage::ReadFrom::kDisk);
+    world_.workers.run(yield, [&] { answer = read_from(*snapshot, request, pages); });
     pages_.remember(std::move(pages.found));
     done(std::move(answer));
   };

@@ -10,6 +10,7 @@
 #include "nodes/etcd/mvcc/layout.h"
 #include "nodes/etcd/state/machine.h"
 #include "nodes/etcd/state/read_ahead.h"
+#include "nodes/etcd/state/slicing.h"
 #include "nodes/storage/engine.h"
 #include "nodes/world/world.h"
 
@@ -22,12 +23,18 @@ namespace plumbline::etcd {
 //     and the index of the last applied entry (FORMAT.md).
 //  2. The event loop never waits for the disk: what is not in memory is read on a worker. After a
 //     command that needed this, the following batches are read together, in one visit.
+//  3. A large command runs on a worker, and only a part of its writes is in memory at a time.
 class DiskMachine final : public Machine {
  public:
   // REQUIRES: `root` is a directory for this machine alone, or not there.
   DiskMachine(World& world, std::string root, const storage::EngineOptions& options,
-              std::shared_ptr<LiveState> live = nullptr)
-      : Machine(std::move(live)), world_(world), root_(std::move(root)), options_(options) {
+              std::shared_ptr<LiveState> live = nullptr, const Slicing& slicing = {})
+      : Machine(std::move(live)),
+        world_(world),
+        root_(std::move(root)),
+        options_(options),
+        slicing_(slicing) {
+    options_.large_commit_bytes = slicing.large_commit_bytes;
     options_.group_of = mvcc::group_in;
   }
 
@@ -43,6 +50,10 @@ class DiskMachine final : public Machine {
   std::uint64_t capture_bytes() const override { return 2 * options_.flush_bytes; }
   std::uint64_t bytes() const override { return engine_->bytes(); }
   storage::Engine* engine() const override { return engine_.get(); }
+  Revision revision_beside_large_command() const override {
+    const bool is_large = backend_->writes() >= slicing_.records || engine_->is_in_large_commit();
+    return is_large ? committed_ : Revision();
+  }
   // The last entry whose effects the records have. Nothing: they are not of a store that this
   // version can continue with.
   static std::optional<LogIndex> applied_in(storage::Engine& engine);
@@ -71,6 +82,8 @@ class DiskMachine final : public Machine {
   World& world_;
   const std::string root_;
   storage::EngineOptions options_;
+  const Slicing slicing_;
+  std::uint64_t records_ = 0;  // written in this slice
   std::unique_ptr<storage::Engine> engine_;
   std::optional<BatchBackend> backend_;  // on engine_
   std::optional<mvcc::Store> store_;     // on backend_
@@ -78,6 +91,7 @@ class DiskMachine final : public Machine {
   std::uint32_t reads_ahead_ = 0;        // for so many batches
   machine::Sessions sessions_;
   std::uint64_t digest_ = 0;
+  Revision committed_;  // after the last batch
   LogIndex applied_;
   LogIndex durable_;
 };

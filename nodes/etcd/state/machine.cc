@@ -40,8 +40,12 @@ Status Machine::end_batch(Yield& yield, LogIndex applied) {
   if (Status saved = save_batch(yield, applied); !saved) return saved;
   batch_bytes_ = 0;
   // Watches and leases follow only after the batch is saved, so a read sees what an event reports.
-  for (LiveState::Change& change : std::exchange(changes_, {})) live_->follow(std::move(change));
+  announce_changes();
   return {};
+}
+
+void Machine::announce_changes() {
+  for (LiveState::Change& change : std::exchange(changes_, {})) live_->follow(std::move(change));
 }
 
 const Machine& machine_of(const replica::Group& group) {
@@ -147,8 +151,10 @@ Result<machine::Answer> Machine::execute(Yield& yield, LogIndex index, const acc
                                          const std::optional<replica::Command>& command) {
   access::Denied denial;
   if (accounts_.enabled()) {
-    const Status read =
-        attempt(yield, [&] { denial = check_permissions(accounts_, caller, request, &store()); });
+    // This changes nothing, but may read all keys of a lease, which needs slices too.
+    const Status read = change(yield, [&](const mvcc::Store& store) {
+      denial = check_permissions(accounts_, caller, request, &store);
+    });
     if (!read) return read.error();
     if (denial) return denied(revision(), *denial);
   }

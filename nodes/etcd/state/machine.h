@@ -48,6 +48,8 @@ class Machine : public machine::Machine {
   const Alarms& alarms() const { return alarms_; }
   // As mvcc::Store::compacted().
   std::int64_t compacted() const { return store().compacted(); }
+  // While a large command is applied: the revision that reads see. Otherwise zero.
+  virtual Revision revision_beside_large_command() const { return {}; }
   // For the calls that may run beside commands. nullptr: the records are in memory.
   virtual storage::Engine* engine() const { return nullptr; }
 
@@ -75,6 +77,8 @@ class Machine : public machine::Machine {
   // As end_batch().
   virtual Status save_batch(Yield& /*yield*/, LogIndex /*applied*/) { return {}; }
 
+  // Passes the changes of the commands so far to watches and leases. REQUIRES: reads see them.
+  void announce_changes();
   // After other records have replaced those of the backend.
   void restore_caches();
   // What encode() has made of a request that only reads.

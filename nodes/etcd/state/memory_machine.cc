@@ -3,10 +3,14 @@
 #include <utility>
 
 #include "nodes/etcd/mvcc/layout.h"
+#include "nodes/fiber/fiber.h"
 #include "nodes/machine/memory_capture.h"
 
 namespace plumbline::etcd {
 namespace {
+
+// A longer record counts as several.
+constexpr std::size_t kRecordBytes = 1024;
 
 class CopiedRecords final : public FrozenRecords {
  public:
@@ -32,8 +36,34 @@ Status MemoryMachine::load(Yield& yield, LogIndex /*index*/, machine::Snapshot& 
     return Error{Errc::kInvalid, "the snapshot is that of another store"};
   }
   state_ = std::move(*state);
-  store_.emplace(state_);
+  store_.emplace(command_.before());
   restore_caches();
+  return {};
+}
+
+Status MemoryMachine::change(Yield& yield, const Call& call) {
+  writer_.continue_from(*store_);
+  command_.begin(revision(), [&](std::size_t bytes) { count_record(yield, bytes); });
+  call(writer_);
+  command_.finish();
+  store_->continue_from(writer_);
+  pauses_ = 0;
+  return {};
+}
+
+// No capture begins during a pause, because the group holds its lock for applying.
+void MemoryMachine::count_record(Yield& yield, std::size_t bytes) {
+  records_ += 1 + bytes / kRecordBytes;
+  if (records_ < slicing_.records || world_ == nullptr || !yield.can_suspend()) return;
+  records_ = 0;
+  ++pauses_;
+  // Earlier commands of the batch were answered, so a client may renew a lease that they granted.
+  announce_changes();
+  world_->tasks.sleep_until(yield, world_->clock.now() + slicing_.pause);
+}
+
+Status MemoryMachine::save_batch(Yield& /*yield*/, LogIndex /*applied*/) {
+  records_ = 0;
   return {};
 }
 

@@ -66,11 +66,13 @@ std::unique_ptr<mvcc::Cursor> BatchBackend::cursor_in_group() const {
 
 void BatchBackend::put(BytesView key, BytesView value) {
   forget(key);
+  ++writes_;
   EngineBackend::put(key, value);
 }
 
 void BatchBackend::erase(BytesView key) {
   forget(key);
+  ++writes_;
   EngineBackend::erase(key);
 }
 

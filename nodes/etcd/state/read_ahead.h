@@ -1,9 +1,12 @@
 #pragma once
 
+#include <atomic>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "nodes/etcd/state/engine_backend.h"
 
@@ -26,6 +29,10 @@ class BatchBackend final : public EngineBackend {
   using EngineBackend::EngineBackend;
 
   void begin_batch(NewestVersions newest) { newest_ = std::move(newest); }
+  // The number of puts and erasures since the last call.
+  std::uint64_t take_writes() { return writes_.exchange(0); }
+  // The same number, also while a worker writes.
+  std::uint64_t writes() const { return writes_; }
 
   std::unique_ptr<mvcc::Cursor> cursor_in_group() const override;
   void put(BytesView key, BytesView value) override;
@@ -36,6 +43,7 @@ class BatchBackend final : public EngineBackend {
   void forget(BytesView written);
 
   NewestVersions newest_;
+  std::atomic<std::uint64_t> writes_ = 0;
 };
 
 }  // namespace plumbline::etcd

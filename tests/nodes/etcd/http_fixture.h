@@ -29,6 +29,11 @@ class HttpFixture : public ::testing::Test {
  protected:
   using Text = std::shared_ptr<std::string>;
 
+  explicit HttpFixture(const Options& options = {.engine = std::nullopt})
+      : cluster_({.make = [options](World& world, std::vector<replica::ReplicaOptions> groups) {
+          return std::make_unique<Node>(world, std::move(groups.front()), options);
+        }}) {}
+
   // Returns at once. The text is empty until there is an answer; after `patience` the client
   // leaves.
   Text begin(NodeId node, const http1::Request& request, Duration patience = seconds(50)) {
@@ -78,11 +83,7 @@ class HttpFixture : public ::testing::Test {
   }
   TrueTime now() const { return cluster_.simulation.now(); }
 
-  replica::test::Cluster cluster_{
-      {.make = [](World& world, std::vector<replica::ReplicaOptions> groups) {
-        return std::make_unique<Node>(world, std::move(groups.front()),
-                                      Options{.engine = std::nullopt});
-      }}};
+  replica::test::Cluster cluster_;
   NodeId leader_ = elect(cluster_);
   NodeId follower_ = cluster_.followers().front();
 };

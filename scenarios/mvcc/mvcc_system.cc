@@ -3,6 +3,7 @@
 #include <functional>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "nodes/base/little_endian.h"
 #include "nodes/etcd/node.h"
@@ -40,6 +41,10 @@ etcd::AccountOptions simulated_accounts(World& world) {
 std::unique_ptr<replica::Replica> make_mvcc_member(const Scenario& scenario, World& world,
                                                    replica::ReplicaOptions replica) {
   etcd::Options options{.engine = kSmallEngine, .watches = kSmallWatches};
+  if (const std::int64_t pause = scenario.option("slices"); pause != 0) {
+    options.slicing = {.records = 32, .pause = milliseconds(pause), .large_commit_bytes = 2 << 10};
+    options.engine->flush_bytes = 4 << 10;  // parts of a command reach the tables
+  }
   if (scenario.option("engine") == 0) options.engine.reset();
   options.members = member_options(scenario);
   options.maintenance = maintenance_of(scenario);
@@ -48,17 +53,8 @@ std::unique_ptr<replica::Replica> make_mvcc_member(const Scenario& scenario, Wor
   return std::make_unique<etcd::Node>(world, std::move(replica), options);
 }
 
-}  // namespace
-
-System mvcc_system() {
-  System mvcc = replica_system("mvcc", {}, {"--store", "mvcc"});
-  mvcc.speaks_etcd = true;
-  mvcc.make_cluster = [](const System& self, const Scenario& scenario, sim::Options options) {
-    return std::make_unique<WithBackups<ComparedCluster, check_etcd_backups>>(
-        self, scenario, std::move(options), std::bind_front(make_mvcc_member, std::cref(scenario)));
-  };
-  if (mvcc.program) mvcc.program->make_observer = make_status_observer;
-  mvcc.workloads = {
+std::vector<Workload> mvcc_workloads() {
+  return {
       {"mvcc",
        "puts, deletes, ranges, pages and transactions over several keys, at present and past "
        "revisions, and compactions",
@@ -79,14 +75,36 @@ System mvcc_system() {
       {"unauthorised",
        "calls each method without a user, as a deleted user, and with the client id of another",
        make_unauthorised_etcd_client},
+      {"large", "fills a range, and empties it by one delete, revocation or expiry",
+       make_large_client},
+      {"past", "reads earlier revisions, which must not wait for large commands", make_past_client},
+      {"holder", "renews a short lease, which must not expire", make_holder_client},
       etcd_backup_workload(),
       operator_workload(),
       members_workload(),
   };
+}
+
+}  // namespace
+
+System mvcc_system() {
+  System mvcc = replica_system("mvcc", {}, {"--store", "mvcc"});
+  mvcc.speaks_etcd = true;
+  mvcc.make_cluster = [](const System& self, const Scenario& scenario, sim::Options options) {
+    return std::make_unique<WithBackups<ComparedCluster, check_etcd_backups>>(
+        self, scenario, std::move(options), std::bind_front(make_mvcc_member, std::cref(scenario)));
+  };
+  if (mvcc.program) mvcc.program->make_observer = make_status_observer;
+  mvcc.workloads = mvcc_workloads();
   mvcc.options = {
       {.name = "engine",
        .description = "in the simulator, 1: records are in the storage engine; 0: in memory",
        .value = 0},
+      {.name = "slices",
+       .description = "in the simulator, unless 0: commands of some dozen keys are large, and each "
+                      "of their slices takes this many milliseconds",
+       .value = 0,
+       .allowed = {0, 1000}},
       {.name = "retries",
        .description = "1: clients repeat writes whose outcome is unknown, with an id and a "
                       "sequence number. etcd does not have these",

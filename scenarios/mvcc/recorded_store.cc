@@ -81,8 +81,19 @@ bool RecordedStore::record(std::size_t index, const CallResult& result,
 }
 
 std::optional<KvAnswer> RecordedStore::ask(Yield& yield, const KvRequest& request) {
+  return send(yield, request, request);
+}
+
+std::optional<KvAnswer> RecordedStore::ask_past(Yield& yield, const KvRequest& range) {
+  KvRequest recorded = range;
+  recorded.serializable = true;
+  return send(yield, range, recorded);
+}
+
+std::optional<KvAnswer> RecordedStore::send(Yield& yield, const KvRequest& request,
+                                            const KvRequest& recorded) {
   const std::size_t index =
-      recorder_.invoked(process_, Function::kKv, "", {checker::mvcc::to_value(request)});
+      recorder_.invoked(process_, Function::kKv, "", {checker::mvcc::to_value(recorded)});
   CallResult result =
       client_.call(yield, method_of(request), to_wire(request), !may_write(request));
   std::optional<KvAnswer> answer;

@@ -21,6 +21,9 @@ class RecordedStore {
 
   // Nothing if the store has refused the request, or has not answered.
   std::optional<KvAnswer> ask(Yield& yield, const checker::mvcc::KvRequest& request);
+  // For a range that names a revision, beside large commands. It is recorded as serializable,
+  // because its header may have an old revision (nodes/etcd/past_reads.h).
+  std::optional<KvAnswer> ask_past(Yield& yield, const checker::mvcc::KvRequest& range);
   void compact(Yield& yield, std::int64_t revision);
   // False if it may not have been granted.
   bool grant(Yield& yield, std::int64_t lease, std::int64_t ttl_seconds);
@@ -36,6 +39,9 @@ class RecordedStore {
               const std::vector<checker::Value>& results, std::optional<std::int64_t> revision);
 
  private:
+  std::optional<KvAnswer> send(Yield& yield, const checker::mvcc::KvRequest& request,
+                               const checker::mvcc::KvRequest& recorded);
+
   StoreClient client_;
   Recorder& recorder_;
   std::int64_t process_;

@@ -71,6 +71,16 @@ TEST(MvccSuite, LocksHaveOneOwnerAndFenceTheirResource) {
   }
 }
 
+TEST(MvccSuite, LargeCommandsAreAtomicAndEndNoOtherLease) {
+  for (const std::string name : {"large-calm", "large-crashes"}) {
+    for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+      const RunResult result = run_file("mvcc-large/" + name, seed);
+      EXPECT_EQ(result.verdict, RunVerdict::kPass)
+          << name << " " << seed << ": " << result.sentence;
+    }
+  }
+}
+
 TEST(MvccSuite, TwoClientsBelieveThatTheyHoldALock) {
   const RunResult result = run_file("control/believed-lock", 1);
   EXPECT_EQ(result.verdict, RunVerdict::kViolation);

@@ -1,7 +1,6 @@
 #include "network/http1/head.h"
 
 #include <algorithm>
-#include <limits>
 
 #include "nodes/base/parse_number.h"
 
@@ -20,12 +19,6 @@ void for_each_element(const Headers& headers, BytesView name, const auto& take) 
       begin = end + 1;
     }
   }
-}
-
-// A number that does not fit counts as the largest one, so that it exceeds every limit.
-std::optional<std::uint64_t> parse_length(BytesView text) {
-  if (text.empty() || text.find_first_not_of("0123456789") != BytesView::npos) return std::nullopt;
-  return parse_number<std::uint64_t>(text).value_or(std::numeric_limits<std::uint64_t>::max());
 }
 
 std::optional<Malformed> check_codings(const Headers& headers) {
@@ -61,32 +54,10 @@ BytesView take_line(BytesView& head) {
   return line;
 }
 
-std::optional<Malformed> parse_headers(BytesView lines, Headers& headers) {
-  for (BytesView line = take_line(lines); !line.empty(); line = take_line(lines)) {
-    if (has_control(line)) return Malformed{400, "a header has a control character"};
-    // An indented line continues the value before it.
-    if (is_blank(line.front()) && !headers.empty()) {
-      std::string& value = headers.back().second;
-      const BytesView rest = without_spaces(line);
-      value.append(value.empty() || rest.empty() ? "" : " ").append(rest);
-      continue;
-    }
-    const BytesView name = line.substr(0, line.find(':'));
-    if (name.size() == line.size() || !is_token(name))
-      return Malformed{400, "a header is malformed; write NAME: VALUE, without spaces in NAME"};
-    headers.emplace_back(lower_case(name), without_spaces(line.substr(name.size() + 1)));
-  }
-  return std::nullopt;
-}
-
 std::optional<Malformed> parse_framing(const Headers& headers, Framing& framing) {
-  bool is_one_number = true;
-  for_each_element(headers, "content-length", [&](BytesView text) {
-    const std::optional<std::uint64_t> length = parse_length(text);
-    if (!length || (framing.length && framing.length != length)) is_one_number = false;
-    framing.length = length;
-  });
-  if (!is_one_number) return Malformed{400, "content-length must be one decimal number"};
+  // The parser of the headers has checked that all elements are the same number.
+  for_each_element(headers, "content-length",
+                   [&](BytesView text) { framing.length = parse_number<std::uint64_t>(text); });
   framing.is_chunked = has_header(headers, "transfer-encoding");
   if (!framing.is_chunked) return std::nullopt;
   if (framing.length) return Malformed{400, "use content-length or transfer-encoding, not both"};
@@ -103,13 +74,6 @@ bool lists(const Headers& headers, BytesView name, BytesView element) {
     if (lower_case(without_spaces(one.substr(0, one.find(';')))) == element) is_listed = true;
   });
   return is_listed;
-}
-
-bool is_token(BytesView text) {
-  return !text.empty() && std::ranges::all_of(text, [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           BytesView("-!#$%&'*+.^_`|~").find(c) != BytesView::npos;
-  });
 }
 
 bool has_control(BytesView text) {

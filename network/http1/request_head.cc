@@ -3,10 +3,11 @@
 #include <algorithm>
 #include <string>
 
+#include "network/http1/head_parser.h"
+
 namespace plumbline::http1 {
 namespace {
 
-constexpr Malformed kNoRequest{400, "this is no HTTP request; begin like GET /PATH HTTP/1.1"};
 constexpr BytesView kHost = "host";
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
@@ -39,18 +40,6 @@ std::optional<Malformed> check_host(const Headers& headers) {
   return std::nullopt;
 }
 
-// A later minor version counts as 1.1.
-std::optional<Malformed> take_version(BytesView version, Request& request) {
-  constexpr BytesView kName = "HTTP/";
-  if (!version.starts_with(kName)) return kNoRequest;
-  version.remove_prefix(kName.size());
-  if (version.size() != 3 || !is_digit(version[0]) || version[1] != '.' || !is_digit(version[2]))
-    return kNoRequest;
-  if (version[0] != '1') return Malformed{505, "unknown version; use HTTP/1.1"};
-  request.takes_chunks = version[2] != '0';
-  return std::nullopt;
-}
-
 // Leaves the path and the query in `url`. Returns nothing if it is no URL of HTTP.
 std::optional<BytesView> take_authority(BytesView& url) {
   for (const BytesView scheme : {BytesView("http://"), BytesView("https://")}) {
@@ -70,10 +59,8 @@ std::optional<Malformed> take_target(BytesView target, Request& request) {
   if (!target.starts_with('/') && !(is_options && target == "*")) {
     const std::optional<BytesView> authority = take_authority(target);
     if (!authority) return Malformed{400, "the target is neither /PATH nor http://HOST/PATH"};
-    // A request of HTTP/1.1 without the header stays without it, so that the server refuses it.
-    const auto is_host = [](const auto& header) { return header.first == kHost; };
-    if (std::erase_if(request.headers, is_host) != 0 || !request.takes_chunks)
-      request.headers.emplace_back(kHost, *authority);
+    std::erase_if(request.headers, [](const auto& header) { return header.first == kHost; });
+    request.headers.emplace_back(kHost, *authority);
   }
   request.path = target.substr(0, target.find('?'));
   request.query = target.substr(std::min(request.path.size() + 1, target.size()));
@@ -84,16 +71,8 @@ std::optional<Malformed> take_target(BytesView target, Request& request) {
 }  // namespace
 
 std::optional<Malformed> parse_request_head(BytesView head, Request& request, Framing& framing) {
-  const BytesView line = take_line(head);
-  const std::size_t first_space = line.find(' ');
-  const std::size_t last_space = line.rfind(' ');
-  if (first_space == last_space) return kNoRequest;
-  request.method = line.substr(0, first_space);
-  const BytesView target = line.substr(first_space + 1, last_space - first_space - 1);
-  const auto is_visible = [](unsigned char c) { return c > ' ' && c != 0x7f; };
-  if (!is_token(request.method) || !std::ranges::all_of(target, is_visible)) return kNoRequest;
-  if (auto problem = take_version(line.substr(last_space + 1), request)) return problem;
-  if (auto problem = parse_headers(head, request.headers)) return problem;
+  std::string target;
+  if (auto problem = parse_request_lines(head, request, target)) return problem;
   if (auto problem = check_host(request.headers)) return problem;
   if (auto problem = take_target(target, request)) return problem;
   if (auto problem = parse_framing(request.headers, framing)) return problem;

@@ -5,7 +5,6 @@
 #include <optional>
 
 #include "network/http1/departure.h"
-#include "network/http1/head.h"
 #include "network/http1/path.h"
 #include "nodes/base/hex.h"
 #include "nodes/fiber/wait_for_room.h"
@@ -210,8 +209,6 @@ bool Server::write_chunks(Yield& yield, Client& client, const Response& response
 }
 
 Response Server::answer(Yield& yield, Request& request) {
-  if (request.takes_chunks && !has_header(request.headers, "host"))
-    return {.status = 400, .body = "a request of HTTP/1.1 needs the header Host\n"};
   if (request.path == "*") return {};  // OPTIONS for the server as a whole
   const std::vector<std::string> path = split_path(request.path);
   const auto run = [&](std::string_view route, const auto& handle) {

@@ -60,6 +60,7 @@ TEST(RequestReader, AsksOnceForABodyThatWaits) {
 TEST(RequestReader, RefusesWhatIsNoRequest) {
   EXPECT_EQ(error_of("hello\r\n\r\n"), 400);
   EXPECT_EQ(error_of("GET /a\tb HTTP/1.1\r\n\r\n"), 400);
+  EXPECT_EQ(error_of("GET / HTTP/1.2\r\n\r\n"), 0);
   EXPECT_EQ(error_of("GET / HTTP/3.0\r\n\r\n"), 505);
   EXPECT_EQ(error_of("GET / HTTP/1.1\r\nno colon\r\n\r\n"), 400);
   EXPECT_EQ(error_of("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n"), 400);

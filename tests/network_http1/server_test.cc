@@ -185,6 +185,11 @@ TEST(Server, LeavesOutTheBodyForHead) {
   EXPECT_EQ(answer.find("value"), Bytes::npos);
 }
 
+// RFC 9112 asks for 400, but clients of 0.2.0 may omit the header.
+TEST(Server, ServesARequestWithoutHost) {
+  EXPECT_TRUE(send("GET /key/a HTTP/1.1\r\n\r\n").bytes.ends_with("value of a"));
+}
+
 TEST(Server, AnIncompleteBodyNeverLooksComplete) {
   EXPECT_TRUE(send("GET /half HTTP/1.1\r\nHost: n1\r\n\r\n").bytes.ends_with("4\r\nhalf\r\n"));
   EXPECT_TRUE(send("GET /half HTTP/1.0\r\n\r\n").reset);

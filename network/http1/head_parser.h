@@ -1,0 +1,15 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "network/http1/head.h"
+#include "network/http1/message.h"
+
+namespace plumbline::http1 {
+
+// Reads the first line and the headers of a complete head, and leaves the target as it was sent.
+// If only a header is malformed, `request` still gets its method.
+std::optional<Malformed> parse_request_lines(BytesView head, Request& request, std::string& target);
+
+}  // namespace plumbline::http1

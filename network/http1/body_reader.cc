@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "network/http1/head.h"
+#include "network/http1/head_parser.h"
 
 namespace plumbline::http1 {
 namespace {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "network/http1/body_reader.h"
-#include "network/http1/head.h"
+#include "network/http1/head_parser.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/world/address.h"
 #include "nodes/world/time_limit.h"

@@ -21,8 +21,6 @@ struct Malformed {
 std::size_t size_of_head(BytesView bytes);
 // Removes the first line from `head`, and returns it without its end.
 BytesView take_line(BytesView& head);
-// `lines` is a head without its first line. Names become lower case.
-std::optional<Malformed> parse_headers(BytesView lines, Headers& headers);
 
 // Where the body ends. With neither, a request has no body, and an answer ends with its connection.
 struct Framing {
@@ -37,8 +35,6 @@ bool has_header(const Headers& headers, BytesView name);
 // semicolon. Both arguments are in lower case.
 bool lists(const Headers& headers, BytesView name, BytesView element);
 
-// A method, or the name of a header.
-bool is_token(BytesView text);
 // A tab does not count.
 bool has_control(BytesView text);
 BytesView without_spaces(BytesView text);

@@ -44,6 +44,14 @@ class LargeClient : public StoreLoop {
     }
   }
 
+  // Faults may have left the outcome of each revocation and compaction unknown.
+  void end(Yield& yield) override {
+    const std::int64_t lease = unique_value(context_.slot.next_operation);
+    if (store_.grant(yield, lease, kTtl)) store_.revoke(yield, lease);
+    store_.compact(yield, past(1));
+    StoreLoop::end(yield);
+  }
+
   void fill(Yield& yield, std::int64_t lease) {
     for (int number = 0; number < kKeys && !context_.faults_over;) {
       std::string names[kKeysAtOnce];

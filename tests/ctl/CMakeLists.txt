@@ -4,7 +4,8 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 function(ctl_test name script)
   set(python ${Python3_EXECUTABLE})
   # These need packages of Debian's own Python: gRPC, Protobuf and a client of etcd.
-  if(script MATCHES "^(messages|partitions|partition_mistakes|etcd3|large_commands|tls_limits)$")
+  if(script MATCHES
+      "^(answers|messages|partitions|partition_mistakes|etcd3|large_commands|tls_limits)$")
     set(python /usr/bin/python3)
   endif()
   add_test(NAME ctl_${name}

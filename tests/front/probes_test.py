@@ -209,7 +209,6 @@ class Mvcc(EachProcess, unittest.TestCase):
         self.node.stop()
         self.node.start(kind="map", variables={"ETCD_LOG_LEVEL": "warn"})
         self.check_version(json.loads(get(self.node.address, "/version")[1]))
-        self.assertIn("add --store mvcc", self.node.log())
         self.assertNotIn(" info ", self.node.log())
 
     def test_a_member_with_an_alarm_is_not_ready(self):

@@ -127,7 +127,7 @@ class Limits(tls_nodes.Nodes):
         self.assertIn(value, call("Range", field(1, b"a")))
 
     def test_calls_resets_and_useless_frames_of_http2(self):
-        self.start_store()
+        self.start_store("--max-concurrent-streams=1000")
         begin = PREFACE + frame(SETTINGS)
         streams = range(1, 2 * 1001, 2)
         many = self.send(begin + b"".join(map(watch_call, streams)))
@@ -152,7 +152,7 @@ class Limits(tls_nodes.Nodes):
         self.assertNotIn("TLS failure", self.log())  # such are the checks of a load balancer
 
     def test_clients_that_do_not_read_are_disconnected(self):
-        self.start("map", *self.client_tls)
+        self.start("map", *self.client_tls, "--store=map", "--memory-mib-max=16")
         self.insist(*self.plumbctl(1, *self.trust(), "put", "a", "-"), input="x" * MIB)
         for _ in range(3):
             self.send(get_in_frame(b"a") * 60)

@@ -52,7 +52,10 @@ class Protos(installed.Case):
 
     def test_the_sources_name_exactly_the_declared_methods(self):
         for folder in FOLDERS.values():
-            named = {whole or end for source in (installed.ROOT / "nodes" / folder).rglob("*.cc")
+            sources = list((installed.ROOT / "nodes" / folder).rglob("*.cc"))
+            if folder == "etcd":  # its folder declares the health service of all stores
+                sources.append(installed.ROOT / "nodes/service/front/grpc_health.cc")
+            named = {whole or end for source in sources
                      for whole, end in METHOD.findall(source.read_text("utf-8"))
                      if not whole.startswith(BETWEEN_NODES)} - {""}
             declared = self.declared(folder)

@@ -10,6 +10,7 @@
 #include <fstream>
 #include <iterator>
 
+#include "nodes/client/admin.h"
 #include "nodes/client/kv_client.h"
 #include "tests/harness/slow/support.h"
 
@@ -130,7 +131,14 @@ TEST_F(FullDiskTest, AFullLeaderHandsOver) {
   open(three_nodes());
   if (!mount("tmpfs", "12")) GTEST_SKIP() << "mounting a small disk failed";
   start_nodes();
-  ASSERT_TRUE(loop_.run_until([&] { return cluster_->leader() == kNode; }, real::kPatience));
+  // Any node may win the first election.
+  const auto mover = client(899, [&](World& world, Yield& yield) {
+    client::Admin admin(world, {.servers = cluster_->servers()});
+    while (cluster_->leader() != kNode) {
+      admin.transfer_leadership(yield, ReplicaId(kNode.value), world.clock.now() + seconds(1));
+    }
+  });
+  ASSERT_TRUE(all_done(real::kPatience));
   fill();
   EXPECT_EQ(put(300, real::kPatience).back().fate, client::Fate::kOk);
   EXPECT_TRUE(says("refuses writes: its disk is full"));

@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,6 +36,39 @@ struct TraceArrival {
   std::uint64_t sent_after = 0;
 };
 
+// Text about a node, from when the run had `before` records. The hash does not cover it.
+struct TraceText {
+  enum class Type : std::uint8_t {
+    kLog,
+    kStderr,
+    kStatus,  // A few words that rarely change, such as "leader, term 3". It holds until the next.
+    kState,   // One line with all that the system reports of the node. It holds until the next.
+  };
+  Type type = Type::kLog;
+  std::uint64_t before = 0;
+  std::int64_t time_ns = 0;
+  std::uint64_t event = 0;
+  std::uint32_t node = 0;
+  std::string text;
+};
+
+// What the network did to a message or chunk. `record` is the number of its arrival or its loss.
+struct TraceMishap {
+  enum class Type : std::uint8_t { kLost, kDelayed, kRepeated };
+  Type type = Type::kLost;
+  std::uint64_t record = 0;
+  std::optional<std::uint32_t> fault;  // Its id. None: a chance that the scenario's network has.
+};
+
+// What the records do not show of one event of the simulator.
+struct TraceEvent {
+  std::uint64_t event = 0;
+  std::uint64_t scheduled_by = 0;  // The event that sent the message, set the timer or called.
+  std::int64_t time_ns = 0;
+  std::uint32_t node = 0;
+  std::vector<std::string> probes;  // Those that it reached.
+};
+
 // A trace describes itself: its first line says what the kinds in it mean, so that it can be read
 // without the program that wrote it.
 struct Trace {
@@ -47,7 +81,10 @@ struct Trace {
   std::map<std::uint64_t, std::string> names;
   std::vector<TraceRecord> records;    // In the order of the file, which is that of the run.
   std::vector<std::string> notes;      // What is missing of it, in words.
-  std::vector<TraceArrival> arrivals;  // Only in a complete trace.
+  std::vector<TraceArrival> arrivals;  // Only in a complete trace, like the following.
+  std::vector<TraceText> texts;
+  std::vector<TraceMishap> mishaps;
+  std::vector<TraceEvent> events;
 
   // The record's text with its numbers in place. A kind that the file does not explain is shown by
   // its number and all four numbers.

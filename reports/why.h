@@ -36,6 +36,14 @@ struct Why {
     Share without;
   };
 
+  // One line of the chain of causes.
+  struct Step {
+    std::int64_t at_ns = 0;
+    std::uint64_t event = 0;  // of the simulator; it may have no record
+    std::uint32_t node = 0;   // 0: the world
+    std::string text;         // a sentence without the time
+  };
+
   std::string verdict;
   std::string property;
   std::string trace_hash;
@@ -44,6 +52,8 @@ struct Why {
   std::optional<Rise> rise;  // the steepest; none when both curves are flat
   std::vector<Fault> faults;
   std::vector<std::int64_t> plant_ran_at_us;  // the first times, in the plants build
+  std::vector<Step> story;                    // in the order of time
+  std::vector<std::uint64_t> plant_ran_in;    // events of the story, in the plants build
 };
 
 std::string why_json(const Why& why);

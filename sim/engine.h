@@ -27,7 +27,7 @@ struct Engine {
   std::uint64_t events = 0;
 
   EventHandle post(TrueTime time, Owner owner, UniqueFunction<void()> run) {
-    return queue.push(time, owner, std::move(run));
+    return queue.push(time, owner, std::move(run), events);
   }
   void tell(NodeId node, Incarnation incarnation, const trace::Kind& kind, std::uint64_t a = 0,
             std::uint64_t b = 0, std::uint64_t c = 0, std::uint64_t d = 0) {

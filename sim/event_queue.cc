@@ -10,7 +10,8 @@ constexpr std::size_t kArity = 4;
 
 }  // namespace
 
-EventHandle EventQueue::push(TrueTime time, Owner owner, UniqueFunction<void()> run) {
+EventHandle EventQueue::push(TrueTime time, Owner owner, UniqueFunction<void()> run,
+                             std::uint64_t scheduled_by) {
   std::uint32_t slot = 0;
   if (free_.empty()) {
     slot = static_cast<std::uint32_t>(slots_.size());
@@ -22,6 +23,7 @@ EventHandle EventQueue::push(TrueTime time, Owner owner, UniqueFunction<void()> 
   Slot& place = slots_[slot];
   place.run = std::move(run);
   place.owner = owner;
+  place.scheduled_by = scheduled_by;
   const Entry entry{time.ns, next_sequence_++, slot, place.generation};
   heap_.push_back(entry);
   sift_up(heap_.size() - 1, entry);
@@ -54,7 +56,7 @@ Event EventQueue::pop() {
   PLUMB_ASSERT(!heap_.empty());
   const Entry top = heap_.front();
   Slot& slot = slots_[top.slot];
-  Event event{{top.time}, slot.owner, std::move(slot.run)};
+  Event event{{top.time}, slot.owner, std::move(slot.run), slot.scheduled_by};
   remove_top();
   free_slot(top.slot);
   return event;

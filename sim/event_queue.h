@@ -25,13 +25,15 @@ struct Event {
   TrueTime time;
   Owner owner;
   UniqueFunction<void()> run;
+  std::uint64_t scheduled_by = 0;  // the number of the event that pushed it
 };
 
 // What is to happen, ordered by (time, order of pushing). A cancelled event's function is destroyed
 // at once; its place in the heap goes when its time comes.
 class EventQueue {
  public:
-  EventHandle push(TrueTime time, Owner owner, UniqueFunction<void()> run);
+  EventHandle push(TrueTime time, Owner owner, UniqueFunction<void()> run,
+                   std::uint64_t scheduled_by = 0);
   // An event that ran or was cancelled before is left alone.
   bool cancel(EventHandle handle);
 
@@ -52,6 +54,7 @@ class EventQueue {
     UniqueFunction<void()> run;
     Owner owner;
     std::uint32_t generation = 0;
+    std::uint64_t scheduled_by = 0;
   };
 
   static bool before(const Entry& a, const Entry& b) {

@@ -39,12 +39,14 @@ struct Semantics {
 //   init=nil|0|""|unlocked|N|"text"|word   the value of every key before the first write
 //   total=100   accounts=10   negative=allowed|refused     a bank
 //   independent-keys=yes|no                 whether every value of the source is [key, value]
+//   excerpt=yes|no                          whether unknown writes may precede the history
 struct Params {
   std::optional<Value> initial;  // An unlocked lock is nil.
   std::optional<std::int64_t> total;
   std::optional<std::int64_t> accounts;
   bool negative_allowed = false;
   std::optional<bool> independent_keys;  // Nothing: the history shows it.
+  bool excerpt = false;
 
   // Words separated by commas or blanks; refused as above.
   static Result<Params> parse(std::string_view text);

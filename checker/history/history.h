@@ -14,6 +14,8 @@ struct Meta {
   std::string scenario;
   std::string seed;
   std::string semantics;
+  // The source has no invocations, so only the order within each process is known. All times are 0.
+  bool completions_only = false;
 
   friend bool operator==(const Meta&, const Meta&) = default;
 };

@@ -79,12 +79,13 @@ struct RunResult {
   checker::CheckResult checked;
   std::vector<FaultPeriod> fault_periods;
   std::map<std::string, FirstWrites> first_writes;  // by kind of fault
+  std::string stuck = {};                           // see Violation::stuck
 };
 
 // Adds up what became of the operations and of the faults.
 void add_tallies(RunResult& result, const checker::History& history, const Nemesis& nemesis);
-// Why the run is no pass although nothing was wrong: an operation type that never succeeded, or a
-// kind of fault that was drawn, can be made in this world, and never struck.
+// Why the run is no pass although nothing was wrong: an operation type that never succeeded, a
+// kind of fault that this world can make and that never struck, or only faults that it cannot make.
 std::optional<std::string> vacuous(const RunResult& result);
 
 // "12.345 s"

@@ -39,6 +39,8 @@ class SimCluster : public Cluster {
   const sim::Simulation& simulation() const { return simulation_; }
   Recorder& recorder() { return recorder_; }
   const Recorder& recorder() const { return recorder_; }
+  // The event in which the history got a call or an answer with this time, or 0.
+  std::uint64_t event_recorded_at(TrueTime time) const;
   const std::vector<ClientSlot>& clients() const { return slots_; }
   const std::vector<Server>& servers() const { return servers_; }
   bool all_clients_done() const;
@@ -164,6 +166,7 @@ class SimCluster : public Cluster {
   const Scenario& scenario_;
   sim::Simulation simulation_;
   MemoryCheck memory_;
+  std::map<TrueTime, std::uint64_t> recorded_events_;
   Recorder recorder_;
   std::vector<NodeId> nodes_;
   std::vector<Server> servers_;

@@ -74,6 +74,7 @@ class SimRun {
   void look_at_terms();
   std::optional<TrueTime> healed_at() const;
   std::optional<std::string> stuck() const;
+  std::string stuck_kind() const;
   std::string whats_stuck() const;
   std::string stuck_clients() const;
   void tally(RunResult& result) const;

@@ -13,6 +13,8 @@ struct Violation {
   std::string sentence;
   TrueTime at;
   std::uint64_t event = 0;
+  // Of a liveness failure: what is stuck, without the nodes, numbers and times of this run.
+  std::string stuck = {};
 };
 
 }  // namespace plumbline::scenarios

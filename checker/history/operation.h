@@ -109,6 +109,11 @@ class Operation {
  public:
   Function function = Function::kRead;
   Outcome outcome = Outcome::kUnknown;
+  // If the file has no times, the times above only number the events. Reports then show these
+  // lines of the file instead. Both are 0 if the times are real. operator== ignores them.
+  static constexpr std::uint32_t kNoOwnLine = 0xff'ffff;  // A shared line, or too large a number.
+  std::uint64_t call_line : 24 = 0;
+  std::uint64_t return_line : 24 = 0;
 
   friend bool operator==(const Operation& a, const Operation& b);
 };

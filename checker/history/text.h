@@ -4,10 +4,14 @@
 #include <initializer_list>
 #include <span>
 #include <string>
+#include <string_view>
 
 #include "checker/history/operation.h"
 
 namespace plumbline::checker {
+
+// Times from this one on count from 1970: no test runs for 30 years.
+inline constexpr std::int64_t kCalendarTimesFrom = 946'684'800'000'000'000;
 
 // Prints times in seconds with as few digits as tell the given ones apart, but at least three.
 class TimeText {
@@ -16,7 +20,10 @@ class TimeText {
   TimeText(std::initializer_list<std::int64_t> times)
       : TimeText(std::span<const std::int64_t>(times.begin(), times.size())) {}
 
-  std::string operator()(std::int64_t ns) const;  // "12.044 s"; "never" for kNever.
+  // "12.044 s"; "14:03:07.250 UTC" for a time since 1970; "never" for kNever.
+  std::string operator()(std::int64_t ns) const;
+  // The same for the call or the return of `operation`, but "line 12" if its file has no times.
+  std::string operator()(std::int64_t ns, const Operation& operation) const;
 
  private:
   int digits_ = 3;
@@ -25,5 +32,9 @@ class TimeText {
 std::string call_text(const Operation& operation);    // put(x, 7)
 std::string client_text(const Operation& operation);  // put(x, 7) by c1
 std::string answer_text(const Operation& operation);  // "7", "true, at revision 12", "unknown"
+// The results alone: "7". Empty if there are none, or if call_text() has them, as for the reads
+// of a transaction.
+std::string results_text(const Operation& operation);
+std::string count_text(std::uint64_t count, std::string_view noun);  // "1 process", "2 processes"
 
 }  // namespace plumbline::checker

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -28,6 +29,40 @@ struct OrderTried {
   friend bool operator==(const OrderTried&, const OrderTried&) = default;
 };
 
+// An edge of a dependency cycle: operation `from` must come before operation `to`.
+struct CycleEdge {
+  std::uint64_t from = 0;
+  std::uint64_t to = 0;
+  std::string kind;  // "ww", "wr", "rw", "session" or "real time".
+  std::string why;   // "#1 appended 5 to key x and #2 read it".
+
+  friend bool operator==(const CycleEdge&, const CycleEdge&) = default;
+};
+
+// A valid order of some of the operations on an object that is not linearizable. It agrees with
+// real time, and the model accepts each of its answers.
+struct ValidOrder {
+  struct Step {
+    std::uint64_t operation = 0;
+    std::string text;
+
+    friend bool operator==(const Step&, const Step&) = default;
+  };
+
+  std::uint64_t placed = 0;    // The number of answered operations in the order.
+  std::uint64_t answered = 0;  // The number of answered operations on the object.
+  bool longest = false;        // It is established that no valid order has more answers.
+  bool by_revision = false;    // The store's revisions gave the order, and no other was tried.
+  std::uint64_t omitted = 0;   // The number of operations of the order before `steps`.
+  std::string start;           // The model's state before `steps`.
+  std::vector<Step> steps;     // The end of the order, with the state after each operation.
+  std::vector<Step> refused;   // Operations that real time allows next, and why each cannot follow.
+
+  const std::string& last_state() const { return steps.empty() ? start : steps.back().text; }
+
+  friend bool operator==(const ValidOrder&, const ValidOrder&) = default;
+};
+
 // What one check says about one property. Operations are named by their index in the history.
 struct Report {
   Verdict verdict = Verdict::kValid;
@@ -52,6 +87,10 @@ struct Report {
   std::vector<std::string> still_possible;
   // Unknown: the operations that the search could not place within its budget.
   std::vector<std::uint64_t> undecided;
+  // The dependency cycle, if one is the proof. Each edge begins where the one before it ends.
+  std::vector<CycleEdge> cycle;
+  // For a violation of linearizability: how far a valid order gets.
+  std::optional<ValidOrder> valid_order;
 
   friend bool operator==(const Report&, const Report&) = default;
 };

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -8,6 +9,7 @@
 
 #include "checker/formats/semantics.h"
 #include "checker/history/history.h"
+#include "checker/history/own_rules.h"
 #include "checker/history/result.h"
 #include "checker/mvcc/caches.h"
 #include "checker/mvcc/options.h"
@@ -30,6 +32,10 @@ struct CheckOptions {
   MvccOptions mvcc;
   // Of caches: the same.
   mvcc::CacheOptions caches;
+  // Judges the history unless `model` names another one.
+  std::optional<OwnModel> own_model = {};
+  // They run in any case. With them, no model is guessed: it needs `model`, `level` or `own_model`.
+  std::vector<OwnCheck> own_checks = {};
 };
 
 // The one entrance: runs every check that applies and merges what they say. A history that breaks

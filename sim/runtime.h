@@ -63,6 +63,8 @@ class Runtime final : private Clock,
   SimDisk& disk() { return *disk_; }
   SimWorkers& workers() { return *workers_; }
   Timers& timers() { return timers_; }
+  // The next random number for rand() and its relatives.
+  std::uint64_t draw_for_libc() { return bits(Key("libc.random").with(libc_draws_++)); }
 
   // Runs `call` and then every fiber that is ready.
   template <class Fn>
@@ -124,6 +126,7 @@ class Runtime final : private Clock,
   Receiver receiver_;
   CloseHandler close_handler_;
   World world_;
+  std::uint64_t libc_draws_ = 0;
   bool running_ = false;
   bool ending_ = false;
 };

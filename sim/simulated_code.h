@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "nodes/base/time.h"
@@ -20,6 +21,13 @@ std::string running_context();
 bool on_simulated_worker();
 // REQUIRES: in_simulated_code().
 TrueTime simulated_time();
+
+// Whether code of a node runs, in a simulation with Options::serve_libc.
+bool serves_libc();
+// What libc returns to that node. REQUIRES: serves_libc().
+std::uint64_t served_bits();
+Instant served_instant();
+WallTime served_wall_time();
 
 struct Engine;
 struct Machine;

@@ -97,6 +97,7 @@ std::string asked_value(const Operation& op) {
     case Function::kLeaseGrant:
     case Function::kLeaseKeepAlive:
     case Function::kLeaseRevoke:
+    case Function::kOwn:
     case Function::kWatch: return edn_of(op.arguments);
   }
   return "nil";
@@ -209,7 +210,7 @@ class EdnWriter {
     const auto renamed = process_of_.find(op.process);
     const std::int64_t process = renamed == process_of_.end() ? op.process : renamed->second;
     out_ << "{:index " << entries_++ << ", :time " << time << ", :type :" << type << ", :process "
-         << process << ", :f :" << name_of(op.function);
+         << process << ", :f :" << op.name();
     if (independent_) {
       out_ << ", :value [" << key << ' ' << value << ']';
     } else {

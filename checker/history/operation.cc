@@ -46,10 +46,12 @@ constexpr std::array kFunctions = {
     FunctionInfo{Function::kLeaseRevoke, "lease-revoke", 1, 1, 0, 1},
     FunctionInfo{Function::kWatch, "watch", 1, 1, 0, kAny},
     FunctionInfo{Function::kState, "state", 0, 0, 1, 1},
+    FunctionInfo{Function::kOwn, "own", 0, kAny, 0, kAny},
 };
 
+// Without kOwn, which has no fixed name.
 constexpr auto kNames = [] {
-  std::array<std::string_view, kFunctions.size()> names;
+  std::array<std::string_view, kFunctions.size() - 1> names;
   for (std::size_t i = 0; i < names.size(); ++i) names[i] = kFunctions[i].name;
   return names;
 }();
@@ -191,6 +193,15 @@ void Operation::set_note(Text note) {
   if (note != this->note()) own_details().note = std::move(note);
 }
 
+std::string_view Operation::name() const {
+  return function == Function::kOwn ? details().own_name.view() : name_of(function);
+}
+
+void Operation::set_own_name(Text name) {
+  function = Function::kOwn;
+  own_details().own_name = std::move(name);
+}
+
 bool operator==(const Operation& a, const Operation& b) {
   return a.process == b.process && a.function == b.function && a.outcome == b.outcome &&
          a.key == b.key && a.arguments == b.arguments && a.results == b.results &&
@@ -211,7 +222,7 @@ std::string_view name_of(Outcome outcome) {
 
 std::optional<Function> function_named(std::string_view name) {
   for (const FunctionInfo& info : kFunctions) {
-    if (info.name == name) return info.function;
+    if (info.name == name && info.function != Function::kOwn) return info.function;
   }
   return std::nullopt;
 }
@@ -258,6 +269,7 @@ Effect effect_of(const Operation& op) {
     case Function::kAdd:
     case Function::kRemove:
     case Function::kKv:
+    case Function::kOwn:
     case Function::kDrain: return Effect::kMaybe;
     case Function::kDequeue: return op.results[0].is_nil() ? Effect::kNone : Effect::kSome;
     default: return Effect::kSome;

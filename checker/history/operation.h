@@ -39,6 +39,7 @@ enum class Function : std::uint8_t {
   kLeaseRevoke,
   kWatch,
   kState,
+  kOwn,  // Has a name that the user chose, and any arguments and results.
 };
 
 enum class Outcome : std::uint8_t {
@@ -83,6 +84,10 @@ class Operation {
   void set_server(Text server);
   const Text& note() const { return details().note; }
   void set_note(Text note);
+  // The name of the function, or the user's name for an operation of Function::kOwn.
+  std::string_view name() const;
+  // Makes it an operation of Function::kOwn.
+  void set_own_name(Text name);
 
  private:
   // What few operations have.
@@ -90,6 +95,7 @@ class Operation {
     std::optional<SessionSequence> session;
     Text server;
     Text note;
+    Text own_name;
     friend bool operator==(const Details&, const Details&) = default;
   };
   // A pointer to a value, compared and copied as the value; nullptr stands for the empty one.

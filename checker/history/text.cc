@@ -47,7 +47,7 @@ std::string TimeText::operator()(std::int64_t ns) const {
 }
 
 std::string call_text(const Operation& op) {
-  std::string out(name_of(op.function));
+  std::string out(op.name());
   out += "(" + op.key;
   for (const Value& argument : op.arguments) out += ", " + to_text(argument);
   return out + ")";

@@ -40,9 +40,12 @@ struct Entry {
   bool eager = false;
 };
 
+struct OwnModel;
+
 // What a user may set.
 struct ModelOptions {
   Value initial;  // What an object holds at first; nil is the model's own default.
+  const OwnModel* own = nullptr;  // For the model of own_model.h.
 };
 
 // What a store means for one key. An object serves one key of one history: it numbers the states

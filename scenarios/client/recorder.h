@@ -21,6 +21,9 @@ class Recorder {
   // Returns the operation's index, for answered(). One operation at a time per process.
   std::size_t invoked(std::int64_t process, checker::Function function, std::string key,
                       std::vector<checker::Value> arguments);
+  // The same for an operation with a name of the user's choice (checker::Function::kOwn).
+  std::size_t invoked(std::int64_t process, const std::string& name, std::string key,
+                      std::vector<checker::Value> arguments);
   // Fills in result, outcome, revision, server and note; the time is now.
   void answered(std::size_t index, checker::Operation answer);
   // `results` count only when the outcome is ok.

@@ -112,7 +112,7 @@ std::string SimRun::stuck_clients() const {
         [&](const checker::Operation& operation) { return operation.process == slot.id; });
     if (last != history.operations.rend() && last->returned_at == checker::kNever) {
       what += ", waiting since " + seconds_text(TrueTime{last->invoked_at}) +
-              " for the answer to " + std::string(checker::name_of(last->function)) + " of key " +
+              " for the answer to " + std::string(last->name()) + " of key " +
               std::string(last->key);
     }
     what += ")";

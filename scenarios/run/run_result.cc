@@ -32,7 +32,7 @@ const char* name_of(RunVerdict verdict) {
 
 void add_tallies(RunResult& result, const checker::History& history, const Nemesis& nemesis) {
   for (const checker::Operation& operation : history.operations) {
-    count(result.functions[std::string(checker::name_of(operation.function))], operation.outcome);
+    count(result.functions[std::string(operation.name())], operation.outcome);
   }
   for (const auto& [kind, tally] : nemesis.tallies()) {
     result.faults[kind] = {.drawn = tally.drawn, .struck = tally.struck};

@@ -131,6 +131,7 @@ class SimCluster : public Cluster {
   void fault_ended(const Fault& fault, bool struck) override;
 
  protected:
+  View view() const;
   virtual std::unique_ptr<Node> make_node(World& world);
   virtual bool may_start(NodeId /*node*/) const { return true; }
   // Asks a node that is up to end in good order; `done` is called when it may be killed.
@@ -160,7 +161,6 @@ class SimCluster : public Cluster {
 
   bool has_usual_disk(NodeId node) const;
   void add_clients();
-  View view() const;
 
   const System& system_;
   const Scenario& scenario_;

@@ -32,6 +32,8 @@ struct RunFile {
   std::string property;
   std::string replay;           // the command that replays it
   std::vector<Future> futures;  // in the order of their times, which differ
+  // Otherwise the file leaves out the settings of Raft that have their default values.
+  bool has_raft_settings = true;
 };
 
 // Errors as of load_scenario().

@@ -140,6 +140,8 @@ struct Swarm {
   bool damage_majority = false;
   // How many faults stay: no more than a minority of the nodes lies outside the core.
   Range stay = 0;
+  // If there are any, an empty `kinds` stands for these. The system sets them; no file has them.
+  std::vector<FaultKind> default_kinds = {};
 
   friend bool operator==(const Swarm&, const Swarm&) = default;
 };

@@ -9,7 +9,9 @@
 #include <string_view>
 #include <vector>
 
+#include "checker/check.h"
 #include "nodes/world/world.h"
+#include "scenarios/cluster/group.h"
 #include "scenarios/spec/scenario.h"
 #include "scenarios/workload/workload.h"
 
@@ -31,6 +33,8 @@ struct NodeContext {
   World& world;
   const Scenario& scenario;            // drawn: each of its options is one number
   const std::vector<Server>& servers;  // all nodes of the cluster, in order
+  // The node is none of the first members: with an empty disk, it waits until a leader adds it.
+  bool joins = false;
 
   // Where clients reach this node: what it gives to Streams::listen().
   const Address& address() const { return address_of(world.self, servers); }
@@ -86,6 +90,19 @@ struct NodeProgram {
   std::function<std::unique_ptr<Observer>(World&, const std::vector<Server>&)> make_observer;
 };
 
+// Asks the leader to do something about another node, or about itself. It runs as code of the
+// leader, and must not suspend. It may do nothing: the testbed asks until it sees the effect.
+using LeaderRequest = std::function<void(Node& leader, NodeId node)>;
+
+// How the testbed sees and changes the members of a system. All but `add_learner` are needed.
+struct MemberHooks {
+  // Sets `voters`, `learners` and `settled`, as the leader knows them.
+  std::function<Members(const Node& leader)> list = {};
+  LeaderRequest add_voter = {};  // also promotes a learner
+  LeaderRequest remove = {};
+  LeaderRequest add_learner = {};
+};
+
 // A service that the testbed can test. A name, `make_node` and a workload are enough.
 struct System {
   std::string name;  // lower-case letters, digits and dashes
@@ -120,6 +137,17 @@ struct System {
   bool has_identity = false;
   // The workloads use etcd's API, so `real --launch` can run them against other servers.
   bool speaks_etcd = false;
+
+  // What histories are held to: a model, a level, or rules of the user. By default, the strictest
+  // level of the model that fits the operations.
+  checker::CheckOptions check = {};
+  // The node's term if it acts as leader. Of several such nodes, the one of the highest term leads.
+  std::function<std::optional<std::uint64_t>(const Node&)> leader_term = {};
+  // Both need `leader_term`.
+  LeaderRequest transfer_leadership = {};
+  MemberHooks members = {};
+  // In the simulator, rand(), time() and their relatives use the node's seed and clock.
+  bool serve_libc = false;
 
   const Workload* find_workload(std::string_view workload) const;
 };

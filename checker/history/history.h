@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -7,6 +8,15 @@
 #include "checker/history/operation.h"
 
 namespace plumbline::checker {
+
+// A fault that the source of a history records, as Jepsen's nemesis does.
+struct RecordedFault {
+  std::string kind;
+  std::int64_t from = 0;
+  std::int64_t to = kNever;  // kNever if the source does not show its end.
+
+  friend bool operator==(const RecordedFault&, const RecordedFault&) = default;
+};
 
 // Where a history comes from. All of it is for the reader of a report, except `semantics`, which
 // names the model to judge by when the caller names none.
@@ -16,6 +26,7 @@ struct Meta {
   std::string semantics;
   // The source has no invocations, so only the order within each process is known. All times are 0.
   bool completions_only = false;
+  std::vector<RecordedFault> faults = {};
 
   friend bool operator==(const Meta&, const Meta&) = default;
 };

@@ -20,7 +20,7 @@ struct Engine {
   Options options;
   KeyedRandom random;
   TraceRecorder trace;
-  fiber::StackPool stacks;
+  fiber::StackPool stacks{options.stack_bytes};
   EventQueue queue;
   std::vector<Damage> damages;  // that was done, in the order of time
   TrueTime now;

@@ -29,5 +29,8 @@ RunOutcome outcome_of(const JobEnd& end);
 RunRequest prepare_trial(const Systems& systems, const RunFile& file);
 // A job that answers with the outcome of the run. `systems` outlive it.
 ForkPool::Job trial_job(const Systems& systems, RunFile file);
+// The same, and it writes the files of the run into `directory`, with the complete trace, also if
+// the run dies.
+ForkPool::Job recording_job(const Systems& systems, RunFile file, std::string directory);
 
 }  // namespace plumbline::scenarios

@@ -18,6 +18,8 @@
 
 namespace plumbline::scenarios {
 
+class SimRun;
+
 struct RunRequest {
   const System* system = nullptr;  // outlives the run
   Scenario scenario;               // drawn: complete, without a swarm
@@ -27,6 +29,8 @@ struct RunRequest {
   // Off: only what clients saw is judged, as with real processes.
   bool check_invariants = true;
   std::vector<Future> futures;  // in the order of their times
+  // Called by the constructor of the run, before the first node starts.
+  std::function<void(SimRun&)> before_start = {};
 };
 
 // One run of a drawn scenario in the simulator, from the first event to the verdict.
@@ -56,6 +60,8 @@ class SimRun {
 
   // REQUIRES: run() has come back.
   RunResult judge();
+  // Ends the run where it is, also within an event. Returns what has happened, without a verdict.
+  RunResult break_off();
   // A few lines per node: role, term, log, what it waits for.
   std::string describe_nodes() const;
   sim::Simulation& simulation() { return cluster_.simulation(); }

@@ -149,6 +149,12 @@ struct System {
   // In the simulator, rand(), time() and their relatives use the node's seed and clock.
   bool serve_libc = false;
 
+  // The size of the stack of each task in a simulated run.
+  std::size_t stack_kib = 256;
+  // A simulated run fails if one event computes or blocks for longer than this. Time in which the
+  // process waits for a processor does not count.
+  Duration event_time_max = seconds(5);
+
   const Workload* find_workload(std::string_view workload) const;
 };
 

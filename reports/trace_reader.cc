@@ -8,6 +8,7 @@
 
 #include "reports/json_fields.h"
 #include "reports/text.h"
+#include "reports/trace_details.h"
 
 namespace plumbline::reports {
 namespace {
@@ -107,13 +108,7 @@ void read_header(const Json& header, Trace& trace) {
   trace.first = count_in(header, "first");
   trace.total = count_in(header, "total");
   read_words(header, trace);
-  const auto is_count = [](const Json& number) { return number.is_number_unsigned(); };
-  for (const Json& one : member(header, "arrivals")) {
-    if (!one.is_array() || one.size() != 3 || !std::all_of(one.begin(), one.end(), is_count))
-      continue;
-    trace.arrivals.push_back(
-        {one[0].get<std::uint64_t>(), one[1].get<std::uint32_t>(), one[2].get<std::uint64_t>()});
-  }
+  read_trace_details(header, trace);
 }
 
 void read_records(std::string_view bytes, Trace& trace) {
@@ -162,6 +157,12 @@ std::string Trace::text_of(const TraceRecord& record) const {
   }
   const auto& [a, b, c, d] = record.numbers;
   return fmt::format("{} {} {} {} {}", name_of(record), a, b, c, d);
+}
+
+std::string Trace::label_of(const TraceRecord& record) const {
+  const std::string kind = name_of(record);
+  if (!kind.starts_with("net.") || kind == "net.closed") return {};
+  return filled(kind == "net.deliver" ? "{b:name}" : "{b:name}({c}, {d})", record, *this);
 }
 
 std::string Trace::who(const TraceRecord& record) const {

@@ -53,11 +53,12 @@ struct TraceText {
 };
 
 // What the network did to a message or chunk. `record` is the number of its arrival or its loss.
+// A record can have several. A message whose receiver has died meanwhile also has a TraceArrival.
 struct TraceMishap {
   enum class Type : std::uint8_t { kLost, kDelayed, kRepeated };
   Type type = Type::kLost;
   std::uint64_t record = 0;
-  std::optional<std::uint32_t> fault;  // Its id. None: a chance that the scenario's network has.
+  std::optional<std::uint32_t> fault;  // Its id. None: chance, or a receiver that has halted.
 };
 
 // What the records do not show of one event of the simulator.
@@ -65,7 +66,7 @@ struct TraceEvent {
   std::uint64_t event = 0;
   std::uint64_t scheduled_by = 0;  // The event that sent the message, set the timer or called.
   std::int64_t time_ns = 0;
-  std::uint32_t node = 0;
+  std::uint32_t node = 0;  // 0: the simulator's own event, or one that its node could not run.
   std::vector<std::string> probes;  // Those that it reached.
 };
 
@@ -84,11 +85,15 @@ struct Trace {
   std::vector<TraceArrival> arrivals;  // Only in a complete trace, like the following.
   std::vector<TraceText> texts;
   std::vector<TraceMishap> mishaps;
-  std::vector<TraceEvent> events;
+  std::vector<TraceEvent> events;                // By number. Event 0 is the start of the run.
+  std::map<std::string, std::string> labels;     // By kind of message: "term {a}, prev {b}".
+  std::map<std::uint64_t, std::string> remarks;  // By number of a record: the rest of its text.
 
   // The record's text with its numbers in place. A kind that the file does not explain is shown by
   // its number and all four numbers.
   std::string text_of(const TraceRecord& record) const;
+  // "append(term 3, prev 7)" for the sending, arrival or loss of a message; otherwise empty.
+  std::string label_of(const TraceRecord& record) const;
   std::string name_of(const TraceRecord& record) const;
   // "n3.2": node and incarnation; "world" for the world itself.
   std::string who(const TraceRecord& record) const;

@@ -210,22 +210,24 @@ void Connections::send_chunk(const Shared& connection, int side, BytesView bytes
   const bool breaks = engine_.random.chance(key.of("stream.reset"), reset_ppm);
   if (breaks)
     bytes = bytes.substr(0, engine_.random.below(key.of("stream.reset_at"), bytes.size() + 1));
+  const TrueTime when = arrival(*connection, side, key);
+  const std::uint32_t ticket = net_.note_chunk(from, peer.owner.machine, when);
   net_.send_packet(
-      from, peer.owner.machine, peer.owner, arrival(*connection, side, key),
-      [this, connection, side, blob = Blob(bytes), sent_after = engine_.trace.total()] {
-        chunk_arrived(*connection, other(side), blob.view(), sent_after);
+      from, peer.owner.machine, peer.owner, when,
+      [this, connection, side, ticket, blob = Blob(bytes), sent_after = engine_.trace.total()] {
+        chunk_arrived(*connection, other(side), blob.view(), sent_after, ticket);
       });
   if (breaks) reset(connection, side);
 }
 
 void Connections::chunk_arrived(Connection& connection, int side, BytesView bytes,
-                                std::uint64_t sent_after) {
+                                std::uint64_t sent_after, std::uint32_t ticket) {
   ConnectionEnd& end = connection.ends[side];
   if (end.broken) return;
   const Machine& machine = *machines_[end.owner.machine];
   engine_.tell(machine.id, machine.incarnation, kChunk, connection.number,
                static_cast<std::uint64_t>(side), bytes.size(), hash_bytes(bytes));
-  engine_.trace.note_arrival(machines_[connection.ends[other(side)].owner.machine]->id, sent_after);
+  net_.note_arrival(machines_[connection.ends[other(side)].owner.machine]->id, sent_after, ticket);
   end.inbox.append(bytes);
   end.reader.wake();
 }

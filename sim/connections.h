@@ -79,7 +79,8 @@ class Connections {
   Machine* find(std::string_view name) const;
   void syn_arrived(const Shared& connection, std::uint32_t server, std::uint16_t port);
   void send_chunk(const Shared& connection, int side, BytesView bytes);
-  void chunk_arrived(Connection& connection, int side, BytesView bytes, std::uint64_t sent_after);
+  void chunk_arrived(Connection& connection, int side, BytesView bytes, std::uint64_t sent_after,
+                     std::uint32_t ticket);
   void tell_freed(const Shared& connection, int side);
   // A packet without a place in the stream of bytes, from `side` to the other.
   void send_control(const Shared& connection, int side, Duration silence,

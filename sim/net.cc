@@ -7,6 +7,7 @@
 #include "sim/machine.h"
 #include "sim/runtime.h"
 #include "sim/simulated_code.h"
+#include "sim/trace_details.h"
 
 namespace plumbline::sim {
 namespace {
@@ -44,18 +45,22 @@ std::uint64_t label_hash(const Machine& from, NodeId to, const MessageLabel& lab
 
 class Net::Copy {
  public:
-  Copy(Net& net, std::uint32_t message) : net_(&net), message_(message) {}
+  Copy(Net& net, std::uint32_t message, std::uint32_t ticket)
+      : net_(&net), message_(message), ticket_(ticket) {}
   Copy(Copy&& other) noexcept
-      : net_(std::exchange(other.net_, nullptr)), message_(other.message_) {}
+      : net_(std::exchange(other.net_, nullptr)),
+        message_(other.message_),
+        ticket_(other.ticket_) {}
   Copy& operator=(Copy&&) = delete;
   ~Copy() {
     if (net_ != nullptr) net_->let_go(message_, /*delivered=*/false);
   }
-  void operator()() { std::exchange(net_, nullptr)->deliver(message_); }
+  void operator()() { std::exchange(net_, nullptr)->deliver(message_, ticket_); }
 
  private:
   Net* net_;
   std::uint32_t message_;
+  std::uint32_t ticket_;  // of Mishaps
 };
 
 void Net::add_machine(NodeId id) {
@@ -77,9 +82,13 @@ Machine* Net::find(NodeId id) const {
 Net::Link& Net::link(std::uint32_t from, std::uint32_t to) { return links_[from][to]; }
 const Net::Link& Net::link(std::uint32_t from, std::uint32_t to) const { return links_[from][to]; }
 
-void Net::drop(const Machine& from, NodeId to, const MessageLabel& label, const trace::Kind& why) {
-  engine_.tell(from.id, from.incarnation, why, to.value, engine_.trace.name(label.kind), label.a,
+void Net::drop(const Machine& from, NodeId to, const MessageLabel& label, Harm why) {
+  const trace::Kind& kind = why == Harm::kDown ? kNobody : why == Harm::kBlock ? kBlocked : kLost;
+  engine_.tell(from.id, from.incarnation, kind, to.value, engine_.trace.name(label.kind), label.a,
                label.b);
+  if (TraceDetails* details = engine_.trace.details()) {
+    details->mishaps.note_loss(engine_.trace.total() - 1, why, from.id, to);
+  }
 }
 
 void Net::send(Machine& from, NodeId to, MessageLabel label, Bytes payload) {
@@ -90,25 +99,48 @@ void Net::send(Machine& from, NodeId to, MessageLabel label, Bytes payload) {
     on_message_(from.id, label.kind, payload);
   }
   const Machine* const receiver = find(to);
-  if (receiver == nullptr || !receiver->up()) return drop(from, to, label, kNobody);
+  if (receiver == nullptr || !receiver->up()) return drop(from, to, label, Harm::kDown);
   Link& way = link(from.index, receiver->index);
-  if (way.state.blocked) return drop(from, to, label, kBlocked);
-  if (engine_.now < way.reconnects_at) return drop(from, to, label, kLost);
+  if (way.state.blocked) return drop(from, to, label, Harm::kBlock);
+  if (engine_.now < way.reconnects_at) return drop(from, to, label, Harm::kReset);
   const std::uint64_t attempt = attempts_.next(label_hash(from, to, label));
   const network::Fate fate = network::decide(
       way.settings, way.state,
       {from.id, from.incarnation, to, label.kind, label.a, label.b, attempt}, engine_.random);
-  if (fate.lost()) return drop(from, to, label, kLost);
+  if (fate.lost()) return drop(from, to, label, Harm::kLoss);
   const auto copies = static_cast<std::uint32_t>(fate.deliveries.size());
   const std::uint32_t stored = store(from, receiver->index, label, std::move(payload), copies);
-  for (const Duration delay : fate.deliveries) {
+  for (const Duration& delay : fate.deliveries) {
     way.last_arrival = std::max(way.last_arrival, engine_.now + delay);
+    std::uint32_t ticket = 0;
+    if (TraceDetails* details = engine_.trace.details()) {
+      const Duration& first = *std::min_element(fate.deliveries.begin(), fate.deliveries.end());
+      ticket = details->mishaps.note_departure({from.id, to, way.settings, way.state, engine_.now,
+                                                delay, /*is_chunk=*/false, &delay != &first});
+    }
     if (way.state.clogged) {
-      way.held.push_back({delay, /*packet=*/false, receiver->owner(), Copy(*this, stored)});
+      way.held.push_back({delay, /*packet=*/false, receiver->owner(), Copy(*this, stored, ticket),
+                          engine_.events});
     } else {
-      engine_.post(engine_.now + delay, receiver->owner(), Copy(*this, stored));
+      engine_.post(engine_.now + delay, receiver->owner(), Copy(*this, stored, ticket));
     }
   }
+}
+
+std::uint32_t Net::note_chunk(std::uint32_t from, std::uint32_t to, TrueTime arrival) {
+  TraceDetails* const details = engine_.trace.details();
+  if (details == nullptr) return 0;
+  const Link& way = link(from, to);
+  return details->mishaps.note_departure(
+      {machines_[from]->id, machines_[to]->id, way.settings, way.state, engine_.now,
+       std::max(arrival, way.packet_floor) - engine_.now, /*is_chunk=*/true});
+}
+
+void Net::note_arrival(NodeId sender, std::uint64_t sent_after, std::uint32_t ticket) {
+  TraceDetails* const details = engine_.trace.details();
+  if (details == nullptr) return;
+  engine_.trace.note_arrival(sender, sent_after);
+  details->mishaps.note_arrival(engine_.trace.total() - 1, ticket);
 }
 
 void Net::close_connections_from(const Machine& sender) {
@@ -151,12 +183,19 @@ std::uint32_t Net::store(const Machine& from, std::uint32_t to, const MessageLab
     slot = free_.back();
     free_.pop_back();
   }
-  messages_[slot] = {
-      from.id, label.kind, label.a, label.b, to, copies, std::move(payload), engine_.trace.total()};
+  messages_[slot] = {from.id,
+                     label.kind,
+                     label.a,
+                     label.b,
+                     to,
+                     copies,
+                     std::move(payload),
+                     engine_.trace.total(),
+                     machines_[to]->incarnation};
   return slot;
 }
 
-void Net::deliver(std::uint32_t message) {
+void Net::deliver(std::uint32_t message, std::uint32_t ticket) {
   // The receiver may send, which may move the store, so the payload leaves it first.
   const bool last = messages_[message].copies == 1;
   const Bytes payload = last ? std::move(messages_[message].payload) : messages_[message].payload;
@@ -165,7 +204,7 @@ void Net::deliver(std::uint32_t message) {
   const Machine& to = *machines_[stored.to];
   engine_.tell(to.id, to.incarnation, kDeliver, from.value, engine_.trace.name(stored.kind),
                hash_bytes(payload), payload.size());
-  engine_.trace.note_arrival(from, stored.sent_after);
+  note_arrival(from, stored.sent_after, ticket);
   const MessageLabel label{stored.kind, stored.a, stored.b};
   let_go(message, /*delivered=*/true);
   if (to.runtime->deliver(from, payload)) return;
@@ -179,6 +218,10 @@ void Net::let_go(std::uint32_t message, bool delivered) {
     const Machine& to = *machines_[stored.to];
     engine_.tell(to.id, to.incarnation, kStale, stored.from.value, engine_.trace.name(stored.kind),
                  stored.a, stored.b);
+    if (TraceDetails* details = engine_.trace.details()) {
+      engine_.trace.note_arrival(stored.from, stored.sent_after);
+      details->mishaps.note_loss_by_death(engine_.trace.total() - 1, to.id, stored.receiver);
+    }
   }
   if (--stored.copies > 0) return;
   stored.payload = {};
@@ -189,7 +232,8 @@ void Net::send_packet(std::uint32_t from, std::uint32_t to, Owner owner, TrueTim
                       UniqueFunction<void()> arrive) {
   Link& way = link(from, to);
   if (way.state.clogged || way.state.blocked) {
-    way.held.push_back({arrival - engine_.now, /*packet=*/true, owner, std::move(arrive)});
+    way.held.push_back(
+        {arrival - engine_.now, /*packet=*/true, owner, std::move(arrive), engine_.events});
   } else {
     engine_.post(std::max(arrival, way.packet_floor), owner, std::move(arrive));
   }
@@ -227,7 +271,7 @@ void Net::release(Link& way) {
       arrival = std::max(arrival, way.packet_floor);
       way.packet_floor = arrival;
     }
-    engine_.post(arrival, held.owner, std::move(held.arrive));
+    engine_.queue.push(arrival, held.owner, std::move(held.arrive), held.sent_in);
   }
 }
 

@@ -10,6 +10,7 @@
 
 namespace plumbline::sim {
 
+enum class Harm;
 struct Machine;
 
 // The wires between machines: what is sent over them, and what becomes of it. Messages are
@@ -38,6 +39,10 @@ class Net {
                    UniqueFunction<void()> arrive);
   // A packet's delay under the link as it is now. Loss costs a retransmission, not the packet.
   Duration packet_delay(std::uint32_t from, std::uint32_t to, const Key& key);
+  // For a complete trace: returns the ticket of Mishaps for a chunk that is sent now.
+  std::uint32_t note_chunk(std::uint32_t from, std::uint32_t to, TrueTime arrival);
+  // The last record is the arrival of what has this ticket.
+  void note_arrival(NodeId sender, std::uint64_t sent_after, std::uint32_t ticket);
 
   void set_state(std::uint32_t from, std::uint32_t to, const network::LinkState& state);
   const network::LinkState& state(std::uint32_t from, std::uint32_t to) const;
@@ -54,6 +59,7 @@ class Net {
     std::uint32_t copies = 0;
     Bytes payload;
     std::uint64_t sent_after = 0;  // trace records
+    Incarnation receiver;
   };
   // One copy of a message on its way. Dropped without delivery when the incarnation it was meant
   // for has ended.
@@ -64,6 +70,7 @@ class Net {
     bool packet;     // of a stream: must not overtake the packet before it
     Owner owner;
     UniqueFunction<void()> arrive;
+    std::uint64_t sent_in;  // the number of the event
   };
   struct Link {
     network::LinkState state;
@@ -79,10 +86,10 @@ class Net {
   const Link& link(std::uint32_t from, std::uint32_t to) const;
   bool close_connection(const Machine& from, const Machine& to);
   void release(Link& link);
-  void drop(const Machine& from, NodeId to, const MessageLabel& label, const trace::Kind& why);
+  void drop(const Machine& from, NodeId to, const MessageLabel& label, Harm why);
   std::uint32_t store(const Machine& from, std::uint32_t to, const MessageLabel& label,
                       Bytes payload, std::uint32_t copies);
-  void deliver(std::uint32_t message);
+  void deliver(std::uint32_t message, std::uint32_t ticket);
   void let_go(std::uint32_t message, bool delivered);
 
   Engine& engine_;

@@ -8,37 +8,13 @@
 #include <fstream>
 
 #include "nodes/base/hex.h"
+#include "sim/trace_details.h"
+#include "sim/trace_json.h"
 
 namespace plumbline::sim {
 namespace {
 
 constexpr std::uint64_t kReservedMax = 1 << 20;  // records
-
-// Unlike quote_json(), this writes each control character as a number, and replaces no byte.
-std::string as_json(std::string_view text) {
-  std::string result = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') result.push_back('\\');
-    if (static_cast<unsigned char>(c) < 0x20) {
-      result += "\\u00" + to_hex({&c, 1});
-    } else {
-      result.push_back(c);
-    }
-  }
-  return result + "\"";
-}
-
-template <class Items, class Each>
-std::string json_list(const Items& items, Each&& each) {
-  std::string text = "[";
-  for (const auto& item : items) {
-    const std::string one = each(item);
-    if (one.empty()) continue;
-    if (text.size() > 1) text.push_back(',');
-    text.append(one);
-  }
-  return text + "]";
-}
 
 std::string milliseconds_text(std::uint64_t value) {
   const auto ns = static_cast<std::int64_t>(value);
@@ -57,6 +33,7 @@ TraceRecorder::TraceRecorder(std::uint64_t seed, TraceMemory memory)
   // Pages that no record reaches cost nothing, unlike the copies of a growing vector.
   if (memory.keep == TraceMemory::Keep::kLast)
     records_.reserve(std::min(memory.count, kReservedMax));
+  if (memory.keep == TraceMemory::Keep::kAll) details_ = std::make_shared<TraceDetails>();
 }
 
 void TraceRecorder::record(const trace::Kind& kind, const TraceRecord& record) {
@@ -85,6 +62,7 @@ void TraceRecorder::reached(const trace::Probe& probe) {
   const std::size_t index = probe.index();
   if (index >= probes_.size()) probes_.resize(index + 1);
   ++probes_[index];
+  if (details_) details_->reached.emplace(details_->events.size() - 1, index);
 }
 
 std::uint64_t TraceRecorder::name(std::string_view word) {
@@ -182,6 +160,7 @@ std::string TraceRecorder::header() const {
         const std::uint64_t count = index < probes_.size() ? probes_[index] : 0;
         return "{\"name\":" + as_json(probe->name()) + ",\"count\":" + std::to_string(count) + "}";
       });
+  if (details_) line += details_->json_members();
   if (arrivals_.empty()) return line + "}";
   return line + ",\"arrivals\":" +
          json_list(arrivals_,
@@ -192,12 +171,17 @@ std::string TraceRecorder::header() const {
          "}";
 }
 
+std::string TraceRecorder::bytes() const {
+  const std::vector<TraceRecord> records = kept();
+  std::string content = header() + '\n';
+  content.append(reinterpret_cast<const char*>(records.data()),
+                 records.size() * sizeof(TraceRecord));
+  return content;
+}
+
 Status TraceRecorder::write(const std::string& path) const {
   std::ofstream file(path, std::ios::binary | std::ios::trunc);
-  const std::vector<TraceRecord> records = kept();
-  file << header() << '\n';
-  file.write(reinterpret_cast<const char*>(records.data()),
-             static_cast<std::streamsize>(records.size() * sizeof(TraceRecord)));
+  file << bytes();
   file.flush();
   if (!file) return Error{Errc::kIo, "cannot write " + path};
   return {};

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,6 +15,8 @@
 #include "sim/trace_format.h"
 
 namespace plumbline::sim {
+
+struct TraceDetails;
 
 // Takes everything that happens in a run: hashes it, keeps what it was told to keep, counts probes.
 // What is kept and counted never changes the hash.
@@ -28,6 +31,8 @@ class TraceRecorder {
     if (memory_.keep != TraceMemory::Keep::kAll) return;
     arrivals_.push_back({total_ - 1, sender.value, sent_after});
   }
+  // Null unless the trace is complete (Keep::kAll). Copies of the recorder share the details.
+  TraceDetails* details() const { return details_.get(); }
   void reached(const trace::Probe& probe);
   // The word that a record may mention by the number returned; remembered for readers, not hashed.
   std::uint64_t name(std::string_view word);
@@ -50,6 +55,8 @@ class TraceRecorder {
 
   // The header line of TRACE_FORMAT.md, without its '\n'.
   std::string header() const;
+  // The content of trace.bin.
+  std::string bytes() const;
   Status write(const std::string& path) const;
 
  private:
@@ -69,6 +76,7 @@ class TraceRecorder {
   std::map<std::uint64_t, const trace::Kind*> kinds_;
   std::map<std::uint64_t, std::string> names_;
   std::map<std::uint32_t, std::string> nodes_;
+  std::shared_ptr<TraceDetails> details_;
 };
 
 }  // namespace plumbline::sim

@@ -9,6 +9,7 @@
 #include "sim/net.h"
 #include "sim/runtime.h"
 #include "sim/simulated_code.h"
+#include "sim/trace_details.h"
 
 namespace plumbline::sim {
 namespace {
@@ -50,6 +51,7 @@ Simulation::~Simulation() {
   after_event_ = {};
   on_halt_ = {};
   net_->set_on_message({});
+  if (TraceDetails* details = trace().details()) details->mishaps.set_find_fault({});
   for (const auto& machine : machines_) {
     if (machine->up()) unwind(*machine, CrashKind::kProcess);
     machine->held.clear();
@@ -141,6 +143,7 @@ void Simulation::take_down(Machine& m, CrashKind kind) {
   const bool by_itself = std::exchange(m.was_halted, false);
   const trace::Kind& how = kind == CrashKind::kPower ? kPowerLoss : by_itself ? kStopped : kKill;
   engine_->tell(m.id, m.incarnation, how);
+  if (TraceDetails* details = trace().details()) details->mishaps.note_death(m.id, m.incarnation);
   unwind(m, kind);
   if (kind == CrashKind::kProcess) net_->close_connections_from(m);
   m.held.clear();
@@ -176,6 +179,9 @@ void Simulation::pause(NodeId id) {
   if (!m.up() || m.paused) return;
   engine_->tell(id, m.incarnation, kPause);
   m.paused = true;
+  if (TraceDetails* details = trace().details()) {
+    for (const Event& event : m.held) details->mishaps.note_held(id, event.time, m.paused);
+  }
 }
 
 void Simulation::resume(NodeId id) {
@@ -359,6 +365,9 @@ bool Simulation::step() {
   PLUMB_ASSERT(event.time >= engine_->now, "time goes back");
   engine_->now = event.time;
   ++engine_->events;
+  if (TraceDetails* details = trace().details()) {
+    details->events.push_back({event.time, event.scheduled_by, {}});
+  }
   dispatch(event);
   return true;
 }
@@ -368,10 +377,14 @@ void Simulation::dispatch(Event& event) {
   Machine& m = *machines_[event.owner.machine];
   if (!m.up() || m.incarnation.value != event.owner.incarnation) return;
   if (m.paused || engine_->now < m.busy_until || !m.held.empty()) return hold(m, event);
+  if (TraceDetails* details = trace().details()) details->events.back().node = m.id;
   run_in_node(m, event.run);
 }
 
 void Simulation::hold(Machine& m, Event& event) {
+  if (TraceDetails* details = trace().details()) {
+    details->mishaps.note_held(m.id, event.time, m.paused);
+  }
   m.held.push_back(std::move(event));
   if (!m.paused) arm_release(m);
 }
@@ -389,7 +402,13 @@ void Simulation::release_held(Machine& m) {
   if (m.paused || m.held.empty()) return;
   Event event = std::move(m.held.front());
   m.held.pop_front();
+  TraceDetails* const details = trace().details();
+  if (details != nullptr) {
+    details->events.back() = {engine_->now, event.scheduled_by, m.id};
+    details->mishaps.begin_release(m.id, event.time);
+  }
   run_in_node(m, event.run);
+  if (details != nullptr) details->mishaps.end_release();
   if (m.up() && !m.paused) arm_release(m);
 }
 

@@ -42,6 +42,7 @@ class Nemesis {
   std::set<NodeId> outside() const;
 
   std::map<FaultKind, Tally> tallies() const;
+  const Torment& torment() const { return torment_; }
 
  private:
   struct Planned {

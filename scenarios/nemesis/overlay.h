@@ -35,6 +35,9 @@ class Overlay {
     for (const auto& [fault, effect] : found->second) faults.push_back(fault);
     return faults;
   }
+  std::map<std::uint32_t, Effect> effects_on(const Target& target) const {
+    return has(target) ? layers_.at(target) : std::map<std::uint32_t, Effect>();
+  }
   // Takes the fault's effects away, and returns them.
   std::map<Target, Effect> take_all(std::uint32_t fault) {
     std::map<Target, Effect> taken;

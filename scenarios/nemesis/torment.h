@@ -88,6 +88,18 @@ class Torment {
   // Starts a node that stopped itself, unless a fault holds it down.
   void start_if_free(NodeId node);
 
+  // The faults that are in force, by their ids.
+  std::map<std::uint32_t, LinkFault> faults_on_link(NodeId from, NodeId to) const {
+    return links_.effects_on({from, to});
+  }
+  std::vector<std::uint32_t> faults_holding_down(NodeId node) const {
+    return held_down_.faults_of(node);
+  }
+  std::vector<std::uint32_t> faults_pausing(NodeId node) const { return paused_.faults_of(node); }
+  std::vector<std::uint32_t> faults_slowing(NodeId node) const {
+    return processors_.faults_of(node);
+  }
+
  private:
   using Link = std::pair<NodeId, NodeId>;
   using DamagedCall = std::pair<NodeId, std::uint64_t>;  // of a node, and the how many-eth

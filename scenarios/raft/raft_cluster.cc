@@ -4,6 +4,7 @@
 
 #include "nodes/fiber/fiber.h"
 #include "nodes/log/snapshot_store.h"
+#include "nodes/raft/describe.h"
 #include "scenarios/raft/operator_workload.h"
 #include "scenarios/raft/other_store.h"
 #include "scenarios/raft/replica_of.h"
@@ -238,6 +239,24 @@ std::uint64_t RaftCluster::signature() const {
     if (member != nullptr) cores.push_back(member->core());
   }
   return signature_of(cores);
+}
+
+std::string RaftCluster::status_of(NodeId node) const {
+  const std::vector<GroupId> all = invariants_.groups();
+  std::string status = replica_on(node) == nullptr ? "recovering" : "running";
+  std::string led;
+  for (const GroupId group : all) {
+    const replica::Group* const member = member_on(node, group);
+    if (member == nullptr) continue;
+    const raft::Raft& core = *member->core();
+    if (group == GroupId(1)) {
+      status =
+          std::string(raft::name_of(core.role())) + ", term " + std::to_string(core.term().value);
+    } else if (core.role() == raft::Role::kLeader) {
+      led += (led.empty() ? "; leads group " : ", ") + std::to_string(group.value);
+    }
+  }
+  return status + led;
 }
 
 std::string RaftCluster::describe(NodeId node) const {

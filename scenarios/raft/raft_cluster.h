@@ -55,6 +55,7 @@ class RaftCluster : public SimCluster, public Group {
   std::optional<Violation> violation() const override;
   void add_to(RunResult& result) const override;
   std::string describe(NodeId node) const override;
+  std::string status_of(NodeId node) const override;
   std::uint64_t signature() const override;
 
   bool may_halt(NodeId node, const std::string& reason) const override;

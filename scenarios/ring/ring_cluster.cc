@@ -172,6 +172,13 @@ void RingCluster::after_event(NodeId node) {
        "in epoch " + std::to_string(record.epoch) + ", " + name_of(node) + " " + *wrong);
 }
 
+std::string RingCluster::status_of(NodeId node) const {
+  const ring::Node* const running = ring_node(node);
+  if (running == nullptr) return "discovery";
+  return std::string(running->local().state().whole ? "serving" : "filling") + ", epoch " +
+         std::to_string(running->metrics().epoch);
+}
+
 std::string RingCluster::describe(NodeId node) const {
   const ring::Node* const running = ring_node(node);
   if (running == nullptr) return "discovery";

@@ -25,6 +25,7 @@ class RingCluster final : public SimCluster {
   void after_event(NodeId node) override;
   std::optional<Violation> violation() const override { return violation_; }
   std::string describe(NodeId node) const override;
+  std::string status_of(NodeId node) const override;
   bool may_halt(NodeId node, const std::string& reason) const override;
   bool has_recovered(const std::set<NodeId>& outside) const override;
   std::string not_recovered(const std::set<NodeId>& outside) const override;

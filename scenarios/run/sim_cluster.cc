@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "scenarios/run/peer_ports.h"
+#include "scenarios/run/short_status.h"
 #include "scenarios/run/sim_directory.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/workload/stalling_streams.h"
@@ -236,6 +237,11 @@ void SimCluster::after_event(NodeId) {
 
 std::string SimCluster::describe(NodeId node) const {
   return system_.status ? system_.status(*simulation_.node(node)) : "running";
+}
+
+std::string SimCluster::status_of(NodeId node) const {
+  const std::string line = system_.status ? describe(node) : "";
+  return shorten_status(line, leader() == node ? "leader" : "running");
 }
 
 std::uint64_t SimCluster::signature() const {

@@ -71,6 +71,8 @@ class SimCluster : public Cluster {
   virtual void add_to(RunResult& /*result*/) const {}
   // One line about a node that is up.
   virtual std::string describe(NodeId node) const;
+  // A few words about a node that is up, which rarely change: "leader, term 3".
+  virtual std::string status_of(NodeId node) const;
 
   // The kind of state that the nodes are in (System::signature). By default: how many are up.
   virtual std::uint64_t signature() const;

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "scenarios/run/sim_details.h"
+#include "sim/trace_details.h"
+
 namespace plumbline::scenarios {
 namespace {
 
@@ -68,11 +71,20 @@ SimRun::SimRun(const RunRequest& request)
       nemesis_(cluster_, scenario_.faults),
       futures_(request.futures) {
   sim::Simulation& simulation = cluster_.simulation();
-  if (request.check_invariants) {
-    simulation.set_after_event([this](NodeId node) {
-      cluster_.after_event(node);
-      cluster_.memory().after_event(node);
+  sim::TraceDetails* const details = simulation.trace().details();
+  if (details != nullptr) {
+    details->labels.insert(request.system->labels.begin(), request.system->labels.end());
+    details->mishaps.set_find_fault([this](sim::Harm harm, NodeId from, NodeId to) {
+      return find_harming_fault(cluster_, nemesis_.torment(), harm, from, to);
     });
+  }
+  simulation.set_after_event([this, details, checks = request.check_invariants](NodeId node) {
+    if (details != nullptr) record_node_state(cluster_, node);
+    if (!checks) return;
+    cluster_.after_event(node);
+    cluster_.memory().after_event(node);
+  });
+  if (request.check_invariants) {
     simulation.set_on_message([this](NodeId from, std::string_view kind, BytesView payload) {
       cluster_.message_sent(from, kind, payload);
     });

@@ -155,6 +155,10 @@ struct System {
   // process waits for a processor does not count.
   Duration event_time_max = seconds(5);
 
+  // For reports: what the two numbers of a MessageLabel mean, by its kind. With
+  // {"append", "term {a}, prev {b}"}, a message reads "append(term 3, prev 7)".
+  std::map<std::string, std::string> labels = {};
+
   const Workload* find_workload(std::string_view workload) const;
 };
 

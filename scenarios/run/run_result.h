@@ -88,6 +88,8 @@ void add_tallies(RunResult& result, const checker::History& history, const Nemes
 // kind of fault that this world can make and that never struck, or only faults that it cannot make.
 std::optional<std::string> vacuous(const RunResult& result);
 
+// "kill, pause"
+std::string names_of(const std::vector<FaultKind>& kinds);
 // "12.345 s"
 std::string seconds_text(TrueTime time);
 

@@ -104,6 +104,9 @@ class SimRun {
 // When the final phase of a run begins, and clients take their last reads.
 Duration final_phase_of(const Scenario& scenario);
 
+// The kinds of faults that the cluster of this request can make. Starts no node.
+std::set<FaultKind> possible_kinds(const RunRequest& request);
+
 // The simulator's settings that a scenario stands for.
 sim::Options sim_options(const RunRequest& request);
 

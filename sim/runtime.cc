@@ -1,6 +1,7 @@
 #include "sim/runtime.h"
 
 #include "sim/disk.h"
+#include "sim/trace_details.h"
 #include "sim/workers.h"
 
 namespace plumbline::sim {
@@ -211,6 +212,14 @@ std::uint64_t Runtime::below(const Key& key, std::uint64_t bound) {
 void Runtime::emit(const trace::Kind& kind, std::uint64_t a, std::uint64_t b, std::uint64_t c,
                    std::uint64_t d) {
   if (!ending_) engine_.tell(machine_.id, machine_.incarnation, kind, a, b, c, d);
+}
+
+void Runtime::log(std::string_view text) {
+  TraceDetails* const details = engine_.trace.details();
+  if (details == nullptr || ending_) return;
+  if (details->collect_output) details->collect_output(std::nullopt);
+  details->texts.add_lines(TextType::kLog, machine_.id,
+                           {engine_.trace.total(), engine_.now, engine_.events}, text);
 }
 
 void Runtime::reached(const trace::Probe& probe) {

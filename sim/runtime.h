@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "nodes/fiber/fiber.h"
+#include "nodes/trace/text_sink.h"
 #include "nodes/world/world.h"
 #include "sim/connections.h"
 #include "sim/engine.h"
@@ -53,7 +54,7 @@ class Runtime final : private Clock,
                       private Transport,
                       private Streams,
                       private Random,
-                      private trace::Sink {
+                      private trace::TextSink {
  public:
   Runtime(Engine& engine, Net& net, Connections& connections, Machine& machine);
   ~Runtime() override;
@@ -114,6 +115,7 @@ class Runtime final : private Clock,
   void emit(const trace::Kind& kind, std::uint64_t a, std::uint64_t b, std::uint64_t c,
             std::uint64_t d) override;
   void reached(const trace::Probe& probe) override;
+  void log(std::string_view text) override;
 
   Engine& engine_;
   Net& net_;

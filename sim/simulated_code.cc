@@ -6,6 +6,7 @@
 #include "sim/engine.h"
 #include "sim/machine.h"
 #include "sim/runtime.h"
+#include "sim/trace_details.h"
 
 namespace plumbline::sim {
 namespace {
@@ -16,6 +17,12 @@ thread_local bool simulated = false;
 thread_local bool on_worker = false;
 thread_local const Engine* running_engine = nullptr;
 thread_local const Machine* running_machine = nullptr;
+
+void pass_output_to(const Engine& engine, const Machine* next) {
+  const TraceDetails* const details = engine.trace.details();
+  if (details == nullptr || !details->collect_output) return;
+  details->collect_output(next == nullptr ? NodeId() : next->id);
+}
 
 }  // namespace
 
@@ -45,6 +52,7 @@ SimWorkers& running_workers() {
 
 SimulatedCodeScope::SimulatedCodeScope(const Engine& engine, const Machine& machine)
     : flag_before_(simulated), engine_before_(running_engine), machine_before_(running_machine) {
+  pass_output_to(engine, &machine);
   simulated = true;
   running_engine = &engine;
   running_machine = &machine;
@@ -52,6 +60,7 @@ SimulatedCodeScope::SimulatedCodeScope(const Engine& engine, const Machine& mach
 
 SimulatedCodeScope::~SimulatedCodeScope() {
   simulated = flag_before_;
+  pass_output_to(*running_engine, machine_before_);
   running_engine = engine_before_;
   running_machine = machine_before_;
 }

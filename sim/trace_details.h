@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -28,6 +30,9 @@ struct TraceDetails {
   std::map<std::string, std::string> labels;
   // By number of a record, what readers append to its text.
   std::map<std::uint64_t, std::string> remarks;
+  // If set, it adds to `texts` what the process has printed. It is called before each record and
+  // log line, and with `next` before that node's code runs. Node 0 is the simulator.
+  std::function<void(std::optional<NodeId> next)> collect_output;
 
   // The members of the header, each after a comma.
   std::string json_members() const;

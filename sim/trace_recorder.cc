@@ -37,6 +37,7 @@ TraceRecorder::TraceRecorder(std::uint64_t seed, TraceMemory memory)
 }
 
 void TraceRecorder::record(const trace::Kind& kind, const TraceRecord& record) {
+  if (details_ && details_->collect_output) details_->collect_output(std::nullopt);
   hash_ = XXH3_64bits_withSeed(&record, sizeof record, hash_);
   ++total_;
   if (seen_[kind.id % seen_.size()] != &kind) note(kind);

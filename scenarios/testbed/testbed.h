@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "nodes/fiber/fiber.h"
+#include "nodes/world/log.h"
 #include "scenarios/system/system.h"
 #include "scenarios/testbed/requests.h"
 #include "scenarios/workload/client_loop.h"

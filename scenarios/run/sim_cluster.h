@@ -34,6 +34,7 @@ class SimCluster : public Cluster {
   // REQUIRES: the scenario is drawn, and the system has what it names. Both outlive the cluster.
   SimCluster(const System& system, const Scenario& scenario, sim::Options options);
 
+  const System& system() const { return system_; }
   const Scenario& scenario() const { return scenario_; }
   sim::Simulation& simulation() { return simulation_; }
   const sim::Simulation& simulation() const { return simulation_; }

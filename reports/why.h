@@ -53,16 +53,18 @@ struct Why {
   std::vector<Fault> faults;
   std::vector<std::int64_t> plant_ran_at_us;  // the first times, in the plants build
   std::vector<Step> story;                    // in the order of time
-  std::vector<std::uint64_t> plant_ran_in;    // events of the story, in the plants build
+  std::vector<std::uint64_t> plant_ran_in;    // all such events
 };
 
 std::string why_json(const Why& why);
 // Nothing unless the text is such a file.
 std::optional<Why> parse_why(const std::string& text);
 
-// For a terminal.
+// For a terminal: the story, and then the futures.
+std::string story_text(const Why& why);
 std::string why_text(const Why& why);
-// For the page of the run.
+// The same for the page of the run.
+std::string story_section(const Why& why);
 std::string why_section(const Why& why);
 
 }  // namespace plumbline::reports

@@ -99,6 +99,29 @@ std::string curves_figure(const Why& why) {
 
 }  // namespace
 
+std::string story_text(const Why& why) {
+  if (why.story.empty())
+    return "This run has no complete trace, and so no story. Shrink it first.\n\n";
+  std::string out = "The chain of causes:\n";
+  for (const Why::Step& step : why.story) {
+    out += fmt::format("{:>12}  {}\n", us_text(step.at_ns / 1'000), plain(step.text));
+  }
+  return out + "\n";
+}
+
+std::string story_section(const Why& why) {
+  if (why.story.empty()) return "";
+  std::string html =
+      "<p>The run does not fail in this way without any one of the faults named here. The other "
+      "steps "
+      "are a selection of the events that happened before the failure.</p>\n<ol class=\"story\">\n";
+  for (std::size_t i = 0; i < why.story.size(); ++i) {
+    html += fmt::format("<li data-step=\"{}\"><span class=\"dim\">{}</span> {}</li>\n", i,
+                        us_text(why.story[i].at_ns / 1'000), markup(why.story[i].text));
+  }
+  return section("story", "The chain of causes", html + "</ol>\n");
+}
+
 std::string why_text(const Why& why) {
   std::string out = fmt::format(
       "{}, {}\n{}\nFutures that fail in the same way, with 95 % confidence intervals:\n\n",

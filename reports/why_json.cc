@@ -28,6 +28,21 @@ Json curve_json(const Why::Curve& curve) {
   return json;
 }
 
+Json story_json(const std::vector<Why::Step>& story) {
+  Json json = Json::array();
+  for (const Why::Step& step : story) {
+    json.push_back(
+        {{"at_ns", step.at_ns}, {"event", step.event}, {"node", step.node}, {"text", step.text}});
+  }
+  return json;
+}
+
+Why::Step step_in(const Json& json) {
+  return {static_cast<std::int64_t>(std::min(count_in(json, "at_ns"), kTimeUsMax * 1'000)),
+          count_in(json, "event"), static_cast<std::uint32_t>(count_in(json, "node")),
+          text_in(json, "text")};
+}
+
 Share share_in(const Json& json) { return {count_in(json, "failed"), count_in(json, "futures")}; }
 
 std::int64_t time_in(const Json& json) {
@@ -60,6 +75,7 @@ std::string why_json(const Why& why) {
                {"verdict", why.verdict},
                {"property", why.property},
                {"trace_hash", why.trace_hash},
+               {"story", story_json(why.story)},
                {"planned_faults", curve_json(why.planned_faults)},
                {"new_faults", curve_json(why.new_faults)},
                {"steepest_rise", nullptr},
@@ -80,6 +96,7 @@ std::string why_json(const Why& why) {
                               {"without", share_json(fault.without)}});
   }
   if (!why.plant_ran_at_us.empty()) json["plant_ran_at_us"] = why.plant_ran_at_us;
+  if (!why.plant_ran_in.empty()) json["plant_ran_in"] = why.plant_ran_in;
   return dumped(json, 1) + "\n";
 }
 
@@ -103,6 +120,10 @@ std::optional<Why> parse_why(const std::string& text) {
   for (const Json& time : member(json, "plant_ran_at_us")) {
     if (time.is_number_integer()) why.plant_ran_at_us.push_back(time.get<std::int64_t>());
   }
+  for (const Json& event : member(json, "plant_ran_in")) {
+    if (event.is_number_unsigned()) why.plant_ran_in.push_back(event.get<std::uint64_t>());
+  }
+  for (const Json& step : member(json, "story")) why.story.push_back(step_in(step));
   return why;
 }
 

@@ -90,6 +90,7 @@ void take_verdict(const Json& json, const std::string& file, RunFiles& run) {
     run.property = property;
   }
   run.sentence = text_in(json, "sentence");
+  run.death = death_in(json);
   run.at_ns = nanoseconds_in(json, "at_ms");
   if (member(json, "at_event").is_number()) run.at_event = count_in(json, "at_event");
   if (member(json, "reports").is_array()) take_reports(member(json, "reports"), file, run);

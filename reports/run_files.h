@@ -9,6 +9,7 @@
 #include "checker/history/history.h"
 #include "checker/history/result.h"
 #include "checker/verdict/verdict.h"
+#include "reports/death.h"
 #include "reports/seed_verdict.h"
 #include "reports/trace_reader.h"
 #include "reports/why.h"
@@ -49,6 +50,7 @@ struct RunFiles {
   Trace trace;
   std::vector<std::string> notes;
   std::optional<Why> why;
+  std::optional<Death> death;
 
   // The first report that is not valid; nullptr if no checker complained.
   const checker::Report* finding() const;

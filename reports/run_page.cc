@@ -96,6 +96,8 @@ std::string what_went_wrong(const RunFiles& run) {
     html += witness_table(run.history, finding->witness) +
             witness_drawn(run.history, finding->witness, broken_in_all(*finding)) +
             argument_and_orders(run.history, *finding);
+  } else if (run.death) {
+    html += death_html(*run.death);
   } else {
     html +=
         "<p>No client operations prove this violation. The trace below shows the run up to "

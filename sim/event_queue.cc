@@ -1,4 +1,5 @@
 #include "sim/event_queue.h"
+#include "sim/vitals.h"
 
 #include <algorithm>
 
@@ -12,6 +13,11 @@ constexpr std::size_t kArity = 4;
 
 EventHandle EventQueue::push(TrueTime time, Owner owner, UniqueFunction<void()> run,
                              std::uint64_t scheduled_by) {
+  // Here the stack shows the code that keeps the time from moving.
+  if (vitals != nullptr && time == vitals->now &&
+      ++vitals->scheduled_for_now == kScheduledForNowMax) {
+    vitals->on_standstill();
+  }
   std::uint32_t slot = 0;
   if (free_.empty()) {
     slot = static_cast<std::uint32_t>(slots_.size());

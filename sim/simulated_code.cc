@@ -7,6 +7,7 @@
 #include "sim/machine.h"
 #include "sim/runtime.h"
 #include "sim/trace_details.h"
+#include "sim/vitals.h"
 
 namespace plumbline::sim {
 namespace {
@@ -22,6 +23,13 @@ void pass_output_to(const Engine& engine, const Machine* next) {
   const TraceDetails* const details = engine.trace.details();
   if (details == nullptr || !details->collect_output) return;
   details->collect_output(next == nullptr ? NodeId() : next->id);
+}
+
+void set_running_machine(const Machine* machine) {
+  running_machine = machine;
+  if (vitals == nullptr) return;
+  vitals->node = {};
+  if (machine != nullptr) machine->name.copy(vitals->node.data(), vitals->node.size());
 }
 
 }  // namespace
@@ -55,14 +63,14 @@ SimulatedCodeScope::SimulatedCodeScope(const Engine& engine, const Machine& mach
   pass_output_to(engine, &machine);
   simulated = true;
   running_engine = &engine;
-  running_machine = &machine;
+  set_running_machine(&machine);
 }
 
 SimulatedCodeScope::~SimulatedCodeScope() {
   simulated = flag_before_;
   pass_output_to(*running_engine, machine_before_);
   running_engine = engine_before_;
-  running_machine = machine_before_;
+  set_running_machine(machine_before_);
 }
 
 WorkerScope::WorkerScope() : flag_before_(on_worker) { on_worker = true; }

@@ -10,6 +10,7 @@
 #include "sim/runtime.h"
 #include "sim/simulated_code.h"
 #include "sim/trace_details.h"
+#include "sim/vitals.h"
 
 namespace plumbline::sim {
 namespace {
@@ -35,6 +36,16 @@ constexpr trace::Kind kAborted{"run.aborted", "run is aborted: {a:name}"};
 
 std::uint64_t bits_of(std::int64_t value) { return static_cast<std::uint64_t>(value); }
 
+void publish_vitals(const Engine& engine) {
+  if (vitals == nullptr) return;
+  ++vitals->beats;
+  if (vitals->now != engine.now) vitals->scheduled_for_now = 0;
+  vitals->event = engine.events;
+  vitals->now = engine.now;
+  vitals->trace_hash = engine.trace.hash();
+  vitals->records = engine.trace.total();
+}
+
 }  // namespace
 
 Simulation::Simulation(Options options)
@@ -44,10 +55,12 @@ Simulation::Simulation(Options options)
   PLUMB_ASSERT(engine_->random.set_overrides(engine_->options.overrides).ok(),
                "overrides not checked");
   set_assert_context(running_context);
+  publish_vitals(*engine_);
 }
 
 // Nodes end before what they stand on; nobody is told any more.
 Simulation::~Simulation() {
+  const TimedScope timed;
   after_event_ = {};
   on_halt_ = {};
   net_->set_on_message({});
@@ -365,6 +378,7 @@ bool Simulation::step() {
   PLUMB_ASSERT(event.time >= engine_->now, "time goes back");
   engine_->now = event.time;
   ++engine_->events;
+  publish_vitals(*engine_);
   if (TraceDetails* details = trace().details()) {
     details->events.push_back({event.time, event.scheduled_by, {}});
   }

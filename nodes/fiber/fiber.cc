@@ -7,6 +7,7 @@
 
 #include "nodes/base/assert.h"
 #include "nodes/fiber/leak_roots.h"
+#include "nodes/fiber/stack_bottom.h"
 
 #if defined(__SANITIZE_ADDRESS__)
 #define PLUMB_ASAN 1
@@ -104,10 +105,12 @@ context::fiber Fiber::run(context::fiber&& pump) {
   fiber_switch.arrive(&pump_bottom, &pump_size);
   outside = std::move(pump);
   Yield yield = scheduler->yield_for(this);
-  try {
-    if (!ending) body(yield);
-  } catch (const Unwind&) {
-  }
+  call_at_stack_bottom([&] {
+    try {
+      if (!ending) body(yield);
+    } catch (const Unwind&) {
+    }
+  });
   body = {};
   finished = true;
   fiber_switch.leave(pump_bottom, pump_size, /*for_good=*/true);

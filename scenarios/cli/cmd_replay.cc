@@ -6,10 +6,14 @@
 
 #include "nodes/base/hex.h"
 #include "reports/text.h"
+#include "reports/trace_reader.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/plant_switch.h"
+#include "scenarios/cli/replay_process.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
+#include "scenarios/explore/diagnosis.h"
+#include "scenarios/explore/run_outcome.h"
 #include "scenarios/explore/seed_job.h"
 #include "scenarios/spec/seeds.h"
 #include "sim/simulated_code.h"
@@ -30,7 +34,15 @@ struct ReplayArguments {
   std::string until;
   std::string out;
   std::string format = "text";
-  bool no_fork = false;  // this command never forks; the option is there for symmetry with scripts
+  bool no_fork = false;
+};
+
+// What is printed of a run that has ended.
+struct Replayed {
+  scenarios::RunResult result;
+  std::string line;  // of results.jsonl
+  std::vector<std::string> events;
+  std::optional<reports::Death> death = {};
 };
 
 struct Until {
@@ -71,17 +83,24 @@ Result<scenarios::RunFile> choose_run(const Program& program, const ReplayArgume
   return scenarios::run_file(scenarios::draw_request(program.systems, scenario, *seed), "");
 }
 
-std::vector<std::string> story_lines(const sim::TraceRecorder& trace, TrueTime around) {
+std::vector<std::string> story_lines(const reports::Trace& trace, TrueTime around) {
   std::vector<std::string> lines;
-  for (const sim::TraceRecord& record : trace.kept()) {
+  // A crash may follow a long silence.
+  if (!trace.records.empty()) around = std::min(around, TrueTime{trace.records.back().time_ns});
+  for (const reports::TraceRecord& record : trace.records) {
     if (record.time_ns < (around - kStoryBefore).ns || record.time_ns > around.ns) continue;
-    lines.push_back(trace.render(record));
+    lines.push_back(reports::seconds_number(record.time_ns, 9) + " " + trace.who(record) + " " +
+                    trace.name_of(record) + " " + trace.text_of(record));
   }
   if (lines.size() <= kStoryLinesMax) return lines;
   const std::size_t skipped = lines.size() - kStoryLinesMax;
   lines.erase(lines.begin(), lines.begin() + static_cast<std::ptrdiff_t>(skipped));
   lines.insert(lines.begin(), "... " + std::to_string(skipped) + " earlier records");
   return lines;
+}
+
+std::vector<std::string> story_lines(const sim::TraceRecorder& trace, TrueTime around) {
+  return story_lines(reports::parse_trace(trace.bytes(), "the trace").value(), around);
 }
 
 void tell_story(const sim::TraceRecorder& trace, TrueTime around) {
@@ -103,14 +122,16 @@ Exit exit_of_replay(const scenarios::RunFile& file, const scenarios::RunResult& 
 }
 
 // The line of results.jsonl, and what only a replay knows.
-void print_replay_json(const scenarios::RunFile& file, const scenarios::RunRequest& request,
-                       const scenarios::RunResult& result, const sim::TraceRecorder& trace) {
-  reports::Json json = reports::parsed(scenarios::to_json(scenarios::ResultLine{
-      .request = request, .result = result, .plant = file.plant, .replay = file.replay}));
-  if (!file.plant.empty()) json["planted"] = scenarios::plant_executions();
+void print_replay_json(const scenarios::RunFile& file, const Replayed& replayed) {
+  reports::Json json = reports::parsed(replayed.line);
+  if (replayed.death) {
+    json["death"] = reports::death_json(*replayed.death);
+  } else if (!file.plant.empty()) {
+    json["planted"] = scenarios::plant_executions();
+  }
   json["recorded"] = {{"trace_hash", file.trace_hash}, {"build", file.build}};
-  if (result.verdict != scenarios::RunVerdict::kPass)
-    json["last_events"] = story_lines(trace, failure_time(result));
+  if (replayed.result.verdict != scenarios::RunVerdict::kPass)
+    json["last_events"] = replayed.events;
   print_json(json);
 }
 
@@ -129,17 +150,18 @@ void print_stop(scenarios::SimRun& run, const std::string& format) {
               static_cast<double>(simulation.now().ns) / 1e9, run.describe_nodes().c_str());
 }
 
-void print_replay(const scenarios::RunFile& file, const scenarios::RunResult& result,
-                  const sim::TraceRecorder& trace) {
+void print_replay(const scenarios::RunFile& file, const Replayed& replayed) {
+  const scenarios::RunResult& result = replayed.result;
   std::printf("%s %s: %s%s%s\n", file.scenario.name.c_str(),
               scenarios::seed_text(file.seed).c_str(), scenarios::name_of(result.verdict),
               result.property.empty() ? "" : ", ", result.property.c_str());
   const bool failed = result.verdict != scenarios::RunVerdict::kPass;
   if (failed) {
     std::printf("the last events:\n");
-    tell_story(trace, failure_time(result));
+    for (const std::string& line : replayed.events) std::printf("  %s\n", line.c_str());
     std::printf("%s\n", result.sentence.c_str());
   }
+  if (replayed.death) std::fputs(death_text(*replayed.death, result.sentence).c_str(), stdout);
   if (!result.unused_overrides.empty()) {
     std::printf("%zu of %zu overrides had no effect, first %s: %s\n",
                 result.unused_overrides.size(), file.overrides.size(),
@@ -163,6 +185,66 @@ void print_replay(const scenarios::RunFile& file, const scenarios::RunResult& re
   }
 }
 
+Exit report_replay(const ReplayArguments& arguments, const scenarios::RunFile& file,
+                   const Replayed& replayed) {
+  (arguments.format == "json" ? print_replay_json : print_replay)(file, replayed);
+  return exit_of_replay(file, replayed.result);
+}
+
+Exit replay_here(const ReplayArguments& arguments, const Until& until,
+                 const scenarios::Recording& recording) {
+  std::optional<scenarios::GuardedRun> guarded;
+  scenarios::SimRun& run = *guarded.emplace(recording.request, [&](scenarios::SimRun& dying) {
+    return recording.write_unfinished(dying);
+  });
+  if (until.event || until.time) {
+    if (until.event) run.run_to_event(*until.event);
+    if (until.time) run.run_to_time(*until.time);
+    guarded->end_capture();
+    print_stop(run, arguments.format);
+    return Exit::kPassed;
+  }
+  run.run();
+  guarded->end_capture();
+  Replayed replayed{run.judge()};
+  const scenarios::RunFile& file = recording.file;
+  const sim::TraceRecorder& trace = run.simulation().trace();
+  if (!arguments.out.empty()) {
+    const Status written = write_run_directory(arguments.out, file, replayed.result, &trace);
+    if (!written) complain(written.error().message());
+  }
+  replayed.line = scenarios::to_json(scenarios::ResultLine{.request = recording.request,
+                                                           .result = replayed.result,
+                                                           .plant = file.plant,
+                                                           .replay = file.replay});
+  replayed.events = story_lines(trace, failure_time(replayed.result));
+  guarded.reset();  // a destructor may still crash
+  return report_replay(arguments, file, replayed);
+}
+
+Exit report_death(const ReplayArguments& arguments, const scenarios::Recording& recording,
+                  const scenarios::JobEnd& end) {
+  const scenarios::Diagnosis found = scenarios::diagnose(end);
+  if (end.is_fault_of_machine()) {
+    complain("the run " + found.sentence);
+    return Exit::kInfrastructure;
+  }
+  const Result<std::string> line = recording.add_death(end);
+  if (!line) complain(line.error().detail);
+  Replayed replayed{.result = {.verdict = found.verdict,
+                               .property = found.property,
+                               .sentence = found.sentence,
+                               .trace_hash = found.place.trace_hash,
+                               .events = found.place.event},
+                    .line = line ? *line : "{}",
+                    .death = found.death};
+  if (!line) return report_replay(arguments, recording.file, replayed);
+  if (const auto trace = reports::read_trace(recording.directory + "/trace.bin")) {
+    replayed.events = story_lines(trace.value(), found.place.now);
+  }
+  return report_replay(arguments, recording.file, replayed);
+}
+
 Exit run_replay(const Program& program, const ReplayArguments& arguments) {
   const Result<scenarios::RunFile> file = choose_run(program, arguments);
   const Result<Until> until = parse_until(arguments.until);
@@ -174,28 +256,12 @@ Exit run_replay(const Program& program, const ReplayArguments& arguments) {
     complain(plant.error().detail);
     return Exit::kUsage;
   }
-  scenarios::RunRequest request = scenarios::request_of(program.systems, *file);
-  request.trace.keep = sim::TraceMemory::Keep::kAll;
-  scenarios::SimRun run(request);
-  if (until->event || until->time) {
-    if (until->event) run.run_to_event(*until->event);
-    if (until->time) run.run_to_time(*until->time);
-    print_stop(run, arguments.format);
-    return Exit::kPassed;
-  }
-  run.run();
-  const scenarios::RunResult result = run.judge();
-  if (!arguments.out.empty()) {
-    const Status written =
-        scenarios::write_run_directory(arguments.out, *file, result, &run.simulation().trace());
-    if (!written) complain(written.error().message());
-  }
-  if (arguments.format == "json") {
-    print_replay_json(*file, request, result, run.simulation().trace());
-  } else {
-    print_replay(*file, result, run.simulation().trace());
-  }
-  return exit_of_replay(*file, result);
+  scenarios::Recording recording = complete_recording(program.systems, *file, arguments.out);
+  const auto replay = [&] { return replay_here(arguments, *until, recording); };
+  if (arguments.no_fork || has_debugger()) return replay();
+  return replay_in_child(recording, replay, [&](const scenarios::JobEnd& end) {
+    return report_death(arguments, recording, end);
+  });
 }
 
 }  // namespace
@@ -214,7 +280,7 @@ void add_replay(CLI::App& app, Program& program) {
       "stop at an event (81234) or a time (12.05s), and print the state of each node");
   command->add_option("--out", arguments->out, "write the files of the run to this directory");
   command->add_flag("--no-fork", arguments->no_fork,
-                    "has no effect; a replay never starts another process");
+                    "run in this process, as under a debugger; a crash then gets no report");
   add_format_option(*command, arguments->format);
   command->callback([arguments, &program] {
     if (arguments->run.empty() == arguments->seed.empty()) {

@@ -44,6 +44,24 @@ std::string cluster_size_text(const scenarios::Scenario& scenario) {
          " for " + reports::seconds_text(milliseconds(scenario.duration_ms).ns);
 }
 
+// Returns the path of the page; empty if there is none.
+std::string record_shrunk_run(const Program& program, const scenarios::RunFile& file,
+                              const std::string& directory) {
+  const auto outcome =
+      scenarios::record_run({scenarios::request_of(program.systems, file), file, directory});
+  if (!outcome) {
+    complain(outcome.error().detail);
+    return {};
+  }
+  if (!outcome->fails_like({file.verdict, file.property})) {
+    complain("the shrunk run does not always fail in the same way; its replay ended with " +
+             outcome->verdict + " " + outcome->property);
+  }
+  scenarios::ForkPool({}).run_all(
+      {scenarios::trace_completing_job(program.systems, directory, outcome->events)});
+  return write_run_page(directory);
+}
+
 Exit run_shrink(const Program& program, const ShrinkArguments& arguments) {
   Result<scenarios::RunFile> file = load_run_with_plant(program, arguments.run);
   if (!file) {
@@ -73,6 +91,11 @@ Exit run_shrink(const Program& program, const ShrinkArguments& arguments) {
     complain(saved.error().message());
     return Exit::kInfrastructure;
   }
+  // --out may name a folder of regressions, where only the one file belongs.
+  const bool has_place = arguments.out.empty() || fs::exists(folder / "verdict.json");
+  const std::string page = has_place && !interrupted()
+                               ? record_shrunk_run(program, end.smallest, folder / "shrunk")
+                               : "";
   if (arguments.format == "json") {
     print_json({{"before", size_json(end.before, file->scenario)},
                 {"after", size_json(end.after, end.smallest.scenario)},
@@ -81,6 +104,7 @@ Exit run_shrink(const Program& program, const ShrinkArguments& arguments) {
                 {"verdict", end.smallest.verdict},
                 {"property", end.smallest.property},
                 {"file", out},
+                {"report", page},
                 {"replay", end.smallest.replay}});
     return exit;
   }
@@ -93,6 +117,7 @@ Exit run_shrink(const Program& program, const ShrinkArguments& arguments) {
               static_cast<unsigned long long>(end.seconds));
   std::printf("%s, %s\nreplay: %s\n", end.smallest.verdict.c_str(), end.smallest.property.c_str(),
               end.smallest.replay.c_str());
+  if (!page.empty()) std::printf("report: %s\n", page.c_str());
   return exit;
 }
 

@@ -243,6 +243,9 @@ Status run_campaign(CampaignOptions options, const TerminalOptions& terminal) {
   });
   const CampaignProgress& end = campaign.progress();
   if (ran) std::fputs(progress.finish(end.done, end.failures, elapsed()).c_str(), stderr);
+  for (const std::string& run : end.abandoned) {
+    complain(run + " was still running, and has no verdict; repeat the command to run it again");
+  }
   if (end.entries_kept + end.entries_dropped > 0) {
     std::fprintf(
         stderr,

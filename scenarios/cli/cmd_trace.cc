@@ -1,36 +1,27 @@
 // plumbline trace: the complete trace of a run, for Perfetto or ShiViz.
 
-#include <stdlib.h>
-
 #include <cstdio>
-#include <filesystem>
 
 #include "reports/trace_export.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
+#include "scenarios/explore/temporary_folder.h"
 
 namespace plumbline::cli {
 namespace {
-
-namespace fs = std::filesystem;
 
 struct TraceArguments {
   std::string run;
   std::string format = "perfetto";
 };
 
-// The trace that a campaign keeps may lack its beginning, and does not say who sent what arrives.
+// The trace that a campaign keeps may lack its beginning.
 Result<reports::RunFiles> replayed_files(const Program& program, const scenarios::RunFile& file) {
-  std::error_code error;
-  std::string folder = fs::temp_directory_path(error) / "plumbline-trace-XXXXXX";
-  if (error || ::mkdtemp(folder.data()) == nullptr) {
-    return Error{Errc::kIo, "cannot create a temporary folder; set TMPDIR"};
-  }
-  const Status replayed = replay_into(program, file, folder);
-  auto files = reports::load_run_files(folder);
-  fs::remove_all(folder, error);
-  if (!replayed) return replayed.error();
+  const scenarios::TemporaryFolder folder;
+  if (!folder.path()) return folder.path().error();
+  if (const Status done = replay_into(program, file, *folder.path()); !done) return done.error();
+  auto files = reports::load_run_files(*folder.path());
   if (!files) return Error{Errc::kIo, files.problem().text()};
   return std::move(files.value());
 }
@@ -43,13 +34,8 @@ Exit run_trace(const Program& program, const TraceArguments& arguments) {
   }
   const Result<reports::RunFiles> run = replayed_files(program, *file);
   if (!run) {
-    const bool crashed = run.error().code == Errc::kCrashed;
-    complain(
-        crashed
-            ? "the run crashes before it can write its trace; look at it with replay --until: " +
-                  run.error().detail
-            : run.error().detail);
-    return crashed ? Exit::kViolation : Exit::kInfrastructure;
+    complain(run.error().detail);
+    return Exit::kInfrastructure;
   }
   if (!file->trace_hash.empty() && file->trace_hash != run->trace_hash) {
     complain("this is not the recorded trace, which has the hash " + file->trace_hash +

@@ -7,6 +7,7 @@
 #include "reports/run_page.h"
 #include "scenarios/cli/plant_switch.h"
 #include "scenarios/explore/fork_pool.h"
+#include "scenarios/explore/run_outcome.h"
 #include "scenarios/spec/run_file.h"
 #include "scenarios/spec/scenario_file.h"
 #include "sim/world.h"
@@ -152,19 +153,9 @@ Result<scenarios::RunFile> load_run_with_plant(const Program& program, const std
 
 Status replay_into(const Program& program, const scenarios::RunFile& file,
                    const std::string& directory) {
-  const auto job = [&] {
-    scenarios::RunRequest request = scenarios::request_of(program.systems, file);
-    request.trace.keep = sim::TraceMemory::Keep::kAll;
-    scenarios::SimRun run(request);
-    run.run();
-    const Status written =
-        scenarios::write_run_directory(directory, file, run.judge(), &run.simulation().trace());
-    return written ? std::string() : written.error().message();
-  };
-  const scenarios::JobEnd end = scenarios::ForkPool({}).run_all({job}).front();
-  if (end.has_answer()) return Error{Errc::kIo, end.answer};
-  if (end.how == scenarios::JobEnd::How::kFinished) return {};
-  return Error{Errc::kCrashed, end.first_error_line()};
+  const auto outcome =
+      scenarios::record_run(scenarios::complete_recording(program.systems, file, directory));
+  return outcome ? Status() : outcome.error();
 }
 
 Status replace_file(const fs::path& path, const std::string& text) {

@@ -46,8 +46,8 @@ std::string write_run_page(const std::string& directory);
 Result<scenarios::RunFile> load_run_argument(const Program& program, const std::string& run);
 // The same, and switches the plant of the run on.
 Result<scenarios::RunFile> load_run_with_plant(const Program& program, const std::string& run);
-// Repeats the run in another process, and writes its files with the complete trace. Errors: kIo;
-// kCrashed with the first line of the crash.
+// Repeats the run in another process, and writes its files with the complete trace, also if it
+// dies. Errors: kIo.
 Status replay_into(const Program& program, const scenarios::RunFile& file,
                    const std::string& directory);
 

@@ -1,11 +1,11 @@
 #include "scenarios/explore/campaign.h"
 
 #include <filesystem>
-#include <fstream>
 
 #include "nodes/base/hash.h"
 #include "reports/json_fields.h"
 #include "reports/suite.h"
+#include "scenarios/explore/diagnosis.h"
 #include "scenarios/explore/guided_search.h"
 #include "scenarios/spec/run_file.h"
 #include "scenarios/spec/scenario_file.h"
@@ -13,8 +13,8 @@
 namespace plumbline::scenarios {
 namespace {
 
-bool is_failure(const std::string& line) {
-  const std::string verdict = reports::text_in(reports::parsed(line), "verdict");
+bool is_failure(const reports::Json& line) {
+  const std::string verdict = reports::text_in(line, "verdict");
   return verdict != "pass" && verdict != "indeterminate" && verdict != "infrastructure";
 }
 
@@ -67,53 +67,43 @@ std::optional<std::pair<std::uint64_t, SeedJob>> Campaign::next_job() {
 }
 
 std::string Campaign::line_of_dead_job(const SeedJob& job, const JobEnd& end) {
-  RunVerdict verdict = RunVerdict::kCrash;
-  std::string sentence = end.first_error_line();
-  switch (end.how) {
-    case JobEnd::How::kFinished:
-    case JobEnd::How::kCrashed:
-      if (sentence.empty()) sentence = "died of signal " + std::to_string(end.signal);
-      if (sentence.starts_with("nondeterminism:")) verdict = RunVerdict::kNondeterminism;
-      break;
-    case JobEnd::How::kOutOfMemory: sentence = "exceeded the memory limit"; break;
-    case JobEnd::How::kTimedOut:
-      verdict = RunVerdict::kInfrastructure;
-      sentence = "exceeded the time limit";
-      break;
+  const Result<std::string> line = job.recording().add_death(end);
+  if (!line) {
+    const Diagnosis found = diagnose(end);
+    return crash_line(job.request, found.verdict, found.sentence + "; " + line.error().detail,
+                      job.plant, "", job.replay_command());
   }
-  // The run's own process could not write its directory any more.
-  const std::filesystem::path directory = std::filesystem::path(job.out) / job.run_directory();
-  std::error_code error;
-  std::filesystem::create_directories(directory, error);
-  RunFile file = run_file(job.request, job.plant);
-  file.verdict = name_of(verdict);
-  file.property = file.verdict;
-  file.replay = job.replay_command();
-  (void)save_run(file, (directory / "run.json").string());
-  std::ofstream(directory / "stderr.txt") << end.errors;
-  return crash_line(job.request, verdict, sentence, job.plant, job.run_directory(),
-                    job.replay_command());
+  reports::Json json = reports::parsed(*line);
+  json["run"] = job.run_directory();
+  return reports::dumped(json);
 }
 
-void Campaign::record(std::string line, std::uint64_t cpu_us) {
-  if (is_failure(line)) ++progress_.failures;
+void Campaign::record(std::string line, std::uint64_t cpu_us, ForkPool& pool) {
+  if (const reports::Json json = reports::parsed(line); is_failure(json)) {
+    ++progress_.failures;
+    pool.follow_up(trace_completing_job(*options_.systems,
+                                        options_.out + "/" + reports::text_in(json, "run"),
+                                        reports::count_in(json, "events")));
+  }
   line.pop_back();  // the closing brace: what only the parent knows is added
   if (written_) written_ = results_.append(line + ",\"cpu_us\":" + std::to_string(cpu_us) + "}");
   ++progress_.done;
 }
 
-void Campaign::search(const std::function<bool()>& stop, const std::function<void()>& tick) {
+void Campaign::search(ForkPool::Options limits, const std::function<bool()>& stop,
+                      const std::function<void()>& tick) {
   GuidedSearch search(options_);
   written_ = search.open(progress_);
+  limits.wall_seconds_max *= GuidedSearch::kFuturesPerJob + 1;
+  ForkPool pool(std::move(limits));
   const auto finish = [&](std::uint64_t number, const JobEnd& end) {
     // The results first: a job without a line in the corpus runs again.
     const GuidedSearch::Finished finished = search.finish(number, end);
-    for (const std::string& line : finished.lines) record(line, end.cpu_us / finished.lines.size());
+    for (const std::string& line : finished.lines)
+      record(line, end.cpu_us / finished.lines.size(), pool);
     if (written_) written_ = search.save(finished);
   };
-  ForkPool::Options limits = options_.pool;
-  limits.wall_seconds_max *= GuidedSearch::kFuturesPerJob + 1;
-  ForkPool(limits).run([&] { return search.next_job(); }, finish, stop, tick);
+  pool.run([&] { return search.next_job(); }, finish, stop, tick);
 }
 
 Status Campaign::run(const std::function<bool()>& interrupted,
@@ -128,6 +118,9 @@ Status Campaign::run(const std::function<bool()>& interrupted,
     const bool enough = options_.failures_max != 0 && progress_.failures >= options_.failures_max;
     return out_of_time || enough || interrupted() || !written_;
   };
+  ForkPool::Options limits = options_.pool;
+  limits.interrupted = interrupted;
+  ForkPool pool(limits);
   const auto source = [&]() -> std::optional<std::pair<std::uint64_t, ForkPool::Job>> {
     auto next = next_job();
     if (!next) return std::nullopt;
@@ -135,10 +128,13 @@ Status Campaign::run(const std::function<bool()>& interrupted,
                      ForkPool::Job([job = std::move(next->second)] { return run_seed(job); }));
   };
   const auto finish = [&](std::uint64_t number, const JobEnd& end) {
-    record(end.has_answer() ? end.answer : line_of_dead_job(job(number), end), end.cpu_us);
+    record(end.has_answer() ? end.answer : line_of_dead_job(job(number), end), end.cpu_us, pool);
   };
-  ForkPool(options_.pool).run(source, finish, stop, [&] { tick(progress_); });
-  if (options_.guided && !stop()) search(stop, [&] { tick(progress_); });
+  pool.run(source, finish, stop, [&] { tick(progress_); });
+  for (const std::uint64_t number : pool.abandoned()) {
+    progress_.abandoned.push_back(run_name(job(number).request));
+  }
+  if (options_.guided && !stop()) search(limits, stop, [&] { tick(progress_); });
   return written_;
 }
 

@@ -48,6 +48,8 @@ struct CampaignProgress {
   // Of the corpus of another build: entries that still reach their signature, and the others.
   std::uint64_t entries_kept = 0;
   std::uint64_t entries_dropped = 0;
+  // The names of the runs that an interrupt has killed. They have no line.
+  std::vector<std::string> abandoned = {};
 };
 
 // The job of one seed of the campaign.
@@ -62,7 +64,8 @@ class Campaign {
  public:
   explicit Campaign(CampaignOptions options) : options_(std::move(options)) {}
 
-  // Errors: kIo when results cannot be written. `interrupted` is asked between seeds.
+  // Errors: kIo when results cannot be written. Once `interrupted` holds, running seeds get two
+  // seconds to end.
   Status run(const std::function<bool()>& interrupted,
              const std::function<void(const CampaignProgress&)>& tick);
   const CampaignProgress& progress() const { return progress_; }
@@ -72,7 +75,8 @@ class Campaign {
 
  private:
   Status open_results();
-  void search(const std::function<bool()>& stop, const std::function<void()>& tick);
+  void search(ForkPool::Options limits, const std::function<bool()>& stop,
+              const std::function<void()>& tick);
   // Jobs are numbered over regressions and seeds together.
   std::optional<std::pair<std::uint64_t, SeedJob>> next_job();
   SeedJob job(std::uint64_t number) const;
@@ -80,7 +84,7 @@ class Campaign {
   std::uint64_t job_count() const {
     return options_.regressions.size() + (options_.guided ? 0 : options_.count);
   }
-  void record(std::string line, std::uint64_t cpu_us);
+  void record(std::string line, std::uint64_t cpu_us, ForkPool& pool);
 
   CampaignOptions options_;
   CampaignProgress progress_;

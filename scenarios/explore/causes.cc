@@ -60,9 +60,9 @@ class CauseSearch {
   std::optional<Why> run() {
     wanted_ = outcome_of(ForkPool({}).run_all({trial_job(systems_, run_)}).front());
     if (!wanted_.failed()) return std::nullopt;
+    const ShorterEventLimit limit(wanted_.event_limit);
     why_ = {
         .verdict = wanted_.verdict, .property = wanted_.property, .trace_hash = wanted_.trace_hash};
-    // The time of a crash is not known.
     const Duration end = wanted_.at.ns > 0 ? wanted_.at : milliseconds(run_.scenario.duration_ms);
     end_us_ = std::min((end.ns + 999) / 1'000, run_.scenario.duration_ms * 1'000);
     draw_curves();

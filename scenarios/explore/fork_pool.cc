@@ -6,11 +6,11 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
-#include <cstdlib>
-#include <new>
+#include <algorithm>
+#include <cerrno>
+#include <utility>
 #include <vector>
 
 #include "nodes/base/assert.h"
@@ -18,85 +18,91 @@
 namespace plumbline::scenarios {
 namespace {
 
-constexpr int kOutOfMemoryExit = 117;
-constexpr std::size_t kErrorsKept = 16 * 1024;
-constexpr int kPollMilliseconds = 200;
+constexpr std::size_t kErrorsKept = 32 * 1024;  // at each end
+constexpr Duration kGraceAfterInterrupt = seconds(2);
 
-void write_all(int fd, const std::string& bytes) {
-  std::size_t done = 0;
-  while (done < bytes.size()) {
-    const ssize_t n = ::write(fd, bytes.data() + done, bytes.size() - done);
-    if (n <= 0) return;
-    done += static_cast<std::size_t>(n);
+// Appends what is there; false at the end of the stream. It returns even if the job never stops
+// writing.
+bool drain(int fd, std::string& into) {
+  char chunk[16 * 1024];
+  for (int reads = 0; reads < 16; ++reads) {
+    const ssize_t n = ::read(fd, chunk, sizeof(chunk));
+    if (n <= 0) return n < 0;
+    into.append(chunk, static_cast<std::size_t>(n));
   }
+  return true;
 }
 
-// Appends what is there; false at the end of the stream.
-bool drain(int fd, std::string& into, std::size_t keep) {
-  char chunk[16 * 1024];
-  for (;;) {
-    const ssize_t n = ::read(fd, chunk, sizeof(chunk));
-    if (n > 0) {
-      if (into.size() < keep) into.append(chunk, static_cast<std::size_t>(n));
-      continue;
-    }
-    return n < 0;
+void drop_middle(std::string& errors) {
+  if (errors.size() < 3 * kErrorsKept) return;
+  errors.replace(kErrorsKept, errors.size() - 2 * kErrorsKept, "\n[output left out]\n");
+}
+
+void note_death(JobEnd& end, int status) {
+  using Cause = BlackBox::Cause;
+  const BlackBox& box = *end.box;
+  end.how = box.cause == Cause::kOutOfMemory ? JobEnd::How::kOutOfMemory : JobEnd::How::kCrashed;
+  if (box.has_last_words) end.last_words = end.answer;
+  end.answer.clear();
+  if (box.cause == Cause::kNone) {
+    end.signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+    end.exit_status = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
+  } else {
+    (box.cause == Cause::kExit ? end.exit_status : end.signal) = box.number;
   }
 }
 
 [[noreturn]] void be_the_child(const ForkPool::Job& job, pid_t parent, int answer_fd, int error_fd,
-                               std::uint64_t memory_bytes_max) {
+                               std::uint64_t memory_bytes_max, BlackBox& box) {
   // Nobody waits for it once its parent has ended, whoever ended that.
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent) ::_exit(1);
   ::dup2(error_fd, STDERR_FILENO);
   ::signal(SIGINT, SIG_IGN);  // the parent lets the running jobs end
-#ifndef PLUMBLINE_SANITIZED
-  const rlimit limit{memory_bytes_max, memory_bytes_max};
-  ::setrlimit(RLIMIT_AS, &limit);
-#else
-  (void)memory_bytes_max;
-#endif
-  try {
-    write_all(answer_fd, job());
-  } catch (const std::bad_alloc&) {
-    ::_exit(kOutOfMemoryExit);
-  } catch (const std::exception& error) {
-    const std::string text = std::string("exception: ") + error.what() + "\n";
-    write_all(STDERR_FILENO, text);
-    ::_exit(1);
+  ::signal(SIGTERM, SIG_IGN);
+  if (!runs_under_sanitizer()) {
+    rlimit limit{};
+    ::getrlimit(RLIMIT_AS, &limit);
+    limit.rlim_cur = std::min<rlim_t>(memory_bytes_max, limit.rlim_max);
+    ::setrlimit(RLIMIT_AS, &limit);
   }
-  ::_exit(0);
+  run_with_black_box(job, box, answer_fd);
 }
 
 }  // namespace
 
 std::uint64_t monotonic_seconds() {
-  timespec now{};
-  ::clock_gettime(CLOCK_MONOTONIC, &now);
-  return static_cast<std::uint64_t>(now.tv_sec);
+  return static_cast<std::uint64_t>(monotonic_time().ns / seconds(1).ns);
 }
+
+bool JobEnd::has_hung() const {
+  return box &&
+         (box->cause == BlackBox::Cause::kEndless || box->cause == BlackBox::Cause::kBlocked);
+}
+
+bool JobEnd::is_fault_of_machine() const { return how == How::kTimedOut || signal == SIGKILL; }
 
 std::string JobEnd::first_error_line() const { return errors.substr(0, errors.find('\n')); }
 
-void ForkPool::launch(std::uint64_t number, const Job& job) {
+void ForkPool::launch(std::optional<std::uint64_t> number, const Job& job) {
   int answer[2];
   int error[2];
   PLUMB_ASSERT(::pipe2(answer, O_CLOEXEC) == 0);
   PLUMB_ASSERT(::pipe2(error, O_CLOEXEC) == 0);
+  Running running;
+  running.box = make_black_box();
   const pid_t parent = ::getpid();
   const pid_t child = ::fork();
   PLUMB_ASSERT(child >= 0, "no process could be forked");
   if (child == 0) {
     ::close(answer[0]);
     ::close(error[0]);
-    be_the_child(job, parent, answer[1], error[1], options_.memory_bytes_max);
+    be_the_child(job, parent, answer[1], error[1], options_.memory_bytes_max, *running.box);
   }
   ::close(answer[1]);
   ::close(error[1]);
   ::fcntl(answer[0], F_SETFL, O_NONBLOCK);
   ::fcntl(error[0], F_SETFL, O_NONBLOCK);
-  Running running;
   running.number = number;
   running.answer_fd = answer[0];
   running.error_fd = error[0];
@@ -110,16 +116,17 @@ void ForkPool::read_output() {
     if (job.answer_fd >= 0) waited.push_back({job.answer_fd, POLLIN, 0});
     if (job.error_fd >= 0) waited.push_back({job.error_fd, POLLIN, 0});
   }
-  ::poll(waited.data(), waited.size(), kPollMilliseconds);
+  ::poll(waited.data(), waited.size(), EventTimer::kInterval.ns / milliseconds(1).ns);
   for (auto& [pid, job] : running_) {
-    if (job.answer_fd >= 0 && !drain(job.answer_fd, job.end.answer, SIZE_MAX)) {
+    if (job.answer_fd >= 0 && !drain(job.answer_fd, job.end.answer)) {
       ::close(job.answer_fd);
       job.answer_fd = -1;
     }
-    if (job.error_fd >= 0 && !drain(job.error_fd, job.end.errors, kErrorsKept)) {
+    if (job.error_fd >= 0 && !drain(job.error_fd, job.end.errors)) {
       ::close(job.error_fd);
       job.error_fd = -1;
     }
+    drop_middle(job.end.errors);
   }
 }
 
@@ -132,33 +139,42 @@ void ForkPool::reap(const Sink& sink) {
     }
     int status = 0;
     rusage used{};
-    ::wait4(it->first, &status, 0, &used);
+    while (::wait4(it->first, &status, 0, &used) < 0 && errno == EINTR) continue;
     JobEnd& end = job.end;
     end.cpu_us =
         static_cast<std::uint64_t>(used.ru_utime.tv_sec + used.ru_stime.tv_sec) * 1'000'000 +
         static_cast<std::uint64_t>(used.ru_utime.tv_usec + used.ru_stime.tv_usec);
-    if (job.timed_out) {
-      end.how = JobEnd::How::kTimedOut;
-    } else if (WIFSIGNALED(status)) {
-      end.how = JobEnd::How::kCrashed;
-      end.signal = WTERMSIG(status);
-    } else if (WEXITSTATUS(status) == kOutOfMemoryExit) {
-      end.how = JobEnd::How::kOutOfMemory;
-    } else if (WEXITSTATUS(status) != 0) {
-      end.how = JobEnd::How::kCrashed;
+    if (!job.box->has_answered) {
+      end.box = job.box;
+      end.longest_event = job.watchdog.longest_event();
+      note_death(end, status);
+      if (job.timed_out && job.box->cause == BlackBox::Cause::kNone)
+        end.how = JobEnd::How::kTimedOut;
     }
-    const std::uint64_t number = job.number;
+    const std::optional<std::uint64_t> number = job.number;
     const JobEnd finished = std::move(end);
     it = running_.erase(it);
-    sink(number, finished);
+    if (number) sink(*number, finished);
   }
 }
 
 void ForkPool::enforce_time_limit() {
   const std::uint64_t now = monotonic_seconds();
   for (auto& [pid, job] : running_) {
+    job.watchdog.check(pid, *job.box);
     if (job.timed_out || now - job.started_s < options_.wall_seconds_max) continue;
     job.timed_out = true;
+    ::kill(pid, SIGKILL);
+  }
+}
+
+void ForkPool::abandon_if_interrupted() {
+  if (!options_.interrupted || !options_.interrupted()) return;
+  follow_ups_.clear();
+  if (!interrupted_at_) interrupted_at_ = monotonic_time();
+  if (monotonic_time() - *interrupted_at_ < kGraceAfterInterrupt) return;
+  for (auto& [pid, job] : running_) {
+    if (job.number) abandoned_.push_back(*std::exchange(job.number, std::nullopt));
     ::kill(pid, SIGKILL);
   }
 }
@@ -166,7 +182,10 @@ void ForkPool::enforce_time_limit() {
 void ForkPool::run(const Source& source, const Sink& sink, const std::function<bool()>& stop,
                    const std::function<void()>& tick) {
   bool dry = false;
-  while (!dry || !running_.empty()) {
+  while (!dry || !running_.empty() || !follow_ups_.empty()) {
+    for (; !follow_ups_.empty() && running_.size() < options_.jobs; follow_ups_.pop_front()) {
+      launch(std::nullopt, follow_ups_.front());
+    }
     while (!dry && running_.size() < options_.jobs) {
       auto next = stop() ? std::nullopt : source();
       if (!next) {
@@ -178,6 +197,7 @@ void ForkPool::run(const Source& source, const Sink& sink, const std::function<b
     if (!running_.empty()) read_output();
     reap(sink);
     enforce_time_limit();
+    abandon_if_interrupted();
     tick();
   }
 }

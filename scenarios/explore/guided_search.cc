@@ -182,8 +182,12 @@ GuidedSearch::Task GuidedSearch::plan(std::uint64_t number) const {
 
 std::string GuidedSearch::run_task(const Task& task) const {
   select_plant(options_.plant);
-  SimRun run(task.parent ? request_of(*options_.systems, task.before) : task.runs.front().request);
-  if (!task.parent) return "[" + finish_observed(task.runs.front(), run) + "]";
+  if (!task.parent) {
+    const SeedJob& job = task.runs.front();
+    GuardedRun run(job.request, job.last_words());
+    return "[" + finish_observed(job, *run) + "]";
+  }
+  SimRun run(request_of(*options_.systems, task.before));
   std::vector<RunFile> futures;
   for (const SeedJob& job : task.runs) futures.push_back(run_file(job.request, job.plant));
   ForkPool::Options limits = options_.pool;
@@ -191,6 +195,7 @@ std::string GuidedSearch::run_task(const Task& task) const {
   std::vector<JobEnd> ends;
   if (run.run_to_time(TrueTime{} + futures.front().futures.back().at)) {
     ends = fork_futures(run, futures, limits, [&](SimRun& future, std::size_t index) {
+      set_last_words([&, index] { return task.runs[index].last_words()(future); });
       return finish_observed(task.runs[index], future);
     });
   }

@@ -67,11 +67,6 @@ bool is_find(const std::string& verdict) {
          verdict == "nondeterminism";
 }
 
-// Without where in its run it was, so that crashes of several seeds are told as one.
-std::string crash_alone(const std::string& sentence) {
-  return sentence.substr(0, sentence.rfind(" ["));
-}
-
 std::uint64_t median(std::vector<std::uint64_t> numbers) {
   std::sort(numbers.begin(), numbers.end());
   return numbers.empty() ? 0 : numbers[numbers.size() / 2];
@@ -157,7 +152,6 @@ Hunt PlantHunt::hunt(const PlantInfo& plant, std::uint64_t start,
         hunt.found = true;
         hunt.verdict = line.value("verdict", "");
         hunt.property = line.value("property", "");
-        if (hunt.verdict == "crash") hunt.property = crash_alone(line.value("sentence", ""));
         hunt.seed = seed_text(first + number);
       },
       interrupted, [] {});

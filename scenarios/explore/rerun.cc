@@ -2,7 +2,9 @@
 
 #include <fcntl.h>
 #include <locale.h>
+#include <signal.h>
 #include <spawn.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -14,6 +16,7 @@
 #include <vector>
 
 #include "nodes/base/json/json.h"
+#include "scenarios/explore/diagnosis.h"
 #include "scenarios/explore/seed_job.h"
 #include "scenarios/spec/run_file.h"
 #include "sim/trace_format.h"
@@ -28,6 +31,9 @@ using Json = nlohmann::json;
 // Another seed's beginning, so that state which an earlier run left in the process shows.
 constexpr std::uint64_t kWarmUpSeed = 0x77a4;
 constexpr std::int64_t kWarmUpMilliseconds = 1'500;
+// Exit statuses of the new process.
+constexpr int kRerunDied = 1;
+constexpr int kRerunPrevented = 3;
 
 // An environment that differs from this one in size, order, locale and in what the allocator fills
 // memory with.
@@ -92,6 +98,15 @@ void warm_up(const RunRequest& request) {
   run.run();
 }
 
+// Empty if the trace cannot be written.
+std::string hash_and_events(const RunRequest& request, const std::string& trace) {
+  SimRun run(request);
+  run.run();
+  const sim::TraceRecorder& recorder = run.simulation().trace();
+  if (!trace.empty() && !recorder.write(trace)) return {};
+  return dump_json(Json{{"trace_hash", recorder.hash()}, {"events", run.simulation().events()}});
+}
+
 }  // namespace
 
 Rerun rerun_in_new_process(const std::string& run_json, const std::string& trace) {
@@ -99,9 +114,15 @@ Rerun rerun_in_new_process(const std::string& run_json, const std::string& trace
   std::vector<std::string> arguments = {"plumbline", "rerun", run_json};
   if (!trace.empty()) arguments.push_back(trace);
   const Output output = run_program(arguments, other_environment());
-  const Json answer = parse_json_text<Json>(output.out);
+  // The system under test may have printed lines before the answer.
+  const std::string text = output.out.substr(0, output.out.find_last_not_of('\n') + 1);
+  const std::string last_line = text.substr(text.rfind('\n') + 1);
+  const Json answer = parse_json_text<Json>(last_line);
   if (!answer.is_object() || !answer.contains("trace_hash")) {
-    rerun.error = output.out.substr(0, output.out.find('\n'));
+    // The run has a process of its own, so no signal to this one is its fault.
+    const bool has_exited = output.status != -1 && WIFEXITED(output.status);
+    rerun.is_fault_of_machine = !has_exited || WEXITSTATUS(output.status) != kRerunDied;
+    rerun.error = has_exited ? last_line : "could not start, or was killed from outside";
     return rerun;
   }
   rerun.ran = true;
@@ -111,6 +132,7 @@ Rerun rerun_in_new_process(const std::string& run_json, const std::string& trace
 }
 
 int rerun_main(const Systems& systems, const std::string& run_json, const std::string& trace) {
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::setlocale(LC_ALL, "");
   Result<RunFile> file = load_run(run_json);
   const Status known = file ? systems.complete(file->scenario, run_json) : Status(file.error());
@@ -123,19 +145,24 @@ int rerun_main(const Systems& systems, const std::string& run_json, const std::s
     return 2;
   }
   RunRequest request = request_of(systems, *file);
-  warm_up(request);
   request.trace.keep =
       trace.empty() ? sim::TraceMemory::Keep::kNothing : sim::TraceMemory::Keep::kAll;
-  SimRun run(request);
-  run.run();
-  const sim::TraceRecorder& recorder = run.simulation().trace();
-  if (!trace.empty() && !recorder.write(trace)) {
-    std::fprintf(stderr, "cannot write %s\n", trace.c_str());
-    return 3;
-  }
-  const Json answer = {{"trace_hash", recorder.hash()}, {"events", run.simulation().events()}};
-  std::printf("%s\n", dump_json(answer).c_str());
-  return 0;
+  const auto run_job = [&](bool warms_up, bool runs) {
+    const auto job = [&] {
+      if (warms_up) warm_up(request);
+      return runs ? hash_and_events(request, trace) : std::string();
+    };
+    return ForkPool({}).run_all({job}).front();
+  };
+  const auto has_died = [](const JobEnd& end) { return end.box && !end.is_fault_of_machine(); };
+  JobEnd end = run_job(true, true);
+  // A crash of the other seed says nothing about this one.
+  if (has_died(end) && has_died(run_job(true, false))) end = run_job(false, true);
+  const std::string line = end.box            ? diagnose(end).sentence
+                           : end.has_answer() ? end.answer
+                                              : "could not write " + trace;
+  std::printf("\n%s\n", line.c_str());
+  return end.has_answer() ? 0 : has_died(end) ? kRerunDied : kRerunPrevented;
 }
 
 }  // namespace plumbline::scenarios

@@ -2,9 +2,28 @@
 
 #include "nodes/base/hex.h"
 #include "nodes/base/json/json.h"
+#include "scenarios/explore/diagnosis.h"
 #include "scenarios/explore/seed_job.h"
 
 namespace plumbline::scenarios {
+namespace {
+
+std::string answer_with(const RunOutcome& outcome) {
+  return dump_json_lossy(nlohmann::json({{"verdict", outcome.verdict},
+                                         {"property", outcome.property},
+                                         {"hash", outcome.trace_hash},
+                                         {"at_ns", outcome.at.ns},
+                                         {"events", outcome.events},
+                                         {"event_limit_ns", outcome.event_limit.ns}}));
+}
+
+std::string answer_with(const RunResult& result) {
+  const TrueTime at = result.at == TrueTime{} ? result.ended : std::min(result.at, result.ended);
+  return answer_with(RunOutcome{name_of(result.verdict), result.property, hex16(result.trace_hash),
+                                at - TrueTime{}, result.events});
+}
+
+}  // namespace
 
 bool RunOutcome::failed() const {
   return !verdict.empty() && verdict != name_of(RunVerdict::kPass) &&
@@ -13,23 +32,27 @@ bool RunOutcome::failed() const {
 
 std::string answer_with_outcome(SimRun& run) {
   run.run();
-  const RunResult result = run.judge();
-  const TrueTime at = result.at == TrueTime{} ? result.ended : std::min(result.at, result.ended);
-  return dump_json(nlohmann::json({{"verdict", name_of(result.verdict)},
-                                   {"property", result.property},
-                                   {"hash", hex16(result.trace_hash)},
-                                   {"at_ns", at.ns}}));
+  return answer_with(run.judge());
 }
 
 RunOutcome outcome_of(const JobEnd& end) {
   const auto answer = parse_json_text(end.answer);
   if (answer.is_object()) {
-    return {answer.value("verdict", ""), answer.value("property", ""), answer.value("hash", ""),
-            nanoseconds(answer.value("at_ns", std::int64_t{0}))};
+    return {answer.value("verdict", ""),
+            answer.value("property", ""),
+            answer.value("hash", ""),
+            nanoseconds(answer.value("at_ns", std::int64_t{0})),
+            answer.value("events", std::uint64_t{0}),
+            nanoseconds(answer.value("event_limit_ns", std::int64_t{0}))};
   }
-  if (end.how == JobEnd::How::kTimedOut) return {};
-  return {.verdict = name_of(RunVerdict::kCrash),
-          .property = place_of_crash(end.first_error_line())};
+  if (end.how == JobEnd::How::kFinished || end.is_fault_of_machine()) return {};
+  const Diagnosis found = diagnose(end);
+  return {name_of(found.verdict),
+          found.property,
+          hex16(found.place.trace_hash),
+          found.place.now - TrueTime{},
+          found.place.event,
+          end.has_hung() ? EventTimer::kInterval * 2 + end.longest_event * 4 : Duration{}};
 }
 
 RunRequest prepare_trial(const Systems& systems, const RunFile& file) {
@@ -43,6 +66,40 @@ ForkPool::Job trial_job(const Systems& systems, RunFile file) {
   return [&systems, file = std::move(file)] {
     SimRun run(prepare_trial(systems, file));
     return answer_with_outcome(run);
+  };
+}
+
+Recording complete_recording(const Systems& systems, const RunFile& file, std::string directory) {
+  Recording recording{request_of(systems, file), file, std::move(directory)};
+  recording.request.trace.keep = sim::TraceMemory::Keep::kAll;
+  return recording;
+}
+
+Result<RunOutcome> record_run(const Recording& recording) {
+  const auto job = [&] {
+    select_plant(recording.file.plant);
+    GuardedRun run(recording.request,
+                   [&](SimRun& dying) { return recording.write_unfinished(dying); });
+    run->run();
+    run.end_capture();
+    const RunResult result = run->judge();
+    const Status written = write_run_directory(recording.directory, recording.file, result,
+                                               &run->simulation().trace());
+    return written ? answer_with(result) : written.error().detail;
+  };
+  const JobEnd end = ForkPool({}).run_all({job}).front();
+  if (!end.has_answer()) {
+    if (const auto added = recording.add_death(end); !added) return added.error();
+  }
+  const RunOutcome outcome = outcome_of(end);
+  if (!outcome.verdict.empty()) return outcome;
+  return Error{Errc::kIo, end.has_answer() ? end.answer : "the run " + diagnose(end).sentence};
+}
+
+ForkPool::Job recording_job(const Systems& systems, RunFile file, std::string directory) {
+  return [&systems, file = std::move(file), directory = std::move(directory)] {
+    const Result<RunOutcome> outcome = record_run(complete_recording(systems, file, directory));
+    return outcome ? answer_with(*outcome) : outcome.error().detail;
   };
 }
 

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "scenarios/explore/fork_pool.h"
+#include "scenarios/explore/recording.h"
 #include "scenarios/run/sim_run.h"
 #include "scenarios/system/systems.h"
 
@@ -11,9 +12,12 @@ namespace plumbline::scenarios {
 // How a run ended, as far as it is needed to compare it with other runs.
 struct RunOutcome {
   std::string verdict;   // empty: the machine stopped the run
-  std::string property;  // of a crash: the place of the assertion
+  std::string property;  // of a crash: its kind and its place
   std::string trace_hash;
-  Duration at;  // when the failure was seen; zero after a crash
+  Duration at;  // when the failure was seen
+  std::uint64_t events = 0;
+  // After an endless event: a ShorterEventLimit that all other events of the run stay far below.
+  Duration event_limit = {};
 
   bool failed() const;
   bool fails_like(const RunOutcome& other) const {
@@ -30,7 +34,10 @@ RunRequest prepare_trial(const Systems& systems, const RunFile& file);
 // A job that answers with the outcome of the run. `systems` outlive it.
 ForkPool::Job trial_job(const Systems& systems, RunFile file);
 // The same, and it writes the files of the run into `directory`, with the complete trace, also if
-// the run dies.
+// the run dies. If it cannot, the verdict is empty, and the answer is the reason.
 ForkPool::Job recording_job(const Systems& systems, RunFile file, std::string directory);
+// Runs it in a forked process, and writes its files, also if it dies. Errors: kIo.
+Result<RunOutcome> record_run(const Recording& recording);
+Recording complete_recording(const Systems& systems, const RunFile& file, std::string directory);
 
 }  // namespace plumbline::scenarios

@@ -23,6 +23,14 @@ void check_determinism(const std::filesystem::path& directory, RunResult& result
   const std::string run_json = (directory / "run.json").string();
   const Rerun again = rerun_in_new_process(run_json, "");
   if (again.ran && again.trace_hash == result.trace_hash && again.events == result.events) return;
+  if (again.is_fault_of_machine) {
+    // What the first run has found still holds.
+    if (result.verdict != RunVerdict::kPass) return;
+    result.verdict = RunVerdict::kInfrastructure;
+    result.property = "determinism";
+    result.sentence = "determinism was not checked, because the second run " + again.error;
+    return;
+  }
   result.property = "determinism";
   if (!again.ran) {
     // A tripwire's abort in the second process is a finding, not a failure of the check.
@@ -47,6 +55,16 @@ std::string SeedJob::run_directory() const { return "runs/" + run_name(request);
 std::string SeedJob::replay_command() const {
   return program + " replay " +
          (std::filesystem::path(out) / run_directory() / "run.json").string();
+}
+
+Recording SeedJob::recording() const {
+  RunFile file = run_file(request, plant);
+  file.replay = replay_command();
+  return {request, std::move(file), std::filesystem::path(out) / run_directory()};
+}
+
+LastWords SeedJob::last_words() const {
+  return [this](SimRun& run) { return recording().write_unfinished(run); };
 }
 
 RunRequest draw_request(const Systems& systems, const Scenario& scenario, std::uint64_t seed) {
@@ -85,8 +103,8 @@ std::uint64_t plant_executions() {
 
 std::string run_seed(const SeedJob& job) {
   select_plant(job.plant);
-  SimRun run(job.request);
-  return finish_seed(job, run);
+  GuardedRun run(job.request, job.last_words());
+  return finish_seed(job, *run);
 }
 
 std::string finish_seed(const SeedJob& job, SimRun& run) {

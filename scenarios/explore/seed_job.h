@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 
+#include "scenarios/explore/recording.h"
 #include "scenarios/run/run_directory.h"
 #include "scenarios/system/systems.h"
 
@@ -18,6 +19,9 @@ struct SeedJob {
 
   std::string run_directory() const;  // relative to `out`
   std::string replay_command() const;
+  Recording recording() const;
+  // They write the files of the run. The job must outlive them.
+  LastWords last_words() const;
 };
 
 // Scenario and seed to a complete request. REQUIRES: `systems` has completed the scenario.

@@ -158,6 +158,7 @@ ShrinkEnd Shrinker::shrink(const Tick& tick) {
   end.before = size();
   outcome_ = try_all({run_}).front();
   end.failed_at_all = outcome_.failed();
+  const ShorterEventLimit limit(outcome_.event_limit);
   for (bool any = end.failed_at_all; any && !out_of_budget();) {
     any = reduce(fault_pieces(), tick);
     any = reduce(client_pieces(), tick) || any;

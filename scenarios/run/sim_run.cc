@@ -4,6 +4,7 @@
 
 #include "scenarios/run/sim_details.h"
 #include "sim/trace_details.h"
+#include "sim/vitals.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -20,6 +21,11 @@ constexpr std::uint64_t kEventsMax = 20'000'000;
 // In safety mode clients are told so long before the end that their last reads should begin.
 constexpr Duration kLastReads = seconds(3);
 constexpr Duration kSupervisorWaits = seconds(1);
+
+// Whole pages, and enough for the simulator's own calls.
+std::size_t stack_bytes_of(const System& system) {
+  return (std::max<std::size_t>(system.stack_kib, 32) + 3) / 4 * 4096;
+}
 
 std::unique_ptr<SimCluster> make_cluster(const System& system, const Scenario& scenario,
                                          sim::Options options) {
@@ -42,6 +48,7 @@ sim::Options sim_options(const RunRequest& request) {
   options.overrides = request.overrides;
   options.trace = request.trace;
   options.events_max = kEventsMax;
+  if (request.system != nullptr) options.stack_bytes = stack_bytes_of(*request.system);
   options.network = {
       .delay_min = microseconds(scenario.network.latency_us.low),
       .delay_max = microseconds(scenario.network.latency_us.high),
@@ -93,6 +100,12 @@ SimRun::SimRun(const RunRequest& request)
       [this](NodeId node, const std::string& reason) { node_halted(node, reason); });
   simulation.schedule(TrueTime{} + final_phase_of(scenario_), [this] { end_of_faults(); });
   nemesis_.arm();
+  if (sim::vitals != nullptr) {
+    sim::vitals->event_time_max = request.system->event_time_max;
+    sim::vitals->stack_bytes = stack_bytes_of(*request.system);
+  }
+  if (request.before_start) request.before_start(*this);
+  const sim::TimedScope timed;
   cluster_.start_everything();
 }
 
@@ -107,6 +120,7 @@ void SimRun::end_of_faults() {
 }
 
 sim::Stop SimRun::advance(TrueTime limit, std::uint64_t event) {
+  const sim::TimedScope timed;
   sim::Simulation& simulation = cluster_.simulation();
   limit = std::min(limit, TrueTime{} + milliseconds(scenario_.duration_ms));
   const std::function<bool()> done = [&] {
@@ -143,6 +157,14 @@ void SimRun::run() {
   cluster_.at_end();
 }
 
+RunResult SimRun::break_off() {
+  cluster_.recorder().run_ended();
+  RunResult result;
+  tally(result);
+  result.history = cluster_.recorder().history();
+  return result;
+}
+
 void SimRun::run_to_event(std::uint64_t event) { advance(TrueTime::never(), event); }
 
 bool SimRun::run_to_time(TrueTime time) {
@@ -172,6 +194,7 @@ void SimRun::node_halted(NodeId node, const std::string& reason) {
 }
 
 std::string SimRun::describe_nodes() const {
+  const sim::TimedScope timed;
   const sim::Simulation& simulation = cluster_.simulation();
   std::string text;
   for (const NodeId node : cluster_.nodes()) {

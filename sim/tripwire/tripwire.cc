@@ -21,6 +21,7 @@
 #include <sys/random.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/sysinfo.h>
 #include <sys/time.h>
 #include <time.h>
@@ -29,6 +30,8 @@
 #include <string>
 
 #include "sim/simulated_code.h"
+#include "sim/stack/stack.h"
+#include "sim/vitals.h"
 
 namespace {
 
@@ -39,6 +42,17 @@ void print(const char* text) {
   static_cast<void>(ignored);
 }
 
+void print_stack() {
+  void* returns[kFramesMax];
+  std::vector<std::uintptr_t> calls;
+  for (void* address : std::span(returns, ::backtrace(returns, kFramesMax))) {
+    calls.push_back(reinterpret_cast<std::uintptr_t>(address) - 1);
+  }
+  for (const plumbline::sim::Frame& frame : plumbline::sim::frames_at(calls)) {
+    if (!frame.is_library) print(("  " + frame.text() + "\n").c_str());
+  }
+}
+
 [[noreturn]] void tripped(const char* function) {
   const plumbline::sim::OutsideScope outside;
   print("nondeterminism: ");
@@ -46,8 +60,8 @@ void print(const char* text) {
   print(" called from simulated code\n");
   print(plumbline::sim::running_context().c_str());
   print("\n");
-  void* frames[kFramesMax];
-  ::backtrace_symbols_fd(frames, ::backtrace(frames, kFramesMax), STDERR_FILENO);
+  // A parent that watches this process reports the stack itself.
+  if (plumbline::sim::vitals == nullptr) print_stack();
   ::abort();
 }
 
@@ -123,6 +137,14 @@ PLUMB_TRIPWIRE(pid_t, getppid, (), (), noexcept)
 PLUMB_TRIPWIRE(pid_t, gettid, (), (), noexcept)
 PLUMB_TRIPWIRE(pid_t, fork, (), (), noexcept)
 PLUMB_TRIPWIRE(int, gethostname, (char* name, size_t size), (name, size), noexcept)
+
+// These run no handlers, so without this the report of the run would have no stack.
+extern "C" void _exit(int status) {
+  const plumbline::sim::Vitals* const vitals = plumbline::sim::vitals;
+  if (vitals != nullptr && vitals->timed > 0 && vitals->on_exit != nullptr) vitals->on_exit(status);
+  for (;;) ::syscall(SYS_exit_group, status);
+}
+extern "C" void _Exit(int status) noexcept { _exit(status); }
 
 // The real network.
 PLUMB_TRIPWIRE(int, socket, (int domain, int type, int protocol), (domain, type, protocol),

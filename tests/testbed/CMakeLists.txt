@@ -14,3 +14,12 @@ add_test(NAME testbed_explorer
     $<TARGET_FILE:plumbline>
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 plumbline_release_only(testbed_explorer)
+
+add_executable(dying_register dying_register.cc)
+target_link_libraries(dying_register PRIVATE plumbline::testbed)
+# As in another project without a build type. The test expects exact lines.
+target_compile_options(dying_register PRIVATE -O0 -g)
+add_test(NAME testbed_deaths
+  COMMAND ${Python3_EXECUTABLE} -B deaths_test.py $<TARGET_FILE:dying_register>
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+plumbline_release_only(testbed_deaths PROGRAMS dying_register)

@@ -83,7 +83,7 @@ class ClockReader(ExampleTest):
         errors = next(self.folder.glob("out/runs/*/stderr.txt")).read_text(encoding="utf-8")
         self.assertIn("nondeterminism: time called from simulated code", errors)
         self.assertIn("n1, incarnation 1", errors)
-        self.assertIn("clock_reader(", errors, "the frames of the stack")
+        self.assertRegex(errors, r" at \S*clock_reader.cc:\d+", "the frames of the stack")
 
 
 if __name__ == "__main__":

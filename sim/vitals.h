@@ -1,0 +1,53 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+
+#include "nodes/base/time.h"
+
+namespace plumbline::sim {
+
+// Where the simulation of this thread is. It lies in memory that the parent process shares, which
+// can therefore notice a hang, and knows the place of any death.
+struct Vitals {
+  std::uint64_t beats = 0;  // grows as long as the simulation makes progress
+  std::uint32_t timed = 0;  // the number of open TimedScopes
+  Duration event_time_max;  // zero: no limit
+  std::uint64_t stack_bytes = 0;
+
+  // Of the event that began last, when it began.
+  std::uint64_t event = 0;
+  TrueTime now;
+  std::uint64_t trace_hash = 0;
+  std::uint64_t records = 0;
+  std::uint64_t scheduled_for_now = 0;  // events without a delay, since the time last moved
+
+  std::array<char, 24> node = {};  // the name of the node whose code runs, or empty
+
+  // These end the process. The first is for _exit(), the second for events that stop the time.
+  void (*on_exit)(int status) = nullptr;
+  void (*on_standstill)() = nullptr;
+};
+
+// So many events without a delay, at one simulated time, count as endless.
+constexpr std::uint64_t kScheduledForNowMax = 100'000;
+
+// nullptr unless a parent process watches this thread.
+inline constinit thread_local Vitals* vitals = nullptr;
+
+// Marks code to which Vitals::event_time_max applies. Checkers, which may take long, are outside.
+class TimedScope {
+ public:
+  TimedScope() {
+    if (vitals == nullptr) return;
+    if (vitals->timed == 0) ++vitals->beats;
+    ++vitals->timed;
+  }
+  ~TimedScope() {
+    if (vitals != nullptr) --vitals->timed;
+  }
+  TimedScope(const TimedScope&) = delete;
+  TimedScope& operator=(const TimedScope&) = delete;
+};
+
+}  // namespace plumbline::sim

@@ -18,6 +18,7 @@
 #include "checker/model_stepper.h"
 #include "checker/mvcc/mvcc.h"
 #include "checker/namespaces/checks.h"
+#include "checker/own_checks.h"
 #include "checker/sessions/sessions.h"
 #include "checker/subject.h"
 #include "checker/txn/txn.h"
@@ -83,7 +84,8 @@ class LinearCheck {
       : result_(result),
         history_(history),
         subject_(subject),
-        options_{{.initial = options.params.initial.value_or(Value())}, options.step_budget},
+        options_{{.initial = options.params.initial.value_or(Value()), .own = subject.own},
+                 options.step_budget},
         requests_(requests_of(history)) {
     if (!subject.has_caches) return;
     std::erase_if(requests_, [&](const Request& request) {
@@ -163,7 +165,8 @@ class LinearCheck {
                       std::none_of(report.witness.begin(), report.witness.end(), [&](auto index) {
                         return history_.operations[index].outcome == Outcome::kFail;
                       });
-    if (!told || report.witness.empty()) return;
+    // With a user's model, the witness lacks the operations that led to its state.
+    if (!told || report.witness.empty() || subject_.own != nullptr) return;
     ModelStepper stepper(*subject_.linear, options_.model, history_, report.witness);
     add_orders(report, history_, stepper);
   }
@@ -259,6 +262,14 @@ void add_copies(CheckResult& result, const History& history, const CheckOptions&
   result.add(check_copies(history, {}));
 }
 
+void add_own_checks(CheckResult& result, const History& history, CheckOptions options) {
+  const std::vector<OwnCheck> checks = std::exchange(options.own_checks, {});
+  if (options.own_model || !options.model.empty() || !options.level.empty()) {
+    result = check_history(history, options);
+  }
+  for (const OwnCheck& check : checks) result.add(run_own_check(check, history));
+}
+
 }  // namespace
 
 CheckResult check_history(const History& history, const CheckOptions& options) {
@@ -274,6 +285,10 @@ CheckResult check_history(const History& history, const CheckOptions& options) {
         cannot_judge("judgeable", "not judged because no client operation was recorded");
     report.topic = "never-read";
     result.add(std::move(report));
+    return result;
+  }
+  if (!options.own_checks.empty()) {
+    add_own_checks(result, history, options);
     return result;
   }
   const bool names_guarantee = guarantee_named(options.model) || guarantee_named(options.level);

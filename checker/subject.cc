@@ -6,6 +6,7 @@
 
 #include "checker/formats/model_guess.h"
 #include "checker/history/names.h"
+#include "checker/linear/own_model.h"
 #include "checker/namespaces/checks.h"
 #include "checker/txn/txn.h"
 
@@ -117,9 +118,30 @@ Result<Subject> by_mvcc(const History& history, Subject subject) {
   return by_linear_model(history, std::move(subject));
 }
 
+bool uses_own_model(const CheckOptions& options) {
+  return options.own_model && (options.model.empty() || options.model == options.own_model->name);
+}
+
+Result<Subject> by_own_model(const OwnModel& model, std::string_view level) {
+  if (!level.empty() && level != kLinearizable) {
+    return wrong_level(level, model.name, std::array{kLinearizable});
+  }
+  return Subject{.model = model.name,
+                 .level = std::string(kLinearizable),
+                 .linear = &model_info_of(model),
+                 .own = &model};
+}
+
 }  // namespace
 
 Result<Subject> subject_of(const History& history, const CheckOptions& options) {
+  if (uses_own_model(options)) return by_own_model(*options.own_model, options.level);
+  const auto own = std::ranges::find(history.operations, Function::kOwn, &Operation::function);
+  if (own != history.operations.end()) {
+    return cannot("no built-in model knows the user's operation " + to_text(Value(own->name())) +
+                  "; check it with a program that has an own model or check, or record it with a "
+                  "built-in function");
+  }
   Subject subject;
   subject.model = model_of(history, options);
   subject.level = options.level;
@@ -193,7 +215,7 @@ Status check_names(const CheckOptions& options) {
     return Problem{Problem::Kind::kMalformed, std::string(option), 0,
                    unknown_name(what, name, known)};
   };
-  if (!options.model.empty() && !among(options.model, known_models())) {
+  if (!options.model.empty() && !uses_own_model(options) && !among(options.model, known_models())) {
     return problem("--model", "model", options.model, known_models());
   }
   if (!options.level.empty() && !among(options.level, known_levels())) {

@@ -27,6 +27,7 @@ struct Subject {
   const ModelInfo* linear = nullptr;         // Of kLinear.
   bool has_caches = false;                   // Of kLinear: some reads were answered by caches.
   const GuaranteeInfo* guarantee = nullptr;  // Of kGuarantee.
+  const OwnModel* own = nullptr;             // Of kLinear, if the model is the user's.
 };
 
 }  // namespace judged

@@ -12,8 +12,8 @@
 namespace plumbline::checker {
 namespace {
 
-constexpr std::array<std::string_view, 8> kCallMembers = {
-    "type", "index", "process", "time", "function", "key", "arguments", "session"};
+constexpr std::array<std::string_view, 9> kCallMembers = {
+    "type", "index", "process", "time", "function", "key", "arguments", "session", "name"};
 constexpr std::array<std::string_view, 8> kReturnMembers = {
     "type", "index", "process", "time", "results", "revision", "server", "note"};
 constexpr std::array<std::string_view, 4> kTypes = {"call", "ok", "fail", "unknown"};
@@ -215,6 +215,8 @@ void call_from(LineJson& line, EventLine& event) {
   op.arguments = line.values_if_any("arguments");
   op.set_session(line.session_if_any("session"));
   if (!line.fault().empty()) return;
+  if (function == name_of(Function::kOwn)) return op.set_own_name(line.bytes("name"));
+  if (!line.bytes_if_any("name").empty()) return line.blame("only the function own has a name");
   const auto known = function_named(function);
   if (!known) return line.blame(unknown_name("function", function, function_names()));
   op.function = *known;

@@ -8,7 +8,8 @@ namespace plumbline::checker {
 namespace {
 
 bool same_request(const Operation& a, const Operation& b) {
-  return a.function == b.function && a.key == b.key && a.arguments == b.arguments;
+  return a.function == b.function && a.name() == b.name() && a.key == b.key &&
+         a.arguments == b.arguments;
 }
 
 // Invariants 2 to 4 need to remember what came before.

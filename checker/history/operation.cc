@@ -232,6 +232,7 @@ std::span<const std::string_view> function_names() { return kNames; }
 std::optional<std::string> fault_of_call(const Operation& op) {
   const FunctionInfo& info = info_of(op.function);
   if (op.invoked_at < 0) return "the time of the call is negative";
+  if (op.name().empty()) return "the name of the operation is empty";
   if (op.arguments.size() < info.arguments_min || op.arguments.size() > info.arguments_max) {
     return std::string(info.name) + " takes " + counted(info.arguments_min, "argument") + ", not " +
            std::to_string(op.arguments.size());

@@ -26,6 +26,7 @@ Json call_to_json(std::uint64_t index, const Operation& op) {
   line["process"] = op.process;
   line["time"] = op.invoked_at;
   line["function"] = name_of(op.function);
+  if (op.function == Function::kOwn) line["name"] = bytes_to_json(op.name());
   line["key"] = bytes_to_json(op.key);
   if (!op.arguments.empty()) line["arguments"] = values_to_json(op.arguments);
   if (const auto& id = op.session()) line["session"] = {id->session, id->sequence};

@@ -19,6 +19,7 @@ class KeyCase {
   KeyCase(const ModelInfo& model, std::vector<const Request*> requests,
           const ModelOptions& options = {});
 
+  bool has_opaque_model() const { return model_->is_opaque(); }
   const ModelInfo& model() const { return info_; }
   const Value& initial() const { return initial_; }
   const std::vector<const Request*>& requests() const { return requests_; }

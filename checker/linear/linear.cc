@@ -9,6 +9,7 @@
 #include "checker/history/by_key.h"
 #include "checker/linear/explain.h"
 #include "checker/linear/key_case.h"
+#include "checker/linear/own_model.h"
 #include "checker/linear/patterns.h"
 #include "checker/linear/unwritten.h"
 #include "checker/linear/witness.h"
@@ -22,6 +23,21 @@ constexpr std::string_view kProperty = "linearizability";
 constexpr std::size_t kKeysExplained = 8;
 // Steps of all searches for a least core together.
 constexpr std::uint64_t kStepsForCore = 20'000'000;
+// The same for an own model, where each doubtful answer can double the number of states. One search
+// gets a share of it, plus twice the steps of the verdict.
+constexpr std::uint64_t kStepsForOwnCore = 80'000;
+constexpr std::uint64_t kOwnCoreShares = 16;
+
+std::uint64_t step_budget_of(const LinearOptions& options, std::size_t requests) {
+  if (options.step_budget != 0) return options.step_budget;
+  return options.model.own != nullptr ? own_step_budget(requests) : default_step_budget(requests);
+}
+
+Core find_core(KeyCase& key, SearchOptions options, std::uint64_t steps_of_verdict) {
+  if (!key.has_opaque_model()) return least_core(key, options, kStepsForCore);
+  options.step_budget = kStepsForOwnCore / kOwnCoreShares + 2 * steps_of_verdict;
+  return least_core(key, options, options.step_budget * kOwnCoreShares);
+}
 
 void tell(Report& report, const std::vector<const Request*>& witness) {
   report.from = witness.front()->invoked_at;
@@ -42,7 +58,7 @@ Report invalid_report(KeyCase& key, const KeyCase::Judgement& judgement, SearchO
   std::vector<const Request*> witness;
   if (explained) {
     if (core.empty()) {
-      Core least = least_core(key, options, kStepsForCore);
+      Core least = find_core(key, options, judgement.steps);
       report.steps += least.steps;
       core = std::move(least.answers);
     }
@@ -151,8 +167,7 @@ class KeyCheck {
         of_key_(of_key),
         model_(model),
         model_options_(options.model),
-        options_{.step_budget = options.step_budget != 0 ? options.step_budget
-                                                         : default_step_budget(of_key.size())} {}
+        options_{.step_budget = step_budget_of(options, of_key.size())} {}
 
   // Nothing if the key is valid.
   std::optional<Report> run(std::size_t explained) {

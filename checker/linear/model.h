@@ -79,6 +79,8 @@ class Model {
   // definite entries given to prepare(), or if for each that does there is one that does without
   // taking that step there. `seen` of the definite entries showed `from` since it was entered.
   virtual bool hopeless(State from, std::uint32_t seen, const Entry& entry, State to) const = 0;
+  // True if hopeless() knows nothing. The search then lets few unknown operations happen at first.
+  virtual bool is_opaque() const { return false; }
 
   // The value in words.
   virtual std::string text(State state) const = 0;

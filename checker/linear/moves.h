@@ -24,6 +24,7 @@ class Moves {
   Config first();
   bool at_end(const Config& config) const { return config.position == time_.positions(); }
   std::size_t mask_words() const { return (time_.slots() + 63) / 64; }
+  bool has_opaque_model() const { return model_.is_opaque(); }
   std::size_t groups() const { return time_.groups().size(); }
 
   // Calls visit(next) for each configuration that follows; what must return first comes first, and

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "checker/linear/configs.h"
+#include "checker/linear/guess_queue.h"
 #include "checker/linear/moves.h"
 #include "checker/linear/timeline.h"
 
@@ -19,12 +20,15 @@ class DepthFirst {
   Verdict run(std::uint64_t step_budget) {
     Config here = moves_.first();
     bool found = meet(here);
-    while (!found && !stack_.empty()) {
+    const bool postpones = moves_.has_opaque_model();
+    GuessQueue guesses;
+    while (!found && (postpones ? guesses.choose_next(stack_) : !stack_.empty())) {
       if (moves_.steps() >= step_budget) return Verdict::kUnknown;
       configs_.load(stack_.back(), here);
       stack_.pop_back();
       const auto base = static_cast<std::ptrdiff_t>(stack_.size());
       moves_.each(here, [&](const Config& next) { found = found || meet(next); });
+      if (postpones) guesses.postpone(stack_, here, configs_);
       std::reverse(stack_.begin() + base, stack_.end());
     }
     return found ? Verdict::kValid : Verdict::kInvalid;

@@ -25,6 +25,14 @@ std::size_t Recorder::invoked(std::int64_t process, checker::Function function, 
   return index;
 }
 
+std::size_t Recorder::invoked(std::int64_t process, const std::string& name, std::string key,
+                              std::vector<checker::Value> arguments) {
+  const std::size_t index =
+      invoked(process, checker::Function::kOwn, std::move(key), std::move(arguments));
+  history_.operations[index].set_own_name(name);
+  return index;
+}
+
 void Recorder::answered(std::size_t index, checker::Operation answer) {
   checker::Operation& operation = history_.operations.at(index);
   operation.outcome = answer.outcome;

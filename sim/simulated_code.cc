@@ -53,6 +53,14 @@ TrueTime simulated_time() {
   return running_engine->now;
 }
 
+bool serves_libc() { return simulated && running_engine->options.serve_libc; }
+
+std::uint64_t served_bits() { return running_machine->runtime->draw_for_libc(); }
+
+Instant served_instant() { return running_machine->clock.instant(running_engine->now); }
+
+WallTime served_wall_time() { return running_machine->clock.wall(running_engine->now); }
+
 SimWorkers& running_workers() {
   PLUMB_ASSERT(simulated);
   return running_machine->runtime->workers();

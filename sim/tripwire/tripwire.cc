@@ -31,7 +31,10 @@
 
 #include "sim/simulated_code.h"
 #include "sim/stack/stack.h"
+#include "sim/tripwire/served.h"
 #include "sim/vitals.h"
+
+namespace served = plumbline::sim::served;
 
 namespace {
 
@@ -53,13 +56,14 @@ void print_stack() {
   }
 }
 
-[[noreturn]] void tripped(const char* function) {
+[[noreturn]] void tripped(const char* function, const char* advice = "") {
   const plumbline::sim::OutsideScope outside;
   print("nondeterminism: ");
   print(function);
   print(" called from simulated code\n");
   print(plumbline::sim::running_context().c_str());
   print("\n");
+  print(advice);
   // A parent that watches this process reports the stack itself.
   if (plumbline::sim::vitals == nullptr) print_stack();
   ::abort();
@@ -75,9 +79,9 @@ Function* next_of(const char* name) {
   return reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, name));
 }
 
-timespec simulated_timespec() {
-  const std::int64_t ns = plumbline::sim::simulated_time().ns;
-  return {ns / 1'000'000'000, ns % 1'000'000'000};
+void check_unserved(const char* function) {
+  if (!plumbline::sim::in_simulated_code()) return;
+  tripped(function, "with System::serve_libc, the simulator answers this call\n");
 }
 
 }  // namespace
@@ -99,15 +103,45 @@ timespec simulated_timespec() {
     return next ARGUMENTS;                                                               \
   }
 
+// The same, but a node for which libc is served gets ANSWER.
+#define PLUMB_TRIPWIRE_SERVED(RESULT, NAME, PARAMETERS, ARGUMENTS, ATTRIBUTES, ANSWER) \
+  extern "C" RESULT NAME PARAMETERS ATTRIBUTES {                                       \
+    if (plumbline::sim::serves_libc()) return ANSWER;                                  \
+    check_unserved(#NAME);                                                             \
+    static auto* const next = next_of<RESULT PARAMETERS>(#NAME);                       \
+    return next ARGUMENTS;                                                             \
+  }
+
+// Served, and otherwise forwarded without a check: libraries call some of these for names that
+// change nothing in a run. Weak, because a program may bring its own definition.
+#define PLUMB_SERVED(RESULT, NAME, PARAMETERS, ARGUMENTS, ANSWER)    \
+  extern "C" __attribute__((weak)) RESULT NAME PARAMETERS noexcept { \
+    if (plumbline::sim::serves_libc()) return ANSWER;                \
+    static auto* const next = next_of<RESULT PARAMETERS>(#NAME);     \
+    return next ARGUMENTS;                                           \
+  }
+
 // Clocks and waiting.
-PLUMB_TRIPWIRE_ANSWERED(int, clock_gettime, (clockid_t id, timespec* time), (id, time), noexcept,
-                        (*time = simulated_timespec(), 0))
-PLUMB_TRIPWIRE(int, gettimeofday, (timeval * time, void* zone), (time, zone), noexcept)
-PLUMB_TRIPWIRE_ANSWERED(time_t, time, (time_t * result), (result), noexcept,
-                        simulated_timespec().tv_sec)
-PLUMB_TRIPWIRE(clock_t, clock, (), (), noexcept)
-PLUMB_TRIPWIRE(tm*, localtime, (const time_t* time), (time), noexcept)
-PLUMB_TRIPWIRE(tm*, localtime_r, (const time_t* time, tm* result), (time, result), noexcept)
+extern "C" int clock_gettime(clockid_t id, timespec* time) noexcept {
+  if (served::has_clock()) return *time = served::read_clock(id), 0;
+  check_unserved("clock_gettime");
+  static auto* const next = next_of<int(clockid_t, timespec*)>("clock_gettime");
+  return next(id, time);
+}
+extern "C" time_t time(time_t* result) noexcept {
+  if (served::has_clock()) return served::unix_time(result);
+  check_unserved("time");
+  static auto* const next = next_of<time_t(time_t*)>("time");
+  return next(result);
+}
+PLUMB_TRIPWIRE_SERVED(int, gettimeofday, (timeval * time, void* zone), (time, zone), noexcept,
+                      (*time = served::time_of_day(), 0))
+PLUMB_TRIPWIRE_SERVED(clock_t, clock, (), (), noexcept, served::clock_ticks())
+PLUMB_TRIPWIRE_SERVED(tm*, localtime, (const time_t* time), (time), noexcept, ::gmtime(time))
+PLUMB_TRIPWIRE_SERVED(tm*, localtime_r, (const time_t* time, tm* result), (time, result), noexcept,
+                      ::gmtime_r(time, result))
+PLUMB_SERVED(int, timespec_get, (timespec * time, int base), (time, base),
+             (*time = served::read_clock(CLOCK_REALTIME), base))
 PLUMB_TRIPWIRE(int, nanosleep, (const timespec* time, timespec* left), (time, left), )
 PLUMB_TRIPWIRE(int, clock_nanosleep,
                (clockid_t id, int flags, const timespec* time, timespec* left),
@@ -116,12 +150,29 @@ PLUMB_TRIPWIRE(int, usleep, (useconds_t time), (time), )
 PLUMB_TRIPWIRE(unsigned, sleep, (unsigned time), (time), )
 
 // Random numbers that no seed reaches.
-PLUMB_TRIPWIRE(ssize_t, getrandom, (void* into, size_t size, unsigned flags), (into, size, flags), )
-PLUMB_TRIPWIRE(int, getentropy, (void* into, size_t size), (into, size), )
-PLUMB_TRIPWIRE(int, rand, (), (), noexcept)
-PLUMB_TRIPWIRE(long, random, (), (), noexcept)
-PLUMB_TRIPWIRE(void, srand, (unsigned seed), (seed), noexcept)
-PLUMB_TRIPWIRE(double, drand48, (), (), noexcept)
+PLUMB_TRIPWIRE_SERVED(ssize_t, getrandom, (void* into, size_t size, unsigned flags),
+                      (into, size, flags), , (served::fill(into, size), static_cast<ssize_t>(size)))
+PLUMB_TRIPWIRE_SERVED(int, getentropy, (void* into, size_t size), (into, size), ,
+                      (served::fill(into, size), 0))
+PLUMB_TRIPWIRE_SERVED(int, rand, (), (), noexcept, served::bits31())
+PLUMB_TRIPWIRE_SERVED(long, random, (), (), noexcept, served::bits31())
+PLUMB_TRIPWIRE_SERVED(void, srand, (unsigned seed), (seed), noexcept, void())
+PLUMB_TRIPWIRE_SERVED(double, drand48, (), (), noexcept, served::bits32() * 0x1p-32)
+PLUMB_SERVED(long, lrand48, (), (), served::bits31())
+PLUMB_SERVED(long, mrand48, (), (), static_cast<int32_t>(served::bits32()))
+PLUMB_SERVED(uint32_t, arc4random, (), (), served::bits32())
+PLUMB_SERVED(uint32_t, arc4random_uniform, (uint32_t bound), (bound), served::below(bound))
+PLUMB_SERVED(void, arc4random_buf, (void* into, size_t size), (into, size),
+             served::fill(into, size))
+
+// std::random_device of libstdc++ prefers an instruction of the processor to libc.
+#define PLUMB_DEVICE_DRAW "_ZNSt13random_device9_M_getvalEv"
+__attribute__((weak)) unsigned draw_from_device(void* device) __asm__(PLUMB_DEVICE_DRAW);
+unsigned draw_from_device(void* device) {
+  if (plumbline::sim::serves_libc()) return served::bits32();
+  static auto* const next = next_of<unsigned(void*)>(PLUMB_DEVICE_DRAW);
+  return next(device);
+}
 
 // Threads and who one is.
 PLUMB_TRIPWIRE(int, pthread_create,

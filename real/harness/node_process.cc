@@ -12,6 +12,7 @@
 #include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
 #include "real/asio/loop.h"
+#include "real/harness/leader_file.h"
 #include "scenarios/spec/scenario_file.h"
 
 namespace plumbline::harness {
@@ -21,6 +22,7 @@ constexpr int kStopped = 0;
 constexpr int kHalted = 1;
 constexpr int kUsage = 2;
 constexpr std::size_t kArguments = 7;
+constexpr Duration kPublishTermEvery = milliseconds(5);
 
 // "1=127.0.0.1:7001,2=127.0.0.1:7002"
 std::string text_of(const std::map<NodeId, Address>& book) {
@@ -89,6 +91,20 @@ Result<NodeProcess> understand(const scenarios::Systems& systems,
   return process;
 }
 
+std::unique_ptr<Node> make_node(const scenarios::System& system, const NodeProcess& process,
+                                World& world) {
+  std::unique_ptr<Node> node = system.make_node({world, process.scenario, process.servers});
+  if (!system.leader_term) return node;
+  world.tasks.spawn("publish term", [&, running = node.get()](Yield& yield) {
+    std::optional<std::uint64_t> published = read_leader_term(process.data);
+    for (;; world.tasks.sleep_until(yield, world.clock.now() + kPublishTermEvery)) {
+      const std::optional<std::uint64_t> term = system.leader_term(*running);
+      if (term != published && write_leader_term(process.data, term)) published = term;
+    }
+  });
+  return node;
+}
+
 }  // namespace
 
 std::string this_program() {
@@ -131,9 +147,8 @@ int run_node(const scenarios::Systems& systems, const std::vector<std::string>& 
   const auto world = real::AsioWorld::open(loop, std::move(options), silent);
   if (!world) leave(kUsage, world.error().message());
   ::signal(SIGPIPE, SIG_IGN);
-  (*world)->start([&](World& ports) {
-    return systems.of(process->scenario).make_node({ports, process->scenario, process->servers});
-  });
+  (*world)->start(
+      [&](World& ports) { return make_node(systems.of(process->scenario), *process, ports); });
   std::printf("ready: node %u\n", self.value);
   std::fflush(stdout);
   loop.run();

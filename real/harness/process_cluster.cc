@@ -10,6 +10,7 @@
 #include "nodes/base/hash.h"
 #include "nodes/world/address.h"
 #include "real/harness/launch_command.h"
+#include "real/harness/leader_file.h"
 #include "real/harness/node_process.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/workload/stalling_streams.h"
@@ -72,8 +73,9 @@ Status ProcessCluster::add_nodes() {
   if (!servers_.empty()) return {};
   std::string program = options_.program.empty() ? this_program() : options_.program;
   if (is_launched()) program = "/bin/sh";
-  // The members of Raft groups do not change here.
-  const std::int64_t spares = options_.system->has_raft_settings ? 0 : scenario_.cluster.spares.low;
+  // The members of Raft groups and of a user's system do not change here.
+  const bool is_fixed = options_.system->has_raft_settings || options_.system->members.list;
+  const std::int64_t spares = is_fixed ? 0 : scenario_.cluster.spares.low;
   for (std::int64_t i = 1; i <= scenario_.cluster.nodes.low + spares; ++i) {
     const NodeId node(static_cast<std::uint32_t>(i));
     const std::string name = scenarios::name_of(node);
@@ -222,7 +224,16 @@ const scenarios::Observer* ProcessCluster::observer() const {
 }
 
 std::optional<NodeId> ProcessCluster::leader() const {
-  return observer() == nullptr ? std::nullopt : observer()->leader();
+  if (observer() != nullptr) return observer()->leader();
+  std::optional<NodeId> leader;
+  std::optional<std::uint64_t> latest;
+  for (const NodeId node : nodes_) {
+    const auto term = read_leader_term(directory_of(scenarios::name_of(node)));
+    if (term <= latest || !is_up(node)) continue;
+    leader = node;
+    latest = term;
+  }
+  return leader;
 }
 
 bool ProcessCluster::has_recovered() {
@@ -291,7 +302,9 @@ std::optional<ProcessCluster::Death> ProcessCluster::unexpected_death() {
 
 bool ProcessCluster::can(FaultKind kind) const {
   switch (kind) {
-    case FaultKind::kLeaderHunt: return observer() != nullptr && group_ == nullptr;
+    case FaultKind::kLeaderHunt:
+      if (!options_.system->program) return static_cast<bool>(options_.system->leader_term);
+      return observer() != nullptr && group_ == nullptr;
     case FaultKind::kDelay:
     case FaultKind::kPartition:
     case FaultKind::kOneWayPartition:

@@ -98,8 +98,8 @@ RunResult RealRun::judge() const {
   tally(result);
   result.history = cluster_->recorder().history();
   result.first_writes = scenarios::first_writes(result.fault_periods, result.history, std::nullopt);
-  result.checked =
-      checker::check_history(result.history, scenarios::check_options(scenario_, healed_at_));
+  result.checked = checker::check_history(
+      result.history, scenarios::check_options(scenario_, healed_at_, options_.system->check));
   decide(result);
   return result;
 }

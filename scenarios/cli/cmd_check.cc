@@ -15,6 +15,7 @@
 #include "checker/verdict/verdict_json.h"
 #include "nodes/base/json/json.h"
 #include "reports/check_page.h"
+#include "reports/text.h"
 #include "scenarios/cli/check_manifest.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/terminal.h"
@@ -36,6 +37,7 @@ struct CheckArguments {
   std::uint64_t memory = std::uint64_t{8} << 30;
   std::string format = "text";
   std::string html;
+  std::string own_program;  // the name of a user's program, which may have rules of its own
   TerminalOptions terminal;
 };
 
@@ -69,7 +71,11 @@ std::optional<std::string> write_page(const CheckArguments& arguments, const std
                                       const checker::CheckResult& result,
                                       const checker::History& history) {
   std::ofstream out(arguments.html, std::ios::binary);
-  out << reports::check_page(result, history, path, {});
+  reports::CheckPageOptions page;
+  if (!arguments.own_program.empty()) {
+    page.command = arguments.own_program + " check " + reports::shell_word(path);
+  }
+  out << reports::check_page(result, history, path, page);
   out.close();
   if (out) return std::nullopt;
   return arguments.html + ": cannot be written";
@@ -142,7 +148,7 @@ std::optional<std::string> fault_of(CheckArguments& arguments) {
   }
   auto params = checker::Params::parse(arguments.params);
   if (!params) return "--params: " + params.problem().reason;
-  arguments.options.params = params.value();
+  if (!arguments.params.empty()) arguments.options.params = params.value();
   return std::nullopt;
 }
 
@@ -200,6 +206,8 @@ void add_options(CLI::App& command, CheckArguments& arguments) {
 
 void add_check(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<CheckArguments>();
+  arguments->options = program.systems.first().check;
+  if (!program.systems.first().program) arguments->own_program = program.systems.program();
   CLI::App* command = app.add_subcommand(
       "check", "Check recorded histories, of any system (docs/testing/checking.md)");
   add_options(*command, *arguments);

@@ -75,6 +75,7 @@ std::vector<WeightedKind> weighted(const std::vector<FaultKind>& kinds, KeyedRan
 std::vector<FaultKind> allowed_kinds(const Scenario& scenario) {
   PLUMB_ASSERT(scenario.swarm.has_value());
   std::vector<FaultKind> allowed = scenario.swarm->kinds;
+  if (allowed.empty()) allowed = scenario.swarm->default_kinds;
   if (allowed.empty()) {
     for (const FaultShape& shape : fault_shapes()) {
       const bool membership =

@@ -34,7 +34,11 @@ std::int64_t drift_ppm_max(const Scenario& drawn) {
 }  // namespace
 
 checker::CheckOptions check_options(const Scenario& drawn, std::optional<TrueTime> healed) {
-  checker::CheckOptions options;
+  return check_options(drawn, healed, {});
+}
+
+checker::CheckOptions check_options(const Scenario& drawn, std::optional<TrueTime> healed,
+                                    checker::CheckOptions options) {
   const std::int64_t drift = drift_ppm_max(drawn);
   bool recovers = healed.has_value();
   for (const Fault& fault : drawn.faults) recovers = recovers && !fault.stays;

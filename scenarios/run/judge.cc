@@ -24,7 +24,8 @@ RunResult SimRun::judge() {
   tally(result);
   result.history = cluster_.recorder().history();
   result.first_writes = first_writes(result.fault_periods, result.history, healed_at());
-  result.checked = checker::check_history(result.history, check_options(scenario_, healed_at()));
+  result.checked = checker::check_history(
+      result.history, check_options(scenario_, healed_at(), cluster_.system().check));
   decide(result);
   return result;
 }

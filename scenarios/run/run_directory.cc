@@ -210,6 +210,7 @@ RunFile run_file(const RunRequest& request, const std::string& plant) {
   file.futures = request.futures;
   file.plant = plant;
   file.build = build_id();
+  file.has_raft_settings = request.system == nullptr || request.system->has_raft_settings;
   return file;
 }
 

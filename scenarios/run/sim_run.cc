@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "scenarios/run/hooked_cluster.h"
+
 #include "scenarios/run/sim_details.h"
 #include "sim/trace_details.h"
 #include "sim/vitals.h"
@@ -29,7 +31,11 @@ std::size_t stack_bytes_of(const System& system) {
 
 std::unique_ptr<SimCluster> make_cluster(const System& system, const Scenario& scenario,
                                          sim::Options options) {
+  options.serve_libc = system.serve_libc;
   if (system.make_cluster) return system.make_cluster(system, scenario, std::move(options));
+  if (system.leader_term) {
+    return std::make_unique<HookedCluster>(system, scenario, std::move(options));
+  }
   return std::make_unique<SimCluster>(system, scenario, std::move(options));
 }
 

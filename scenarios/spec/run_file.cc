@@ -88,11 +88,24 @@ Result<RunFile> parse_run(std::string_view text, std::string_view origin) {
     const auto key = Key::parse_hash(document.run.overrides[i].key);
     if (!key) return refuse("/overrides/" + std::to_string(i) + "/key: " + key.error().detail);
   }
+  document.run.has_raft_settings =
+      json->contains(Json::json_pointer("/scenario/cluster/election_timeout_ms"));
   return std::move(document.run);
 }
 
 std::string to_json(const RunFile& run) {
-  return pretty(Writer::write_object(Document{kFormat, run}));
+  Json json = Writer::write_object(Document{kFormat, run});
+  if (!run.has_raft_settings) {
+    Json& cluster = json["scenario"]["cluster"];
+    const Json defaults = Writer::write_object(ClusterSpec{});
+    for (const auto& [name, value] : defaults.items()) {
+      if (name != "nodes" && cluster[name] == value) cluster.erase(name);
+    }
+    for (const char* name : {"recovery_timeouts", "steady_timeouts"}) {
+      if (json["scenario"][name] == 0) json["scenario"].erase(name);
+    }
+  }
+  return pretty(json);
 }
 
 Status save_run(const RunFile& run, const std::string& path) {

@@ -1,1 +1,2 @@
-plumbline_room(scenarios_system DEPS nodes_base nodes_world scenarios_spec scenarios_workload)
+plumbline_room(scenarios_system
+  DEPS nodes_base nodes_world plumbline_checker scenarios_spec scenarios_workload)

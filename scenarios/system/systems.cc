@@ -6,6 +6,7 @@
 #include "nodes/base/assert.h"
 #include "nodes/base/nearest.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/system/own_system.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -63,6 +64,7 @@ Problem check_raft_settings(const System& system, Scenario scenario) {
     const bool is_for_stores = path == "cluster/spares" || path == "cluster/memory_kib";
     if (path != "cluster/nodes" && !(is_for_stores && system.make_cluster)) defaults[path] = range;
   });
+  if (system.members.list) defaults.erase("cluster/spares");
   Problem problem;
   for_each_range(scenario, [&](const std::string& path, Range& range, Drawn) {
     const auto found = path.starts_with("cluster/") ? defaults.find(path) : defaults.end();
@@ -128,6 +130,9 @@ Status Systems::complete(Scenario& scenario, std::string_view origin) const {
   if (problem.empty()) problem = check_raft_settings(*system, scenario);
   if (!problem.empty()) return refuse(problem);
   scenario.system = system->name;
+  if (scenario.swarm && !system->make_cluster) {
+    scenario.swarm->default_kinds = ordinary_faults(*system);
+  }
   for (const Option& option : system->options) scenario.options.emplace(option.name, option.value);
   return {};
 }

@@ -32,6 +32,22 @@ void exchange(Yield& yield, Streams& streams, const Address& server, std::string
   if (text) answer = {.outcome = checker::Outcome::kOk, .text = std::move(*text)};
 }
 
+void answer_one(Yield& yield, Stream& stream, const Answerer& answerer) {
+  const Result<std::string> request = read_to_end(yield, stream);
+  if (request && stream.write(yield, answerer(yield, *request))) stream.finish_writing();
+}
+
+void accept_all(Yield& yield, World& world, const Address& address,
+                const std::function<void(std::unique_ptr<Stream>)>& serve) {
+  const auto listener = world.streams.listen(address);
+  if (!listener) return world.tasks.halt("cannot listen: " + listener.error().message());
+  for (;;) {
+    auto stream = (*listener)->accept(yield);
+    if (!stream) return world.tasks.halt("cannot accept: " + stream.error().message());
+    serve(std::move(*stream));
+  }
+}
+
 }  // namespace
 
 Answer ask(Yield& yield, World& world, const Address& server, std::string_view request) {
@@ -53,15 +69,18 @@ Answer ask(Yield& yield, World& world, const Address& server, std::string_view r
 }
 
 void answer_requests(Yield& yield, World& world, const Address& address, const Answerer& answerer) {
-  const auto listener = world.streams.listen(address);
-  if (!listener) return world.tasks.halt("cannot listen: " + listener.error().message());
-  for (;;) {
-    const auto stream = (*listener)->accept(yield);
-    if (!stream) return world.tasks.halt("cannot accept: " + stream.error().message());
-    const Result<std::string> request = read_to_end(yield, **stream);
-    if (!request) continue;
-    if ((*stream)->write(yield, answerer(yield, *request))) (*stream)->finish_writing();
-  }
+  accept_all(yield, world, address,
+             [&](std::unique_ptr<Stream> stream) { answer_one(yield, *stream, answerer); });
+}
+
+void answer_requests_concurrently(Yield& yield, World& world, const Address& address,
+                                  const Answerer& answerer) {
+  const auto shared = std::make_shared<Answerer>(answerer);
+  accept_all(yield, world, address, [&](std::unique_ptr<Stream> stream) {
+    world.tasks.spawn("answer", [shared, stream = std::move(stream)](Yield& own) {
+      answer_one(own, *stream, *shared);
+    });
+  });
 }
 
 }  // namespace plumbline::testbed

@@ -26,5 +26,8 @@ Answer ask(Yield& yield, World& world, const Address& server, std::string_view r
 // Listens and answers requests, one after the other, until the node ends.
 using Answerer = std::function<std::string(Yield& yield, const std::string& request)>;
 void answer_requests(Yield& yield, World& world, const Address& address, const Answerer& answerer);
+// The same with a task for each request, so that one that waits does not hold up the others.
+void answer_requests_concurrently(Yield& yield, World& world, const Address& address,
+                                  const Answerer& answerer);
 
 }  // namespace plumbline::testbed

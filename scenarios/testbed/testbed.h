@@ -2,10 +2,13 @@
 
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "nodes/fiber/fiber.h"
+#include "nodes/fiber/sync.h"
 #include "nodes/world/log.h"
 #include "scenarios/system/system.h"
+#include "scenarios/testbed/files.h"
 #include "scenarios/testbed/requests.h"
 #include "scenarios/workload/client_loop.h"
 
@@ -13,10 +16,15 @@
 // ports of nodes/world and nothing else of the machine.
 namespace plumbline::testbed {
 
+using fiber::Channel;
+using fiber::Event;
+using fiber::Lock;
+using fiber::Mutex;
 using scenarios::ClientContext;
 using scenarios::ClientLoop;
 using scenarios::FaultKind;
 using scenarios::Invariant;
+using scenarios::Members;
 using scenarios::NodeContext;
 using scenarios::Option;
 using scenarios::Scenario;
@@ -28,6 +36,19 @@ using scenarios::Workload;
 template <class T>
 inline constexpr auto make =
     [](auto context) -> std::unique_ptr<Node> { return std::make_unique<T>(std::move(context)); };
+
+// Makes a hook of System from a method of the node's class: `.status = hook(&Server::status)`.
+template <class T, class Returned>
+auto hook(Returned (T::*method)() const) {
+  return [method](const Node& node) { return (static_cast<const T&>(node).*method)(); };
+}
+template <class T>
+scenarios::LeaderRequest hook(void (T::*method)(NodeId)) {
+  return [method](Node& leader, NodeId node) { (static_cast<T&>(leader).*method)(node); };
+}
+
+// The members with which a node starts if its disk is empty. None for a node that joins later.
+std::vector<NodeId> first_members(const NodeContext& context);
 
 // The main function of a program that tests the system. It has the commands of `plumbline` that
 // apply to any system; --help describes them. Returns the exit code, as listed in the README.

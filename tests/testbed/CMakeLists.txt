@@ -23,3 +23,11 @@ add_test(NAME testbed_deaths
   COMMAND ${Python3_EXECUTABLE} -B deaths_test.py $<TARGET_FILE:dying_register>
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 plumbline_release_only(testbed_deaths PROGRAMS dying_register)
+
+add_executable(own_systems own_systems.cc)
+target_link_libraries(own_systems PRIVATE plumbline::testbed)
+add_test(NAME testbed_own_system
+  COMMAND ${Python3_EXECUTABLE} -B own_system_test.py
+    $<TARGET_FILE:tickets> $<TARGET_FILE:own_systems>
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+plumbline_release_only(testbed_own_system PROGRAMS tickets own_systems)

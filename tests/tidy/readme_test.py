@@ -52,8 +52,8 @@ def runnable(words, program):
     if words[:2] == ["./dev", "plumbline"] or words[0] == "build/plants/bin/plumbline":
         rest = words[2:] if words[0] == "./dev" else words[1:]
         return with_few_seeds([program, *rest]) if rest[:1] == ["sim"] else [program, *rest]
-    if words[0] == "build/lock-service/lock-service":
-        example = pathlib.Path(program).parents[1] / "examples/lock-service/lock-service"
+    if words[0] in ("build/lock-service/lock-service", "build/tickets/tickets"):
+        example = pathlib.Path(program).parents[1] / words[0].replace("build/", "examples/")
         return [str(example), *words[1:]]
     if words[0] in ("ls", "cat"):
         return words

@@ -1,0 +1,9 @@
+cmake_minimum_required(VERSION 3.25)
+project(tickets CXX)
+
+if(NOT TARGET plumbline::testbed)
+  add_subdirectory(../.. plumbline EXCLUDE_FROM_ALL)
+endif()
+
+add_executable(tickets main.cc)
+target_link_libraries(tickets PRIVATE plumbline::testbed)

@@ -5,11 +5,13 @@
 #include <algorithm>
 #include <set>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "reports/json_fields.h"
 #include "reports/operation_text.h"
 #include "reports/text.h"
+#include "reports/trace_lines.h"
 
 namespace plumbline::reports {
 namespace {
@@ -35,18 +37,13 @@ constexpr CoreChange kCoreChanges[] = {{"replica.recovered", "follower", "term",
                                        {"node.power_loss", ""},
                                        {"node.stopped", ""}};
 
-std::string node_name(const Trace& trace, std::uint32_t node) {
-  const auto named = trace.nodes.find(node);
-  if (named != trace.nodes.end() && !named->second.empty()) return plain(named->second);
-  return node == 0 ? "world" : fmt::format("n{}", node);
-}
-
 class PerfettoWriter {
  public:
   explicit PerfettoWriter(const RunFiles& run) : run_(run), end_ns_(run.end_ns()) {}
 
   std::string write() && {
     add_records();
+    add_texts();
     for (const FaultPeriod& fault : run_.faults) {
       // Faults overlap without nesting, so each needs a track.
       add_slice(0, "fault " + fault.id, fault.kind + " " + fault.nodes, fault.start_ns,
@@ -74,7 +71,7 @@ class PerfettoWriter {
       add({{"ph", "M"},
            {"name", "process_name"},
            {"pid", process},
-           {"args", {{"name", node_name(run_.trace, node)}}}});
+           {"args", {{"name", plain(run_.trace.node_name(node))}}}});
     }
     const auto [known, is_new] = tracks_.try_emplace({node, track}, 100'000 + tracks_.size());
     if (is_new) {
@@ -142,6 +139,23 @@ class PerfettoWriter {
     for (const auto& [node, role] : roles_) set_role(node, "", end_ns_);
   }
 
+  // A status lasts until the next one of its node.
+  void add_texts() {
+    std::map<std::uint32_t, const TraceText*> statuses;
+    const auto end_status = [this](const TraceText* status, std::int64_t ns) {
+      if (status != nullptr) add_slice(status->node, "status", status->text, status->time_ns, ns);
+    };
+    for (const TraceText& text : run_.trace.texts) {
+      if (text.type == TraceText::Type::kStatus) {
+        end_status(std::exchange(statuses[text.node], &text), text.time_ns);
+      } else if (text.type != TraceText::Type::kState) {
+        add_slice(text.node, "text", text_type_name(text.type), text.time_ns, text.time_ns,
+                  text.text);
+      }
+    }
+    for (const auto& [node, status] : statuses) end_status(status, end_ns_);
+  }
+
   // An operation without an answer lasts until its client calls the next one.
   void add_operations() {
     std::map<std::string, std::uint32_t> nodes;
@@ -193,19 +207,23 @@ std::string shiviz_log(const Trace& trace) {
   std::map<std::uint32_t, Clock> clocks;
   // The second line would separate several executions.
   std::string log = "(?<host>\\S*) (?<clock>{.*})\\n(?<event>.*)\n\n";
-  for (std::size_t i = 0; i < trace.records.size(); ++i) {
-    const TraceRecord& record = trace.records[i];
-    Clock& clock = clocks[record.node];
+  std::size_t records = 0;
+  for (const TraceLine& line : list_trace_lines(trace)) {
+    const std::size_t i = line.record != nullptr ? records++ : SIZE_MAX;
+    Clock& clock = clocks[line.node];
     if (const auto sender = senders.find(i); sender != senders.end()) {
       for (const auto& [node, count] : sent[sender->second])
         clock[node] = std::max(clock[node], count);
     }
-    ++clock[record.node];
+    ++clock[line.node];
     if (const auto own = sent.find(i); own != sent.end()) own->second = clock;
     Json named = Json::object();
-    for (const auto& [node, count] : clock) named[node_name(trace, node)] = count;
-    log += fmt::format("{} {}\n{} {}\n", node_name(trace, record.node), dumped(named),
-                       seconds_number(record.time_ns, 6), plain(trace.text_of(record)));
+    for (const auto& [node, count] : clock) named[plain(trace.node_name(node))] = count;
+    const std::string text = line.record != nullptr
+                                 ? trace.text_of(*line.record)
+                                 : text_type_name(line.text->type) + (": " + line.text->text);
+    log += fmt::format("{} {}\n{} {}\n", plain(trace.node_name(line.node)), dumped(named),
+                       seconds_number(line.time_ns, 6), plain(text));
   }
   return log;
 }

@@ -37,45 +37,6 @@ TraceRecord record_at(const char* bytes) {
   return record;
 }
 
-std::string milliseconds(std::uint64_t number) {
-  const auto ns = static_cast<std::int64_t>(number);
-  const std::uint64_t size = ns < 0 ? 0 - number : number;
-  return fmt::format("{}{}.{:03} ms", ns < 0 ? "-" : "", size / 1'000'000, size / 1'000 % 1'000);
-}
-
-// What stands for "{a}", "{a:x}", "{a:ms}" or "{a:name}"; nothing for any other text in braces.
-std::optional<std::string> number_text(std::string_view token, const TraceRecord& record,
-                                       const Trace& trace) {
-  if (token.empty() || token[0] < 'a' || token[0] > 'd') return std::nullopt;
-  const std::uint64_t number = record.numbers[static_cast<std::size_t>(token[0] - 'a')];
-  const std::string_view form = token.substr(1);
-  if (form.empty()) return std::to_string(number);
-  if (form == ":ms") return milliseconds(number);
-  if (form == ":name") {
-    const auto word = trace.names.find(number);
-    if (word != trace.names.end()) return word->second;
-  }
-  if (form == ":x" || form == ":name") return fmt::format("{:016x}", number);
-  return std::nullopt;
-}
-
-std::string filled(std::string_view text, const TraceRecord& record, const Trace& trace) {
-  std::string out;
-  while (!text.empty()) {
-    const std::size_t open = text.find('{');
-    out += text.substr(0, open);
-    if (open == std::string_view::npos) break;
-    text.remove_prefix(open);
-    const std::size_t close = text.find('}');
-    const bool closed = close != std::string_view::npos;
-    const auto value =
-        closed ? number_text(text.substr(1, close - 1), record, trace) : std::nullopt;
-    out += value ? *value : "{";
-    text.remove_prefix(value ? close + 1 : 1);
-  }
-  return out;
-}
-
 checker::Problem problem(checker::Problem::Kind kind, const std::string& file, std::string reason) {
   return {.kind = kind, .file = file, .line = 1, .reason = std::move(reason)};
 }
@@ -150,27 +111,15 @@ std::string Trace::name_of(const TraceRecord& record) const {
   return kind == kinds.end() ? fmt::format("kind {:016x}", record.kind) : kind->second.name;
 }
 
-std::string Trace::text_of(const TraceRecord& record) const {
-  const auto kind = kinds.find(record.kind);
-  if (kind != kinds.end() && !kind->second.text.empty()) {
-    return filled(kind->second.text, record, *this);
-  }
-  const auto& [a, b, c, d] = record.numbers;
-  return fmt::format("{} {} {} {} {}", name_of(record), a, b, c, d);
-}
-
-std::string Trace::label_of(const TraceRecord& record) const {
-  const std::string kind = name_of(record);
-  if (!kind.starts_with("net.") || kind == "net.closed") return {};
-  return filled(kind == "net.deliver" ? "{b:name}" : "{b:name}({c}, {d})", record, *this);
+std::string Trace::node_name(std::uint32_t node) const {
+  if (node == 0) return "world";
+  const auto named = nodes.find(node);
+  return named != nodes.end() && !named->second.empty() ? named->second : fmt::format("n{}", node);
 }
 
 std::string Trace::who(const TraceRecord& record) const {
-  if (record.node == 0) return "world";
-  const auto node = nodes.find(record.node);
-  const std::string name =
-      node != nodes.end() && !node->second.empty() ? node->second : fmt::format("n{}", record.node);
-  return fmt::format("{}.{}", name, record.incarnation);
+  const std::string name = node_name(record.node);
+  return record.node == 0 ? name : fmt::format("{}.{}", name, record.incarnation);
 }
 
 checker::Result<Trace> parse_trace(std::string_view content, const std::string& file_name) {

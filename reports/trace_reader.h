@@ -40,7 +40,7 @@ struct TraceArrival {
 struct TraceText {
   enum class Type : std::uint8_t {
     kLog,
-    kStderr,
+    kStderr,  // And stdout.
     kStatus,  // A few words that rarely change, such as "leader, term 3". It holds until the next.
     kState,   // One line with all that the system reports of the node. It holds until the next.
   };
@@ -90,11 +90,13 @@ struct Trace {
   std::map<std::uint64_t, std::string> remarks;  // By number of a record: the rest of its text.
 
   // The record's text with its numbers in place. A kind that the file does not explain is shown by
-  // its number and all four numbers.
+  // its number and all four numbers. In a complete trace, an arrival also has the time of its
+  // sending, and a message or chunk has the faults that touched it.
   std::string text_of(const TraceRecord& record) const;
   // "append(term 3, prev 7)" for the sending, arrival or loss of a message; otherwise empty.
   std::string label_of(const TraceRecord& record) const;
   std::string name_of(const TraceRecord& record) const;
+  std::string node_name(std::uint32_t node) const;
   // "n3.2": node and incarnation; "world" for the world itself.
   std::string who(const TraceRecord& record) const;
 };
@@ -113,7 +115,7 @@ struct TimeWindow {
 checker::Result<Trace> parse_trace(std::string_view content, const std::string& file_name);
 checker::Result<Trace> read_trace(const std::string& path);
 
-// What `plumbline replay` tells: one line per record in the window, of the form
+// One line per record in the window, of the form
 //   "   12.050000  n3.2    steps down: term 5 > 4".
 std::vector<std::string> story(const Trace& trace, TimeWindow window);
 

@@ -20,9 +20,9 @@ constexpr trace::Kind kRename{"disk.rename", "renames {a:name} to {b:name}"};
 constexpr trace::Kind kHardLink{"disk.link", "links {a:name} as {b:name}"};
 constexpr trace::Kind kMakeDirectory{"disk.make_directory", "makes directory {a:name}"};
 constexpr trace::Kind kSyncDirectory{"disk.sync_directory", "syncs directory '{a:name}'"};
-constexpr trace::Kind kReadFailed{"disk.read_failed", "a read of {a:name} at {b} fails"};
-constexpr trace::Kind kWriteFailed{"disk.write_failed",
-                                   "a write to {a:name} at {b} fails after {c} of {d} bytes"};
+constexpr trace::Kind kReadFailed{"disk.read_failed", "a read of {a:name} at offset {b} fails"};
+constexpr trace::Kind kWriteFailed{
+    "disk.write_failed", "a write to {a:name} at offset {b} fails after {c} of {d} bytes"};
 constexpr trace::Kind kSyncFailed{"disk.sync_failed", "a sync of {a:name} fails"};
 constexpr trace::Kind kFull{"disk.full", "no space for {a:name}"};
 constexpr trace::Kind kCrashedInside{"disk.crashed_inside",

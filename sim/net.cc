@@ -12,18 +12,19 @@
 namespace plumbline::sim {
 namespace {
 
-constexpr trace::Kind kSend{"net.send", "sends {b:name} to n{a} ({c}, {d})"};
+// Reports replace "{b:name}({c}, {d})" by the label with the names of its numbers.
+constexpr trace::Kind kSend{"net.send", "sends {b:name}({c}, {d}) to n{a}"};
 constexpr trace::Kind kDeliver{"net.deliver",
                                "receives {b:name} from n{a}, {d} bytes, content {c:x}"};
-constexpr trace::Kind kLost{"net.lost", "{b:name} to n{a} is lost ({c}, {d})"};
+constexpr trace::Kind kLost{"net.lost", "{b:name}({c}, {d}) to n{a} is lost"};
 constexpr trace::Kind kBlocked{"net.blocked",
-                               "{b:name} to n{a} is lost on a blocked link ({c}, {d})"};
+                               "{b:name}({c}, {d}) to n{a} is lost on a blocked link"};
 constexpr trace::Kind kNobody{"net.nobody",
-                              "{b:name} to n{a}, which is down, is dropped ({c}, {d})"};
+                              "{b:name}({c}, {d}) to n{a}, which is down, is dropped"};
 constexpr trace::Kind kStale{
-    "net.stale", "{b:name} from n{a} is dropped: it was sent to an earlier incarnation ({c}, {d})"};
+    "net.stale", "{b:name}({c}, {d}) from n{a} is dropped: the process that it was for has ended"};
 constexpr trace::Kind kUnheard{
-    "net.unheard", "{b:name} from n{a} is dropped: the node does not receive yet ({c}, {d})"};
+    "net.unheard", "{b:name}({c}, {d}) from n{a} is dropped: the node does not receive yet"};
 constexpr trace::Kind kPeerClosed{"net.closed", "finds the connection from n{a} closed"};
 constexpr trace::Kind kLink{
     "link.set", "link n{a} to n{b}: flags {c:x} (1 blocked, 2 clogged), extra delay {d:ms}"};

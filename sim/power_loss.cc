@@ -4,18 +4,19 @@
 #include "nodes/base/hash.h"
 #include "sim/disk.h"
 #include "sim/machine.h"
+#include "sim/trace_details.h"
 
 namespace plumbline::sim {
 namespace {
 
 constexpr trace::Kind kSectorKept{
     "disk.sector_survives",
-    "file {a:x}: unsynced sector {b} survives ({c} of 512 bytes, version {d})"};
+    "file {a:name}: unsynced sector {b} survives ({c} of 512 bytes, version {d})"};
 constexpr trace::Kind kNameLost{"disk.name_lost",
                                 "loses an unsynced change of a directory: -{a:name} +{b:name}"};
 
 constexpr trace::Kind kBlockTorn{"disk.block_torn",
-                                 "file {a:x}: synced sector {b} is lost with its block"};
+                                 "file {a:name}: synced sector {b} is lost with its block"};
 
 // A power loss has a temper, so that runs see all of a group of writes survive, none of it, and any
 // part of it.
@@ -72,6 +73,10 @@ void tear_blocks(Engine& engine, Machine& machine, Inode& file, const Key& of_fi
 
 void lose_bytes(Engine& engine, Machine& machine, Inode& file, Temper temper) {
   const Key of_file = Key("disk").with(machine.id).with(machine.incarnation).with(file.key());
+  if (TraceDetails* details = engine.trace.details()) {
+    const std::string path = machine.disk.path_of(file);
+    if (!path.empty()) details->names[file.key()] = path;
+  }
   Blocks written;
   file.lose_power(
       [&](std::uint64_t sector, std::uint32_t versions) {

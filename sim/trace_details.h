@@ -28,6 +28,8 @@ struct TraceDetails {
   TraceTexts texts;
   // By kind of message, a text for the two numbers of its label: "term {a}, prev {b}".
   std::map<std::string, std::string> labels;
+  // Words for {a:name} whose numbers are not their hashes.
+  std::map<std::uint64_t, std::string> names;
   // By number of a record, what readers append to its text.
   std::map<std::uint64_t, std::string> remarks;
   // If set, it adds to `texts` what the process has printed. It is called before each record and

@@ -152,7 +152,9 @@ std::string TraceRecorder::header() const {
             return "{\"id\":\"" + hex16(kind.first) + "\",\"name\":" + as_json(kind.second->name) +
                    ",\"text\":" + as_json(kind.second->text) + "}";
           });
-  line += ",\"names\":" + json_list(names_, [](const auto& name) {
+  std::map<std::uint64_t, std::string> names = names_;
+  if (details_) names.insert(details_->names.begin(), details_->names.end());
+  line += ",\"names\":" + json_list(names, [](const auto& name) {
             return "{\"id\":\"" + hex16(name.first) + "\",\"name\":" + as_json(name.second) + "}";
           });
   line +=

@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include "nodes/trace/text_sink.h"
+#include "nodes/world/notice.h"
 #include "nodes/world/world.h"
 
 namespace plumbline {
@@ -11,6 +12,13 @@ namespace plumbline {
 // a real process writes it to its log. It changes neither the run nor its trace hash.
 inline void log_text(const World& world, std::string_view text) {
   if (auto* const sink = dynamic_cast<trace::TextSink*>(&world.trace)) sink->log(text);
+}
+
+// Logs each notice. The world outlives the result.
+inline TakeNotice log_notices(const World& world) {
+  return [&world](const Notice& notice) {
+    log_text(world, (notice.level == Notice::Level::kWarning ? "warning: " : "") + notice.text);
+  };
 }
 
 }  // namespace plumbline

@@ -13,6 +13,7 @@
 #include "real/asio/data_directory.h"
 #include "real/asio/loop.h"
 #include "real/harness/leader_file.h"
+#include "real/harness/text_log.h"
 #include "scenarios/spec/scenario_file.h"
 
 namespace plumbline::harness {
@@ -143,8 +144,8 @@ int run_node(const scenarios::Systems& systems, const std::vector<std::string>& 
   options.listen = process->peers;
   options.book = process->book;
   options.on_halt = [](const std::string& reason) { leave(kHalted, "the node halts: " + reason); };
-  trace::NullSink silent;
-  const auto world = real::AsioWorld::open(loop, std::move(options), silent);
+  TextLog log;
+  const auto world = real::AsioWorld::open(loop, std::move(options), log);
   if (!world) leave(kUsage, world.error().message());
   ::signal(SIGPIPE, SIG_IGN);
   (*world)->start(

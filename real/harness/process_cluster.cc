@@ -12,6 +12,7 @@
 #include "real/harness/launch_command.h"
 #include "real/harness/leader_file.h"
 #include "real/harness/node_process.h"
+#include "real/harness/text_log.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/workload/stalling_streams.h"
 
@@ -83,11 +84,11 @@ Status ProcessCluster::add_nodes() {
       return Error{Errc::kInvalid,
                    directory_of(name) + " already exists; each run needs a new directory"};
     }
-    processes_[node] = std::make_unique<StoreProcess>(StoreProcess::Options{
-        .node = node,
-        .program = program,
-        .log = directory_of(name + ".log"),
-        .may_die_of_sigterm = is_launched()});
+    processes_[node] =
+        std::make_unique<StoreProcess>(StoreProcess::Options{.node = node,
+                                                             .program = program,
+                                                             .log = directory_of(name + ".log"),
+                                                             .may_die_of_sigterm = is_launched()});
     nodes_.push_back(node);
     servers_.push_back({node, processes_[node]->clients_address()});
   }
@@ -265,7 +266,8 @@ void ProcessCluster::start_client(ClientSlot& slot) {
   options.directory = directory_of("c" + std::to_string(slot.id));
   options.seed = options_.seed;
   options.stacks = &stacks_;
-  auto world = real::AsioWorld::open(loop_, std::move(options), silent_);
+  if (!node.log) node.log = std::make_unique<TextLog>(options.directory + ".log");
+  auto world = real::AsioWorld::open(loop_, std::move(options), *node.log);
   PLUMB_ASSERT(world.ok(), world.error().message());
   node.world = std::move(*world);
   node.world->start([&](World& ports) {

@@ -121,6 +121,7 @@ class ProcessCluster : public scenarios::Cluster {
   using Link = std::pair<NodeId, NodeId>;
   struct ClientNode {
     Incarnation incarnation;
+    std::unique_ptr<trace::Sink> log;
     std::unique_ptr<real::AsioWorld> world;
   };
 

@@ -5,6 +5,7 @@
 #include "nodes/fiber/fiber.h"
 #include "nodes/log/snapshot_store.h"
 #include "nodes/raft/describe.h"
+#include "nodes/world/log.h"
 #include "scenarios/raft/operator_workload.h"
 #include "scenarios/raft/other_store.h"
 #include "scenarios/raft/replica_of.h"
@@ -98,7 +99,9 @@ RaftCluster::RaftCluster(const System& system, const Scenario& scenario, sim::Op
 }
 
 std::unique_ptr<Node> RaftCluster::make_node(World& world) {
-  return make_replica_(world, options_of(world.self));
+  replica::ReplicaOptions options = options_of(world.self);
+  if (simulation().trace().details() != nullptr) options.notice = log_notices(world);
+  return make_replica_(world, options);
 }
 
 replica::ReplicaOptions RaftCluster::options_of(NodeId node) const {

@@ -91,6 +91,20 @@ System replica_system(std::string name, MakeReplicaOf make_replica,
   };
   system.has_raft_settings = true;
   system.has_identity = true;
+  system.labels = {{"pre-vote", "term {a}, last entry {b}"},
+                   {"pre-vote-reply", "term {a}"},
+                   {"vote", "term {a}, last entry {b}"},
+                   {"vote-reply", "term {a}"},
+                   {"append", "term {a}, prev {b}"},
+                   {"append-reply", "term {a}, entry {b}"},
+                   {"snapshot", "term {a}, up to entry {b}"},
+                   {"snapshot-chunk", "up to entry {a}, offset {b}"},
+                   {"snapshot-ack", "transfer {a}, {b} bytes"},
+                   {"timeout-now", "term {a}"},
+                   {"read", "term {a}"},
+                   {"read-reply", "term {a}, read index {b}"},
+                   {"stamp", "number {a}"},
+                   {"node-heartbeat", "tick {a}"}};
   return system;
 }
 

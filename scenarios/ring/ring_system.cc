@@ -9,6 +9,7 @@
 #include "nodes/ring/http/http.h"
 #include "nodes/ring/node.h"
 #include "nodes/world/address.h"
+#include "nodes/world/log.h"
 #include "scenarios/ring/node_status.h"
 #include "scenarios/ring/ring_cluster.h"
 #include "scenarios/ring/ring_operator.h"
@@ -52,6 +53,7 @@ ring::Options ring_options(const NodeContext& context) {
     return hash_ring::Member{node, name_of(node), 1 + (node.value + restarts) % option("weights")};
   };
   ring::Options options;
+  options.notice = log_notices(context.world);
   options.self = member(context.world.self, context.world.incarnation.value - 1);
   if (option("http") != 0) options.addresses.http = text_of(context.address());
   for (const Server& server : ring_servers(context.scenario, context.servers)) {
@@ -131,6 +133,9 @@ std::vector<std::string> plumbd_ring_arguments(const ProcessContext& process) {
 
 System ring_system() {
   System ring{.name = "ring", .make_node = make_ring_node, .has_identity = true};
+  // The words are those of ring::Message::Kind, which begins with 1.
+  ring.labels["ring"] =
+      "{b:|view|report|get|get-no-value|write|write-back|compare|pull|copy|stored|page}, call {a}";
   ring.workloads = {
       {"pairs", "reads, writes and deletes of unique values on a few keys, each at any node",
        make_pair_client},

@@ -12,6 +12,7 @@
 #include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
 #include "nodes/base/json/json.h"
+#include "scenarios/run/fault_text.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/seeds.h"
 
@@ -121,6 +122,7 @@ Json fault_json(const FaultPeriod& period, TrueTime run_ended) {
           {"start_ms", period.started.ns / 1'000'000},
           {"end_ms", end.ns / 1'000'000},
           {"amount", period.fault.amount},
+          {"amount_text", describe_amount(period.fault)},
           {"struck", period.struck}};
 }
 

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 
+#include "scenarios/run/fault_text.h"
 #include "scenarios/run/peer_ports.h"
 #include "scenarios/run/short_status.h"
 #include "scenarios/run/sim_directory.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/workload/stalling_streams.h"
+#include "sim/trace_details.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -198,6 +200,9 @@ void SimCluster::restart_client(std::uint32_t client) {
 
 void SimCluster::fault_started(const Fault& fault) {
   simulation_.tell(kFaultStarted, fault.id, simulation_.trace().name(name_of(fault.kind)));
+  if (sim::TraceDetails* details = simulation_.trace().details()) {
+    details->remarks[simulation_.trace().total() - 1] = describe_extent(fault);
+  }
   periods_.push_back({.fault = fault, .started = now(), .ended = TrueTime::never()});
 }
 

@@ -1,0 +1,135 @@
+#include "scenarios/cli/line_filter.h"
+
+#include <regex.h>
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <memory>
+#include <set>
+
+#include "reports/trace_lines.h"
+
+namespace plumbline::cli {
+namespace {
+
+// Without options: how much of the run is printed before its failure.
+constexpr Duration kLastLinesSpan = milliseconds(300);
+constexpr std::size_t kLastLinesMax = 400;
+
+// POSIX, because std::regex overflows the stack on long lines.
+Result<std::function<bool(const std::string&)>> compile_grep(const std::string& pattern) {
+  auto compiled = std::make_unique<regex_t>();
+  if (const int error = ::regcomp(compiled.get(), pattern.c_str(), REG_EXTENDED | REG_NOSUB)) {
+    char reason[128];
+    ::regerror(error, compiled.get(), reason, sizeof reason);
+    return Error{Errc::kInvalid, "--grep " + pattern + ": " + reason +
+                                     "; write a regular expression as for grep -E"};
+  }
+  const std::shared_ptr<regex_t> shared(compiled.release(), [](regex_t* regex) {
+    ::regfree(regex);
+    delete regex;
+  });
+  return std::function([shared](const std::string& line) {
+    return ::regexec(shared.get(), line.c_str(), 0, nullptr, 0) == 0;
+  });
+}
+
+Result<std::uint32_t> find_traced_node(const reports::Trace& trace, const std::string& name) {
+  if (name == "world") return 0U;
+  std::string known;
+  for (const auto& [node, its_name] : trace.nodes) {
+    if (name == its_name || name == std::to_string(node)) return node;
+    known += its_name + ", ";
+  }
+  return Error{Errc::kInvalid, "--node " + name + ": this run has only " + known + "and world"};
+}
+
+bool is_earlier(const RunPoint& a, const RunPoint& b) {
+  return (a.event && b.event && *a.event < *b.event) || (a.time && b.time && *a.time < *b.time);
+}
+
+std::vector<std::string> render_last_lines(const reports::Trace& trace, TrueTime end) {
+  std::vector<reports::TraceLine> last = reports::list_trace_lines(trace);
+  const reports::TimeWindow window{(end - kLastLinesSpan).ns, end.ns};
+  std::erase_if(last, [&](const auto& line) { return !window.contains(line.time_ns); });
+  const std::size_t skipped = last.size() - std::min(last.size(), kLastLinesMax);
+  std::vector<std::string> lines;
+  if (skipped > 0) {
+    lines.push_back("... " + std::to_string(skipped) + " earlier records; --from shows them");
+  }
+  for (std::size_t i = skipped; i < last.size(); ++i) {
+    lines.push_back(reports::render_trace_line(trace, last[i]));
+  }
+  return lines;
+}
+
+}  // namespace
+
+Result<RunPoint> parse_run_point(const std::string& option, const std::string& text) {
+  if (text.empty()) return RunPoint{};
+  std::uint64_t event = 0;
+  const auto [rest, error] = std::from_chars(text.data(), text.data() + text.size(), event);
+  if (error == std::errc() && *rest == '\0') return RunPoint{.event = event};
+  char* end = nullptr;
+  const double number = std::strtod(text.c_str(), &end);
+  const std::string_view unit = end;
+  if (end != text.c_str() && number >= 0 && (unit == "s" || unit == "ms")) {
+    return RunPoint{.time =
+                        TrueTime{std::llround(std::min(number * (unit == "s" ? 1e9 : 1e6), 9e18))}};
+  }
+  return Error{
+      Errc::kInvalid,
+      option + " " + text + ": write the number of an event, or a time such as 12.05s or 350ms"};
+}
+
+void LineFilter::Arguments::add_to(CLI::App& command) {
+  command.add_option("--node", nodes, "print the records and logs of these nodes: n1,c2,world")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  command.add_option("--from", from,
+                     "print records and logs from this event (81234) or time (1.5s)");
+  command.add_option("--to", to, "print records and logs up to this event or time");
+  command.add_option("--grep", grep, "print the records and logs that match, as with grep -E");
+}
+
+Result<LineFilter> LineFilter::parse(const Arguments& arguments) {
+  const Result<RunPoint> from = parse_run_point("--from", arguments.from);
+  if (!from) return from.error();
+  const Result<RunPoint> to = parse_run_point("--to", arguments.to);
+  if (!to) return to.error();
+  if (is_earlier(*to, *from)) {
+    return Error{Errc::kInvalid, "--to " + arguments.to + " is before --from " + arguments.from};
+  }
+  const auto matches = compile_grep(arguments.grep);
+  if (!matches) return matches.error();
+  LineFilter filter;
+  filter.arguments_ = arguments;
+  filter.from_ = *from;
+  filter.to_ = *to;
+  filter.matches_ = *matches;
+  return filter;
+}
+
+Result<std::vector<std::string>> LineFilter::choose_lines(const reports::Trace& trace,
+                                                          TrueTime end) const {
+  if (!arguments_.any()) return render_last_lines(trace, end);
+  std::set<std::uint32_t> nodes;
+  for (const std::string& name : arguments_.nodes) {
+    const Result<std::uint32_t> node = find_traced_node(trace, name);
+    if (!node) return node.error();
+    nodes.insert(*node);
+  }
+  std::vector<std::string> lines;
+  for (const std::string& note : trace.notes) lines.push_back("... " + note);
+  for (const reports::TraceLine& line : reports::list_trace_lines(trace)) {
+    const RunPoint point{line.event, TrueTime{line.time_ns}};
+    if (is_earlier(point, from_) || is_earlier(to_, point)) continue;
+    if (!nodes.empty() && !nodes.contains(line.node)) continue;
+    std::string text = reports::render_trace_line(trace, line);
+    if (matches_(text)) lines.push_back(std::move(text));
+  }
+  return lines;
+}
+
+}  // namespace plumbline::cli

@@ -1,0 +1,53 @@
+#include "scenarios/run/fault_text.h"
+
+#include <cstdlib>
+
+#include "scenarios/spec/fault_kinds.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+// The size of number / divisor, with all its decimals. REQUIRES: divisor is a power of 10.
+std::string exact_quotient(std::int64_t number, std::int64_t divisor) {
+  std::string decimals = std::to_string(divisor + std::abs(number) % divisor).substr(1);
+  decimals.erase(decimals.find_last_not_of('0') + 1);
+  return std::to_string(std::abs(number) / divisor) + (decimals.empty() ? "" : "." + decimals);
+}
+
+}  // namespace
+
+std::string describe_amount(const Fault& fault) {
+  const std::string unit = shape_of(fault.kind).amount;
+  const std::string number = std::to_string(fault.amount);
+  if (unit.empty()) return {};
+  if (unit.starts_with("0: ")) {  // "0: one choice; 1: another"
+    const std::size_t choice = unit.find(number + ": ");
+    if (choice == unit.npos) return number;
+    return unit.substr(choice, unit.find(';', choice) - choice).substr(number.size() + 2);
+  }
+  if (unit == "parts per million") {
+    const std::string percent = exact_quotient(fault.amount, 10'000) + " %";
+    if (fault.kind != FaultKind::kClockDrift) return percent;
+    return percent + (fault.amount < 0 ? " slow" : " fast");
+  }
+  if (unit.starts_with("microseconds")) {
+    const std::string delay = "up to " + exact_quotient(fault.amount, 1'000) + " ms";
+    if (fault.kind != FaultKind::kOneWayDelay) return delay;
+    return delay + (fault.amount < 0 ? ", incoming" : ", outgoing");
+  }
+  const bool is_singular = fault.amount == 1 && unit.ends_with('s');
+  return number + " " + unit.substr(0, unit.size() - (is_singular ? 1 : 0));
+}
+
+std::string describe_extent(const Fault& fault) {
+  const char letter = shape_of(fault.kind).targets == Targets::kClients ? 'c' : 'n';
+  std::string text;
+  for (const std::uint32_t node : fault.nodes) {
+    text += (text.empty() ? " on " : ", ") + (letter + std::to_string(node));
+  }
+  if (fault.duration.ns > 0) text += " for " + exact_quotient(fault.duration.ns, 1'000'000) + " ms";
+  const std::string amount = describe_amount(fault);
+  return amount.empty() ? text : text + " (" + amount + ")";
+}
+
+}  // namespace plumbline::scenarios

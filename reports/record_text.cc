@@ -78,6 +78,19 @@ std::optional<std::string> fill_place(std::string_view place, const RecordNumber
   return std::nullopt;
 }
 
+// "1 entries" becomes "1 entry". `text` is what follows the number.
+std::string take_singular(std::string_view& text) {
+  for (const std::string_view plural :
+       {" bytes", " entries", " log entries", " records", " log records", " reads", " sectors",
+        " segments", " voters", " learners", " groups", " disks", " commands"}) {
+    if (!text.starts_with(plural)) continue;
+    text.remove_prefix(plural.size());
+    if (plural.ends_with("ies")) return std::string(plural.substr(0, plural.size() - 3)) + "y";
+    return std::string(plural.substr(0, plural.size() - 1));
+  }
+  return {};
+}
+
 std::string fill_places(std::string_view text, const RecordNumbers& numbers, const Trace& trace) {
   std::string out;
   while (!text.empty()) {
@@ -90,6 +103,7 @@ std::string fill_places(std::string_view text, const RecordNumbers& numbers, con
         close == text.npos ? std::nullopt : fill_place(text.substr(1, close - 1), numbers, trace);
     out += value ? *value : "{";
     text.remove_prefix(value ? close + 1 : 1);
+    if (value == "1" && out.ends_with(" 1")) out += take_singular(text);
   }
   return out;
 }
@@ -147,8 +161,9 @@ std::string choose_text(const TraceKind& kind, const RecordNumbers& numbers, con
   for (const auto& [name, text] : kClearerTexts) {
     if (name == kind.name) return std::string(text);
   }
+  const auto lacks = [&](const char* path) { return fill_places(path, numbers, trace).empty(); };
+  if (kind.name == "disk.sync_directory" && lacks("{a:name}")) return "syncs its top directory";
   if (kind.name == "disk.name_lost") {
-    const auto lacks = [&](const char* path) { return fill_places(path, numbers, trace).empty(); };
     if (lacks("{a:name}")) return "loses {b:name}: its directory was not synced";
     if (lacks("{b:name}")) return "has the removed {a:name} again: its directory was not synced";
     return "loses the renaming of {a:name} to {b:name}: the directory was not synced";

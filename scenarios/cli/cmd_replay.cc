@@ -8,6 +8,7 @@
 #include "reports/text.h"
 #include "reports/trace_reader.h"
 #include "scenarios/cli/commands.h"
+#include "scenarios/cli/line_filter.h"
 #include "scenarios/cli/plant_switch.h"
 #include "scenarios/cli/replay_process.h"
 #include "scenarios/cli/suite_files.h"
@@ -23,10 +24,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Around a violation: how much of the run is told before it.
-constexpr Duration kStoryBefore = milliseconds(300);
-constexpr std::size_t kStoryLinesMax = 400;
-
 struct ReplayArguments {
   std::string run;
   std::string seed;
@@ -35,41 +32,16 @@ struct ReplayArguments {
   std::string out;
   std::string format = "text";
   bool no_fork = false;
+  LineFilter filter;
 };
 
 // What is printed of a run that has ended.
 struct Replayed {
   scenarios::RunResult result;
   std::string line;  // of results.jsonl
-  std::vector<std::string> events;
+  Result<std::vector<std::string>> events = std::vector<std::string>();
   std::optional<reports::Death> death = {};
 };
-
-struct Until {
-  std::optional<std::uint64_t> event;
-  std::optional<TrueTime> time;
-};
-
-// "81234" is an event, "12.05s" or "350ms" a time.
-Result<Until> parse_until(const std::string& text) {
-  Until until;
-  if (text.empty()) return until;
-  char* end = nullptr;
-  const double number = std::strtod(text.c_str(), &end);
-  const std::string unit = end;
-  if (unit.empty() && text.find('.') == std::string::npos) {
-    until.event = std::strtoull(text.c_str(), nullptr, 10);
-  } else if (unit == "s") {
-    until.time = TrueTime{static_cast<std::int64_t>(number * 1e9)};
-  } else if (unit == "ms") {
-    until.time = TrueTime{static_cast<std::int64_t>(number * 1e6)};
-  } else {
-    return Error{
-        Errc::kInvalid,
-        "--until " + text + ": write the number of an event, or a time such as 12.05s or 350ms"};
-  }
-  return until;
-}
 
 Result<scenarios::RunFile> choose_run(const Program& program, const ReplayArguments& arguments) {
   if (!arguments.run.empty()) return load_run_argument(program, arguments.run);
@@ -83,28 +55,17 @@ Result<scenarios::RunFile> choose_run(const Program& program, const ReplayArgume
   return scenarios::run_file(scenarios::draw_request(program.systems, scenario, *seed), "");
 }
 
-std::vector<std::string> story_lines(const reports::Trace& trace, TrueTime around) {
-  std::vector<std::string> lines;
-  // A crash may follow a long silence.
-  if (!trace.records.empty()) around = std::min(around, TrueTime{trace.records.back().time_ns});
-  for (const reports::TraceRecord& record : trace.records) {
-    if (record.time_ns < (around - kStoryBefore).ns || record.time_ns > around.ns) continue;
-    lines.push_back(reports::seconds_number(record.time_ns, 9) + " " + trace.who(record) + " " +
-                    trace.name_of(record) + " " + trace.text_of(record));
-  }
-  if (lines.size() <= kStoryLinesMax) return lines;
-  const std::size_t skipped = lines.size() - kStoryLinesMax;
-  lines.erase(lines.begin(), lines.begin() + static_cast<std::ptrdiff_t>(skipped));
-  lines.insert(lines.begin(), "... " + std::to_string(skipped) + " earlier records");
-  return lines;
+reports::Trace read_recorded(const sim::TraceRecorder& trace) {
+  return std::move(reports::parse_trace(trace.bytes(), "the trace").value());
 }
 
-std::vector<std::string> story_lines(const sim::TraceRecorder& trace, TrueTime around) {
-  return story_lines(reports::parse_trace(trace.bytes(), "the trace").value(), around);
+void print_events(const std::vector<std::string>& lines) {
+  for (const std::string& line : lines) std::printf("  %s\n", line.c_str());
 }
 
-void tell_story(const sim::TraceRecorder& trace, TrueTime around) {
-  for (const std::string& line : story_lines(trace, around)) std::printf("  %s\n", line.c_str());
+Exit refuse_replay(const Error& error) {
+  complain(error.detail);
+  return Exit::kUsage;
 }
 
 TrueTime failure_time(const scenarios::RunResult& result) {
@@ -122,7 +83,7 @@ Exit exit_of_replay(const scenarios::RunFile& file, const scenarios::RunResult& 
 }
 
 // The line of results.jsonl, and what only a replay knows.
-void print_replay_json(const scenarios::RunFile& file, const Replayed& replayed) {
+void print_replay_json(const scenarios::RunFile& file, const Replayed& replayed, bool is_filtered) {
   reports::Json json = reports::parsed(replayed.line);
   if (replayed.death) {
     json["death"] = reports::death_json(*replayed.death);
@@ -130,37 +91,38 @@ void print_replay_json(const scenarios::RunFile& file, const Replayed& replayed)
     json["planted"] = scenarios::plant_executions();
   }
   json["recorded"] = {{"trace_hash", file.trace_hash}, {"build", file.build}};
-  if (replayed.result.verdict != scenarios::RunVerdict::kPass)
-    json["last_events"] = replayed.events;
+  if (is_filtered || replayed.result.verdict != scenarios::RunVerdict::kPass)
+    json["last_events"] = *replayed.events;
   print_json(json);
 }
 
-void print_stop(scenarios::SimRun& run, const std::string& format) {
+void print_stop(scenarios::SimRun& run, const std::vector<std::string>& events,
+                const std::string& format) {
   const sim::Simulation& simulation = run.simulation();
   if (format == "json") {
     const std::string nodes = run.describe_nodes();
     return print_json({{"event", simulation.events()},
                        {"at_us", simulation.now().ns / 1'000},
-                       {"last_events", story_lines(simulation.trace(), simulation.now())},
+                       {"last_events", events},
                        {"nodes", reports::lines_of(nodes)}});
   }
-  tell_story(simulation.trace(), simulation.now());
+  print_events(events);
   std::printf("stopped at event %llu, %.6f s\n%s",
               static_cast<unsigned long long>(simulation.events()),
               static_cast<double>(simulation.now().ns) / 1e9, run.describe_nodes().c_str());
 }
 
-void print_replay(const scenarios::RunFile& file, const Replayed& replayed) {
+void print_replay(const scenarios::RunFile& file, const Replayed& replayed, bool is_filtered) {
   const scenarios::RunResult& result = replayed.result;
   std::printf("%s %s: %s%s%s\n", file.scenario.name.c_str(),
               scenarios::seed_text(file.seed).c_str(), scenarios::name_of(result.verdict),
               result.property.empty() ? "" : ", ", result.property.c_str());
   const bool failed = result.verdict != scenarios::RunVerdict::kPass;
-  if (failed) {
-    std::printf("the last events:\n");
-    for (const std::string& line : replayed.events) std::printf("  %s\n", line.c_str());
-    std::printf("%s\n", result.sentence.c_str());
-  }
+  if (is_filtered)
+    std::printf("%s:\n", reports::counted(replayed.events->size(), "chosen line").c_str());
+  if (failed && !is_filtered) std::printf("the last events:\n");
+  print_events(*replayed.events);
+  if (failed) std::printf("%s\n", result.sentence.c_str());
   if (replayed.death) std::fputs(death_text(*replayed.death, result.sentence).c_str(), stdout);
   if (!result.unused_overrides.empty()) {
     std::printf("%zu of %zu overrides had no effect, first %s: %s\n",
@@ -187,12 +149,15 @@ void print_replay(const scenarios::RunFile& file, const Replayed& replayed) {
 
 Exit report_replay(const ReplayArguments& arguments, const scenarios::RunFile& file,
                    const Replayed& replayed) {
-  (arguments.format == "json" ? print_replay_json : print_replay)(file, replayed);
+  if (!replayed.events) return refuse_replay(replayed.events.error());
+  const auto print = arguments.format == "json" ? print_replay_json : print_replay;
+  print(file, replayed, arguments.filter.is_given());
   return exit_of_replay(file, replayed.result);
 }
 
-Exit replay_here(const ReplayArguments& arguments, const Until& until,
+Exit replay_here(const ReplayArguments& arguments, const RunPoint& until,
                  const scenarios::Recording& recording) {
+  std::optional<StdoutToStderr> diverted(std::in_place);
   std::optional<scenarios::GuardedRun> guarded;
   scenarios::SimRun& run = *guarded.emplace(recording.request, [&](scenarios::SimRun& dying) {
     return recording.write_unfinished(dying);
@@ -201,7 +166,13 @@ Exit replay_here(const ReplayArguments& arguments, const Until& until,
     if (until.event) run.run_to_event(*until.event);
     if (until.time) run.run_to_time(*until.time);
     guarded->end_capture();
-    print_stop(run, arguments.format);
+    const sim::Simulation& simulation = run.simulation();
+    const auto events =
+        arguments.filter.choose_lines(read_recorded(simulation.trace()), simulation.now());
+    if (!events) return refuse_replay(events.error());
+    diverted.reset();
+    print_stop(run, *events, arguments.format);
+    diverted.emplace();
     return Exit::kPassed;
   }
   run.run();
@@ -217,8 +188,12 @@ Exit replay_here(const ReplayArguments& arguments, const Until& until,
                                                            .result = replayed.result,
                                                            .plant = file.plant,
                                                            .replay = file.replay});
-  replayed.events = story_lines(trace, failure_time(replayed.result));
+  if (arguments.filter.is_given() || replayed.result.verdict != scenarios::RunVerdict::kPass) {
+    replayed.events =
+        arguments.filter.choose_lines(read_recorded(trace), failure_time(replayed.result));
+  }
   guarded.reset();  // a destructor may still crash
+  diverted.reset();
   return report_replay(arguments, file, replayed);
 }
 
@@ -240,22 +215,19 @@ Exit report_death(const ReplayArguments& arguments, const scenarios::Recording& 
                     .death = found.death};
   if (!line) return report_replay(arguments, recording.file, replayed);
   if (const auto trace = reports::read_trace(recording.directory + "/trace.bin")) {
-    replayed.events = story_lines(trace.value(), found.place.now);
+    replayed.events = arguments.filter.choose_lines(trace.value(), found.place.now);
   }
   return report_replay(arguments, recording.file, replayed);
 }
 
-Exit run_replay(const Program& program, const ReplayArguments& arguments) {
+Exit run_replay(const Program& program, ReplayArguments& arguments) {
   const Result<scenarios::RunFile> file = choose_run(program, arguments);
-  const Result<Until> until = parse_until(arguments.until);
-  if (!file || !until) {
-    complain(file ? until.error().detail : file.error().detail);
-    return Exit::kUsage;
-  }
-  if (const Status plant = switch_plant_on(file->plant); !plant) {
-    complain(plant.error().detail);
-    return Exit::kUsage;
-  }
+  if (!file) return refuse_replay(file.error());
+  const Result<RunPoint> until = parse_run_point("--until", arguments.until);
+  if (!until) return refuse_replay(until.error());
+  if (const Status parsed = arguments.filter.parse(); !parsed) return refuse_replay(parsed.error());
+  if (const Status plant = switch_plant_on(file->plant); !plant)
+    return refuse_replay(plant.error());
   scenarios::Recording recording = complete_recording(program.systems, *file, arguments.out);
   const auto replay = [&] { return replay_here(arguments, *until, recording); };
   if (arguments.no_fork || has_debugger()) return replay();
@@ -278,6 +250,7 @@ void add_replay(CLI::App& app, Program& program) {
   command->add_option(
       "--until", arguments->until,
       "stop at an event (81234) or a time (12.05s), and print the state of each node");
+  arguments->filter.add_options(*command);
   command->add_option("--out", arguments->out, "write the files of the run to this directory");
   command->add_flag("--no-fork", arguments->no_fork,
                     "run in this process, as under a debugger; a crash then gets no report");

@@ -51,7 +51,9 @@ bool is_earlier(const RunPoint& a, const RunPoint& b) {
 
 std::vector<std::string> render_last_lines(const reports::Trace& trace, TrueTime end) {
   std::vector<reports::TraceLine> last = reports::list_trace_lines(trace);
-  const reports::TimeWindow window{(end - kLastLinesSpan).ns, end.ns};
+  // A crash may follow a long silence.
+  const std::int64_t last_record_ns = trace.records.empty() ? 0 : trace.records.back().time_ns;
+  const reports::TimeWindow window{std::min(end.ns, last_record_ns) - kLastLinesSpan.ns, end.ns};
   std::erase_if(last, [&](const auto& line) { return !window.contains(line.time_ns); });
   const std::size_t skipped = last.size() - std::min(last.size(), kLastLinesMax);
   std::vector<std::string> lines;
@@ -83,39 +85,37 @@ Result<RunPoint> parse_run_point(const std::string& option, const std::string& t
       option + " " + text + ": write the number of an event, or a time such as 12.05s or 350ms"};
 }
 
-void LineFilter::Arguments::add_to(CLI::App& command) {
-  command.add_option("--node", nodes, "print the records and logs of these nodes: n1,c2,world")
+void LineFilter::add_options(CLI::App& command) {
+  command.add_option("--node", nodes_, "print the records and logs of these nodes: n1,c2,world")
       ->delimiter(',')
       ->allow_extra_args(false);
-  command.add_option("--from", from,
+  command.add_option("--from", from_text_,
                      "print records and logs from this event (81234) or time (1.5s)");
-  command.add_option("--to", to, "print records and logs up to this event or time");
-  command.add_option("--grep", grep, "print the records and logs that match, as with grep -E");
+  command.add_option("--to", to_text_, "print records and logs up to this event or time");
+  command.add_option("--grep", grep_, "print the records and logs that match, as with grep -E");
 }
 
-Result<LineFilter> LineFilter::parse(const Arguments& arguments) {
-  const Result<RunPoint> from = parse_run_point("--from", arguments.from);
+Status LineFilter::parse() {
+  const Result<RunPoint> from = parse_run_point("--from", from_text_);
   if (!from) return from.error();
-  const Result<RunPoint> to = parse_run_point("--to", arguments.to);
+  const Result<RunPoint> to = parse_run_point("--to", to_text_);
   if (!to) return to.error();
   if (is_earlier(*to, *from)) {
-    return Error{Errc::kInvalid, "--to " + arguments.to + " is before --from " + arguments.from};
+    return Error{Errc::kInvalid, "--to " + to_text_ + " is before --from " + from_text_};
   }
-  const auto matches = compile_grep(arguments.grep);
+  const auto matches = compile_grep(grep_);
   if (!matches) return matches.error();
-  LineFilter filter;
-  filter.arguments_ = arguments;
-  filter.from_ = *from;
-  filter.to_ = *to;
-  filter.matches_ = *matches;
-  return filter;
+  from_ = *from;
+  to_ = *to;
+  matches_ = *matches;
+  return {};
 }
 
 Result<std::vector<std::string>> LineFilter::choose_lines(const reports::Trace& trace,
                                                           TrueTime end) const {
-  if (!arguments_.any()) return render_last_lines(trace, end);
+  if (!is_given()) return render_last_lines(trace, end);
   std::set<std::uint32_t> nodes;
-  for (const std::string& name : arguments_.nodes) {
+  for (const std::string& name : nodes_) {
     const Result<std::uint32_t> node = find_traced_node(trace, name);
     if (!node) return node.error();
     nodes.insert(*node);

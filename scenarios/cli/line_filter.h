@@ -25,24 +25,22 @@ Result<RunPoint> parse_run_point(const std::string& option, const std::string& t
 // Which lines of a trace `replay` prints.
 class LineFilter {
  public:
-  struct Arguments {
-    std::vector<std::string> nodes;
-    std::string from;
-    std::string to;
-    std::string grep;
-
-    void add_to(CLI::App& command);
-    bool any() const { return !(nodes.empty() && from.empty() && to.empty() && grep.empty()); }
-  };
-
-  static Result<LineFilter> parse(const Arguments& arguments);
+  void add_options(CLI::App& command);
+  // Call this after the command line was read, and before choose_lines().
+  Status parse();
+  bool is_given() const {
+    return !(nodes_.empty() && from_text_.empty() && to_text_.empty() && grep_.empty());
+  }
 
   // All lines that the options choose. Without any option, the last ones up to `end`.
   // Errors: kInvalid if the run has no such node.
   Result<std::vector<std::string>> choose_lines(const reports::Trace& trace, TrueTime end) const;
 
  private:
-  Arguments arguments_;
+  std::vector<std::string> nodes_;
+  std::string from_text_;
+  std::string to_text_;
+  std::string grep_;
   RunPoint from_;
   RunPoint to_;
   std::function<bool(const std::string&)> matches_;

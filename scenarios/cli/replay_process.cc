@@ -1,6 +1,7 @@
 #include "scenarios/cli/replay_process.h"
 
 #include <signal.h>
+#include <unistd.h>
 
 #include <cstdio>
 #include <fstream>
@@ -8,6 +9,17 @@
 #include "scenarios/explore/temporary_folder.h"
 
 namespace plumbline::cli {
+
+StdoutToStderr::StdoutToStderr() : real_stdout_(::dup(STDOUT_FILENO)) {
+  std::fflush(stdout);
+  ::dup2(STDERR_FILENO, STDOUT_FILENO);
+}
+
+StdoutToStderr::~StdoutToStderr() {
+  std::fflush(stdout);
+  ::dup2(real_stdout_, STDOUT_FILENO);
+  ::close(real_stdout_);
+}
 
 bool has_debugger() {
   std::ifstream status("/proc/self/status");
@@ -26,14 +38,16 @@ Exit replay_in_child(scenarios::Recording& recording, const std::function<Exit()
   scenarios::ForkPool::Options limits{.wall_seconds_max = UINT64_MAX};
   const std::string& verdict = recording.file.verdict;
   if (!verdict.empty() && verdict != "crash") limits.memory_bytes_max = UINT64_MAX;
+  const int real_stdout = ::dup(STDOUT_FILENO);
   const auto job = [&] {
+    ::dup2(real_stdout, STDOUT_FILENO);
     ::signal(SIGPIPE, SIG_IGN);  // a reader that leaves is no crash of the run
     const Exit exit = replay();
     std::fflush(stdout);
     return std::to_string(static_cast<int>(exit));
   };
-  std::fflush(stdout);
   const scenarios::JobEnd end = scenarios::ForkPool(limits).run_all({job}).front();
+  ::close(real_stdout);
   if (!end.has_answer()) return on_death(end);
   std::fputs(end.errors.c_str(), stderr);
   return static_cast<Exit>(std::stoi(end.answer));

@@ -14,4 +14,17 @@ bool has_debugger();
 Exit replay_in_child(scenarios::Recording& recording, const std::function<Exit()>& replay,
                      const std::function<Exit(const scenarios::JobEnd&)>& on_death);
 
+// While it exists, stdout leads to stderr. This keeps the output of nodes out of a report where no
+// trace takes it: in their last destructors, and in a replay without a child.
+class StdoutToStderr {
+ public:
+  StdoutToStderr();
+  ~StdoutToStderr();
+  StdoutToStderr(const StdoutToStderr&) = delete;
+  StdoutToStderr& operator=(const StdoutToStderr&) = delete;
+
+ private:
+  int real_stdout_;
+};
+
 }  // namespace plumbline::cli

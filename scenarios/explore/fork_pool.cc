@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <utility>
 #include <vector>
 
@@ -58,7 +59,8 @@ void note_death(JobEnd& end, int status) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent) ::_exit(1);
   ::dup2(error_fd, STDERR_FILENO);
-  ::signal(SIGINT, SIG_IGN);  // the parent lets the running jobs end
+  ::dup2(error_fd, STDOUT_FILENO);  // what a node prints must not spoil the parent's JSON
+  ::signal(SIGINT, SIG_IGN);        // the parent lets the running jobs end
   ::signal(SIGTERM, SIG_IGN);
   if (!runs_under_sanitizer()) {
     rlimit limit{};
@@ -92,6 +94,7 @@ void ForkPool::launch(std::optional<std::uint64_t> number, const Job& job) {
   Running running;
   running.box = make_black_box();
   const pid_t parent = ::getpid();
+  std::fflush(stdout);  // otherwise the child would print it too
   const pid_t child = ::fork();
   PLUMB_ASSERT(child >= 0, "no process could be forked");
   if (child == 0) {

@@ -59,7 +59,9 @@ void OutputCapture::read_new_output() {
 void OutputCapture::keep_output(NodeId next) {
   const NodeId writer = std::exchange(running_, next);
   if (unkept_.empty()) return;
-  const std::size_t size = writer == next ? unkept_.rfind('\n') + 1 : unkept_.size();
+  std::size_t size = unkept_.rfind('\n') + 1;
+  if (writer != next || unkept_.size() - size > sim::TraceTexts::kLineBytesMax)
+    size = unkept_.size();
   const sim::TraceRecorder& trace = simulation_.trace();
   trace.details()->texts.add_lines(sim::TextType::kOutput, writer,
                                    {trace.total(), simulation_.now(), simulation_.events()},

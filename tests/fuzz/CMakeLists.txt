@@ -34,6 +34,12 @@ if(TARGET network_http2)
   list(TRANSFORM codecs PREPEND ${CMAKE_SOURCE_DIR}/nodes/base/)
   plumbline_fuzzer(text SOURCES text.cc ${codecs})
   target_link_libraries(fuzz_text PRIVATE nlohmann_json::nlohmann_json)
+  # Of the reports, only the reader of traces is compiled again.
+  set(reader trace_reader.cc trace_details.cc trace_lines.cc record_text.cc)
+  list(TRANSFORM reader PREPEND ${CMAKE_SOURCE_DIR}/reports/)
+  plumbline_fuzzer(trace SOURCES trace.cc ${reader} ../../reports/json_fields.cc
+    ../../reports/text.cc DEPS checker_history)
+  target_link_libraries(fuzz_trace PRIVATE nlohmann_json::nlohmann_json fmt::fmt)
   plumbline_fuzzer(witness SOURCES witness.cc DEPS nodes_replica nodes_witness)
   plumbline_fuzzer(requests SOURCES requests.cc DEPS nodes_etcd nodes_mvcc)
   plumbline_fuzzer(identity SOURCES identity.cc DEPS nodes_directory)

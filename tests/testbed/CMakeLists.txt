@@ -9,6 +9,13 @@ add_test(NAME testbed_examples
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 plumbline_release_only(testbed_examples PROGRAMS lock-service register clock_reader)
 
+add_executable(chatter chatter.cc)
+target_link_libraries(chatter PRIVATE plumbline::testbed)
+add_test(NAME testbed_logs
+  COMMAND ${Python3_EXECUTABLE} -B logs_test.py $<TARGET_FILE:chatter> $<TARGET_FILE:plumbline>
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+plumbline_release_only(testbed_logs PROGRAMS chatter)
+
 add_test(NAME testbed_explorer
   COMMAND ${Python3_EXECUTABLE} -B explorer_test.py $<TARGET_FILE:lock-service>
     $<TARGET_FILE:plumbline>

@@ -287,7 +287,7 @@ class Trace(Case):
             before = own[-1][0] if own else {}
             own.append((clock, found["event"]))
             self.assertEqual(clock[host], len(own))
-            message = re.search(r"receives (\S+) from (n\d)", found["event"])
+            message = re.search(r"receives ([\w-]+\(.*?\)) from (n\d)", found["event"])
             if message and clock[message[2]] > before.get(message[2], 0):
                 received += 1
                 sent = events[message[2]][clock[message[2]] - 1][1]

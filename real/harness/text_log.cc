@@ -2,7 +2,6 @@
 
 #include <cstdio>
 #include <ctime>
-#include <iostream>
 #include <sstream>
 
 namespace plumbline::harness {
@@ -14,11 +13,15 @@ void TextLog::log(std::string_view text) {
   char time[64];
   const std::size_t size = std::strftime(time, sizeof time, "%FT%T", ::gmtime_r(&now.tv_sec, &utc));
   std::snprintf(time + size, sizeof time - size, ".%06ldZ ", now.tv_nsec / 1'000);
-  if (!path_.empty() && !file_.is_open()) file_.open(path_, std::ios::app);
-  std::ostream& out = path_.empty() ? std::cerr : file_;
   std::istringstream lines{std::string(text)};
-  for (std::string line; std::getline(lines, line);) out << time + line + '\n';
-  out.flush();
+  std::string stamped;
+  for (std::string line; std::getline(lines, line);) stamped += time + line + '\n';
+  if (path_.empty()) {
+    std::fwrite(stamped.data(), 1, stamped.size(), stderr);
+    return;
+  }
+  if (!file_.is_open()) file_.open(path_, std::ios::app);
+  file_ << stamped << std::flush;
 }
 
 }  // namespace plumbline::harness

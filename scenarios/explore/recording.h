@@ -6,7 +6,7 @@
 #include <string>
 
 #include "scenarios/explore/fork_pool.h"
-#include "scenarios/run/output_capture.h"
+#include "scenarios/explore/output_capture.h"
 #include "scenarios/run/sim_run.h"
 #include "scenarios/system/systems.h"
 

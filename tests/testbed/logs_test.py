@@ -1,4 +1,4 @@
-"""Logs, output and the words of records, through the command line: logs_test.py CHATTER PLUMBLINE."""
+"""Logs, output and the words of records, as users see them: logs_test.py CHATTER PLUMBLINE."""
 
 import json
 import pathlib
@@ -113,8 +113,8 @@ class Records(Case):
     def test_a_late_message_names_its_fault_after_that_has_ended(self):
         self.write_scenario(faults=[LONG_DELAY])
         self.assertRegex(self.replay(code=1),
-                         r"\n  [12]\.\d+ n2.1 net.deliver receives count\(number \d, \w+\) from n1, "
-                         r"1 byte, sent at 0\.\d+ s; delayed by fault 4 \(delay\)\n")
+                         r"\n  [12]\.\d+ n2.1 net.deliver receives count\(number \d, \w+\) "
+                         r"from n1, 1 byte, sent at 0\.\d+ s; delayed by fault 4 \(delay\)\n")
 
     def test_faults_and_links_have_units(self):
         self.write_scenario(faults=[LONG_DELAY])
@@ -151,7 +151,8 @@ class Records(Case):
                                         "think_ms": 50}],
                             faults=[fault(1, "pause", 1000, 200, nodes=[1, 2, 3])])
         printed = self.replay("--from", "0", "--until", "1.3s")
-        for pattern in (r"status leader, term \d", r"log leads", r"sends append\(term \d, prev \d\)",
+        for pattern in (r"status leader, term \d", r"log leads",
+                        r"sends append\(term \d, prev \d\)",
                         r"from the client c\d, sent at 1\.\d+ s; delayed by fault 1 \(pause\)"):
             self.assertRegex(printed, pattern)
 

@@ -1,4 +1,4 @@
-#include "scenarios/run/output_capture.h"
+#include "scenarios/explore/output_capture.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>

@@ -10,6 +10,7 @@ namespace plumbline::checker::txn {
 namespace {
 
 constexpr int kCompletionsMax = 8;
+constexpr std::size_t kWalkedMin = 10'000;
 
 // The edges of a graph, read backwards.
 class Predecessors {
@@ -124,6 +125,8 @@ class Execution {
   // between, whoever demanded it should have come before the version that it reads.
   void learn(std::uint32_t below) {
     for (std::size_t i = stack_.size() - 1; i > 0 && stack_[i].node != below; --i) {
+      // If the times say nothing, the stack is deep and the hints would be quadratic in number.
+      if (++walked_ > graph_.edges() + kWalkedMin) return;
       hint(stack_[i].to_read, stack_[i - 1].node);
     }
   }
@@ -195,6 +198,7 @@ class Execution {
   std::vector<std::uint32_t> next_reader_;  // By version.
   std::vector<std::uint32_t> current_;      // By key; kNone unless the key is loose.
   std::uint32_t carried_out_ = 0;
+  std::size_t walked_ = 0;  // Entries of the stack that learn() has visited.
 };
 
 // Carries the transactions out again with what was learned, as often as something is.

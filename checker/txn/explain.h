@@ -9,6 +9,8 @@
 
 namespace plumbline::checker::txn {
 
+struct Refutation;
+
 // Puts findings in words. All transactions of a sentence are named by their index in the history
 // (#12); in an argument, by T1, T2 ..., each said first.
 class Explainer {
@@ -18,6 +20,8 @@ class Explainer {
 
   // Fills everything but the property and the levels.
   Report report(const Finding& finding) const;
+  // The same for a proof with several cases. REQUIRES: the versions have its orders.
+  Report report_cases(const Refutation& proof) const;
   // One sentence, as for a report.
   std::string sentence(const Finding& finding) const;
 

@@ -12,9 +12,18 @@
 #include "checker/txn/fractures.h"
 #include "checker/txn/graph.h"
 #include "checker/txn/open_orders.h"
+#include "checker/txn/order_search.h"
 
 namespace plumbline::checker {
 namespace {
+
+// Up to this number of reads and writes, a violation is named by the weakest anomaly that proves
+// it. That takes one search for each anomaly.
+constexpr std::size_t kStepsNamedExactly = 2'000;
+
+// From this number of transactions on, the likely order is tried before the search, because it
+// needs much less memory.
+constexpr std::size_t kLongHistory = 50'000;
 
 bool has_session(const txn::Cycle& hops) {
   return std::ranges::count(hops, txn::EdgeKind::kSession, &txn::Hop::kind) > 0;
@@ -39,6 +48,7 @@ class Judge {
     if (findings_.found().meets(forbidden_)) return violations();
     if (auto unclear = unclear_key(); !unclear.empty()) return {unknown(std::move(unclear))};
     if (unfinished_.meets(forbidden_)) {
+      if (auto reports = judge_by_search(); !reports.empty()) return reports;
       return {unknown("undecided because the budget of " + std::to_string(options_.step_budget) +
                       " steps was spent in the search for an anomaly that " + options_.level +
                       " forbids; --budget sets a larger one")};
@@ -52,7 +62,11 @@ class Judge {
     }
     // Without anti-dependencies, any order that agrees with the other dependencies will do.
     if (versions_.loose_keys.empty() || !forbidden_.has(Anomaly::kGSingle)) return {valid()};
-    if (some_order_holds()) return {valid()};
+    const bool is_long = compiled_.transactions.size() >= kLongHistory;
+    if (is_long && some_order_holds()) return {valid()};
+    if (auto reports = judge_by_search(); !reports.empty()) return reports;
+    if (!is_long && some_order_holds()) return {valid()};
+    if (search_spent_ && !is_long) return {undecided_order()};
     return judge_open_orders();
   }
 
@@ -99,6 +113,31 @@ class Judge {
     return cycle;
   }
 
+  // Returns nothing if the search does not decide. For the levels just below snapshot isolation,
+  // only a refutation by cycles with one anti-dependency counts.
+  std::vector<Report> judge_by_search() {
+    if (!forbidden_.has(Anomaly::kGSingle)) return {};
+    const txn::Rules rules{!forbidden_.has(Anomaly::kG2Item), forbidden_.has(Anomaly::kG0Process),
+                           forbidden_.has(Anomaly::kG0Realtime)};
+    const txn::OrderSearch search =
+        txn::search_orders(compiled_, versions_, rules, options_.step_budget);
+    steps_ += search.steps;
+    if (search.found) return {valid()};
+    search_spent_ = !search.refutation;
+    if (search_spent_ || !forbidden_.has(search.refutation->anomaly)) return {};
+    if (compiled_.steps.size() <= kStepsNamedExactly && !versions_.loose_keys.empty()) {
+      std::vector<Report> reports = judge_open_orders();
+      if (reports[0].verdict == Verdict::kInvalid) return reports;
+    }
+    const txn::Refutation& proof = *search.refutation;
+    versions_.orders = proof.orders;
+    findings_.add({proof.anomaly, txn::Detail::kPlain, proof.cases[0].cycle});
+    if (proof.cases.size() == 1) return violations();
+    Report report = txn::Explainer(history_, compiled_, versions_).report_cases(proof);
+    complete(report);
+    return {report};
+  }
+
   // The likely order is wrong. So the versions are ordered as the level demands. If that closes a
   // cycle, the weakest demand that does so names the anomaly.
   std::vector<Report> judge_open_orders() {
@@ -140,7 +179,10 @@ class Judge {
     const txn::Graph graph(compiled_, versions_, forbidden_.has(Anomaly::kG0Process));
     const txn::Versions versions =
         txn::completed(compiled_, versions_, graph, forbidden_.has(Anomaly::kG0Realtime));
-    const txn::Graph whole(compiled_, versions);
+    const txn::Graph whole(compiled_, versions, forbidden_.has(Anomaly::kG0Process));
+    if (forbidden_.has(Anomaly::kG2Item) && !txn::Components(whole, ~0U).on_cycles().empty()) {
+      return false;
+    }
     txn::CycleSearch search(compiled_, whole, options_.step_budget);
     txn::Findings findings;
     search.run(findings);
@@ -223,6 +265,11 @@ class Judge {
              ? " is"
              : " and " + std::to_string(versions_.loose_keys.size() - 1) + " other keys is") +
         " not known: their writers neither read the replaced value nor have a revision");
+    if (search_spent_) {
+      report.sentence += ", and the search for an order spent its budget of " +
+                         std::to_string(options_.step_budget) +
+                         " steps; --budget sets a larger one";
+    }
     for (std::uint32_t element = 0; element < compiled_.elements.size(); ++element) {
       const txn::Element& info = compiled_.elements[element];
       if (info.key != key || versions_.before[versions_.version_of(element)] == txn::kNone)
@@ -239,6 +286,7 @@ class Judge {
   txn::Compiled compiled_;
   txn::Versions versions_;
   AnomalySet unfinished_;
+  bool search_spent_ = false;
   std::uint64_t steps_ = 0;
 };
 

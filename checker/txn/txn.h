@@ -28,14 +28,16 @@ struct TxnOptions {
   std::string level = std::string(kDefaultTxnLevel);
   // The value of each register before the first write. Lists begin empty.
   Value initial;
-  // Edges looked at in search of the shortest cycle, for each shape of cycles.
+  // Edges looked at in search of the shortest cycle, for each shape of cycles; and steps in
+  // search of an order of the versions.
   std::uint64_t step_budget = kDefaultTxnStepBudget;
 };
 
 // Judges the transactions of a history (Function::kTxn; other operations are left out). A key to
 // which transactions append is a list: its longest read is the order of its versions. A key that
 // they write is a register: the order is known where operations carry revisions, and where
-// transactions read what they replace. Written values and appended elements must be unique per key.
+// transactions read what they replace; otherwise it is searched for. Written values and appended
+// elements must be unique per key.
 //
 // What is returned: one invalid report for each anomaly found that the level forbids, up to three
 // of those that single steps show; or one unknown report that says what is missing; or one valid

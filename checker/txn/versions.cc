@@ -46,7 +46,7 @@ class Reader {
   void take(std::span<const Step> steps, std::uint32_t i) {
     const Step& step = steps[i];
     const Key& key = history_.keys[step.key];
-    if (key.is_unclear()) return;
+    if (key.is_unclear()) return find_garbage(step);
     Local& local = locals_[step.key];
     if (local.transaction != now_) {
       local = Local{};
@@ -62,6 +62,21 @@ class Reader {
   void report(Anomaly anomaly, const Step& step, Detail detail = Detail::kPlain,
               const Value* other = nullptr) {
     findings_.add({anomaly, detail, {}, {now_}, step.key, step.value, other});
+  }
+
+  // Even if the versions of a key are unclear, each value that is read needs a writer.
+  void find_garbage(const Step& step) {
+    const Value& value = *step.value;
+    const Key& key = history_.keys[step.key];
+    if (!step.reads() || value.is_nil() || same(value, history_.initial)) return;
+    const bool in_parts = key.appended && value.is_list();
+    // Elements may also come from a list that was written as a whole.
+    if (in_parts && key.written) return;
+    for (const Value& part :
+         in_parts ? std::span<const Value>(value.list()) : std::span(&value, 1)) {
+      if (history_.element_of(step.key, part) != kNone) continue;
+      return report(Anomaly::kGarbageRead, step, Detail::kPlain, &part);
+    }
   }
 
   void report_element(Anomaly anomaly, std::uint32_t element) {

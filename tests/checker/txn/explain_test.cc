@@ -71,11 +71,11 @@ TEST(TxnExplained, UndecidedSaysWhatIsMissing) {
   EXPECT_EQ(twice[0].sentence,
             "undecided because key \"x\" was given 1 a second time by #1, so the writer of the "
             "value that a read returned is not known");
-  // #1 #0 #4 #3 #2 would do, but what is proved of the versions does not lead there.
+  // #1 #0 #4 #3 #2 would do, but only a search leads there.
   const auto order =
       check_transactions(txns({"c0 1-4 rx=2 rx=2 wy1", "c1 1-4 wx1 wx2", "c7 3-4 ry=2 wx3",
                                "c3 3-3 wy2", "c0 4-5 wy3 wy4 rx=2"}),
-                         {.level = "serializable"});
+                         {.level = "serializable", .step_budget = 1});
   ASSERT_EQ(order.size(), 1U);
   EXPECT_EQ(order[0].undecided, (Witness{1, 2}));
   EXPECT_NE(order[0].sentence.find("the order of the versions of key \"x\" and 1 other keys is not "

@@ -57,18 +57,12 @@ struct Tally {
   int undecided = 0;
 };
 
-// `exact`: the history says all that is needed for a verdict.
-void compare(const History& history, bool exact, Tally& tally) {
+void compare(const History& history, Tally& tally) {
   ASSERT_FALSE(fault_of(history)) << *fault_of(history);
   for (const Rule& rule : kRules) {
     const auto reports = check_transactions(history, {.level = rule.level});
     Verdict verdict = Verdict::kValid;
     for (const Report& report : reports) verdict = merge(verdict, report.verdict);
-    if (verdict == Verdict::kUnknown) {
-      ++tally.undecided;
-      EXPECT_FALSE(exact) << rule.level << ": " << reports[0].sentence;
-      continue;
-    }
     const bool expected = some_serial_order(history, rule.rule);
     EXPECT_EQ(verdict, expected ? Verdict::kValid : Verdict::kInvalid)
         << rule.level << ": " << topics(reports) << "\n"
@@ -78,7 +72,7 @@ void compare(const History& history, bool exact, Tally& tally) {
 }
 
 template <typename Shape>
-void compare_many(const char* what, std::uint64_t seed, bool exact, Shape adjust) {
+void compare_many(const char* what, std::uint64_t seed, Shape adjust) {
   Tally tally;
   for (int i = 0; i < histories(); ++i) {
     Dice dice(seed + static_cast<std::uint64_t>(i));
@@ -86,18 +80,17 @@ void compare_many(const char* what, std::uint64_t seed, bool exact, Shape adjust
     adjust(shape);
     History history = random_txns(shape, dice);
     if (dice.percent(25)) history = with_other_read(std::move(history), dice);
-    compare(history, exact, tally);
+    compare(history, tally);
     if (testing::Test::HasFailure()) FAIL() << "seed " << seed + i << "\n" << shown(history);
   }
-  std::printf("%s: %d histories at 3 levels: %d valid, %d invalid, %d undecided\n", what,
-              histories(), tally.valid, tally.invalid, tally.undecided);
+  std::printf("%s: %d histories at 3 levels: %d valid, %d invalid\n", what, histories(),
+              tally.valid, tally.invalid);
   EXPECT_GT(tally.valid, histories() / 3);
   EXPECT_GT(tally.invalid, histories() / 3);
-  EXPECT_LT(tally.undecided, histories() / 2);
 }
 
-// Every level against every order of the versions. Where the order does not matter, or the reads
-// tell it, nothing may be undecided.
+// Every level against every order of the versions. Only the two levels between read-atomic and
+// snapshot isolation may be undecided.
 void compare_levels(const char* what, std::uint64_t seed, bool registers, bool blind) {
   const int count = histories(kHistoriesAtEachLevel);
   std::map<std::string_view, Tally> tallies;
@@ -122,8 +115,7 @@ void compare_levels(const char* what, std::uint64_t seed, bool registers, bool b
       if (verdict == Verdict::kUnknown) {
         ++tally.undecided;
         ASSERT_NE(level, kCausalLevel) << shown(history);
-        EXPECT_TRUE(registers ||
-                    !forbidden_by(txn_level_named(level).value()).has(Anomaly::kG2Item));
+        EXPECT_FALSE(forbidden_by(txn_level_named(level).value()).has(Anomaly::kGNonadjacent));
         EXPECT_TRUE(forbidden_by(txn_level_named(level).value()).has(Anomaly::kGSingle));
         continue;
       }
@@ -157,18 +149,18 @@ TEST(TxnTwin, ADirtyReadDoesNotHideWhichVersionAWriteReplaced) {
 }
 
 TEST(TxnTwin, ListsAgreeWithEveryOrder) {
-  compare_many("list-append", 10'000'000, true, [](TxnShape&) {});
+  compare_many("list-append", 10'000'000, [](TxnShape&) {});
 }
 
 TEST(TxnTwin, RegistersThatAreReadBeforeTheyAreWrittenAgreeWithEveryOrder) {
-  compare_many("read-write registers", 20'000'000, false, [](TxnShape& shape) {
+  compare_many("read-write registers", 20'000'000, [](TxnShape& shape) {
     shape.registers = true;
     shape.unknown_percent = 0;
   });
 }
 
-TEST(TxnTwin, BlindRegistersNeverContradictTheTwin) {
-  compare_many("blind registers", 30'000'000, false, [](TxnShape& shape) {
+TEST(TxnTwin, BlindRegistersAgreeWithEveryOrder) {
+  compare_many("blind registers", 30'000'000, [](TxnShape& shape) {
     shape.registers = true;
     shape.blind = true;
   });

@@ -7,11 +7,14 @@
 #include <vector>
 
 #include "checker/data_only.h"
+#include "checker/earlier_writes.h"
+#include "checker/excerpt.h"
 #include "checker/explain/sub_history.h"
 #include "checker/guarantees/convergence.h"
 #include "checker/guarantees/no_resurrection.h"
 #include "checker/guarantees/still_possible.h"
 #include "checker/history/requests.h"
+#include "checker/invention.h"
 #include "checker/linear/linear.h"
 #include "checker/linear/replay.h"
 #include "checker/linear/revisions.h"
@@ -75,6 +78,27 @@ void add_unwritten(CheckResult& result, std::span<const Request> requests, const
   if (!report) return;
   report->property = "no-invention";
   result.add(std::move(*report));
+}
+
+// Once a value without a writer has settled the verdict, searches only look for further findings.
+std::uint64_t budget_after_invention(std::uint64_t budget, std::uint64_t keys) {
+  const std::uint64_t share = 10'000 + 200'000 / keys;
+  return budget == 0 ? share : std::min(budget, share);
+}
+
+void add_lack_of_times(CheckResult& result, const Subject& subject) {
+  if (result.verdict == Verdict::kInvalid || !needs_real_time(subject)) return;
+  std::string sentence =
+      "undecided because the check needs the times of calls, and the history has "
+      "only completions; add the invocations";
+  if (subject.family == Subject::Family::kTransactions) {
+    sentence += ", or use --level strong-session-serializable or a weaker one";
+  } else if (subject.linear != nullptr && subject.linear->cell) {
+    sentence += ", or use --level session";
+  }
+  result.reports.clear();
+  result.add(cannot_judge("judgeable", std::move(sentence)));
+  result.reports.back().topic.clear();
 }
 
 class LinearCheck {
@@ -147,8 +171,27 @@ class LinearCheck {
     result_.add(std::move(replay));
   }
 
+  std::vector<Report> judge_data() const {
+    const ModelInfo& model = *subject_.linear;
+    // A user's model may compute its answers in any way.
+    std::optional<Report> invention;
+    if (options_.model.own == nullptr) {
+      invention = find_invention(requests_, model.name, options_.model.initial);
+    }
+    if (!invention) return check_linearizability(requests_, model, options_);
+    std::vector<Report> reports;
+    if (model.echoes) {
+      const std::uint64_t budget = budget_after_invention(options_.step_budget, result_.keys);
+      reports = check_linearizability(requests_, model, {options_.model, budget});
+      std::erase_if(reports, [](const Report& one) { return one.verdict != Verdict::kInvalid; });
+    }
+    invention->property = "linearizability";
+    if (reports.empty()) reports.push_back(std::move(*invention));
+    return reports;
+  }
+
   Verdict add_data() {
-    std::vector<Report> reports = check_linearizability(requests_, *subject_.linear, options_);
+    std::vector<Report> reports = judge_data();
     const Verdict verdict = worst_of(reports);
     bool first = true;
     for (Report& report : reports) {
@@ -246,6 +289,15 @@ void add_namespaces(CheckResult& result, const History& history, CheckOptions op
   result.add(check_history(namespaces::base_history(model, history, bounds), options).reports);
 }
 
+void add_store(CheckResult& result, const History& history, MvccOptions options) {
+  std::optional<Report> invention = find_invention(requests_of(history), result.model, {});
+  if (invention) options.step_budget = budget_after_invention(options.step_budget, 1);
+  result.add(check_mvcc(history, options));
+  if (!invention || result.verdict == Verdict::kInvalid) return;
+  invention->property = "no-invention";
+  result.add(std::move(*invention));
+}
+
 // No model knows lists of copies. Failed reads take their places, so that all indices stay.
 void add_copies(CheckResult& result, const History& history, const CheckOptions& options) {
   History of_clients = history;
@@ -301,6 +353,9 @@ CheckResult check_history(const History& history, const CheckOptions& options) {
     result.add(cannot_judge("judgeable", subject.problem().reason));
     return result;
   }
+  if (options.params.excerpt && allows_excerpts(subject.value())) {
+    return check_excerpt(history, options);
+  }
   result.model = subject.value().model;
   switch (subject.value().family) {
     case Subject::Family::kLinear:
@@ -311,7 +366,7 @@ CheckResult check_history(const History& history, const CheckOptions& options) {
     case Subject::Family::kTransactions:
       result.add(check_transactions(history, txn_options(subject.value(), options)));
       break;
-    case Subject::Family::kMvcc: result.add(check_mvcc(history, mvcc_options(options))); break;
+    case Subject::Family::kMvcc: add_store(result, history, mvcc_options(options)); break;
     case Subject::Family::kGuarantee:
       if (const ModelInfo* model = model_for(history);
           subject.value().guarantee->of_sessions && model != nullptr) {
@@ -321,6 +376,7 @@ CheckResult check_history(const History& history, const CheckOptions& options) {
       result.add(subject.value().guarantee->run(history, guarantee_options(options.params)));
       break;
   }
+  if (history.meta.completions_only) add_lack_of_times(result, subject.value());
   return result;
 }
 

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "checker/earlier_writes.h"
 #include "checker/formats/model_guess.h"
 #include "checker/history/names.h"
 #include "checker/linear/own_model.h"
@@ -88,7 +89,8 @@ Subject by_guarantee(Subject subject, const GuaranteeInfo& guarantee) {
 Result<Subject> by_linear_model(const History& history, Subject subject) {
   subject.family = Family::kLinear;
   subject.linear = model_named(subject.model);
-  if (subject.level.empty()) subject.level = kLinearizable;
+  const bool by_sessions = history.meta.completions_only && subject.linear->cell;
+  if (subject.level.empty()) subject.level = by_sessions ? kSession : kLinearizable;
   // What a session is promised is told by the values of registers and by the tokens of sequences.
   const std::span<const std::string_view> levels =
       std::span(kLinearLevels).first(subject.linear->cell ? 2 : 1);
@@ -149,6 +151,9 @@ Result<Subject> subject_of(const History& history, const CheckOptions& options) 
     return by_guarantee(std::move(subject), *guarantee);
   }
   if (subject.model == kListAppend || subject.model == kRwRegister) {
+    if (subject.level.empty() && history.meta.completions_only) {
+      subject.level = name_of(TxnLevel::kStrongSessionSerializable);
+    }
     return by_transactions(std::move(subject));
   }
   if (subject.model == kMvccModel) return by_mvcc(history, std::move(subject));
@@ -170,6 +175,17 @@ Result<Subject> subject_of(const History& history, const CheckOptions& options) 
   if (model_named(subject.model) != nullptr) return by_linear_model(history, std::move(subject));
   if (subject.model.empty()) return cannot("no model has all functions of the history");
   return cannot("of an " + unknown_name("model", subject.model, known_models()));
+}
+
+bool needs_real_time(const Subject& subject) {
+  if (subject.family == Family::kTransactions) {
+    const Result<TxnLevel> level = txn_level_named(subject.level);
+    return level && forbidden_by(level.value()).has(Anomaly::kG0Realtime);
+  }
+  if (subject.family == Family::kGuarantee && subject.guarantee->of_sessions) return false;
+  constexpr std::array<std::string_view, 4> kTimeless = {kSession, "bank", "unique-ids",
+                                                         "long-fork"};
+  return !among(subject.level, kTimeless);
 }
 
 std::span<const std::string_view> known_models() {
@@ -201,6 +217,11 @@ Status check_params(const History& history, const CheckOptions& options) {
   if (params.initial && !params.initial->is_nil() && !begins) {
     return Problem{Problem::Kind::kMalformed, "--params", 0,
                    "the check of " + what + " has no initial value; leave out init"};
+  }
+  if (params.excerpt && !allows_excerpts(subject.value())) {
+    return Problem{Problem::Kind::kMalformed, "--params", 0,
+                   "the check of " + what + " needs the whole history; leave out excerpt" +
+                       (what == "counter" ? ", and give the first value as init" : "")};
   }
   if ((params.total || params.accounts || params.negative_allowed) && guarantee != "bank") {
     return Problem{Problem::Kind::kMalformed, "--params", 0,

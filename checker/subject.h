@@ -36,6 +36,9 @@ struct Subject {
 // REQUIRES: fault_of(history) finds nothing.
 Result<Subject> subject_of(const History& history, const CheckOptions& options);
 
+// Whether the guarantee depends on when operations were called.
+bool needs_real_time(const Subject& subject);
+
 inline constexpr std::string_view kLinearizable = "linearizable";
 inline constexpr std::string_view kSession = "session";
 

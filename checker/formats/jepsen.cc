@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "checker/formats/jepsen_partial.h"
 #include "checker/history/names.h"
 
 namespace plumbline::checker {
@@ -27,14 +28,26 @@ std::string asked_of(const JepsenEntry& entry) {
 }  // namespace
 
 std::optional<std::string> Jepsen::entry(const JepsenEntry& entry) {
-  if (!values_.knows_keys()) {
-    values_.look_for_keys(entry);
+  invoked_ = invoked_ || is_invocation(entry);
+  const bool partial = excerpt_ || !invoked_;
+  if (partial || !values_.knows_keys() || !held_.empty()) {
+    if (!values_.knows_keys()) values_.look_for_keys(entry);
     held_.push_back(entry);
+    if (partial) return std::nullopt;
     if (!values_.knows_keys() && held_.size() < kHeldMax) return std::nullopt;
     return take_held();
   }
   line_ = entry.line;
   return take(entry);
+}
+
+void Jepsen::prepare_partial() {
+  if (invoked_) return add_cut_invocations(held_);
+  order_completions(held_);
+  completions_only_ = !held_.empty();
+  for (const JepsenEntry& entry : held_) {
+    if (!values_.knows_keys()) values_.look_for_keys_in_completion(entry);
+  }
 }
 
 std::optional<std::string> Jepsen::take_held() {
@@ -58,6 +71,16 @@ std::optional<std::string> Jepsen::take(const JepsenEntry& entry) {
   if (entry.is_nemesis()) return std::nullopt;
   if (auto fault = check_process(entry)) return fault;
   if (name == "invoke") return call(entry);
+  if (completions_only_ && hides_its_request(entry)) {
+    const std::string asked = asked_of(entry);
+    if (excerpt_ || name == "fail" || asked == "read" || asked == "get") return std::nullopt;
+    return "this " + asked +
+           " may have taken effect, but has no value and no invocation; add its "
+           "value, or use --params excerpt";
+  }
+  if (completions_only_) {
+    if (auto fault = call(entry)) return fault;
+  }
   return *processes_ ? completion(entry) : nameless_completion(entry);
 }
 
@@ -91,12 +114,14 @@ std::optional<std::string> Jepsen::check_process(const JepsenEntry& entry) {
 // Two entries at one instant are in the order of their lines, which matters only if the first is
 // a completion: a call at the instant of a return would count as concurrent with it.
 std::int64_t Jepsen::call_time(const JepsenEntry& entry) const {
+  if (completions_only_) return 0;
   const auto time = time_of(entry);
   const std::int64_t after = std::max(now_, last_return_at_ + 1);
   return time ? std::max(*time, after) : now_ + 1;
 }
 
 std::int64_t Jepsen::return_time(const JepsenEntry& entry) const {
+  if (completions_only_) return 0;
   const auto time = time_of(entry);
   return time ? std::max(*time, now_) : now_ + 1;
 }
@@ -142,7 +167,9 @@ std::optional<std::string> Jepsen::completion(const JepsenEntry& entry) {
   const std::int64_t process = entry[EntryMember::kProcess].number();
   const auto at = by_process_.find(process);
   if (at == by_process_.end()) {
-    return "process " + std::to_string(process) + " completes an operation that it did not invoke";
+    return "process " + std::to_string(process) + " completes an operation that it did not invoke" +
+           (calls_ == 0 ? "; if the beginning of the history is missing, use --params excerpt"
+                        : "");
   }
   clients_.erase(at->second.operation.process);
   if (auto fault = answer(entry, at->second)) return fault;
@@ -191,6 +218,7 @@ std::optional<std::string> Jepsen::answer(const JepsenEntry& entry, Open& open) 
 }
 
 std::optional<std::string> Jepsen::end() {
+  if (excerpt_ || !invoked_) prepare_partial();
   if (auto fault = take_held()) return fault;
   for (auto& [process, open] : by_process_) take_(open.index, std::move(open.operation));
   for (auto& [shape, queue] : by_shape_) {

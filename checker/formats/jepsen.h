@@ -25,13 +25,16 @@ namespace plumbline::checker {
 // With processes, a completion answers the open operation of its process. Without, every
 // invocation is a process of its own, and a completion answers the oldest open operation with the
 // same function and value (what a read saw aside).
+//
+// A history that begins with a completion, and an excerpt, are held whole (jepsen_partial.h). If
+// there is no invocation at all, each completion is an operation whose times are 0.
 class Jepsen {
  public:
   static constexpr std::int64_t kTimeMax = std::int64_t{1} << 62;
 
   // REQUIRES: `take` outlives this.
-  Jepsen(std::optional<bool> independent_keys, const TakeOperation& take)
-      : values_(independent_keys), take_(take) {}
+  Jepsen(std::optional<bool> independent_keys, const TakeOperation& take, bool excerpt = false)
+      : values_(independent_keys), take_(take), excerpt_(excerpt) {}
 
   // The next entry; what is wrong with it or one before, or nothing. The first entries are held
   // back until one shows whether values contain keys.
@@ -39,6 +42,9 @@ class Jepsen {
 
   // Hands over what is open as unknown.
   std::optional<std::string> end();
+
+  // Known after end().
+  bool completions_only() const { return completions_only_; }
 
   // Of the entry with the fault.
   std::uint64_t line() const { return line_; }
@@ -53,6 +59,7 @@ class Jepsen {
     Operation operation;
   };
 
+  void prepare_partial();
   std::optional<std::string> take_held();
   std::optional<std::string> take(const JepsenEntry& entry);
   std::optional<std::string> call(const JepsenEntry& entry);
@@ -67,6 +74,9 @@ class Jepsen {
 
   JepsenValues values_;
   const TakeOperation& take_;
+  bool excerpt_;
+  bool invoked_ = false;  // Some entry was an invocation.
+  bool completions_only_ = false;
   std::vector<JepsenEntry> held_;
   std::uint64_t line_ = 0;
   std::map<std::int64_t, Open> by_process_;

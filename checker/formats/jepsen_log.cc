@@ -25,13 +25,15 @@ bool is_process(std::string_view word) {
 class Log {
  public:
   Log(std::istream& in, const std::string& file, const Params& params, const TakeOperation& take)
-      : lines_(in, kLineBytesMax), file_(file), jepsen_(params.independent_keys, take) {}
+      : lines_(in, kLineBytesMax),
+        file_(file),
+        jepsen_(params.independent_keys, take, params.excerpt) {}
 
-  Status read() {
+  Status read(Meta& meta) {
     for (;;) {
       switch (lines_.next()) {
         case Lines::Next::kLine: break;
-        case Lines::Next::kEnd: return end();
+        case Lines::Next::kEnd: return end(meta);
         case Lines::Next::kPartial:
           return problem(Problem::Kind::kTruncated,
                          "truncated: the last line has no end; add one if nothing is missing");
@@ -54,13 +56,14 @@ class Log {
     return {kind, file_, lines_.number(), std::move(reason)};
   }
 
-  Status end() {
+  Status end(Meta& meta) {
     if (!any_) {
       return Problem{Problem::Kind::kMalformed, file_, 0,
                      "none of its " + std::to_string(lines_.number()) +
                          " lines is an operation as Jepsen logs it: '0 :invoke :write 3'"};
     }
     if (auto fault = jepsen_.end()) return fault_of_entry(std::move(*fault));
+    meta.completions_only = jepsen_.completions_only();
     return Done{};
   }
 
@@ -129,9 +132,9 @@ JepsenLogEntry find_jepsen_entry(std::string_view line) {
   return {};
 }
 
-Status stream_jepsen_log(std::istream& in, const std::string& file, const Params& params,
-                         const TakeOperation& take) {
-  return Log(in, file, params, take).read();
+Status read_jepsen_log(std::istream& in, const std::string& file, const Params& params,
+                       const TakeOperation& take, Meta& meta) {
+  return Log(in, file, params, take).read(meta);
 }
 
 }  // namespace plumbline::checker

@@ -17,6 +17,11 @@ constexpr std::size_t kNoteBytesMax = 1000;
 
 bool is_pair(const Value& value) { return value.is_list() && value.list().size() == 2; }
 
+// [key old new]
+bool is_flat_cas(Function function, const Value& value) {
+  return function == Function::kCas && value.is_list() && value.list().size() == 3;
+}
+
 // "r", "w" or "append" if it is the name of a micro-operation; otherwise empty.
 std::string_view micro_name(const Value& value) {
   if (!value.is_string()) return {};
@@ -119,6 +124,7 @@ Fault arguments_of(Function function, const Value& value, std::vector<Value>& ar
 
 // Whether the value of an invocation is [key, value]. Nothing if it may be a pair as well.
 std::optional<bool> has_key(Function function, const Value& value) {
+  if (is_flat_cas(function, value)) return true;
   if (!is_pair(value) || value.list()[0].is_list() || value.list()[0].is_nil()) return false;
   switch (function) {
     case Function::kWrite:
@@ -210,6 +216,17 @@ void JepsenValues::look_for_keys(const JepsenEntry& entry) {
   pairs_ = !independent_.has_value();
 }
 
+// What a read returned may be a pair by chance, and an entry without a value shows nothing.
+void JepsenValues::look_for_keys_in_completion(const JepsenEntry& entry) {
+  const Value& value = entry[EntryMember::kValue];
+  if (value.is_nil()) return;
+  Function function = Function::kTxn;
+  const bool known = !entry.has(EntryMember::kKey) && !function_of(entry, function);
+  independent_ = known ? has_key(function, value) : false;
+  if (independent_ == true && answers_with_value(function)) independent_.reset();
+  pairs_ = !independent_.has_value();
+}
+
 Fault JepsenValues::read_call(const JepsenEntry& entry, Operation& op) {
   if (auto fault = function_of(entry, op.function)) return fault;
   Value value = entry[EntryMember::kValue];
@@ -227,6 +244,9 @@ Fault JepsenValues::read_call(const JepsenEntry& entry, Operation& op) {
 Fault JepsenValues::unwrap(const JepsenEntry& entry, Operation& op, Value& value) {
   if (entry.has(EntryMember::kKey)) return set_key(entry[EntryMember::kKey], op);
   if (!independent_.value_or(false)) return std::nullopt;
+  if (is_flat_cas(op.function, value)) {
+    value = Value::List{value.list()[0], Value::List{value.list()[1], value.list()[2]}};
+  }
   if (!is_pair(value)) {
     return "the value must be [key, value], as in other operations, not " + to_text(value) +
            "; if those are pairs without a key, use --params independent-keys=no";

@@ -20,8 +20,9 @@ namespace plumbline::checker {
 //
 // The key is the member :key, or the first of the two in every value if keys are independent:
 // because the caller says so, or because the history looks so: the value of its first read is
-// [k nil], or that of a comparison [k [old new]]. A written pair [a b] may be either. If one value
-// has a key, all must. An answer [k e1 e2 e3 ...] is the list of the elements e1, e2, e3 ...
+// [k nil], or that of a comparison [k [old new]] or [k old new]. A written pair [a b] may be
+// either. If one value has a key, all must. An answer [k e1 e2 e3 ...] is the list of the elements
+// e1, e2, e3 ...
 class JepsenValues {
  public:
   explicit JepsenValues(std::optional<bool> independent) : independent_(independent) {}
@@ -30,6 +31,7 @@ class JepsenValues {
   // does.
   bool knows_keys() const { return independent_.has_value(); }
   void look_for_keys(const JepsenEntry& entry);
+  void look_for_keys_in_completion(const JepsenEntry& entry);
   void settle_keys() { independent_ = independent_.value_or(pairs_); }
 
   // Function, key and arguments of an invocation.

@@ -18,21 +18,26 @@
 namespace plumbline::checker {
 namespace {
 
+Status read_micro(std::istream& in, const std::string& file, const Params& params,
+                  const TakeOperation& take, Meta&) {
+  return stream_micro(in, file, params, take);
+}
+
 struct Format {
   std::string_view name;
-  std::string_view ending;  // Of the name of a file; only if the content does not tell.
-  StreamOperations stream;  // nullptr: the native format.
+  std::string_view ending;       // Of the name of a file; only if the content does not tell.
+  decltype(&read_micro) stream;  // nullptr: the native format.
 };
 
 constexpr std::array<Format, 8> kFormats = {{
     {"native", ".jsonl", nullptr},
-    {"jepsen-edn", ".edn", stream_jepsen_edn},
-    {"jepsen-json", ".json", stream_jepsen_json},
-    {"jepsen-log", ".log", stream_jepsen_log},
-    {"micro", ".micro", stream_micro},
-    {"edn-lines", "", stream_jepsen_edn},
-    {"edn", "", stream_jepsen_edn},
-    {"json", "", stream_jepsen_json},
+    {"jepsen-edn", ".edn", read_jepsen_edn},
+    {"jepsen-json", ".json", read_jepsen_json},
+    {"jepsen-log", ".log", read_jepsen_log},
+    {"micro", ".micro", read_micro},
+    {"edn-lines", "", read_jepsen_edn},
+    {"edn", "", read_jepsen_edn},
+    {"json", "", read_jepsen_json},
 }};
 
 constexpr auto kNames = [] {
@@ -154,7 +159,7 @@ Result<Meta> stream_any_history(std::istream& in, const std::string& file,
     if (!read) return read;
     meta = std::move(read.value());
   } else {
-    auto done = format.value()->stream(input, file, params.value(), take_meant);
+    auto done = format.value()->stream(input, file, params.value(), take_meant, meta);
     if (!done) return done.problem();
     meta.semantics = guess.model();
   }

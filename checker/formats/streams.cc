@@ -16,9 +16,9 @@ template <typename Reader>
 class Entries {
  public:
   Entries(std::istream& in, const Params& params, const TakeOperation& take)
-      : source_(in), reader_(source_), jepsen_(params.independent_keys, take) {}
+      : source_(in), reader_(source_), jepsen_(params.independent_keys, take, params.excerpt) {}
 
-  Status read(const std::string& file, std::string_view openers, bool commas) {
+  Status read(const std::string& file, std::string_view openers, bool commas, Meta& meta) {
     const int first = reader_.significant();
     const bool listed = first != ByteSource::kEnd &&
                         openers.find(static_cast<char>(first)) != std::string_view::npos;
@@ -35,6 +35,7 @@ class Entries {
       if (auto fault = jepsen_.end()) source_.fail_at(jepsen_.line(), std::move(*fault));
     }
     if (source_.failed()) return source_.problem(file);
+    meta.completions_only = jepsen_.completions_only();
     return Done{};
   }
 
@@ -72,15 +73,32 @@ class Entries {
 
 }  // namespace
 
+Status read_jepsen_edn(std::istream& in, const std::string& file, const Params& params,
+                       const TakeOperation& take, Meta& meta) {
+  return Entries<EdnReader>(in, params, take).read(file, "[(", false, meta);
+}
+
+Status read_jepsen_json(std::istream& in, const std::string& file, const Params& params,
+                        const TakeOperation& take, Meta& meta) {
+  return Entries<JsonReader>(in, params, take).read(file, "[", true, meta);
+}
+
 Status stream_jepsen_edn(std::istream& in, const std::string& file, const Params& params,
                          const TakeOperation& take) {
-  return Entries<EdnReader>(in, params, take).read(file, "[(", false);
+  Meta meta;
+  return read_jepsen_edn(in, file, params, take, meta);
 }
 
 Status stream_jepsen_json(std::istream& in, const std::string& file, const Params& params,
                           const TakeOperation& take) {
-  Entries<JsonReader> entries(in, params, take);
-  return entries.read(file, "[", true);
+  Meta meta;
+  return read_jepsen_json(in, file, params, take, meta);
+}
+
+Status stream_jepsen_log(std::istream& in, const std::string& file, const Params& params,
+                         const TakeOperation& take) {
+  Meta meta;
+  return read_jepsen_log(in, file, params, take, meta);
 }
 
 }  // namespace plumbline::checker

@@ -23,4 +23,12 @@ Status stream_jepsen_json(std::istream& in, const std::string& file, const Param
 Status stream_jepsen_log(std::istream& in, const std::string& file, const Params& params,
                          const TakeOperation& take);
 
+// The same three, which also note in `meta` what kind of history they found.
+Status read_jepsen_edn(std::istream& in, const std::string& file, const Params& params,
+                       const TakeOperation& take, Meta& meta);
+Status read_jepsen_json(std::istream& in, const std::string& file, const Params& params,
+                        const TakeOperation& take, Meta& meta);
+Status read_jepsen_log(std::istream& in, const std::string& file, const Params& params,
+                       const TakeOperation& take, Meta& meta);
+
 }  // namespace plumbline::checker

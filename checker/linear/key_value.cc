@@ -11,11 +11,6 @@
 namespace plumbline::checker {
 namespace {
 
-// A value as a string; anything else counts as the text it is written as.
-std::string string_of(const Value& value) {
-  return value.is_string() ? std::string(value.text()) : to_text(value);
-}
-
 const Value* compared_by(const Operation& op) {
   return op.function == Function::kCas ? &op.arguments[0] : nullptr;
 }
@@ -26,14 +21,14 @@ const Value* compared_by(const Operation& op) {
 class Meaning {
  public:
   explicit Meaning(const Value& initial) {
-    if (!initial.is_nil()) absent_ = string_of(initial);
+    if (!initial.is_nil()) absent_ = piece_of(initial);
   }
 
   using Content = std::optional<std::string>;  // Nothing: absent.
 
   Content content(const Value& value) const {
     if (value.is_nil()) return absent_;
-    return string_of(value);
+    return piece_of(value);
   }
   const Content& absent() const { return absent_; }
 
@@ -52,7 +47,7 @@ Action translate(const Operation& op, const Meaning& meaning, Target& target) {
     case Function::kGet: return target.saw(ok ? state(op.results[0]) : target.initial());
     case Function::kWrite:
     case Function::kPut: return target.set(state(op.arguments[0]));
-    case Function::kAppend: return target.append_text(string_of(op.arguments[0]));
+    case Function::kAppend: return target.append_text(piece_of(op.arguments[0]));
     case Function::kDelete:
       if (!ok || op.results.empty() || meaning.absent()) return target.set(state(Value()));
       return op.results[0].truth() ? target.found_and_removed() : target.saw(state(Value()));
@@ -255,7 +250,7 @@ class KeyValue final : public Model {
   bool note_written(const Operation& op) {
     const Value* written = written_value(op);
     if (written == nullptr || written->is_nil()) return true;
-    const std::string text = string_of(*written);
+    const std::string text = piece_of(*written);
     pieces_.add(text);
     return op.function != Function::kAppend || !text.empty();
   }

@@ -220,6 +220,7 @@ class KeyCheck {
     if (judgement.verdict == Verdict::kInvalid) {
       return invalid_report(key, judgement, options_, explained < kKeysExplained);
     }
+    if (auto report = find_unwritten()) return *report;
     return long_chain_report(zones);
   }
 

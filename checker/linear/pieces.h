@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <deque>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <unordered_map>
 #include <vector>
@@ -10,6 +11,9 @@
 #include "checker/history/value.h"
 
 namespace plumbline::checker {
+
+// A value as a string; anything else counts as the text it is written as.
+std::string piece_of(const Value& value);
 
 // The strings that were ever put or appended to a key, and how a longer one is made of them.
 class Pieces {

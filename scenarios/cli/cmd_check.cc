@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "checker/check.h"
+#include "checker/excerpt.h"
 #include "checker/formats/load.h"
 #include "checker/verdict/render.h"
 #include "checker/verdict/verdict_json.h"
@@ -85,6 +86,10 @@ void print(const CheckArguments& arguments, const std::string& path,
            const checker::CheckResult& result, const checker::History& history) {
   if (arguments.format == "text") {
     std::printf("%s: %s", path.c_str(), checker::render_text(result, history).c_str());
+    if (checker::may_be_excerpt(history, arguments.options, result)) {
+      std::printf(
+          "  if the file is only a part of a history, --params excerpt allows earlier writes\n");
+    }
   } else if (arguments.histories.size() == 1) {
     std::printf("%s", checker::to_json(result).c_str());
   } else {
@@ -183,8 +188,9 @@ void add_options(CLI::App& command, CheckArguments& arguments) {
                      "guarantee to check: linearizable, session, serializable, ...");
   command.add_option("--semantics", arguments.semantics,
                      "meaning of some answers: failed-cas-observed, nil-read-unknown, ...");
-  command.add_option("--params", arguments.params,
-                     "facts that the history lacks: init=0, total=100, independent-keys, ...");
+  command.add_option(
+      "--params", arguments.params,
+      "facts that the history lacks: init=0, total=100, excerpt, independent-keys, ...");
   command.add_option("--input", arguments.input,
                      "format of the histories (default: from their content)");
   command.add_option("--budget", arguments.options.step_budget,

@@ -44,7 +44,7 @@ struct OwnModel;
 
 // What a user may set.
 struct ModelOptions {
-  Value initial;  // What an object holds at first; nil is the model's own default.
+  Value initial;                  // What an object holds at first; nil is the model's own default.
   const OwnModel* own = nullptr;  // For the model of own_model.h.
 };
 
@@ -84,6 +84,10 @@ class Model {
 
   // The value in words.
   virtual std::string text(State state) const = 0;
+
+  // Why step() refuses the action, if the text of the state beside the answer may not show it:
+  // "it read 5 of x, which holds 7". Otherwise empty.
+  virtual std::string refusal(State /*state*/, const Action& /*action*/) { return ""; }
 
  protected:
   // One that need not happen and would change nothing has no bearing.

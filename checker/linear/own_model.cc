@@ -46,12 +46,23 @@ class StepFunctionModel final : public Model {
 
   std::string text(State state) const override { return to_text(value_of(state)); }
 
+  std::string refusal(State state, const Action& action) override {
+    const Operation& op = operation_of(action);
+    Value next = value_of(state);
+    return "it returned " + words_for(op.results) + ", but the model returns " +
+           words_for(own_.step(next, op));
+  }
+
  private:
   struct Hash {
     std::size_t operator()(const Value& value) const { return value.hash(); }
   };
 
   static Value list_of(const Values& values) { return Value::List(values.begin(), values.end()); }
+  static std::string words_for(const Values& results) {
+    if (results.empty()) return "nothing";
+    return to_text(results.size() == 1 ? results[0] : list_of(results));
+  }
   const Value& value_of(State state) const { return *states_[static_cast<std::size_t>(state)]; }
   const Operation& operation_of(const Action& action) const {
     return *operations_[static_cast<std::size_t>(action.to)];

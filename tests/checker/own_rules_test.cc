@@ -7,6 +7,7 @@
 #include "checker/check.h"
 #include "checker/formats/load.h"
 #include "checker/history/writer.h"
+#include "checker/linear/own_model.h"
 #include "tests/checker/support/builder.h"
 #include "tests/checker/support/random_history.h"
 
@@ -66,6 +67,16 @@ TEST(OwnModel, KeysShareOneStateOnRequest) {
   EXPECT_EQ(check_history(history, options).verdict, Verdict::kInvalid);
   options.own_model->per_key = false;
   EXPECT_EQ(check_history(history, options).verdict, Verdict::kValid);
+}
+
+TEST(OwnModel, ARefusalNamesBothAnswers) {
+  const History history = write_then_read(7);
+  const OwnModel own{"mine", 3, step_own_register};
+  const auto model = model_info_of(own).make({.own = &own});
+  const Action read = model->compile(history.operations[1]);
+  std::vector<Entry> none;
+  model->prepare(none);
+  EXPECT_EQ(model->refusal(model->initial(), read), "it returned 7, but the model returns 3");
 }
 
 TEST(OwnModel, AnotherLevelIsNotJudged) {

@@ -69,9 +69,10 @@ void LeaseKeeper::run(Yield& yield) {
   }
 }
 
-// Call it after each suspension. False: this member does not lead, or still loads a snapshot.
+// Call it after each suspension. False: this member does not lead, or still loads its state.
 bool LeaseKeeper::follow_log() {
-  const Term term = executor_.leads() ? executor_.term() : Term();
+  // The guard admits no keep-alive during the replay of the log, so that time must not count.
+  const Term term = executor_.leads() && group_.has_replayed() ? executor_.term() : Term();
   // Deadlines hold for one term. Between two terms of this member, another leader may have renewed
   // any lease.
   if (term != live_.leases.leading()) {

@@ -214,6 +214,45 @@ TEST(EtcdLeases, LeaseDoesNotExpireWhileItsKeepAliveWaits) {
   });
 }
 
+TEST(EtcdLeases, TimeOfALeaseBeginsWhenTheLeaderHasReplayedItsLog) {
+  Cluster cluster{{.tune = [](replica::ReplicaOptions& options) { options.apply_batch = 1; },
+                   .make =
+                       [](World& world, std::vector<replica::ReplicaOptions> groups) {
+                         const Options slow{.engine = std::nullopt,
+                                            .slicing = {32, milliseconds(500), 2 << 10}};
+                         return std::make_unique<Node>(world, std::move(groups.front()), slow);
+                       }}};
+  NodeId leader = cluster.elect();
+  std::int64_t lease = 0;
+  cluster.run_client([&](Yield& yield, World& world) {
+    Client client(yield, world, cluster.server(leader).address);
+    pb::LeaseRevokeRequest large;
+    large.set_id(client.grant(30));
+    for (int i = 0; i < 100; ++i) client.put(std::to_string(i), "1", large.id());
+    lease = client.grant(2);
+    http2::ClientCall revoking = client.begin("Lease/LeaseRevoke");
+    revoking.write(yield, large.SerializeAsString());
+    pass(yield, world, milliseconds(500));
+  });
+  for (const NodeId node : cluster.nodes) cluster.simulation.kill(node);
+  cluster.start_all();
+  cluster.simulation.run_until([&] { return cluster.leader().has_value(); },
+                               cluster.simulation.now() + seconds(5));
+  ASSERT_TRUE(cluster.leader());
+  leader = *cluster.leader();
+  cluster.run_client([&](Yield& yield, World& world) {
+    const replica::Group& group = *cluster.replica(leader).group(GroupId(1));
+    pass(yield, world, seconds(3));
+    ASSERT_FALSE(group.has_replayed());
+    while (!group.has_replayed()) pass(yield, world, milliseconds(100));
+    pass(yield, world, seconds(1));  // a client that was refused pauses before its next attempt
+    Client client(yield, world, cluster.server(leader).address);
+    EXPECT_EQ(Renewals(yield, client).renew(lease), 2);
+    pass(yield, world, seconds(3));
+    EXPECT_EQ(client.time_left(lease), -1);
+  });
+}
+
 // Refuses connections to other nodes while `is_closed` is true.
 struct Firewall final : Streams {
   Firewall(World& own, const bool& closed)

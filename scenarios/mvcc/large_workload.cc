@@ -95,7 +95,9 @@ class PastClient : public StoreLoop {
 // Renews one lease until the faults are over. REQUIRES: no fault cuts it off from a leader.
 class HolderClient : public StoreLoop {
  public:
-  explicit HolderClient(ClientContext context) : StoreLoop(context) {}
+  explicit HolderClient(ClientContext context) : StoreLoop(context) {
+    store_.client().reconnect_after_timeouts();
+  }
 
  private:
   static constexpr std::int64_t kTtl = 2;

@@ -48,6 +48,7 @@ CallResult StoreClient::attempt(Yield& yield, const client::Server& server,
   if (!token_.empty()) metadata.emplace_back("token", token_);
   http2::Client& client = clients_.try_emplace(server.node, world_, server.address).first->second;
   http2::Reply reply = client.call(yield, method, request, {deadline, std::move(metadata)});
+  if (reconnects_ && world_.clock.now() >= deadline) clients_.erase(server.node);
   return {fate_of(reply), std::move(reply.message), std::move(reply.status.message), server.node};
 }
 

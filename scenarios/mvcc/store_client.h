@@ -51,6 +51,10 @@ class StoreClient {
   const client::Server& server() const { return options_.servers[at_]; }
   // From now on asks the server with this position first.
   void move_to(std::size_t position) { at_ = position % options_.servers.size(); }
+  // From now on closes a connection on which an attempt has timed out. After a power loss of the
+  // server, such a connection would otherwise swallow requests for seconds.
+  // REQUIRES: calls do not overlap.
+  void reconnect_after_timeouts() { reconnects_ = true; }
 
   // Of a user, for all later calls. Empty: none.
   const std::string& token() const { return token_; }
@@ -69,6 +73,7 @@ class StoreClient {
   std::uint64_t client_id_ = 0;
   std::uint64_t sequence_ = 0;
   std::map<NodeId, http2::Client> clients_;
+  bool reconnects_ = false;
 };
 
 }  // namespace plumbline::scenarios

@@ -15,6 +15,8 @@ namespace {
 
 constexpr int kHeldLeases = 200;
 constexpr std::int64_t kHeldSeconds = 10;
+constexpr Duration kRetryPause = milliseconds(50);
+constexpr char kGrant[] = "/etcdserverpb.Lease/LeaseGrant";
 
 // Each operation renews many leases on one stream, and changes the server if that takes too long.
 // No lease may expire, so the faults must always leave a way to the leader. The leases have no
@@ -30,9 +32,24 @@ class KeepAliveClient : public StoreLoop {
     if (world.clock.now() > idle_since_ + seconds(kHeldSeconds) / 3) leases_.clear();
     if (leases_.empty()) grant(yield);
     for (std::set<std::int64_t> due = leases_; !renew(yield, due); ++server_) {
-      world.tasks.sleep_until(yield, world.clock.now() + milliseconds(50));
+      world.tasks.sleep_until(yield, world.clock.now() + kRetryPause);
     }
     idle_since_ = world.clock.now();
+  }
+
+  // Clients that change servers would hide a follower that cannot reach its leader, so each server
+  // must serve a write. REQUIRES: all servers are members at the end.
+  void end(Yield& yield) override {
+    etcdserverpb::LeaseGrantRequest request;
+    request.set_ttl(kHeldSeconds);
+    const Bytes message = request.SerializeAsString();
+    for (const client::Server& server : context_.servers) {
+      while (store_.client().call_at(yield, server, kGrant, message).fate !=
+             CallResult::Fate::kOk) {
+        context_.world.tasks.sleep_until(yield, context_.world.clock.now() + kRetryPause);
+      }
+    }
+    StoreLoop::end(yield);
   }
 
   const Address& address() const {
@@ -50,7 +67,7 @@ class KeepAliveClient : public StoreLoop {
     request.set_ttl(kHeldSeconds);
     std::vector<http2::ClientCall> calls;
     for (int i = 0; i < kHeldLeases; ++i) {
-      calls.push_back(client.begin(yield, "/etcdserverpb.Lease/LeaseGrant", options));
+      calls.push_back(client.begin(yield, kGrant, options));
       if (!calls.back().write(yield, request.SerializeAsString())) break;
       calls.back().finish_writing();
     }

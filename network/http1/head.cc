@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "nodes/base/lower_case.h"
 #include "nodes/base/parse_number.h"
 
 namespace plumbline::http1 {
@@ -85,14 +86,6 @@ BytesView without_spaces(BytesView text) {
   while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
   while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
   return text;
-}
-
-std::string lower_case(BytesView text) {
-  std::string result(text);
-  for (char& c : result) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return result;
 }
 
 }  // namespace plumbline::http1

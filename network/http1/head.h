@@ -38,6 +38,5 @@ bool lists(const Headers& headers, BytesView name, BytesView element);
 // A tab does not count.
 bool has_control(BytesView text);
 BytesView without_spaces(BytesView text);
-std::string lower_case(BytesView text);
 
 }  // namespace plumbline::http1

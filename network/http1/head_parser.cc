@@ -7,6 +7,7 @@
 #include <boost/beast/http/parser.hpp>
 #include <utility>
 
+#include "nodes/base/lower_case.h"
 #include "nodes/base/parse_number.h"
 
 namespace plumbline::http1 {

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "network/http1/head_parser.h"
+#include "nodes/base/lower_case.h"
 
 namespace plumbline::http1 {
 namespace {

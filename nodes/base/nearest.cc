@@ -4,17 +4,13 @@
 #include <numeric>
 #include <utility>
 
+#include "nodes/base/lower_case.h"
+
 namespace plumbline {
 namespace {
 
 // A shorter word is the beginning of too many names.
 constexpr std::size_t kAbbreviationMin = 4;
-
-std::string in_lower_case(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return lower;
-}
 
 }  // namespace
 
@@ -34,11 +30,11 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
 }
 
 std::string nearest_name(std::string_view word, const std::vector<std::string>& names) {
-  const std::string asked = in_lower_case(word);
+  const std::string asked = lower_case(word);
   std::string nearest;
   std::size_t best = word.size() / 2 + 1;
   for (const std::string& name : names) {
-    const std::string known = in_lower_case(name);
+    const std::string known = lower_case(name);
     std::size_t distance = edit_distance(asked, known);
     if (asked.size() >= kAbbreviationMin && known.starts_with(asked)) {
       distance = std::min(distance, asked.size() / 2);

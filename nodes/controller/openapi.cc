@@ -2,6 +2,7 @@
 #include <string>
 
 #include "network/http1/path.h"
+#include "nodes/base/lower_case.h"
 #include "nodes/controller/json.h"
 #include "nodes/controller/route.h"
 
@@ -114,9 +115,7 @@ Bytes describe(const Route& route) {
 Bytes to_openapi(const std::vector<Route>& routes) {
   std::map<std::string, Schemas> operations;
   for (const Route& route : routes) {
-    std::string method = route.method;
-    for (char& c : method) c = static_cast<char>(c - 'A' + 'a');
-    operations[route.path][method] = describe(route);
+    operations[route.path][lower_case(route.method)] = describe(route);
   }
   Schemas paths;
   for (const auto& [path, methods] : operations) paths[path] = object_of(methods);

@@ -14,10 +14,10 @@
 #include <utility>
 
 #include "network/etcd/auth.pb.h"
-#include "nodes/base/host.h"
 #include "nodes/etcd/gateway/gateway.h"
 #include "nodes/etcd/locks/services.h"
 #include "nodes/etcd/response.h"
+#include "nodes/service/raft_front/origin_policy.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -27,12 +27,8 @@ using http2::GrpcStatus;
 
 constexpr char kRangeStream[] = "/etcdserverpb.KV/RangeStream";
 
-// All addresses have the same routes, so a name is unknown only if all are on loopback.
 access::OriginPolicy policy_of_dkv(const replica::ReplicaOptions& replica, const Options& options) {
-  for (const Address& other : replica.other_client_addresses) {
-    if (!is_loopback_host(other.host)) return {};
-  }
-  access::OriginPolicy policy{access::Pages::kNone, replica.client_address.host, options.origins};
+  access::OriginPolicy policy = service::policy_without_pages(replica, options.origins);
   for (const std::string& url : options.members.client_urls) policy.origins.push_back(url);
   return policy;
 }

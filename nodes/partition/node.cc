@@ -7,7 +7,6 @@
 #include <optional>
 #include <utility>
 
-#include "nodes/base/host.h"
 #include "nodes/partition/clock_watch.h"
 #include "nodes/partition/departures.h"
 #include "nodes/partition/driver.h"
@@ -23,6 +22,7 @@
 #include "nodes/partition/transactions.h"
 #include "nodes/replica/store.h"
 #include "nodes/replica/store_secret.h"
+#include "nodes/service/raft_front/origin_policy.h"
 #include "nodes/service/raft_front/raft_front.h"
 
 namespace plumbline::partition {
@@ -33,15 +33,6 @@ replica::ReplicaOptions registry_group(replica::ReplicaOptions options) {
   // No snapshot may replace the source of a merge during the batch that absorbs it.
   options.appliers = 1;
   return options;
-}
-
-// Both ports have the same routes, so a name is unknown only if both are on loopback.
-access::OriginPolicy origin_policy(const Context& context) {
-  const replica::ReplicaOptions& options = context.node.options();
-  for (const Address& other : options.other_client_addresses) {
-    if (!is_loopback_host(other.host)) return {};
-  }
-  return {.listen_host = options.client_address.host, .origins = context.options.origins};
 }
 
 }  // namespace
@@ -83,7 +74,9 @@ struct Components {
 
   Context context;
   service::RaftFront front{
-      context.world, *context.node.group(kRegistryGroup), {.origins = origin_policy(context)}};
+      context.world,
+      *context.node.group(kRegistryGroup),
+      {.origins = service::policy_without_pages(context.node.options(), context.options.origins)}};
   service::Front::Port& control_port = front.add_port();
   Directory directory{context};
   Router router{context, directory, front.grpc(),

@@ -2,6 +2,7 @@
 #include <cstring>
 #include <utility>
 
+#include "nodes/base/lower_case.h"
 #include "real/browse/level.h"
 #include "real/browse/requests.h"
 
@@ -29,14 +30,9 @@ Object describe(const Version& version, bool with_value) {
   return object.number("size", version.value->size());
 }
 
-Bytes in_lower_case(Bytes text) {
-  for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return text;
-}
-
 // memmem() takes linear time, whatever a client searches for.
 bool contains(const Bytes& text, const Bytes& lower_case_part) {
-  const Bytes lower = in_lower_case(text);
+  const Bytes lower = lower_case(text);
   return ::memmem(lower.data(), lower.size(), lower_case_part.data(), lower_case_part.size()) !=
          nullptr;
 }
@@ -126,7 +122,7 @@ Answer list_keys(Call& call) {
 }
 
 Answer search_keys(Call& call) {
-  const Bytes text = in_lower_case(call.text);
+  const Bytes text = lower_case(call.text);
   return call.read([&](const View& view) -> Answer {
     List list;
     Bytes last;

@@ -1,5 +1,6 @@
 #include "real/process/console_flags.h"
 
+#include "nodes/base/lower_case.h"
 #include "real/process/node_flags.h"
 
 namespace plumbline::process {
@@ -7,8 +8,7 @@ namespace {
 
 // Returns the origin as a browser sends it.
 Result<std::string> parse_origin(const std::string& text) {
-  std::string origin = text;
-  for (char& c : origin) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  std::string origin = lower_case(text);
   if (origin.ends_with('/')) origin.pop_back();
   const std::size_t scheme = origin.find("://");
   if (scheme == origin.npos || origin.find_first_of("/*?#@ ", scheme + 3) != origin.npos) {

@@ -5,6 +5,7 @@
 #include <stdexcept>
 #include <string_view>
 
+#include "nodes/base/lower_case.h"
 #include "nodes/base/utf8.h"
 #include "nodes/world/address.h"
 
@@ -19,13 +20,6 @@ std::string trimmed(std::string_view text) {
   constexpr std::string_view kSpace = " \t\r\n";
   text.remove_prefix(std::min(text.find_first_not_of(kSpace), text.size()));
   return std::string(text.substr(0, text.find_last_not_of(kSpace) + 1));
-}
-
-std::string lower_case(std::string text) {
-  for (char& c : text) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return text;
 }
 
 bool is_visible_ascii(std::string_view text) {

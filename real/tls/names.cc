@@ -4,6 +4,7 @@
 
 #include <string_view>
 
+#include "nodes/base/lower_case.h"
 #include "real/tls/owned.h"
 
 namespace plumbline::tls {
@@ -12,13 +13,6 @@ namespace {
 std::string bytes_in(const ASN1_STRING* text) {
   const unsigned char* const bytes = ASN1_STRING_get0_data(text);
   return {bytes, bytes + ASN1_STRING_length(text)};
-}
-
-std::string in_lower_case(std::string text) {
-  for (char& c : text) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return text;
 }
 
 // 192.0.2.1 and ::ffff:192.0.2.1 are the same address.
@@ -59,7 +53,7 @@ bool is_for_host(const X509* certificate, const std::string& host) {
   for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
     const GENERAL_NAME& name = *sk_GENERAL_NAME_value(names.get(), i);
     if (name.type != (address.empty() ? GEN_DNS : GEN_IPADD)) continue;
-    if (address.empty() ? matches_name(in_lower_case(bytes_in(name.d.dNSName)), in_lower_case(host))
+    if (address.empty() ? matches_name(lower_case(bytes_in(name.d.dNSName)), lower_case(host))
                         : as_ipv6(bytes_in(name.d.iPAddress)) == address) {
       return true;
     }

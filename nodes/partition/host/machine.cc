@@ -111,8 +111,8 @@ class PartMachine final : public machine::Machine {
   GroupId group_;
   std::shared_ptr<Part> part_;
   std::unique_ptr<Batch> batch_;
-  std::size_t batch_bytes_ =
-      0;  // of its commands and answers, which have all values that it writes
+  // The size of the batch's commands and answers, which contain all values that it writes.
+  std::size_t batch_bytes_ = 0;
   std::unique_ptr<Loaded> loaded_;
 };
 

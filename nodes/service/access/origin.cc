@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "nodes/base/host.h"
+#include "nodes/base/lower_case.h"
 
 namespace plumbline::access {
 namespace {
@@ -11,10 +12,7 @@ namespace {
 // As browsers write an origin or a host.
 std::string normalized(std::string text) {
   if (text.ends_with('/')) text.pop_back();
-  for (char& c : text) {
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-  }
-  return text;
+  return lower_case(text);
 }
 
 // Of "http://localhost:5173" or "localhost:5173".

@@ -18,6 +18,7 @@
 #include "checker/linear/linear.h"
 #include "checker/linear/replay.h"
 #include "checker/linear/revisions.h"
+#include "checker/lost_write.h"
 #include "checker/model_stepper.h"
 #include "checker/mvcc/mvcc.h"
 #include "checker/namespaces/checks.h"
@@ -25,6 +26,7 @@
 #include "checker/sessions/sessions.h"
 #include "checker/subject.h"
 #include "checker/txn/txn.h"
+#include "checker/verdict/loss.h"
 
 namespace plumbline::checker {
 namespace {
@@ -237,9 +239,14 @@ class LinearCheck {
                          any([](const Operation& op) { return op.outcome == Outcome::kFail; });
     const std::vector<KeyTokens> keys =
         telling ? tokens_by_key(requests_) : std::vector<KeyTokens>();
-    result_.add(check_at_most_once(keys));
+    // A check that has nothing to look at is not listed as passed.
+    if (telling) result_.add(check_at_most_once(keys));
     result_.add(check_failed_leaves_no_trace(keys));
-    result_.add(check_acknowledged_stays(keys));
+    Report stays = check_acknowledged_stays(keys);
+    const bool replaces = any([](const Operation& op) {
+      return op.function != Function::kAppend && effect_of(op) != Effect::kNone;
+    });
+    if (!replaces || stays.verdict != Verdict::kValid) result_.add(std::move(stays));
     if (any([](const Operation& op) { return op.session().has_value(); })) {
       result_.add(check_retries_answer_alike(history_));
     }
@@ -271,8 +278,25 @@ TxnOptions txn_options(const Subject& subject, const CheckOptions& options) {
 MvccOptions mvcc_options(const CheckOptions& options) {
   MvccOptions mvcc = options.mvcc;
   if (options.step_budget != 0) mvcc.step_budget = options.step_budget;
-  if (!mvcc.judge_data) mvcc.judge_data = judge_data_only;
+  if (!mvcc.judge_data) mvcc.judge_data = judge_without_revisions;
   return mvcc;
+}
+
+// Some checks need a successful replay, or a bound on time. Without that they find nothing, and are
+// not listed as passed.
+void add_mvcc(CheckResult& result, const History& history, const MvccOptions& options) {
+  std::vector<Report> reports = check_mvcc(history, options);
+  const bool replayed = std::ranges::any_of(reports, [](const Report& report) {
+    return report.property == "mvcc-replay" && report.verdict == Verdict::kValid;
+  });
+  std::set<std::string_view> idle;
+  if (!replayed) idle = {"watch-resumable", "watch-reliable", "lease-never-early"};
+  if (!replayed || options.quiet_from == kNever) idle.insert("watch-catches-up");
+  if (!replayed || options.lease_bound_ns < 0) idle.insert("lease-not-for-ever");
+  std::erase_if(reports, [&](const Report& report) {
+    return report.verdict == Verdict::kValid && idle.contains(report.property);
+  });
+  result.add(std::move(reports));
 }
 
 void add_caches(CheckResult& result, const History& history, const CheckOptions& options) {
@@ -280,19 +304,21 @@ void add_caches(CheckResult& result, const History& history, const CheckOptions&
   result.add(namespaces::check_callbacks(history, {options.caches}));
 }
 
+CheckResult run_checks(const History& history, const CheckOptions& options);
+
 void add_namespaces(CheckResult& result, const History& history, CheckOptions options) {
   const namespaces::Model& model = *namespaces::find_model(result.model);
   const namespaces::Bounds bounds{options.caches, options.mvcc.drift_thousandths};
   result.add(model.check(history, bounds));
   if (model.base.empty()) return;
   options.model = model.base;
-  result.add(check_history(namespaces::base_history(model, history, bounds), options).reports);
+  result.add(run_checks(namespaces::base_history(model, history, bounds), options).reports);
 }
 
 void add_store(CheckResult& result, const History& history, MvccOptions options) {
   std::optional<Report> invention = find_invention(requests_of(history), result.model, {});
   if (invention) options.step_budget = budget_after_invention(options.step_budget, 1);
-  result.add(check_mvcc(history, options));
+  add_mvcc(result, history, options);
   if (!invention || result.verdict == Verdict::kInvalid) return;
   invention->property = "no-invention";
   result.add(std::move(*invention));
@@ -307,11 +333,30 @@ void add_copies(CheckResult& result, const History& history, const CheckOptions&
     op.outcome = Outcome::kFail;
     op.results = {};
   }
-  CheckResult rest = check_history(of_clients, options);
+  CheckResult rest = run_checks(of_clients, options);
   result.model = rest.model;
   result.add(check_no_resurrection(history, {}));
   result.add(std::move(rest.reports));
   result.add(check_copies(history, {}));
+}
+
+// The checks of transactions and of guarantees leave out the operations of other functions.
+bool has_answer_for(const Subject& subject, const History& history) {
+  const auto bit = [](Function function) {
+    return Functions{1} << static_cast<unsigned>(function);
+  };
+  Functions judged = 0;
+  if (subject.family == Subject::Family::kTransactions) judged = bit(Function::kTxn);
+  if (subject.guarantee != nullptr) judged = subject.guarantee->changes | subject.guarantee->reads;
+  return judged == 0 || std::ranges::any_of(history.operations, [&](const Operation& op) {
+           return op.outcome == Outcome::kOk && (judged & bit(op.function)) != 0;
+         });
+}
+
+void withdraw_pass(CheckResult& result, const std::string& why) {
+  result.reports.clear();
+  result.add(cannot_judge("judgeable", "not judged because " + why));
+  result.reports.back().topic = "never-read";
 }
 
 void add_own_checks(CheckResult& result, const History& history, CheckOptions options) {
@@ -322,9 +367,7 @@ void add_own_checks(CheckResult& result, const History& history, CheckOptions op
   for (const OwnCheck& check : checks) result.add(run_own_check(check, history));
 }
 
-}  // namespace
-
-CheckResult check_history(const History& history, const CheckOptions& options) {
+CheckResult run_checks(const History& history, const CheckOptions& options) {
   CheckResult result;
   result.operations = history.operations.size();
   result.keys = count_keys(history);
@@ -377,6 +420,32 @@ CheckResult check_history(const History& history, const CheckOptions& options) {
       break;
   }
   if (history.meta.completions_only) add_lack_of_times(result, subject.value());
+  if (result.verdict == Verdict::kValid && !has_answer_for(subject.value(), history)) {
+    withdraw_pass(result, "no operation was answered that " + subject.value().level + " is about");
+  }
+  name_lost_write(result, history, subject.value(), options);
+  return result;
+}
+
+// An MVCC store's errors are recorded as answers, and so is a watch that has received nothing.
+bool has_succeeded(const Operation& op) {
+  if (op.outcome != Outcome::kOk) return false;
+  if (op.results.empty()) return op.function != Function::kWatch;
+  const Value& first = op.results[0];
+  const bool may_be_error = op.function >= Function::kKv && op.function <= Function::kState;
+  return !may_be_error || !first.is_list() || first.list().empty() || first.list()[0] != "error";
+}
+
+}  // namespace
+
+CheckResult check_history(const History& history, const CheckOptions& options) {
+  CheckResult result = run_checks(history, options);
+  std::stable_partition(result.reports.begin(), result.reports.end(),
+                        [](const Report& report) { return report.property == kLostWrite; });
+  if (result.verdict == Verdict::kValid &&
+      std::ranges::none_of(history.operations, has_succeeded)) {
+    withdraw_pass(result, "no operation was answered with success");
+  }
   return result;
 }
 

@@ -1,6 +1,7 @@
 #include "checker/data_only.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -122,7 +123,41 @@ Verdict worst(const std::vector<Report>& reports) {
   return verdict;
 }
 
+// The same operation on a register, if nothing but its revisions is lost that way.
+std::optional<Operation> on_register(Operation op) {
+  if (op.function != Function::kKv) return std::nullopt;
+  const Value tree = op.arguments[0];
+  // Options follow the first three items.
+  if (tree.list().size() != 3) return std::nullopt;
+  const KvRequest request = mvcc::parse_request(tree);
+  const bool puts = request.kind == RequestKind::kPut;
+  if (!puts && (request.kind != RequestKind::kRange || !request.keys.single())) return std::nullopt;
+  op.function = puts ? Function::kWrite : Function::kRead;
+  op.key = request.keys.key;
+  op.arguments = puts ? Value::List{request.value} : Value::List();
+  if (op.outcome != Outcome::kOk) return op;
+  const KvResponse response = mvcc::parse_response(op.results[0]);
+  const bool found = response.kvs.size() == 1 && response.kvs[0].key == request.keys.key;
+  if (!response.error.empty() || response.prev_kv || response.more ||
+      response.count != (found ? 1 : 0) || response.count != std::ssize(response.kvs)) {
+    return std::nullopt;
+  }
+  op.results = puts ? Value::List() : Value::List{found ? response.kvs[0].value : Value()};
+  return op;
+}
+
 }  // namespace
+
+Verdict judge_without_revisions(const History& history) {
+  History registers;
+  for (const Operation& op : history.operations) {
+    if (op.outcome == Outcome::kFail) continue;
+    std::optional<Operation> access = on_register(op);
+    if (!access) return merge(Verdict::kUnknown, judge_data_only(history));
+    registers.operations.push_back(std::move(*access));
+  }
+  return worst(check_linearizability(requests_of(registers), *model_named("register")));
+}
 
 Verdict judge_data_only(const History& history) {
   const Projection projection(history);

@@ -20,6 +20,7 @@ struct Finding {
   const Request* reader = nullptr;
   const Request* about = nullptr;
   std::string because;
+  bool is_stale = false;  // A later reader saw what this one lacks.
 };
 
 std::string who(const Request* request) { return client_text(*request->operation); }
@@ -68,7 +69,9 @@ Report earliest(std::string_view property, std::string_view topic, std::span<con
     if (!best || found->reader->returned_at < best->reader->returned_at) best = std::move(found);
   }
   if (!best) return report;
-  return report_of(report, *best, topic, "key " + best->reader->operation->key + " " + accusation);
+  const std::string key = "key " + best->reader->operation->key + " ";
+  if (best->is_stale) return report_of(report, *best, "stale-read", key + "had a stale read");
+  return report_of(report, *best, topic, key + accusation);
 }
 
 std::optional<Finding> seen_too_often(const KeyTokens& key) {
@@ -114,11 +117,14 @@ std::optional<Finding> not_seen_although_answered(const KeyTokens& key) {
       if (append.request->returned_at >= reader.request->invoked_at) break;
       if (last_seen_by[append.token] == reader.request) continue;
       const TimeText time{append.request->returned_at, reader.request->invoked_at};
-      return Finding{reader.request, append.request,
-                     who(append.request) + " returned at " + time(append.request->returned_at) +
-                         ", and " + who(reader.request) + ", called at " +
-                         time(reader.request->invoked_at) + ", saw " +
-                         to_text(seen_by(reader.request))};
+      return Finding{
+          reader.request, append.request,
+          who(append.request) + " returned at " + time(append.request->returned_at) + ", and " +
+              who(reader.request) + ", called at " + time(reader.request->invoked_at) + ", saw " +
+              to_text(seen_by(reader.request)),
+          std::any_of(&reader, key.readers.data() + key.readers.size(), [&](const Reader& later) {
+            return std::ranges::count(later.tokens, append.token) != 0;
+          })};
     }
   }
   return std::nullopt;

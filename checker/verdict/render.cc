@@ -5,6 +5,7 @@
 
 #include "checker/history/text.h"
 #include "checker/history/utf8.h"
+#include "checker/verdict/loss.h"
 #include "checker/verdict/wrap.h"
 
 namespace plumbline::checker {
@@ -156,6 +157,7 @@ std::string render_text(const CheckResult& result, const History& history) {
   out += ": " + std::to_string(result.operations) + " operations on " +
          std::to_string(result.keys) + (result.keys == 1 ? " key" : " keys");
   if (!result.model.empty()) out += ", model " + result.model;
+  if (find_loss(result.reports) != nullptr) out += "; " + std::string(kLossHeadline);
   out += "\n";
   for (const Report& report : result.reports) out += render_text(report, history);
   return out;

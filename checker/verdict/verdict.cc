@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "checker/history/utf8.h"
+#include "checker/verdict/loss.h"
 
 namespace plumbline::checker {
 
@@ -26,6 +27,7 @@ void CheckResult::add(std::vector<Report> more) {
 }
 
 const Report* CheckResult::finding() const {
+  if (const Report* loss = find_loss(reports)) return loss;
   const Report* best = nullptr;
   for (const Report& report : reports) {
     if (report.verdict == Verdict::kValid) continue;

@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "reports/json_fields.h"
 #include "reports/suite.h"
 
@@ -24,10 +26,17 @@ checker::Result<std::set<std::string>> read_baseline(const std::string& path) {
 }
 
 void compare_with_baseline(const std::set<std::string>& baseline, SuiteSummary& summary) {
+  // 0.2.0 grouped liveness failures by their faults. Such a group may be any of today's groups.
+  const auto by_faults = [](const std::string& signature) {
+    return signature.starts_with("liveness/liveness");
+  };
   std::set<std::string> gone = baseline;
   for (Cluster& cluster : summary.clusters) {
     cluster.is_new = !baseline.contains(cluster.signature);
     gone.erase(cluster.signature);
+    if (cluster.verdict != SeedVerdict::kLiveness || by_faults(cluster.signature)) continue;
+    if (*cluster.is_new && std::ranges::any_of(baseline, by_faults)) cluster.is_new.reset();
+    std::erase_if(gone, by_faults);
   }
   summary.gone.assign(gone.begin(), gone.end());
 }

@@ -30,6 +30,9 @@ CampaignRecord campaign_in(const Json& json) {
   for (const auto& [name, store] : member(json, "stores").items()) {
     if (store.is_string()) record.stores[name] = store.get<std::string>();
   }
+  for (const auto& [name, hash] : member(json, "scenario_hashes").items()) {
+    if (hash.is_string()) record.scenario_hashes[name] = hash.get<std::string>();
+  }
   return record;
 }
 
@@ -90,6 +93,7 @@ std::string to_line(const CampaignRecord& record) {
                  {"commit", record.commit},
                  {"plant", record.plant},
                  {"scenarios", record.scenarios},
+                 {"scenario_hashes", record.scenario_hashes},
                  {"stores", record.stores},
                  {"probes", probes}});
 }
@@ -145,6 +149,23 @@ void add_portable_replays(const std::vector<CampaignRecord>& records, const std:
                           SuiteSummary& summary) {
   for (Cluster& cluster : summary.clusters) {
     cluster.portable_replay = portable_replay(cluster.first(), records, artifact);
+  }
+}
+
+void add_probe_chances(const std::vector<CampaignRecord>& records, SuiteSummary& summary) {
+  std::map<std::string, std::set<std::string>> scenarios_by_probe;
+  for (const CampaignRecord& record : records) {
+    for (const KnownProbe& probe : record.probes) {
+      if (!probe.required || !summary.probes.contains(probe.name)) continue;
+      for (const auto& [name, file] : record.scenarios) scenarios_by_probe[probe.name].insert(name);
+    }
+  }
+  for (const auto& [probe, scenarios] : scenarios_by_probe) {
+    std::uint64_t seeds = 0;
+    for (const auto& [name, counts] : summary.scenarios) {
+      if (scenarios.contains(name)) seeds += total_of(counts);
+    }
+    summary.probes[probe].chances = seeds;
   }
 }
 

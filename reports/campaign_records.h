@@ -26,6 +26,7 @@ struct CampaignRecord {
   std::vector<KnownProbe> probes;
   // Only in a campaign of all stores: for each scenario, the row of the summary that counts it.
   std::map<std::string, std::string> stores;
+  std::map<std::string, std::string> scenario_hashes = {};  // By name; before anything is drawn.
 };
 
 // One line, without its end.
@@ -44,6 +45,9 @@ std::vector<std::string> incomplete_shards(const std::vector<CampaignRecord>& re
 // the CI artifact `artifact`; without an artifact it gets no such command.
 void add_portable_replays(const std::vector<CampaignRecord>& records, const std::string& artifact,
                           SuiteSummary& summary);
+
+// Sets ProbeCounts::chances: the seeds of the scenarios of those campaigns that require the probe.
+void add_probe_chances(const std::vector<CampaignRecord>& records, SuiteSummary& summary);
 
 // Fills SuiteSummary::stores. A scenario whose store no record names keeps a row of its own.
 void add_stores(const std::vector<CampaignRecord>& records, SuiteSummary& summary);

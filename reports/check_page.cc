@@ -10,6 +10,7 @@
 #include "checker/explain/glossary.h"
 #include "checker/explain/sub_history.h"
 #include "checker/history/writer.h"
+#include "checker/verdict/loss.h"
 #include "reports/check_figures.h"
 #include "reports/check_tables.h"
 #include "reports/operation_table.h"
@@ -72,6 +73,10 @@ std::vector<Report> findings_of(const CheckResult& result, const History& histor
   std::stable_sort(findings.begin(), findings.end(), [](const Report& a, const Report& b) {
     return a.verdict != b.verdict ? a.verdict > b.verdict : a.to < b.to;
   });
+  if (const Report* loss = checker::find_loss(findings)) {
+    const auto at = findings.begin() + (loss - findings.data());
+    std::rotate(findings.begin(), at, at + 1);
+  }
   return findings;
 }
 
@@ -110,7 +115,7 @@ std::string facts(const Page& page) {
 std::string sentence_of(const Page& page) {
   if (page.has_finding()) return shortened(page.finding().sentence, kSentenceMax);
   if (page.result.operations == 0) return "The history has no operations.";
-  return "Every answer can be explained: no check found a violation.";
+  return "No check found a violation.";
 }
 
 std::string strip(const Page& page) {

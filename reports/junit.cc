@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "reports/sufficiency.h"
 #include "reports/suite_formats.h"
 #include "reports/text.h"
 
@@ -100,6 +101,18 @@ std::string cluster_case(const Cluster& cluster, Totals& totals) {
       markup_lines(prose(cluster)));
 }
 
+// Indeterminate seeds count as skipped, which alone would leave the report green.
+std::string sufficiency_case(const SuiteSummary& summary, Totals& totals) {
+  const std::vector<std::string> reasons = insufficiencies(summary);
+  if (reasons.empty()) return {};
+  ++totals.tests;
+  ++totals.errors;
+  return fmt::format(
+      "  <testcase classname=\"campaign\" name=\"enough was tested\" time=\"0.000\">\n"
+      "   <error message=\"{}\" type=\"indeterminate\"/>\n  </testcase>\n",
+      markup(fmt::format("{}", fmt::join(reasons, "; "))));
+}
+
 std::string properties(const SuiteSummary& summary) {
   std::string out = "  <properties>\n";
   const auto property = [&out](std::string_view name, std::string_view value) {
@@ -118,6 +131,7 @@ std::string suite_junit(const SuiteSummary& summary) {
   Totals totals;
   std::string cases = blocks(summary, totals);
   for (const Cluster& cluster : summary.clusters) cases += cluster_case(cluster, totals);
+  cases += sufficiency_case(summary, totals);
   // Some servers refuse `skipped` in <testsuites>.
   const std::string attributes =
       fmt::format("tests=\"{}\" failures=\"{}\" errors=\"{}\" time=\"{}\"", totals.tests,

@@ -93,7 +93,7 @@ void take_verdict(const Json& json, const std::string& file, RunFiles& run) {
   run.sentence = text_in(json, "sentence");
   run.death = death_in(json);
   run.at_ns = nanoseconds_in(json, "at_ms");
-  if (member(json, "at_event").is_number()) run.at_event = count_in(json, "at_event");
+  if (count_in(json, "at_event") != 0) run.at_event = count_in(json, "at_event");
   if (member(json, "reports").is_array()) take_reports(member(json, "reports"), file, run);
   for (const Json& fault : member(json, "faults")) run.faults.push_back(fault_of(fault));
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "checker/history/text.h"
+#include "checker/verdict/loss.h"
 #include "reports/operation_table.h"
 #include "reports/page.h"
 #include "reports/proof.h"
@@ -33,6 +34,7 @@ std::string sentence_of(const RunFiles& run) {
 std::string heading_of(const RunFiles& run) {
   const checker::Report* finding = run.finding();
   std::string heading = run.property;
+  if (run.sentence.starts_with(checker::kLossHeadline)) return std::string(checker::kLossHeadline);
   if (finding != nullptr && !finding->key.empty() && finding->property == run.property) {
     heading += " of key " + shortened(finding->key, 80);
   }

@@ -24,4 +24,17 @@ double Share::low() const { return whole == 0 || part == 0 ? 0 : wilson_bound(*t
 
 double Share::high() const { return part >= whole ? 1 : wilson_bound(*this, 1.96); }
 
+bool Share::exceeds(double limit) const {
+  if (value() <= limit) return false;
+  // The probability of fewer such outcomes, if the true share were the limit.
+  double fewer = 0;
+  double log_term = static_cast<double>(whole) * std::log1p(-limit);
+  for (std::uint64_t k = 0; k < std::min(part, whole); ++k) {
+    fewer += std::exp(log_term);
+    log_term +=
+        std::log(static_cast<double>(whole - k) / static_cast<double>(k + 1) * limit / (1 - limit));
+  }
+  return fewer > 0.99;
+}
+
 }  // namespace plumbline::reports

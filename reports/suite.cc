@@ -67,12 +67,19 @@ class Collector {
     if (odd_lines_ > kOddLinesNamed) {
       note(fmt::format("{} more lines are not records of seeds", odd_lines_ - kOddLinesNamed));
     }
+    if (!summary_.faults_impossible.empty()) {
+      note(fmt::format("not tested, because the cluster cannot make these faults: {}",
+                       fmt::join(summary_.faults_impossible, ", ")));
+    }
     if (repeated_ > 0) note(counted(repeated_, "repeated record") + " counted once");
     std::sort(summary_.seeds.begin(), summary_.seeds.end(), [](const auto& a, const auto& b) {
       return std::tie(a.scenario, a.seed, a.future) < std::tie(b.scenario, b.seed, b.future);
     });
     for (auto& [key, cluster] : clusters_) {
       cluster.traits = distinguishing_traits(failing_traits_[key], passing_traits_);
+      if (cluster.verdict == SeedVerdict::kLiveness) {
+        cluster.frequent_faults = frequent_faults(failing_traits_[key], cluster.traits);
+      }
       summary_.clusters.push_back(std::move(cluster));
     }
     std::stable_sort(summary_.clusters.begin(), summary_.clusters.end(),
@@ -258,11 +265,23 @@ std::vector<std::string> SuiteSummary::probes_never_reached() const {
   return names;
 }
 
-bool SuiteSummary::lacks_probes() const {
-  return total() >= kProbesRequiredFrom &&
-         std::any_of(probes.begin(), probes.end(), [](const auto& probe) {
-           return probe.second.required && probe.second.hits == 0;
-         });
+bool SuiteSummary::lacks_probes() const { return !lacking_probes().empty(); }
+
+std::vector<std::string> SuiteSummary::lacking_probes() const {
+  std::vector<std::string> names = probes_never_reached();
+  std::erase_if(names, [this](const std::string& name) {
+    const ProbeCounts& probe = probes.at(name);
+    return !probe.required || probe.chances.value_or(total()) < kProbesRequiredFrom;
+  });
+  return names;
+}
+
+std::uint64_t SuiteSummary::failures() const {
+  std::uint64_t failed = 0;
+  for (const SeedVerdict verdict : kAllSeedVerdicts) {
+    if (is_failure(verdict)) failed += count_of(verdicts, verdict);
+  }
+  return failed;
 }
 
 std::vector<const SeedLine*> SuiteSummary::slowest(std::size_t how_many) const {

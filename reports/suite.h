@@ -44,6 +44,7 @@ struct ProbeCounts {
   std::uint64_t hits = 0;
   std::uint64_t seeds = 0;
   bool required = false;
+  std::optional<std::uint64_t> chances = {};  // Seeds that ought to reach it; by default, all.
 };
 
 // One seed, as far as its place in a ranking or a block needs it.
@@ -82,6 +83,8 @@ struct Cluster {
   std::vector<Trait> traits;       // The greatest difference first.
   std::optional<bool> is_new;      // Whether the baseline lacks it; nothing without a baseline.
   std::string portable_replay;     // Works on another machine; empty when it is not known.
+  // Of liveness failures without a fault among their traits: "kill (9 of 12), pause (5 of 12)".
+  std::string frequent_faults = {};
 
   const SeedLine& first() const { return examples.front(); }
   // The signature without the verdict that it begins with.
@@ -132,6 +135,8 @@ struct SuiteSummary {
   std::vector<std::string> probes_never_reached() const;
   // Enough seeds ran to reach every required probe, and one was not.
   bool lacks_probes() const;
+  std::vector<std::string> lacking_probes() const;
+  std::uint64_t failures() const;  // Seeds for which is_failure() holds.
   std::vector<const SeedLine*> slowest(std::size_t how_many) const;
 };
 inline constexpr std::uint64_t kProbesRequiredFrom = 1'000;  // seeds

@@ -1,4 +1,5 @@
 #include "reports/json_fields.h"
+#include "reports/sufficiency.h"
 #include "reports/suite_formats.h"
 #include "reports/text.h"
 
@@ -101,6 +102,7 @@ std::string suite_json(const SuiteSummary& summary) {
                {"probes", probes_json(summary)},
                {"probes_never_reached", summary.probes_never_reached()},
                {"slowest", Json::array()},
+               {"insufficient", insufficiencies(summary)},
                {"gone", summary.gone},
                {"notes", summary.notes}};
   for (const auto& [name, counts] : summary.scenarios) {

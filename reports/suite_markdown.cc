@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include "reports/sufficiency.h"
 #include "reports/suite_formats.h"
 #include "reports/text.h"
 
@@ -50,6 +51,9 @@ std::string cluster_text(const Cluster& cluster) {
                   cluster.is_new ? ", " : "", cluster.status(), text_cell(cluster.sentence));
   for (const Trait& trait : cluster.traits) out += "- has " + text_cell(trait.text()) + "\n";
   if (!cluster.traits.empty()) out += "\n";
+  if (!cluster.frequent_faults.empty()) {
+    out += "Most frequent faults: " + text_cell(cluster.frequent_faults) + "\n\n";
+  }
   const std::string& replay =
       cluster.portable_replay.empty() ? cluster.first().replay : cluster.portable_replay;
   if (!replay.empty()) out += fenced(replay) + "\n";
@@ -121,6 +125,9 @@ std::string suite_markdown(const SuiteSummary& summary) {
   std::string out = "## Plumbline\n\n" + markdown_headline(summary);
   for (std::size_t i = 0; i < summary.notes.size() && i < 20; ++i) {
     out += "> Note: " + text_cell(summary.notes[i]) + "\n\n";
+  }
+  for (const std::string& reason : insufficiencies(summary)) {
+    out += "> **Too little was tested:** " + text_cell(reason) + "\n\n";
   }
   out += verdict_table(summary) + cluster_sections(summary);
   if (!summary.functions.empty()) out += function_table(summary);

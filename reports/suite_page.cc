@@ -5,6 +5,7 @@
 #include <set>
 
 #include "reports/page.h"
+#include "reports/sufficiency.h"
 #include "reports/suite_formats.h"
 #include "reports/text.h"
 
@@ -15,10 +16,11 @@ constexpr std::size_t kClustersMax = 200;
 constexpr std::size_t kSlowest = 20;
 
 SeedVerdict worst_of(const SuiteSummary& summary) {
-  for (const SeedVerdict verdict : kAllSeedVerdicts) {
-    if (count_of(summary.verdicts, verdict) > 0) return verdict;
+  for (const Cluster& cluster : summary.clusters) {
+    if (cluster.verdict != SeedVerdict::kIndeterminate) return cluster.verdict;
   }
-  return SeedVerdict::kIndeterminate;
+  const bool suffices = summary.total() > 0 && insufficiencies(summary).empty();
+  return suffices ? SeedVerdict::kPass : SeedVerdict::kIndeterminate;
 }
 
 std::string joined(const std::set<std::string>& words) {
@@ -29,13 +31,13 @@ std::string joined(const std::set<std::string>& words) {
 
 std::string headline(const SuiteSummary& summary) {
   if (summary.total() == 0) return "Nothing ran";
-  std::uint64_t failures = 0;
-  for (const SeedVerdict verdict : kAllSeedVerdicts) {
-    if (is_failure(verdict)) failures += count_of(summary.verdicts, verdict);
+  const std::string seeds = counted(summary.total(), "seed");
+  if (summary.failures() == 0) {
+    return "no failure in " + seeds +
+           (insufficiencies(summary).empty() ? "" : ", but too little was tested");
   }
-  if (failures == 0) return fmt::format("no failure in {}", counted(summary.total(), "seed"));
-  return fmt::format("{} of {} failed, in {}", with_commas(failures),
-                     counted(summary.total(), "seed"), counted(summary.clusters.size(), "group"));
+  return fmt::format("{} of {} failed, in {}", with_commas(summary.failures()), seeds,
+                     counted(summary.clusters.size(), "group"));
 }
 
 std::string strip(const SuiteSummary& summary) {
@@ -85,6 +87,9 @@ std::string cluster_html(const Cluster& cluster) {
   for (const Trait& trait : cluster.traits) traits += "<li>" + markup(trait.text()) + "\n";
   if (!traits.empty())
     html += "<p>Unlike most passing seeds, these have:</p>\n<ul>\n" + traits + "</ul>\n";
+  if (!cluster.frequent_faults.empty()) {
+    html += "<p>Most frequent faults: " + markup(cluster.frequent_faults) + "</p>\n";
+  }
   html += command_box(cluster.first().replay) + "<p>Seeds:";
   const char* before = "";
   for (const SeedLine& line : cluster.examples) {
@@ -246,6 +251,7 @@ std::string slowest(const SuiteSummary& summary) {
 
 std::string suite_page(const SuiteSummary& summary) {
   std::string body = strip(summary);
+  for (const std::string& reason : insufficiencies(summary)) body += banner(reason);
   for (const std::string& note : summary.notes) body += banner(note);
   body += clusters(summary) + verdict_tables(summary) + matrix(summary) + functions(summary) +
           faults(summary) + first_writes(summary) + probes(summary) + slowest(summary);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "reports/sufficiency.h"
 #include "reports/suite_formats.h"
 #include "reports/terminal.h"
 #include "reports/text.h"
@@ -84,11 +85,8 @@ std::string cautions(const SuiteSummary& summary) {
   for (const auto& [name, counts] : summary.functions) {
     if (counts.ok == 0) out += fmt::format("caution: {} never succeeded\n", plain(name));
   }
-  if (summary.lacks_probes()) {
-    for (const auto& [name, counts] : summary.probes) {
-      if (!counts.required || counts.hits > 0) continue;
-      out += fmt::format("caution: required probe {} was never reached\n", plain(name));
-    }
+  for (const std::string& reason : insufficiencies(summary)) {
+    out += "too little was tested: " + plain(reason) + "\n";
   }
   for (const std::string& gone : summary.gone) out += "gone: " + plain(gone) + "\n";
   for (const std::string& note : summary.notes) out += "note: " + plain(note) + "\n";
@@ -103,6 +101,9 @@ std::string cluster_lines(const Cluster& cluster, bool colour) {
                   plain(cluster.first().scenario), cluster.is_new ? "; " : "", cluster.status());
   if (!cluster.sentence.empty()) out += "  " + plain(cluster.sentence) + "\n";
   for (const Trait& trait : cluster.traits) out += "  has " + plain(trait.text()) + "\n";
+  if (!cluster.frequent_faults.empty()) {
+    out += "  most frequent faults: " + plain(cluster.frequent_faults) + "\n";
+  }
   if (!cluster.first().replay.empty()) out += "  replay:  " + plain(cluster.first().replay) + "\n";
   return out;
 }

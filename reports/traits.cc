@@ -67,4 +67,22 @@ std::vector<Trait> distinguishing_traits(
   return shown;
 }
 
+std::string frequent_faults(const TraitCounts& failing, const std::vector<Trait>& traits) {
+  constexpr std::string_view kFault = "fault ";
+  const auto is_fault = [&](const Trait& trait) { return trait.name.starts_with(kFault); };
+  if (std::ranges::any_of(traits, is_fault)) return {};
+  std::multimap<std::uint64_t, std::string, std::greater<>> ranked;
+  for (const auto& [name, count] : failing.having) {
+    if (count >= kSeedsMin && name.starts_with(kFault))
+      ranked.emplace(count, name.substr(kFault.size()));
+  }
+  std::vector<std::string> shown;
+  for (const auto& [count, kind] : ranked) {
+    if (std::ssize(shown) == kTraitsPerSort) break;
+    shown.push_back(
+        fmt::format("{} ({} of {})", kind, with_commas(count), with_commas(failing.seeds)));
+  }
+  return fmt::format("{}", fmt::join(shown, ", "));
+}
+
 }  // namespace plumbline::reports

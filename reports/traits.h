@@ -26,4 +26,9 @@ struct TraitCounts {
 std::vector<Trait> distinguishing_traits(
     const TraitCounts& failing, const std::map<std::string, TraitCounts>& passing_by_scenario);
 
+// The kinds of faults that struck in the most seeds. They are a hint when no seed has passed, or
+// when several kinds lead to one failure. Empty if `traits` has a fault, or if there are too few
+// seeds.
+std::string frequent_faults(const TraitCounts& failing, const std::vector<Trait>& traits);
+
 }  // namespace plumbline::reports

@@ -13,6 +13,7 @@
 #include "real/harness/leader_file.h"
 #include "real/harness/node_process.h"
 #include "real/harness/text_log.h"
+#include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/workload/stalling_streams.h"
 
@@ -303,10 +304,18 @@ std::optional<ProcessCluster::Death> ProcessCluster::unexpected_death() {
 // ---- what nemeses do ----
 
 bool ProcessCluster::can(FaultKind kind) const {
+  if (kind == FaultKind::kLeaderHunt && options_.system->program)
+    return observer() != nullptr && group_ == nullptr;
+  if (family_of(kind) == scenarios::FaultFamily::kMembership)
+    return group_ != nullptr && group_->can(kind);
+  return may_make(*options_.system, kind);
+}
+
+bool may_make(const scenarios::System& system, FaultKind kind) {
+  const bool is_observed = system.program && system.program->make_observer;
   switch (kind) {
     case FaultKind::kLeaderHunt:
-      if (!options_.system->program) return static_cast<bool>(options_.system->leader_term);
-      return observer() != nullptr && group_ == nullptr;
+      return system.program ? is_observed : static_cast<bool>(system.leader_term);
     case FaultKind::kDelay:
     case FaultKind::kPartition:
     case FaultKind::kOneWayPartition:
@@ -356,7 +365,7 @@ bool ProcessCluster::can(FaultKind kind) const {
     case FaultKind::kPromoteMember:
     case FaultKind::kTransferLeadership:
     case FaultKind::kWipeAndRejoin:
-    case FaultKind::kOtherDisk: return group_ != nullptr && group_->can(kind);
+    case FaultKind::kOtherDisk: return is_observed && !system.has_raft_settings;
   }
   return false;
 }

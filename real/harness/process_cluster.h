@@ -40,6 +40,10 @@ struct ProcessClusterOptions {
   std::string launch;
 };
 
+// False if no cluster of the system's processes can make this kind. For the leader and the members,
+// only the running cluster knows for sure (ProcessCluster::can).
+bool may_make(const scenarios::System& system, FaultKind kind);
+
 // The cluster of a drawn scenario as processes of this machine: a process for each node of a
 // system, on loopback, and the clients of its workloads as nodes of this process.
 //

@@ -127,6 +127,8 @@ void RealRun::decide(RunResult& result) const {
     return take(result, RunVerdict::kIndeterminate, "interrupted", "the run was interrupted");
   if (const auto what = stuck()) {
     result.at = ended_;
+    result.stuck =
+        cluster_->all_clients_done() ? "the nodes have not recovered" : "a client has not finished";
     return take(result, RunVerdict::kLiveness, "liveness", *what);
   }
   if (const checker::Report* found = result.checked.finding(); found != nullptr) {

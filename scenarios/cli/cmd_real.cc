@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 #include <memory>
+#include <set>
 
 #include "nodes/world/address.h"
 #include "real/harness/node_process.h"
@@ -15,6 +16,7 @@
 #include "reports/first_writes.h"
 #include "reports/terminal.h"
 #include "scenarios/cli/commands.h"
+#include "scenarios/cli/possible_faults.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
 #include "scenarios/run/first_writes.h"
@@ -41,12 +43,31 @@ struct RealArguments {
   std::vector<std::string> target;
   std::string launch;
   bool no_faults = false;
+  bool skip_impossible = false;
   std::string plant;
   std::string format = "text";
   bool keep_data = false;
   bool trace = false;
   TerminalOptions terminal;
 };
+
+// What a run does about kinds of faults that processes cannot have.
+struct FaultDemands {
+  std::set<FaultKind> skipped;   // named by the scenario, and left out
+  std::set<FaultKind> required;  // the run does not pass if one of them proves impossible
+};
+using RealRequests = std::vector<std::pair<RunRequest, FaultDemands>>;
+
+void apply_demands(const FaultDemands& demands, RunResult& result) {
+  std::vector<FaultKind>& impossible = result.faults_impossible;
+  const auto is_required = [&](FaultKind kind) { return demands.required.contains(kind); };
+  if (result.verdict == RunVerdict::kPass && std::ranges::any_of(impossible, is_required)) {
+    result.verdict = RunVerdict::kIndeterminate;
+    result.property = "vacuous";
+    result.sentence = "this cluster cannot make " + scenarios::names_of(impossible);
+  }
+  impossible.insert(impossible.end(), demands.skipped.begin(), demands.skipped.end());
+}
 
 std::string beside_us(const std::string& program) {
   return (fs::path(harness::this_program()).parent_path() / program).string();
@@ -170,9 +191,26 @@ std::string pace_text(const RunResult& result, std::optional<std::uint64_t> lead
   return text;
 }
 
+std::string checked_text(const RunResult& result) {
+  const checker::CheckResult& checked = result.checked;
+  std::set<std::string> checks;
+  for (const checker::Report& report : checked.reports) checks.insert(report.property);
+  // With other semantics, such as those of caches, only some operations are linearizable.
+  const std::string& semantics = result.history.meta.semantics;
+  if (checks.contains("linearizability") &&
+      (semantics.empty() || semantics.ends_with("register"))) {
+    return fmt::format("all {} operations are linearizable", checked.operations);
+  }
+  return fmt::format("{} operations were checked for {}", checked.operations,
+                     fmt::join(checks, ", "));
+}
+
 std::string verdict_text(const RunResult& result) {
   if (result.verdict == RunVerdict::kPass) {
-    return fmt::format("pass: all {} operations are linearizable", result.checked.operations);
+    const std::string untested = scenarios::names_of(result.faults_impossible);
+    return "pass: " + checked_text(result) +
+           (untested.empty() ? ""
+                             : "; not tested, because not possible with processes: " + untested);
   }
   return std::string(scenarios::name_of(result.verdict)) + " (" + result.property +
          "): " + result.sentence;
@@ -191,7 +229,7 @@ class RealJob {
     directory_ = fs::path(arguments_.out) / run_;
   }
 
-  Exit run();
+  Exit run(const FaultDemands& demands);
 
  private:
   harness::ProcessClusterOptions cluster_options() const;
@@ -270,7 +308,7 @@ void RealJob::print(const RunResult& result, std::optional<std::uint64_t> leader
   std::printf("%s\n", verdict_text(result).c_str());
 }
 
-Exit RealJob::run() {
+Exit RealJob::run(const FaultDemands& demands) {
   const Scenario& scenario = request_.scenario;
   if (arguments_.format != "json") {
     const std::string where = targets_.empty()
@@ -302,7 +340,8 @@ Exit RealJob::run() {
     complain(ran.error().detail);
     return ran.error().code == Errc::kIo ? Exit::kInfrastructure : Exit::kUsage;
   }
-  const RunResult result = run.judge();
+  RunResult result = run.judge();
+  apply_demands(demands, result);
   if (const Status saved = save(result); !saved) {
     complain(saved.error().message());
     return worst(Exit::kInfrastructure, exit_of(result.verdict));
@@ -312,13 +351,15 @@ Exit RealJob::run() {
   return interrupted() && exit != Exit::kViolation ? Exit::kInterrupted : exit;
 }
 
-Result<std::vector<RunRequest>> requests_of(const Program& program,
-                                            const RealArguments& arguments) {
+Result<RealRequests> requests_of(const Program& program, const RealArguments& arguments) {
   auto suite = load_suite(program, arguments.scenarios, "smoke");
   if (!suite) return suite.error();
   const Result<std::uint64_t> seed = seed_of(arguments);
   if (!seed) return seed.error();
-  std::vector<RunRequest> requests;
+  // The built-in scenario of an own system also serves `sim`, which has more kinds of faults.
+  const bool may_skip =
+      arguments.skip_impossible || (arguments.scenarios.empty() && program.suites.empty());
+  RealRequests requests;
   for (Scenario& scenario : *suite) {
     if (arguments.no_faults) {
       scenario.swarm.reset();
@@ -330,11 +371,16 @@ Result<std::vector<RunRequest>> requests_of(const Program& program,
                                        " pass --no-faults, or start the servers with --launch"};
     }
     if (const Status good = stretch(scenario, arguments.duration); !good) return good.error();
-    requests.push_back(scenarios::draw_request(program.systems, scenario, *seed));
-    if (!arguments.launch.empty() && !requests.back().system->speaks_etcd) {
+    const scenarios::System& system = program.systems.of(scenario);
+    if (!arguments.launch.empty() && !system.speaks_etcd) {
       return Error{Errc::kInvalid, "--launch starts servers of etcd's API, but " + scenario.name +
                                        " is no scenario of the system mvcc"};
     }
+    const std::set<FaultKind> required = may_skip ? std::set<FaultKind>() : named_kinds(scenario);
+    const auto skipped = fit_faults_to_processes(system, scenario, may_skip);
+    if (!skipped) return skipped.error();
+    requests.emplace_back(scenarios::draw_request(program.systems, scenario, *seed),
+                          FaultDemands{*skipped, required});
   }
   return requests;
 }
@@ -356,8 +402,8 @@ Exit run_real(const Program& program, const RealArguments& arguments) {
   }
   catch_interrupts();
   Exit exit = Exit::kPassed;
-  for (const RunRequest& request : *requests) {
-    exit = worst(exit, RealJob(program, arguments, *targets, request).run());
+  for (const auto& [request, demands] : *requests) {
+    exit = worst(exit, RealJob(program, arguments, *targets, request).run(demands));
     if (interrupted() || exit == Exit::kUsage) break;
   }
   return exit;
@@ -398,6 +444,8 @@ void add_real(CLI::App& app, Program& program) {
         ->excludes("--target", "--plumbd", "--plant", "--trace");
   }
   command->add_flag("--no-faults", arguments->no_faults, "leave out the faults of the scenarios");
+  command->add_flag("--skip-impossible-faults", arguments->skip_impossible,
+                    "leave out the faults that processes cannot have, such as power-loss");
   command->add_option("--format", arguments->format, "text or json")
       ->check(CLI::IsMember({"text", "json"}));
   command->add_flag("--keep-data", arguments->keep_data, "keep the data directories of the nodes");

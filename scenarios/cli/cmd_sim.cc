@@ -17,7 +17,9 @@
 #include "reports/campaign_records.h"
 #include "reports/text.h"
 #include "scenarios/cli/commands.h"
+#include "scenarios/cli/outdated_results.h"
 #include "scenarios/cli/plant_switch.h"
+#include "scenarios/cli/possible_faults.h"
 #include "scenarios/cli/shard.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/suite_reports.h"
@@ -26,6 +28,7 @@
 #include "scenarios/explore/plant_hunt.h"
 #include "scenarios/explore/processors.h"
 #include "scenarios/explore/suite_probes.h"
+#include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/seeds.h"
 
 namespace plumbline::cli {
@@ -156,6 +159,9 @@ Status choose_scenarios(const Program& program, const SimArguments& arguments,
   auto suite = load_suite(program, paths, "default");
   if (!suite) return suite.error();
   options.suite = std::move(*suite);
+  for (const scenarios::Scenario& scenario : options.suite) {
+    if (const Status good = check_simulated_faults(program.systems, scenario); !good) return good;
+  }
   if (const auto unknown = scenarios::unknown_probe(options.suite)) {
     const std::string nearest = nearest_name(unknown->probe, all_probes());
     return Error{Errc::kInvalid, "scenario " + unknown->scenario + ": unknown probe " +
@@ -202,6 +208,11 @@ reports::CampaignRecord campaign_record(const Program& program, const SimArgumen
       scenarios::suite_hash(options.suite, hash_name(arguments.search + options.plant));
   for (std::size_t i = 0; i < options.suite.size(); ++i) {
     record.scenarios[options.suite[i].name] = i < files.size() ? portable_path(files[i]) : "";
+    record.scenario_hashes[options.suite[i].name] = scenarios::scenario_hash_text(options.suite[i]);
+  }
+  for (const scenarios::SeedJob& job : options.regressions) {
+    const scenarios::Scenario& scenario = job.request.scenario;
+    record.scenario_hashes[scenario.name] = scenarios::scenario_hash_text(scenario);
   }
   record.id = "the " + reports::counted(options.count, "seed") + " from " +
               scenarios::seed_text(options.first_seed) + " (suite " + hex16(hash).substr(0, 8) +
@@ -267,7 +278,8 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
   }
   reports::CampaignRecord record = campaign_record(program, arguments, *paths, options);
   catch_interrupts();
-  Status ran = note_campaign(arguments.out, record);
+  const auto notes = set_outdated_results_aside(arguments.out, record);
+  Status ran = notes ? note_campaign(arguments.out, record) : Status(notes.error());
   if (ran) ran = run_campaign(std::move(options), arguments.report.terminal);
   record.finished = !interrupted();
   if (ran) ran = note_campaign(arguments.out, record);
@@ -275,8 +287,9 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
     complain(ran.error().message());
     return Exit::kInfrastructure;
   }
-  const Exit exit = write_reports(arguments.out, arguments.report,
-                                  {.baseline = *baseline, .probes = record.probes});
+  const Exit exit =
+      write_reports(arguments.out, arguments.report,
+                    {.baseline = *baseline, .notes = *notes, .probes = record.probes});
   const bool is_sample =
       tests_all_stores(program, arguments) && !arguments.seeds && arguments.seed.empty();
   if (is_sample && exit == Exit::kPassed && !interrupted() && arguments.report.format == "text") {

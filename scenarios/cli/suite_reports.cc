@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "reports/campaign_records.h"
+#include "reports/sufficiency.h"
 #include "reports/suite_formats.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/suite_files.h"
@@ -42,9 +43,7 @@ Exit exit_of(const reports::SuiteSummary& summary) {
   };
   if (summary.total() == 0) return Exit::kNothingRan;
   Exit exit = Exit::kPassed;
-  if (count(SeedVerdict::kIndeterminate) * 100 > summary.total())
-    exit = worst(exit, Exit::kIndeterminate);
-  if (summary.lacks_probes()) exit = worst(exit, Exit::kIndeterminate);
+  if (!reports::insufficiencies(summary).empty()) exit = worst(exit, Exit::kIndeterminate);
   if (count(SeedVerdict::kInfrastructure) > 0) exit = worst(exit, Exit::kInfrastructure);
   // Two trace hashes of one seed are a cluster, but no further seed.
   for (const reports::Cluster& cluster : summary.clusters) {
@@ -92,6 +91,7 @@ Exit write_reports(const std::string& out, const ReportArguments& arguments,
   summary.notes.insert(summary.notes.begin(), context.notes.begin(), context.notes.end());
   if (context.baseline) reports::compare_with_baseline(*context.baseline, summary);
   reports::add_portable_replays(campaigns, arguments.artifact, summary);
+  reports::add_probe_chances(campaigns, summary);
   reports::add_stores(campaigns, summary);
   const Status written = write_suite_reports(out, summary);
   write_run_pages(out, summary);

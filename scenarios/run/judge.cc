@@ -2,6 +2,7 @@
 // little happened is not passed.
 
 #include "checker/check.h"
+#include "checker/verdict/loss.h"
 #include "scenarios/run/check_options.h"
 #include "scenarios/run/first_writes.h"
 #include "scenarios/run/sim_run.h"
@@ -15,6 +16,7 @@ void take(RunResult& result, RunVerdict verdict, const Violation& violation) {
   result.sentence = violation.sentence;
   result.at = violation.at;
   result.at_event = violation.event;
+  result.stuck = violation.stuck;
 }
 
 }  // namespace
@@ -52,18 +54,24 @@ void SimRun::decide(RunResult& result) const {
     if (violation) return take(result, RunVerdict::kViolation, *violation);
   }
   for (const checker::Report& report : result.checked.reports) {
-    if (report.verdict != checker::Verdict::kInvalid) continue;
-    result.verdict = RunVerdict::kViolation;
-    result.property = report.property;
-    result.sentence = report.sentence;
-    result.at = TrueTime{report.to};
-    return;
+    if (report.verdict != checker::Verdict::kInvalid || report.property == checker::kLostWrite)
+      continue;
+    // The property stays that of the broken check. It identifies the failure when the run is
+    // shrunk, and a shorter run may no longer prove the loss.
+    const checker::Report* const loss = checker::find_loss(result.checked.reports);
+    const checker::Report& shown = loss != nullptr ? *loss : report;
+    const TrueTime at{shown.to};
+    return take(result, RunVerdict::kViolation,
+                {report.property, shown.sentence, at, cluster_.event_recorded_at(at)});
   }
   if (unjustified_halt_) return take(result, RunVerdict::kLiveness, *unjustified_halt_);
   if (const auto what = stuck()) {
-    return take(
-        result, RunVerdict::kLiveness,
-        {.property = "liveness", .sentence = *what, .at = result.ended, .event = result.events});
+    return take(result, RunVerdict::kLiveness,
+                {.property = "liveness",
+                 .sentence = *what,
+                 .at = result.ended,
+                 .event = result.events,
+                 .stuck = stuck_kind()});
   }
   if (late_recovery_) return take(result, RunVerdict::kLiveness, *late_recovery_);
   if (unsteady_term_) return take(result, RunVerdict::kLiveness, *unsteady_term_);

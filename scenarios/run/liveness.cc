@@ -6,6 +6,7 @@
 
 #include "scenarios/run/first_writes.h"
 #include "scenarios/run/sim_run.h"
+#include "scenarios/run/stuck.h"
 #include "scenarios/spec/timeouts.h"
 
 namespace plumbline::scenarios {
@@ -18,6 +19,12 @@ std::string joined(std::string text) {
     text.replace(at, 1, "; ");
   }
   return text;
+}
+
+std::string stuck_nodes(const SimCluster& cluster, const std::set<NodeId>& outside) {
+  const std::string what = cluster.not_recovered(outside);
+  if (!what.empty() || cluster.has_recovered(outside)) return what;
+  return "; the system's condition for recovery does not hold";
 }
 
 }  // namespace
@@ -58,7 +65,8 @@ void SimRun::ask_for_recovery() {
                               std::to_string(scenario_.recovery_timeouts) + " election timeouts (" +
                               std::to_string(bound.ns / 1'000'000) + " ms)" + whats_stuck(),
                   .at = simulation.now(),
-                  .event = simulation.events()};
+                  .event = simulation.events(),
+                  .stuck = "no write succeeds in time"};
   });
 }
 
@@ -81,7 +89,8 @@ void SimRun::look_at_terms() {
                                          std::to_string(scenario_.steady_timeouts) +
                                          " election timeouts without a fault" + whats_stuck(),
                              .at = simulation.now(),
-                             .event = simulation.events()};
+                             .event = simulation.events(),
+                             .stuck = "an election without a fault"};
 }
 
 std::optional<std::string> SimRun::stuck() const {
@@ -91,9 +100,13 @@ std::optional<std::string> SimRun::stuck() const {
          whats_stuck();
 }
 
+std::string SimRun::stuck_kind() const {
+  return stuck_in(stuck_nodes(cluster_, nemesis_.outside()));
+}
+
 std::string SimRun::whats_stuck() const {
   const sim::Simulation& simulation = cluster_.simulation();
-  std::string what = stuck_clients() + cluster_.not_recovered(nemesis_.outside());
+  std::string what = stuck_clients() + stuck_nodes(cluster_, nemesis_.outside());
   for (const NodeId node : nemesis_.outside()) {
     what += "; " + simulation.name(node) + " need not recover, because a fault on it stays";
   }

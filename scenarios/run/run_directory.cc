@@ -13,6 +13,7 @@
 #include "nodes/base/hex.h"
 #include "nodes/base/json/json.h"
 #include "scenarios/run/fault_text.h"
+#include "scenarios/run/stuck.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/seeds.h"
 
@@ -23,16 +24,10 @@ using Json = nlohmann::ordered_json;
 
 // What failures of one cause have in common: the property, without what differs from seed to seed.
 std::string signature_of(const RunResult& result) {
-  std::string signature = std::string(name_of(result.verdict)) + "/" + result.property;
-  for (const auto& [kind, tally] : result.faults) {
-    // A violation says what is broken, and what a run did not show has no cause in its faults.
-    if (result.verdict == RunVerdict::kViolation || result.verdict == RunVerdict::kIndeterminate ||
-        tally.struck == 0) {
-      continue;
-    }
-    signature += std::string("+") + name_of(kind);
-  }
-  return result.verdict == RunVerdict::kPass ? std::string() : signature;
+  if (result.verdict == RunVerdict::kPass) return {};
+  const std::string verdict = std::string(name_of(result.verdict)) + "/";
+  if (result.verdict != RunVerdict::kLiveness) return verdict + result.property;
+  return verdict + (result.stuck.empty() ? without_particulars(result.sentence) : result.stuck);
 }
 
 // Tells the futures of one seed apart.

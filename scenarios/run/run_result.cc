@@ -52,7 +52,16 @@ std::optional<std::string> vacuous(const RunResult& result) {
       return std::string("no fault of kind ") + name_of(kind) + " had an effect";
     }
   }
+  if (!impossible.empty() && impossible.size() == result.faults.size()) {
+    return "no fault struck, because this cluster cannot make " + names_of(impossible);
+  }
   return std::nullopt;
+}
+
+std::string names_of(const std::vector<FaultKind>& kinds) {
+  std::string names;
+  for (const FaultKind kind : kinds) names.append(names.empty() ? "" : ", ").append(name_of(kind));
+  return names;
 }
 
 std::string seconds_text(TrueTime time) {

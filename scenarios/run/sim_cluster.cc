@@ -35,7 +35,10 @@ SimCluster::SimCluster(const System& system, const Scenario& scenario, sim::Opti
       scenario_(scenario),
       simulation_(std::move(options)),
       memory_(simulation_, static_cast<std::size_t>(scenario.cluster.memory_kib.low) << 10),
-      recorder_([this] { return simulation_.now(); }) {
+      recorder_([this] {
+        recorded_events_[simulation_.now()] = simulation_.events();
+        return simulation_.now();
+      }) {
   const std::int64_t all = scenario.cluster.nodes.low + scenario.cluster.spares.low;
   for (std::int64_t i = 1; i <= all; ++i) {
     const NodeId node(static_cast<std::uint32_t>(i));
@@ -52,6 +55,11 @@ SimCluster::SimCluster(const System& system, const Scenario& scenario, sim::Opti
     });
   }
   add_clients();
+}
+
+std::uint64_t SimCluster::event_recorded_at(TrueTime time) const {
+  const auto found = recorded_events_.find(time);
+  return found == recorded_events_.end() ? 0 : found->second;
 }
 
 std::unique_ptr<Node> SimCluster::make_node(World& world) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "scenarios/run/hooked_cluster.h"
+#include "scenarios/spec/fault_kinds.h"
 
 #include "scenarios/run/sim_details.h"
 #include "sim/trace_details.h"
@@ -45,6 +46,15 @@ Duration final_phase_of(const Scenario& scenario) {
   const Duration quiet =
       scenario.mode == Mode::kLiveness ? milliseconds(scenario.quiet_ms) : kLastReads;
   return std::max(Duration{}, milliseconds(scenario.duration_ms) - quiet);
+}
+
+std::set<FaultKind> possible_kinds(const RunRequest& request) {
+  const auto cluster = make_cluster(*request.system, request.scenario, sim_options(request));
+  std::set<FaultKind> kinds;
+  for (const FaultShape& shape : fault_shapes()) {
+    if (cluster->can(shape.kind)) kinds.insert(shape.kind);
+  }
+  return kinds;
 }
 
 sim::Options sim_options(const RunRequest& request) {

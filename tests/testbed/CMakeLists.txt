@@ -16,6 +16,11 @@ add_test(NAME testbed_logs
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 plumbline_release_only(testbed_logs PROGRAMS chatter)
 
+add_test(NAME testbed_verdicts
+  COMMAND ${Python3_EXECUTABLE} -B verdicts_test.py $<TARGET_FILE:register> $<TARGET_FILE:plumbline>
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+plumbline_release_only(testbed_verdicts)
+
 add_test(NAME testbed_explorer
   COMMAND ${Python3_EXECUTABLE} -B explorer_test.py $<TARGET_FILE:lock-service>
     $<TARGET_FILE:plumbline>

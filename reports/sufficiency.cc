@@ -1,0 +1,40 @@
+#include "reports/sufficiency.h"
+
+#include <fmt/format.h>
+
+#include "reports/text.h"
+
+namespace plumbline::reports {
+namespace {
+
+constexpr double kIndeterminateShareMax = 0.01;
+
+Share indeterminate_share(const VerdictCounts& counts) {
+  return {count_of(counts, SeedVerdict::kIndeterminate),
+          total_of(counts) - count_of(counts, SeedVerdict::kInfrastructure)};
+}
+
+}  // namespace
+
+std::vector<std::string> insufficiencies(const SuiteSummary& summary) {
+  std::vector<std::string> reasons;
+  const Share all = indeterminate_share(summary.verdicts);
+  if (all.part > 0 && all.part == all.whole) return {"every seed is indeterminate"};
+  if (all.exceeds(kIndeterminateShareMax)) {
+    reasons.push_back(fmt::format("{} of {} are indeterminate, significantly more than 1 %",
+                                  with_commas(all.part), counted(all.whole, "seed")));
+  }
+  for (const auto& [scenario, counts] : summary.scenarios) {
+    // A short campaign gives many scenarios a single seed, which may be indeterminate by chance.
+    const Share own = indeterminate_share(counts);
+    if (own.whole < 2 || own.part < own.whole) continue;
+    reasons.push_back(fmt::format("all {} of scenario {} are indeterminate",
+                                  counted(own.whole, "seed"), scenario));
+  }
+  for (const std::string& probe : summary.lacking_probes()) {
+    reasons.push_back("required probe " + probe + " was never reached");
+  }
+  return reasons;
+}
+
+}  // namespace plumbline::reports

@@ -1,0 +1,101 @@
+#include "scenarios/cli/possible_faults.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "real/harness/process_cluster.h"
+#include "scenarios/explore/seed_job.h"
+#include "scenarios/explore/swarm.h"
+#include "scenarios/run/sim_run.h"
+#include "scenarios/spec/fault_kinds.h"
+
+namespace plumbline::cli {
+namespace {
+
+using scenarios::FaultKind;
+using scenarios::Scenario;
+
+Error refuse_faults(const Scenario& scenario, const std::string& who,
+                    const std::set<FaultKind>& kinds, const std::string& advice) {
+  return {Errc::kInvalid, "scenario " + scenario.name + " names faults that are not possible " +
+                              who + ": " + scenarios::names_of({kinds.begin(), kinds.end()}) +
+                              "; " + advice};
+}
+
+// A swarm never draws a kind for which the cluster is too small.
+Status check_cluster_size(const Scenario& scenario) {
+  if (!scenario.swarm) return {};
+  std::set<FaultKind> kinds(scenario.swarm->kinds.begin(), scenario.swarm->kinds.end());
+  for (const FaultKind kind : scenarios::allowed_kinds(scenario)) kinds.erase(kind);
+  if (kinds.empty()) return {};
+  return refuse_faults(scenario, "in so small a cluster", kinds,
+                       "remove them, or raise /cluster/nodes or /cluster/spares");
+}
+
+Status check_aims(const Scenario& scenario, bool knows_leader) {
+  std::set<FaultKind> aimed;
+  for (const scenarios::Fault& fault : scenario.faults) {
+    if (fault.at_leader) aimed.insert(fault.kind);
+  }
+  if (knows_leader || aimed.empty()) return {};
+  return refuse_faults(scenario, "without a known leader", aimed, "remove their at_leader");
+}
+
+}  // namespace
+
+std::set<FaultKind> named_kinds(const Scenario& scenario) {
+  std::set<FaultKind> kinds;
+  if (scenario.swarm) kinds.insert(scenario.swarm->kinds.begin(), scenario.swarm->kinds.end());
+  for (const scenarios::Fault& fault : scenario.faults) kinds.insert(fault.kind);
+  return kinds;
+}
+
+Status check_simulated_faults(const scenarios::Systems& systems, const Scenario& scenario) {
+  // What a cluster can do may depend on its options, so both ends of their ranges are tried.
+  for (const auto end : {&scenarios::Range::low, &scenarios::Range::high}) {
+    Scenario extreme = scenario;
+    extreme.cluster.nodes = scenario.cluster.nodes.high;
+    extreme.cluster.spares = scenario.cluster.spares.high;
+    for (auto& [name, range] : extreme.options) range = range.*end;
+    scenarios::RunRequest request = scenarios::draw_request(systems, extreme, 1);
+    request.trace = {};
+    const std::set<FaultKind> possible = scenarios::possible_kinds(request);
+    std::set<FaultKind> kinds = named_kinds(scenario);
+    for (const FaultKind kind : possible) kinds.erase(kind);
+    if (!kinds.empty()) {
+      return refuse_faults(scenario, "with the system " + scenario.system, kinds,
+                           "remove them, or give the system hooks for its leader and members");
+    }
+    const Status aimed = check_aims(scenario, possible.contains(FaultKind::kLeaderHunt));
+    if (!aimed) return aimed;
+  }
+  return check_cluster_size(scenario);
+}
+
+Result<std::set<FaultKind>> fit_faults_to_processes(const scenarios::System& system,
+                                                    Scenario& scenario, bool may_skip) {
+  const auto is_possible = [&](FaultKind kind) { return harness::may_make(system, kind); };
+  const std::string who = "with processes";
+  std::set<FaultKind> skipped = named_kinds(scenario);
+  std::erase_if(skipped, is_possible);
+  std::erase_if(scenario.faults, [&](const auto& fault) { return !is_possible(fault.kind); });
+  if (scenario.swarm) {
+    std::vector<FaultKind>& kinds = scenario.swarm->kinds;
+    if (kinds.empty()) kinds = scenarios::allowed_kinds(scenario);
+    std::erase_if(kinds, [&](FaultKind kind) { return !is_possible(kind); });
+    if (kinds.empty()) scenario.swarm.reset();
+  }
+  if (!skipped.empty() && named_kinds(scenario).empty()) {
+    return refuse_faults(scenario, who, skipped, "test them with sim, or pass --no-faults");
+  }
+  if (!skipped.empty() && !may_skip) {
+    return refuse_faults(scenario, who, skipped, "remove them, or pass --skip-impossible-faults");
+  }
+  Status good = check_cluster_size(scenario);
+  if (good) good = check_aims(scenario, is_possible(FaultKind::kLeaderHunt));
+  if (!good) return good.error();
+  return skipped;
+}
+
+}  // namespace plumbline::cli

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <set>
+
+#include "nodes/base/result.h"
+#include "scenarios/system/systems.h"
+
+namespace plumbline::cli {
+
+// A run must not pass without a fault that its scenario names. These checks find such faults before
+// the run. Their error is kInvalid, with a line that names the kinds.
+
+// The kinds in the scenario's list of faults and in that of its swarm.
+std::set<scenarios::FaultKind> named_kinds(const scenarios::Scenario& scenario);
+
+Status check_simulated_faults(const scenarios::Systems& systems,
+                              const scenarios::Scenario& scenario);
+
+// Removes the faults that processes cannot have. Returns the kinds of those that the scenario
+// names, which are an error unless `may_skip` is set and another fault remains.
+Result<std::set<scenarios::FaultKind>> fit_faults_to_processes(const scenarios::System& system,
+                                                               scenarios::Scenario& scenario,
+                                                               bool may_skip);
+
+}  // namespace plumbline::cli

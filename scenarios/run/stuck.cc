@@ -1,0 +1,46 @@
+#include "scenarios/run/stuck.h"
+
+#include <algorithm>
+
+namespace plumbline::scenarios {
+namespace {
+
+constexpr std::size_t kStuckTextMax = 160;
+
+// Removes the text up to the first separator, and that too.
+std::string_view take_until(std::string_view& text, std::string_view separator) {
+  const std::string_view first = text.substr(0, text.find(separator));
+  text.remove_prefix(std::min(text.size(), first.size() + separator.size()));
+  return first;
+}
+
+}  // namespace
+
+std::string without_particulars(std::string_view text) {
+  text = text.substr(0, text.find('\n'));
+  std::string general;
+  while (!text.empty() && general.size() < kStuckTextMax) {
+    const std::string_view word = take_until(text, " ");
+    const std::size_t digit = word.find_first_of("0123456789");
+    if (!general.empty()) general += ' ';
+    if (digit == std::string_view::npos) {
+      general += word;
+      continue;
+    }
+    general += digit == 1 && word.front() == 'n' ? "a node" : "N";
+    if (word.back() == ',' || word.back() == ':') general += word.back();
+  }
+  return general;
+}
+
+std::string stuck_in(std::string_view not_recovered) {
+  std::string_view first;
+  while (!not_recovered.empty()) {
+    const std::string_view clause = take_until(not_recovered, "; ");
+    if (clause.find(" is down") != std::string_view::npos) return without_particulars(clause);
+    if (first.empty() && !clause.starts_with("in group ")) first = clause;
+  }
+  return first.empty() ? "a client has not finished" : without_particulars(first);
+}
+
+}  // namespace plumbline::scenarios

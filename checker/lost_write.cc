@@ -36,7 +36,8 @@ Reuses find_reuses(std::span<const Request> requests) {
     const bool wrote = op.function == Function::kKv
                            ? mvcc::wrote(mvcc::parse_response(op.results[0]))
                            : effect_of(op) == Effect::kSome;
-    if (!wrote) continue;
+    // The revisions of transactions only order the versions of each key.
+    if (!wrote || op.function == Function::kTxn) continue;
     auto at = standing.lower_bound(*op.revision);
     const bool is_reused =
         standing.contains(*op.revision) && at->second->returned_at < request.invoked_at;
@@ -101,6 +102,7 @@ class MissFinder {
       acknowledged_.emplace(request.returned_at, &write);
     }
     for (const KeyRead& read : key.reads) {
+      if (!is_empty(read)) first_present_ = std::min(first_present_, read.request->returned_at);
       for (const Value& token : tokens_of(read.value)) {
         std::int64_t& last = last_shown_[token];
         last = std::max(last, read.request->returned_at);
@@ -120,7 +122,7 @@ class MissFinder {
            .write = write,
            .read = first,
            .reuser = reuser_of(*write),
-           .is_absent = first_token(first->value).is_nil() || first->value == initial_,
+           .is_absent = has_vanished(*write, *first),
            .stays_missing = first->request->returned_at < reads.back()->request->invoked_at &&
                             last_replaced_ <= write->request->returned_at,
            .is_skipped = skips(*reads.back(), *write)});
@@ -143,6 +145,16 @@ class MissFinder {
   }
   static Value token_of(const KeyWrite& write) {
     return write.appends ? write.value : first_token(write.value);
+  }
+  bool is_empty(const KeyRead& read) const {
+    return first_token(read.value).is_nil() || read.value == initial_;
+  }
+  // A replica that lags from the start finds nothing either, until it shows a later write.
+  // Revisions would reveal that.
+  bool has_vanished(const KeyWrite& write, const KeyRead& read) const {
+    return is_empty(read) && (first_present_ < read.request->invoked_at ||
+                              last_replaced_ <= write.request->returned_at ||
+                              read.request->operation->revision.has_value());
   }
   bool skips(const KeyRead& read, const KeyWrite& write) const {
     return std::ranges::any_of(tokens_of(read.value), [&](const Value& token) {
@@ -206,6 +218,7 @@ class MissFinder {
   std::map<Value, std::int64_t> appended_;                     // With the time of the first call.
   std::multimap<std::int64_t, const KeyWrite*> acknowledged_;  // By the time of the return.
   std::map<Value, std::int64_t> last_shown_;
+  std::int64_t first_present_ = kNever;
   std::int64_t last_replaced_ = kBeforeAll;
 };
 

@@ -13,7 +13,7 @@ namespace plumbline::checker {
 // write is lost, provided that one of these holds:
 //  - the store has used its revision, or an earlier one, again;
 //  - a list lacks it, and has an element that was appended later;
-//  - nothing shows that the store has stale reads, and either the key is absent, or several reads
+//  - nothing shows that the store has stale reads, and either the key is gone, or several reads
 //    miss the write and no other replaces it up to the end of the history.
 // So a single read of an older value is no proof. Nor is any read at a level without real time.
 void name_lost_write(CheckResult& result, const History& history, const Subject& subject,

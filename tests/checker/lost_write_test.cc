@@ -33,6 +33,7 @@ TEST(LostWrite, IsNamedInEachModel) {
   EXPECT_TRUE(is_called_lost("c1 append(x 1); c1 append(x 2); c2 get(x)->[2]"));
   EXPECT_TRUE(is_called_lost("c1 put(x a); c1 append(x b); c1 append(x c); c2 get(x)->ac",
                              {.model = "key-value"}));
+  EXPECT_TRUE(is_called_lost("c1 w(x 1); c2 r(x)->1; c2 r(x)->nil; c1 w(x 2)"));
   EXPECT_TRUE(is_called_lost("c1 ax1; c1 ax2; c2 rx2"));
   EXPECT_TRUE(is_called_lost("c1 wx1; c2 rx_", {.model = "rw-register"}));
   EXPECT_TRUE(is_called_lost("c1 wx1; c2 rx_", {.model = "multi-register"}));
@@ -62,6 +63,7 @@ TEST(LostWrite, IsNotClaimedOfAStaleRead) {
       EXPECT_EQ((report.topic + report.sentence).find("lost"), std::string::npos) << text;
     }
   }
+  EXPECT_FALSE(is_called_lost("c1 w(x 1); c2 r(x)->nil; c1 w(x 2); c2 r(x)->2"));
   EXPECT_FALSE(is_called_lost("c1 wx1; c2 rx_; c2 ry7", {.level = "serializable"}));
 }
 

@@ -50,7 +50,7 @@ class ImpossibleFaults(Case):
 
     def test_real_skips_them_only_on_request(self):
         changes = {"faults": [fault("loss", amount=1000), fault("partition", id=2)],
-                   "duration_ms": 300_500, "quiet_ms": 300_000}
+                   "duration_ms": 302_000, "quiet_ms": 300_000}
         self.assertIn("processes: loss;", self.register("real", "--seed", 1, code=2, **changes))
         told = self.register("real", "--seed", 1, "--skip-impossible-faults", code=0, **changes)
         self.assertRegex(told, r"pass: .*; not tested, .*: loss\n")

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 #include <string_view>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -13,14 +14,18 @@
 #include "checker/guarantees/convergence.h"
 #include "checker/guarantees/no_resurrection.h"
 #include "checker/guarantees/still_possible.h"
+#include "checker/history/named_keys.h"
 #include "checker/history/requests.h"
 #include "checker/invention.h"
 #include "checker/linear/linear.h"
 #include "checker/linear/replay.h"
 #include "checker/linear/revisions.h"
+#include "checker/linear/valid_order.h"
+#include "checker/linear/value_numbers.h"
 #include "checker/lost_write.h"
 #include "checker/model_stepper.h"
 #include "checker/mvcc/mvcc.h"
+#include "checker/mvcc/valid_order.h"
 #include "checker/namespaces/checks.h"
 #include "checker/own_checks.h"
 #include "checker/sessions/sessions.h"
@@ -37,6 +42,9 @@ constexpr std::string_view kByRevision = "monotonic-revisions";
 // Up to so many operations, all of them are asked which weaker models they exclude.
 constexpr std::size_t kShort = 20'000;
 
+// For the valid orders of all keys together. They only illustrate a verdict.
+constexpr std::uint64_t kStepsForValidOrders = 4'000'000;
+
 Report cannot_judge(std::string_view property, std::string sentence) {
   Report report;
   report.verdict = Verdict::kUnknown;
@@ -47,13 +55,23 @@ Report cannot_judge(std::string_view property, std::string sentence) {
 }
 
 std::uint64_t count_keys(const History& history) {
-  std::set<std::string_view> keys;
+  std::unordered_set<std::string_view> keys;
+  ValueNumbers other_keys;
   const Operation* last = nullptr;
   for (const Operation& op : history.operations) {
     if (last == nullptr || op.key != last->key) keys.insert(op.key);
     last = &op;
+    for (const Value* key : keys_in_arguments(op)) {
+      if (key->is_string()) {
+        keys.insert(key->text());
+      } else {
+        other_keys.number(*key);
+      }
+    }
   }
-  return keys.size();
+  keys.erase("");
+  // A history that names no key is about one object.
+  return std::max<std::uint64_t>(keys.size() + other_keys.size(), last == nullptr ? 0 : 1);
 }
 
 Verdict worst_of(const std::vector<Report>& reports) {
@@ -101,6 +119,16 @@ void add_lack_of_times(CheckResult& result, const Subject& subject) {
   result.reports.clear();
   result.add(cannot_judge("judgeable", std::move(sentence)));
   result.reports.back().topic.clear();
+}
+
+// Orders of the witness begin at the initial state. If the witness lacks the writes that it saw,
+// they break at an operation that is right in the whole history.
+bool orders_blame_another(const Report& report) {
+  if (!report.valid_order || report.valid_order->answered <= report.witness.size()) return false;
+  return std::ranges::none_of(report.orders, [&](const OrderTried& tried) {
+    return std::ranges::count(report.valid_order->refused, tried.order[tried.fails_at],
+                              &ValidOrder::Step::operation) > 0;
+  });
 }
 
 class LinearCheck {
@@ -196,9 +224,17 @@ class LinearCheck {
     std::vector<Report> reports = judge_data();
     const Verdict verdict = worst_of(reports);
     bool first = true;
+    std::uint64_t budget = kStepsForValidOrders;
     for (Report& report : reports) {
       if (report.verdict != Verdict::kInvalid) continue;
       add_every_order(report);
+      if (report.topic == "garbage-read") budget = std::min(budget, budget_after_invention(0, 1));
+      // Only the keys that are explained have a topic.
+      if (!report.topic.empty()) {
+        report.valid_order =
+            find_valid_order(requests_, report, *subject_.linear, options_.model, budget);
+      }
+      if (orders_blame_another(report)) report.orders.clear();
       if (std::exchange(first, false) && subject_.linear->cell) add_possibilities(report);
     }
     result_.add(std::move(reports));
@@ -296,6 +332,9 @@ void add_mvcc(CheckResult& result, const History& history, const MvccOptions& op
   std::erase_if(reports, [&](const Report& report) {
     return report.verdict == Verdict::kValid && idle.contains(report.property);
   });
+  const auto first = std::ranges::find(reports, Verdict::kInvalid, &Report::verdict);
+  if (first != reports.end())
+    first->valid_order = mvcc::order_by_revision(history, *first, options);
   result.add(std::move(reports));
 }
 
@@ -370,11 +409,11 @@ void add_own_checks(CheckResult& result, const History& history, CheckOptions op
 CheckResult run_checks(const History& history, const CheckOptions& options) {
   CheckResult result;
   result.operations = history.operations.size();
-  result.keys = count_keys(history);
   if (auto fault = fault_of(history)) {
     result.add(cannot_judge("well-formed", "not judged because " + *fault));
     return result;
   }
+  result.keys = count_keys(history);
   if (history.operations.empty()) {
     Report report =
         cannot_judge("judgeable", "not judged because no client operation was recorded");

@@ -262,9 +262,10 @@ Report report_of_miss(const MissedWrite& miss) {
   Report report;
   report.topic = kLostWrite;
   report.key = key_text(*miss.key);
-  report.sentence = client_text(*write.operation) + " returned at " + time(write.returned_at) +
-                    "; " + client_text(*read.operation) + ", called at " + time(read.invoked_at) +
-                    ", found " +
+  report.sentence = client_text(*write.operation) + " returned at " +
+                    time(write.returned_at, *write.operation) + "; " +
+                    client_text(*read.operation) + ", called at " +
+                    time(read.invoked_at, *read.operation) + ", found " +
                     (miss.read->value.is_nil() ? "nothing" : to_text(miss.read->value)) +
                     (report.key.empty() ? "" : " in key " + report.key) +
                     ", and no later read shows " + to_text(miss.write->value);

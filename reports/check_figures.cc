@@ -101,7 +101,8 @@ class Chooser {
   // The span with some of what came before and after it: much that is near, a little that is
   // farther off, but never so far that the span itself becomes too narrow to be seen.
   TimeWindow widened() const {
-    const std::int64_t length = std::max<std::int64_t>(span_.to_ns - span_.from_ns, 1'000);
+    const std::int64_t length =
+        std::max<std::int64_t>(span_.to_ns - span_.from_ns, has_times(history_) ? 1'000 : 1);
     TimeWindow shown = span_;
     for (const auto& [neighbours, lengths] : {std::pair{kNear, 2}, std::pair{kFar, 20}}) {
       const std::int64_t reach = length < kReachMax / lengths ? length * lengths : kReachMax;
@@ -256,10 +257,9 @@ std::string density_figure(const History& history, const std::vector<Report>& fi
   const double height = kDensityTop + kDensityHeight + 6 + kAxis;
   Svg svg(kGutter + kPlot + 8, height,
           fmt::format("The whole history: {} in {}, at most {} in one of {} slices of time",
-                      counted(history.operations.size(), "operation"),
-                      seconds_text(whole.to_ns - whole.from_ns), with_commas(slices.highest()),
-                      kSlices));
-  draw_axis(svg, whole, x, height);
+                      counted(history.operations.size(), "operation"), window_text(history, whole),
+                      with_commas(slices.highest()), kSlices));
+  draw_axis(svg, whole, x, height, history);
   draw_slices(svg, slices);
   svg.text(4, kDensityTop + 10, with_commas(slices.highest()), "small");
   svg.text(4, kDensityTop + kDensityHeight, "0", "small");

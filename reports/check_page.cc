@@ -13,12 +13,17 @@
 #include "checker/verdict/loss.h"
 #include "reports/check_figures.h"
 #include "reports/check_tables.h"
+#include "reports/cycle_figure.h"
+#include "reports/figure.h"
 #include "reports/operation_table.h"
+#include "reports/order_figure.h"
 #include "reports/page.h"
+#include "reports/performance_figure.h"
 #include "reports/proof.h"
 #include "reports/sha256.h"
 #include "reports/svg.h"
 #include "reports/text.h"
+#include "reports/time_axis.h"
 #include "reports/timeline.h"
 #include "reports/witness_figure.h"
 
@@ -77,7 +82,19 @@ std::vector<Report> findings_of(const CheckResult& result, const History& histor
     const auto at = findings.begin() + (loss - findings.data());
     std::rotate(findings.begin(), at, at + 1);
   }
+  // The valid order of a key belongs on top, whichever check reported the key first.
+  for (Report& other : findings) {
+    Report& first = findings.front();
+    if (first.valid_order || !other.valid_order) continue;
+    if (other.key.empty() || other.key == first.key) first.valid_order.swap(other.valid_order);
+  }
   return findings;
+}
+
+// A history whose times are all 0 has nothing to draw along an axis.
+bool has_order_in_time(const History& history) {
+  return has_times(history) ||
+         (!history.operations.empty() && history.operations.back().invoked_at > 0);
 }
 
 // ---- the first screen ----
@@ -131,13 +148,12 @@ std::string strip(const Page& page) {
 }
 
 std::string hero(const Page& page, const Report& report) {
-  if (report.witness.empty()) return "";
-  return "<div class=\"scroll hero\" tabindex=\"0\" role=\"region\" aria-label=\"Figure of the "
-         "witness\">\n" +
-         witness_figure(page.history, report.witness, broken_in_all(report)) +
-         "</div>\n<p class=\"dim\">One lane per client, in the order of calls and returns, not to "
-         "scale. An arrow leads from an operation to one that was called after it had "
-         "returned.</p>\n";
+  if (!report.cycle.empty()) return cycle_figure(page.history, report.cycle);
+  if (report.witness.empty() || !has_order_in_time(page.history)) return "";
+  return figure_html("Figure of the witness",
+                     witness_figure(page.history, report.witness, broken_in_all(report)),
+                     "One lane per client, in the order of calls and returns, not to scale. An "
+                     "arrow leads from an operation to one that was called after it had returned.");
 }
 
 std::string word_list(const std::vector<std::string>& names) {
@@ -159,7 +175,8 @@ std::string consistency(const Report& report) {
 }
 
 std::string proof(const Page& page, const Report& report) {
-  return hero(page, report) + argument_and_orders(page.history, report) + consistency(report);
+  return hero(page, report) + argument_and_orders(page.history, report) + consistency(report) +
+         valid_order_figure(page.history, report);
 }
 
 // ---- a search that ended without an answer ----
@@ -206,7 +223,10 @@ std::string again(const Page& page) {
 // ---- around it ----
 
 std::string timeline(const Page& page) {
-  if (page.history.operations.empty()) return "";
+  if (!has_order_in_time(page.history)) {
+    if (!page.has_finding() || page.finding().witness.empty()) return "";
+    return section("witness", "The witness", witness_table(page.history, page.finding().witness));
+  }
   const bool drawn =
       page.has_finding() && !(page.finding().witness.empty() && page.finding().undecided.empty());
   Surroundings around;
@@ -217,9 +237,8 @@ std::string timeline(const Page& page) {
                      density_figure(page.history, page.findings, drawn ? &around.shown : nullptr) +
                      "</div>\n";
   if (!drawn) return section("timeline", "The whole history", html);
-  html += fmt::format("<h3>{} .. {}</h3>\n<p class=\"dim\">{}</p>\n",
-                      seconds_text(around.shown.from_ns), seconds_text(around.shown.to_ns),
-                      operations_legend());
+  html += fmt::format("<h3>{}</h3>\n<p class=\"dim\">{}</p>\n",
+                      window_text(page.history, around.shown), operations_legend());
   if (around.operations.size() < around.in_view) {
     html +=
         banner(fmt::format("{} of the {} operations on this key in this part are drawn: the "
@@ -338,8 +357,9 @@ std::string check_page(const CheckResult& result, const History& history,
       options.command.empty() ? "plumbline check " + shell_word(file_name) : options.command,
       findings_of(result, history)};
   const std::string body = strip(page) + svg_patterns() + why(page) + again(page) + timeline(page) +
-                           other_findings(page) + checks_section(result) +
-                           keys_section(result, history) + minimal(page) + words(page);
+                           performance_section(history) + other_findings(page) +
+                           checks_section(result) + keys_section(result, history) + minimal(page) +
+                           words(page);
   const std::string title = fmt::format(
       "{} {} {}", look_of(result.verdict).word,
       page.has_finding() ? heading_of(page.finding()) : std::string(), shortened(file_name, 80));

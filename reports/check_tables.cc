@@ -5,11 +5,13 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <set>
 #include <string_view>
 #include <tuple>
 #include <unordered_map>
 #include <utility>
 
+#include "checker/history/named_keys.h"
 #include "reports/operation_table.h"
 #include "reports/page.h"
 #include "reports/text.h"
@@ -34,7 +36,7 @@ std::string verdict_cell(Verdict verdict) {
 // ---- keys ----
 
 struct KeyRow {
-  std::string_view key;
+  std::string key;
   std::array<std::uint64_t, 3> outcomes{};
   Verdict verdict = Verdict::kValid;
 
@@ -48,14 +50,27 @@ struct KeyRows {
   bool more_found = false;
 };
 
+std::set<std::string> key_names_of(const checker::Operation& op) {
+  std::set<std::string> names;
+  if (!fault_of_call(op)) {
+    for (const checker::Value* key : keys_in_arguments(op)) {
+      names.insert(key->is_string() ? std::string(key->text()) : to_text(*key));
+    }
+  }
+  if (names.empty()) names.insert(op.key.str());
+  return names;
+}
+
 KeyRows key_rows(const checker::CheckResult& result, const History& history) {
   KeyRows keys;
   std::vector<KeyRow>& rows = keys.rows;
-  std::unordered_map<std::string_view, std::size_t> at;  // Looked up only; never walked.
+  std::unordered_map<std::string, std::size_t> at;  // Looked up only; never walked.
   for (const checker::Operation& op : history.operations) {
-    const auto [known, fresh] = at.try_emplace(op.key, rows.size());
-    if (fresh) rows.push_back({op.key, {}, Verdict::kValid});
-    ++rows[known->second].outcomes[static_cast<std::size_t>(op.outcome)];
+    for (const std::string& key : key_names_of(op)) {
+      const auto [known, fresh] = at.try_emplace(key, rows.size());
+      if (fresh) rows.push_back({key, {}, Verdict::kValid});
+      ++rows[known->second].outcomes[static_cast<std::size_t>(op.outcome)];
+    }
   }
   for (const Report& report : result.reports) {
     const auto known = at.find(report.key);
@@ -63,11 +78,13 @@ KeyRows key_rows(const checker::CheckResult& result, const History& history) {
       keys.more_found |= report.verdict != Verdict::kValid;
       continue;
     }
+    // A check of transactions reports one finding of each kind, so other keys are not cleared.
+    keys.more_found |= report.verdict != Verdict::kValid && history.operations.front().key.empty();
     Verdict& verdict = rows[known->second].verdict;
     verdict = merge(verdict, report.verdict);
   }
   std::sort(rows.begin(), rows.end(), [](const KeyRow& a, const KeyRow& b) {
-    return std::make_tuple(b.verdict, a.key) < std::make_tuple(a.verdict, b.key);
+    return std::tie(b.verdict, a.key) < std::tie(a.verdict, b.key);
   });
   return keys;
 }

@@ -29,17 +29,17 @@ std::string answer_cell(const Operation& op) {
 std::string cell(std::string_view value) { return markup(shortened(value, kCellMax)); }
 
 std::vector<Column> operation_columns() {
-  return {{"#", true},       {"", false},   {"called, s", true}, {"returned, s", true},
-          {"client → node"}, {"operation"}, {"outcome"},         {"answer"}};
+  return {{"#", true},       {"", false},   {"called", true}, {"returned", true},
+          {"client → node"}, {"operation"}, {"outcome"},      {"answer"}};
 }
 
 std::vector<std::string> operation_cells(const Operation& op, std::uint64_t index,
                                          std::string_view mark) {
-  const bool ended = op.returned_at != checker::kNever;
+  const checker::TimeText time{0, 1'000};  // To the microsecond.
   return {with_commas(index),
           std::string(mark),
-          seconds_number(op.invoked_at, 6),
-          ended ? seconds_number(op.returned_at, 6) : "never",
+          time(op.invoked_at, op),
+          time(op.returned_at, op),
           cell(served_by(op)),
           cell(checker::call_text(op)),
           std::string(checker::name_of(op.outcome)),

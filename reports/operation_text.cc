@@ -12,12 +12,8 @@ std::string short_text(const checker::Operation& operation) {
   if (operation.outcome != checker::Outcome::kOk) {
     return call + " " + std::string(checker::name_of(operation.outcome));
   }
-  if (operation.results.empty()) return call;
-  std::string results;
-  for (const checker::Value& value : operation.results) {
-    results += (results.empty() ? "" : ", ") + checker::to_text(value);
-  }
-  return call + " = " + results;
+  const std::string results = checker::results_text(operation);
+  return results.empty() ? call : call + " = " + results;
 }
 
 std::string served_by(const checker::Operation& operation) {
@@ -27,7 +23,7 @@ std::string served_by(const checker::Operation& operation) {
 
 std::string interval_text(const checker::Operation& operation) {
   const checker::TimeText time{operation.invoked_at, operation.returned_at};
-  return time(operation.invoked_at) + " .. " + time(operation.returned_at);
+  return time(operation.invoked_at, operation) + " .. " + time(operation.returned_at, operation);
 }
 
 std::string full_text(const checker::Operation& operation) {

@@ -90,8 +90,15 @@ std::string orders_table(const History& history, const Report& report) {
 Report fitted(Report report, const History& history) {
   drop_strangers(report.witness, history);
   drop_strangers(report.undecided, history);
+  const auto stranger = [&](std::uint64_t index) { return index >= history.operations.size(); };
+  if (std::ranges::any_of(report.cycle, stranger, &checker::CycleEdge::from)) report.cycle.clear();
+  const auto has_stranger = [&](const std::vector<checker::ValidOrder::Step>& steps) {
+    return std::ranges::any_of(steps, stranger, &checker::ValidOrder::Step::operation);
+  };
+  if (auto& order = report.valid_order;
+      order && (has_stranger(order->steps) || has_stranger(order->refused)))
+    order.reset();
   std::erase_if(report.orders, [&](const checker::OrderTried& tried) {
-    const auto stranger = [&](std::uint64_t index) { return index >= history.operations.size(); };
     return tried.fails_at >= tried.order.size() ||
            std::any_of(tried.order.begin(), tried.order.end(), stranger);
   });
@@ -100,6 +107,9 @@ Report fitted(Report report, const History& history) {
 
 // The operation at which each order breaks, if it is one and the same.
 std::optional<std::uint64_t> broken_in_all(const Report& report) {
+  if (report.orders.empty() && report.valid_order && report.valid_order->refused.size() == 1) {
+    return report.valid_order->refused[0].operation;
+  }
   std::optional<std::uint64_t> broken;
   for (const checker::OrderTried& tried : report.orders) {
     const std::uint64_t index = tried.order[tried.fails_at];

@@ -9,8 +9,11 @@
 
 #include "checker/history/text.h"
 #include "checker/verdict/loss.h"
+#include "reports/cycle_figure.h"
 #include "reports/operation_table.h"
+#include "reports/order_figure.h"
 #include "reports/page.h"
+#include "reports/performance_figure.h"
 #include "reports/proof.h"
 #include "reports/row_budget.h"
 #include "reports/svg.h"
@@ -96,7 +99,9 @@ std::string what_went_wrong(const RunFiles& run) {
   }
   if (finding != nullptr && !finding->witness.empty()) {
     html += witness_table(run.history, finding->witness) +
-            witness_drawn(run.history, finding->witness, broken_in_all(*finding)) +
+            (finding->cycle.empty()
+                 ? witness_drawn(run.history, finding->witness, broken_in_all(*finding))
+                 : cycle_figure(run.history, finding->cycle)) +
             argument_and_orders(run.history, *finding);
   } else if (run.death) {
     html += death_html(*run.death);
@@ -105,6 +110,9 @@ std::string what_went_wrong(const RunFiles& run) {
         "<p>No client operations prove this violation. The trace below shows the run up to "
         "it.</p>\n";
   }
+  const auto ordered = std::ranges::find_if(
+      run.reports, [](const checker::Report& report) { return report.valid_order.has_value(); });
+  if (ordered != run.reports.end()) html += valid_order_figure(run.history, *ordered);
   return section("wrong", "What went wrong", html + context(run) + other_findings(run));
 }
 
@@ -275,8 +283,9 @@ std::string run_page(const RunFiles& run, const PageOptions& options) {
   const std::string empty_page = whole_page("", "");
   std::string body = strip(run);
   for (const std::string& note : run.notes) body += banner(note);
-  body += svg_patterns() + what_went_wrong(run) + (run.why ? why_section(*run.why) : "") +
-          when(run) + fault_section(run);
+  body += svg_patterns() + (run.verdict == SeedVerdict::kPass ? "" : what_went_wrong(run)) +
+          (run.why ? why_section(*run.why) : "") + when(run) +
+          performance_section(run.history, run.faults) + fault_section(run);
   const std::string last = again(run);
   const std::size_t used = empty_page.size() + body.size() + last.size() + 4'000;
   const std::string operations = operation_section(run, budget_left(options, used, 40));

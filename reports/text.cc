@@ -140,7 +140,10 @@ std::string percent_text(std::uint64_t part, std::uint64_t whole) {
 }
 
 std::string counted(std::uint64_t number, std::string_view noun) {
-  return fmt::format("{} {}{}", with_commas(number), noun, number == 1 ? "" : "s");
+  return fmt::format("{} {}{}", with_commas(number), noun,
+                     number == 1           ? ""
+                     : noun.ends_with('s') ? "es"
+                                           : "s");
 }
 
 std::string seed_text(std::uint64_t seed) { return fmt::format("0x{:x}", seed); }

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
+#include "checker/history/history.h"
 #include "reports/svg.h"
 #include "reports/trace_reader.h"
 
@@ -24,5 +26,13 @@ class TimeScale {
 
 // Round times below, with a line upwards from each; `height` is that of the whole figure.
 void draw_axis(Svg& svg, TimeWindow shown, const TimeScale& x, double height);
+// The same, but with the lines of its file if `history` has no times.
+void draw_axis(Svg& svg, TimeWindow shown, const TimeScale& x, double height,
+               const checker::History& history);
+
+// False if the history is empty, or if its times are all 0 or only number its events.
+bool has_times(const checker::History& history);
+// "1.200 s .. 1.350 s", or "line 4 .. line 9".
+std::string window_text(const checker::History& history, TimeWindow window);
 
 }  // namespace plumbline::reports

@@ -259,11 +259,9 @@ Timeline timeline_figure(const RunFiles& run, TimeWindow shown) {
   const FaultRows faults = fault_rows(run, shown, x, true);
   const double top = 6 + static_cast<double>(faults.rows) * kFaultRow;
   const double height = top + static_cast<double>(lanes.size()) * kLane + 8 + kAxis;
-  Svg svg(kGutter + kPlot + 8, height,
-          fmt::format("Operations and faults from {} to {}", seconds_text(shown.from_ns),
-                      seconds_text(shown.to_ns)));
+  Svg svg(kGutter + kPlot + 8, height, "Operations and faults, " + window_text(run.history, shown));
   draw_bands(svg, faults, x, height - kAxis);
-  draw_axis(svg, shown, x, height);
+  draw_axis(svg, shown, x, height, run.history);
   draw_fault_bars(svg, faults, x, kFaultRow, true);
   if (faults.rows > 0) svg.text(4, 14, "faults", "small");
   for (const auto& [process, lane] : lanes) {

@@ -153,8 +153,12 @@ class Figure {
       const double x = x_of(slot);
       svg.line(x, kTop, x, height() - 18, "rule");
       if (x < free_from) continue;
-      svg.text(x, height() - 5, text(time), "small");
-      free_from = x + text_width(text(time)) + 4;
+      const auto owner = std::ranges::find_if(ops_, [at = time](const Operation* op) {
+        return op->invoked_at == at || op->returned_at == at;
+      });
+      const std::string label = text(time, **owner);
+      svg.text(x, height() - 5, label, "small");
+      free_from = x + text_width(label) + 4;
     }
   }
 

@@ -123,7 +123,15 @@ std::int64_t Jepsen::call_time(const JepsenEntry& entry) const {
 std::int64_t Jepsen::return_time(const JepsenEntry& entry) const {
   if (completions_only_) return 0;
   const auto time = time_of(entry);
-  return time ? std::max(*time, now_) : now_ + 1;
+  return time.value_or(0) > 0 ? std::max(*time, now_) : now_ + 1;
+}
+
+std::uint32_t Jepsen::line_for_time(const JepsenEntry& entry) {
+  timed_ = timed_ || time_of(entry).value_or(0) > 0;
+  if (timed_ && !completions_only_) return 0;
+  const bool shared = !completions_only_ && std::exchange(last_line_, entry.line) == entry.line;
+  if (shared || entry.line > Operation::kNoOwnLine) return Operation::kNoOwnLine;
+  return static_cast<std::uint32_t>(entry.line);
 }
 
 std::optional<std::string> Jepsen::set_client(const JepsenEntry& entry, Operation& op) const {
@@ -150,6 +158,7 @@ std::optional<std::string> Jepsen::call(const JepsenEntry& entry) {
   Operation& op = open.operation;
   if (auto fault = set_client(entry, op)) return fault;
   op.invoked_at = now_ = call_time(entry);
+  op.call_line = line_for_time(entry);
   if (auto fault = values_.read_call(entry, op)) return fault;
   open.index = calls_++;
   open.function = entry[EntryMember::kFunction];
@@ -212,6 +221,8 @@ std::optional<std::string> Jepsen::answer(const JepsenEntry& entry, Open& open) 
   }
   Operation& op = open.operation;
   op.returned_at = now_ = last_return_at_ = return_time(entry);
+  op.return_line = line_for_time(entry);
+  if (op.return_line == 0) op.call_line = 0;
   if (auto fault = values_.read_answer(entry, op)) return fault;
   take_(open.index, std::move(op));
   return std::nullopt;

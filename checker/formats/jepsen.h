@@ -71,6 +71,8 @@ class Jepsen {
   std::optional<std::string> check_process(const JepsenEntry& entry);
   std::int64_t call_time(const JepsenEntry& entry) const;
   std::int64_t return_time(const JepsenEntry& entry) const;
+  // For Operation::call_line and return_line: 0 once an entry has had a time other than 0.
+  std::uint32_t line_for_time(const JepsenEntry& entry);
 
   JepsenValues values_;
   const TakeOperation& take_;
@@ -79,6 +81,8 @@ class Jepsen {
   bool completions_only_ = false;
   std::vector<JepsenEntry> held_;
   std::uint64_t line_ = 0;
+  std::uint64_t last_line_ = 0;
+  bool timed_ = false;
   std::map<std::int64_t, Open> by_process_;
   std::set<std::int64_t> clients_;  // Of the open operations with a process.
   std::map<Value, std::deque<Open>> by_shape_;

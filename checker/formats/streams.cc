@@ -2,10 +2,12 @@
 
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "checker/formats/byte_source.h"
 #include "checker/formats/edn.h"
 #include "checker/formats/jepsen.h"
+#include "checker/formats/jepsen_nemesis.h"
 #include "checker/formats/json.h"
 
 namespace plumbline::checker {
@@ -36,6 +38,7 @@ class Entries {
     }
     if (source_.failed()) return source_.problem(file);
     meta.completions_only = jepsen_.completions_only();
+    meta.faults = std::move(faults_);
     return Done{};
   }
 
@@ -63,12 +66,14 @@ class Entries {
     reader_.entry(entry);
     source_.end_element();
     if (source_.failed()) return;
+    if (entry.is_nemesis()) note_nemesis(entry, faults_);
     if (auto fault = jepsen_.entry(entry)) source_.fail_at(jepsen_.line(), std::move(*fault));
   }
 
   ByteSource source_;
   Reader reader_;
   Jepsen jepsen_;
+  std::vector<RecordedFault> faults_;
 };
 
 }  // namespace

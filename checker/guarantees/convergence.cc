@@ -6,6 +6,7 @@
 #include <string>
 
 #include "checker/guarantees/findings.h"
+#include "checker/history/text.h"
 
 namespace plumbline::checker {
 namespace {
@@ -62,7 +63,7 @@ std::vector<Report> check_copies(const History& history, const GuaranteeOptions&
       return Explained{"", "not judged because no operation lists the copies of a key", {}};
     });
   }
-  findings.fact("copies: those of " + std::to_string(last.size()) + " keys compared");
+  findings.fact("copies: those of " + count_text(last.size(), "key") + " compared");
   return findings.reports(requests.size());
 }
 

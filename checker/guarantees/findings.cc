@@ -109,12 +109,12 @@ std::string key_text(std::string_view key, std::string_view otherwise) {
 
 std::string called_text(const Request& request, std::initializer_list<const Request*> others) {
   return client_text(*request.operation) + ", called at " +
-         times_of(request, others)(request.invoked_at) + ",";
+         times_of(request, others)(request.invoked_at, *request.operation) + ",";
 }
 
 std::string returned_text(const Request& request, std::initializer_list<const Request*> others) {
   return client_text(*request.operation) + ", returned at " +
-         times_of(request, others)(end_of(request)) + ",";
+         times_of(request, others)(end_of(request), *request.operation) + ",";
 }
 
 }  // namespace plumbline::checker

@@ -143,6 +143,11 @@ std::vector<Value> LineJson::values(std::string_view name) {
   return value->list();
 }
 
+LineJson LineJson::object(std::string_view name) {
+  const Json* found = member(name);
+  return LineJson(found == nullptr ? Json() : *found);
+}
+
 std::vector<LineJson> LineJson::objects(std::string_view name) {
   std::vector<LineJson> objects;
   const Json* json = member(name);

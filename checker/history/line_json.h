@@ -30,6 +30,7 @@ class LineJson {
   std::int64_t integer(std::string_view name);
   std::string bytes(std::string_view name);
   std::vector<Value> values(std::string_view name);
+  LineJson object(std::string_view name);  // It has a fault of its own if it is no object.
   std::vector<LineJson> objects(std::string_view name);
   // Optional members: no fault when missing.
   std::string bytes_if_any(std::string_view name);

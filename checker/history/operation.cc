@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "checker/history/kv_tree.h"
+#include "checker/history/text.h"
 
 namespace plumbline::checker {
 namespace {
@@ -65,10 +66,6 @@ static_assert([] {
 
 const FunctionInfo& info_of(Function function) {
   return kFunctions[static_cast<std::size_t>(function)];
-}
-
-std::string counted(std::size_t count, std::string_view noun) {
-  return std::to_string(count) + " " + std::string(noun) + (count == 1 ? "" : "s");
 }
 
 // Each step of a transaction is [what, key, value].
@@ -141,11 +138,11 @@ std::optional<std::string> fault_of_results(const Operation& op) {
     return "an operation of outcome " + std::string(name_of(op.outcome)) + " must not have results";
   }
   if (op.results.size() < info.results_min) {
-    return name + " returns at least " + counted(info.results_min, "result") + ", not " +
+    return name + " returns at least " + count_text(info.results_min, "result") + ", not " +
            std::to_string(op.results.size());
   }
   if (op.results.size() > info.results_max) {
-    return name + " returns at most " + counted(info.results_max, "result") + ", not " +
+    return name + " returns at most " + count_text(info.results_max, "result") + ", not " +
            std::to_string(op.results.size());
   }
   if (op.function == Function::kCas) return fault_of_cas_answer(op);
@@ -234,8 +231,8 @@ std::optional<std::string> fault_of_call(const Operation& op) {
   if (op.invoked_at < 0) return "the time of the call is negative";
   if (op.name().empty()) return "the name of the operation is empty";
   if (op.arguments.size() < info.arguments_min || op.arguments.size() > info.arguments_max) {
-    return std::string(info.name) + " takes " + counted(info.arguments_min, "argument") + ", not " +
-           std::to_string(op.arguments.size());
+    return std::string(info.name) + " takes " + count_text(info.arguments_min, "argument") +
+           ", not " + std::to_string(op.arguments.size());
   }
   if (op.function == Function::kTxn) return fault_of_steps(op.arguments);
   if (op.function == Function::kAppend && (op.arguments[0].is_list() || op.arguments[0].is_nil())) {

@@ -12,6 +12,7 @@
 #include "checker/history/history_format.h"
 #include "checker/history/line_json.h"
 #include "checker/history/lines.h"
+#include "checker/history/text.h"
 
 namespace plumbline::checker {
 namespace {
@@ -167,7 +168,7 @@ class Reader {
   }
 
   std::string so_far() const {
-    return " (" + std::to_string(events_.operations()) + " operations, " +
+    return " (" + count_text(events_.operations(), "operation") + ", " +
            std::to_string(events_.open()) + " of them open)";
   }
 
@@ -233,8 +234,8 @@ class Reader {
                                    : ""));
     }
     if (static_cast<std::uint64_t>(operations) != events_.operations()) {
-      return problem(Kind::kChecksum, "the trailer counts " + std::to_string(operations) +
-                                          " operations, but the file has " +
+      return problem(Kind::kChecksum, "the trailer counts " + count_text(operations, "operation") +
+                                          ", but the file has " +
                                           std::to_string(events_.operations()));
     }
     if (lines_.next() != Lines::Next::kEnd) return malformed("data after the trailer");

@@ -4,6 +4,8 @@
 #include <array>
 #include <vector>
 
+#include "checker/history/store_text.h"
+
 namespace plumbline::checker {
 namespace {
 
@@ -43,27 +45,44 @@ std::string TimeText::operator()(std::int64_t ns) const {
   if (ns == kNever) return "never";
   const std::string fraction =
       std::to_string(kPowers[kDigitsMax] + ns % kPowers[kDigitsMax]).substr(1, digits_);
-  return std::to_string(ns / kPowers[kDigitsMax]) + "." + fraction + " s";
+  const std::int64_t seconds = ns / kPowers[kDigitsMax];
+  if (ns < kCalendarTimesFrom) return std::to_string(seconds) + "." + fraction + " s";
+  const auto two_digits = [](std::int64_t n) { return std::to_string(100 + n).substr(1); };
+  return two_digits(seconds / 3600 % 24) + ":" + two_digits(seconds / 60 % 60) + ":" +
+         two_digits(seconds % 60) + "." + fraction + " UTC";
+}
+
+std::string TimeText::operator()(std::int64_t ns, const Operation& op) const {
+  const std::uint64_t line = ns <= op.invoked_at ? op.call_line : op.return_line;
+  if (line == 0 || ns == kNever) return (*this)(ns);
+  if (line == Operation::kNoOwnLine) return "event " + std::to_string(ns);
+  return "line " + std::to_string(line);
 }
 
 std::string call_text(const Operation& op) {
-  std::string out(op.name());
-  out += "(" + op.key;
-  for (const Value& argument : op.arguments) out += ", " + to_text(argument);
-  return out + ")";
+  if (auto text = store_call_text(op)) return *text;
+  const char* separator = op.key.empty() || op.arguments.empty() ? "" : ", ";
+  return std::string(op.name()) + "(" + op.key + separator + joined(op.arguments) + ")";
 }
 
 std::string client_text(const Operation& op) {
   return call_text(op) + " by c" + std::to_string(op.process);
 }
 
+std::string results_text(const Operation& op) {
+  if (op.outcome != Outcome::kOk) return "";
+  if (auto text = store_results_text(op)) return *text;
+  return joined(op.results);
+}
+
+std::string count_text(std::uint64_t count, std::string_view noun) {
+  const char* plural = noun.ends_with('s') ? "es" : "s";
+  return std::to_string(count) + " " + std::string(noun) + (count == 1 ? "" : plural);
+}
+
 std::string answer_text(const Operation& op) {
-  std::string out;
-  if (op.outcome == Outcome::kOk && !op.results.empty()) {
-    out = joined(op.results);
-  } else {
-    out = name_of(op.outcome);
-  }
+  std::string out = results_text(op);
+  if (out.empty()) out = name_of(op.outcome);
   if (op.revision) out += ", at revision " + std::to_string(*op.revision);
   return out;
 }

@@ -69,6 +69,22 @@ void Cell::for_written(const Action& action, Visit visit) const {
   if (action.kind == kSet || action.kind == kSwap) for_tokens_of(action.to, visit);
 }
 
+// The text of a long sequence leaves out its middle, where the difference may be.
+std::string Cell::refusal(State state, const Action& action) {
+  constexpr std::size_t kSeenAtAGlance = 3;
+  if (!action.shows) return "";
+  std::vector<Token> held;
+  std::vector<Token> seen;
+  for_tokens_of(state, [&](Token token) { held.push_back(token); });
+  for_tokens_of(action.from, [&](Token token) { seen.push_back(token); });
+  if (seen.empty() || std::max(held.size(), seen.size()) <= kSeenAtAGlance) return "";
+  const auto [is, was] = std::mismatch(held.rbegin(), held.rend(), seen.rbegin(), seen.rend());
+  return "as element " + std::to_string(is - held.rbegin() + 1) + " it saw " +
+         (was == seen.rend() ? "nothing" : to_text(sequences_.value(*was))) +
+         ", but the state has " + (is == held.rend() ? "nothing" : to_text(sequences_.value(*is))) +
+         " there";
+}
+
 // An action that writes no token at all makes the cell nil or empty, as others may: it is wanted.
 bool Cell::writes_wanted(const Action& action) const {
   bool none = true;

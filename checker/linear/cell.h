@@ -31,6 +31,7 @@ class Cell : public Model {
   State initial() const override { return initial_; }
   std::optional<State> step(State state, const Action& action) override;
   bool hopeless(State from, std::uint32_t seen, const Entry& entry, State to) const override;
+  std::string refusal(State state, const Action& action) override;
 
  protected:
   // REQUIRES: called before anything is compiled, if at all; else the cell holds nil at first.

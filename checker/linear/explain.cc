@@ -19,8 +19,9 @@ constexpr std::size_t kOperationsTold = 5;
 constexpr std::uint64_t kStepsForStory = 100'000;
 
 std::string told(const Request& request, const TimeText& time) {
-  return client_text(*request.operation) + " (" + time(request.invoked_at) + " to " +
-         time(request.returned_at) + ") answered " + answer_text(*request.operation);
+  return client_text(*request.operation) + " (" + time(request.invoked_at, *request.operation) +
+         " to " + time(request.returned_at, *request.operation) + ") answered " +
+         answer_text(*request.operation);
 }
 
 std::string values_text(const std::vector<std::string>& values) {

@@ -51,10 +51,22 @@ KeyCase::Judgement KeyCase::judge(const SearchOptions& options) {
 
 KeyCase::Judgement KeyCase::judge_only(const std::vector<std::uint32_t>& certain,
                                        const SearchOptions& options) {
+  return judge_entries(entries_with(certain), options);
+}
+
+SearchResult KeyCase::find_order(const std::vector<std::uint32_t>& certain, std::int64_t horizon,
+                                 std::uint64_t step_budget) {
+  std::vector<Entry> entries = entries_with(certain);
+  while (!entries.empty() && entries.back().invoked_at > horizon) entries.pop_back();
+  model_->prepare(entries);
+  return search(*model_, entries, {.step_budget = step_budget, .keep_order = true});
+}
+
+std::vector<Entry> KeyCase::entries_with(const std::vector<std::uint32_t>& certain) const {
   std::vector<Entry> entries = entries_;
   for (Entry& entry : entries) entry.definite = false;
   for (const std::uint32_t i : certain) entries[i].definite = true;
-  return judge_entries(std::move(entries), options);
+  return entries;
 }
 
 KeyCase::Judgement KeyCase::judge_entries(std::vector<Entry> entries,

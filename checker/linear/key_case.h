@@ -39,8 +39,13 @@ class KeyCase {
   // happened; if it did, then between its call and its return. If that is invalid so is the
   // whole, since it permits more.
   Judgement judge_only(const std::vector<std::uint32_t>& certain, const SearchOptions& options);
+  // The same without the requests called after `horizon`, and with the order if there is one.
+  // REQUIRES: the requests are in the order of their calls; those of `certain` are not left out.
+  SearchResult find_order(const std::vector<std::uint32_t>& certain, std::int64_t horizon,
+                          std::uint64_t step_budget);
 
  private:
+  std::vector<Entry> entries_with(const std::vector<std::uint32_t>& certain) const;
   Judgement judge_entries(std::vector<Entry> entries, const SearchOptions& options);
 
   const ModelInfo& info_;

@@ -244,6 +244,9 @@ class KeyValue final : public Model {
     return inner_->hopeless(from, seen, entry, to);
   }
   std::string text(State state) const override { return inner_->text(state); }
+  std::string refusal(State state, const Action& action) override {
+    return inner_->refusal(state, action);
+  }
 
  private:
   // False if it appends the empty string, which is no piece.

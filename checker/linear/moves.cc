@@ -41,7 +41,7 @@ bool Moves::try_entry(std::uint32_t number) {
   const auto to = ask(here_->state, entry.action);
   if (!to || cut(entry, *to)) return false;
   if (!entry.definite && *to == here_->state) return false;
-  start_next(*to);
+  start_next(*to, number);
   next_.set_done(time_.slot(number));
   settle(next_);
   return true;
@@ -54,7 +54,7 @@ bool Moves::try_group(std::size_t number) {
   if (group.available_from[used] > here_->position) return false;
   const auto to = ask(here_->state, group.action);
   if (!to || *to == here_->state || cut(entries_[group.entry], *to)) return false;
-  start_next(*to);
+  start_next(*to, group.entries[used]);
   ++next_.used[number];
   settle(next_);
   return true;
@@ -64,6 +64,7 @@ bool Moves::try_group(std::size_t number) {
 void Moves::pass_return() {
   ++steps_;
   next_ = *here_;
+  taken_.clear();
   ++next_.position;
   settle(next_);
 }
@@ -77,7 +78,8 @@ bool Moves::cut(const Entry& entry, State to) const {
   return options_.lookahead && model_.hopeless(here_->state, here_->seen, entry, to);
 }
 
-void Moves::start_next(State to) {
+void Moves::start_next(State to, std::uint32_t entry) {
+  if (options_.keep_order) taken_.assign(1, entry);
   next_ = *here_;
   next_.state = to;
   if (to != here_->state) next_.seen = 0;
@@ -91,6 +93,7 @@ void Moves::settle(Config& config) {
       const Action& action = entries_[entry].action;
       if (!action.pure || config.done(time_.slot(entry)) || !ask(config.state, action)) continue;
       config.set_done(time_.slot(entry));
+      if (options_.keep_order) taken_.push_back(entry);
       if (action.shows) ++config.seen;
     }
     const std::uint32_t slot = time_.slot(time_.returning(config.position));

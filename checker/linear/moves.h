@@ -47,6 +47,8 @@ class Moves {
   }
 
   std::uint64_t steps() const { return steps_; }
+  // With SearchOptions::keep_order: the entries that took effect in the latest move.
+  const std::vector<std::uint32_t>& taken() const { return taken_; }
 
  private:
   bool may_try(std::uint32_t number) const;
@@ -57,7 +59,7 @@ class Moves {
   void pass_return();
   std::optional<State> ask(State state, const Action& action);
   bool cut(const Entry& entry, State to) const;
-  void start_next(State to);
+  void start_next(State to, std::uint32_t entry);
   void settle(Config& config);
 
   Model& model_;
@@ -67,6 +69,7 @@ class Moves {
   const Config* here_ = nullptr;
   Config next_;
   std::uint64_t steps_ = 0;
+  std::vector<std::uint32_t> taken_;
 };
 
 }  // namespace plumbline::checker

@@ -4,6 +4,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "checker/history/store_text.h"
 #include "checker/linear/models.h"
 #include "checker/linear/sequences.h"
 #include "checker/linear/shared_arrays.h"
@@ -67,15 +68,7 @@ class MultiRegister final : public Model {
   State initial() const override { return initial_; }
 
   std::optional<State> step(State state, const Action& action) override {
-    written_.clear();
-    for (const Step& step : transactions_[action.to]) {
-      State& now = written_at(state, step.at);
-      if (step.what == kRead && now != step.operand) return std::nullopt;
-      if (step.what == kWrite) now = step.operand;
-      if (step.what == kAppend) {
-        now = sequences_.child(now == Sequences::kNil ? Sequences::kEmpty : now, step.operand);
-      }
-    }
+    if (first_wrong_read(state, action) != nullptr) return std::nullopt;
     for (const auto& [at, value] : written_) state = stores_->with(state, at, cell(value));
     return state;
   }
@@ -99,6 +92,13 @@ class MultiRegister final : public Model {
       out += to_text(registers_.value(i)) + ": " + sequences_.text(value_at(state, i), true);
     }
     return "{" + out + "}";
+  }
+
+  std::string refusal(State state, const Action& action) override {
+    const Step& read = *first_wrong_read(state, action);
+    return "it read " + sequences_.text(read.operand, true) + " of " +
+           step_key_text(registers_.value(read.at)) + ", which holds " +
+           sequences_.text(written_at(state, read.at), true);
   }
 
  private:
@@ -142,6 +142,20 @@ class MultiRegister final : public Model {
     const auto [at, fresh] = numbers_.try_emplace(steps, number);
     if (fresh) transactions_.push_back(std::move(steps));
     return at->second;
+  }
+
+  // Executes the steps into written_, up to the read that it returns; nullptr if all are right.
+  const Step* first_wrong_read(State state, const Action& action) {
+    written_.clear();
+    for (const Step& step : transactions_[action.to]) {
+      State& now = written_at(state, step.at);
+      if (step.what == kRead && now != step.operand) return &step;
+      if (step.what == kWrite) now = step.operand;
+      if (step.what == kAppend) {
+        now = sequences_.child(now == Sequences::kNil ? Sequences::kEmpty : now, step.operand);
+      }
+    }
+    return nullptr;
   }
 
   State& written_at(State state, std::uint32_t at) {

@@ -81,6 +81,14 @@ class Mvcc final : public Model {
     return kvs.size() > kKeysTold ? out + " and more" : out;
   }
 
+  std::string refusal(State state, const Action& action) override {
+    const Asked& asked = asked_[static_cast<std::size_t>(action.to)];
+    if (asked.compaction) return "";
+    MvccModel store = states_[static_cast<std::size_t>(state)];
+    const std::string wrong = difference(store.apply(asked.request), asked.response);
+    return wrong.empty() ? "" : "it was answered with " + wrong;
+  }
+
  private:
   enum Kind : std::uint8_t { kAsked, kAnything };
 

@@ -91,8 +91,9 @@ std::string shown_text(const Request* reader) {
 
 std::string returned_then_called(const Request* first, const Request* second) {
   const TimeText time{first->returned_at, second->invoked_at};
-  return who(first) + " returned at " + time(first->returned_at) + "; " + who(second) +
-         ", called at " + time(second->invoked_at) + ", " + shown_text(second);
+  return who(first) + " returned at " + time(first->returned_at, *first->operation) + "; " +
+         who(second) + ", called at " + time(second->invoked_at, *second->operation) + ", " +
+         shown_text(second);
 }
 
 std::vector<const Request*> readers(const Contradiction& c) {
@@ -105,7 +106,8 @@ std::vector<const Request*> readers(const Contradiction& c) {
 
 std::string seen_at(const Request* reader) {
   const TimeText time{reader->invoked_at, reader->returned_at};
-  return who(reader) + ", called at " + time(reader->invoked_at) + ", " + shown_text(reader);
+  return who(reader) + ", called at " + time(reader->invoked_at, *reader->operation) + ", " +
+         shown_text(reader);
 }
 
 Said token_out_of_nowhere(const Facts& facts, const Request* reader, const Value& token) {
@@ -126,8 +128,9 @@ Said token_out_of_nowhere(const Facts& facts, const Request* reader, const Value
   if (!all_later) return std::nullopt;
   const TimeText time{reader->returned_at, writers[0]->invoked_at};
   return Because{"future-read", who(reader) + " " + shown_text(reader) + " and ended at " +
-                                    time(reader->returned_at) + ", before " + who(writers[0]) +
-                                    " was called at " + time(writers[0]->invoked_at) +
+                                    time(reader->returned_at, *reader->operation) + ", before " +
+                                    who(writers[0]) + " was called at " +
+                                    time(writers[0]->invoked_at, *writers[0]->operation) +
                                     ", the first to write " + to_text(token)};
 }
 
@@ -241,10 +244,11 @@ Said later_without_earlier(const Facts& facts, const Request* change, const Requ
     if (later == nullptr || !precedes(change, later)) continue;
     const TimeText time{change->returned_at, later->invoked_at};
     return Because{"lost-write",
-                   who(change) + " returned at " + time(change->returned_at) + ", before " +
-                       who(later) + " was called at " + time(later->invoked_at) + "; " +
-                       who(reader) + " " + shown_text(reader) + ", which has " + to_text(token) +
-                       " and lacks " + to_text(*written),
+                   who(change) + " returned at " + time(change->returned_at, *change->operation) +
+                       ", before " + who(later) + " was called at " +
+                       time(later->invoked_at, *later->operation) + "; " + who(reader) + " " +
+                       shown_text(reader) + ", which has " + to_text(token) + " and lacks " +
+                       to_text(*written),
                    {change, later, reader}};
   }
   return std::nullopt;
@@ -270,8 +274,9 @@ bool begins_with(const Value& whole, const Value& start) {
 
 std::string then_text(const Request* first, const Request* second) {
   const TimeText time{first->returned_at, second->invoked_at};
-  return who(first) + " " + shown_text(first) + " and ended at " + time(first->returned_at) + "; " +
-         who(second) + ", called at " + time(second->invoked_at) + ", " + shown_text(second);
+  return who(first) + " " + shown_text(first) + " and ended at " +
+         time(first->returned_at, *first->operation) + "; " + who(second) + ", called at " +
+         time(second->invoked_at, *second->operation) + ", " + shown_text(second);
 }
 
 // `first` ended before `second` was called, and saw the newer value.

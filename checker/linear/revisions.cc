@@ -54,8 +54,9 @@ std::string backwards_text(const Request* first, const Request* second) {
   const TimeText time{first->returned_at, second->invoked_at};
   const bool equal = revision(first) == revision(second);
   return "the revisions disagree with real time because " + text_of(first) + " returned at " +
-         time(first->returned_at) + " with revision " + std::to_string(revision(first)) + "; " +
-         text_of(second) + ", called at " + time(second->invoked_at) + ", returned " +
+         time(first->returned_at, *first->operation) + " with revision " +
+         std::to_string(revision(first)) + "; " + text_of(second) + ", called at " +
+         time(second->invoked_at, *second->operation) + ", returned " +
          (equal ? "the same revision, although it is a change"
                 : "revision " + std::to_string(revision(second)) + ", which is older");
 }

@@ -15,7 +15,8 @@ constexpr std::size_t kStatesKept = 16;
 // Tries one order after another, each as far as it goes, and no configuration twice.
 class DepthFirst {
  public:
-  explicit DepthFirst(Moves& moves) : moves_(moves), configs_(moves.mask_words(), moves.groups()) {}
+  DepthFirst(Moves& moves, bool keep_order)
+      : moves_(moves), configs_(moves.mask_words(), moves.groups()), keep_order_(keep_order) {}
 
   Verdict run(std::uint64_t step_budget) {
     Config here = moves_.first();
@@ -25,6 +26,7 @@ class DepthFirst {
     while (!found && (postpones ? guesses.choose_next(stack_) : !stack_.empty())) {
       if (moves_.steps() >= step_budget) return Verdict::kUnknown;
       configs_.load(stack_.back(), here);
+      if (keep_order_) from_ = last_links_[stack_.back()];
       stack_.pop_back();
       const auto base = static_cast<std::ptrdiff_t>(stack_.size());
       moves_.each(here, [&](const Config& next) { found = found || meet(next); });
@@ -38,13 +40,41 @@ class DepthFirst {
   std::uint32_t position() const { return position_; }
   const std::vector<State>& states() const { return states_; }
 
+  // REQUIRES: the order is kept, and run() found one.
+  std::vector<std::uint32_t> order() const {
+    std::vector<std::uint32_t> order;
+    for (std::uint32_t i = last_links_.back(); i != kNoLink; i = links_[i].before) {
+      order.push_back(links_[i].entry);
+    }
+    std::reverse(order.begin(), order.end());
+    return order;
+  }
+
  private:
+  // The orders that lead to the configurations form a tree.
+  struct Link {
+    std::uint32_t entry;
+    std::uint32_t before;
+  };
+  static constexpr std::uint32_t kNoLink = UINT32_MAX;
+
+  void link_move() {
+    std::uint32_t last = from_;
+    for (const std::uint32_t entry : moves_.taken()) {
+      links_.push_back({entry, last});
+      last = static_cast<std::uint32_t>(links_.size() - 1);
+    }
+    last_links_.push_back(last);
+  }
+
   // True if the end was reached: an order exists.
   bool meet(const Config& config) {
     note_reach(config);
-    if (moves_.at_end(config)) return true;
-    if (configs_.add(config)) stack_.push_back(static_cast<std::uint32_t>(configs_.size() - 1));
-    return false;
+    const bool at_end = moves_.at_end(config);
+    if (!at_end && !configs_.add(config)) return false;
+    if (keep_order_) link_move();
+    if (!at_end) stack_.push_back(static_cast<std::uint32_t>(configs_.size() - 1));
+    return at_end;
   }
 
   void note_reach(const Config& config) {
@@ -60,6 +90,10 @@ class DepthFirst {
   std::vector<std::uint32_t> stack_;
   std::uint32_t position_ = 0;
   std::vector<State> states_;
+  bool keep_order_;
+  std::vector<Link> links_;
+  std::vector<std::uint32_t> last_links_;  // One for each configuration, and one for the end.
+  std::uint32_t from_ = kNoLink;
 };
 
 }  // namespace
@@ -67,9 +101,10 @@ class DepthFirst {
 SearchResult search(Model& model, const std::vector<Entry>& entries, const SearchOptions& options) {
   const Timeline time(entries);
   Moves moves(model, entries, options, time);
-  DepthFirst orders(moves);
+  DepthFirst orders(moves, options.keep_order);
   const Verdict verdict = orders.run(options.step_budget);
   SearchResult result{verdict, moves.steps(), {}, {}};
+  if (verdict == Verdict::kValid && options.keep_order) result.order = orders.order();
   if (verdict == Verdict::kValid) return result;
   for (std::uint32_t p = orders.position(); p < time.positions(); ++p) {
     const std::uint32_t entry = time.returning(p);

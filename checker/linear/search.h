@@ -13,6 +13,7 @@ struct SearchOptions {
   // Whether Model::hopeless() may cut branches short. Off, the search gets as far as any order
   // gets, which is what an explanation needs.
   bool lookahead = true;
+  bool keep_order = false;  // Fills SearchResult::order, which takes more memory.
 };
 
 struct SearchResult {
@@ -22,6 +23,8 @@ struct SearchResult {
   std::vector<std::uint32_t> unplaced;
   // Unless valid: the states that the key can have been in when the first of them returned.
   std::vector<State> states;
+  // If valid, and asked for: the entries that took effect, in their order.
+  std::vector<std::uint32_t> order = {};
 };
 
 // Whether the entries can be put in an order that agrees with real time and in which the model

@@ -99,6 +99,16 @@ class Set final : public Model {
     return to_text(Value(std::move(list)));
   }
 
+  std::string refusal(State state, const Action& action) override {
+    for (std::uint32_t i = 0; action.kind == kRead && i < elements_.size(); ++i) {
+      if (has(state, i) == has(action.from, i)) continue;
+      const std::string element = to_text(elements_.value(i));
+      return has(state, i) ? "its answer lacks " + element + ", which is in the set"
+                           : "its answer has " + element + ", which is not in the set";
+    }
+    return "";
+  }
+
  private:
   enum Kind : std::uint8_t { kRead, kAdd, kRemove, kAdded, kRemoved, kFound, kMissed, kImpossible };
 

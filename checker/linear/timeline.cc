@@ -51,6 +51,7 @@ void Timeline::add_optional(const Action& action, std::uint32_t entry) {
   if (group == groups_.end()) group = groups_.insert(groups_.end(), Group{action, {}, entry});
   const auto passed = static_cast<std::uint32_t>(open_begin_.size() - 1);
   group->available_from.push_back(passed);
+  group->entries.push_back(entry);
 }
 
 void Timeline::open(std::uint32_t entry, std::vector<std::uint32_t>& open_now) {

@@ -23,6 +23,7 @@ class Timeline {
     Action action;
     std::vector<std::uint32_t> available_from;  // The position from which the n-th may be used.
     std::uint32_t entry = 0;                    // One of them.
+    std::vector<std::uint32_t> entries = {};    // All of them, in the order of their calls.
   };
 
   explicit Timeline(const std::vector<Entry>& entries);

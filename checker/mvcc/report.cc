@@ -2,18 +2,10 @@
 
 #include <algorithm>
 
+#include "checker/history/store_text.h"
 #include "checker/history/text.h"
 
 namespace plumbline::checker::mvcc {
-namespace {
-
-std::string interval_text(const Interval& keys) {
-  std::string out(keys.key);
-  if (keys.single()) return out;
-  return "[" + out + ", " + (keys.endless() ? "end" : std::string(keys.end)) + ")";
-}
-
-}  // namespace
 
 Report finding(const Journal& journal, std::string_view property, std::string_view topic,
                std::vector<std::uint32_t> witness, std::string sentence) {
@@ -49,35 +41,21 @@ Report undecided(std::string_view property, std::string sentence) {
 
 std::string at_revision(std::int64_t revision) { return "revision " + std::to_string(revision); }
 
-std::string request_text(const KvRequest& request) {
-  switch (request.kind) {
-    case RequestKind::kPut:
-      return "put(" + interval_text(request.keys) + ", " + to_text(request.value) + ")";
-    case RequestKind::kRange: {
-      std::string out = "range(" + interval_text(request.keys);
-      if (request.revision != 0) out += " at " + at_revision(request.revision);
-      return out + ")";
-    }
-    case RequestKind::kDelete: return "delete(" + interval_text(request.keys) + ")";
-    case RequestKind::kTxn: break;
-  }
-  std::string out = "txn(" + std::to_string(request.compares.size()) + " compares";
-  for (const KvRequest& inner : request.then) out += ", " + request_text(inner);
-  if (!request.otherwise.empty()) out += " else";
-  for (const KvRequest& inner : request.otherwise) out += ", " + request_text(inner);
-  return out + ")";
-}
+std::string request_text(const KvRequest& request) { return kv_request_text(to_value(request)); }
 
 std::string who(const Journal& journal, std::uint32_t index) {
   const Operation& op = journal.operation(index);
-  const std::string by = " by c" + std::to_string(op.process);
-  if (op.function == Function::kKv) return request_text(parse_request(op.arguments[0])) + by;
-  if (op.function == Function::kWatch) {
-    const Value::List& list = op.arguments[0].list();
-    const Interval keys{list[1].text(), list[2].is_nil() ? "" : list[2].text()};
-    return "watch(" + interval_text(keys) + ")" + by;
+  // A long transaction would bury the sentence. The witness lists it under its number.
+  constexpr std::size_t kTxnTextMax = 100;
+  if (const std::string call = call_text(op);
+      call.starts_with("txn(") && call.size() > kTxnTextMax) {
+    return "txn #" + std::to_string(index) + " by c" + std::to_string(op.process);
   }
-  return client_text(op);
+  if (op.function != Function::kWatch) return client_text(op);
+  // A sentence names the options of a watch where they matter.
+  const Value::List& watch = op.arguments[0].list();
+  return kv_request_text(Value::List(watch.begin(), watch.begin() + 3)) + " by c" +
+         std::to_string(op.process);
 }
 
 }  // namespace plumbline::checker::mvcc

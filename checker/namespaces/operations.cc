@@ -54,7 +54,7 @@ Report finding(const History& history, std::string_view property, std::string_vi
   const TimeText time{witness.front()->invoked_at, witness.back()->invoked_at};
   for (const Operation* const op : witness) {
     report.sentence += (op == witness.front() ? ": " : "; ") + client_text(*op) + " at " +
-                       time(op->invoked_at) + " (" + answer_text(*op) + ")";
+                       time(op->invoked_at, *op) + " (" + answer_text(*op) + ")";
     report.witness.push_back(static_cast<std::uint32_t>(op - history.operations.data()));
     if (op->outcome == Outcome::kOk) report.to = std::max(report.to, op->returned_at);
   }

@@ -28,7 +28,7 @@ const Value& seen_by(const Request* reader) { return *shown_value(*reader->opera
 
 std::string saw(const Request* reader) {
   const TimeText time{reader->invoked_at};
-  return who(reader) + ", called at " + time(reader->invoked_at) + ", saw " +
+  return who(reader) + ", called at " + time(reader->invoked_at, *reader->operation) + ", saw " +
          to_text(seen_by(reader));
 }
 
@@ -69,7 +69,8 @@ Report earliest(std::string_view property, std::string_view topic, std::span<con
     if (!best || found->reader->returned_at < best->reader->returned_at) best = std::move(found);
   }
   if (!best) return report;
-  const std::string key = "key " + best->reader->operation->key + " ";
+  const Text& name = best->reader->operation->key;
+  const std::string key = name.empty() ? "the history " : "key " + name + " ";
   if (best->is_stale) return report_of(report, *best, "stale-read", key + "had a stale read");
   return report_of(report, *best, topic, key + accusation);
 }
@@ -101,8 +102,9 @@ std::optional<Finding> seen_although_failed(const KeyTokens& key) {
       if (use.asked > 0 || use.failed == nullptr) continue;
       const std::int64_t failed_at = use.failed->returned_at;
       return Finding{reader.request, use.failed,
-                     who(use.failed) + " definitely failed at " + TimeText{failed_at}(failed_at) +
-                         ", and " + saw(reader.request)};
+                     who(use.failed) + " definitely failed at " +
+                         TimeText{failed_at}(failed_at, *use.failed->operation) + ", and " +
+                         saw(reader.request)};
     }
   }
   return std::nullopt;
@@ -119,8 +121,10 @@ std::optional<Finding> not_seen_although_answered(const KeyTokens& key) {
       const TimeText time{append.request->returned_at, reader.request->invoked_at};
       return Finding{
           reader.request, append.request,
-          who(append.request) + " returned at " + time(append.request->returned_at) + ", and " +
-              who(reader.request) + ", called at " + time(reader.request->invoked_at) + ", saw " +
+          who(append.request) + " returned at " +
+              time(append.request->returned_at, *append.request->operation) + ", and " +
+              who(reader.request) + ", called at " +
+              time(reader.request->invoked_at, *reader.request->operation) + ", saw " +
               to_text(seen_by(reader.request)),
           std::any_of(&reader, key.readers.data() + key.readers.size(), [&](const Reader& later) {
             return std::ranges::count(later.tokens, append.token) != 0;

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "checker/history/store_text.h"
 #include "checker/history/text.h"
 
 namespace plumbline::checker::txn {
@@ -25,6 +26,21 @@ Cycle rotated(Cycle cycle) {
   return cycle;
 }
 
+std::string bare_key(const Key& key) {
+  const std::string text = to_text(*key.name);
+  return key.name->is_string() && text.back() == '"' ? text.substr(1, text.size() - 2) : text;
+}
+
+std::string edge_name(EdgeKind kind) {
+  switch (kind) {
+    case EdgeKind::kWw: return "ww";
+    case EdgeKind::kWr: return "wr";
+    case EdgeKind::kRw: return "rw";
+    case EdgeKind::kSession: return "session";
+    default: return "real time";
+  }
+}
+
 std::string step_text(const Step& step, const Key& key, const std::string& name) {
   if (step.reads()) return "read " + to_text(*step.value) + " of " + name;
   return (key.is_list() ? "append " : "write ") + to_text(*step.value) + " to " + name;
@@ -37,7 +53,7 @@ Report Explainer::report(const Finding& finding) const {
   report.verdict = Verdict::kInvalid;
   report.topic = name_of(finding.anomaly);
   report.sentence = sentence(finding);
-  if (finding.key != kNone) report.key = key_text(finding.key);
+  if (finding.key != kNone) report.key = bare_key(compiled_.keys[finding.key]);
   std::vector<std::uint32_t> involved = finding.transactions;
   const Cycle cycle = rotated(finding.cycle);
   for (const Hop& hop : cycle) involved.push_back(hop.from);
@@ -47,6 +63,11 @@ Report Explainer::report(const Finding& finding) const {
     }
   }
   report.argument = argument(finding, cycle);
+  for (const Hop& hop : cycle) {
+    report.cycle.push_back({compiled_.transactions[hop.from].index,
+                            compiled_.transactions[hop.to].index, edge_name(hop.kind),
+                            why(hop, [this](std::uint32_t txn) { return index_name(txn); })});
+  }
   std::sort(involved.begin(), involved.end());
   involved.erase(std::unique(involved.begin(), involved.end()), involved.end());
   report.from = kNever;
@@ -100,8 +121,8 @@ std::size_t Explainer::order_of(const Hop& hop) const {
 std::string Explainer::order_text(const Versions::Order& order, const Name& name) const {
   const Element& newer = element(order.newer);
   const std::string then = state_text(order.newer);
-  std::string out = "key " + key_text(newer.key) + " had " + state_text(order.older) + " before " +
-                    then + " because ";
+  std::string out = "key " + bare_key(compiled_.keys[newer.key]) + " had " +
+                    state_text(order.older) + " before " + then + " because ";
   for (const Hop& hop : order.path) out += why(hop, name) + ", ";
   const std::uint32_t last = order.path.back().to;
   return out + "and " + name(last) +
@@ -271,8 +292,11 @@ std::string Explainer::why_realtime(const Hop& hop, const Name& name) const {
   const std::int64_t returned = compiled_.transactions[hop.from].returned_at;
   const std::int64_t called = compiled_.transactions[hop.to].invoked_at;
   const TimeText time{returned, called};
-  return name(hop.from) + " returned at " + time(returned) + ", before " + name(hop.to) +
-         " was called at " + time(called);
+  const auto op = [&](std::uint32_t txn) -> const Operation& {
+    return history_.operations[compiled_.transactions[txn].index];
+  };
+  return name(hop.from) + " returned at " + time(returned, op(hop.from)) + ", before " +
+         name(hop.to) + " was called at " + time(called, op(hop.to));
 }
 
 std::vector<Versions::Read> Explainer::reads_of(std::uint32_t transaction) const {
@@ -285,9 +309,7 @@ std::vector<Versions::Read> Explainer::reads_of(std::uint32_t transaction) const
 }
 
 std::string Explainer::key_text(std::uint32_t key) const {
-  const Value& name = *compiled_.keys[key].name;
-  const std::string text = to_text(name);
-  return name.is_string() && text.back() == '"' ? text.substr(1, text.size() - 2) : text;
+  return step_key_text(*compiled_.keys[key].name);
 }
 
 std::string Explainer::state_text(std::uint32_t version) const {

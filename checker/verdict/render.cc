@@ -6,6 +6,7 @@
 #include "checker/history/text.h"
 #include "checker/history/utf8.h"
 #include "checker/verdict/loss.h"
+#include "checker/verdict/valid_prefix.h"
 #include "checker/verdict/wrap.h"
 
 namespace plumbline::checker {
@@ -13,6 +14,8 @@ namespace {
 
 constexpr std::size_t kUndecidedShown = 6;
 constexpr std::size_t kOrdersShown = 12;
+constexpr std::size_t kLastStepsShown = 5;
+constexpr std::size_t kColumnMax = 60;  // A longer operation does not widen the other rows.
 
 struct Row {
   std::string index, client, called, returned, call, answer;
@@ -30,7 +33,7 @@ std::size_t widest(const std::vector<Row>& rows, std::string Row::*column) {
 
 std::string laid_out(std::vector<Row> rows) {
   for (auto column : {&Row::index, &Row::client, &Row::called, &Row::returned, &Row::call}) {
-    const std::size_t width = widest(rows, column);
+    const std::size_t width = std::min(widest(rows, column), kColumnMax);
     for (Row& row : rows) pad(row.*column, width);
   }
   std::string out;
@@ -55,8 +58,8 @@ std::string witness_table(const std::vector<std::uint64_t>& witness, const Histo
   for (std::size_t i = 0; i < rows.size(); ++i) {
     const Operation& op = *operations[i];
     rows[i].client = "c" + std::to_string(op.process);
-    rows[i].called = time(op.invoked_at);
-    rows[i].returned = time(op.returned_at);
+    rows[i].called = time(op.invoked_at, op);
+    rows[i].returned = time(op.returned_at, op);
     rows[i].call = with_controls_escaped(call_text(op));
     rows[i].answer = "-> " + answer_text(op);
     if (!op.note().empty()) rows[i].answer += " (" + op.note() + ")";
@@ -104,6 +107,25 @@ std::string orders_text(const std::vector<OrderTried>& orders) {
   return out + "      and " + std::to_string(orders.size() - shown) + " more\n";
 }
 
+std::string valid_order_text(const ValidOrder& order) {
+  std::string line = order_title(order) + " has " + order_share(order);
+  const std::size_t first = order.steps.size() - std::min(order.steps.size(), kLastStepsShown);
+  if (!order.steps.empty()) line += first > 0 ? ": ..." : ":";
+  for (std::size_t i = first; i < order.steps.size(); ++i) {
+    line += " #" + std::to_string(order.steps[i].operation);
+  }
+  std::string out =
+      wrapped(line, 4, 2) + wrapped("it stops at the state " + order.last_state(), 6, 2);
+  // The sentence of the report already has the reason of a replay.
+  if (order.by_revision) return out;
+  for (std::size_t i = 0; i < order.refused.size() && i < kOrdersShown; ++i) {
+    const ValidOrder::Step& next = order.refused[i];
+    out += wrapped("#" + std::to_string(next.operation) + " cannot follow: " + next.text, 6, 2);
+  }
+  if (order.refused.size() <= kOrdersShown) return out;
+  return out + "      and " + std::to_string(order.refused.size() - kOrdersShown) + " more\n";
+}
+
 std::string listed(const std::vector<std::string>& names) {
   std::string out;
   for (const std::string& name : names) out += (out.empty() ? "" : ", ") + name;
@@ -142,11 +164,16 @@ std::string render_text(const Report& report, const History& history) {
   out += name_of(report.verdict);
   out += "  " + report.property;
   if (!report.key.empty()) out += " of key " + with_controls_escaped(report.key);
-  out += " (" + std::to_string(report.steps) + " steps)\n";
+  out += " (" + count_text(report.steps, "step") + ")\n";
   if (!report.sentence.empty()) out += wrapped(report.sentence, 4);
   if (!report.witness.empty()) out += witness_table(report.witness, history);
   out += argument_text(report);
   if (!report.orders.empty()) out += orders_text(report.orders);
+  // If the witness is the whole object, its orders have said it all.
+  if (report.valid_order &&
+      (report.orders.empty() || report.valid_order->answered > report.witness.size())) {
+    out += valid_order_text(*report.valid_order);
+  }
   out += consistency_text(report);
   if (!report.undecided.empty()) out += undecided_text(report);
   return out + topic_text(report);
@@ -154,8 +181,11 @@ std::string render_text(const Report& report, const History& history) {
 
 std::string render_text(const CheckResult& result, const History& history) {
   std::string out(name_of(result.verdict));
-  out += ": " + std::to_string(result.operations) + " operations on " +
-         std::to_string(result.keys) + (result.keys == 1 ? " key" : " keys");
+  out += ": " + count_text(result.operations, "operation");
+  const bool names_keys = std::ranges::any_of(history.operations, [](const Operation& op) {
+    return !op.key.empty() || op.function == Function::kTxn || op.function == Function::kKv;
+  });
+  if (result.keys > (names_keys ? 0U : 1U)) out += " on " + count_text(result.keys, "key");
   if (!result.model.empty()) out += ", model " + result.model;
   if (find_loss(result.reports) != nullptr) out += "; " + std::string(kLossHeadline);
   out += "\n";

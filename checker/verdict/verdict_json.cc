@@ -15,9 +15,14 @@ constexpr std::int64_t kVersion = 1;
 constexpr std::array<std::string_view, 3> kVerdicts = {"valid", "unknown", "invalid"};
 constexpr std::array<std::string_view, 6> kResultMembers = {
     "plumbline_verdict", "verdict", "model", "operations", "keys", "reports"};
-constexpr std::array<std::string_view, 14> kReportMembers = {
-    "verdict", "property", "key",   "topic",  "sentence",  "argument",       "witness",
-    "from",    "to",       "steps", "orders", "ruled_out", "still_possible", "undecided"};
+constexpr std::array<std::string_view, 16> kReportMembers = {
+    "verdict",        "property",  "key",   "topic",      "sentence", "argument",
+    "witness",        "from",      "to",    "steps",      "orders",   "ruled_out",
+    "still_possible", "undecided", "cycle", "valid_order"};
+constexpr std::array<std::string_view, 4> kEdgeMembers = {"from", "to", "kind", "why"};
+constexpr std::array<std::string_view, 7> kValidOrderMembers = {
+    "kind", "placed", "answered", "omitted", "start", "steps", "refused"};
+constexpr std::array<std::string_view, 3> kValidOrderKinds = {"some", "longest", "by-revision"};
 constexpr std::array<std::string_view, 4> kOrderMembers = {"order", "fails_at", "why",
                                                            "stands_for"};
 
@@ -36,7 +41,33 @@ Json to_json(const OrderTried& tried) {
   return json;
 }
 
+Json steps_to_json(const std::vector<ValidOrder::Step>& steps) {
+  Json list = Json::array();
+  for (const auto& step : steps)
+    list.push_back(Json::array({step.operation, bytes_to_json(step.text)}));
+  return list;
+}
+
+Json to_json(const ValidOrder& order) {
+  Json json;
+  json["kind"] = kValidOrderKinds[order.by_revision ? 2 : order.longest ? 1 : 0];
+  json["placed"] = order.placed;
+  json["answered"] = order.answered;
+  json["omitted"] = order.omitted;
+  json["start"] = bytes_to_json(order.start);
+  json["steps"] = steps_to_json(order.steps);
+  json["refused"] = steps_to_json(order.refused);
+  return json;
+}
+
 void add_reasons(Json& json, const Report& report) {
+  for (const CycleEdge& edge : report.cycle) {
+    json["cycle"].push_back({{"from", edge.from},
+                             {"to", edge.to},
+                             {"kind", bytes_to_json(edge.kind)},
+                             {"why", bytes_to_json(edge.why)}});
+  }
+  if (report.valid_order) json["valid_order"] = to_json(*report.valid_order);
   if (!report.argument.empty()) json["argument"] = lines_to_json(report.argument);
   for (const OrderTried& tried : report.orders) json["orders"].push_back(to_json(tried));
   if (!report.ruled_out.empty()) json["ruled_out"] = lines_to_json(report.ruled_out);
@@ -124,7 +155,54 @@ std::vector<OrderTried> read_orders_if_any(LineJson& json) {
   return orders;
 }
 
+std::vector<CycleEdge> read_cycle(LineJson& json) {
+  std::vector<CycleEdge> cycle;
+  for (LineJson& edge : json.objects("cycle")) {
+    edge.expect_only(kEdgeMembers);
+    cycle.push_back(
+        {read_count(edge, "from"), read_count(edge, "to"), edge.bytes("kind"), edge.bytes("why")});
+    if (!edge.fault().empty()) json.blame("cycle: " + edge.fault());
+  }
+  return cycle;
+}
+
+std::vector<ValidOrder::Step> read_steps(LineJson& json, std::string_view name) {
+  std::vector<ValidOrder::Step> steps;
+  for (const Value& step : json.values(name)) {
+    if (!step.is_list() || step.list().size() != 2 || !step.list()[0].is_int() ||
+        step.list()[0].number() < 0 || !step.list()[1].is_string()) {
+      json.blame("member '" + std::string(name) + "' must be a list of [index, text]");
+      break;
+    }
+    steps.push_back(
+        {static_cast<std::uint64_t>(step.list()[0].number()), std::string(step.list()[1].text())});
+  }
+  return steps;
+}
+
+ValidOrder read_valid_order(LineJson& report) {
+  LineJson json = report.object("valid_order");
+  json.expect_only(kValidOrderMembers);
+  ValidOrder order;
+  const std::string kind = json.bytes("kind");
+  order.longest = kind == kValidOrderKinds[1];
+  order.by_revision = kind == kValidOrderKinds[2];
+  if (!order.longest && !order.by_revision && kind != kValidOrderKinds[0]) {
+    json.blame(unknown_name("kind", kind, kValidOrderKinds));
+  }
+  order.placed = read_count(json, "placed");
+  order.answered = read_count(json, "answered");
+  order.omitted = read_count(json, "omitted");
+  order.start = json.bytes("start");
+  order.steps = read_steps(json, "steps");
+  order.refused = read_steps(json, "refused");
+  if (!json.fault().empty()) report.blame("valid_order: " + json.fault());
+  return order;
+}
+
 void read_reasons(LineJson& json, Report& report) {
+  if (json.has("cycle")) report.cycle = read_cycle(json);
+  if (json.has("valid_order")) report.valid_order = read_valid_order(json);
   report.topic = json.bytes_if_any("topic");
   report.argument = read_lines_if_any(json, "argument");
   report.orders = read_orders_if_any(json);

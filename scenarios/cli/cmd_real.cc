@@ -15,6 +15,7 @@
 #include "real/harness/real_run.h"
 #include "reports/first_writes.h"
 #include "reports/terminal.h"
+#include "reports/text.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/possible_faults.h"
 #include "scenarios/cli/suite_files.h"
@@ -303,7 +304,7 @@ void RealJob::print(const RunResult& result, std::optional<std::uint64_t> leader
   std::printf("%s\nrun: %s\n", pace_text(result, leader_changes).c_str(), directory_.c_str());
   const bool good = result.verdict == RunVerdict::kPass;
   if (!good) std::printf("check again: %s\n", replay().c_str());
-  const std::string page = good ? std::string() : write_run_page(directory_.string());
+  const std::string page = write_run_page(directory_.string());
   if (!page.empty()) std::printf("report: %s\n", page.c_str());
   std::printf("%s\n", verdict_text(result).c_str());
 }
@@ -312,7 +313,7 @@ Exit RealJob::run(const FaultDemands& demands) {
   const Scenario& scenario = request_.scenario;
   if (arguments_.format != "json") {
     const std::string where = targets_.empty()
-                                  ? std::to_string(scenario.cluster.nodes.low) + " processes"
+                                  ? reports::counted(scenario.cluster.nodes.low, "process")
                                   : "against " + arguments_.target.front();
     const std::int64_t seconds =
         arguments_.duration != 0 ? arguments_.duration : scenario.duration_ms / 1000;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "checker/history/text.h"
 #include "scenarios/run/first_writes.h"
 #include "scenarios/run/sim_run.h"
 #include "scenarios/run/stuck.h"
@@ -125,8 +126,9 @@ std::string SimRun::stuck_clients() const {
         [&](const checker::Operation& operation) { return operation.process == slot.id; });
     if (last != history.operations.rend() && last->returned_at == checker::kNever) {
       what += ", waiting since " + seconds_text(TrueTime{last->invoked_at}) +
-              " for the answer to " + std::string(last->name()) + " of key " +
-              std::string(last->key);
+              " for the answer to " +
+              (last->key.empty() ? checker::call_text(*last)
+                                 : std::string(last->name()) + " of key " + last->key);
     }
     what += ")";
   }

@@ -131,7 +131,7 @@ TEST(HistoryFormat, AWriterThatNeverFinishedLeavesATruncatedFile) {
     ASSERT_FALSE(read.ok());
     EXPECT_EQ(read.problem().kind, Problem::Kind::kTruncated);
     EXPECT_EQ(read.problem().text(),
-              path + ":2: truncated: the trailer is missing (1 operations, 1 of them open)");
+              path + ":2: truncated: the trailer is missing (1 operation, 1 of them open)");
   }
   std::filesystem::remove(path);
 }

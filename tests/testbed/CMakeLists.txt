@@ -21,6 +21,11 @@ add_test(NAME testbed_verdicts
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
 plumbline_release_only(testbed_verdicts)
 
+add_test(NAME testbed_figures
+  COMMAND ${Python3_EXECUTABLE} -B figures_test.py $<TARGET_FILE:plumbline>
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+plumbline_release_only(testbed_figures)
+
 add_test(NAME testbed_explorer
   COMMAND ${Python3_EXECUTABLE} -B explorer_test.py $<TARGET_FILE:lock-service>
     $<TARGET_FILE:plumbline>

@@ -19,11 +19,16 @@ inline std::string problem_of(const std::string& text, LoadOptions options = {})
   return history.ok() ? "no problem" : history.problem().text();
 }
 
-// "c1 write(, 7) [3..9] ok", times in nanoseconds.
+// Every member as it was loaded, an empty key too: "c1 write(, 7) [3..9] ok", times in nanoseconds.
 inline std::string line_of(const Operation& op) {
   const std::string end = op.returned_at == kNever ? "" : std::to_string(op.returned_at);
-  return "c" + std::to_string(op.process) + " " + call_text(op) + " [" +
-         std::to_string(op.invoked_at) + ".." + end + "] " + answer_text(op);
+  std::string line = "c" + std::to_string(op.process) + " " + std::string(op.name()) + "(" + op.key;
+  for (const Value& argument : op.arguments) line += ", " + to_text(argument);
+  line += ") [" + std::to_string(op.invoked_at) + ".." + end + "] ";
+  if (op.results.empty()) line += name_of(op.outcome);
+  for (const Value& result : op.results)
+    line += (&result == op.results.begin() ? "" : ", ") + to_text(result);
+  return op.revision ? line + ", at revision " + std::to_string(*op.revision) : line;
 }
 
 // The operations of a history a line each, or its problem.

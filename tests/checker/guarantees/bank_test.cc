@@ -47,7 +47,8 @@ TEST(Bank, SaysWhichReadFirstShowsAWrongTotalAndByHowMuch) {
       reports, "wrong-total",
       "the bank is wrong because in the answer to read() by c4, called at 0.055 s, its balances "
       "add up to 7 instead of 10, 3 too little; read() by c1, returned at 0.020 s, was the last "
-      "correct one; transfer(, 0, 1, 3) by c2, called at 0.030 s, moves exactly this amount",
+      "correct one; transfer(3 from account 0 to 1) by c2, called at 0.030 s, moves exactly this "
+      "amount",
       {0, 1, 4});
 }
 

@@ -58,10 +58,9 @@ TEST(LongFork, TwoReadersMayNotDisagree) {
   read(h, 4, {{"y", 1}, {"x", kAbsent}}, 25);
   expect_violation(
       reports_of("long-fork", h), "long-fork",
-      "no order of the writes of keys \"x\" and \"y\" explains two reads because txn(, [\"r\", "
-      "\"x\", nil], [\"r\", \"y\", nil]) by c3, called at 0.020 s, saw \"x\" but not \"y\", and "
-      "txn(, [\"r\", \"y\", nil], [\"r\", \"x\", nil]) by c4, called at 0.025 s, saw \"y\" but not "
-      "\"x\"",
+      "no order of the writes of keys \"x\" and \"y\" explains two reads because "
+      "txn(read(x) = 1, read(y) = nil) by c3, called at 0.020 s, saw \"x\" but not \"y\", and "
+      "txn(read(y) = 1, read(x) = nil) by c4, called at 0.025 s, saw \"y\" but not \"x\"",
       {0, 1, 2, 3});
 }
 
@@ -83,8 +82,8 @@ TEST(LongFork, IsUnknownIfAKeyHasTwoValues) {
   written(written_twice, 1, "x", 20);
   EXPECT_EQ(verdict_of("long-fork", written_twice), Verdict::kUnknown);
   EXPECT_EQ(reports_of("long-fork", written_twice)[0].sentence,
-            "not judged because each key must be written once, but for key \"x\" txn(, [\"w\", "
-            "\"x\", 1]) by c1, called at 0.000 s, and txn(, [\"w\", \"x\", 1]) by c1, called at "
+            "not judged because each key must be written once, but for key \"x\" "
+            "txn(write(x, 1)) by c1, called at 0.000 s, and txn(write(x, 1)) by c1, called at "
             "0.020 s, both write it");
   HistoryBuilder seen_twice;
   read(seen_twice, 1, {{"x", 1}}, 0);

@@ -37,10 +37,10 @@ TEST(Leases, DoNotEndBeforeTheirTime) {
   EXPECT_EQ(report_of(ended(1010), "mvcc-replay").verdict, Verdict::kValid);
   const Report early = report_of(ended(500), "lease-never-early");
   EXPECT_EQ(early.topic, "lease-ended-early");
-  EXPECT_EQ(
-      early.sentence,
-      "lease 7 ended early because lease-grant(, 7, 1) by c1, called at 0.010 s, kept it until at "
-      "least 1.010 s, but revision 4 deleted its keys, as range(a) by c2 showed at 0.505 s");
+  EXPECT_EQ(early.sentence,
+            "lease 7 ended early because lease-grant(lease 7, ttl 1 s) by c1, called at 0.010 s, "
+            "kept it until at "
+            "least 1.010 s, but revision 4 deleted its keys, as range(a) by c2 showed at 0.505 s");
   EXPECT_EQ(early.witness, (std::vector<std::uint64_t>{0, 3}));
 
   MvccOptions drifting;
@@ -65,10 +65,11 @@ TEST(Leases, DoNotLiveForEver) {
   options.lease_bound_ns = 500 * B::kMs;
   const Report report = report_of(h, "lease-not-for-ever", options);
   EXPECT_EQ(report.topic, "lease-for-ever");
-  EXPECT_EQ(report.sentence,
-            "lease 7 outlived its time because lease-grant(, 7, 1) by c1 kept it until at most "
-            "1.015 s, and range(a) by c2, called at 3.000 s, was answered at revision 3, where "
-            "\"a\" = 1 of revision 2 was still attached to it");
+  EXPECT_EQ(
+      report.sentence,
+      "lease 7 outlived its time because lease-grant(lease 7, ttl 1 s) by c1 kept it until at most "
+      "1.015 s, and range(a) by c2, called at 3.000 s, was answered at revision 3, where "
+      "\"a\" = 1 of revision 2 was still attached to it");
 }
 
 TEST(Leases, StayEnded) {
@@ -83,8 +84,8 @@ TEST(Leases, StayEnded) {
   const Report report = report_of(bad, "lease-stays-ended");
   EXPECT_EQ(report.topic, "lease-lives-on");
   EXPECT_EQ(report.sentence,
-            "lease 7 was used after its end because lease-revoke(, 7) by c1 showed its end at "
-            "0.110 s; lease-keep-alive(, 7) by c2, called at 0.120 s, extended it");
+            "lease 7 was used after its end because lease-revoke(7) by c1 showed its end at "
+            "0.110 s; lease-keep-alive(7) by c2, called at 0.120 s, extended it");
 }
 
 TEST(Leases, EndWithAllTheirKeysAtOnce) {
@@ -112,7 +113,7 @@ TEST(Leases, TakeTheirKeysWithThem) {
   const Report report = report_of(h, "mvcc-replay");
   EXPECT_EQ(report.topic, "lease-keys-left");
   EXPECT_EQ(report.sentence,
-            "lease-revoke(, 7) by c1 was answered at revision 3, where 2 of the keys of lease 7 "
+            "lease-revoke(7) by c1 was answered at revision 3, where 2 of the keys of lease 7 "
             "still existed");
 }
 

@@ -284,7 +284,7 @@ TEST(Mvcc, CompactedReadsFailAndNoOthers) {
   refused.request(2, range("a", "", {option("revision", 2)}), 40)
       .ok(45, {list_of({"error", "compacted"})});
   EXPECT_EQ(report_of(refused).sentence,
-            "range(a at revision 2) by c2 was refused because its revision is compacted, but no "
+            "range(a, at revision 2) by c2 was refused because its revision is compacted, but no "
             "client had called a compaction above revision 2");
   B future;
   future.put_ok(1, "a", 1, 10, 2);

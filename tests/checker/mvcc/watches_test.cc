@@ -248,7 +248,7 @@ TEST(Watches, ARevisionIsNotSplitUnlessItIsInFragments) {
   EXPECT_EQ(split.topic, "watch-split");
   EXPECT_EQ(split.sentence,
             "watch([a, z)) by c2 reported the changes of revision 2 in two responses that are not "
-            "marked as fragments; txn(0 compares, put(a, 1), put(b, 2)) by c1 made revision 2");
+            "marked as fragments; txn(put(a, 1), put(b, 2)) by c1 made revision 2");
 }
 
 TEST(Watches, ACompactedStartIsRefusedWithTheRevision) {

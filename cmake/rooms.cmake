@@ -183,14 +183,15 @@ endfunction()
 # current folder. It returns the descriptors of these files, which are relative to network/.
 function(plumbline_descriptors name function)
   file(RELATIVE_PATH header ${plumbline_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/descriptors.h)
-  set(script ${plumbline_SOURCE_DIR}/cmake/descriptors.cmake)
+  set(script ${plumbline_SOURCE_DIR}/cmake/embed.cmake)
   set(protos ${ARGN})
   list(TRANSFORM protos PREPEND ${plumbline_SOURCE_DIR}/network/)
   list(TRANSFORM protos APPEND .proto)
   add_custom_command(OUTPUT descriptors.cc
     COMMAND protobuf::protoc --proto_path=${plumbline_SOURCE_DIR}
       --descriptor_set_out=descriptors.bin ${protos}
-    COMMAND ${CMAKE_COMMAND} -DHEADER=${header} -DFUNCTION=${function} -P ${script}
+    COMMAND ${CMAKE_COMMAND} -DHEADER=${header} -DFUNCTION=${function}
+      -DINPUTS=descriptors.bin -DOUTPUT=descriptors.cc -P ${script}
     DEPENDS ${protos} ${script} VERBATIM)
   add_library(${name} STATIC ${CMAKE_CURRENT_BINARY_DIR}/descriptors.cc)
   target_link_libraries(${name} PUBLIC plumbline_flags)

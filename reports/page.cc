@@ -27,6 +27,9 @@ main{max-width:76rem;margin:0 auto;padding:1rem}
 h1{font-size:1.5rem;margin:.3rem 0;overflow-wrap:anywhere}
 h2{font-size:1.2rem;margin:2rem 0 .6rem;border-bottom:1px solid var(--line)}
 h3{font-size:1.02rem;margin:1.2rem 0 .3rem;overflow-wrap:anywhere}
+.fold{border-bottom:1px solid var(--line);padding:.4rem 0}
+.fold>summary{cursor:pointer}
+.fold>summary h2{display:inline;border:0;font-size:1.05rem}
 code,pre,.mono{font-family:ui-monospace,"Liberation Mono",monospace;font-size:.9em}
 a{color:var(--blue)}
 .strip{border-left:.6rem solid var(--dim);background:var(--box);padding:.7rem 1rem}
@@ -133,24 +136,13 @@ theme.addEventListener("click",()=>{
 window.matchMedia("(prefers-color-scheme: dark)").addEventListener("change",nameTheme);
 nameTheme();
 window.addEventListener("beforeprint",()=>all("details").forEach(part=>{part.open=true;}));
-all("[data-zoom]").forEach(box=>{
-  const svg=box.parentElement.querySelector("svg");
-  const wide=svg.width.baseVal.value,high=svg.height.baseVal.value;
-  let scale=1;
-  all("button",box).forEach(button=>button.addEventListener("click",()=>{
-    const factor=Number(button.dataset.factor);
-    scale=factor===0?1:Math.min(8,Math.max(0.25,scale*factor));
-    svg.setAttribute("width",wide*scale);svg.setAttribute("height",high*scale);
-    say("Zoom "+Math.round(scale*100)+" %");
-  }));
-});
 )js";
 
-std::string policy() {
+std::string policy(std::string_view style, std::string_view script) {
   return fmt::format(
       "default-src 'none'; style-src 'sha256-{}'; script-src 'sha256-{}'; img-src data:; "
       "base-uri 'none'; form-action 'none'",
-      sha256_base64(kStyle), sha256_base64(kScript));
+      sha256_base64(style), sha256_base64(script));
 }
 
 std::string identifier(std::string_view caption) {
@@ -175,19 +167,26 @@ std::string_view page_script() { return kScript; }
 std::string_view page_style() { return kStyle; }
 
 std::string whole_page(std::string_view title, std::string_view body_html) {
+  return whole_page(title, body_html, "", "");
+}
+
+std::string whole_page(std::string_view title, std::string_view body_html,
+                       std::string_view more_style, std::string_view more_script) {
+  const std::string style = std::string(kStyle).append(more_style);
+  const std::string script = std::string(kScript).append(more_script);
   std::string out = fmt::format(
       "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
       "<meta http-equiv=\"Content-Security-Policy\" content=\"{}\">\n"
       "<meta name=\"viewport\" content=\"width=device-width,initial-scale=1\">\n"
       "<link rel=\"icon\" href=\"data:,\">\n<title>{}</title>\n<style>",
-      policy(), markup(title));
-  out += kStyle;
+      policy(style, script), markup(title));
+  out += style;
   out +=
       "</style>\n</head>\n<body>\n<button type=\"button\" id=\"theme\" class=\"theme\" "
       "data-script hidden>dark</button>\n<main>\n";
   out += body_html;
   out += "</main>\n<p id=\"said\" class=\"dim\" role=\"status\"></p>\n<script>";
-  out += kScript;
+  out += script;
   out += "</script>\n</body>\n</html>\n";
   return out;
 }
@@ -206,6 +205,13 @@ std::string section(std::string_view id, std::string_view heading, std::string_v
   return fmt::format("<section id=\"{0}\" aria-labelledby=\"h-{0}\">\n<h2 id=\"h-{0}\">{1}</h2>\n",
                      id, markup(heading)) +
          std::string(html) + "</section>\n";
+}
+
+std::string folded_section(std::string_view id, std::string_view heading, std::string_view html) {
+  return fmt::format(
+      "<section id=\"{0}\" aria-labelledby=\"h-{0}\">\n<details class=\"fold\"><summary>"
+      "<h2 id=\"h-{0}\">{1}</h2></summary>\n{2}</details>\n</section>\n",
+      id, markup(heading), html);
 }
 
 std::string command_box(std::string_view command) {

@@ -11,11 +11,14 @@ namespace plumbline::reports {
 
 // The parts that every HTML report is built of. A report is one file: it opens from file://, from
 // an e-mail or from the artefacts of a CI server, makes no request (its own content security
-// policy forbids any), and says everything without its script, which only filters, zooms and
+// policy forbids any), and says everything without its script, which only filters, draws and
 // copies. Parameters called `html` are inserted as they are; all others are escaped.
 
 // A whole document. `body_html` are the sections inside <main>.
 std::string whole_page(std::string_view title, std::string_view body_html);
+// The same, with additions to the style sheet and to the script.
+std::string whole_page(std::string_view title, std::string_view body_html,
+                       std::string_view more_style, std::string_view more_script);
 // The one inline script of every report, whose hash the policy names.
 std::string_view page_script();
 std::string_view page_style();
@@ -24,6 +27,8 @@ std::string_view page_style();
 std::string verdict_badge(SeedVerdict verdict);
 std::string badge(std::string_view icon, std::string_view word);
 std::string section(std::string_view id, std::string_view heading, std::string_view html);
+// Only its heading shows until the reader opens it.
+std::string folded_section(std::string_view id, std::string_view heading, std::string_view html);
 // A command in a box, with a button that copies it (shown only where the script runs).
 std::string command_box(std::string_view command);
 // The same for a text of many lines.

@@ -120,7 +120,7 @@ void read_history(const std::string& file, RunFiles& run) {
 void read_trace(const std::string& file, RunFiles& run) {
   auto trace = reports::read_trace(file);
   if (!trace) {
-    run.notes.push_back(trace.problem().text());
+    if (!run.is_real()) run.notes.push_back(trace.problem().text());
     return;
   }
   run.trace = std::move(trace.value());

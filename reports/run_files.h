@@ -52,6 +52,8 @@ struct RunFiles {
   std::optional<Why> why;
   std::optional<Death> death;
 
+  // Whether processes ran, and not the simulator. Such a run has no trace.
+  bool is_real() const { return trace_hash == "0000000000000000" && trace.records.empty(); }
   // The first report that is not valid; nullptr if no checker complained.
   const checker::Report* finding() const;
   // When the run ended, as far as the files tell: the last time in any of them.

@@ -10,6 +10,9 @@
 #include "checker/history/text.h"
 #include "checker/verdict/loss.h"
 #include "reports/cycle_figure.h"
+#include "reports/diagram/facts.h"
+#include "reports/diagram/page_files.h"
+#include "reports/diagram/section.h"
 #include "reports/operation_table.h"
 #include "reports/order_figure.h"
 #include "reports/page.h"
@@ -18,7 +21,6 @@
 #include "reports/row_budget.h"
 #include "reports/svg.h"
 #include "reports/text.h"
-#include "reports/timeline.h"
 
 namespace plumbline::reports {
 namespace {
@@ -53,32 +55,15 @@ std::string strip(const RunFiles& run) {
   html += fact("scenario", run.scenario) + fact("seed", run.seed) + fact("plant", run.plant);
   html += fact("window", seconds_text(window.from_ns) + " .. " + seconds_text(window.to_ns));
   if (run.at_ns) html += fact("found at", seconds_text(*run.at_ns));
-  if (run.at_event) html += fact("at event", with_commas(*run.at_event));
-  html += fact("simulated time", seconds_text(run.end_ns()));
+  if (run.at_event && !run.is_real()) html += fact("at event", with_commas(*run.at_event));
+  html += fact(run.is_real() ? "duration" : "simulated time", seconds_text(run.end_ns()));
   html += fact("operations", operation_counts(run.history));
-  html += fact("faults", with_commas(run.faults.size())) + fact("trace hash", run.trace_hash);
+  html += fact("faults", with_commas(run.faults.size()));
+  if (!run.is_real()) html += fact("trace hash", run.trace_hash);
   return html + fact("build", run.build) + "</dl>\n</div>\n" + command_box(run.replay);
 }
 
 // ---- what went wrong ----
-
-std::string span_of(const FaultPeriod& fault) {
-  return seconds_number(fault.start_ns, 3) + " .. " + seconds_number(fault.end_ns, 3) + " s";
-}
-
-// Facts about the world, kept apart from the proof, which needs none of them.
-std::string context(const RunFiles& run) {
-  const TimeWindow window = run.violation_window();
-  std::string items;
-  for (const FaultPeriod& fault : run.faults) {
-    if (!window.overlaps(fault.start_ns, fault.end_ns)) continue;
-    items += fmt::format("<li>{} {} <span class=\"dim\">{}</span>\n", markup(fault.kind),
-                         markup(fault.nodes), span_of(fault));
-  }
-  std::string html = "<h3>Context (not part of the proof)</h3>\n";
-  if (items.empty()) return html + "<p>No fault was active in this part of the run.</p>\n";
-  return html + "<p>Faults active in this part of the run:</p>\n<ul>\n" + items + "</ul>\n";
-}
 
 std::string other_findings(const RunFiles& run) {
   std::string items;
@@ -91,7 +76,8 @@ std::string other_findings(const RunFiles& run) {
   return items.empty() ? "" : "<h3>Other findings</h3>\n<ul>\n" + items + "</ul>\n";
 }
 
-std::string what_went_wrong(const RunFiles& run) {
+std::string what_went_wrong(const RunFiles& run, const Diagram& diagram) {
+  if (run.verdict == SeedVerdict::kPass) return "";
   const checker::Report* finding = run.finding();
   std::string html;
   if (finding != nullptr && finding->sentence != sentence_of(run)) {
@@ -107,44 +93,20 @@ std::string what_went_wrong(const RunFiles& run) {
     html += death_html(*run.death);
   } else {
     html +=
-        "<p>No client operations prove this violation. The trace below shows the run up to "
+        "<p>No client operations prove this violation. The diagram shows the run up to "
         "it.</p>\n";
   }
   const auto ordered = std::ranges::find_if(
       run.reports, [](const checker::Report& report) { return report.valid_order.has_value(); });
   if (ordered != run.reports.end()) html += valid_order_figure(run.history, *ordered);
-  return section("wrong", "What went wrong", html + context(run) + other_findings(run));
+  html += "<h3>Context (not part of the proof)</h3>\n" + faults_before_failure(diagram, run);
+  return section("wrong", "What went wrong", html + other_findings(run));
 }
 
-// ---- figures and tables of the run ----
-
-std::string when(const RunFiles& run) {
-  const TimeWindow shown = shown_window(run);
-  const Timeline timeline = timeline_figure(run, shown);
-  std::string html = timeline_legend() +
-                     "<h3>The whole run</h3>\n<div class=\"scroll\" tabindex=\"0\" "
-                     "role=\"region\" aria-label=\"Figure of the whole run\">\n" +
-                     overview_figure(run, shown) + "</div>\n";
-  html +=
-      fmt::format("<h3>{} .. {}</h3>\n", seconds_text(shown.from_ns), seconds_text(shown.to_ns));
-  if (timeline.drawn < timeline.in_view) {
-    html +=
-        banner(fmt::format("{} of the {} operations in this part are drawn: the witness, then "
-                           "operations on its key, then the nearest others.",
-                           with_commas(timeline.drawn), with_commas(timeline.in_view)));
-  }
-  html +=
-      "<div>\n<p data-zoom data-script hidden>Zoom: <button type=\"button\" "
-      "data-factor=\"1.5\">larger</button> <button type=\"button\" "
-      "data-factor=\"0.667\">smaller</button> <button type=\"button\" "
-      "data-factor=\"0\">reset</button></p>\n"
-      "<div class=\"scroll\" tabindex=\"0\" role=\"region\" aria-label=\"Timeline\">\n" +
-      timeline.svg + "</div>\n</div>\n";
-  return section("timeline", "When it happened", html);
-}
+// ---- tables of the run ----
 
 std::string fault_section(const RunFiles& run) {
-  if (run.faults.empty()) return section("faults", "Faults", "<p>No fault struck.</p>\n");
+  if (run.faults.empty()) return folded_section("faults", "Faults", "<p>No fault struck.</p>\n");
   const TimeWindow window = run.violation_window();
   Table table("Faults that struck", {{"id"},
                                      {"kind"},
@@ -160,7 +122,7 @@ std::string fault_section(const RunFiles& run) {
                seconds_number(fault.start_ns, 3), seconds_number(fault.end_ns, 3),
                markup(fault.amount), active ? "yes" : "no"});
   }
-  return section("faults", "Faults", std::move(table).finish());
+  return folded_section("faults", "Faults", std::move(table).finish());
 }
 
 std::int64_t distance_from(TimeWindow window, std::int64_t from, std::int64_t to) {
@@ -185,7 +147,7 @@ std::string cut_text(std::string_view what, std::size_t shown, std::size_t all, 
 
 std::string operation_section(const RunFiles& run, const RowBudget& budget) {
   const auto& ops = run.history.operations;
-  if (ops.empty()) return section("operations", "Operations", "<p>None.</p>\n");
+  if (ops.empty()) return folded_section("operations", "Operations", "<p>None.</p>\n");
   const checker::Report* finding = run.finding();
   const TimeWindow window = run.violation_window();
   std::set<std::uint64_t> witness;
@@ -209,7 +171,7 @@ std::string operation_section(const RunFiles& run, const RowBudget& budget) {
   Table table("Operations (a triangle marks the witness)", operation_columns(),
               Table::Filter::kBox);
   for (const std::size_t i : choice.rows) table.row(cells(i), witness.contains(i) ? "hit" : "");
-  return section("operations", "Operations", html + std::move(table).finish());
+  return folded_section("operations", "Operations", html + std::move(table).finish());
 }
 
 std::vector<std::string> trace_cells(const Trace& trace, const TraceRecord& record) {
@@ -219,7 +181,7 @@ std::vector<std::string> trace_cells(const Trace& trace, const TraceRecord& reco
 
 std::string trace_section(const RunFiles& run, const RowBudget& budget) {
   const auto& records = run.trace.records;
-  if (records.empty()) return section("trace", "Trace", "<p>There is no trace.</p>\n");
+  if (records.empty()) return "";
   const TimeWindow window = run.violation_window();
   std::vector<RowPlace> places;
   for (const TraceRecord& record : records) {
@@ -249,14 +211,16 @@ std::string trace_section(const RunFiles& run, const RowBudget& budget) {
         "<p><a href=\"#window\">Go to the window of the violation</a>; its records have a bar on "
         "the left.</p>\n";
   }
-  return section("trace", "Trace", html + std::move(table).finish());
+  return folded_section("trace", "Trace", html + std::move(table).finish());
 }
 
 std::string again(const RunFiles& run) {
   std::string html =
-      "<p>The file run.json determines the run completely. The same build replays it "
-      "with the same trace hash.</p>\n" +
-      command_box(run.replay);
+      run.is_real()
+          ? "<p>A real run cannot be replayed, but its history can be checked again.</p>\n"
+          : "<p>The file run.json determines the run completely. The same build replays it "
+            "with the same trace hash.</p>\n";
+  html += command_box(run.replay);
   if (!run.overrides.empty()) {
     Table table("Overridden decisions", {{"decision"}, {"outcome"}});
     for (const auto& [key, value] : run.overrides) table.row({cell(key), cell(value)});
@@ -266,7 +230,7 @@ std::string again(const RunFiles& run) {
     html += "<details><summary>Scenario</summary>\n<pre>" + markup_lines(run.scenario_json) +
             "</pre></details>\n";
   }
-  return section("again", "Reproduce it", html);
+  return folded_section("again", "Reproduce it", html);
 }
 
 RowBudget budget_left(const PageOptions& options, std::size_t used, std::size_t percent) {
@@ -280,19 +244,23 @@ RowBudget budget_left(const PageOptions& options, std::size_t used, std::size_t 
 
 std::string run_page(const RunFiles& run, const PageOptions& options) {
   // The title, the policy and the style sheet come on top of the body.
-  const std::string empty_page = whole_page("", "");
+  const std::string empty_page = whole_page("", "", diagram_style(), diagram_script());
+  const Diagram diagram = diagram_of(run);
   std::string body = strip(run);
   for (const std::string& note : run.notes) body += banner(note);
-  body += svg_patterns() + (run.verdict == SeedVerdict::kPass ? "" : what_went_wrong(run)) +
-          (run.why ? why_section(*run.why) : "") + when(run) +
-          performance_section(run.history, run.faults) + fault_section(run);
+  body += svg_patterns();
+  body += diagram_section(diagram, run, options.bytes_max / 2);
+  body += what_went_wrong(run, diagram);
+  if (run.why) body += why_section(*run.why);
+  body +=
+      performance_section(run.history, run.faults) + fault_section(run) + diagram_tables(diagram);
   const std::string last = again(run);
   const std::size_t used = empty_page.size() + body.size() + last.size() + 4'000;
   const std::string operations = operation_section(run, budget_left(options, used, 40));
   const std::string trace = trace_section(run, budget_left(options, used + operations.size(), 100));
   const std::string title =
       fmt::format("{} {} {} {}", look_of(run.verdict).word, run.property, run.scenario, run.seed);
-  return whole_page(title, body + trace + operations + last);
+  return whole_page(title, body + trace + operations + last, diagram_style(), diagram_script());
 }
 
 checker::Result<std::string> run_page(const std::string& directory, const PageOptions& options) {

@@ -8,6 +8,10 @@ foreach(check interface values browser access)
 endforeach()
 add_test(NAME console_types COMMAND node node_modules/typescript/bin/tsc
   WORKING_DIRECTORY ${plumbline_BINARY_DIR}/real/console/page)
-set(of_the_page console_values console_browser console_access console_types)
+# The script of a run's diagram needs no package, and borrows the console's compiler for its check.
+add_test(NAME diagram_types
+  COMMAND node node_modules/typescript/bin/tsc -p ${plumbline_SOURCE_DIR}/reports/diagram/page
+  WORKING_DIRECTORY ${plumbline_BINARY_DIR}/real/console/page)
+set(of_the_page console_values console_browser console_access console_types diagram_types)
 set_tests_properties(console_interface ${of_the_page} PROPERTIES LABELS console)
 plumbline_release_only(${of_the_page})

@@ -1,4 +1,4 @@
-// Writes pages of judged histories into a folder, for open_pages to open in a browser.
+// Writes pages of judged histories and of runs into a folder, for the tests in a browser.
 
 #include <cstdio>
 #include <filesystem>
@@ -6,7 +6,9 @@
 #include <string>
 
 #include "reports/check_page.h"
+#include "reports/run_page.h"
 #include "tests/reports/check_fixture.h"
+#include "tests/reports/diagram_fixture.h"
 
 namespace {
 
@@ -14,23 +16,46 @@ using plumbline::reports::check_page;
 using plumbline::reports::testing::Judged;
 
 bool write_page(const std::filesystem::path& folder, const std::string& name,
-                const Judged& judged) {
+                const std::string& html) {
   std::ofstream file(folder / (name + ".html"), std::ios::binary | std::ios::trunc);
-  file << check_page(judged.result, judged.history, judged.file) << std::flush;
+  file << html << std::flush;
   if (!file) std::fprintf(stderr, "cannot write %s.html\n", name.c_str());
   return static_cast<bool>(file);
+}
+
+bool write_page(const std::filesystem::path& folder, const std::string& name,
+                const Judged& judged) {
+  return write_page(folder, name, check_page(judged.result, judged.history, judged.file));
+}
+
+bool write_run_pages(const std::filesystem::path& folder) {
+  using plumbline::reports::run_page;
+  using plumbline::reports::testing::late_message_run;
+  plumbline::reports::RunFiles real = late_message_run();
+  real.trace = {};
+  real.trace_hash = "0000000000000000";
+  real.why.reset();
+  return write_page(folder, "late", run_page(late_message_run())) &&
+         write_page(folder, "markup", run_page(late_message_run("</script><img src=x>"))) &&
+         write_page(folder, "long", run_page(late_message_run("append", 20'000))) &&
+         write_page(folder, "cut",
+                    run_page(late_message_run("append", 500), {.bytes_max = 8'000})) &&
+         write_page(folder, "real", run_page(real)) &&
+         write_page(folder, "empty", run_page(plumbline::reports::RunFiles()));
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
   namespace testing = plumbline::reports::testing;
-  if (argc != 2) {
-    std::fprintf(stderr, "usage: make_check_pages FOLDER\n");
+  const bool of_runs = argc == 3 && std::string(argv[2]) == "runs";
+  if (argc != 2 && !of_runs) {
+    std::fprintf(stderr, "usage: make_check_pages FOLDER [runs]\n");
     return 2;
   }
   const std::filesystem::path folder = argv[1];
   std::filesystem::create_directories(folder);
+  if (of_runs) return write_run_pages(folder) ? 0 : 1;
   const bool written = write_page(folder, "stale", testing::judged_stale_read()) &&
                        write_page(folder, "unknown", testing::judged_undecided()) &&
                        write_page(folder, "valid", testing::judged_valid()) &&

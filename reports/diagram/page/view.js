@@ -1,0 +1,163 @@
+// Which part of the run is on the screen, and where. Nothing here touches the document.
+
+const GUTTER = 52;
+const AXIS_HEIGHT = 24;
+const FAULT_HEIGHT = 18;
+const FAULT_ROWS_MAX = 6;
+const KEY_OPERATIONS_MAX = 6;
+/** How many events lead up to a failure that has no story and no witness. */
+const OPENING_EVENTS = 50;
+
+/**
+ * The times that explain the failure.
+ * @type {(run: Run) => number[]}
+ */
+function keyTimesOf({ steps, witness, failedAt }) {
+  const operations = witness.slice(-KEY_OPERATIONS_MAX).flatMap(({ from, to }) => [from, Math.min(to, failedAt)]);
+  return [...steps.map(({ from }) => from), ...operations, failedAt];
+}
+
+/** @type {(event: NodeEvent) => boolean} */
+const isOnlyHeartbeat = ({ arrows }) => arrows.length > 0 && arrows.every((arrow) => arrow.isHeartbeat);
+
+class View {
+  width = 1000;
+  /** The places on the axis that are at the two edges. */
+  left = 0;
+  right = 1;
+  /** @type {Map<Fault, number>} */
+  faultTops = new Map();
+  /** @type {Map<Lane, Row>} */
+  rows = new Map();
+
+  /**
+   * @param {Run} run
+   * @param {Choices} choices
+   */
+  constructor(run, choices) {
+    this.run = run;
+    this.choices = choices;
+    this.height = this.#placeLanes(this.#placeFaults());
+    this.arrows = run.arrows.filter(
+      ({ isHeartbeat, sent, lane }) => (choices.heartbeats || !isHeartbeat) && this.rows.has(sent.lane) && this.rows.has(lane),
+    );
+    const times = [0, run.end];
+    for (const [lane, { events }] of this.rows) {
+      for (const { from } of events) times.push(from);
+      for (const { from, to } of lane.operations) times.push(from, to);
+    }
+    for (const { from, to } of run.faults) times.push(from, to);
+    this.squeezed = new Axis(times, keyTimesOf(run));
+    this.axis = choices.squeeze ? this.squeezed : new Axis([0, run.end], []);
+  }
+
+  /** Returns where the faults end. */
+  #placeFaults() {
+    /** @type {number[]} */
+    const ends = [];
+    for (const fault of this.run.faults) {
+      let row = ends.findIndex((end) => end < fault.from);
+      if (row < 0) row = ends.length < FAULT_ROWS_MAX ? ends.length : ends.indexOf(Math.min(...ends));
+      ends[row] = fault.to;
+      this.faultTops.set(fault, AXIS_HEIGHT + row * FAULT_HEIGHT);
+    }
+    return AXIS_HEIGHT + ends.length * FAULT_HEIGHT;
+  }
+
+  /** @param {number} top */
+  #placeLanes(top) {
+    const used = this.run.lanes.filter((lane) => lane.events.length + lane.operations.length > 0 || lane.role === "node");
+    const nodes = used.filter((lane) => lane.role !== "client");
+    const involved = used.filter((lane) => lane.role === "client" && lane.isInvolved);
+    const others = used.filter((lane) => lane.role === "client" && !lane.isInvolved && this.choices.clients);
+    const heights = { world: 26, node: nodes.length > 6 ? 60 : 80, client: 26 };
+    for (const lane of [...nodes, ...involved, ...others]) {
+      const height = involved.includes(lane) ? 44 : heights[lane.role];
+      const events = this.choices.heartbeats ? lane.events : lane.events.filter((event) => !isOnlyHeartbeat(event));
+      this.rows.set(lane, { y: top + height / 2, events });
+      top += height;
+    }
+    return top + 22;
+  }
+
+  /** @param {number} time */
+  x(time) {
+    return GUTTER + ((this.axis.placeOf(time) - this.left) / (this.right - this.left)) * (this.width - GUTTER);
+  }
+
+  /** @param {Lane} lane */
+  y(lane) {
+    return this.rows.get(lane)?.y ?? AXIS_HEIGHT;
+  }
+
+  /** @param {number} x */
+  #placeAt(x) {
+    return this.left + ((x - GUTTER) / (this.width - GUTTER)) * (this.right - this.left);
+  }
+
+  /** @param {number} x */
+  timeAt(x) {
+    return this.axis.timeAt(this.#placeAt(x));
+  }
+
+  /** @returns {Period} */
+  period() {
+    return { from: this.axis.timeAt(this.left), to: this.axis.timeAt(this.right) };
+  }
+
+  /**
+   * @param {number} left
+   * @param {number} wanted the distance between the edges
+   */
+  #moveTo(left, wanted) {
+    const span = clamp(wanted, this.axis.length * 1e-9, this.axis.length * 1.12);
+    this.left = clamp(left, -0.06 * span, this.axis.length - 0.94 * span);
+    this.right = this.left + span;
+  }
+
+  /**
+   * @param {Period} period
+   * @param {number} margin on each side, as a share of the period
+   */
+  show({ from, to }, margin = 0.06) {
+    const [left, right] = [this.axis.placeOf(from), this.axis.placeOf(to)];
+    this.#moveTo(left - margin * (right - left), (1 + 2 * margin) * (right - left));
+  }
+
+  /**
+   * Shows the time with as many of the neighbouring events as are easy to read.
+   * @param {number} time
+   */
+  showAround(time) {
+    const { times } = this.squeezed;
+    const place = countWhile(times, (other) => other < time);
+    this.show({ from: times[Math.max(0, place - 12)], to: times[Math.min(times.length - 1, place + 12)] });
+  }
+
+  showFailure() {
+    const keys = keyTimesOf(this.run);
+    const [first, to] = [Math.min(...keys), Math.max(...keys)];
+    const { times } = this.squeezed;
+    const from = first < to ? first : times[Math.max(0, countWhile(times, (time) => time < to) - OPENING_EVENTS)];
+    this.show({ from, to: from < to ? to : this.run.end });
+  }
+
+  /** @param {number} time */
+  centre(time) {
+    this.pan(this.x(time) - (GUTTER + this.width) / 2);
+  }
+
+  /** @param {number} pixels */
+  pan(pixels) {
+    this.#moveTo(this.#placeAt(GUTTER + pixels), this.right - this.left);
+  }
+
+  /**
+   * @param {number} factor
+   * @param {number} x what is here stays here
+   */
+  zoom(factor, x) {
+    const fixed = this.#placeAt(x);
+    this.#moveTo(fixed - (fixed - this.left) / factor, (this.right - this.left) / factor);
+  }
+}

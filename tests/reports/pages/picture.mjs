@@ -1,35 +1,31 @@
-// Saves the top of the report of the README's failure: node picture.mjs PLUMBLINE FILE
-import {spawnSync} from "node:child_process";
+// Saves the story and the diagram of the README's failure: node picture.mjs PLUMBLINE FILE
+import {execFileSync} from "node:child_process";
 import {mkdtempSync, rmSync, writeFileSync} from "node:fs";
 import {tmpdir} from "node:os";
 import {join, resolve} from "node:path";
-import {fileURLToPath, pathToFileURL} from "node:url";
-import {Browser, Tab} from "./browser.mjs";
+import {Browser} from "./browser.mjs";
+import {DiagramPage, failingRun} from "./diagram_page.mjs";
 
-const SCENARIO = new URL("../../../scenarios/suites/control/drifting-lease.json", import.meta.url);
-const WIDTH = 1080;
+const WIDTH = 1180;
 
-/** @type {(program: string, folder: string) => URL} */
+/** @type {(program: string, folder: string) => string} */
 function writeReport(program, folder) {
-  const words = ["sim", fileURLToPath(SCENARIO), "--seed", "1", "--out", "out/bug"];
-  const {status, error, stderr} = spawnSync(program, words, {cwd: folder});
-  if (status !== 1) {
-    throw new Error(`no violation; ${program} exited with status ${status}: ${error ?? stderr}`);
-  }
-  return pathToFileURL(join(folder, "out/bug/runs/drifting-lease-0x1/report.html"));
+  const run = failingRun(program, folder, "drifting-lease");
+  execFileSync(program, ["shrink", run], {cwd: folder});
+  execFileSync(program, ["why", `${run}/shrunk.json`], {cwd: folder});
+  return join(folder, run, "shrunk-why/report.html");
 }
 
-/** @type {(report: URL) => Promise<Buffer>} */
+/** @type {(report: string) => Promise<Buffer>} */
 async function takePicture(report) {
   const browser = new Browser("chromium");
   try {
-    const tab = await Tab.open(browser, report.href, {width: WIDTH});
-    await tab.send("Emulation.setScrollbarsHidden", {hidden: true});
-    // The picture ends after the first diagram.
-    const height = await tab.run(
-        () => document.querySelectorAll("#wrong h3")[1].getBoundingClientRect().top);
-    await tab.size(WIDTH, Math.floor(height));
-    return await tab.screenshot();
+    const page = await DiagramPage.open(browser, report, {width: WIDTH});
+    await page.tab.send("Emulation.setScrollbarsHidden", {hidden: true});
+    const {y} = await page.pointIn("#diagram-details", 0, 0);
+    await page.tab.size(WIDTH, Math.floor(y));
+    await page.settles();
+    return await page.tab.screenshot();
   } finally {
     await browser.close();
   }

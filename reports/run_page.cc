@@ -55,12 +55,11 @@ std::string strip(const RunFiles& run) {
   html += fact("scenario", run.scenario) + fact("seed", run.seed) + fact("plant", run.plant);
   html += fact("window", seconds_text(window.from_ns) + " .. " + seconds_text(window.to_ns));
   if (run.at_ns) html += fact("found at", seconds_text(*run.at_ns));
-  if (run.at_event && !run.is_real()) html += fact("at event", with_commas(*run.at_event));
+  if (run.at_event.value_or(0) != 0) html += fact("at event", with_commas(*run.at_event));
   html += fact(run.is_real() ? "duration" : "simulated time", seconds_text(run.end_ns()));
   html += fact("operations", operation_counts(run.history));
   html += fact("faults", with_commas(run.faults.size()));
-  if (!run.is_real()) html += fact("trace hash", run.trace_hash);
-  return html + fact("build", run.build) + "</dl>\n</div>\n" + command_box(run.replay);
+  return html + "</dl>\n</div>\n" + command_box(run.replay);
 }
 
 // ---- what went wrong ----
@@ -220,7 +219,9 @@ std::string again(const RunFiles& run) {
           ? "<p>A real run cannot be replayed, but its history can be checked again.</p>\n"
           : "<p>The file run.json determines the run completely. The same build replays it "
             "with the same trace hash.</p>\n";
-  html += command_box(run.replay);
+  html += command_box(run.replay) + "<dl class=\"facts\">\n" +
+          fact("trace hash", run.is_real() ? "" : run.trace_hash) + fact("build", run.build) +
+          "</dl>\n";
   if (!run.overrides.empty()) {
     Table table("Overridden decisions", {{"decision"}, {"outcome"}});
     for (const auto& [key, value] : run.overrides) table.row({cell(key), cell(value)});
@@ -249,8 +250,11 @@ std::string run_page(const RunFiles& run, const PageOptions& options) {
   std::string body = strip(run);
   for (const std::string& note : run.notes) body += banner(note);
   body += svg_patterns();
-  body += diagram_section(diagram, run, options.bytes_max / 2);
-  body += what_went_wrong(run, diagram);
+  const std::string causes = (run.why ? story_section(*run.why) : "") +
+                             diagram_section(diagram, run, options.bytes_max / 2);
+  const std::string proof = what_went_wrong(run, diagram);
+  // After a crash, the reader needs the stack first.
+  body += run.death ? proof + causes : causes + proof;
   if (run.why) body += why_section(*run.why);
   body +=
       performance_section(run.history, run.faults) + fault_section(run) + diagram_tables(diagram);

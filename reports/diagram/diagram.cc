@@ -35,6 +35,7 @@ class DiagramBuilder {
     }
     for (const TracePlace& step : story_places()) diagram_.steps.push_back(event_at(step));
     add_clients();
+    add_faults();
     find_failure();
     mark_heartbeats(diagram_, trace_);
     return std::move(diagram_);
@@ -144,10 +145,32 @@ class DiagramBuilder {
     }
   }
 
+  // verdict.json has whole milliseconds, in which many messages can pass. Records are exact.
+  void add_faults() {
+    constexpr std::int64_t kRounding = 1'000'000;
+    const auto refine = [](std::int64_t& rounded, std::int64_t exact) {
+      if (rounded / kRounding == exact / kRounding) rounded = exact;
+    };
+    diagram_.faults = run_.faults;
+    const std::int64_t end = run_.end_ns();
+    for (FaultPeriod& fault : diagram_.faults) refine(fault.end_ns, end);
+    for (const TraceRecord& record : trace_.records) {
+      if (record.node != 0) continue;
+      const std::string kind = trace_.name_of(record);
+      if (kind != "fault.started" && kind != "fault.ended") continue;
+      for (FaultPeriod& fault : diagram_.faults) {
+        if (fault.id != std::to_string(record.numbers[0])) continue;
+        refine(kind == "fault.started" ? fault.start_ns : fault.end_ns, record.time_ns);
+      }
+    }
+  }
+
   void find_failure() {
     diagram_.failed_at_ns = run_.violation_window().to_ns;
     const checker::Report* finding = run_.finding();
     if (finding != nullptr && !finding->witness.empty()) return;
+    // Event 0 also stands for a verdict that no event caused.
+    if (run_.at_event == 0U && run_.at_ns > 0) return;
     for (std::size_t i = 0; i < diagram_.events.size(); ++i) {
       if (diagram_.events[i].number != run_.at_event) continue;
       diagram_.failed_in = i;

@@ -57,6 +57,7 @@ struct Diagram {
   std::vector<Arrow> arrows;       // in the order of their ends
   std::vector<std::size_t> steps;  // the event of each step of the story
   std::vector<std::size_t> lane_of_operation;
+  std::vector<FaultPeriod> faults;
   std::int64_t failed_at_ns = 0;
   std::optional<std::size_t> failed_in;  // none if a checker found the failure after the run
 };

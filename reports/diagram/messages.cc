@@ -106,6 +106,7 @@ class MessageFinder {
       const bool lost = mishap.type == TraceMishap::Type::kLost;
       if (!words.empty()) words += ", ";
       words += lost && arrow.is_lost && !mishap.fault ? arrow.mishap : mishap_word(mishap.type);
+      if (!lost && !mishap.fault) words += " by chance";
       if (!mishap.fault) continue;
       const std::string& id = arrow.faults.emplace_back(std::to_string(*mishap.fault));
       words += " by fault " + id;

@@ -52,9 +52,9 @@ Json packed_lanes(const Diagram& diagram) {
   return lanes;
 }
 
-Json packed_faults(const RunFiles& run) {
+Json packed_faults(const Diagram& diagram) {
   Json faults = Json::array();
-  for (const FaultPeriod& fault : run.faults) {
+  for (const FaultPeriod& fault : diagram.faults) {
     faults.push_back(
         {{"from", fault.start_ns},
          {"to", fault.end_ns},
@@ -114,7 +114,7 @@ void pack_events(const Diagram& diagram, TimeWindow part, Json& packed) {
 
 std::string pack_part(const Diagram& diagram, const RunFiles& run, TimeWindow part) {
   Json packed = {{"lanes", packed_lanes(diagram)},
-                 {"faults", packed_faults(run)},
+                 {"faults", packed_faults(diagram)},
                  {"operations", packed_operations(diagram, run, part)},
                  {"verdict", std::string(look_of(run.verdict).name)},
                  {"failedAt", diagram.failed_at_ns},

@@ -107,6 +107,15 @@ TEST(Diagram, StepWithoutARecordGetsAnEvent) {
   EXPECT_EQ(diagram.lanes[event.lane].name, "n2");
 }
 
+TEST(Diagram, FaultGetsExactTimesFromTheTrace) {
+  ScriptedRun script;
+  script.at(1'250, 0).record("fault.started", "").at(5'600, 1).record("own.last", "");
+  script.run.faults = {{.id = "0", .start_ns = 1'000'000, .end_ns = 5'000'000}};
+  const FaultPeriod fault = diagram_of(script.run).faults.at(0);
+  EXPECT_EQ(fault.start_ns, 1'250'000);
+  EXPECT_EQ(fault.end_ns, 5'600'000) << "it lasts until the run ends";
+}
+
 TEST(Heartbeats, ExchangeThatRepeatsAnIdleOneIsAHeartbeat) {
   EXPECT_EQ(heartbeats_if_receiver([](auto&) {}), "----hh");
 }

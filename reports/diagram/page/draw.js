@@ -40,7 +40,12 @@ function labelBar(sketch, style, text, [left, width], y) {
   const cut = cutToWidth(text, width - 8);
   const half = (cut.length * LETTER_WIDTH) / 2;
   const shifts = [5, 18, 60, 120, 240].filter((shift) => shift + 2 * half < width);
-  sketch.offerLabel(0, style, cut, shifts.map((shift) => [left + shift + half, y]));
+  sketch.offerLabel(
+    RANKS.frame,
+    style,
+    cut,
+    shifts.map((shift) => [left + shift + half, y]),
+  );
 }
 
 /** @type {(sketch: Sketch, view: View) => void} */
@@ -51,7 +56,7 @@ function drawAxis(sketch, view) {
     if (time === previous) continue;
     previous = time;
     sketch.line("rule", [view.x(time), AXIS_HEIGHT - 5], [view.x(time), view.height - 18]);
-    sketch.offerLabel(0, "tick", `${(time / 1e9).toFixed(9).replace(/\.?0+$/, "")} s`, [[view.x(time), 10]]);
+    sketch.offerLabel(RANKS.frame, "tick", `${(time / 1e9).toFixed(9).replace(/\.?0+$/, "")} s`, [[view.x(time), 10]]);
   }
 }
 
@@ -65,7 +70,7 @@ function drawFaults(sketch, view) {
     sketch.box("fault-bar", [left, top], width, 15);
     sketch.target(fault, [left, y], [left + width, y]);
     const half = (fault.label.length * LETTER_WIDTH) / 2;
-    sketch.offerLabel(0, "bare", fault.label, [[left + 5 + half, y]]);
+    sketch.offerLabel(RANKS.frame, "bare", fault.label, [[left + 5 + half, y]]);
   }
 }
 
@@ -91,7 +96,12 @@ function drawOperation(sketch, view, operation) {
   if (!operation.inWitness) return labelBar(sketch, "bare", operation.label, [left, width], y);
   const text = `#${operation.number} ${operation.label}`;
   const shifts = text.length * LETTER_WIDTH < width - 8 ? [0, 17, -17] : [17, -17];
-  sketch.offerLabel(-1, "proving", text, shifts.map((shift) => [left + width / 2, y + shift]));
+  sketch.offerLabel(
+    RANKS.proof,
+    "proving",
+    text,
+    shifts.map((shift) => [left + width / 2, y + shift]),
+  );
 }
 
 /**
@@ -115,7 +125,7 @@ function drawEvents(sketch, view, lane, { y, events }) {
       sketch.shape(`mark-${mark}`, [x, y], shape);
       sketch.target(event, [x, y]);
       if (lane.role !== "node" || !(hasRoom || mark === "crash" || mark === "log")) continue;
-      const rank = mark === "crash" ? 2 : mark === "log" ? 4 : 7;
+      const rank = mark === "crash" ? RANKS.story : mark === "log" ? RANKS.log : RANKS.record;
       sketch.offerLabel(rank, "caption", cutToWidth(captionOf(event), 260), [[x, y + 17]]);
     }
   }
@@ -133,7 +143,10 @@ function drawSteps(sketch, view) {
     /** @type {Point} */
     const foot = [view.x(event.from), view.y(event.lane)];
     /** @type {Point} */
-    const head = [Math.max(foot[0], free.get(event.lane) ?? 0), foot[1] - { world: 0, node: 29, client: 19 }[event.lane.role]];
+    const head = [
+      Math.max(foot[0], free.get(event.lane) ?? 0),
+      foot[1] - { world: 0, node: 29, client: 19 }[event.lane.role],
+    ];
     free.set(event.lane, head[0] + 21);
     sketch.line("stem", foot, head);
     sketch.shape("step", head, circle(10));
@@ -150,7 +163,7 @@ function drawFailure(sketch, view) {
   if (verdict === "pass" || !overlap({ from: failedAt, to: failedAt }, view.period())) return;
   const x = view.x(failedAt);
   sketch.line("failure", [x, AXIS_HEIGHT - 5], [x, view.height - 18]);
-  sketch.offerLabel(-2, "proving", `${verdict} at ${timeText(failedAt)}`, [[x, view.height - 9]]);
+  sketch.offerLabel(RANKS.proof, "proving", `${verdict} at ${timeText(failedAt)}`, [[x, view.height - 9]]);
 }
 
 /** @type {(sketch: Sketch, view: View, style: string, item: Item) => void} */

@@ -13,15 +13,28 @@ const ARROWS_IN_FULL = 1000;
  */
 function endsOf(view, arrow) {
   /** @type {[Point, Point]} */
-  const [a, b] = [[view.x(arrow.from), view.y(arrow.sent.lane)], [view.x(arrow.to), view.y(arrow.lane)]];
+  const [a, b] = [
+    [view.x(arrow.from), view.y(arrow.sent.lane)],
+    [view.x(arrow.to), view.y(arrow.lane)],
+  ];
   if (arrow.ended === arrow.sent) {
     const rise = b[1] - a[1];
     return [a, [a[0] + 14, a[1] + Math.sign(rise) * Math.min(46, 20 + Math.abs(rise) / 8)]];
   }
-  /** @type {(x: number) => Point} */
-  const at = (x) => between(a, b, (x - a[0]) / (b[0] - a[0] || 1));
-  return [a[0] < GUTTER ? at(GUTTER) : a, b[0] > view.width + 12 ? at(view.width + 12) : b];
+  // An end far outside the view is moved closer. Otherwise the arrow would lie flat on a lane.
+  const [left, right] = [Math.max(a[0], GUTTER), Math.min(b[0], view.width + 12)];
+  a[0] = Math.max(a[0], left - 2 * (right - left));
+  b[0] = Math.min(b[0], right + 2 * (right - left));
+  if (b[0] <= a[0]) return [a, b];
+  return [between(a, b, (left - a[0]) / (b[0] - a[0])), between(a, b, (right - a[0]) / (b[0] - a[0]))];
 }
+
+/**
+ * The bar of the operation explains such bytes better than their number does.
+ * @type {(arrow: Arrow) => boolean}
+ */
+const isClientTraffic = ({ sent, lane, label, mishap }) =>
+  !mishap && (lane.role === "client" || sent.lane.role === "client") && /^[\d,]+ bytes?$/.test(label);
 
 /** @type {(sketch: Sketch, style: string, a: Point, b: Point, size: number) => void} */
 function drawHead(sketch, style, a, b, size) {
@@ -42,8 +55,9 @@ function drawArrow(sketch, arrow, [a, b], weight) {
   else if (weight !== "faint") drawHead(sketch, style, a, b, isStrong ? 13 : 10);
 }
 
-/** @type {(sketch: Sketch, arrow: Arrow, ends: [Point, Point], isStrong: boolean) => void} */
-function labelArrow(sketch, arrow, [a, b], isStrong) {
+/** @type {(sketch: Sketch, arrow: Arrow, ends: [Point, Point], rank: number) => void} */
+function labelArrow(sketch, arrow, [a, b], rank) {
+  if (isClientTraffic(arrow)) return;
   const late = arrow.mishap && !arrow.isLost ? `, took ${durationText(arrow)}` : "";
   const text = cutToWidth(arrow.label, 220) + (arrow.mishap && `: ${arrow.mishap}${late}`);
   const shares = [0.5, 0.35, 0.65, 0.22, 0.78];
@@ -52,8 +66,11 @@ function labelArrow(sketch, arrow, [a, b], isStrong) {
     arrow.ended === arrow.sent
       ? [1, -1].map((side) => [b[0] + side * (8 + (text.length * LETTER_WIDTH) / 2), b[1]])
       : shares.map((share) => between(a, b, share));
-  const style = arrow.mishap ? "mishap" : isStrong ? "told" : "message";
-  sketch.offerLabel(isStrong ? (arrow.mishap ? 1 : 2) : arrow.mishap ? 3 : 6, style, text, places);
+  if (rank <= RANKS.mishap) {
+    for (const shift of [-14, 14, -28, 28]) places.push([places[0][0], places[0][1] + shift]);
+  }
+  const style = arrow.mishap ? "mishap" : rank <= RANKS.story ? "told" : "message";
+  sketch.offerLabel(rank, style, text, places);
 }
 
 /**
@@ -80,8 +97,12 @@ function drawArrows(sketch, view, selected) {
   const period = view.period();
   const visible = view.arrows.filter((arrow) => overlap(arrow, period));
   /** @type {(arrow: Arrow) => boolean} */
-  const isStrong = (arrow) => arrow.isInvolved || arrow === selected || arrow.sent === selected || arrow.ended === selected;
-  const ordinary = thinArrows(view, visible.filter((arrow) => !isStrong(arrow)));
+  const isStrong = (arrow) =>
+    arrow.isInvolved || arrow === selected || arrow.sent === selected || arrow.ended === selected;
+  const ordinary = thinArrows(
+    view,
+    visible.filter((arrow) => !isStrong(arrow)),
+  );
   const ends = ordinary.map((arrow) => endsOf(view, arrow));
   const middles = Float64Array.from(ends, ([a, b]) => (a[0] + b[0]) / 2).sort();
   const explained = new Set();
@@ -91,11 +112,12 @@ function drawArrows(sketch, view, selected) {
     const isCrowded = near > CROWD;
     drawArrow(sketch, arrow, ends[i], isCrowded ? "faint" : "plain");
     // Even in a crowd, one label names each fault.
-    if (!isCrowded || (arrow.mishap && !explained.has(arrow.mishap))) labelArrow(sketch, arrow, ends[i], false);
+    if (arrow.mishap && !explained.has(arrow.mishap)) labelArrow(sketch, arrow, ends[i], RANKS.mishap);
+    else if (!isCrowded) labelArrow(sketch, arrow, ends[i], RANKS.message);
     explained.add(arrow.mishap);
   });
   for (const arrow of thinArrows(view, visible.filter(isStrong))) {
     drawArrow(sketch, arrow, endsOf(view, arrow), "strong");
-    labelArrow(sketch, arrow, endsOf(view, arrow), true);
+    labelArrow(sketch, arrow, endsOf(view, arrow), arrow.mishap ? RANKS.cause : RANKS.story);
   }
 }

@@ -1,7 +1,7 @@
 // Keeps the document in step with the view, the selection and the search.
 
 /** With more clients than this outside the story and the witness, their lanes start hidden. */
-const BYSTANDERS_MAX = 3;
+const BYSTANDERS_MAX = 2;
 
 /** @type {(name: string) => HTMLElement} */
 const part = (name) => /** @type {HTMLElement} */ (document.getElementById(`diagram-${name}`));
@@ -28,7 +28,7 @@ class Figure {
   /** @param {Run} run */
   constructor(run) {
     this.run = run;
-    const bystanders = run.lanes.filter((lane) => lane.role === "client" && !lane.isInvolved).length;
+    const bystanders = run.lanes.filter((lane) => lane.role === "client" && !lane.isInvolved && isUsed(lane)).length;
     const isExplained = run.events.length > 0 && run.steps.length + run.witness.length > 0;
     const heartbeats = run.arrows.filter((arrow) => arrow.isHeartbeat).length;
     field("clients").checked = !isExplained || bystanders <= BYSTANDERS_MAX;

@@ -55,7 +55,7 @@ function connectPlot(figure) {
     }
     event.preventDefault();
   });
-  window.addEventListener("resize", () => figure.update());
+  new ResizeObserver(() => figure.update()).observe(part("tools"));
 }
 
 /** @type {(figure: Figure) => void} */
@@ -97,7 +97,8 @@ function connectKeysAndButtons(figure) {
     event.preventDefault();
     actions[event.key]();
   });
-  for (const button of part("tools").querySelectorAll("button")) button.addEventListener("click", actions[button.value]);
+  for (const button of part("tools").querySelectorAll("button"))
+    button.addEventListener("click", actions[button.value]);
 }
 
 /** @type {(figure: Figure) => void} */

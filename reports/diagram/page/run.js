@@ -6,10 +6,10 @@ const KNOWN_TONES = [
   [/^down$/, "down"],
   [/^paused$/, "paused"],
   [/^(leader|leads|primary|master)/, "green"],
-  [/^(follower|backup|secondary|up$)/, "blue"],
+  [/^(follower|backup|secondary|serving|up$)/, "blue"],
   [/candidate/, "pink"],
 ];
-const OTHER_TONES = ["violet", "sand", "teal", "pink", "green"];
+const OTHER_TONES = ["violet", "teal", "sand", "pink", "green"];
 
 /** @type {(base64: string) => Promise<Packed>} */
 function inflate(base64) {
@@ -76,7 +76,19 @@ function unpackArrows(packed, lanes, events) {
   return packed.arrows.map(([first, length, toLane, label, mishap, isLost, isHeartbeat]) => {
     const [sent, ended, lane] = [events[first], events[first + length], lanes[toLane]];
     /** @type {Arrow} */
-    const arrow = { type: "arrow", from: sent.from, to: ended.from, sent, ended, lane, label, mishap, isLost, isHeartbeat, isInvolved: false };
+    const arrow = {
+      type: "arrow",
+      from: sent.from,
+      to: ended.from,
+      sent,
+      ended,
+      lane,
+      label,
+      mishap,
+      isLost,
+      isHeartbeat,
+      isInvolved: false,
+    };
     sent.arrows.push(arrow);
     if (ended !== sent) ended.arrows.push(arrow);
     return arrow;
@@ -97,6 +109,18 @@ function unpackOperations({ operations, end }, lanes) {
   }
 }
 
+/**
+ * The last request and the last answer that the client had during the operation.
+ * @type {(operation: Operation) => Arrow[]}
+ */
+function lastAttemptOf({ lane, from, to }) {
+  const arrows = eventsWithin(lane.events, { from, to }).flatMap((event) => event.arrows);
+  const within = arrows.filter((arrow) => arrow.from >= from && arrow.to <= to);
+  const request = within.findLast((arrow) => arrow.lane !== lane);
+  const answer = within.findLast((arrow) => arrow.lane === lane);
+  return [request, answer].filter((arrow) => arrow !== undefined);
+}
+
 /** @type {(run: Run) => void} */
 function markInvolved({ steps, witness, failedIn }) {
   for (const event of failedIn ? [...steps, failedIn] : steps) {
@@ -105,11 +129,9 @@ function markInvolved({ steps, witness, failedIn }) {
       arrow.isInvolved = arrow.sent.lane.isInvolved = true;
     }
   }
-  for (const { lane, from, to } of witness) {
-    lane.isInvolved = true;
-    for (const event of eventsWithin(lane.events, { from, to })) {
-      for (const arrow of event.arrows) arrow.isInvolved ||= arrow.from >= from && arrow.to <= to;
-    }
+  for (const operation of witness) {
+    operation.lane.isInvolved = true;
+    for (const arrow of lastAttemptOf(operation)) arrow.isInvolved = true;
   }
 }
 

@@ -4,6 +4,8 @@
 const LETTER_WIDTH = 6.65;
 const LABEL_HEIGHT = 13;
 const CLICK_DISTANCE = 9;
+/** The order in which labels get their places. */
+const RANKS = { proof: 0, frame: 1, cause: 2, story: 3, mishap: 4, log: 5, message: 6, record: 7 };
 
 /** @type {(name: string, attributes: Record<string, string | number>, text?: string) => SVGElement} */
 function svgElement(name, attributes, text = "") {
@@ -31,7 +33,8 @@ function distanceToSegment([x, y], a, b) {
 }
 
 /** @type {(radius: number) => string} */
-const circle = (radius) => `m${-radius} 0a${radius} ${radius} 0 1 0 ${2 * radius} 0a${radius} ${radius} 0 1 0 ${-2 * radius} 0`;
+const circle = (radius) =>
+  `m${-radius} 0a${radius} ${radius} 0 1 0 ${2 * radius} 0a${radius} ${radius} 0 1 0 ${-2 * radius} 0`;
 
 class Sketch {
   /** @type {Map<string, string>} */

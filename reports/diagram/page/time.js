@@ -61,6 +61,21 @@ function interpolate(value, from, to) {
 const sortedSet = (times) => new Float64Array(times).sort().filter((time, i, all) => time !== all[i - 1]);
 
 /**
+ * Shares the room between the first and the last border anew: each stretch gets a part in
+ * proportion to the cube root of its width.
+ * @type {(gaps: Float64Array, borders: number[]) => void}
+ */
+function evenOut(gaps, borders) {
+  const stretches = borders.slice(1).map((end, i) => gaps.subarray(borders[i], end));
+  const widths = stretches.map((stretch) => stretch.reduce((sum, gap) => sum + gap, 0));
+  const scale = widths.reduce((sum, width) => sum + width) / widths.reduce((sum, width) => sum + Math.cbrt(width), 0);
+  stretches.forEach((stretch, i) => {
+    const factor = (scale * Math.cbrt(widths[i])) / (widths[i] || 1);
+    stretch.set(stretch.map((gap) => gap * factor));
+  });
+}
+
+/**
  * Maps times to places. A message takes microseconds and a timeout takes seconds, so the distance
  * between two neighbouring times grows only with the logarithm of their difference. An axis of two
  * times is linear.
@@ -74,13 +89,7 @@ class Axis {
     this.times = sortedSet(times.concat(keyTimes));
     const gaps = this.times.map((time, i, all) => (i === 0 ? 0 : 0.2 + Math.log10(1 + (time - all[i - 1]) / 1e5)));
     const keys = Array.from(sortedSet(keyTimes), (key) => countWhile(this.times, (time) => time <= key));
-    const stretches = keys.slice(1).map((end, i) => gaps.subarray(keys[i], end));
-    // The width of a stretch between two key times becomes the cube root of its natural width.
-    const widths = stretches.map((stretch) => stretch.reduce((sum, gap) => sum + gap, 0));
-    stretches.forEach((stretch, i) => {
-      const factor = (6 * Math.cbrt(widths[i])) / widths[i];
-      stretch.set(stretch.map((gap) => gap * factor));
-    });
+    if (keys.length > 1) evenOut(gaps, [Math.max(0, keys[0] - 4), ...keys, keys[keys.length - 1] + 4]);
     let place = 0;
     this.places = gaps.map((gap) => (place += gap));
     this.length = place;

@@ -7,7 +7,16 @@ interface Packed {
   events: [later: number, eventsLater: number, lane: number, state: string, lines: Line[]][];
   arrows: [sent: number, length: number, toLane: number, label: string, mishap: string, lost: boolean, beat: boolean][];
   /** `took` is -1 for an operation that never returned. */
-  operations: [number: number, from: number, took: number, lane: number, outcome: string, inWitness: boolean, label: string, text: string][];
+  operations: [
+    number: number,
+    from: number,
+    took: number,
+    lane: number,
+    outcome: string,
+    inWitness: boolean,
+    label: string,
+    text: string,
+  ][];
   steps: number[];
   verdict: string;
   failedAt: number;

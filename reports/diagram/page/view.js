@@ -13,12 +13,21 @@ const OPENING_EVENTS = 50;
  * @type {(run: Run) => number[]}
  */
 function keyTimesOf({ steps, witness, failedAt }) {
-  const operations = witness.slice(-KEY_OPERATIONS_MAX).flatMap(({ from, to }) => [from, Math.min(to, failedAt)]);
+  const operations = witness
+    .slice(-KEY_OPERATIONS_MAX)
+    .flatMap((one) => [one.from, lastAttemptOf(one)[0]?.from ?? one.from, Math.min(one.to, failedAt)]);
   return [...steps.map(({ from }) => from), ...operations, failedAt];
 }
 
 /** @type {(event: NodeEvent) => boolean} */
 const isOnlyHeartbeat = ({ arrows }) => arrows.length > 0 && arrows.every((arrow) => arrow.isHeartbeat);
+
+/** @type {(lane: Lane) => boolean} */
+const isUsed = ({ role, isInvolved, operations, events }) =>
+  role === "node" ||
+  isInvolved ||
+  operations.length > 0 ||
+  events.some(({ mark, arrows }) => mark !== "start" || arrows.length > 0);
 
 class View {
   width = 1000;
@@ -39,7 +48,8 @@ class View {
     this.choices = choices;
     this.height = this.#placeLanes(this.#placeFaults());
     this.arrows = run.arrows.filter(
-      ({ isHeartbeat, sent, lane }) => (choices.heartbeats || !isHeartbeat) && this.rows.has(sent.lane) && this.rows.has(lane),
+      ({ isHeartbeat, sent, lane }) =>
+        (choices.heartbeats || !isHeartbeat) && this.rows.has(sent.lane) && this.rows.has(lane),
     );
     const times = [0, run.end];
     for (const [lane, { events }] of this.rows) {
@@ -66,7 +76,7 @@ class View {
 
   /** @param {number} top */
   #placeLanes(top) {
-    const used = this.run.lanes.filter((lane) => lane.events.length + lane.operations.length > 0 || lane.role === "node");
+    const used = this.run.lanes.filter(isUsed);
     const nodes = used.filter((lane) => lane.role !== "client");
     const involved = used.filter((lane) => lane.role === "client" && lane.isInvolved);
     const others = used.filter((lane) => lane.role === "client" && !lane.isInvolved && this.choices.clients);

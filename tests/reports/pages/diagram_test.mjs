@@ -92,7 +92,10 @@ async function storyLeadsToItsSteps(page) {
 
 async function followsThemeAndWidth(page) {
   const inks = () =>
-    page.run(() => [getComputedStyle(document.querySelector(".name.node")).fill, getComputedStyle(document.body).color]);
+    page.run(() => [
+      getComputedStyle(document.querySelector(".name.node")).fill,
+      getComputedStyle(document.body).color,
+    ]);
   const before = await inks();
   await page.clickOn("#theme");
   const after = await inks();
@@ -149,7 +152,10 @@ function simulateEarlyDelay() {
     scenario.workloads[0].operations = 12;
     scenario.faults = [{ id: 4, kind: "delay", at_us: 0, duration_us: 300_000, nodes: [3], amount: 1_400_000 }];
   });
-  assert(!readFileSync(join(folder, run, "report.html"), "utf8").includes("No fault was active"), "No fault was active");
+  assert(
+    !readFileSync(join(folder, run, "report.html"), "utf8").includes("No fault was active"),
+    "No fault was active",
+  );
   return `${run}/report`;
 }
 
@@ -168,7 +174,8 @@ const browser = new Browser("chromium");
 
 async function visit(name, tests, options = {}) {
   const page = await DiagramPage.open(browser, join(folder, `${name}.html`), options);
-  if ("dark" in options) writeFileSync(join(folder, options.dark ? "dark.png" : "light.png"), await page.tab.screenshot());
+  if ("dark" in options)
+    writeFileSync(join(folder, options.dark ? "dark.png" : "light.png"), await page.tab.screenshot());
   for (const test of tests) {
     await test(page);
     console.log(`ok ${test.name}`);
@@ -178,7 +185,14 @@ async function visit(name, tests, options = {}) {
 }
 
 try {
-  const tour = [opensOnTheFailure, clicksShowRecordsAndStates, storyLeadsToItsSteps, keysSelectAndSearch, pointerZoomsAndPans, followsThemeAndWidth];
+  const tour = [
+    opensOnTheFailure,
+    clicksShowRecordsAndStates,
+    storyLeadsToItsSteps,
+    keysSelectAndSearch,
+    pointerZoomsAndPans,
+    followsThemeAndWidth,
+  ];
   for (const dark of [false, true]) await visit("late", tour, { dark });
   await visit("late", [factsNeedNoScript], { script: false });
   await visit("markup", [markupStaysText]);

@@ -168,7 +168,9 @@ class DiagramBuilder {
   void find_failure() {
     diagram_.failed_at_ns = run_.violation_window().to_ns;
     const checker::Report* finding = run_.finding();
-    if (finding != nullptr && !finding->witness.empty()) return;
+    if (finding != nullptr && !finding->witness.empty() && finding->property == run_.property) {
+      return;
+    }
     // Event 0 also stands for a verdict that no event caused.
     if (run_.at_event == 0U && run_.at_ns > 0) return;
     for (std::size_t i = 0; i < diagram_.events.size(); ++i) {

@@ -146,7 +146,7 @@ std::string faults_before_failure(const Diagram& diagram, const RunFiles& run) {
   std::vector<const FaultPeriod*> active;
   std::vector<const FaultPeriod*> ended;
   for (const FaultPeriod& fault : run.faults) {
-    if (fault.start_ns > window.to_ns) continue;
+    if (fault.start_ns > diagram.failed_at_ns) continue;
     (fault.end_ns < window.from_ns ? ended : active).push_back(&fault);
   }
   std::ranges::stable_sort(ended, std::ranges::greater(), &FaultPeriod::end_ns);

@@ -43,7 +43,7 @@ std::string why_arrows_are_missing(const RunFiles& run) {
   });
   if (!has_deliveries || !run.trace.arrivals.empty()) return "";
   return "This trace does not link arrivals to their senders, so only lost messages have arrows. "
-         "The page that the command 'why' writes has all of them.";
+         "For a complete trace, simulate the seed again with an empty output directory.";
 }
 
 }  // namespace

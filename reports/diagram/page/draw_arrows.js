@@ -109,7 +109,7 @@ function drawArrows(sketch, view, selected) {
   ordinary.forEach((arrow, i) => {
     const [x] = between(...ends[i], 0.5);
     const near = countWhile(middles, (other) => other < x + 50) - countWhile(middles, (other) => other < x - 50);
-    const isCrowded = near > CROWD;
+    const isCrowded = near > CROWD || (isClientTraffic(arrow) && ends[i][1][0] - ends[i][0][0] < ARROW_SPACING);
     drawArrow(sketch, arrow, ends[i], isCrowded ? "faint" : "plain");
     // Even in a crowd, one label names each fault.
     if (arrow.mishap && !explained.has(arrow.mishap)) labelArrow(sketch, arrow, ends[i], RANKS.mishap);

@@ -51,5 +51,5 @@ function nextAcrossLanes(view, item, direction) {
  */
 function failingItem(run) {
   const operations = run.lanes.find((lane) => lane.operations.length > 0)?.operations ?? [];
-  return run.witness.at(-1) ?? run.failedIn ?? nearestTo(run.events, run.failedAt) ?? operations.at(-1);
+  return run.failedIn ?? run.witness.at(-1) ?? nearestTo(run.events, run.failedAt) ?? operations.at(-1);
 }

@@ -125,8 +125,8 @@ function lastAttemptOf({ lane, from, to }) {
 function markInvolved({ steps, witness, failedIn }) {
   for (const event of failedIn ? [...steps, failedIn] : steps) {
     event.lane.isInvolved = true;
-    for (const arrow of event.arrows.filter(({ ended }) => ended === event)) {
-      arrow.isInvolved = arrow.sent.lane.isInvolved = true;
+    for (const arrow of event.arrows.filter(({ ended, mishap }) => ended === event || mishap)) {
+      arrow.isInvolved = arrow.sent.lane.isInvolved = arrow.lane.isInvolved = true;
     }
   }
   for (const operation of witness) {

@@ -66,8 +66,10 @@ class View {
     /** @type {number[]} */
     const ends = [];
     for (const fault of this.run.faults) {
-      let row = ends.findIndex((end) => end < fault.from);
-      if (row < 0) row = ends.length < FAULT_ROWS_MAX ? ends.length : ends.indexOf(Math.min(...ends));
+      // The row that has been free longest leaves most room for the label before it.
+      const earliest = Math.min(...ends);
+      const rowsWanted = earliest < fault.from ? FAULT_ROWS_MAX / 2 : FAULT_ROWS_MAX;
+      const row = ends.length < rowsWanted ? ends.length : ends.indexOf(earliest);
       ends[row] = fault.to;
       this.faultTops.set(fault, AXIS_HEIGHT + row * FAULT_HEIGHT);
     }

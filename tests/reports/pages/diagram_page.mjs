@@ -41,6 +41,8 @@ export class DiagramPage extends Page {
 
   /** A point within the box of the element, at these shares of its width and its height. */
   async pointIn(selector, across = 0.5, down = 0.5) {
+    // If a frame brings a scroll bar, the next one draws the diagram in its new width.
+    await this.settles();
     await this.settles();
     const box = await this.run((one) => document.querySelector(one).getBoundingClientRect().toJSON(), selector);
     return { x: box.x + across * box.width, y: box.y + down * box.height };

@@ -21,6 +21,8 @@ function endsOf(view, arrow) {
     const rise = b[1] - a[1];
     return [a, [a[0] + 14, a[1] + Math.sign(rise) * Math.min(46, 20 + Math.abs(rise) / 8)]];
   }
+  // The bar of an operation would cover the head.
+  if (arrow.lane.role === "client") b[1] -= 8;
   // An end far outside the view is moved closer. Otherwise the arrow would lie flat on a lane.
   const [left, right] = [Math.max(a[0], GUTTER), Math.min(b[0], view.width + 12)];
   a[0] = Math.max(a[0], left - 2 * (right - left));
@@ -112,9 +114,10 @@ function drawArrows(sketch, view, selected) {
     const isCrowded = near > CROWD || (isClientTraffic(arrow) && ends[i][1][0] - ends[i][0][0] < ARROW_SPACING);
     drawArrow(sketch, arrow, ends[i], isCrowded ? "faint" : "plain");
     // Even in a crowd, one label names each fault.
-    if (arrow.mishap && !explained.has(arrow.mishap)) labelArrow(sketch, arrow, ends[i], RANKS.mishap);
+    const fault = arrow.mishap.match(/fault \d+/)?.[0];
+    if (fault && !explained.has(fault)) labelArrow(sketch, arrow, ends[i], RANKS.mishap);
     else if (!isCrowded) labelArrow(sketch, arrow, ends[i], RANKS.message);
-    explained.add(arrow.mishap);
+    explained.add(fault);
   });
   for (const arrow of thinArrows(view, visible.filter(isStrong))) {
     drawArrow(sketch, arrow, endsOf(view, arrow), "strong");

@@ -250,16 +250,19 @@ std::string run_page(const RunFiles& run, const PageOptions& options) {
   std::string body = strip(run);
   for (const std::string& note : run.notes) body += banner(note);
   body += svg_patterns();
-  const std::string causes = (run.why ? story_section(*run.why) : "") +
-                             diagram_section(diagram, run, options.bytes_max / 2);
+  const std::string story = run.why ? story_section(*run.why) : "";
   const std::string proof = what_went_wrong(run, diagram);
-  // After a crash, the reader needs the stack first.
-  body += run.death ? proof + causes : causes + proof;
-  if (run.why) body += why_section(*run.why);
-  body +=
-      performance_section(run.history, run.faults) + fault_section(run) + diagram_tables(diagram);
+  const std::string details = (run.why ? why_section(*run.why) : "") +
+                              performance_section(run.history, run.faults) + fault_section(run) +
+                              diagram_tables(diagram);
   const std::string last = again(run);
-  const std::size_t used = empty_page.size() + body.size() + last.size() + 4'000;
+  std::size_t used = empty_page.size() + body.size() + story.size() + proof.size() +
+                     details.size() + last.size() + 4'000;
+  const std::string figure =
+      diagram_section(diagram, run, budget_left(options, used, 100).bytes_max);
+  used += figure.size();
+  // After a crash, the reader needs the stack first.
+  body += (run.death ? proof + story + figure : story + figure + proof) + details;
   const std::string operations = operation_section(run, budget_left(options, used, 40));
   const std::string trace = trace_section(run, budget_left(options, used + operations.size(), 100));
   const std::string title =

@@ -14,7 +14,7 @@ struct PageOptions {
   // the faults, and everything within the violation's window.
   std::size_t bytes_wanted = 2'000'000;
   // The size above which even rows of the window are left out, because nobody could open the page.
-  // The data of the diagram may take half of it, whatever size is wanted.
+  // The data of the diagram may take up to half of it, whatever size is wanted.
   std::size_t bytes_max = 20'000'000;
 };
 

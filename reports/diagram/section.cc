@@ -48,9 +48,10 @@ std::string why_arrows_are_missing(const RunFiles& run) {
 
 }  // namespace
 
-std::string diagram_section(const Diagram& diagram, const RunFiles& run,
-                            std::size_t data_bytes_max) {
-  const PackedDiagram packed = pack_diagram(diagram, run, data_bytes_max);
+std::string diagram_section(const Diagram& diagram, const RunFiles& run, std::size_t bytes_left) {
+  const std::string timeline = timeline_without_script(run);
+  bytes_left -= std::min(bytes_left, timeline.size() + diagram_controls().size());
+  const PackedDiagram packed = pack_diagram(diagram, run, bytes_left / 2);
   std::string html;
   if (packed.part) {
     html += banner(fmt::format(
@@ -63,7 +64,7 @@ std::string diagram_section(const Diagram& diagram, const RunFiles& run,
   }
   html += diagram_controls();
   html += "<script type=\"text/plain\" id=\"diagram-data\">" + packed.text + "</script>\n";
-  return section("timeline", "When it happened", html + timeline_without_script(run));
+  return section("timeline", "When it happened", html + timeline);
 }
 
 }  // namespace plumbline::reports

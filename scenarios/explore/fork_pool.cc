@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio_ext.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -58,6 +59,7 @@ void note_death(JobEnd& end, int status) {
   // Nobody waits for it once its parent has ended, whoever ended that.
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent) ::_exit(1);
+  ::__fpurge(stdout);  // otherwise text that the parent has buffered may be printed twice
   ::dup2(error_fd, STDERR_FILENO);
   ::dup2(error_fd, STDOUT_FILENO);  // what a node prints must not spoil the parent's JSON
   ::signal(SIGINT, SIG_IGN);        // the parent lets the running jobs end

@@ -38,6 +38,15 @@ void compare_with_baseline(const std::set<std::string>& baseline, SuiteSummary& 
     if (*cluster.is_new && std::ranges::any_of(baseline, by_faults)) cluster.is_new.reset();
     std::erase_if(gone, by_faults);
   }
+  // 0.2.0 grouped assertions and calls of the machine without their stack.
+  for (Cluster& cluster : summary.clusters) {
+    const bool has_died =
+        cluster.verdict == SeedVerdict::kCrash || cluster.verdict == SeedVerdict::kNondeterminism;
+    const std::string without_stack = cluster.signature.substr(0, cluster.signature.rfind(" in "));
+    if (!has_died || !baseline.contains(without_stack)) continue;
+    cluster.is_new = false;
+    gone.erase(without_stack);
+  }
   summary.gone.assign(gone.begin(), gone.end());
 }
 

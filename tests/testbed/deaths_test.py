@@ -102,6 +102,16 @@ class Deaths(unittest.TestCase):
                 self.command("sim", "--seeds", seeds, code=1)
                 self.assertEqual(len({line["signature"] for line in self.results()}), groups)
 
+    def test_a_baseline_without_stacks_still_knows_an_assertion(self):
+        self.choose("check")
+        signature = ('crash/assertion failed: how != "check" at tests/testbed/'
+                     + place_of("PLUMB_ASSERT"))
+        baseline = {"format": 1, "clusters": [{"signature": signature}]}
+        (self.folder / "old.json").write_text(json.dumps(baseline), encoding="utf-8")
+        suite = json.loads(self.command("sim", "--seeds", 1, "--baseline", "old.json",
+                                        "--format", "json", code=1))
+        self.assertEqual(suite["clusters"][0]["status"], "known")
+
     def test_a_crash_is_shrunk_traced_and_explained(self):
         self.choose("null")
         self.command("sim", "--seeds", 1, code=1)

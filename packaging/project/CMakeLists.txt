@@ -5,6 +5,7 @@ find_package(plumbline 0.3 REQUIRED)
 
 add_executable(lock-service main.cc)
 target_link_libraries(lock-service PRIVATE plumbline::testbed)
+target_compile_options(lock-service PRIVATE -g)  # for lines in the stack of a crash
 
 enable_testing()
 add_test(NAME seeds

@@ -181,6 +181,9 @@ Diagnosis diagnose(const JobEnd& end) {
   const Symptom symptom = symptom_of(end, *box, stack);
   if (symptom.name.starts_with("nondeterminism:")) found.verdict = RunVerdict::kNondeterminism;
   found.death = {text_from(found.place.node), symptom.message, symptom.advice, stack.lines};
+  if (!stack.culprit.empty() && stack.line == 0 && symptom.advice.empty()) {
+    found.death.advice = "To see files and lines, compile with -g and replay the run.";
+  }
   found.sentence = sentence_of(found, stack);
   found.property = symptom.name;
   found.signature = std::string(name_of(found.verdict)) + "/" + symptom.name;

@@ -8,11 +8,6 @@ target_sources(plumbline_testbed INTERFACE
   $<BUILD_INTERFACE:$<TARGET_OBJECTS:sim_tripwire>>
   $<INSTALL_INTERFACE:$<TARGET_OBJECTS:plumbline::sim_tripwire>>)
 target_link_options(plumbline_testbed INTERFACE -rdynamic)
-# A large frame must not reach past the guard page below the stack of a task. In other projects, the
-# stack of a crash also needs lines in every type of build.
-set(lines -g)
-if(PROJECT_IS_TOP_LEVEL)
-  set(lines $<INSTALL_INTERFACE:-g>)
-endif()
-target_compile_options(plumbline_testbed INTERFACE -fstack-clash-protection ${lines})
+# A large frame must not reach past the guard page below the stack of a task.
+target_compile_options(plumbline_testbed INTERFACE -fstack-clash-protection)
 add_library(plumbline::testbed ALIAS plumbline_testbed)

@@ -2,6 +2,7 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 add_executable(clock_reader clock_reader.cc)
 target_link_libraries(clock_reader PRIVATE plumbline::testbed)
+target_compile_options(clock_reader PRIVATE -g)
 
 add_test(NAME testbed_examples
   COMMAND ${Python3_EXECUTABLE} -B examples_test.py
@@ -34,7 +35,7 @@ plumbline_release_only(testbed_explorer)
 
 add_executable(dying_register dying_register.cc)
 target_link_libraries(dying_register PRIVATE plumbline::testbed)
-# As in another project without a build type. The test expects exact lines.
+# The test expects exact lines.
 target_compile_options(dying_register PRIVATE -O0 -g)
 add_test(NAME testbed_deaths
   COMMAND ${Python3_EXECUTABLE} -B deaths_test.py $<TARGET_FILE:dying_register>

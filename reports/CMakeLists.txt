@@ -21,3 +21,5 @@ plumbline_embed_in_reports(diagram_controls controls.html)
 plumbline_embed_in_reports(diagram_style style.css)
 plumbline_embed_in_reports(diagram_script
   time.js run.js view.js sketch.js draw_arrows.js draw.js details.js find.js figure.js main.js)
+
+add_subdirectory(story)

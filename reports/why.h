@@ -42,6 +42,8 @@ struct Why {
     std::uint64_t event = 0;  // of the simulator; it may have no record
     std::uint32_t node = 0;   // 0: the world
     std::string text;         // a sentence without the time
+    // The node did this work in several events if it waited for its disk or a worker in between.
+    std::vector<std::uint64_t> other_events = {};
   };
 
   std::string verdict;

@@ -31,16 +31,27 @@ Json curve_json(const Why::Curve& curve) {
 Json story_json(const std::vector<Why::Step>& story) {
   Json json = Json::array();
   for (const Why::Step& step : story) {
-    json.push_back(
-        {{"at_ns", step.at_ns}, {"event", step.event}, {"node", step.node}, {"text", step.text}});
+    json.push_back({{"at_ns", step.at_ns},
+                    {"event", step.event},
+                    {"node", step.node},
+                    {"text", step.text},
+                    {"other_events", step.other_events}});
   }
   return json;
+}
+
+std::vector<std::uint64_t> events_in(const Json& json) {
+  std::vector<std::uint64_t> events;
+  for (const Json& event : json) {
+    if (event.is_number_unsigned()) events.push_back(event.get<std::uint64_t>());
+  }
+  return events;
 }
 
 Why::Step step_in(const Json& json) {
   return {static_cast<std::int64_t>(std::min(count_in(json, "at_ns"), kTimeUsMax * 1'000)),
           count_in(json, "event"), static_cast<std::uint32_t>(count_in(json, "node")),
-          text_in(json, "text")};
+          text_in(json, "text"), events_in(member(json, "other_events"))};
 }
 
 Share share_in(const Json& json) { return {count_in(json, "failed"), count_in(json, "futures")}; }
@@ -120,9 +131,7 @@ std::optional<Why> parse_why(const std::string& text) {
   for (const Json& time : member(json, "plant_ran_at_us")) {
     if (time.is_number_integer()) why.plant_ran_at_us.push_back(time.get<std::int64_t>());
   }
-  for (const Json& event : member(json, "plant_ran_in")) {
-    if (event.is_number_unsigned()) why.plant_ran_in.push_back(event.get<std::uint64_t>());
-  }
+  why.plant_ran_in = events_in(member(json, "plant_ran_in"));
   for (const Json& step : member(json, "story")) why.story.push_back(step_in(step));
   return why;
 }

@@ -1,4 +1,4 @@
-// plumbline why: when the failure of a run became likely, and which faults it needs.
+// plumbline why: the chain of causes of a failure, and when the failure became likely.
 
 #include <cstdio>
 #include <filesystem>
@@ -14,6 +14,9 @@ namespace plumbline::cli {
 namespace {
 
 namespace fs = std::filesystem;
+
+// Without --futures, the curves take a few seconds.
+constexpr std::uint64_t kFutureRecordsMax = 2'000'000;
 
 struct WhyArguments {
   std::string run;
@@ -41,11 +44,7 @@ Status write_why(const Program& program, const WhyArguments& arguments, scenario
   if (!is_given) {
     fs::create_directories(folder, error);
     file.verdict = why.verdict;
-    Status written = replay_into(program, file, folder);
-    // A run that crashes has only this file.
-    if (!written && written.error().code == Errc::kCrashed)
-      written = scenarios::save_run(file, folder / "run.json");
-    if (!written) return written;
+    if (const Status written = replay_into(program, file, folder); !written) return written;
   }
   return replace_file(folder / "why.json", reports::why_json(why));
 }
@@ -57,8 +56,20 @@ Exit run_why(const Program& program, const WhyArguments& arguments) {
     return Exit::kUsage;
   }
   const bool is_watched = progress_style({}) == reports::ProgressStyle::kBar;
+  const bool is_json = arguments.format == "json";
+  scenarios::CauseOptions options = arguments.options;
+  Exit exit = Exit::kPassed;
+  options.on_story = [&](const Result<reports::Why>& so_far) {
+    if (!so_far) {
+      complain("the chain of causes is missing: " + so_far.error().detail);
+      exit = Exit::kInfrastructure;
+    } else if (!is_json) {
+      std::fputs(reports::story_text(*so_far).c_str(), stdout);
+      std::fflush(stdout);
+    }
+  };
   const auto why =
-      scenarios::find_causes(program.systems, *file, arguments.options, [&](std::uint64_t futures) {
+      scenarios::find_causes(program.systems, *file, options, [&](std::uint64_t futures) {
         if (is_watched) std::fprintf(stderr, "\r%s", reports::counted(futures, "future").c_str());
       });
   if (is_watched) std::fputs("\r\033[K", stderr);
@@ -66,7 +77,6 @@ Exit run_why(const Program& program, const WhyArguments& arguments) {
     complain("this run does not fail with this build, so there is nothing to explain");
     return Exit::kNothingRan;
   }
-  const bool is_json = arguments.format == "json";
   std::fputs((is_json ? reports::why_json(*why) : reports::why_text(*why)).c_str(), stdout);
   if (const Status written = write_why(program, arguments, *file, *why); !written) {
     complain(written.error().detail);
@@ -74,7 +84,7 @@ Exit run_why(const Program& program, const WhyArguments& arguments) {
   }
   const std::string page = write_run_page(folder_for(arguments));
   if (!is_json) std::printf("\nreport: %s\n", page.c_str());
-  return Exit::kPassed;
+  return exit;
 }
 
 }  // namespace
@@ -82,11 +92,12 @@ Exit run_why(const Program& program, const WhyArguments& arguments) {
 void add_why(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<WhyArguments>();
   CLI::App* command =
-      app.add_subcommand("why", "Show when a failure became likely, and which faults it needs");
+      app.add_subcommand("why", "Show the chain of causes of a failure, and when it became likely");
   command->add_option("RUN", arguments->run, "directory of a run, or its run.json")->required();
-  command->add_option("--futures", arguments->options.futures, "number of futures for each point")
-      ->check(CLI::Range(4, 10'000))
-      ->capture_default_str();
+  command
+      ->add_option("--futures", arguments->options.futures,
+                   "number of futures for each point (default: 32, and fewer for a long run)")
+      ->check(CLI::Range(4, 10'000));
   command->add_option("--jobs", arguments->options.jobs, "number of runs at the same time")
       ->check(CLI::Range(1, 10'000))
       ->capture_default_str();
@@ -94,7 +105,10 @@ void add_why(CLI::App& app, Program& program) {
                       "directory for why.json and the page (default: that of RUN; for another file "
                       "NAME.json, NAME-why)");
   add_format_option(*command, arguments->format);
-  command->callback([arguments, &program] { program.exit = run_why(program, *arguments); });
+  command->callback([arguments, command, &program] {
+    if (command->count("--futures") == 0) arguments->options.records_max = kFutureRecordsMax;
+    program.exit = run_why(program, *arguments);
+  });
 }
 
 }  // namespace plumbline::cli

@@ -1,9 +1,12 @@
 #include "scenarios/explore/causes.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "nodes/base/hash.h"
 #include "nodes/base/json/json.h"
+#include "reports/trace_lines.h"
+#include "scenarios/explore/chain_of_causes.h"
 #include "scenarios/explore/futures.h"
 #include "scenarios/explore/run_outcome.h"
 #include "scenarios/explore/seed_job.h"
@@ -21,6 +24,10 @@ constexpr std::int64_t kFinestUs = 2'000;
 constexpr int kRefinementsMax = 20;
 constexpr std::size_t kEventsShown = 40;
 constexpr std::size_t kPlantTimesMax = 100;
+// Forking and judging a future costs about as much as this number of records.
+constexpr std::uint64_t kRecordsPerFork = 500;
+constexpr std::uint64_t kUsualSamples = 48;
+constexpr std::uint64_t kFuturesMin = 4;
 
 // Futures of one run that begin at one time.
 struct Sample {
@@ -51,6 +58,17 @@ void insert_point(Why::Curve& curve, const Why::Point& point) {
   curve.insert(later, point);
 }
 
+void list_events(const reports::Trace& trace, Why::Rise& rise) {
+  std::vector<reports::TraceLine> lines = reports::list_trace_lines(trace);
+  std::erase_if(lines, [&](const reports::TraceLine& line) {
+    return line.time_ns <= rise.from.at_us * 1'000 || line.time_ns > rise.to.at_us * 1'000;
+  });
+  rise.events_left_out = lines.size() - std::min(lines.size(), kEventsShown);
+  for (std::size_t i = rise.events_left_out; i < lines.size(); ++i) {
+    rise.events.push_back(reports::render_trace_line(trace, lines[i]));
+  }
+}
+
 class CauseSearch {
  public:
   CauseSearch(const Systems& systems, const RunFile& run, const CauseOptions& options,
@@ -65,10 +83,18 @@ class CauseSearch {
         .verdict = wanted_.verdict, .property = wanted_.property, .trace_hash = wanted_.trace_hash};
     const Duration end = wanted_.at.ns > 0 ? wanted_.at : milliseconds(run_.scenario.duration_ms);
     end_us_ = std::min((end.ns + 999) / 1'000, run_.scenario.duration_ms * 1'000);
+    const auto chain = find_chain_of_causes(systems_, run_, wanted_, options_.jobs);
+    if (chain) why_.story = chain->story;
+    if (options_.on_story) options_.on_story(chain ? Result<Why>(why_) : chain.error());
+    futures_max_ =
+        options_.records_max / ((chain ? chain->records_max : wanted_.events) + kRecordsPerFork);
+    options_.futures =
+        std::min(options_.futures, std::max(kFuturesMin, futures_max_ / kUsualSamples));
     draw_curves();
     choose_rise();
     leave_out_faults();
-    read_trace();
+    if (chain && why_.rise) list_events(chain->trace, *why_.rise);
+    if (!run_.plant.empty()) locate_plant();
     return why_;
   }
 
@@ -126,6 +152,7 @@ class CauseSearch {
       for (std::size_t i = 0; i < samples.size(); ++i) {
         insert_point(curve(samples[i].new_faults), {samples[i].at_us, shares[i]});
       }
+      if (futures_ >= futures_max_) return;
       samples.clear();
       for (const bool new_faults : {false, true}) {
         const Why::Curve& points = curve(new_faults);
@@ -172,57 +199,42 @@ class CauseSearch {
     }
   }
 
-  // In a process of its own: the records of the rise, and when the plant ran, up to a time.
-  std::string observe_until(std::int64_t until_us) const {
-    RunRequest request = prepare_trial(systems_, run_);
-    request.trace.keep = sim::TraceMemory::Keep::kAll;
-    SimRun run(request);
-    std::vector<std::int64_t> plant_times;
-    run.set_observer([&] {
-      while (plant_times.size() < std::min<std::uint64_t>(plant_executions(), kPlantTimesMax)) {
-        plant_times.push_back(run.simulation().now().ns / 1'000);
-      }
-    });
-    run.run_to_time(TrueTime{} + microseconds(until_us));
-    // No observer is called after the event that aborts a run.
-    plant_times.resize(std::min<std::uint64_t>(plant_executions(), kPlantTimesMax),
-                       run.simulation().now().ns / 1'000);
-    std::vector<std::string> events;
-    const sim::TraceRecorder& trace = run.simulation().trace();
-    for (const sim::TraceRecord& record : trace.kept()) {
-      if (why_.rise && record.time_ns > why_.rise->from.at_us * 1'000 &&
-          record.time_ns <= why_.rise->to.at_us * 1'000) {
-        events.push_back(trace.render(record));
-      }
-    }
-    return dump_json_lossy(nlohmann::json({{"events", events}, {"plant", plant_times}}));
+  // In a process of its own: the events in which the plant runs, and their times.
+  std::string observe_plant(std::uint64_t last_event) const {
+    SimRun run(prepare_trial(systems_, run_));
+    nlohmann::json found = nlohmann::json::array();
+    std::uint64_t executions = 0;
+    const auto observe = [&] {
+      if (std::exchange(executions, plant_executions()) == plant_executions()) return;
+      found.push_back({run.simulation().events(), run.simulation().now().ns / 1'000});
+    };
+    run.set_observer(observe);
+    run.run_to_event(last_event);
+    observe();  // No observer is called after the event that aborts a run.
+    return dump_json(found);
   }
 
-  // A run that crashes can be read only up to some time before that.
-  void read_trace() {
-    std::vector<std::int64_t> limits = {end_us_};
-    if (why_.rise) limits.push_back(why_.rise->to.at_us);
-    for (const std::int64_t until_us : limits) {
-      const JobEnd end = ForkPool({}).run_all({[&] { return observe_until(until_us); }}).front();
-      const auto answer = parse_json_text(end.answer);
-      if (!answer.is_object()) continue;
-      why_.plant_ran_at_us = answer["plant"].get<std::vector<std::int64_t>>();
-      if (!why_.rise) return;
-      const auto events = answer["events"].get<std::vector<std::string>>();
-      const std::size_t skipped = events.size() - std::min(events.size(), kEventsShown);
-      why_.rise->events.assign(events.begin() + static_cast<std::ptrdiff_t>(skipped), events.end());
-      why_.rise->events_left_out = skipped;
-      return;
+  // The event in which a run dies cannot be observed.
+  void locate_plant() {
+    const bool dies = wanted_.verdict == name_of(RunVerdict::kCrash);
+    const auto job = [&] { return observe_plant(wanted_.events - (dies ? 1 : 0)); };
+    const auto found = parse_json_text(ForkPool({}).run_all({job}).front().answer);
+    if (!found.is_array()) return;
+    for (const auto& one : found) {
+      why_.plant_ran_in.push_back(one[0].get<std::uint64_t>());
+      if (why_.plant_ran_at_us.size() == kPlantTimesMax) continue;
+      why_.plant_ran_at_us.push_back(one[1].get<std::int64_t>());
     }
   }
 
   const Systems& systems_;
   const RunFile& run_;
-  const CauseOptions& options_;
+  CauseOptions options_;
   const std::function<void(std::uint64_t)>& tick_;
   RunOutcome wanted_;
   std::int64_t end_us_ = 0;
   std::uint64_t futures_ = 0;
+  std::uint64_t futures_max_ = 0;
   Why why_;
 };
 

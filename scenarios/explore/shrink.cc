@@ -116,17 +116,17 @@ std::vector<Shrinker::Piece> Shrinker::fault_pieces() const {
   return pieces;
 }
 
-std::vector<Shrinker::Piece> Shrinker::client_pieces() const {
+std::vector<std::vector<std::string>> operation_keys(const RunFile& run) {
   std::set<std::string> taken;
-  for (const Override& item : run_.overrides) {
+  for (const Override& item : run.overrides) {
     if (item.value == 0) taken.insert(item.key);
   }
-  std::vector<Piece> pieces;
+  std::vector<std::vector<std::string>> pieces;
   std::uint64_t client = 0;
-  for (const WorkloadSpec& workload : run_.scenario.workloads) {
+  for (const WorkloadSpec& workload : run.scenario.workloads) {
     for (std::int64_t i = 0; i < workload.clients.low; ++i) {
       ++client;
-      Piece piece;
+      std::vector<std::string> piece;
       for (std::uint64_t n = 0; n < static_cast<std::uint64_t>(workload.operations.high); ++n) {
         std::string key = Key("op.enabled").with(client).with(n).text();
         if (!taken.contains(key)) piece.push_back(std::move(key));
@@ -139,7 +139,7 @@ std::vector<Shrinker::Piece> Shrinker::client_pieces() const {
 
 std::vector<Shrinker::Piece> Shrinker::operation_pieces() const {
   std::vector<Piece> pieces;
-  for (const Piece& client : client_pieces()) {
+  for (const Piece& client : operation_keys(run_)) {
     for (const std::string& key : client) pieces.push_back({key});
   }
   return pieces;
@@ -147,7 +147,7 @@ std::vector<Shrinker::Piece> Shrinker::operation_pieces() const {
 
 ShrinkSize Shrinker::size() const {
   return {.faults = fault_pieces().size(),
-          .clients = client_pieces().size(),
+          .clients = operation_keys(run_).size(),
           .operations = operation_pieces().size()};
 }
 
@@ -161,7 +161,7 @@ ShrinkEnd Shrinker::shrink(const Tick& tick) {
   const ShorterEventLimit limit(outcome_.event_limit);
   for (bool any = end.failed_at_all; any && !out_of_budget();) {
     any = reduce(fault_pieces(), tick);
-    any = reduce(client_pieces(), tick) || any;
+    any = reduce(operation_keys(run_), tick) || any;
     any = reduce(operation_pieces(), tick) || any;
     // Last, because a shorter run may have lost the failure that needs the fewest operations.
     any = any || simplify(tick);

@@ -24,6 +24,9 @@ struct ShrinkSize {
   std::size_t decisions() const { return faults + operations; }
 };
 
+// For each client that has operations left: the keys of the decisions that these happen at all.
+std::vector<std::vector<std::string>> operation_keys(const RunFile& run);
+
 struct ShrinkOptions {
   unsigned jobs = 1;
   std::uint64_t trials_max = 3'000;
@@ -67,7 +70,6 @@ class Shrinker {
   // Takes each step that keeps the failure; true when any did.
   bool simplify(const Tick& tick);
   std::vector<Piece> fault_pieces() const;
-  std::vector<Piece> client_pieces() const;
   std::vector<Piece> operation_pieces() const;
   ShrinkSize size() const;
 

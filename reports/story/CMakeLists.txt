@@ -1,0 +1,1 @@
+plumbline_room(reports_story DEPS plumbline_reports)

@@ -1,0 +1,191 @@
+#include "reports/story/story.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "reports/story/suspects.h"
+#include "reports/text.h"
+
+namespace plumbline::reports {
+namespace {
+
+constexpr std::size_t kFaultLinesMax = 4;
+constexpr std::size_t kSymptomLinesMax = 4;
+constexpr std::size_t kClausesMax = 5;
+constexpr std::size_t kVerdictCharactersMax = 400;
+// A story ends early if no moment has this score.
+constexpr double kScoreMin = 0.2;
+// Factors of a score.
+constexpr double kSameInContrasts = 0.5;
+constexpr double kOtherNode = 0.7;
+constexpr double kToldBefore = 0.4;
+constexpr double kLateArrival = 1.5;
+constexpr double kClient = 0.7;
+
+struct Clause {
+  const Deed* deed = nullptr;
+  double score = 0;
+  std::size_t position = 0;  // in its piece of work
+};
+
+class Narrator {
+ public:
+  Narrator(const RunFiles& run, const std::vector<Contrast>& contrasts)
+      : run_(run),
+        contrasts_(contrasts),
+        moments_(moments_of(run)),
+        symptoms_(symptoms_of(run, moments_)),
+        suspects_(weigh_moments(run, moments_, symptoms_, contrasts)) {}
+
+  std::vector<Why::Step> narrate() && {
+    if (moments_.empty()) return {};
+    add_faults();
+    // The first operation of a proof is usually the write that the last ones contradict.
+    for (std::size_t i = 0; i < symptoms_.size(); ++i) {
+      if (i == 0 || i + kSymptomLinesMax > symptoms_.size()) add(symptoms_[i]);
+    }
+    while (has_room() && add_best()) {
+    }
+    std::vector<Why::Step> steps;
+    for (auto& [index, step] : lines_) steps.push_back(std::move(step));
+    steps.push_back(verdict());
+    return steps;
+  }
+
+ private:
+  bool has_room() const { return lines_.size() + 1 < kStoryLinesMax; }
+
+  // The last faults without which the run does not fail.
+  void add_faults() {
+    for (std::size_t i = moments_.size(); i-- > 0 && lines_.size() < kFaultLinesMax;) {
+      if (moments_[i].node != 0 || moments_[i].time_ns > run_.at_ns.value_or(INT64_MAX)) continue;
+      for (const TraceRecord* record : moments_[i].records) {
+        if (run_.trace.name_of(*record) != "fault.started") continue;
+        const std::optional id = static_cast<std::uint32_t>(record->numbers[0]);
+        const auto fault = std::ranges::find(run_.faults, std::to_string(*id), &FaultPeriod::id);
+        if (fault == run_.faults.end() || std::ranges::count(contrasts_, id, &Contrast::fault) == 0)
+          continue;
+        lines_[i] = {moments_[i].time_ns, moments_[i].event, 0, fault_line(*fault)};
+        fault_events_.insert(moments_[i].event);
+      }
+    }
+  }
+
+  std::string fault_line(const FaultPeriod& fault) const {
+    std::string text = "fault " + fault.id + ": " + fault.kind;
+    if (!fault.nodes.empty()) text += " of " + fault.nodes;
+    if (!fault.amount.empty() && fault.amount != "0") text += " (" + fault.amount + ")";
+    const bool ends = fault.end_ns > fault.start_ns && fault.end_ns < moments_.back().time_ns;
+    return ends ? text + ", until " + seconds_text(fault.end_ns) : text;
+  }
+
+  // Of each deed of the moment: how much it would add to the story so far.
+  std::vector<double> deed_scores(const Suspect& suspect) const {
+    std::vector<double> scores(suspect.deeds.size());
+    for (const Behaviour& behaviour : suspect.behaviours) {
+      scores[behaviour.deed] = std::max(scores[behaviour.deed], behaviour.weight);
+    }
+    for (std::size_t i = 0; i < scores.size(); ++i) {
+      const Deed& deed = suspect.deeds[i];
+      scores[i] += suspect.mentions[i] + suspect.closeness * weight_of(deed.type);
+      if (const auto told = told_.find(deed.kind); told != told_.end()) scores[i] *= told->second;
+    }
+    return scores;
+  }
+
+  double score(std::size_t index) const {
+    const Suspect& suspect = suspects_[index];
+    const Moment& moment = moments_[index];
+    if (suspect.deeds.empty() || moment.node == 0 || told_work_.contains(moment.work)) return 0;
+    if (fault_events_.contains(moment.event)) return 0;
+    return std::ranges::max(deed_scores(suspect)) *
+           (suspect.differs || contrasts_.empty() ? 1 : kSameInContrasts) *
+           (moment.is_client ? kClient : 1) * (suspect.is_named ? 1 : kOtherNode) *
+           (moment.late_arrival ? kLateArrival : 1);
+  }
+
+  bool add_best() {
+    std::optional<std::size_t> best;
+    double highest = kScoreMin;
+    for (std::size_t i = 0; i < moments_.size(); ++i) {
+      if (const double value = score(i); value > highest) {
+        highest = value;
+        best = i;
+      }
+    }
+    if (best) add(*best);
+    return best.has_value();
+  }
+
+  // A line is about the whole piece of work that the moment belongs to.
+  void add(std::size_t index) {
+    const Moment& moment = moments_[index];
+    if (!told_work_.insert(moment.work).second) return;
+    Why::Step step{moment.time_ns, moment.event, moment.node,
+                   name_of_node(run_.trace, moment.node)};
+    std::vector<Clause> clauses;
+    for (std::size_t i = moment.work; i < moments_.size(); ++i) {
+      if (moments_[i].work != moment.work || !suspects_[i].precedes) continue;
+      if (i != index) step.other_events.push_back(moments_[i].event);
+      const std::vector<double> scores = deed_scores(suspects_[i]);
+      for (std::size_t n = 0; n < scores.size(); ++n) {
+        clauses.push_back({&suspects_[i].deeds[n], scores[n], clauses.size()});
+      }
+    }
+    if (clauses.empty()) return;
+    const std::string_view status = moments_[moment.work].status;
+    if (!status.empty() && status != "up" && status != "down")
+      step.text += " (" + std::string(status) + ")";
+    step.text += join_best(std::move(clauses));
+    lines_[index] = std::move(step);
+  }
+
+  // What arrived and what was answered, and then the best deed of each of the best kinds.
+  std::string join_best(std::vector<Clause> clauses) {
+    std::ranges::stable_sort(clauses, std::greater(), [](const Clause& clause) {
+      const Deed& deed = *clause.deed;
+      return std::pair(deed.type == Deed::Type::kArrival || deed.kind.starts_with("answers"),
+                       clause.score);
+    });
+    std::set<std::string> kinds;
+    std::map<std::size_t, std::string> shown;
+    for (const auto& [deed, value, position] : clauses) {
+      if (!kinds.insert(deed->kind).second) continue;
+      told_.try_emplace(deed->kind, 1).first->second *= kToldBefore;
+      if (shown.size() < kClausesMax) shown[position] = deed->text;
+    }
+    std::string line;
+    for (const auto& [position, text] : shown) line += (line.empty() ? ": " : "; ") + text;
+    return line;
+  }
+
+  Why::Step verdict() const {
+    std::size_t last = moments_.size() - 1;
+    while (last > 0 && !suspects_[last].precedes) --last;
+    if (!symptoms_.empty()) last = symptoms_.back();
+    const Moment& moment = moments_[last];
+    const std::string sentence = run_.sentence.substr(0, run_.sentence.find('\n'));
+    return {std::max(moment.time_ns, run_.at_ns.value_or(0)), moment.event,
+            symptoms_.empty() ? 0 : moment.node,
+            "the run fails: " + shortened(sentence, kVerdictCharactersMax)};
+  }
+
+  const RunFiles& run_;
+  const std::vector<Contrast>& contrasts_;
+  std::vector<Moment> moments_;
+  std::vector<std::size_t> symptoms_;
+  std::vector<Suspect> suspects_;
+  std::map<std::size_t, Why::Step> lines_;  // by moment
+  std::set<std::size_t> told_work_;
+  std::map<std::string, double> told_;    // the factor of each kind of deed that has a line
+  std::set<std::uint64_t> fault_events_;  // that have a line
+};
+
+}  // namespace
+
+std::vector<Why::Step> story_of(const RunFiles& run, const std::vector<Contrast>& contrasts) {
+  return Narrator(run, contrasts).narrate();
+}
+
+}  // namespace plumbline::reports

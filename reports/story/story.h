@@ -1,0 +1,17 @@
+#pragma once
+
+#include <cstddef>
+#include <vector>
+
+#include "reports/story/contrast.h"
+#include "reports/why.h"
+
+namespace plumbline::reports {
+
+inline constexpr std::size_t kStoryLinesMax = 15;
+
+// The chain of causes of a failed run, in the order of time. The last step is the verdict. Empty
+// unless the trace of the run is complete.
+std::vector<Why::Step> story_of(const RunFiles& run, const std::vector<Contrast>& contrasts);
+
+}  // namespace plumbline::reports

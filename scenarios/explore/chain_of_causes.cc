@@ -1,0 +1,115 @@
+#include "scenarios/explore/chain_of_causes.h"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "reports/story/story.h"
+#include "scenarios/explore/futures.h"
+#include "scenarios/explore/shrink.h"
+#include "scenarios/explore/temporary_folder.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+// Each fault is left out. Operations are left out in groups if one run for each would exceed these.
+constexpr std::size_t kOperationRunsMax = 32;
+constexpr std::uint64_t kOperationRecordsMax = 300'000;
+
+// The run without one decision.
+struct Omission {
+  RunFile run;
+  std::optional<std::uint32_t> fault;
+};
+
+void omit_operations(const RunFile& run, std::uint64_t records, std::vector<Omission>& omissions) {
+  std::vector<std::string> keys;
+  for (const auto& client : operation_keys(run))
+    keys.insert(keys.end(), client.begin(), client.end());
+  const std::size_t runs =
+      std::min(keys.size(),
+               std::clamp<std::size_t>(kOperationRecordsMax / (records + 1), 2, kOperationRunsMax));
+  const std::size_t first = omissions.size();
+  omissions.resize(first + runs, {run});
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    omissions[first + i * runs / keys.size()].run.overrides.push_back({keys[i], 0});
+  }
+}
+
+std::vector<Omission> omissions_of(const RunFile& run, Duration failed_at, std::uint64_t records) {
+  std::vector<Omission> omissions;
+  for (const Fault& fault : enabled_faults(run)) {
+    if (fault.at > failed_at) continue;
+    omissions.push_back({run, fault.id});
+    omissions.back().run.overrides.push_back({fault_key(fault), 0});
+  }
+  for (const auto chance :
+       {&NetworkSpec::loss_ppm, &NetworkSpec::duplicate_ppm, &NetworkSpec::slow_ppm}) {
+    if ((run.scenario.network.*chance).low == 0) continue;
+    omissions.push_back({run});
+    omissions.back().run.scenario.network.*chance = 0;
+  }
+  omit_operations(run, records, omissions);
+  return omissions;
+}
+
+// Of the omissions that end the failure, in no particular order. Raises `records_max`.
+std::vector<reports::Contrast> find_contrasts(const Systems& systems,
+                                              const std::vector<Omission>& omissions,
+                                              const RunOutcome& failure, unsigned jobs,
+                                              const std::string& scratch,
+                                              std::uint64_t& records_max) {
+  const auto folder = [&](std::size_t i) { return scratch + "/" + std::to_string(i); };
+  std::vector<ForkPool::Job> trials;
+  for (const Omission& omission : omissions) trials.push_back(trial_job(systems, omission.run));
+  const std::vector<JobEnd> ends = ForkPool({.jobs = jobs}).run_all(trials);
+  std::size_t next = 0;
+  const auto source = [&]() -> std::optional<std::pair<std::uint64_t, ForkPool::Job>> {
+    while (next < omissions.size()) {
+      const std::size_t i = next++;
+      const RunOutcome outcome = outcome_of(ends[i]);
+      if (outcome.verdict.empty() || outcome.fails_like(failure)) continue;
+      if (outcome.events > kCompleteTraceEventsMax) continue;
+      return std::pair(i, recording_job(systems, omissions[i].run, folder(i)));
+    }
+    return std::nullopt;
+  };
+  std::vector<reports::Contrast> contrasts;
+  const auto sink = [&](std::uint64_t i, const JobEnd&) {
+    if (const auto files = reports::load_run_files(folder(i))) {
+      contrasts.push_back(reports::contrast_of(files.value(), omissions[i].fault));
+      records_max = std::max(records_max, files.value().trace.total);
+    }
+    std::error_code ignored;
+    std::filesystem::remove_all(folder(i), ignored);
+  };
+  ForkPool({.jobs = jobs})
+      .run(
+          source, sink, [] { return false; }, [] {});
+  return contrasts;
+}
+
+}  // namespace
+
+Result<ChainOfCauses> find_chain_of_causes(const Systems& systems, const RunFile& run,
+                                           const RunOutcome& outcome, unsigned jobs) {
+  const TemporaryFolder scratch;
+  if (!scratch.path()) return scratch.path().error();
+  Recording recording = complete_recording(systems, run, *scratch.path());
+  const bool is_complete = outcome.events <= kCompleteTraceEventsMax;
+  if (!is_complete) recording.request.trace.keep = sim::TraceMemory::Keep::kLast;
+  if (const auto recorded = record_run(recording); !recorded) return recorded.error();
+  auto files = reports::load_run_files(*scratch.path());
+  if (!files) return Error{Errc::kIo, files.problem().text()};
+
+  ChainOfCauses chain{.records_max = files.value().trace.total};
+  if (is_complete) {
+    const std::vector<Omission> omissions = omissions_of(run, outcome.at, chain.records_max);
+    chain.story = reports::story_of(
+        files.value(),
+        find_contrasts(systems, omissions, outcome, jobs, *scratch.path(), chain.records_max));
+  }
+  chain.trace = std::move(files.value().trace);
+  return chain;
+}
+
+}  // namespace plumbline::scenarios

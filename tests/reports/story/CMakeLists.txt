@@ -1,0 +1,1 @@
+plumbline_tests(test_reports_story DEPS reports_story)

@@ -9,7 +9,7 @@ import tarfile
 import tempfile
 import unittest
 
-RELEASED = pathlib.Path(__file__).resolve().parents[1] / "released/testdata"
+RELEASED = pathlib.Path(__file__).resolve().parents[1] / "testbed/testdata"
 CHATTER = PLUMBLINE = ""  # set by main
 SILENT, TALKS, DIES, FLOODS = range(4)
 SAID = ["stderr by stdio 2", "log between", "stderr by iostream", r"stderr raw \xff\x00\x1b[1m",

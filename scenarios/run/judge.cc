@@ -82,7 +82,14 @@ void SimRun::decide(RunResult& result) const {
     result.sentence = report.sentence;
     return;
   }
-  if (const auto why = vacuous(result)) {
+  std::optional<std::string> why = vacuous(result);
+  // In safety mode, only the limit on events ends a correct run early.
+  if (scenario_.mode == Mode::kSafety &&
+      result.ended < TrueTime{} + milliseconds(scenario_.duration_ms)) {
+    why = "the run reached the limit of " + std::to_string(result.events) + " events at " +
+          seconds_text(result.ended) + "; shorten the scenario, or look for a busy loop";
+  }
+  if (why) {
     result.verdict = RunVerdict::kIndeterminate;
     result.property = "vacuous";
     result.sentence = *why;

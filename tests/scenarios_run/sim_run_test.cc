@@ -28,6 +28,23 @@ TEST(SimRun, ASmallRunPassesAndHasDoneSomething) {
   EXPECT_LT(result.ended, TrueTime{} + seconds(30)) << "it ends when nothing new can happen";
 }
 
+TEST(SimRun, ARunThatReachesTheLimitOfEventsDoesNotPass) {
+  RunRequest request = small_request();
+  request.scenario.mode = Mode::kSafety;
+  const RunResult whole = run(request);
+  ASSERT_EQ(whole.verdict, RunVerdict::kPass) << whole.sentence;
+  System limited = *request.system;
+  limited.make_cluster = [&whole, make = limited.make_cluster](
+                             const System& system, const Scenario& scenario, sim::Options options) {
+    options.events_max = whole.events - 10;
+    return make(system, scenario, std::move(options));
+  };
+  request.system = &limited;
+  const RunResult cut = run(request);
+  EXPECT_EQ(cut.verdict, RunVerdict::kIndeterminate);
+  EXPECT_NE(cut.sentence.find("reached the limit"), std::string::npos) << cut.sentence;
+}
+
 TEST(SimRun, IsTheSameEachTimeAndAnotherForAnotherSeed) {
   const RunResult first = run(small_request());
   const RunResult second = run(small_request());

@@ -17,7 +17,7 @@ constexpr std::size_t kVerdictCharactersMax = 400;
 // A story ends early if no moment has this score.
 constexpr double kScoreMin = 0.2;
 // Factors of a score.
-constexpr double kSameInContrasts = 0.5;
+constexpr double kSameInContrasts = 0.65;
 constexpr double kOtherNode = 0.7;
 constexpr double kToldBefore = 0.4;
 constexpr double kLateArrival = 1.5;
@@ -75,7 +75,7 @@ class Narrator {
   std::string fault_line(const FaultPeriod& fault) const {
     std::string text = "fault " + fault.id + ": " + fault.kind;
     if (!fault.nodes.empty()) text += " of " + fault.nodes;
-    if (!fault.amount.empty() && fault.amount != "0") text += " (" + fault.amount + ")";
+    if (!fault.amount.empty()) text += " (" + fault.amount + ")";
     const bool ends = fault.end_ns > fault.start_ns && fault.end_ns < moments_.back().time_ns;
     return ends ? text + ", until " + seconds_text(fault.end_ns) : text;
   }
@@ -99,6 +99,8 @@ class Narrator {
     const Moment& moment = moments_[index];
     if (suspect.deeds.empty() || moment.node == 0 || told_work_.contains(moment.work)) return 0;
     if (fault_events_.contains(moment.event)) return 0;
+    // The arrival of an answer adds nothing to its sending.
+    if (!moment.ended.empty() && moment.called.empty()) return 0;
     return std::ranges::max(deed_scores(suspect)) *
            (suspect.differs || contrasts_.empty() ? 1 : kSameInContrasts) *
            (moment.is_client ? kClient : 1) * (suspect.is_named ? 1 : kOtherNode) *
@@ -168,7 +170,7 @@ class Narrator {
     const std::string sentence = run_.sentence.substr(0, run_.sentence.find('\n'));
     return {std::max(moment.time_ns, run_.at_ns.value_or(0)), moment.event,
             symptoms_.empty() ? 0 : moment.node,
-            "the run fails: " + shortened(sentence, kVerdictCharactersMax)};
+            "the run fails (" + run_.property + "): " + shortened(sentence, kVerdictCharactersMax)};
   }
 
   const RunFiles& run_;

@@ -16,8 +16,9 @@ constexpr double kToCause = 0.8;
 constexpr double kToPrevious = 0.6;
 // A moment without a decision passes on nearly all, so that heartbeats do not add distance.
 constexpr double kThroughRoutine = 0.995;
-// The closeness of what a fault did first, and of what a node did last before a fault struck it.
+// The closeness of the first difference that a fault makes, and of the arrival of a request.
 constexpr double kAtFault = 0.6;
+constexpr double kAtRequest = 0.95;
 
 std::vector<std::string> words_of(std::string_view text) {
   std::vector<std::string> words(1);
@@ -157,12 +158,13 @@ class Weighing {
       proof.insert(moments_[i].answered.begin(), moments_[i].answered.end());
       proof.insert(moments_[i].ended.begin(), moments_[i].ended.end());
     }
-    std::set<std::size_t> unreceived = proof;
     for (std::size_t i = moments_.size(); i-- > 0;) {
       const Moment& moment = moments_[i];
       if (!suspects_[i].precedes) continue;
-      // The call of an operation of the proof is close, and so is the last arrival of its request.
-      if (moment.received && unreceived.erase(*moment.received) > 0) raise(i, kToCause);
+      // The call of an operation of the proof is close, and so is a node that acts on its request.
+      if (moment.received && proof.contains(*moment.received)) {
+        raise(i, suspects_[i].deeds.size() > 1 ? kAtRequest : kToCause);
+      }
       for (const std::size_t operation : moment.called) {
         if (proof.contains(operation)) raise(i, kToCause);
       }

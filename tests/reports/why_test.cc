@@ -20,8 +20,10 @@ Why some_why() {
       .rise =
           Why::Rise{
               .from = curve[1], .to = curve[2], .events = {"n1 <script>"}, .events_left_out = 3},
-      .faults = {
-          {.id = 4, .kind = "kill", .at_us = 900, .run_fails_without = true, .with = {9, 32}}}};
+      .faults =
+          {{.id = 4, .kind = "kill", .at_us = 900, .run_fails_without = true, .with = {9, 32}}},
+      .story = {{1'000, 7, 1, "n1: logs <b>", {8, 9}}},
+      .plant_ran_in = {7}};
 }
 
 // Newcombe 1998, table I, method 3.
@@ -49,6 +51,8 @@ TEST(Why, IsOnThePageOfItsRunUnlessItsFileIsDamaged) {
   EXPECT_THAT(part, ::testing::AllOf(::testing::HasSubstr("<svg"),
                                      ::testing::HasSubstr("n1 &lt;script&gt;"),
                                      ::testing::HasSubstr("still fails")));
+  EXPECT_THAT(testing::section_of(run_page(directory.path()).value(), "story"),
+              ::testing::HasSubstr("n1: logs &lt;b&gt;"));
   directory.write("why.json", "{\"format\":");
   EXPECT_THAT(run_page(directory.path()).value(), ::testing::HasSubstr("why.json: is damaged"));
 }

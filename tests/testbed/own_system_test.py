@@ -51,6 +51,16 @@ class Tickets(OwnTest):
         told = self.own("plain", "check", run / "history.jsonl", code=4)
         self.assertIn("no built-in model", told)
 
+    def test_the_story_of_its_bug_has_the_late_message(self):
+        self.run_program(TICKETS, "sim", "--seed", 3, code=1)
+        run = self.failed_run()
+        self.run_program(TICKETS, "shrink", run, code=0)
+        told = self.run_program(TICKETS, "why", run / "shrunk.json", "--futures", 4, code=0)
+        story = told.partition("The chain of causes:\n")[2].partition("\n\n")[0]
+        self.assertLessEqual(len(story.splitlines()), 15)
+        self.assertRegex(story, r"(?s)fault (\d+): .*receives copy[^\n]* by fault \1.*the run fails")
+        self.assertIn('data-step="0"', (run / "shrunk-why/report.html").read_text(encoding="utf-8"))
+
     def test_its_correction_survives_the_default_faults_which_the_manual_lists(self):
         self.pass_when_corrected(TICKETS, "tickets")
         section = PAGES[1].read_text(encoding="utf-8").partition("## Default faults")[2]

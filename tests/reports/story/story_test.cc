@@ -17,6 +17,7 @@ constexpr std::uint32_t kClient = 101;
 // Writes a run event by event, one in each millisecond.
 struct Script {
   Script() {
+    run.property = "safety";
     run.verdict = SeedVerdict::kViolation;
     run.trace.nodes = {{1, "n1"}, {2, "n2"}, {3, "n3"}, {kClient, "c1"}};
     event(0);
@@ -103,7 +104,7 @@ TEST(Story, HasTheHarmThatTheRunWithoutTheFaultLacks) {
   EXPECT_THAT(lines, Contains(HasSubstr("n1: replicates")));
   EXPECT_THAT(lines, Contains("n3: receives data from n1, delayed by fault 4; drops its log"));
   EXPECT_THAT(lines, Contains("n3: applies entry 10"));
-  EXPECT_EQ(lines.back(), "the run fails: n3 applies another entry 10 than n1");
+  EXPECT_EQ(lines.back(), "the run fails (safety): n3 applies another entry 10 than n1");
   EXPECT_THAT(lines, Not(Contains(HasSubstr("fault 5"))));
   EXPECT_THAT(lines, Not(Contains(HasSubstr("sets up a"))));
 }
@@ -131,13 +132,14 @@ TEST(Story, OfAWrongAnswerHasOnlyWhatHappenedBeforeIt) {
   script.receives(kClient, script.receives(2, call));
   read.returned_at = script.run.trace.events.back().time_ns;
   script.run.history.operations = {read};
-  script.run.reports = {{.verdict = checker::Verdict::kInvalid, .witness = {0}}};
+  script.run.reports = {
+      {.verdict = checker::Verdict::kInvalid, .property = "safety", .witness = {0}}};
   script.fails("the read is stale");
   script.does(2, "does something afterwards");
-  EXPECT_THAT(script.story(),
-              ::testing::ElementsAre("n2: forgets everything",
-                                     "n2: receives read(x) from c1; answers c1's read(x) = 7",
-                                     "the run fails: the read is stale"));
+  EXPECT_THAT(script.story(), ::testing::ElementsAre(
+                                  "n2: forgets everything", "c1: calls read(x); sends data to n2",
+                                  "n2: receives read(x) from c1; answers c1's read(x) = 7",
+                                  "the run fails (safety): the read is stale"));
 }
 
 TEST(Story, HasTheLogOfASystemWithoutRecords) {
@@ -147,6 +149,16 @@ TEST(Story, HasTheLogOfASystemWithoutRecords) {
   script.event(2);
   script.fails("two holders");
   EXPECT_THAT(script.story(), Contains("n2: logs \"lease taken twice\""));
+}
+
+TEST(Story, HasOneLineForWorkThatWaitsForTheDisk) {
+  Script script;
+  const std::uint64_t first = script.does(1, "votes");
+  script.event(1, first);
+  script.record("disk.sync", "syncs");
+  script.fails("two votes");
+  EXPECT_EQ(script.story().front(), "n1: votes; syncs");
+  EXPECT_THAT(story_of(script.run, {}).front().other_events, ::testing::ElementsAre(first));
 }
 
 TEST(Story, IsEmptyWithoutTheBeginningOfTheTrace) {

@@ -112,9 +112,8 @@ std::string story_text(const Why& why) {
 std::string story_section(const Why& why) {
   if (why.story.empty()) return "";
   std::string html =
-      "<p>The run does not fail in this way without any one of the faults named here. The other "
-      "steps "
-      "are a selection of the events that happened before the failure.</p>\n<ol class=\"story\">\n";
+      "<p>The failure needs each fault that has a line here. The other lines are the earlier "
+      "events that most likely led to it.</p>\n<ol class=\"story\">\n";
   for (std::size_t i = 0; i < why.story.size(); ++i) {
     html += fmt::format("<li data-step=\"{}\"><span class=\"dim\">{}</span> {}</li>\n", i,
                         us_text(why.story[i].at_ns / 1'000), markup(why.story[i].text));

@@ -166,10 +166,10 @@ class Narrator {
     std::size_t last = moments_.size() - 1;
     while (last > 0 && !suspects_[last].precedes) --last;
     if (!symptoms_.empty()) last = symptoms_.back();
+    if (!lines_.empty()) last = std::max(last, lines_.rbegin()->first);
     const Moment& moment = moments_[last];
     const std::string sentence = run_.sentence.substr(0, run_.sentence.find('\n'));
-    return {std::max(moment.time_ns, run_.at_ns.value_or(0)), moment.event,
-            symptoms_.empty() ? 0 : moment.node,
+    return {moment.time_ns, moment.event, symptoms_.empty() ? 0 : moment.node,
             "the run fails (" + run_.property + "): " + shortened(sentence, kVerdictCharactersMax)};
   }
 

@@ -59,7 +59,7 @@ class Narrator {
   // The last faults without which the run does not fail.
   void add_faults() {
     for (std::size_t i = moments_.size(); i-- > 0 && lines_.size() < kFaultLinesMax;) {
-      if (moments_[i].node != 0 || moments_[i].time_ns > run_.at_ns.value_or(INT64_MAX)) continue;
+      if (moments_[i].node != 0) continue;
       for (const TraceRecord* record : moments_[i].records) {
         if (run_.trace.name_of(*record) != "fault.started") continue;
         const std::optional id = static_cast<std::uint32_t>(record->numbers[0]);

@@ -50,6 +50,15 @@ bool decides(const Suspect& suspect) {
   return std::ranges::count(suspect.deeds, Deed::Type::kDecision, &Deed::type) > 0;
 }
 
+// The proof of the failure, if a checker has found it. That of a lost write has another property
+// than the run.
+const checker::Report* proof_of(const RunFiles& run) {
+  const bool is_checked = std::ranges::any_of(run.reports, [&](const checker::Report& report) {
+    return report.verdict == checker::Verdict::kInvalid && report.property == run.property;
+  });
+  return is_checked ? run.finding() : nullptr;
+}
+
 class Weighing {
  public:
   Weighing(const RunFiles& run, const std::vector<Moment>& moments,
@@ -84,13 +93,12 @@ class Weighing {
       suspects_[i].precedes = true;
       suspects_[i].closeness = 1;
     }
-    const checker::Report* finding = run_.finding();
-    const bool sees_all = symptoms_.empty() || !finding || finding->property != run_.property;
+    const bool sees_all = symptoms_.empty() || proof_of(run_) == nullptr;
     std::set<std::uint32_t> seen;
     for (std::size_t i = moments_.size(); i-- > 0;) {
       const Moment& moment = moments_[i];
       Suspect& suspect = suspects_[i];
-      suspect.precedes |= sees_all && moment.time_ns <= run_.at_ns.value_or(moment.time_ns);
+      suspect.precedes |= sees_all && moment.event <= run_.at_event.value_or(moment.event);
       if (!suspect.precedes) continue;
       suspect.is_named = nodes.empty() || nodes.contains(moment.node);
       if (sees_all && suspect.is_named && seen.insert(moment.node).second) raise(i, kToCause);
@@ -187,8 +195,7 @@ class Weighing {
 
 std::vector<std::size_t> symptoms_of(const RunFiles& run, const std::vector<Moment>& moments) {
   std::vector<std::size_t> symptoms;
-  const checker::Report* finding = run.finding();
-  if (finding != nullptr && finding->property == run.property) {
+  if (const checker::Report* finding = proof_of(run)) {
     std::set<std::size_t> witness(finding->witness.begin(), finding->witness.end());
     for (std::size_t i = 0; i < moments.size(); ++i) {
       std::size_t found = 0;

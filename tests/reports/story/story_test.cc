@@ -134,6 +134,8 @@ TEST(Story, OfAWrongAnswerHasOnlyWhatHappenedBeforeIt) {
   script.run.history.operations = {read};
   script.run.reports = {
       {.verdict = checker::Verdict::kInvalid, .property = "safety", .witness = {0}}};
+  script.run.reports.push_back(script.run.reports.front());
+  script.run.reports.front().property = "a headline with a property of its own";
   script.fails("the read is stale");
   script.does(2, "does something afterwards");
   EXPECT_THAT(script.story(), ::testing::ElementsAre(

@@ -12,26 +12,15 @@ namespace plumbline::reports {
 namespace {
 
 constexpr std::size_t kQuoteCharactersMax = 110;
-constexpr std::array<std::string_view, 10> kDiskTraffic = {
-    "disk.read",   "disk.write",  "disk.sync", "disk.resize",         "disk.create",
-    "disk.remove", "disk.rename", "disk.link", "disk.make_directory", "disk.sync_directory"};
+constexpr std::array<std::string_view, 9> kDiskTraffic = {
+    "disk.read",   "disk.write", "disk.resize",         "disk.create",        "disk.remove",
+    "disk.rename", "disk.link",  "disk.make_directory", "disk.sync_directory"};
 
 Deed::Type type_of_record(std::string_view kind) {
-  if (kind == "net.deliver" || kind == "stream.chunk") return Deed::Type::kArrival;
-  if (kind.starts_with("net.")) return Deed::Type::kMessage;
+  if (is_arrival(kind)) return Deed::Type::kArrival;
+  if (kind.starts_with("net.") || kind == "disk.sync") return Deed::Type::kEffect;
   const bool is_traffic = kind.starts_with("stream.") || std::ranges::count(kDiskTraffic, kind) > 0;
   return is_traffic ? Deed::Type::kTraffic : Deed::Type::kDecision;
-}
-
-std::string without_hash(std::string text) {
-  constexpr std::string_view kLabel = ", content ";
-  constexpr std::size_t kDigits = 16;
-  const std::size_t at = text.find(kLabel);
-  if (at == std::string::npos) return text;
-  const std::size_t length = kLabel.size() + kDigits;
-  const std::size_t end =
-      std::min(text.find_first_not_of("0123456789abcdef", at + kLabel.size()), text.size());
-  return end == at + length ? text.erase(at, length) : text;
 }
 
 class DeedList {
@@ -66,9 +55,14 @@ class DeedList {
   void add_record(const TraceRecord& record, std::uint32_t sender) {
     std::string kind = run_.trace.name_of(record);
     const Deed::Type type = type_of_record(kind);
-    if (kind == "stream.chunk") return add_chunk(sender);
+    if (type == Deed::Type::kArrival && kind != "net.deliver") return add_chunk(sender);
     if (kind.starts_with("net.")) kind += " " + std::to_string(record.numbers[1]);
-    add(type, kind, [&] { return without_hash(run_.trace.text_of(record)); });
+    add(type, kind, [&] {
+      // Size and time of sending matter only for a message that is late.
+      if (type != Deed::Type::kArrival || moment_.late_arrival) return run_.trace.text_of(record);
+      return "receives " + run_.trace.label_of(record) + " from " +
+             name_of_node(run_.trace, sender);
+    });
   }
 
   void add_chunk(std::uint32_t sender) {
@@ -110,7 +104,7 @@ class DeedList {
   void add_writes() {
     for (const std::uint32_t node :
          std::set(moment_.written_to.begin(), moment_.written_to.end())) {
-      add(Deed::Type::kMessage, "stream.write",
+      add(Deed::Type::kEffect, "stream.write",
           [&] { return "sends data to " + name_of_node(run_.trace, node); });
     }
   }

@@ -13,7 +13,7 @@ struct Deed {
   enum class Type : std::uint8_t {
     kArrival,   // of a message or a request
     kTraffic,   // the ordinary use of a disk or a connection
-    kMessage,   // sent or lost
+    kEffect,    // a message that is sent or lost, or a sync
     kDecision,  // a record, log line, probe, state or answer of the system, or harm done to it
   };
   Type type = Type::kDecision;

@@ -169,10 +169,7 @@ class MomentBuilder {
     return moment.records.empty() ? "" : trace_.name_of(*moment.records.front());
   }
 
-  bool has_arrival(const Moment& moment) const {
-    const std::string kind = first_kind(moment);
-    return kind == "net.deliver" || kind == "stream.chunk";
-  }
+  bool has_arrival(const Moment& moment) const { return is_arrival(first_kind(moment)); }
 
   const RunFiles& run_;
   const Trace& trace_;
@@ -183,6 +180,10 @@ class MomentBuilder {
 };
 
 }  // namespace
+
+bool is_arrival(std::string_view kind) {
+  return kind == "net.deliver" || kind == "stream.chunk" || kind == "stream.finished";
+}
 
 std::vector<Moment> moments_of(const RunFiles& run) {
   if (run.trace.first != 0) return {};

@@ -45,6 +45,9 @@ struct Moment {
   bool is_server() const { return node != 0 && !is_client; }
 };
 
+// Of a kind of record. The end of a stream counts, because it often completes a request.
+bool is_arrival(std::string_view kind);
+
 // In the order of the run. They point into `run`. Empty unless its trace is complete.
 std::vector<Moment> moments_of(const RunFiles& run);
 

@@ -14,14 +14,16 @@ constexpr std::size_t kFaultLinesMax = 4;
 constexpr std::size_t kSymptomLinesMax = 4;
 constexpr std::size_t kClausesMax = 5;
 constexpr std::size_t kVerdictCharactersMax = 400;
-// A story ends early if no moment has this score.
+// A moment needs the first score by itself, and the second beside the lines that are chosen.
 constexpr double kScoreMin = 0.2;
+constexpr double kAddedScoreMin = 0.04;
 // Factors of a score.
 constexpr double kSameInContrasts = 0.65;
 constexpr double kOtherNode = 0.7;
 constexpr double kToldBefore = 0.4;
 constexpr double kLateArrival = 1.5;
 constexpr double kClient = 0.7;
+constexpr double kSingleArrival = 0.4;
 
 struct Clause {
   const Deed* deed = nullptr;
@@ -41,6 +43,9 @@ class Narrator {
   std::vector<Why::Step> narrate() && {
     if (moments_.empty()) return {};
     add_faults();
+    for (std::size_t i = 0; i < moments_.size(); ++i) {
+      if (score(i) >= kScoreMin) candidates_.push_back(i);
+    }
     // The first operation of a proof is usually the write that the last ones contradict.
     for (std::size_t i = 0; i < symptoms_.size(); ++i) {
       if (i == 0 || i + kSymptomLinesMax > symptoms_.size()) add(symptoms_[i]);
@@ -99,9 +104,11 @@ class Narrator {
     const Moment& moment = moments_[index];
     if (suspect.deeds.empty() || moment.node == 0 || told_work_.contains(moment.work)) return 0;
     if (fault_events_.contains(moment.event)) return 0;
-    // The arrival of an answer adds nothing to its sending.
-    if (!moment.ended.empty() && moment.called.empty()) return 0;
-    return std::ranges::max(deed_scores(suspect)) *
+    // The lines of the servers show a client's traffic.
+    if (moment.is_client && moment.called.empty() && moment.logs.empty()) return 0;
+    const Deed& last = suspect.deeds.back();
+    const bool only_receives = last.type == Deed::Type::kArrival || last.kind == "stream.accepted";
+    return std::ranges::max(deed_scores(suspect)) * (only_receives ? kSingleArrival : 1) *
            (suspect.differs || contrasts_.empty() ? 1 : kSameInContrasts) *
            (moment.is_client ? kClient : 1) * (suspect.is_named ? 1 : kOtherNode) *
            (moment.late_arrival ? kLateArrival : 1);
@@ -109,8 +116,8 @@ class Narrator {
 
   bool add_best() {
     std::optional<std::size_t> best;
-    double highest = kScoreMin;
-    for (std::size_t i = 0; i < moments_.size(); ++i) {
+    double highest = kAddedScoreMin;
+    for (const std::size_t i : candidates_) {
       if (const double value = score(i); value > highest) {
         highest = value;
         best = i;
@@ -137,7 +144,7 @@ class Narrator {
     }
     if (clauses.empty()) return;
     const std::string_view status = moments_[moment.work].status;
-    if (!status.empty() && status != "up" && status != "down")
+    if (!status.empty() && status != "running" && status != "down")
       step.text += " (" + std::string(status) + ")";
     step.text += join_best(std::move(clauses));
     lines_[index] = std::move(step);
@@ -178,6 +185,7 @@ class Narrator {
   std::vector<Moment> moments_;
   std::vector<std::size_t> symptoms_;
   std::vector<Suspect> suspects_;
+  std::vector<std::size_t> candidates_;
   std::map<std::size_t, Why::Step> lines_;  // by moment
   std::set<std::size_t> told_work_;
   std::map<std::string, double> told_;    // the factor of each kind of deed that has a line

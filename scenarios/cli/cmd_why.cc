@@ -16,7 +16,7 @@ namespace {
 namespace fs = std::filesystem;
 
 // Without --futures, the curves take a few seconds.
-constexpr std::uint64_t kFutureRecordsMax = 2'000'000;
+constexpr std::uint64_t kFutureRecordsMax = 700'000;
 
 struct WhyArguments {
   std::string run;

@@ -25,7 +25,7 @@ constexpr int kRefinementsMax = 20;
 constexpr std::size_t kEventsShown = 40;
 constexpr std::size_t kPlantTimesMax = 100;
 // Forking and judging a future costs about as much as this number of records.
-constexpr std::uint64_t kRecordsPerFork = 500;
+constexpr std::uint64_t kRecordsPerFork = 300;
 constexpr std::uint64_t kUsualSamples = 48;
 constexpr std::uint64_t kFuturesMin = 4;
 

@@ -13,7 +13,7 @@ namespace {
 
 // Each fault is left out. Operations are left out in groups if one run for each would exceed these.
 constexpr std::size_t kOperationRunsMax = 32;
-constexpr std::uint64_t kOperationRecordsMax = 300'000;
+constexpr std::uint64_t kOperationRecordsMax = 120'000;
 
 // The run without one decision.
 struct Omission {

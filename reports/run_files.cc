@@ -50,7 +50,6 @@ FaultPeriod fault_of(const Json& json) {
   if (fault.family.empty()) fault.family = "other";
   if (fault.amount == "0") fault.amount.clear();
   if (json.contains("amount_text")) fault.amount = text_in(json, "amount_text");
-  if (member(json, "struck") == false) fault.amount = "no effect";
   fault.start_ns = nanoseconds_in(json, "start_ms").value_or(0);
   fault.end_ns = nanoseconds_in(json, "end_ms").value_or(checker::kNever);
   return fault;

@@ -141,8 +141,9 @@ class MomentBuilder {
       Moment* end = moment_at(operation.returned_at, client);
       if (end == nullptr) continue;
       end->ended.push_back(i);
-      if (!end->cause || !has_arrival(*end)) continue;
-      Moment& sending = moments_[*end->cause];
+      const Moment& arrival = moments_[end->work];
+      if (!arrival.cause || !has_arrival(arrival)) continue;
+      Moment& sending = moments_[*arrival.cause];
       if (sending.is_server() && sending.time_ns >= operation.invoked_at)
         sending.answered.push_back(i);
     }

@@ -1,6 +1,7 @@
 #include "reports/story/story.h"
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <set>
 
@@ -21,8 +22,10 @@ constexpr double kAddedScoreMin = 0.04;
 constexpr double kSameInContrasts = 0.65;
 constexpr double kOtherNode = 0.7;
 constexpr double kToldBefore = 0.4;
+constexpr double kPathShare = 0.9;
 constexpr double kLateArrival = 1.5;
 constexpr double kClient = 0.7;
+constexpr double kServesProof = 1.4;
 constexpr double kSingleArrival = 0.4;
 
 struct Clause {
@@ -93,8 +96,12 @@ class Narrator {
     }
     for (std::size_t i = 0; i < scores.size(); ++i) {
       const Deed& deed = suspect.deeds[i];
-      scores[i] += suspect.mentions[i] + suspect.closeness * weight_of(deed.type);
-      if (const auto told = told_.find(deed.kind); told != told_.end()) scores[i] *= told->second;
+      const auto told = told_.find(deed.kind);
+      const double novelty = told == told_.end() ? 1 : told->second;
+      // A step on the direct path matters even if an earlier line has the same kind of deed.
+      const double closeness =
+          suspect.closeness * std::pow(novelty, 1 - suspect.closeness * kPathShare);
+      scores[i] = (scores[i] + suspect.mentions[i]) * novelty + closeness * weight_of(deed.type);
     }
     return scores;
   }
@@ -108,10 +115,12 @@ class Narrator {
     if (moment.is_client && moment.called.empty() && moment.logs.empty()) return 0;
     const Deed& last = suspect.deeds.back();
     const bool only_receives = last.type == Deed::Type::kArrival || last.kind == "stream.accepted";
-    return std::ranges::max(deed_scores(suspect)) * (only_receives ? kSingleArrival : 1) *
-           (suspect.differs || contrasts_.empty() ? 1 : kSameInContrasts) *
-           (moment.is_client ? kClient : 1) * (suspect.is_named ? 1 : kOtherNode) *
-           (moment.late_arrival ? kLateArrival : 1);
+    const double value = std::ranges::max(deed_scores(suspect)) *
+                         (only_receives ? kSingleArrival : 1) *
+                         (moment.late_arrival ? kLateArrival : 1);
+    if (suspect.serves_proof) return value * kServesProof;
+    return value * (moment.is_client ? kClient : 1) * (suspect.is_named ? 1 : kOtherNode) *
+           (suspect.differs || contrasts_.empty() ? 1 : kSameInContrasts);
   }
 
   bool add_best() {

@@ -12,13 +12,15 @@ namespace {
 
 // The share of its closeness that a moment passes on to its cause, and to the previous moment of
 // its node.
-constexpr double kToCause = 0.8;
+constexpr double kToCause = 0.85;
 constexpr double kToPrevious = 0.6;
 // A moment without a decision passes on nearly all, so that heartbeats do not add distance.
 constexpr double kThroughRoutine = 0.995;
 // The closeness of the first difference that a fault makes, and of the arrival of a request.
 constexpr double kAtFault = 0.6;
 constexpr double kAtRequest = 0.95;
+// The last symptom is the wrong one more often than those that it contradicts.
+constexpr double kEarlierSymptom = 0.85;
 
 std::vector<std::string> words_of(std::string_view text) {
   std::vector<std::string> words(1);
@@ -75,6 +77,7 @@ class Weighing {
     for (const Contrast& contrast : contrasts_) compare_with(contrast);
     weigh_behaviours();
     weigh_mentions();
+    mark_requests();
     spread_closeness();
     return std::move(suspects_);
   }
@@ -91,7 +94,7 @@ class Weighing {
       nodes.insert(moments_[i].node);
       nodes.insert(moments_[i].written_to.begin(), moments_[i].written_to.end());
       suspects_[i].precedes = true;
-      suspects_[i].closeness = 1;
+      suspects_[i].closeness = i == symptoms_.back() ? 1 : kEarlierSymptom;
     }
     const bool sees_all = symptoms_.empty() || proof_of(run_) == nullptr;
     std::set<std::uint32_t> seen;
@@ -160,26 +163,46 @@ class Weighing {
     }
   }
 
-  void spread_closeness() {
+  // The call of an operation of the proof is close. So is each node that acts on its request, or
+  // that writes to its client meanwhile, for example to refuse an attempt.
+  void mark_requests() {
     std::set<std::size_t> proof;
     for (const std::size_t i : symptoms_) {
       proof.insert(moments_[i].answered.begin(), moments_[i].answered.end());
       proof.insert(moments_[i].ended.begin(), moments_[i].ended.end());
     }
+    std::map<std::uint32_t, std::int64_t> waits_until;
+    for (std::size_t i = 0; i < moments_.size(); ++i) {
+      const Moment& moment = moments_[i];
+      bool serves = moment.received && proof.contains(*moment.received);
+      for (const std::size_t operation : moment.called) {
+        waits_until[moment.node] = 0;
+        if (!proof.contains(operation)) continue;
+        raise(i, kToCause);
+        waits_until[moment.node] = run_.history.operations[operation].returned_at;
+      }
+      for (const std::uint32_t node : moment.written_to) {
+        serves |= moment.answered.empty() && moment.time_ns < waits_until[node];
+      }
+      if (!serves) continue;
+      raise(i, kAtRequest);
+      suspects_[i].serves_proof = true;
+    }
+  }
+
+  void spread_closeness() {
     for (std::size_t i = moments_.size(); i-- > 0;) {
       const Moment& moment = moments_[i];
-      if (!suspects_[i].precedes) continue;
-      // The call of an operation of the proof is close, and so is a node that acts on its request.
-      if (moment.received && proof.contains(*moment.received)) {
-        raise(i, suspects_[i].deeds.size() > 1 ? kAtRequest : kToCause);
+      const Suspect& suspect = suspects_[i];
+      if (!suspect.precedes) continue;
+      // The cause of something unusual is suspect too.
+      double passed = suspect.closeness;
+      for (const Behaviour& behaviour : suspect.behaviours) {
+        passed = std::max(passed, behaviour.weight * kToCause);
       }
-      for (const std::size_t operation : moment.called) {
-        if (proof.contains(operation)) raise(i, kToCause);
-      }
-      const double closeness = suspects_[i].closeness;
-      const bool counts = decides(suspects_[i]) || closeness == 1;
-      raise(moment.cause, closeness * (suspects_[i].deeds.empty() ? kThroughRoutine : kToCause));
-      raise(moment.previous, closeness * (counts ? kToPrevious : kThroughRoutine));
+      raise(moment.cause, passed * (moment.work == i ? kToCause : kThroughRoutine));
+      const bool counts = decides(suspect) || suspect.closeness > kToPrevious;
+      raise(moment.previous, suspect.closeness * (counts ? kToPrevious : kThroughRoutine));
     }
   }
 

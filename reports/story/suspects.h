@@ -15,9 +15,10 @@ struct Suspect {
   std::vector<Behaviour> behaviours;
   // For each deed: how specific the things are that both it and the verdict name.
   std::vector<double> mentions;
-  double closeness = 0;   // to the failure, along happens-before
-  bool differs = false;   // some contrast lacks this moment
-  bool is_named = false;  // its node is one that the verdict names, or that showed the failure
+  double closeness = 0;       // to the failure, along happens-before
+  bool differs = false;       // some contrast lacks this moment
+  bool is_named = false;      // its node is one that the verdict names, or that showed the failure
+  bool serves_proof = false;  // it gets the request of an operation of the proof, or replies to it
 };
 
 // The moments in which the failure shows: the event that broke an invariant or died, or the answers

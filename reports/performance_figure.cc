@@ -223,6 +223,7 @@ class PerformanceDrawing {
     for (int i = 0; i <= levels; ++i) {
       draw_level(svg, rate_floor() - kRateHigh * i / levels, fmt::format("{:.7g}", step * i));
     }
+    std::map<Outcome, std::string> bars;
     for (std::size_t i = 0; i < slices_.size(); ++i) {
       double y = rate_floor();
       for (const Outcome outcome : {Outcome::kOk, Outcome::kFail, Outcome::kUnknown}) {
@@ -230,11 +231,12 @@ class PerformanceDrawing {
         if (count == 0) continue;
         const double high =
             static_cast<double>(count) * 1e9 / slice_ns * kRateHigh / (step * levels);
-        svg.rect(slice_x(i) + 1, y -= high, kPlot / slice_count() - 2, high, outcome_class(outcome),
-                 fmt::format("{} {} in {}", with_commas(count), name_of(outcome),
-                             latency_label(slice_ns)));
+        y -= high;
+        bars[outcome] += fmt::format("M{0:.1f} {1:.1f}H{2:.1f}v{3:.1f}H{0:.1f}z", slice_x(i) + 1, y,
+                                     slice_x(i + 1) - 1, high);
       }
     }
+    for (const auto& [outcome, path] : bars) svg.path(path, outcome_class(outcome));
   }
 
   const std::vector<const Operation*>& ops_;

@@ -173,7 +173,7 @@ const FIRST_SCREENS = {
   },
   valid: async tab => {
     await assertOnFirstScreen(tab, "#verdict h1", "✔VALID all checks that apply");
-    await assertOnFirstScreen(tab, "#sentence", "no check found a violation");
+    await assertOnFirstScreen(tab, "#sentence", "No check found a violation");
   },
 };
 

@@ -16,7 +16,7 @@ constexpr std::size_t kSymptomLinesMax = 4;
 constexpr std::size_t kClausesMax = 5;
 constexpr std::size_t kVerdictCharactersMax = 400;
 // A moment needs the first score by itself, and the second beside the lines that are chosen.
-constexpr double kScoreMin = 0.2;
+constexpr double kScoreMin = 0.23;
 constexpr double kAddedScoreMin = 0.04;
 // Factors of a score.
 constexpr double kSameInContrasts = 0.65;

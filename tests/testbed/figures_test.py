@@ -118,8 +118,9 @@ class Figures(unittest.TestCase):
         entries[-1]["time"] = 1_000 * MS
         _, page = self.check(entries, status=0)
         self.assertIn("100.0 per second. Latency: median 1 ms, p99 1 ms, maximum 802 ms", page)
-        bars = re.findall(r"(\d+) ok in", figure(page, "Latency and throughput"))
-        self.assertEqual(bars, ["42", "41", "16", "1"])
+        bars = re.search(r'd="([^"]*)" class="ok"', figure(page, "Latency and throughput"))[1]
+        heights = [float(height) for height in re.findall(r"v([\d.]+)", bars)]
+        self.assertEqual([round(100 * one / sum(heights)) for one in heights], [42, 41, 16, 1])
 
     def test_nemesis_entries_become_bands(self):
         names = ["start-partition", "kill", "start", "stop-partition"]

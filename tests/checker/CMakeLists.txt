@@ -8,4 +8,5 @@ if(TARGET plumbline)
   add_test(NAME checker_user_histories
     COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/user_histories_test.py
       $<TARGET_FILE:plumbline>)
+  plumbline_release_only(checker_user_histories)
 endif()

@@ -26,6 +26,7 @@ std::string variable(const char* name, const char* otherwise = "") {
 const std::string how = variable("HOW");
 const std::string where = variable("WHERE", "task");
 const bool is_rerun = !variable("PLUMBLINE_RERUN").empty();
+const int first_stdout = ::dup(STDOUT_FILENO);  // a run has another one
 
 // The compiler must not see what these hold.
 volatile int* volatile nowhere = nullptr;
@@ -73,7 +74,7 @@ void repeat_now(World& world) {
   if (how == "instant") repeat_now(world);
   if (how == "killed" || (how == "rerun killed" && is_rerun)) std::raise(SIGKILL);
   if (how == "rerun dies" && is_rerun) std::abort();
-  if (how == "loop" && ::write(STDOUT_FILENO, "looping\n", 8) > 0) {
+  if (how == "loop" && ::write(first_stdout, "looping\n", 8) > 0) {
     for (;;) count();
   }
   count();

@@ -58,7 +58,8 @@ class Tickets(OwnTest):
         told = self.run_program(TICKETS, "why", run / "shrunk.json", "--futures", 4, code=0)
         story = told.partition("The chain of causes:\n")[2].partition("\n\n")[0]
         self.assertLessEqual(len(story.splitlines()), 15)
-        self.assertRegex(story, r"(?s)fault (\d+): .*receives copy[^\n]* by fault \1.*the run fails")
+        self.assertRegex(story,
+                         r"(?s)fault (\d+): .*receives copy[^\n]* by fault \1.*the run fails")
         self.assertIn('data-step="0"', (run / "shrunk-why/report.html").read_text(encoding="utf-8"))
 
     def test_its_correction_survives_the_default_faults_which_the_manual_lists(self):

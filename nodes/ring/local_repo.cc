@@ -17,7 +17,6 @@ const trace::Probe kCopyHandedOver{"ring.copy_handed_over", trace::Probe::Need::
 const trace::Probe kAbandoned{"ring.disk_abandoned", trace::Probe::Need::kOptional};
 const trace::Probe kDiskFull{"ring.disk_full", trace::Probe::Need::kOptional};
 
-constexpr std::size_t kWaitingBytesMax = 64u << 20;
 // Three owners may each have accepted other writes up to the limit, and repair must join them. A
 // row must still fit into one record of the log.
 constexpr std::size_t kJoinedBytesMax = 3 * kValueBytesMax + kValueBytesMax / 4;
@@ -133,7 +132,7 @@ void LocalKVRepo::get_all_no_value(Yield& yield,
 void LocalKVRepo::add_or_update(std::uint64_t stamp, quorum::Origin origin,
                                 std::vector<Entry> entries, Done done) {
   ++counts_.requests;
-  if (waiting_bytes_ > kWaitingBytesMax) {
+  if (waiting_bytes_ > options_.waiting_bytes_max) {
     ++counts_.errors;
     return done(false);
   }

@@ -48,6 +48,8 @@ struct Options {
 
   // The protocol that the node announces. The simulator lowers it to test upgrades.
   std::uint32_t protocol = hash_ring::kProtocol;
+  // Of the copies that wait for the disk. Further ones are refused, and their senders ask again.
+  std::size_t waiting_bytes_max = 64u << 20;
 };
 
 // A line for the operator when no node can have these options.

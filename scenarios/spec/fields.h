@@ -191,6 +191,12 @@ void fields(V& v, Swarm& s) {
   v("stay", s.stay,
     {.doc = "Number of faults that stay until the end of the run; they affect at most a minority.",
      .high = 4});
+  v("stay_ppm", s.stay_ppm,
+    {.doc = "Share of the seeds that have the faults that stay, per million.", .high = kPpmMax});
+  v("squeeze_ppm", s.squeeze_ppm,
+    {.doc = "Share of the seeds in which faults use up the redundancy, per million: one node lags, "
+            "a second is harmed, and a third is slow.",
+     .high = kPpmMax});
 }
 
 template <class V>

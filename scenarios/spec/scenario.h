@@ -142,6 +142,9 @@ struct Swarm {
   Range stay = 0;
   // If there are any, an empty `kinds` stands for these. The system sets them; no file has them.
   std::vector<FaultKind> default_kinds = {};
+  // The share of seeds with squeezes: three faults that use up the redundancy together.
+  std::int64_t squeeze_ppm = 250'000;
+  std::int64_t stay_ppm = 1'000'000;  // the share of seeds to which `stay` applies
 
   friend bool operator==(const Swarm&, const Swarm&) = default;
 };

@@ -52,6 +52,8 @@ struct Option {
 struct View {
   std::vector<const Node*> nodes;
   std::vector<const Node*> clients;
+  // For System::recovered: the nodes that are up, without those on which a fault stays.
+  std::vector<const Node*> must_recover = {};
 };
 
 // What must hold after each event of a simulated run.

@@ -80,6 +80,9 @@ class Sessions {
   const FreezableMap<SessionId, Session>::Map& all() const { return sessions_.now(); }
   // Of all of them, in the format of FORMAT.md.
   std::uint64_t encoded_bytes() const { return encoded_bytes_; }
+  // The indexes that decide which session is dropped next.
+  const auto& by_use() const { return by_use_; }
+  const auto& deadlines() const { return deadlines_; }
   static void append(Bytes& into, SessionId id, const Session& session);
   // Takes up the session at the beginning of `bytes`, which append() wrote. Returns its length;
   // none when its end is missing. Errors: kCorrupt. REQUIRES: sessions come in the order of their

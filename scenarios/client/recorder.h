@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "checker/history/history.h"
@@ -36,6 +38,18 @@ class Recorder {
   void watch_received(std::size_t index, checker::Value notice);
   void watch_ended(std::size_t index);
 
+  // For a workload that judges an answer itself. The first objection makes the run a violation of
+  // `property`, which is a name such as "dead-session".
+  struct Objection {
+    std::string property;
+    std::string sentence;
+    TrueTime at;
+  };
+  void object(std::string property, std::string sentence) {
+    if (!objection_) objection_ = Objection{std::move(property), std::move(sentence), now_()};
+  }
+  const std::optional<Objection>& objection() const { return objection_; }
+
   TrueTime now() { return now_(); }
   // The process is gone: what it had in flight is unknown.
   void process_ended(std::int64_t process);
@@ -60,6 +74,7 @@ class Recorder {
   Now now_;
   checker::History history_;
   std::vector<Open> open_;
+  std::optional<Objection> objection_;
 };
 
 }  // namespace plumbline::scenarios

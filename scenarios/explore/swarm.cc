@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "nodes/base/assert.h"
 #include "scenarios/explore/swarm_faults.h"
@@ -33,6 +34,18 @@ void fix_ranges(Scenario& scenario, KeyedRandom& random) {
     range = drawn == Drawn::kNarrowed ? narrowed(random, path, range)
                                       : Range(between(random, Key("swarm.range", path), range));
   });
+}
+
+void choose_workloads(std::vector<WorkloadSpec>& workloads, KeyedRandom& random) {
+  std::vector<WorkloadSpec> chosen;
+  for (std::size_t i = 0; i < workloads.size(); ++i) {
+    const auto on_ppm = static_cast<std::uint64_t>(std::exchange(workloads[i].on_ppm, kMillion));
+    if (on_ppm == kMillion || random.chance(Key("swarm.workload").with(i), on_ppm)) {
+      chosen.push_back(workloads[i]);
+    }
+  }
+  if (chosen.empty() && !workloads.empty()) chosen.push_back(workloads.front());
+  workloads = std::move(chosen);
 }
 
 // Which kinds are on in this seed: whole families at a time, then one by one.
@@ -96,7 +109,9 @@ std::vector<FaultKind> allowed_kinds(const Scenario& scenario) {
 Scenario draw(const Scenario& suite_scenario, KeyedRandom& random) {
   Scenario drawn = suite_scenario;
   fix_ranges(drawn, random);
+  choose_workloads(drawn.workloads, random);
   if (!drawn.swarm) return drawn;
+  drawn.reload = drawn.reload || random.chance(Key("swarm.reload"), kMillion / 2);
   const std::vector<FaultKind> on = kinds_on(allowed_kinds(drawn), *drawn.swarm, random);
   std::vector<Fault> faults =
       draw_faults(drawn, weighted(on, random), drawn.swarm->count.low, random);

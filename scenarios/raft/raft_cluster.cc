@@ -22,6 +22,7 @@ constexpr std::uint64_t kClusterIdentity = 0x706c756d62;  // every simulated clu
 // Two headers, the proof and two claims of a segment lie before its first batch
 // (nodes/log/FORMAT.md).
 constexpr std::uint64_t kFirstBatch = (3 + 2 * 8) * 512;
+constexpr std::int64_t kBoundedLogSegmentsMin = 16;
 
 // Of a node of the first configuration, where a replica's id is its node's number.
 replica::ReplicaOptions replica_options(const Scenario& scenario, NodeId node) {
@@ -57,6 +58,13 @@ replica::ReplicaOptions replica_options(const Scenario& scenario, NodeId node) {
   options.log.identity = {.cluster = kClusterIdentity, .node = node};
   options.apply_batch = static_cast<std::uint32_t>(cluster.apply_batch.low);
   options.apply_pause = microseconds(cluster.apply_pause_us.low);
+  options.open_proposals_max = static_cast<std::uint32_t>(cluster.open_proposals_max.low);
+  if (const auto segments = cluster.log_segments_max.low; segments >= kBoundedLogSegmentsMin) {
+    options.log_bytes_max = static_cast<std::uint64_t>(segments) * options.log.segment_bytes;
+  }
+  options.raft.trailing_bytes_max = static_cast<std::uint64_t>(cluster.trailing_kib.low) * 1024;
+  options.snapshot_send.window_chunks = static_cast<std::uint32_t>(cluster.window_chunks.low);
+  options.snapshot_send.give_up = milliseconds(cluster.snapshot_give_up_ms.low);
   return options;
 }
 
@@ -99,6 +107,7 @@ RaftCluster::RaftCluster(const System& system, const Scenario& scenario, sim::Op
 }
 
 std::unique_ptr<Node> RaftCluster::make_node(World& world) {
+  worlds_[world.self] = &world;
   replica::ReplicaOptions options = options_of(world.self);
   if (simulation().trace().details() != nullptr) options.notice = log_notices(world);
   return make_replica_(world, options);

@@ -29,6 +29,11 @@ class RaftCluster : public SimCluster, public Group {
   RaftCluster(const System& system, const Scenario& scenario, sim::Options options,
               MakeReplica make_replica, std::uint32_t groups = 1);
 
+  // Of the node as it starts now.
+  replica::ReplicaOptions options_of(NodeId node) const;
+  // The replica that runs on a node and has recovered; nullptr while there is none.
+  const replica::Replica* replica_on(NodeId node) const;
+  const MakeReplica& replica_maker() const { return make_replica_; }
   // Whether the group counts the node among its members, under the identity that it has now.
   bool is_member(NodeId node) const;
   // How often the disk was changed under the node's present identity; a wipe is more than once.
@@ -57,6 +62,11 @@ class RaftCluster : public SimCluster, public Group {
   std::string describe(NodeId node) const override;
   std::string status_of(NodeId node) const override;
   std::uint64_t signature() const override;
+  // The digest and the members of each group. System::memory is asked once the node has recovered,
+  // and its parts without a version get the applied index of the first group.
+  std::vector<MemoryPart> memory_of(NodeId node) const override;
+  bool save_memory(NodeId node) override;
+  bool must_serve(const std::set<NodeId>& healthy) const override;
 
   bool may_halt(NodeId node, const std::string& reason) const override;
   bool has_recovered(const std::set<NodeId>& outside) const override;
@@ -104,10 +114,6 @@ class RaftCluster : public SimCluster, public Group {
     LogIndex meant;  // index of the configuration that it was made for
   };
 
-  // Of the node as it starts now.
-  replica::ReplicaOptions options_of(NodeId node) const;
-  // The replica that runs on a node and has recovered; nullptr while there is none.
-  const replica::Replica* replica_on(NodeId node) const;
   // The core that knows most to be committed, of all that are up.
   const raft::Raft* best_informed() const;
   // The identity under which the node is a member; zero when under none. Of two, the earlier.
@@ -160,6 +166,7 @@ class RaftCluster : public SimCluster, public Group {
   // The first leader after the last fault that must lead on, and the term that it led then.
   std::optional<NodeId> steady_leader_;
   Term steady_term_;
+  std::map<NodeId, World*> worlds_;  // valid while the node is up
 };
 
 // Whether a node that halted for this reason says what the log's format lists under "Refused".

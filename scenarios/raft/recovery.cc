@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "nodes/raft/describe.h"
 #include "scenarios/invariants/majority.h"
 #include "scenarios/raft/raft_cluster.h"
 
@@ -181,6 +182,58 @@ bool RaftCluster::has_stopped_for_damage() const {
     reporting += was_wiped || damaged || has_refused_its_log(node) ? 1 : 0;
   }
   return 2 * reporting >= voters;
+}
+
+bool RaftCluster::must_serve(const std::set<NodeId>& healthy) const {
+  for (const GroupId group : invariants_.groups()) {
+    std::vector<const raft::Raft*> cores;
+    raft::Voters voters;
+    for (const NodeId node : healthy) {
+      const replica::Group* const member = member_on(node, group);
+      if (member == nullptr || member->disk_is_full() || is_in_doubt(node)) continue;
+      cores.push_back(member->core());
+      voters.push_back(member->core()->self());
+    }
+    const auto has_quorum = [&](const raft::Raft* core) {
+      return may_decide(core->configuration(), voters);
+    };
+    if (cores.empty() || !std::ranges::all_of(cores, has_quorum)) return false;
+  }
+  return true;
+}
+
+std::vector<MemoryPart> RaftCluster::memory_of(NodeId node) const {
+  const replica::Replica* const replica = replica_on(node);
+  if (replica == nullptr) return {};
+  std::vector<MemoryPart> parts = SimCluster::memory_of(node);
+  for (MemoryPart& part : parts) {
+    if (part.version == 0) part.version = replica->applied().value;
+  }
+  for (const GroupId group : invariants_.groups()) {
+    const replica::Group* const member = member_on(node, group);
+    if (member == nullptr) continue;
+    const std::string of = " of group " + std::to_string(group.value);
+    parts.push_back({"state" + of,
+                     "revision " + std::to_string(member->state().revision().value) + "\ndigest " +
+                         std::to_string(member->state().digest()),
+                     member->applied().value});
+    const raft::Raft& core = *member->core();
+    if (core.configuration_index() > core.commit()) continue;
+    parts.push_back(
+        {"members" + of, raft::describe(core.configuration()), core.configuration_index().value});
+  }
+  return parts;
+}
+
+// Without a snapshot, the start would apply the same commands again, and repeat their mistakes.
+bool RaftCluster::save_memory(NodeId node) {
+  const replica::Replica* const running = replica_on(node);
+  if (running == nullptr || running->core()->snapshot().index >= running->applied()) return true;
+  World& world = *worlds_.at(node);
+  world.tasks.call_at(world.clock.now(), [replica = replica::replica_in(simulation().node(node))] {
+    replica->group(GroupId(1))->renew_snapshot();
+  });
+  return false;
 }
 
 }  // namespace plumbline::scenarios

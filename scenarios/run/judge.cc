@@ -64,6 +64,11 @@ void SimRun::decide(RunResult& result) const {
     return take(result, RunVerdict::kViolation,
                 {report.property, shown.sentence, at, cluster_.event_recorded_at(at)});
   }
+  if (const auto& objection = cluster_.recorder().objection()) {
+    const auto& [property, sentence, at] = *objection;
+    return take(result, RunVerdict::kViolation,
+                {property, sentence, at, cluster_.event_recorded_at(at)});
+  }
   if (unjustified_halt_) return take(result, RunVerdict::kLiveness, *unjustified_halt_);
   if (const auto what = stuck()) {
     return take(result, RunVerdict::kLiveness,

@@ -75,6 +75,20 @@ class SimCluster : public Cluster {
   // A few words about a node that is up, which rarely change: "leader, term 3".
   virtual std::string status_of(NodeId node) const;
 
+  // -- For reload_check.h. REQUIRES: the node is up.
+  virtual std::vector<MemoryPart> memory_of(NodeId node) const {
+    return system_.memory ? system_.memory(*simulation_.node(node)) : std::vector<MemoryPart>();
+  }
+  // Asks the node to store its state in the form that a start loads, such as a snapshot. It is
+  // called again, for a limited time, until it returns true.
+  virtual bool save_memory(NodeId /*node*/) { return true; }
+
+  // -- For service_check.h. Whether clients must be served while exactly these nodes are healthy
+  // and reach each other, and the others are down, paused or cut off.
+  virtual bool must_serve(const std::set<NodeId>& healthy) const {
+    return 2 * healthy.size() > nodes_.size();
+  }
+
   // The kind of state that the nodes are in (System::signature). By default: how many are up.
   virtual std::uint64_t signature() const;
 

@@ -18,6 +18,8 @@
 
 namespace plumbline::scenarios {
 
+class ReloadCheck;
+class ServiceCheck;
 class SimRun;
 
 struct RunRequest {
@@ -71,6 +73,7 @@ class SimRun {
   sim::Stop advance(TrueTime limit, std::uint64_t event = UINT64_MAX);
   void begin_future(const Future& future);
   bool finished() const;
+  bool has_settled() const;
   bool all_is_well() const;
   void node_halted(NodeId node, const std::string& reason);
   void end_of_faults();
@@ -99,6 +102,9 @@ class SimRun {
   std::optional<Violation> late_recovery_;
   TrueTime steady_until_;  // until when terms must stand still
   std::optional<Violation> unsteady_term_;
+  // Null unless the scenario asks for them.
+  std::shared_ptr<ReloadCheck> reload_;
+  std::shared_ptr<ServiceCheck> service_;
 };
 
 // When the final phase of a run begins, and clients take their last reads.

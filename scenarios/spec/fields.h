@@ -47,11 +47,33 @@ void timing_fields(V& v, ClusterSpec& s) {
 }
 
 template <class V>
+void limit_fields(V& v, ClusterSpec& s) {
+  v("open_proposals_max", s.open_proposals_max,
+    {.doc = "Commands that a simulated leader accepts before it has applied any of them.",
+     .low = 1,
+     .high = 65'536});
+  v("log_segments_max", s.log_segments_max,
+    {.doc = "Maximum size of a simulated node's log, in segments; below 16: no limit.",
+     .high = 65'536});
+  v("trailing_kib", s.trailing_kib,
+    {.doc = "Maximum total size of the trailing entries of a simulated node.", .high = 1'048'576});
+  v("window_chunks", s.window_chunks,
+    {.doc = "Chunks of a snapshot that a simulated leader sends before it waits for an answer.",
+     .low = 1,
+     .high = 64});
+  v("snapshot_give_up_ms", s.snapshot_give_up_ms,
+    {.doc = "Time without progress after which a simulated leader stops sending a snapshot.",
+     .low = 1,
+     .high = kMinuteMsMax});
+}
+
+template <class V>
 void fields(V& v, ClusterSpec& s) {
   v("nodes", s.nodes, {.doc = "Store nodes.", .low = 1, .high = 9});
   v("spares", s.spares,
     {.doc = "Further nodes. They become members only when a fault adds them.", .high = 4});
   timing_fields(v, s);
+  limit_fields(v, s);
   v("segment_kib", s.segment_kib,
     {.doc = "Size of a segment of the write-ahead log.", .low = 4, .high = 1'048'576});
   v("entries_per_append_max", s.entries_per_append_max,
@@ -170,6 +192,14 @@ void fields(V& v, WorkloadSpec& s) {
   v("cas_ppm", s.cas_ppm,
     {.doc = "Share of compare-and-swaps, per million; the remaining operations are writes.",
      .high = kPpmMax});
+  v("on_ppm", s.on_ppm,
+    {.doc = "Probability that a seed has this workload, per million. A seed that draws no workload "
+            "has the first.",
+     .high = kPpmMax});
+  v("served_within_ms", s.served_within_ms,
+    {.doc = "Also during simulated faults, each operation ends within this time, and a client that "
+            "keeps trying succeeds within it while a majority is healthy; 0: not checked.",
+     .high = kDayMsMax});
   v("stall_ppm", s.stall_ppm,
     {.doc = "Share of requests that a client never finishes, or whose answer it reads slowly or "
             "never, per million.",
@@ -252,6 +282,9 @@ void fields(V& v, Scenario& s) {
     {.doc = "No new term may begin between N and 2 N election timeouts after the last fault, where "
             "N is this number; 0: not checked.",
      .high = 10'000});
+  v("reload", s.reload,
+    {.doc = "Restart the nodes at the end of a simulated run, and compare what they load with what "
+            "they had in memory. A swarm turns this on in half of its seeds."});
   v("cluster", s.cluster, {.doc = "The store."});
   v("network", s.network, {.doc = "The network between store nodes."});
   v("disk", s.disk, {.doc = "The nodes' disks."});

@@ -162,6 +162,11 @@ struct WorkloadSpec {
   std::int64_t read_ppm = 400'000;
   std::int64_t cas_ppm = 200'000;
   Range stall_ppm = 0;  // of a client's writes to a connection: see workload/stalling_streams.h
+  // The chance that a seed has this workload. If a seed draws none, it has the first.
+  std::int64_t on_ppm = 1'000'000;
+  // Also during faults, an operation ends within this time, and a client that keeps trying succeeds
+  // within it while a healthy majority exists (run/service_check.h). 0: not checked.
+  std::int64_t served_within_ms = 0;
 
   friend bool operator==(const WorkloadSpec&, const WorkloadSpec&) = default;
 };
@@ -194,6 +199,12 @@ struct ClusterSpec {
   Range session_idle_entries = 1'048'576;  // after which an unused session is dropped; 0: never
   Range memory_kib = 0;                    // the budget of each node; 0: not bounded
   Range silence_timeout_ms = 0;            // see raft::Options
+  // Limits of a simulated replica: see replica::ReplicaOptions.
+  Range open_proposals_max = 4'096;
+  Range log_segments_max = 0;  // 0: not bounded
+  Range trailing_kib = 8'192;
+  Range window_chunks = 4;
+  Range snapshot_give_up_ms = 5'000;
 
   friend bool operator==(const ClusterSpec&, const ClusterSpec&) = default;
 };
@@ -259,6 +270,9 @@ struct Scenario {
   // Of the probes in the code: those that a campaign of this scenario must reach. Where no scenario
   // of a campaign names any, they are those that the code calls required.
   std::vector<std::string> probes;
+  // At the end of a run in liveness mode, the nodes restart, and must load what they had in memory
+  // (System::memory). A swarm turns this on in half of its seeds.
+  bool reload = false;
 
   // One of `options`. REQUIRES: the system has it, and the scenario is drawn.
   std::int64_t option(const std::string& option_name) const {

@@ -105,6 +105,16 @@ struct MemberHooks {
   LeaderRequest add_learner = {};
 };
 
+// A part of what a node has in memory and can load from its disk: its data, an index, a table of
+// leases or of rights. A restart must not change the content unless it changes the version.
+struct MemoryPart {
+  std::string name;
+  // Text, best with a line for each item: a failure shows the first line that differs.
+  std::string content;
+  // How far the node has come, such as the index of the last entry that it has applied.
+  std::uint64_t version = 0;
+};
+
 // A service that the testbed can test. A name, `make_node` and a workload are enough.
 struct System {
   std::string name;  // lower-case letters, digits and dashes
@@ -160,6 +170,12 @@ struct System {
   // For reports: what the two numbers of a MessageLabel mean, by its kind. With
   // {"append", "term {a}, prev {b}"}, a message reads "append(term 3, prev 7)".
   std::map<std::string, std::string> labels = {};
+
+  // What a node has in memory, for the check `memory-equals-disk`. At the end of a run all nodes
+  // restart, and each part is compared when it first reappears with its former version. So leave
+  // out a part while it is being loaded or written. The hook must not use the node's ports.
+  // A Raft store of this project sets no versions: RaftCluster::memory_of() does that.
+  std::function<std::vector<MemoryPart>(const Node&)> memory = {};
 
   const Workload* find_workload(std::string_view workload) const;
 };

@@ -11,6 +11,7 @@
 #include "scenarios/testbed/files.h"
 #include "scenarios/testbed/requests.h"
 #include "scenarios/workload/client_loop.h"
+#include "scenarios/workload/dead_handles.h"
 
 // Tests a service of your own: docs/testing/own-system.md shows how. Nodes and clients use the
 // ports of nodes/world and nothing else of the machine.
@@ -22,9 +23,11 @@ using fiber::Lock;
 using fiber::Mutex;
 using scenarios::ClientContext;
 using scenarios::ClientLoop;
+using scenarios::DeadHandles;
 using scenarios::FaultKind;
 using scenarios::Invariant;
 using scenarios::Members;
+using scenarios::MemoryPart;
 using scenarios::NodeContext;
 using scenarios::Option;
 using scenarios::Scenario;

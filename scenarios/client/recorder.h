@@ -1,5 +1,6 @@
 #pragma once
 
+#include <any>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -49,6 +50,8 @@ class Recorder {
     if (!objection_) objection_ = Objection{std::move(property), std::move(sentence), now_()};
   }
   const std::optional<Objection>& objection() const { return objection_; }
+  // What a simulated cluster gives its clients to judge answers by. Empty in a real run.
+  std::any& reference() { return reference_; }
 
   TrueTime now() { return now_(); }
   // The process is gone: what it had in flight is unknown.
@@ -75,6 +78,7 @@ class Recorder {
   checker::History history_;
   std::vector<Open> open_;
   std::optional<Objection> objection_;
+  std::any reference_;
 };
 
 }  // namespace plumbline::scenarios

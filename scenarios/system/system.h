@@ -177,6 +177,9 @@ struct System {
   // A Raft store of this project sets no versions: RaftCluster::memory_of() does that.
   std::function<std::vector<MemoryPart>(const Node&)> memory = {};
 
+  // For the Raft stores: the token with which the simulated operator changes members and leaders.
+  std::function<std::string(const Scenario&)> operator_token = {};
+
   const Workload* find_workload(std::string_view workload) const;
 };
 

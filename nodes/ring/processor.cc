@@ -81,6 +81,7 @@ Answer Processor::run(Yield& yield, const Bytes& key, Operation operation) {
   } else {
     ++(operation.writes() ? counts_.writes : value ? counts_.hits : counts_.misses);
     counts_.bytes += value ? value->size() : 0;
+    if (done_) done_(key, operation.copy());
   }
   counts_.time = counts_.time + (world_.clock.now() - begin);
   return {operation.outcome(), operation.copy(), !has_space};

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <utility>
 
 #include "nodes/fiber/sync.h"
 #include "nodes/ring/hints.h"
@@ -30,6 +32,9 @@ class Processor {
   Answer add_or_update(Yield& yield, const Bytes& key, Bytes value);
   Answer remove(Yield& yield, const Bytes& key);
   const Counts& metrics() const { return counts_; }
+  // `listener` is called with the result of each read and write that is done.
+  using Listener = std::function<void(const Bytes& key, const quorum::Copy&)>;
+  void on_done(Listener listener) { done_ = std::move(listener); }
 
   // See quorum::Horizon.
   void receive_mark(std::int64_t mark) { clock_.advance_to(mark); }
@@ -49,6 +54,7 @@ class Processor {
   // For each open operation, by its call: set when its phase or the view has changed.
   std::map<std::uint64_t, fiber::Event> open_;
   Counts counts_;
+  Listener done_;
 };
 
 }  // namespace plumbline::ring

@@ -180,6 +180,10 @@ struct System {
   // For the Raft stores: the token with which the simulated operator changes members and leaders.
   std::function<std::string(const Scenario&)> operator_token = {};
 
+  // Called with each scenario that was drawn from a swarm. It removes or changes the faults that
+  // together exceed what the system promises to survive.
+  std::function<void(Scenario& drawn)> keep_contract = {};
+
   const Workload* find_workload(std::string_view workload) const;
 };
 

@@ -8,7 +8,6 @@
 namespace plumbline::partition {
 namespace {
 
-constexpr Duration kProxyTime = seconds(60);
 constexpr std::array<const char*, mkv::Step::Kind_ARRAYSIZE> kStepNames{
     "split", "merge", "move", "add", "remove", "promote"};
 
@@ -125,7 +124,7 @@ void Directory::set_state(GroupId group, mkv::State state) {
   }
   if (state == mkv::RETIRED) states_.erase(group);
   if (state != mkv::PROXY) return;
-  context_.world.tasks.call_at(context_.after(kProxyTime), [this, group] {
+  context_.world.tasks.call_at(context_.after(context_.options.proxy_time), [this, group] {
     if (state_of(group) == mkv::PROXY) set_state(group, mkv::RETIRED);
   });
 }

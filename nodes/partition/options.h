@@ -40,6 +40,8 @@ struct Options {
 
   // On loopback, the node refuses other names in the header Host than those of these URLs.
   std::vector<std::string> origins = {};
+  // The node forwards requests for this long after its replica has moved away.
+  Duration proxy_time = seconds(60);
 };
 
 // The job that creates the store, without its replicas.

@@ -59,6 +59,8 @@ struct KvRequest {
   std::vector<Compare> compares;  // txn
   std::vector<KvRequest> then;
   std::vector<KvRequest> otherwise;
+  bool ignore_value = false;  // put: the key must exist, and keeps its value
+  bool ignore_lease = false;  // put: the key must exist, and keeps its lease
 };
 
 // REQUIRES: fault_of_kv_request(tree) finds nothing.

@@ -28,6 +28,7 @@ inline constexpr std::string_view kCompacted = "compacted";
 inline constexpr std::string_view kFutureRevision = "future-revision";
 inline constexpr std::string_view kLeaseNotFound = "lease-not-found";
 inline constexpr std::string_view kDuplicateKey = "duplicate-key";
+inline constexpr std::string_view kKeyNotFound = "key-not-found";
 
 struct KvResponse {
   RequestKind kind = RequestKind::kRange;

@@ -21,6 +21,8 @@ struct MaintenanceOptions {
   std::uint64_t response_bytes = 0;
   // The version of etcd that it reports, as MAJOR.MINOR.PATCH. Clients choose features by it.
   std::string etcd_version = "3.4.23";
+  // How often the leader applies `history_revisions`, as in etcd. REQUIRES: it is not zero.
+  Duration compact_revisions_every = seconds(300);
 };
 
 }  // namespace plumbline::etcd

@@ -74,6 +74,9 @@ class SimRun {
   void begin_future(const Future& future);
   bool finished() const;
   bool has_settled() const;
+  void end_checks();
+  // The history and the invariants have ended, and only the ReloadCheck goes on.
+  bool is_reloading() const;
   bool all_is_well() const;
   void node_halted(NodeId node, const std::string& reason);
   void end_of_faults();

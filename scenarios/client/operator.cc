@@ -38,7 +38,9 @@ void Operator::run(Yield& yield) {
 }
 
 void Operator::ask(Yield& yield, Wish& wish) {
-  client::Admin admin(world_, store_);
+  client::Options store = store_;
+  if (!wish.token.empty()) store.token = wish.token;
+  client::Admin admin(world_, store);
   const Instant deadline = world_.clock.now() + kPatience;
   const client::AdminOutcome outcome = wish.members.changes.empty()
                                            ? admin.transfer_leadership(yield, wish.leader, deadline)

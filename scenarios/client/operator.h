@@ -1,6 +1,7 @@
 #pragma once
 
 #include <deque>
+#include <string>
 #include <vector>
 
 #include "nodes/client/admin.h"
@@ -18,6 +19,7 @@ class Operator : public Node {
     client::MemberChanges members;  // none: `leader` shall lead
     ReplicaId leader;
     WishDone done;
+    std::string token = {};  // for a store that checks rights
   };
 
   // Wishes are taken from `wishes`, which outlives this; what came of each is told to its `done`.

@@ -213,12 +213,14 @@ void RaftCluster::ask(const MemberWish& wish, WishDone done) {
                        if (fate != WishFate::kUnknown) pending_wishes_.erase(number);
                        done(fate);
                      }});
+  wishes_.back().token = operator_token();
 }
 
 void RaftCluster::ask_to_lead(NodeId node, WishDone done) {
   const auto identity = identities_.find(node);
   if (identity == identities_.end()) return done(WishFate::kRefused);
   wishes_.push_back({.leader = identity->second.replica, .done = std::move(done)});
+  wishes_.back().token = operator_token();
 }
 
 bool RaftCluster::may_yet_change(const raft::Raft& best) const {

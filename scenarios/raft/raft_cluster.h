@@ -85,6 +85,8 @@ class RaftCluster : public SimCluster, public Group {
   sim::DiskState sibling_disk(NodeId node, std::uint64_t seed) override;
   // Its disk has gone back in time, and it is not a new replica yet. It is no member meanwhile.
   bool is_forgetful(NodeId node) const;
+  // With which the operator changes the members now. Empty: the store needs none.
+  virtual std::string operator_token() const { return {}; }
 
  private:
   // No member of a run gets a number above it.

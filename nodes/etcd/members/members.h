@@ -32,6 +32,7 @@ class Members {
   const etcdserverpb::Member* find(ReplicaId member) const;
   // Where other members reach its port for clients. Nothing when that is not known.
   std::optional<Address> client_address_of(ReplicaId member) const;
+  const std::map<ReplicaId, etcdserverpb::Member>& all() const { return all_; }
 
  private:
   std::map<ReplicaId, etcdserverpb::Member> all_;

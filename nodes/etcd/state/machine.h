@@ -46,6 +46,10 @@ class Machine : public machine::Machine {
   const Members& members() const { return members_; }
   const access::Accounts& accounts() const { return accounts_; }
   const Alarms& alarms() const { return alarms_; }
+  const machine::Sessions& known_sessions() const { return const_cast<Machine*>(this)->sessions(); }
+  const LiveState* live() const { return live_.get(); }
+  // For its numbers. Read its records through show().
+  virtual const mvcc::Store& store() const = 0;
   // As mvcc::Store::compacted().
   std::int64_t compacted() const { return store().compacted(); }
   // While a large command is applied: the revision that reads see. Otherwise zero.
@@ -62,7 +66,6 @@ class Machine : public machine::Machine {
   using Call = std::function<void(mvcc::Store&)>;
 
   virtual mvcc::Backend& backend() = 0;
-  virtual const mvcc::Store& store() const = 0;
   virtual machine::Sessions& sessions() = 0;
   virtual void set_digest(std::uint64_t digest) = 0;
   // Runs `call` on the store. It may run more than once, and only the last time counts. An error:

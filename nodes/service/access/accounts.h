@@ -71,6 +71,7 @@ class Accounts {
   explicit Accounts(State state);
 
   const State& state() const { return state_; }
+  const std::map<std::string, Token>& permissions_by_user() const { return gathered_; }
   bool enabled() const { return !state_.key.empty(); }
   // nullptr when there is none.
   const User* find_user(const std::string& name) const;

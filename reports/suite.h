@@ -45,6 +45,7 @@ struct ProbeCounts {
   std::uint64_t seeds = 0;
   bool required = false;
   std::optional<std::uint64_t> chances = {};  // Seeds that ought to reach it; by default, all.
+  std::uint64_t seeds_with_fault = 0;         // In these, it triggered a fault.
 };
 
 // One seed, as far as its place in a ranking or a block needs it.

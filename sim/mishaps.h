@@ -41,6 +41,8 @@ class Mishaps {
 
   // Returns the ticket for note_arrival(). It is 0 if nothing unusual happens.
   std::uint32_t note_departure(const Departure& departure);
+  // The same for what this fault has held back.
+  std::uint32_t note_late(std::uint32_t fault, bool is_repetition);
   void note_arrival(std::uint64_t record, std::uint32_t ticket);
   void note_loss(std::uint64_t record, Harm harm, NodeId from, NodeId to);
 

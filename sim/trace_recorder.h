@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -34,6 +35,9 @@ class TraceRecorder {
   // Null unless the trace is complete (Keep::kAll). Copies of the recorder share the details.
   TraceDetails* details() const { return details_.get(); }
   void reached(const trace::Probe& probe);
+  void set_on_reached(std::function<void(const trace::Probe&)> call) {
+    on_reached_ = std::move(call);
+  }
   // The word that a record may mention by the number returned; remembered for readers, not hashed.
   std::uint64_t name(std::string_view word);
   void add_node(NodeId id, std::string_view name);
@@ -77,6 +81,7 @@ class TraceRecorder {
   std::map<std::uint64_t, std::string> names_;
   std::map<std::uint32_t, std::string> nodes_;
   std::shared_ptr<TraceDetails> details_;
+  std::function<void(const trace::Probe&)> on_reached_;
 };
 
 }  // namespace plumbline::sim

@@ -19,6 +19,7 @@ struct Engine;
 struct Machine;
 class Net;
 class Connections;
+class Interceptor;
 
 // Called at each start of the node with that incarnation's world.
 using NodeFactory = UniqueFunction<std::unique_ptr<Node>(World&)>;
@@ -161,6 +162,8 @@ class Simulation {
   void set_on_halt(UniqueFunction<void(NodeId, const std::string&)> call) {
     on_halt_ = std::move(call);
   }
+  // Null: none. It must be taken away before it is destroyed.
+  void set_interceptor(Interceptor* interceptor);
 
   // -- Knowing.
   KeyedRandom& random();

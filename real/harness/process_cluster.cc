@@ -358,6 +358,10 @@ bool may_make(const scenarios::System& system, FaultKind kind) {
     case FaultKind::kEmptied:
     case FaultKind::kMissingFile:
     case FaultKind::kSiblingDisk:
+    case FaultKind::kStall:
+    case FaultKind::kUnusualPath:
+    case FaultKind::kLateMessage:
+    case FaultKind::kLateDuplicate:
     case FaultKind::kDiskLies: return false;
     case FaultKind::kAddMember:
     case FaultKind::kRemoveMember:

@@ -37,6 +37,7 @@ struct DiskFault {
 };
 
 class Group;
+class Moments;
 
 // The cluster under torment, in the simulator or as real processes. Nemeses and workloads see
 // nothing else of it, so that each works in both worlds. Calls take effect at once and are
@@ -106,6 +107,8 @@ class Cluster {
 
   // Null when can() denies every change of members.
   virtual Group* group() { return nullptr; }
+  // Null when the cluster makes no fault that has a trigger or is of FaultFamily::kMoment.
+  virtual Moments* moments() { return nullptr; }
 
   // Clients are numbered from 1. A restarted client's operation in flight is unknown; it goes on
   // under its identity.

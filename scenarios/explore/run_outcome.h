@@ -1,6 +1,9 @@
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <string>
+#include <vector>
 
 #include "scenarios/explore/fork_pool.h"
 #include "scenarios/explore/recording.h"
@@ -18,6 +21,12 @@ struct RunOutcome {
   std::uint64_t events = 0;
   // After an endless event: a ShorterEventLimit that all other events of the run stay far below.
   Duration event_limit = {};
+  // By id, for the faults that met something (FaultPeriod::met). Empty if the run died.
+  struct Meeting {
+    Duration started;
+    std::vector<std::string> names;
+  };
+  std::map<std::uint32_t, Meeting> meetings = {};
 
   bool failed() const;
   bool fails_like(const RunOutcome& other) const {

@@ -112,7 +112,9 @@ Scenario draw(const Scenario& suite_scenario, KeyedRandom& random) {
   choose_workloads(drawn.workloads, random);
   if (!drawn.swarm) return drawn;
   drawn.reload = drawn.reload || random.chance(Key("swarm.reload"), kMillion / 2);
-  const std::vector<FaultKind> on = kinds_on(allowed_kinds(drawn), *drawn.swarm, random);
+  std::vector<FaultKind> timed = allowed_kinds(drawn);
+  std::erase_if(timed, [](FaultKind kind) { return family_of(kind) == FaultFamily::kMoment; });
+  const std::vector<FaultKind> on = kinds_on(timed, *drawn.swarm, random);
   std::vector<Fault> faults =
       draw_faults(drawn, weighted(on, random), drawn.swarm->count.low, random);
   faults.insert(faults.end(), drawn.faults.begin(), drawn.faults.end());

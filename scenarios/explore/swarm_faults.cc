@@ -89,6 +89,10 @@ Bands bands_of(FaultKind kind) {
     case FaultKind::kOldCopy:
     case FaultKind::kEmptied:
     case FaultKind::kSiblingDisk:
+    case FaultKind::kStall:
+    case FaultKind::kUnusualPath:
+    case FaultKind::kLateMessage:
+    case FaultKind::kLateDuplicate:
     case FaultKind::kClientRestart: break;
   }
   return {{kNothing, kNothing, kNothing}};
@@ -363,6 +367,7 @@ class FaultDraw {
       return {doomed_[random_.below(key("targets"), doomed_.size())]};
     }
     switch (shape.targets) {
+      case Targets::kAny:
       case Targets::kNodes: return some_of(key("targets"), nodes_, how_many(shape));
       case Targets::kAll: return shuffled(key("targets"), nodes_);
       case Targets::kSide: return some_of(key("targets"), nodes_, draw_size(1, nodes_ - 1));

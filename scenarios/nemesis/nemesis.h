@@ -55,6 +55,7 @@ class Nemesis {
 
   void schedule(std::size_t index);
   void plan(std::size_t index);
+  void await_trigger(std::size_t index);
   void begin(std::size_t index);
   void aim(Fault& fault) const;
   void put_first(Fault& fault, NodeId node) const;

@@ -30,6 +30,7 @@ std::span<const NemesisEntry> disk_nemeses();
 std::span<const NemesisEntry> membership_nemeses();
 std::span<const NemesisEntry> client_nemeses();
 std::span<const NemesisEntry> mistake_nemeses();
+std::span<const NemesisEntry> moment_nemeses();
 
 // For `struck_by_now`: a fault that was laid on a node while it was down works when the node is
 // back.

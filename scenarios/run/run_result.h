@@ -45,6 +45,8 @@ struct FaultPeriod {
   TrueTime started;
   TrueTime ended = TrueTime::never();
   bool struck = true;  // known when it has ended
+  // The probe that triggered it, or the marks and kinds of messages that it affected.
+  std::vector<std::string> met = {};
 };
 
 // What clients waited for after faults of one kind: from a fault's start, and from its end, to the

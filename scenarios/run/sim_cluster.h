@@ -143,6 +143,7 @@ class SimCluster : public Cluster {
   bool has_halted(NodeId node) const override {
     return !simulation_.is_up(node) && !simulation_.halted(node).empty();
   }
+  Moments* moments() override { return moments_.get(); }
   void restart_client(std::uint32_t client) override;
   void fault_started(const Fault& fault) override;
   void fault_ended(const Fault& fault, bool struck) override;
@@ -199,6 +200,7 @@ class SimCluster : public Cluster {
   std::map<std::uint32_t, sim::EventHandle> planned_faults_;
   std::vector<FaultPeriod> periods_;
   std::optional<Violation> violation_;
+  std::shared_ptr<Moments> moments_;
 };
 
 }  // namespace plumbline::scenarios

@@ -151,6 +151,7 @@ class FaultCheck {
       case Targets::kBridge: return given() >= 2 && given() < available();
       case Targets::kPair: return given() == 2;
       case Targets::kSeat: return given() == 1;
+      case Targets::kAny: return true;
     }
     return false;
   }

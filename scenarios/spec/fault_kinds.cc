@@ -14,6 +14,7 @@ constexpr auto kClk = FaultFamily::kClock;
 constexpr auto kDsk = FaultFamily::kDisk;
 constexpr auto kMem = FaultFamily::kMembership;
 constexpr auto kOpr = FaultFamily::kOperator;
+constexpr auto kMom = FaultFamily::kMoment;
 constexpr auto kNodes = Targets::kNodes;
 constexpr auto kSpan = Lasts::kSpan;
 constexpr auto kInstant = Lasts::kInstant;
@@ -24,6 +25,7 @@ constexpr std::int64_t kMinuteMs = 60'000;
 constexpr std::int64_t kDayMs = 86'400'000;
 constexpr const char* kPpm = "parts per million";
 constexpr const char* kMicros = "microseconds";
+constexpr const char* kPerKind = "of each kind, roughly";
 constexpr const char* kRestartGap = "milliseconds from one restart to the next";
 
 constexpr FaultShape kShapes[] = {
@@ -136,6 +138,14 @@ constexpr FaultShape kShapes[] = {
      "The nodes restart without a file. A node that has halted gets the file back at the end."},
     {kSiblingDisk, "sibling-disk", kOpr, kNodes, kSpan, 0, 0, "",
      "The nodes restart on disks of a store with equal settings, and on their own at the end."},
+    {kStall, "stall", kMom, Targets::kAny, kSpan, 1, kMinuteUs, kMicros,
+     "A few tasks are suspended for up to this time, at marked points or where they wait anyway."},
+    {kUnusualPath, "unusual-path", kMom, Targets::kAny, kSpan, 1, kMillion, kPpm,
+     "At some of its marks, the code takes a path that is legal but unusual."},
+    {kLateMessage, "late-message", kMom, Targets::kAny, kSpan, 1, 1'000, kPerKind,
+     "A few messages and calls of the nodes arrive much later, such as after an election."},
+    {kLateDuplicate, "late-duplicate", kMom, Targets::kAny, kSpan, 1, 1'000, kPerKind,
+     "A few messages of the nodes arrive again much later, such as after an election."},
 };
 
 constexpr bool in_order() {
@@ -145,7 +155,7 @@ constexpr bool in_order() {
   return true;
 }
 static_assert(in_order(), "shape_of() indexes by kind");
-static_assert(std::size(kShapes) == static_cast<std::size_t>(kSiblingDisk) + 1);
+static_assert(std::size(kShapes) == static_cast<std::size_t>(kLateDuplicate) + 1);
 
 }  // namespace
 
@@ -157,6 +167,7 @@ std::uint32_t FaultShape::nodes_min() const {
     case Targets::kAll: return kind == kChainedPartition ? 3 : 1;
     case Targets::kSide:
     case Targets::kPair: return 2;
+    case Targets::kAny: return kind == kLateMessage || kind == kLateDuplicate ? 2 : 1;
     case Targets::kBridge: return 3;
     case Targets::kSeat: return kind == kAddMember || kind == kPromoteMember ? 1 : 3;
   }
@@ -176,7 +187,8 @@ const FaultShape& shape_of(FaultKind kind) {
 }
 
 bool is_drawn_unnamed(FaultKind kind) {
-  return kind != kDiskLies && kind != kTerminate && family_of(kind) != kOpr;
+  return kind != kDiskLies && kind != kTerminate && family_of(kind) != kOpr &&
+         family_of(kind) != kMom;
 }
 
 bool may_be_aimed(FaultKind kind) {
@@ -190,9 +202,15 @@ bool is_aimed_when_drawn(FaultKind kind) {
          family_of(kind) == kOpr;
 }
 
+bool may_be_triggered(FaultKind kind) {
+  const FaultShape& shape = shape_of(kind);
+  if (kind == kLeaderHunt || kind == kBridgePartition || kind == kChainedPartition) return false;
+  return shape.family == kNet || shape.family == kProc || kind == kDiskSlow;
+}
+
 bool may_insist(FaultKind kind) {
   return family_of(kind) != FaultFamily::kMembership && family_of(kind) != FaultFamily::kClient &&
-         family_of(kind) != kOpr;
+         family_of(kind) != kOpr && family_of(kind) != kMom;
 }
 
 bool needs_a_node_up(FaultKind kind) {
@@ -241,6 +259,7 @@ const char* name_of(FaultFamily family) {
     case FaultFamily::kMembership: return "membership";
     case FaultFamily::kClient: return "client";
     case FaultFamily::kOperator: return "operator";
+    case FaultFamily::kMoment: return "moment";
   }
   return "unknown";
 }
@@ -264,6 +283,7 @@ const char* name_of(Targets targets) {
     case Targets::kPair: return "two nodes";
     case Targets::kSeat: return "one node, which may be a spare";
     case Targets::kClients: return "one or more clients";
+    case Targets::kAny: return "some nodes, or all if none is given";
   }
   return "unknown";
 }

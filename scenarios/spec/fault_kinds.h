@@ -19,6 +19,7 @@ enum class Targets {
   kPair,     // the two ends of a link
   kSeat,     // one store node, member or spare; another where it cannot be that one
   kClients,  // one or more clients
+  kAny,      // some store nodes; none stands for all, spares included
 };
 
 enum class Lasts {
@@ -59,6 +60,8 @@ bool may_be_aimed(FaultKind kind);
 // Whether a swarm aims it now and then. It does not aim what takes nodes down: how many are at a
 // time is planned before the run. An operator's mistake is aimed, because it waits for its turn.
 bool is_aimed_when_drawn(FaultKind kind);
+// Whether Fault::trigger means something.
+bool may_be_triggered(FaultKind kind);
 // Whether Fault::insists means something. Who changes members asks until it is done anyhow.
 bool may_insist(FaultKind kind);
 // Whether it does nothing to nodes that are down. Power may be lost by a machine whose process is

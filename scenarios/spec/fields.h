@@ -227,6 +227,20 @@ void fields(V& v, Swarm& s) {
     {.doc = "Share of the seeds in which faults use up the redundancy, per million: one node lags, "
             "a second is harmed, and a third is slow.",
      .high = kPpmMax});
+  v("moments", s.moments,
+    {.doc = "Number of further faults that wait for a probe, or affect marks or kinds of messages. "
+            "Default: a few; 0: none.",
+     .high = 100});
+}
+
+template <class V>
+void fields(V& v, Trigger& s) {
+  v("probe", s.probe, {.doc = "Name of a probe or marked point. Default: the run picks one."});
+  v("reached_max", s.reached_max,
+    {.doc = "Ignore probes that the run has reached more often than this; 0: no limit.",
+     .high = 1'000'000});
+  v("at_peer", s.at_peer, {.doc = "Affect the node that it last received from or sent to."});
+  v("delay_us", s.delay, {.doc = "Time from the probe to the fault.", .high = kTenSecondsUsMax});
 }
 
 template <class V>
@@ -256,6 +270,10 @@ void fields(V& v, Fault& s) {
   v("where", s.where, {.doc = "Structure on the disk that the fault damages."});
   v("amount", s.amount,
     {.doc = "Strength; its unit depends on the kind.", .low = -kDayMsMax, .high = kDayMsMax});
+  v("trigger", s.trigger,
+    {.doc = "Wait from at_us on until a node reaches a probe, and affect that node instead of the "
+            "first of nodes."});
+  v("only", s.only, {.doc = "The one mark, or kind of message or call, that the fault affects."});
 }
 
 template <class V>

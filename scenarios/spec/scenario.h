@@ -84,9 +84,23 @@ enum class FaultKind {
   kEmptied,
   kMissingFile,
   kSiblingDisk,
+  // moment
+  kStall,
+  kUnusualPath,
+  kLateMessage,
+  kLateDuplicate,
 };
 
-enum class FaultFamily { kNetwork, kProcess, kClock, kDisk, kMembership, kClient, kOperator };
+enum class FaultFamily {
+  kNetwork,
+  kProcess,
+  kClock,
+  kDisk,
+  kMembership,
+  kClient,
+  kOperator,
+  kMoment
+};
 
 // Which of the structures on a node's disk a fault damages.
 enum class Structure {
@@ -94,6 +108,17 @@ enum class Structure {
   kLog,    // entries
   kState,  // hard state, and where the log ends
   kSnapshot,
+};
+
+// Makes a fault wait, from its time on, until a node reaches a probe or a marked point. That node
+// takes the place of the first of the fault's nodes; a link is that between the node and its peer.
+struct Trigger {
+  std::string probe = {};  // empty: the run picks one, and favours those that it rarely reaches
+  std::int64_t reached_max = 0;  // ignores probes that the run has reached more often; 0: no limit
+  bool at_peer = false;          // strikes the node that it last received from or sent to
+  Duration delay = {};           // from the probe to the fault
+
+  friend bool operator==(const Trigger&, const Trigger&) = default;
 };
 
 // One fault of a drawn scenario. `id` names it in traces, reports and overrides
@@ -120,6 +145,9 @@ struct Fault {
   // What `amount` means depends on the kind: parts per million, microseconds, milliseconds of a
   // step, a factor in percent.
   std::int64_t amount = 0;
+  std::optional<Trigger> trigger = {};
+  // Of FaultFamily::kMoment: the one mark, or kind of message, that it affects. Empty: any.
+  std::string only = {};
 
   friend bool operator==(const Fault&, const Fault&) = default;
 };
@@ -145,6 +173,9 @@ struct Swarm {
   // The share of seeds with squeezes: three faults that use up the redundancy together.
   std::int64_t squeeze_ppm = 250'000;
   std::int64_t stay_ppm = 1'000'000;  // the share of seeds to which `stay` applies
+  // How many faults with a trigger, or of FaultFamily::kMoment, are added to `count`. By default a
+  // few, which do only what `kinds` allows anyway (explore/swarm_moments.h).
+  std::optional<Range> moments = {};
 
   friend bool operator==(const Swarm&, const Swarm&) = default;
 };

@@ -49,6 +49,7 @@ Fault typical(const FaultShape& shape) {
     case Targets::kSide:
     case Targets::kBridge:
     case Targets::kPair: result.nodes = {2, 4}; break;
+    case Targets::kAny:
     case Targets::kSeat: result.nodes = {2}; break;
   }
   result.amount = std::clamp<std::int64_t>(5, shape.amount_low, shape.amount_high);
@@ -118,7 +119,8 @@ std::string test_name(const testing::TestParamInfo<FaultShape>& info) {
 std::vector<FaultShape> all_shapes() {
   std::vector<FaultShape> shapes(fault_shapes().begin(), fault_shapes().end());
   std::erase_if(shapes, [](const auto& shape) {
-    return shape.family == FaultFamily::kMembership || shape.family == FaultFamily::kOperator;
+    return shape.family == FaultFamily::kMembership || shape.family == FaultFamily::kOperator ||
+           shape.family == FaultFamily::kMoment;
   });
   return shapes;
 }

@@ -303,8 +303,8 @@ std::vector<Value> next_ticket(Value& state, const checker::Operation& /*take*/)
 
 bool all_states_are_equal(const testbed::View& view) {
   std::set<State> states;
-  for (const Node* node : view.nodes) {
-    if (node != nullptr) states.insert(static_cast<const Server*>(node)->state());
+  for (const Node* node : view.must_recover) {
+    states.insert(static_cast<const Server*>(node)->state());
   }
   return states.size() == 1;
 }

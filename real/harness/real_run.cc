@@ -88,7 +88,14 @@ void RealRun::end_of_faults() {
 
 bool RealRun::finished() const {
   if (!in_peace_ || !cluster_->all_clients_done()) return false;
-  return scenario_.mode == Mode::kSafety || cluster_->has_recovered();
+  if (scenario_.mode == Mode::kSafety) return true;
+  const auto outside = nemesis_->outside();
+  if (outside.empty()) return cluster_->has_recovered();
+  // An observer would wait for the nodes on which a fault stays.
+  return std::ranges::none_of(cluster_->nodes(), [&](NodeId node) {
+    const bool is_spare = node.value > scenario_.cluster.nodes.low;
+    return !is_spare && !outside.contains(node) && !cluster_->is_up(node);
+  });
 }
 
 // ---- judging ----

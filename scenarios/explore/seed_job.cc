@@ -69,8 +69,11 @@ LastWords SeedJob::last_words() const {
 
 RunRequest draw_request(const Systems& systems, const Scenario& scenario, std::uint64_t seed) {
   KeyedRandom random(seed);
-  return {.system = &systems.of(scenario),
-          .scenario = draw(scenario, random),
+  const System& system = systems.of(scenario);
+  Scenario drawn = draw(scenario, random);
+  if (scenario.swarm && system.keep_contract) system.keep_contract(drawn);
+  return {.system = &system,
+          .scenario = std::move(drawn),
           .seed = seed,
           .overrides = {},
           .trace = kept_records()};

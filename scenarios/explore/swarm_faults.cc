@@ -6,6 +6,7 @@
 #include <set>
 
 #include "nodes/base/assert.h"
+#include "scenarios/explore/swarm_squeeze.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/timeouts.h"
@@ -130,6 +131,7 @@ class FaultDraw {
       before_us_ = faults.back().at.ns / kUsPerMs;
       before_end_us_ = before_us_ + faults.back().duration.ns / kUsPerMs;
     }
+    replace_by_squeezes(faults);
     add_single_damages(faults);
     add_staying(faults);
     for (Fault& fault : faults) fault.insists = may_insist(fault.kind) && !fault.stays;
@@ -176,6 +178,14 @@ class FaultDraw {
       if (doomed_.size() >= most) break;
       if (given.count(node) == 0) doomed_.push_back(node);
     }
+  }
+
+  // Squeezes count among the seed's faults. The first ones, which give each kind its turn, stay.
+  void replace_by_squeezes(std::vector<Fault>& faults) {
+    const std::size_t kept = faults.size() >= 2 * kinds_.size() ? kinds_.size() : 0;
+    const std::vector<Fault> squeezes =
+        draw_squeezes(scenario_, doomed_, faults.size() - kept, random_);
+    std::copy_backward(squeezes.begin(), squeezes.end(), faults.end());
   }
 
   // Where each doomed node is damaged exactly once, damage is not drawn like the rest.
@@ -226,7 +236,9 @@ class FaultDraw {
       if (may_stay(kind.kind)) can_stay.push_back(kind.kind);
       any_is_lost |= may_cost_the_node(kind.kind);
     }
-    if (can_stay.empty()) return;
+    for (const Fault& fault : faults) any_is_lost |= may_cost_the_node(fault.kind);
+    const auto stay_ppm = static_cast<std::uint64_t>(swarm_.stay_ppm);
+    if (can_stay.empty() || !random_.chance(Key("swarm.staying"), stay_ppm)) return;
     const auto wanted = static_cast<std::size_t>(swarm_.stay.low);
     const std::size_t count = std::min(wanted, doomed_.size());
     const std::vector<std::uint32_t> order =

@@ -162,6 +162,10 @@ std::set<NodeId> Nemesis::outside() const {
   for (const Planned& planned : plan_) {
     if (!planned.fault.stays || !planned.armed || planned.impossible) continue;
     for (const NodeId node : outside_nodes(planned.fault)) nodes.insert(node);
+    // Either end may lead for good, and the other one then cannot catch up.
+    if (planned.fault.kind == FaultKind::kPartialPartition) {
+      nodes.insert(torment_.targets(planned.fault).back());
+    }
   }
   return nodes;
 }

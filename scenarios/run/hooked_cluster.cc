@@ -150,6 +150,8 @@ bool HookedCluster::has_recovered(const std::set<NodeId>& outside) const {
   if (!system().recovered) return true;
   View members = view();
   for (const NodeId node : with_spares(outside)) members.nodes[node.value - 1] = nullptr;
+  members.must_recover = members.nodes;
+  std::erase(members.must_recover, nullptr);
   return system().recovered(members);
 }
 

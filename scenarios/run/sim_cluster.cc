@@ -271,7 +271,13 @@ bool SimCluster::has_recovered(const std::set<NodeId>& outside) const {
   const bool all_up = std::all_of(nodes_.begin(), nodes_.end(), [&](NodeId node) {
     return outside.count(node) != 0 || is_up(node) || disk_was_damaged(node);
   });
-  return all_up && (!system_.recovered || system_.recovered(view()));
+  if (!all_up || !system_.recovered) return all_up;
+  View running = view();
+  for (const NodeId node : nodes_) {
+    const Node* const one = simulation_.node(node);
+    if (one != nullptr && !outside.contains(node)) running.must_recover.push_back(one);
+  }
+  return system_.recovered(running);
 }
 
 std::string SimCluster::not_recovered(const std::set<NodeId>& outside) const {

@@ -231,7 +231,7 @@ bool may_cost_the_node(FaultKind kind) { return damages(kind) || kind == kWipe; 
 bool may_stay(FaultKind kind) {
   return kind == kPartition || kind == kOneWayPartition || kind == kFlappingPartition ||
          kind == kFlappingLink || kind == kKill || kind == kPowerLoss || kind == kPause ||
-         kind == kDiskSlow || kind == kDiskFull;
+         kind == kDiskSlow || kind == kDiskFull || kind == kPartialPartition;
 }
 
 std::vector<std::uint32_t> outside_of(const Fault& fault) {

@@ -246,6 +246,51 @@ TEST(Swarm, WhatStaysAndWhatIsDamagedSpareAMajority) {
   EXPECT_GT(staying, 300);
 }
 
+TEST(Swarm, FaultsStayInTheGivenShareOfSeeds) {
+  Scenario scenario = suite("default/general");
+  scenario.swarm = Swarm{.kinds = {FaultKind::kPartialPartition}, .count = 1, .stay = 1};
+  scenario.swarm->stay_ppm = 250'000;
+  std::int64_t staying = 0;
+  for (std::uint64_t seed = 0; seed < 200; ++seed) {
+    const Scenario one = drawn(scenario, seed);
+    EXPECT_EQ(problem_of(one), "") << seed;
+    staying += std::ranges::count(one.faults, true, &Fault::stays);
+  }
+  EXPECT_GT(staying, 30);
+  EXPECT_LT(staying, 70);
+}
+
+// Whether one node returns while the second is down, and the third is slow until after both.
+bool has_squeeze(const Scenario& scenario) {
+  std::map<FaultKind, Fault> faults;
+  std::multiset<std::uint32_t> nodes;
+  for (const Fault& fault : scenario.faults) {
+    faults[fault.kind] = fault;
+    nodes.insert(fault.nodes.begin(), fault.nodes.end());
+  }
+  const auto end = [](const Fault& fault) { return fault.at + fault.duration; };
+  const Fault& lag = faults[FaultKind::kOneWayPartition];
+  const Fault& harm = faults[FaultKind::kWipe];
+  const Fault& slow = faults[FaultKind::kClog];
+  return nodes == std::multiset<std::uint32_t>{1, 2, 3} && lag.at < slow.at && slow.at <= harm.at &&
+         harm.at <= end(lag) && end(lag) <= end(harm) && end(harm) < end(slow);
+}
+
+TEST(Swarm, SqueezeGivesEachOfThreeNodesItsRole) {
+  Scenario scenario = suite("default/general");
+  scenario.cluster.nodes = 3;
+  scenario.swarm = Swarm{.kinds = {FaultKind::kOneWayPartition, FaultKind::kWipe, FaultKind::kClog},
+                         .count = 3,
+                         .on_ppm = 1'000'000,
+                         .moments = 0};
+  for (const bool squeezes : {true, false}) {
+    scenario.swarm->squeeze_ppm = squeezes ? 1'000'000 : 0;
+    for (std::uint64_t seed = 0; seed < 50; ++seed) {
+      EXPECT_EQ(has_squeeze(drawn(scenario, seed)), squeezes) << seed;
+    }
+  }
+}
+
 TEST(Swarm, PausesOutlastEveryTimeoutNowAndThen) {
   Scenario scenario = suite("default/power");
   int longer = 0;

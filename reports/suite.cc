@@ -202,6 +202,7 @@ class Collector {
       ProbeCounts& counts = summary_.probes[name];
       counts.hits += hits;
       if (hits > 0) ++counts.seeds;
+      if (member(json, "triggers").contains(name)) ++counts.seeds_with_fault;
     }
   }
 

@@ -69,7 +69,10 @@ Json faults_json(const SuiteSummary& summary) {
 Json probes_json(const SuiteSummary& summary) {
   Json json = Json::object();
   for (const auto& [name, counts] : summary.probes) {
-    json[name] = {{"hits", counts.hits}, {"seeds", counts.seeds}, {"required", counts.required}};
+    json[name] = {{"hits", counts.hits},
+                  {"seeds", counts.seeds},
+                  {"required", counts.required},
+                  {"seeds_with_fault", counts.seeds_with_fault}};
   }
   return json;
 }

@@ -214,10 +214,14 @@ std::string probes(const SuiteSummary& summary) {
   std::string html = fmt::format(
       "<p>{} of {} probes were reached. Each probe marks a rare branch of the code.</p>\n",
       summary.probes.size() - never.size(), summary.probes.size());
-  Table table("Probes", {{"branch"}, {"times", true}, {"seeds", true}, {""}}, Table::Filter::kBox);
+  Table table(
+      "Probes",
+      {{"branch"}, {"times", true}, {"seeds", true}, {"seeds with a fault there", true}, {""}},
+      Table::Filter::kBox);
   const auto row = [&](const std::string& name, const ProbeCounts& counts) {
     const bool missed = counts.hits == 0;
     table.row({markup(name), with_commas(counts.hits), with_commas(counts.seeds),
+               with_commas(counts.seeds_with_fault),
                !missed           ? ""
                : counts.required ? "<b>⚠ never reached, required</b>"
                                  : "⚠ never reached"},

@@ -66,6 +66,8 @@ FaultRows fault_rows(const RunFiles& run, TimeWindow shown, const TimeScale& x, 
 
 void draw_bands(Svg& svg, const FaultRows& faults, const TimeScale& x, double height) {
   for (const auto& [fault, row] : faults.placed) {
+    // These last for most of a run, and their bands would hide all others.
+    if (fault->family == "moment") continue;
     const double from = x(fault->start_ns);
     svg.band(from, 0, x(fault->end_ns) - from, height, fault->family, "band", fault_title(*fault));
   }

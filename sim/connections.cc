@@ -24,6 +24,9 @@ constexpr std::size_t kChunkBytesMax = 16 * 1024;
 constexpr std::uint64_t kCutOneIn = 8;
 // Read bytes are reported in lumps of a quarter of a window at most, as TCP does.
 constexpr std::uint64_t kFreedShare = 4;
+// A backlog keeps its spacing up to this time, so that a late request can take effect before its
+// cancellation arrives.
+constexpr Duration kBacklogSpreadMax = milliseconds(100);
 
 int other(int side) { return 1 - side; }
 
@@ -131,10 +134,43 @@ TrueTime Connections::arrival(Connection& connection, int side, const Key& key) 
 
 void Connections::send_control(const Shared& connection, int side, Duration silence,
                                UniqueFunction<void()> arrive) {
-  const ConnectionEnd& to = connection->ends[other(side)];
   const TrueTime when = arrival(*connection, side, control_key(*connection, side)) + silence;
-  net_.send_packet(connection->ends[side].owner.machine, to.owner.machine, to.owner, when,
-                   std::move(arrive));
+  send_packet(*connection, side, when, std::move(arrive));
+}
+
+void Connections::send_packet(const Connection& connection, int side, TrueTime arrival,
+                              UniqueFunction<void()> arrive) {
+  if (const auto held = backlogs_.find({connection.number, side}); held != backlogs_.end()) {
+    return held->second.packets.push_back({arrival, std::move(arrive), engine_.events});
+  }
+  const Owner to = connection.ends[other(side)].owner;
+  net_.send_packet(connection.ends[side].owner.machine, to.machine, to, arrival, std::move(arrive));
+}
+
+// Bytes stay in order, so all that follows on this connection waits too. Other connections go on.
+void Connections::intercept_call(const Shared& connection) {
+  const std::uint64_t number = connection->number;
+  if (backlogs_.contains({number, 0}) || backlogs_.contains({number, 1})) return;
+  const Machine& client = *machines_[connection->ends[0].owner.machine];
+  const Machine& server = *machines_[connection->ends[1].owner.machine];
+  Hold* const hold = engine_.interception.hold_call(client, server);
+  if (hold == nullptr) return;
+  const int side = hold->part == Hold::Part::kAnswer ? 1 : 0;
+  backlogs_[{number, side}] = {hold->fault, engine_.now};
+  hold->release = [this, connection, side] { release_backlog(*connection, side); };
+  engine_.interception.record_hold(client, server.id, *hold);
+}
+
+void Connections::release_backlog(Connection& connection, int side) {
+  Backlog backlog = std::move(backlogs_.extract({connection.number, side}).mapped());
+  ConnectionEnd& from = connection.ends[side];
+  const Owner to = connection.ends[other(side)].owner;
+  for (Backlog::Packet& packet : backlog.packets) {
+    const Duration spacing = std::min(packet.arrival - backlog.since, kBacklogSpreadMax);
+    from.last_arrival = std::max({from.last_arrival, packet.arrival, engine_.now + spacing});
+    net_.send_packet(from.owner.machine, to.machine, to, from.last_arrival,
+                     std::move(packet.arrive), packet.sent_in);
+  }
 }
 
 Result<std::size_t> Connections::read(Yield& yield, Connection& connection, int side,
@@ -144,6 +180,7 @@ Result<std::size_t> Connections::read(Yield& yield, Connection& connection, int 
   while (!end.broken && end.inbox.empty() && !end.peer_finished) {
     end.reader = yield.waker();
     yield.suspend();
+    engine_.interception.stall_at_port(yield, *machines_[end.owner.machine], "after a read");
   }
   if (end.broken) return Errc::kReset;
   const std::size_t count = std::min(into.size(), end.inbox.size() - end.read_position);
@@ -176,6 +213,7 @@ Status Connections::write(Yield& yield, const Shared& connection, int side, Byte
   ConnectionEnd& end = connection->ends[side];
   PLUMB_ASSERT(!end.finished, "written after finish_writing()");
   if (!alive(end.owner)) return Errc::kCrashed;
+  if (side == 0 && !end.broken) intercept_call(connection);
   const std::uint64_t window = engine_.options.stream_window_bytes;
   while (!bytes.empty() && !end.broken) {
     if (end.outstanding >= window) {
@@ -211,9 +249,13 @@ void Connections::send_chunk(const Shared& connection, int side, BytesView bytes
   if (breaks)
     bytes = bytes.substr(0, engine_.random.below(key.of("stream.reset_at"), bytes.size() + 1));
   const TrueTime when = arrival(*connection, side, key);
-  const std::uint32_t ticket = net_.note_chunk(from, peer.owner.machine, when);
-  net_.send_packet(
-      from, peer.owner.machine, peer.owner, when,
+  const auto held = backlogs_.find({connection->number, side});
+  const std::uint32_t ticket =
+      held == backlogs_.end()
+          ? net_.note_chunk(from, peer.owner.machine, when)
+          : engine_.interception.ticket_of(held->second.fault, /*is_repetition=*/false);
+  send_packet(
+      *connection, side, when,
       [this, connection, side, ticket, blob = Blob(bytes), sent_after = engine_.trace.total()] {
         chunk_arrived(*connection, other(side), blob.view(), sent_after, ticket);
       });
@@ -227,7 +269,9 @@ void Connections::chunk_arrived(Connection& connection, int side, BytesView byte
   const Machine& machine = *machines_[end.owner.machine];
   engine_.tell(machine.id, machine.incarnation, kChunk, connection.number,
                static_cast<std::uint64_t>(side), bytes.size(), hash_bytes(bytes));
-  net_.note_arrival(machines_[connection.ends[other(side)].owner.machine]->id, sent_after, ticket);
+  const NodeId sender = machines_[connection.ends[other(side)].owner.machine]->id;
+  net_.note_arrival(sender, sent_after, ticket);
+  engine_.interception.note_arrival(machine.id, sender);
   end.inbox.append(bytes);
   end.reader.wake();
 }

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "nodes/base/keyed_random.h"
 #include "nodes/fiber/fiber.h"
@@ -62,6 +63,7 @@ class Connections {
   // went.
   void node_died(const Machine& machine, bool silently);
   void reset_all_of(const Machine& machine);
+  Machine* find(std::string_view name) const;
 
   // -- For SimStream and SimListener.
   Result<std::size_t> read(Yield& yield, Connection& connection, int side, std::span<char> into);
@@ -76,7 +78,22 @@ class Connections {
  private:
   using Shared = std::shared_ptr<Connection>;
 
-  Machine* find(std::string_view name) const;
+  // What one end of a connection has sent since a fault began to hold it back.
+  struct Backlog {
+    struct Packet {
+      TrueTime arrival;
+      UniqueFunction<void()> arrive;
+      std::uint64_t sent_in;  // the number of the event
+    };
+    std::uint32_t fault = 0;
+    TrueTime since;
+    std::vector<Packet> packets = {};
+  };
+
+  void intercept_call(const Shared& connection);
+  void release_backlog(Connection& connection, int side);
+  void send_packet(const Connection& connection, int side, TrueTime arrival,
+                   UniqueFunction<void()> arrive);
   void syn_arrived(const Shared& connection, std::uint32_t server, std::uint16_t port);
   void send_chunk(const Shared& connection, int side, BytesView bytes);
   void chunk_arrived(Connection& connection, int side, BytesView bytes, std::uint64_t sent_after,
@@ -102,6 +119,7 @@ class Connections {
   std::map<std::uint64_t, Shared> open_;  // by number, the order of connecting
   std::uint64_t next_number_ = 1;
   Attempts attempts_;
+  std::map<std::pair<std::uint64_t, int>, Backlog> backlogs_;  // by connection and side
 };
 
 }  // namespace plumbline::sim

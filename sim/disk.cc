@@ -168,6 +168,7 @@ bool SimDisk::begin(Yield& yield, const Subject& subject, const Key& key, std::u
   }
   end_at(call, engine_.now + time);
   yield.suspend();
+  engine_.interception.stall_at_port(yield, machine_, "in a disk call");
   return true;
 }
 

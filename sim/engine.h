@@ -6,6 +6,7 @@
 #include "nodes/fiber/fiber.h"
 #include "sim/damage.h"
 #include "sim/event_queue.h"
+#include "sim/interception.h"
 #include "sim/settings.h"
 #include "sim/trace_recorder.h"
 
@@ -25,6 +26,7 @@ struct Engine {
   std::vector<Damage> damages;  // that was done, in the order of time
   TrueTime now;
   std::uint64_t events = 0;
+  Interception interception{*this};
 
   EventHandle post(TrueTime time, Owner owner, UniqueFunction<void()> run) {
     return queue.push(time, owner, std::move(run), events);

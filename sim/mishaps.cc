@@ -35,6 +35,11 @@ std::uint32_t Mishaps::note_departure(const Departure& departure) {
   return static_cast<std::uint32_t>(tickets_.size() - 1);
 }
 
+std::uint32_t Mishaps::note_late(std::uint32_t fault, bool is_repetition) {
+  tickets_.push_back({{is_repetition ? Type::kRepeated : Type::kDelayed, fault}});
+  return static_cast<std::uint32_t>(tickets_.size() - 1);
+}
+
 void Mishaps::note_arrival(std::uint64_t record, std::uint32_t ticket) {
   for (const Mishap& mishap : tickets_[ticket]) by_record_.emplace_back(record, mishap);
   if (releasing_) by_record_.emplace_back(record, *releasing_);

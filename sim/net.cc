@@ -93,6 +93,7 @@ void Net::drop(const Machine& from, NodeId to, const MessageLabel& label, Harm w
 }
 
 void Net::send(Machine& from, NodeId to, MessageLabel label, Bytes payload) {
+  const std::string name = engine_.interception.take_message_name();
   engine_.tell(from.id, from.incarnation, kSend, to.value, engine_.trace.name(label.kind), label.a,
                label.b);
   if (on_message_) {
@@ -109,8 +110,13 @@ void Net::send(Machine& from, NodeId to, MessageLabel label, Bytes payload) {
       way.settings, way.state,
       {from.id, from.incarnation, to, label.kind, label.a, label.b, attempt}, engine_.random);
   if (fate.lost()) return drop(from, to, label, Harm::kLoss);
-  const auto copies = static_cast<std::uint32_t>(fate.deliveries.size());
+  Hold* const hold =
+      engine_.interception.hold_message(from, to, name.empty() ? label.kind : name.c_str());
+  const bool travels = hold == nullptr || hold->part == Hold::Part::kCopy;
+  const auto copies = static_cast<std::uint32_t>(travels ? fate.deliveries.size() : 0);
   const std::uint32_t stored = store(from, receiver->index, label, std::move(payload), copies);
+  if (hold != nullptr) keep_for_later(from, *receiver, stored, *hold);
+  if (!travels) return;
   for (const Duration& delay : fate.deliveries) {
     way.last_arrival = std::max(way.last_arrival, engine_.now + delay);
     std::uint32_t ticket = 0;
@@ -126,6 +132,23 @@ void Net::send(Machine& from, NodeId to, MessageLabel label, Bytes payload) {
       engine_.post(engine_.now + delay, receiver->owner(), Copy(*this, stored, ticket));
     }
   }
+}
+
+void Net::keep_for_later(const Machine& from, const Machine& to, std::uint32_t message,
+                         Hold& hold) {
+  ++messages_[message].copies;
+  const std::uint32_t ticket =
+      engine_.interception.ticket_of(hold.fault, hold.part == Hold::Part::kCopy);
+  hold.release = [this, message, ticket, sender = from.index, owner = to.owner(),
+                  sent_in = engine_.events] {
+    Link& way = link(sender, owner.machine);
+    if (way.state.blocked || way.state.clogged) {
+      way.held.push_back({{}, /*packet=*/false, owner, Copy(*this, message, ticket), sent_in});
+    } else {
+      engine_.queue.push(engine_.now, owner, Copy(*this, message, ticket), sent_in);
+    }
+  };
+  engine_.interception.record_hold(from, to.id, hold);
 }
 
 std::uint32_t Net::note_chunk(std::uint32_t from, std::uint32_t to, TrueTime arrival) {
@@ -206,6 +229,7 @@ void Net::deliver(std::uint32_t message, std::uint32_t ticket) {
   engine_.tell(to.id, to.incarnation, kDeliver, from.value, engine_.trace.name(stored.kind),
                hash_bytes(payload), payload.size());
   note_arrival(from, stored.sent_after, ticket);
+  engine_.interception.note_arrival(to.id, from);
   const MessageLabel label{stored.kind, stored.a, stored.b};
   let_go(message, /*delivered=*/true);
   if (to.runtime->deliver(from, payload)) return;
@@ -230,13 +254,13 @@ void Net::let_go(std::uint32_t message, bool delivered) {
 }
 
 void Net::send_packet(std::uint32_t from, std::uint32_t to, Owner owner, TrueTime arrival,
-                      UniqueFunction<void()> arrive) {
+                      UniqueFunction<void()> arrive, std::optional<std::uint64_t> sent_in) {
+  const std::uint64_t event = sent_in.value_or(engine_.events);
   Link& way = link(from, to);
   if (way.state.clogged || way.state.blocked) {
-    way.held.push_back(
-        {arrival - engine_.now, /*packet=*/true, owner, std::move(arrive), engine_.events});
+    way.held.push_back({arrival - engine_.now, /*packet=*/true, owner, std::move(arrive), event});
   } else {
-    engine_.post(std::max(arrival, way.packet_floor), owner, std::move(arrive));
+    engine_.queue.push(std::max(arrival, way.packet_floor), owner, std::move(arrive), event);
   }
 }
 

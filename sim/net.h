@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "network/model/link.h"
@@ -36,7 +37,7 @@ class Net {
   // What a stream sends: it is never lost, stalls while the link is blocked or clogged, and arrives
   // after `delay` otherwise.
   void send_packet(std::uint32_t from, std::uint32_t to, Owner owner, TrueTime arrival,
-                   UniqueFunction<void()> arrive);
+                   UniqueFunction<void()> arrive, std::optional<std::uint64_t> sent_in = {});
   // A packet's delay under the link as it is now. Loss costs a retransmission, not the packet.
   Duration packet_delay(std::uint32_t from, std::uint32_t to, const Key& key);
   // For a complete trace: returns the ticket of Mishaps for a chunk that is sent now.
@@ -86,6 +87,7 @@ class Net {
   const Link& link(std::uint32_t from, std::uint32_t to) const;
   bool close_connection(const Machine& from, const Machine& to);
   void release(Link& link);
+  void keep_for_later(const Machine& from, const Machine& to, std::uint32_t message, Hold& hold);
   void drop(const Machine& from, NodeId to, const MessageLabel& label, Harm why);
   std::uint32_t store(const Machine& from, std::uint32_t to, const MessageLabel& label,
                       Bytes payload, std::uint32_t copies);

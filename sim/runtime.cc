@@ -147,6 +147,7 @@ void Runtime::sleep_until(Yield& yield, Instant when) {
   const TimerId timer = call_at(when, [waker] { waker.wake(); });
   const TimerGuard guard(timers_, timer);
   yield.suspend();
+  engine_.interception.stall_at_port(yield, machine_, "after a sleep");
 }
 
 TimerId Runtime::call_at(Instant when, UniqueFunction<void()> call) {

@@ -64,6 +64,8 @@ class Runtime final : private Clock,
   SimDisk& disk() { return *disk_; }
   SimWorkers& workers() { return *workers_; }
   Timers& timers() { return timers_; }
+  Interception& interception() { return engine_.interception; }
+  bool knows_host(std::string_view host) const { return connections_.find(host) != nullptr; }
   // The next random number for rand() and its relatives.
   std::uint64_t draw_for_libc() { return bits(Key("libc.random").with(libc_draws_++)); }
 

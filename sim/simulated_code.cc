@@ -3,6 +3,7 @@
 #include <cstdio>
 
 #include "nodes/base/assert.h"
+#include "nodes/base/marks.h"
 #include "sim/engine.h"
 #include "sim/machine.h"
 #include "sim/runtime.h"
@@ -90,3 +91,33 @@ OutsideScope::OutsideScope() : flag_before_(simulated) { simulated = false; }
 OutsideScope::~OutsideScope() { simulated = flag_before_; }
 
 }  // namespace plumbline::sim
+
+// These are in this file because each simulation needs it. A weak reference alone would not make
+// the linker take a file from the library.
+namespace plumbline::marks::simulator {
+
+using sim::running_machine;
+using sim::simulated;
+
+void may_stall(Yield& yield, std::string_view name) {
+  if (!simulated) return;
+  running_machine->runtime->interception().stall_at_mark(yield, *running_machine, name);
+}
+
+bool unusual(std::string_view name) {
+  return simulated &&
+         running_machine->runtime->interception().takes_unusual_path(*running_machine, name);
+}
+
+void name_message(std::string_view kind) {
+  if (simulated) running_machine->runtime->interception().name_message(kind);
+}
+
+// A wrapper of Streams may translate the host.
+void name_call(std::string_view host, std::string_view kind) {
+  if (!simulated) return;
+  sim::Runtime& runtime = *running_machine->runtime;
+  runtime.interception().name_call(runtime.knows_host(host) ? host : "", kind);
+}
+
+}  // namespace plumbline::marks::simulator

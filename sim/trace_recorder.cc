@@ -63,6 +63,7 @@ void TraceRecorder::reached(const trace::Probe& probe) {
   const std::size_t index = probe.index();
   if (index >= probes_.size()) probes_.resize(index + 1);
   ++probes_[index];
+  if (on_reached_) on_reached_(probe);
   if (details_) details_->reached.emplace(details_->events.size() - 1, index);
 }
 

@@ -22,9 +22,11 @@ void SimWorkers::run(Yield& yield, UniqueFunction<void()> call) {
     const WorkerScope scope;
     return call();
   }
+  engine_.interception.stall_at_port(yield, machine_, "before a worker call");
   const TrueTime done = engine_.now + time_of(call);
   engine_.post(done, machine_.owner(), [waker = yield.waker()] { waker.wake(); });
   yield.suspend();
+  engine_.interception.stall_at_port(yield, machine_, "after a worker call");
 }
 
 void SimWorkers::post(const void* owner, UniqueFunction<void()> job) {

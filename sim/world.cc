@@ -126,6 +126,7 @@ void Simulation::start(NodeId id) {
                                                   seconds(1), seconds(100'000));
   m.clock.boot(engine_->now, origin);
   engine_->tell(id, m.incarnation, kStart);
+  engine_->interception.note_start(id);
   m.runtime = std::make_unique<Runtime>(*engine_, *net_, *connections_, m);
   run_in_node(m, [&] { m.node = m.factory(m.runtime->world()); });
 }
@@ -359,6 +360,10 @@ void Simulation::set_on_message(
   net_->set_on_message(std::move(call));
 }
 
+void Simulation::set_interceptor(Interceptor* interceptor) {
+  engine_->interception.set_interceptor(interceptor);
+}
+
 void Simulation::cancel(EventHandle event) { engine_->queue.cancel(event); }
 
 void Simulation::abort_run(std::string reason) {
@@ -428,6 +433,7 @@ void Simulation::release_held(Machine& m) {
 
 template <class Fn>
 void Simulation::run_in_node(Machine& m, Fn&& fn) {
+  engine_->interception.begin_event(m.id);
   {
     const SimulatedCodeScope scope(*engine_, m);
     m.runtime->run(fn);

@@ -112,6 +112,7 @@ int main(int argc, char** argv) {
   };
   lock.scenario.cluster.nodes = 1;
   lock.scenario.swarm = {.kinds = {testbed::FaultKind::kKill, testbed::FaultKind::kPowerLoss},
-                         .count = {2, 6}};
+                         .count = {2, 6},
+                         .moments = 0};  // the service has no probes or marks
   return testbed::run(argc, argv, lock);
 }

@@ -8,6 +8,7 @@
 
 #include "network/http1/body_reader.h"
 #include "network/http1/head_parser.h"
+#include "nodes/base/marks.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/world/address.h"
 #include "nodes/world/time_limit.h"
@@ -159,6 +160,8 @@ Reply Client::ask(Yield& yield, const Request& request, Instant deadline) {
     return fail(std::move(reply), std::move(problem));
   }
   reply.fate = Reply::Fate::kSilent;
+  // The rest of the path may be a key.
+  marks::name_call(server_.host, BytesView(request.path).substr(0, request.path.find('/', 1)));
   {
     const TimeLimit limit(world_.tasks, deadline, *connection_->stream);
     if (!connection_->stream->write(yield, encode(request, server_))) {

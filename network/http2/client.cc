@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "network/http2/connection.h"
+#include "nodes/base/marks.h"
 
 namespace plumbline::http2 {
 namespace {
@@ -111,6 +112,7 @@ ClientCall Client::begin(Yield& yield, const std::string& method, const CallOpti
     if (!is_connecting || ask_at >= options.deadline || !options.is_wanted()) break;
   }
   if (connection != nullptr && connection->session().accepts_calls()) {
+    marks::name_call(server_.host, method);
     return ClientCall(connection->begin(method, server_.host + ":" + std::to_string(server_.port),
                                         options.metadata.empty() ? credentials_ : options.metadata,
                                         options.deadline));

@@ -79,8 +79,19 @@ Result<std::set<FaultKind>> fit_faults_to_processes(const scenarios::System& sys
   const std::string who = "with processes";
   std::set<FaultKind> skipped = named_kinds(scenario);
   std::erase_if(skipped, is_possible);
-  std::erase_if(scenario.faults, [&](const auto& fault) { return !is_possible(fault.kind); });
+  std::set<FaultKind> triggered;
+  for (const scenarios::Fault& fault : scenario.faults) {
+    if (fault.trigger) triggered.insert(fault.kind);
+  }
+  if (!triggered.empty() && !may_skip) {
+    return refuse_faults(scenario, who, triggered,
+                         "remove their trigger, or pass --skip-impossible-faults");
+  }
+  skipped.merge(triggered);
+  std::erase_if(scenario.faults,
+                [&](const auto& fault) { return fault.trigger || !is_possible(fault.kind); });
   if (scenario.swarm) {
+    scenario.swarm->moments = 0;
     std::vector<FaultKind>& kinds = scenario.swarm->kinds;
     if (kinds.empty()) kinds = scenarios::allowed_kinds(scenario);
     std::erase_if(kinds, [&](FaultKind kind) { return !is_possible(kind); });

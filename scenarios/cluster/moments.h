@@ -15,8 +15,12 @@ namespace plumbline::scenarios {
 struct Sighting {
   std::string probe;
   NodeId node;
-  std::optional<NodeId> peer;  // the store node that it last received from or sent to
+  std::optional<NodeId> peer = {};  // the store node that it last received from or sent to
 };
+
+inline bool needs_moments(const Fault& fault) {
+  return fault.trigger || family_of(fault.kind) == FaultFamily::kMoment;
+}
 
 // What a nemesis can do in a cluster whose code it sees running. Only the simulator offers this.
 class Moments {

@@ -181,7 +181,9 @@ class CauseSearch {
     std::vector<Sample> samples;
     std::vector<ForkPool::Job> runs;
     for (const Fault& fault : enabled_faults(run_)) {
-      const std::int64_t at_us = fault.at.ns / 1'000;
+      const auto met = wanted_.meetings.find(fault.id);
+      const std::int64_t at_us =
+          (met == wanted_.meetings.end() ? fault.at : met->second.started).ns / 1'000;
       if (at_us > end_us_) continue;
       why_.faults.push_back({.id = fault.id, .kind = name_of(fault.kind), .at_us = at_us});
       RunFile without = run_;

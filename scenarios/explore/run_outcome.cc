@@ -9,18 +9,36 @@ namespace plumbline::scenarios {
 namespace {
 
 std::string answer_with(const RunOutcome& outcome) {
+  auto meetings = nlohmann::json::array();
+  for (const auto& [fault, met] : outcome.meetings)
+    meetings.push_back({fault, met.started.ns, met.names});
   return dump_json_lossy(nlohmann::json({{"verdict", outcome.verdict},
                                          {"property", outcome.property},
                                          {"hash", outcome.trace_hash},
                                          {"at_ns", outcome.at.ns},
                                          {"events", outcome.events},
+                                         {"meetings", meetings},
                                          {"event_limit_ns", outcome.event_limit.ns}}));
 }
 
 std::string answer_with(const RunResult& result) {
   const TrueTime at = result.at == TrueTime{} ? result.ended : std::min(result.at, result.ended);
-  return answer_with(RunOutcome{name_of(result.verdict), result.property, hex16(result.trace_hash),
-                                at - TrueTime{}, result.events});
+  RunOutcome outcome{name_of(result.verdict), result.property, hex16(result.trace_hash),
+                     at - TrueTime{}, result.events};
+  for (const FaultPeriod& period : result.fault_periods) {
+    if (!period.met.empty())
+      outcome.meetings[period.fault.id] = {period.started - TrueTime{}, period.met};
+  }
+  return answer_with(outcome);
+}
+
+std::map<std::uint32_t, RunOutcome::Meeting> meetings_in(const nlohmann::json& answer) {
+  std::map<std::uint32_t, RunOutcome::Meeting> meetings;
+  for (const auto& met : answer.value("meetings", nlohmann::json::array())) {
+    meetings[met[0].get<std::uint32_t>()] = {nanoseconds(met[1].get<std::int64_t>()),
+                                             met[2].get<std::vector<std::string>>()};
+  }
+  return meetings;
 }
 
 }  // namespace
@@ -43,7 +61,8 @@ RunOutcome outcome_of(const JobEnd& end) {
             answer.value("hash", ""),
             nanoseconds(answer.value("at_ns", std::int64_t{0})),
             answer.value("events", std::uint64_t{0}),
-            nanoseconds(answer.value("event_limit_ns", std::int64_t{0}))};
+            nanoseconds(answer.value("event_limit_ns", std::int64_t{0})),
+            meetings_in(answer)};
   }
   if (end.how == JobEnd::How::kFinished || end.is_fault_of_machine()) return {};
   const Diagnosis found = diagnose(end);

@@ -6,6 +6,7 @@
 #include "nodes/base/hash.h"
 #include "nodes/base/keyed_random.h"
 #include "scenarios/explore/futures.h"
+#include "scenarios/explore/named_meetings.h"
 #include "scenarios/explore/simpler_runs.h"
 #include "scenarios/run/run_directory.h"
 #include "scenarios/spec/scenario_file.h"
@@ -21,6 +22,12 @@ std::uint64_t hash_of_run(const RunFile& run) {
   }
   for (const Override& item : run.overrides) hash += combine(hash_bytes(item.key), item.value);
   return hash;
+}
+
+std::vector<RunFile> next_steps(const RunFile& run, const RunOutcome& outcome) {
+  std::vector<RunFile> steps = with_named_meetings(run, outcome);
+  for (RunFile& simpler : simpler_runs(run, outcome.at)) steps.push_back(std::move(simpler));
+  return steps;
 }
 
 }  // namespace
@@ -94,7 +101,7 @@ bool Shrinker::reduce(std::vector<Piece> pieces, const Tick& tick) {
 
 bool Shrinker::simplify(const Tick& tick) {
   bool any = false;
-  std::vector<RunFile> all = simpler_runs(run_, outcome_.at);
+  std::vector<RunFile> all = next_steps(run_, outcome_);
   for (std::size_t from = 0; from < all.size() && !out_of_budget();) {
     const std::size_t to = std::min<std::size_t>(from + options_.jobs, all.size());
     const std::optional<std::size_t> taken =
@@ -103,7 +110,7 @@ bool Shrinker::simplify(const Tick& tick) {
     from += taken.value_or(to - from);
     if (!taken) continue;
     // The steps before this one have just failed. The next round tries them again.
-    all = simpler_runs(run_, outcome_.at);
+    all = next_steps(run_, outcome_);
     any = true;
     tick(trials_, size());
   }

@@ -6,6 +6,7 @@
 
 #include "nodes/base/assert.h"
 #include "scenarios/explore/swarm_faults.h"
+#include "scenarios/explore/swarm_moments.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
 
@@ -120,6 +121,9 @@ Scenario draw(const Scenario& suite_scenario, KeyedRandom& random) {
   faults.insert(faults.end(), drawn.faults.begin(), drawn.faults.end());
   std::sort(faults.begin(), faults.end(), by_time);
   drawn.faults = without_vain_faults(drawn, faults, random);
+  for (Fault& fault : draw_moments(drawn, allowed_kinds(drawn), random)) {
+    drawn.faults.push_back(std::move(fault));
+  }
   std::sort(drawn.faults.begin(), drawn.faults.end(), by_time);
   drawn.swarm.reset();
   drawn.probes.clear();

@@ -100,6 +100,11 @@ class VainFaults {
   std::vector<Fault> without() {
     while (!coming_.empty()) {
       Fault fault = coming_.extract(coming_.begin()).value();
+      // Its time and its nodes are known only in the run.
+      if (fault.trigger) {
+        kept_.push_back(std::move(fault));
+        continue;
+      }
       const bool fixed = fault.stays || is_given(fault);
       if (takes_down(fault.kind) && fault.at < disk_call_by_ && !fixed) {
         wait_for_disk_call(std::move(fault));

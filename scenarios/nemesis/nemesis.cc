@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "scenarios/cluster/moments.h"
 #include "scenarios/nemesis/registry.h"
 #include "scenarios/spec/fault_kinds.h"
 
@@ -11,6 +12,11 @@ namespace {
 
 constexpr Duration kOperatorsGoOnFor = seconds(3);
 constexpr Duration kAgainAfter = milliseconds(20);
+
+// It names no probe, mark or kind of message, so a run in which it meets nothing is not vacuous.
+bool takes_what_comes(const Fault& fault) {
+  return needs_moments(fault) && (fault.trigger ? fault.trigger->probe : fault.only).empty();
+}
 
 }  // namespace
 
@@ -50,7 +56,8 @@ void Nemesis::schedule(std::size_t index) {
   // Asked before all else, so that an override always meets its decision.
   if (!cluster_.random().enabled(Key("fault.enabled").with(fault.id))) return;
   planned.armed = true;
-  planned.impossible = !cluster_.can(fault.kind);
+  planned.impossible =
+      !cluster_.can(fault.kind) || (needs_moments(fault) && cluster_.moments() == nullptr);
   if (planned.impossible) return;
   if (fault.stays) {
     for (const NodeId node : outside_nodes(fault)) torment_.doom(fault.id, node);
@@ -62,7 +69,23 @@ void Nemesis::schedule(std::size_t index) {
 
 void Nemesis::plan(std::size_t index) {
   const Fault& fault = plan_[index].fault;
-  cluster_.plan_fault(fault.id, start_ + fault.at, [this, index] { begin(index); });
+  cluster_.plan_fault(fault.id, start_ + fault.at, [this, index] {
+    plan_[index].fault.trigger ? await_trigger(index) : begin(index);
+  });
+}
+
+void Nemesis::await_trigger(std::size_t index) {
+  cluster_.moments()->await(plan_[index].fault, [this, index](const Sighting& seen) {
+    Fault& fault = plan_[index].fault;
+    if (!seen.peer) fault.trigger->at_peer = false;
+    if (seen.peer && shape_of(fault.kind).targets == Targets::kPair) {
+      fault.nodes = {seen.node.value, seen.peer->value};
+    } else if (shape_of(fault.kind).targets != Targets::kAll) {
+      put_first(fault, fault.trigger->at_peer ? *seen.peer : seen.node);
+    }
+    if (fault.trigger->delay.ns == 0) return begin(index);
+    cluster_.at(cluster_.now() + fault.trigger->delay, [this, index] { begin(index); });
+  });
 }
 
 void Nemesis::begin(std::size_t index) {
@@ -182,6 +205,7 @@ std::map<FaultKind, Nemesis::Tally> Nemesis::tallies() const {
   std::map<FaultKind, Tally> tallies;
   for (const Planned& planned : plan_) {
     if (!planned.armed) continue;
+    if (takes_what_comes(planned.fault) && !planned.impossible && !struck(planned)) continue;
     Tally& tally = tallies[planned.fault.kind];
     ++tally.drawn;
     tally.struck += struck(planned) ? 1 : 0;

@@ -50,4 +50,21 @@ std::string describe_extent(const Fault& fault) {
   return amount.empty() ? text : text + " (" + amount + ")";
 }
 
+std::string describe_meeting(const Fault& fault, const std::vector<std::string>& met) {
+  constexpr std::size_t kNamesMax = 3;
+  if (met.empty()) return {};
+  if (fault.trigger) {
+    const Duration delay = fault.trigger->delay;
+    const char* who = fault.nodes.size() != 1  ? "a node"
+                      : fault.trigger->at_peer ? "its peer"
+                                               : "it";
+    return (delay.ns == 0 ? "when " : exact_quotient(delay.ns, 1'000'000) + " ms after ") + who +
+           " reached " + met.front();
+  }
+  std::string text = "at " + met.front();
+  for (std::size_t i = 1; i < met.size() && i < kNamesMax; ++i) text += ", " + met[i];
+  if (met.size() > kNamesMax) text += " and " + std::to_string(met.size() - kNamesMax) + " more";
+  return text;
+}
+
 }  // namespace plumbline::scenarios

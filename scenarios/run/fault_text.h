@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "scenarios/spec/scenario.h"
 
@@ -11,5 +12,7 @@ std::string describe_amount(const Fault& fault);
 
 // What follows the name of its kind: " on n1, n3 for 400 ms (up to 1500 ms)".
 std::string describe_extent(const Fault& fault);
+// FaultPeriod::met in words: "when its peer reached raft.elected", or "at append, vote".
+std::string describe_meeting(const Fault& fault, const std::vector<std::string>& met);
 
 }  // namespace plumbline::scenarios

@@ -3,6 +3,7 @@
 
 #include "checker/check.h"
 #include "checker/verdict/loss.h"
+#include "scenarios/cluster/moments.h"
 #include "scenarios/run/check_options.h"
 #include "scenarios/run/first_writes.h"
 #include "scenarios/run/sim_run.h"
@@ -41,6 +42,13 @@ void SimRun::tally(RunResult& result) const {
   result.disk_damages = simulation.damages().size();
   result.unused_overrides = simulation.random().unused_overrides();
   result.fault_periods = cluster_.fault_periods();
+  for (FaultPeriod& period : result.fault_periods) {
+    if (needs_moments(period.fault)) period.met = cluster_.moments()->met_by(period.fault.id);
+  }
+  // Pages would show it over most of the run, although it did nothing.
+  std::erase_if(result.fault_periods, [](const FaultPeriod& period) {
+    return needs_moments(period.fault) && period.met.empty();
+  });
   add_tallies(result, cluster_.recorder().history(), nemesis_);
   const auto& probes = trace::Probe::all();
   const auto& counts = simulation.trace().probe_counts();

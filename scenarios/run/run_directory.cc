@@ -105,11 +105,19 @@ void add_counts(Json& line, const RunResult& result) {
     line["faults_impossible"].push_back(name_of(kind));
   line["first_writes"] = first_writes_json(result.first_writes);
   line["probes"] = result.probes;
+  for (const FaultPeriod& period : result.fault_periods) {
+    if (!period.fault.trigger || !period.struck) continue;
+    for (const std::string& probe : period.met)
+      line["triggers"][probe].push_back(name_of(period.fault.kind));
+  }
   if (!result.unused_overrides.empty()) line["unused_overrides"] = result.unused_overrides;
 }
 
 Json fault_json(const FaultPeriod& period, TrueTime run_ended) {
   const TrueTime end = std::min(period.ended, run_ended);
+  std::string text = describe_amount(period.fault);
+  if (!text.empty() && !period.met.empty()) text += "; ";
+  text += describe_meeting(period.fault, period.met);
   return {{"id", period.fault.id},
           {"kind", name_of(period.fault.kind)},
           {"family", name_of(family_of(period.fault.kind))},
@@ -117,7 +125,7 @@ Json fault_json(const FaultPeriod& period, TrueTime run_ended) {
           {"start_ms", period.started.ns / 1'000'000},
           {"end_ms", end.ns / 1'000'000},
           {"amount", period.fault.amount},
-          {"amount_text", describe_amount(period.fault)},
+          {"amount_text", text},
           {"struck", period.struck}};
 }
 

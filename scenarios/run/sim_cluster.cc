@@ -6,6 +6,7 @@
 #include "scenarios/run/peer_ports.h"
 #include "scenarios/run/short_status.h"
 #include "scenarios/run/sim_directory.h"
+#include "scenarios/run/sim_moments.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/workload/stalling_streams.h"
 #include "sim/trace_details.h"
@@ -55,6 +56,7 @@ SimCluster::SimCluster(const System& system, const Scenario& scenario, sim::Opti
     });
   }
   add_clients();
+  moments_ = make_moments(*this);
 }
 
 std::uint64_t SimCluster::event_recorded_at(TrueTime time) const {
@@ -209,7 +211,9 @@ void SimCluster::restart_client(std::uint32_t client) {
 void SimCluster::fault_started(const Fault& fault) {
   simulation_.tell(kFaultStarted, fault.id, simulation_.trace().name(name_of(fault.kind)));
   if (sim::TraceDetails* details = simulation_.trace().details()) {
-    details->remarks[simulation_.trace().total() - 1] = describe_extent(fault);
+    details->remarks[simulation_.trace().total() - 1] =
+        describe_extent(fault) +
+        (fault.trigger ? ", " + describe_meeting(fault, moments_->met_by(fault.id)) : "");
   }
   periods_.push_back({.fault = fault, .started = now(), .ended = TrueTime::never()});
 }

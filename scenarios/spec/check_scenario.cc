@@ -87,7 +87,7 @@ class FaultCheck {
 
   Problem run() const {
     for (const Problem& problem : {cluster(), spares(), targets(), aim(), insist(), stay(), where(),
-                                   count(), duration(), amount(), end()}) {
+                                   trigger(), only(), count(), duration(), amount(), end()}) {
       if (!problem.empty()) return path_ + problem;
     }
     return {};
@@ -141,6 +141,16 @@ class FaultCheck {
   Problem where() const {
     if (fault_.where == Structure::kAny || damages(fault_.kind)) return {};
     return "/where: " + kind() + " does not support it, because it damages nothing on a disk";
+  }
+  Problem trigger() const {
+    if (!fault_.trigger) return {};
+    if (!may_be_triggered(fault_.kind)) return "/trigger: " + kind() + " does not support it";
+    if (!fault_.stays && !fault_.at_leader && !fault_.insists) return {};
+    return R"(/trigger: is not allowed together with "stays", "at_leader" or "insists")";
+  }
+  Problem only() const {
+    if (fault_.only.empty() || shape_.family == FaultFamily::kMoment) return {};
+    return "/only: " + kind() + " does not support it";
   }
   bool count_fits() const {
     switch (shape_.targets) {

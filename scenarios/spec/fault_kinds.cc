@@ -25,7 +25,7 @@ constexpr std::int64_t kMinuteMs = 60'000;
 constexpr std::int64_t kDayMs = 86'400'000;
 constexpr const char* kPpm = "parts per million";
 constexpr const char* kMicros = "microseconds";
-constexpr const char* kPerKind = "of each kind, roughly";
+constexpr const char* kPerKind = "times the basic rate";
 constexpr const char* kRestartGap = "milliseconds from one restart to the next";
 
 constexpr FaultShape kShapes[] = {

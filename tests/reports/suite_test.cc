@@ -47,6 +47,12 @@ TEST(Suite, TellsProbesNeverReachedAlsoThoseOnlyTheProgramKnows) {
   EXPECT_TRUE(summary.probes.at("raft.zzz").required);
 }
 
+TEST(Suite, CountsTheSeedsInWhichAProbeTriggeredAFault) {
+  const json twice = json::parse(R"({"triggers": {"raft.seen": ["kill", "pause"]}})");
+  const SuiteSummary summary = summarize(result_line(1) + result_line(2, twice));
+  EXPECT_EQ(summary.probes.at("raft.seen").seeds_with_fault, 1U);
+}
+
 TEST(Suite, LacksARequiredProbeOnlyWhenEnoughSeedsRan) {
   const SuiteOptions options{.probes = {{"raft.seen", true}, {"raft.zzz", true}, {"log.a", false}}};
   std::string results;

@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "scenarios/explore/swarm_moments.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
 
@@ -109,7 +110,8 @@ TEST(Swarm, LyingDisksAreDrawnWhenTheyAreListed) {
 }
 
 TEST(Swarm, KindsAreTurnedOffSeedBySeed) {
-  const Scenario scenario = suite("default/general");
+  Scenario scenario = suite("default/general");
+  scenario.swarm->moments = 0;
   std::map<FaultKind, int> seeds_with;
   std::size_t fewest = 99;
   for (std::uint64_t seed = 0; seed < 300; ++seed) {
@@ -124,7 +126,8 @@ TEST(Swarm, KindsAreTurnedOffSeedBySeed) {
 }
 
 TEST(Swarm, AtAMillionEveryKindIsOnAndStrikes) {
-  const Scenario scenario = suite("smoke/three");
+  Scenario scenario = suite("smoke/three");
+  scenario.swarm->moments = 0;
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
     std::set<FaultKind> kinds;
     for (const Fault& fault : drawn(scenario, seed).faults) kinds.insert(fault.kind);
@@ -148,6 +151,7 @@ TEST(Swarm, FaultsEndBeforeTheQuietTimeAndIdsAreUnique) {
           scenario.swarm->damage_once ? scenario.cluster.nodes.high / 2 + 2 : 0;
       EXPECT_LE(static_cast<std::int64_t>(one.faults.size()),
                 static_cast<std::int64_t>(scenario.faults.size()) + scenario.swarm->count.high +
+                    scenario.swarm->moments.value_or(kDefaultMoments).high +
                     scenario.swarm->stay.high + single_damages);
       EXPECT_TRUE(std::is_sorted(one.faults.begin(), one.faults.end(),
                                  [](const Fault& a, const Fault& b) { return a.at < b.at; }));
@@ -310,7 +314,8 @@ TEST(Swarm, PausesOutlastEveryTimeoutNowAndThen) {
 }
 
 TEST(Swarm, FaultsOverlapAndComeInBursts) {
-  const Scenario scenario = suite("default/general");
+  Scenario scenario = suite("default/general");
+  scenario.swarm->moments = 0;
   int overlapping = 0;
   int bursts = 0;
   int relays = 0;
@@ -339,6 +344,7 @@ TEST(Swarm, NoKillOfANodeThatAnotherKillHoldsDown) {
   Scenario scenario = suite("default/power");
   scenario.swarm->kinds = {FaultKind::kKill, FaultKind::kPause, FaultKind::kKillAll};
   scenario.swarm->count = 30;
+  scenario.swarm->moments = 0;
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
     std::map<std::uint32_t, Duration> down_until;
     for (const Fault& fault : drawn(scenario, seed).faults) {
@@ -367,6 +373,29 @@ TEST(Swarm, WhatTheScenarioDemandsIsKeptBesideWhatIsDrawn) {
     EXPECT_EQ(std::count(one.faults.begin(), one.faults.end(), mine), 1);
     EXPECT_GT(one.faults.size(), 1U);
   }
+}
+
+TEST(Swarm, MomentsDoOnlyWhatTheKindsAllow) {
+  using enum FaultKind;
+  using Kinds = std::set<FaultKind>;
+  Scenario scenario = suite("smoke/three");
+  const auto added_to = [&](FaultKind allowed) {
+    scenario.swarm->kinds = {allowed};
+    Kinds kinds;
+    for (std::uint64_t seed = 0; seed < 30; ++seed) {
+      for (const Fault& fault : drawn(scenario, seed).faults) {
+        if (fault.trigger || family_of(fault.kind) == FaultFamily::kMoment)
+          kinds.insert(fault.kind);
+      }
+    }
+    return kinds;
+  };
+  EXPECT_EQ(added_to(kKill), (Kinds{kKill, kUnusualPath}));
+  EXPECT_EQ(added_to(kPause), (Kinds{kPause, kStall, kUnusualPath}));
+  EXPECT_EQ(added_to(kDelay), (Kinds{kLateMessage, kUnusualPath}));
+  EXPECT_EQ(added_to(kLateDuplicate), (Kinds{kLateDuplicate, kUnusualPath}));
+  scenario.swarm->moments = 0;
+  EXPECT_EQ(added_to(kPause), Kinds{});
 }
 
 TEST(Swarm, TinyClustersAndRunsAreDrawnToo) {

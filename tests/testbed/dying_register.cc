@@ -138,7 +138,7 @@ int main(int argc, char** argv) {
       .name = "dying", .make_node = testbed::make<Server>, .make_client = testbed::make<Client>};
   system.invariants = {{"servers", check_servers}};
   system.scenario.cluster.nodes = 2;
-  system.scenario.swarm = {.kinds = {testbed::FaultKind::kPause}, .count = 1};
+  system.scenario.swarm = {.kinds = {testbed::FaultKind::kPause}, .count = 1, .moments = 0};
   system.stack_kib = std::stoul(variable("STACK_KIB", "256"));
   system.event_time_max = milliseconds(std::stol(variable("EVENT_MS", "5000")));
   return testbed::run(argc, argv, system);

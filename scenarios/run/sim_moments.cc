@@ -1,0 +1,242 @@
+// Nobody knows before a run which probes, marks and messages it will have. So faults pick as the
+// run goes: the n-th occurrence of a name has a chance in proportion to 1 / n. A heartbeat and a
+// vote are then picked about equally often, and a first occurrence is the most likely of all.
+
+#include "scenarios/run/sim_moments.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "nodes/base/hash.h"
+#include "scenarios/run/holds.h"
+#include "scenarios/run/sim_cluster.h"
+#include "sim/attempts.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+// The chances of a first occurrence, per million.
+constexpr std::uint64_t kMarkedStallPpm = 1'000'000;
+constexpr std::uint64_t kPortStallPpm = 150'000;
+constexpr std::uint64_t kMessagePpm = 500'000;  // for each unit of the fault's amount
+constexpr std::uint64_t kCallPpm = 300'000;     // less, because it holds up its connection
+constexpr std::uint64_t kProbeCuePpm = 1'000'000;
+// A trigger becomes less selective while it waits, so that it fires in the end.
+constexpr std::uint64_t kTriggerPpm = 120'000;
+constexpr std::uint64_t kTriggerPpmPerMs = 150;
+
+constexpr std::uint64_t kUnusualMarksPpm = 400'000;  // the share of marks that a fault turns on
+// Longer than callers wait before they try again on a new connection.
+constexpr Duration kLateMax = seconds(12);
+constexpr std::uint64_t kHalvingsMax = 6;
+
+struct Occurrence {
+  std::string_view name;
+  std::uint64_t number = 0;  // of this name in the run, from 1
+
+  Key key(std::string_view purpose, std::uint32_t fault) const {
+    return Key(purpose, name).with(fault).with(number);
+  }
+};
+
+class SimMoments final : public Moments, private sim::Interceptor {
+ public:
+  explicit SimMoments(SimCluster& cluster)
+      : cluster_(cluster),
+        simulation_(cluster.simulation()),
+        random_(simulation_.random()),
+        stores_(cluster.nodes().size()),
+        holds_(cluster, simulation_) {
+    simulation_.set_interceptor(this);
+  }
+  ~SimMoments() override { simulation_.set_interceptor(nullptr); }
+
+  void await(const Fault& fault, UniqueFunction<void(const Sighting&)> strike) override {
+    waiting_.emplace(fault.id, Waiting{*fault.trigger, cluster_.now(), std::move(strike)});
+  }
+  void begin(const Fault& fault) override { active_.push_back(fault); }
+  void end(std::uint32_t fault) override {
+    std::erase_if(active_, [fault](const Fault& one) { return one.id == fault; });
+    holds_.release_all_of(fault);
+  }
+  std::vector<std::string> met_by(std::uint32_t fault) const override {
+    const auto found = met_.find(fault);
+    if (found == met_.end()) return {};
+    return {found->second.begin(), found->second.end()};
+  }
+
+ private:
+  struct Waiting {
+    Trigger trigger;
+    TrueTime since;
+    UniqueFunction<void(const Sighting&)> strike;
+  };
+
+  bool is_store(NodeId node) const { return node && node.value <= stores_; }
+
+  Occurrence count(sim::Attempts& counts, std::string_view name) {
+    return {name, counts.next(hash_name(name)) + 1};
+  }
+
+  static bool covers(const Fault& fault, NodeId node, std::string_view name) {
+    return (fault.only.empty() || fault.only == name) &&
+           (fault.nodes.empty() || std::ranges::count(fault.nodes, node.value) != 0);
+  }
+
+  bool picks(std::uint32_t fault, const Occurrence& one, std::uint64_t ppm) {
+    if (!random_.chance(one.key("moment.picked", fault), std::min<std::uint64_t>(ppm, 1'000'000)))
+      return false;
+    met_[fault].emplace(one.name);
+    return true;
+  }
+
+  // Each magnitude is as likely as the next.
+  Duration draw_time(const Key& key, Duration most) {
+    const Duration top = most / (1 << random_.between(key.of("moment.halvings"), 0, kHalvingsMax));
+    return random_.between(key.of("moment.time"), top / 2, top);
+  }
+
+  void started(NodeId node) override {
+    if (is_store(node)) holds_.note_restart();
+  }
+
+  void received(NodeId node, NodeId from) override {
+    if (is_store(from) && from != node) peers_[node] = from;
+  }
+
+  void reached(NodeId node, std::string_view probe) override {
+    // The probe of a client counts for its server.
+    if (!is_store(node)) node = peers_[node];
+    if (!node) return;
+    const Occurrence one = count(probes_, probe);
+    if (holds_.waits_for(Cue::Type::kProbe, node) &&
+        random_.chance(one.key("moment.is_cue", 0), kProbeCuePpm / one.number)) {
+      holds_.note_probe(node, probe);
+    }
+    for (auto next = waiting_.begin(); next != waiting_.end();) {
+      const auto trigger = next++;
+      if (!fires(trigger->first, trigger->second, one)) continue;
+      fire(std::move(trigger->second), {std::string(probe), node});
+      waiting_.erase(trigger);
+    }
+  }
+
+  bool fires(std::uint32_t fault, const Waiting& waiting, const Occurrence& one) {
+    const Trigger& trigger = waiting.trigger;
+    if (trigger.reached_max != 0 && std::cmp_greater(one.number, trigger.reached_max)) return false;
+    if (!trigger.probe.empty()) return trigger.probe == one.name && picks(fault, one, 1'000'000);
+    const auto waited_ms =
+        static_cast<std::uint64_t>((cluster_.now() - waiting.since).ns / 1'000'000);
+    return picks(fault, one, (kTriggerPpm + waited_ms * kTriggerPpmPerMs) / one.number);
+  }
+
+  // The peer is looked up after the event, in which the node may still send something.
+  void fire(Waiting waiting, Sighting sighting) {
+    cluster_.at(cluster_.now(), [this, strike = std::move(waiting.strike),
+                                 sighting = std::move(sighting)]() mutable {
+      if (const NodeId peer = peers_[sighting.node]) sighting.peer = peer;
+      strike(sighting);
+    });
+  }
+
+  sim::Hold* hold_parcel(const sim::Parcel& parcel) override {
+    received(parcel.from, parcel.to);
+    if (!is_store(parcel.from) || !is_store(parcel.to) || parcel.from == parcel.to) return nullptr;
+    last_sent_[{parcel.from, parcel.to}] = parcel.kind;
+    holds_.note_request(parcel.from, parcel.kind);
+    const Occurrence one = count(parcels_, parcel.kind);
+    for (const Fault& fault : active_) {
+      // A connection repeats nothing. A call is repeated by its caller, when the answer is late.
+      const bool repeats = fault.kind == FaultKind::kLateDuplicate && !parcel.is_call;
+      if (!repeats && fault.kind != FaultKind::kLateMessage) continue;
+      if (!covers(fault, parcel.from, one.name)) continue;
+      const std::uint64_t ppm =
+          static_cast<std::uint64_t>(fault.amount) * (parcel.is_call ? kCallPpm : kMessagePpm);
+      if (picks(fault.id, one, ppm / one.number)) return make_late(fault, parcel, one);
+    }
+    return nullptr;
+  }
+
+  sim::Hold* make_late(const Fault& fault, const sim::Parcel& parcel, const Occurrence& one) {
+    const Key key = one.key("moment.cue", fault.id);
+    sim::Hold hold{fault.id};
+    if (fault.kind == FaultKind::kLateDuplicate) hold.part = sim::Hold::Part::kCopy;
+    if (parcel.is_call && random_.below(key.of("moment.answer"), 3) == 0) {
+      hold.part = sim::Hold::Part::kAnswer;
+    }
+    Cue cue = draw_cue(key, parcel);
+    std::optional<Duration> limit;
+    if (cue.type == Cue::Type::kNone || parcel.is_call) limit = draw_time(key, kLateMax);
+    return holds_.add(std::move(hold), std::move(cue), limit);
+  }
+
+  Cue draw_cue(const Key& key, const sim::Parcel& parcel) {
+    using enum Cue::Type;
+    constexpr Cue::Type kWeighted[] = {kNone,  kNone,    kNewLeader, kRestart, kProbe,
+                                       kProbe, kRequest, kRequest,   kRequest};
+    const Cue::Type type = kWeighted[random_.below(key, std::size(kWeighted))];
+    if (type != kProbe && type != kRequest) return {type};
+    // Otherwise the cue would often belong to the same exchange as the message.
+    const TrueTime from =
+        cluster_.now() + milliseconds(cluster_.scenario().cluster.election_timeout_ms.low) / 2;
+    return {type, parcel.to, type == kRequest ? last_sent_[{parcel.to, parcel.from}] : "", from};
+  }
+
+  sim::Hold* hold_task(NodeId node, std::string_view point, bool is_marked) override {
+    if (!is_store(node)) return nullptr;
+    const Occurrence one = count(points_, point);
+    for (const Fault& fault : active_) {
+      if (fault.kind != FaultKind::kStall || !covers(fault, node, point)) continue;
+      if (!picks(fault.id, one, (is_marked ? kMarkedStallPpm : kPortStallPpm) / one.number))
+        continue;
+      return holds_.add({fault.id}, {},
+                        draw_time(one.key("moment.time", fault.id), microseconds(fault.amount)));
+    }
+    return nullptr;
+  }
+
+  bool takes_unusual_path(NodeId node, std::string_view mark) override {
+    if (!is_store(node)) return false;
+    const Occurrence one = count(paths_, mark);
+    return std::ranges::any_of(active_, [&](const Fault& fault) {
+      return fault.kind == FaultKind::kUnusualPath && covers(fault, node, mark) &&
+             is_turned_on(fault, mark) &&
+             picks(fault.id, one, static_cast<std::uint64_t>(fault.amount));
+    });
+  }
+
+  bool is_turned_on(const Fault& fault, std::string_view mark) {
+    if (!fault.only.empty()) return true;
+    const Key key = Key("moment.on", mark).with(fault.id);
+    const auto [known, is_new] = turned_on_.try_emplace(key.hash());
+    if (is_new) known->second = random_.chance(key, kUnusualMarksPpm);
+    return known->second;
+  }
+
+  SimCluster& cluster_;
+  sim::Simulation& simulation_;
+  KeyedRandom& random_;
+  std::size_t stores_;
+  Holds holds_;
+  std::vector<Fault> active_;
+  std::map<std::uint32_t, Waiting> waiting_;
+  std::map<std::uint32_t, std::set<std::string>> met_;
+  std::map<std::uint64_t, bool> turned_on_;
+  std::map<NodeId, NodeId> peers_;
+  std::map<std::pair<NodeId, NodeId>, std::string> last_sent_;  // the kind, by link
+  sim::Attempts probes_;
+  sim::Attempts parcels_;
+  sim::Attempts points_;
+  sim::Attempts paths_;
+};
+
+}  // namespace
+
+std::shared_ptr<Moments> make_moments(SimCluster& cluster) {
+  if (std::ranges::none_of(cluster.scenario().faults, needs_moments)) return nullptr;
+  return std::make_shared<SimMoments>(cluster);
+}
+
+}  // namespace plumbline::scenarios

@@ -173,6 +173,7 @@ void RaftCluster::insert_other_disk(NodeId node) {
   insert_own_disk(node);
   const Key seed = Key("other_disk").with(++other_stores_);
   sim::DiskState disk = disk_of_other_store(make_replica_, options_of(node), random().bits(seed));
+  simulation().kill(node);  // it may still be winding down
   simulation().swap_disk(node, disk);
   own_disks_[node] = std::move(disk);
 }
@@ -180,6 +181,7 @@ void RaftCluster::insert_other_disk(NodeId node) {
 void RaftCluster::insert_own_disk(NodeId node) {
   const auto own = own_disks_.find(node);
   if (own == own_disks_.end()) return;
+  simulation().kill(node);  // it may still be winding down
   simulation().swap_disk(node, own->second);
   own_disks_.erase(own);
 }

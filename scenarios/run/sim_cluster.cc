@@ -187,6 +187,7 @@ void SimCluster::wipe(NodeId node) {
 }
 
 void SimCluster::empty_disk(NodeId node) {
+  simulation_.kill(node);  // it may still be winding down
   end_mistake(node, /*undo=*/true);
   old_copies_.erase(node);
   simulation_.wipe_disk(node);

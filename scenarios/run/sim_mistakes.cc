@@ -57,6 +57,7 @@ bool SimCluster::may_make_mistake(const Fault& fault, NodeId node) const {
 }
 
 void SimCluster::make_mistake(const Fault& fault, NodeId node) {
+  simulation_.kill(node);  // it may still be winding down
   if (fault.kind == FaultKind::kEmptied) {
     simulation_.wipe_disk(node);
   } else if (fault.kind == FaultKind::kOldCopy) {
@@ -84,6 +85,7 @@ void SimCluster::make_mistake(const Fault& fault, NodeId node) {
 void SimCluster::end_mistake(NodeId node, bool undo) {
   auto open = open_mistakes_.extract(node);
   if (open.empty() || !undo) return;
+  simulation_.kill(node);  // it may still be winding down
   OpenMistake& mistake = open.mapped();
   if (mistake.kind == FaultKind::kMissingFile) {
     mistake.own_disk = simulation_.disk(node).copy();

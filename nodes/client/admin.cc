@@ -113,7 +113,7 @@ AdminOutcome Admin::ask_leader(Yield& yield, wire::ClientRequest request, Instan
     if (attempt.result == Attempt::Result::kSilent) {
       outcome = {.fate = Fate::kUnknown,
                  .detail = "the request was sent, but no reply says whether it took effect"};
-      return {Retry::kUnknown, current_};
+      return {Retry::kUnknown};
     }
     if (attempt.result == Attempt::Result::kReplied) {
       outcome = {.fate = fate_of(reply.result()),

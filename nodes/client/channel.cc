@@ -4,8 +4,20 @@
 #include <array>
 
 #include "network/wire/frame.h"
+#include "nodes/base/marks.h"
 
 namespace plumbline::client {
+namespace {
+
+const char* kind_of_call(const wire::ClientRequest& request) {
+  if (request.has_command())
+    return request.command().session() != 0 ? "session-command" : "command";
+  if (request.has_change()) return "change-members";
+  if (request.has_transfer()) return "transfer-leadership";
+  return request.has_get() ? "get" : "status";
+}
+
+}  // namespace
 
 std::optional<std::size_t> leader_in(const wire::ClientReply& reply,
                                      const std::vector<Server>& servers) {
@@ -84,6 +96,7 @@ Attempt Channel::call(Yield& yield, const wire::ClientRequest& request, Instant 
   const std::shared_ptr<State> state = state_;
   state->changed.clear();
   state->awaited = request.id();
+  marks::name_call(server_.address.host, kind_of_call(request));
   write(yield, wire::frame(request.SerializeAsString()), deadline);
   for (;;) {
     if (state->reply) {

@@ -177,8 +177,9 @@ Outcome KvClient::attempt_until(Yield& yield, wire::ClientRequest request, bool 
     const auto hint =
         verdict == Retry::kFailed ? leader_in(attempt.reply, options_.servers) : std::nullopt;
     if (attempt.result == Attempt::Result::kReplied) last = std::move(attempt.reply);
-    // This client leaves a server and its connection only to repeat a request.
-    const bool leaves = verdict == Retry::kFailed || (verdict == Retry::kUnknown && may_repeat);
+    // A silent server may stay so. The next request avoids it, even if this one is not repeated.
+    const bool leaves = verdict == Retry::kFailed || attempt.result == Attempt::Result::kSilent ||
+                        (verdict == Retry::kUnknown && may_repeat);
     if (!leaves) return {verdict, current_};
     channel_ = nullptr;
     return {verdict, hint};

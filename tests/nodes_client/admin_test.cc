@@ -128,6 +128,17 @@ TEST(Admin, WithoutAnAnswerItIsUnknownAndNotAskedAgain) {
   EXPECT_EQ(unsure.seen().size(), 1U);
 }
 
+TEST(Admin, AfterARequestWithoutAnAnswerItAsksTheNextServer) {
+  Bench bench(2);
+  bench.server(1).answer = silence();
+  bench.server(2).answer = always(Reply::OK);
+  bench.run({}, [&](Yield& yield, World& world, KvClient&) {
+    Admin admin(world, bench.options());
+    EXPECT_EQ(admin.transfer_leadership(yield, {}, in(world, seconds(2))).fate, Fate::kUnknown);
+    EXPECT_EQ(admin.transfer_leadership(yield, {}, in(world, seconds(2))).fate, Fate::kOk);
+  });
+}
+
 // Nothing comes back from a machine that is off, not even a refusal.
 TEST(Admin, GoesOnFromAServerThatCannotBeReached) {
   Bench bench(2);

@@ -179,6 +179,17 @@ TEST(KvClient, WithoutASessionWhatIsLeftOpenIsUnknownAndNeverSentAgain) {
   }
 }
 
+TEST(KvClient, AfterAWriteWithoutAnAnswerItAsksTheNextServer) {
+  Bench bench(2);
+  bench.all_answer(silence());
+  bench.run({}, [](Yield& yield, World& world, KvClient& store) {
+    store.put(yield, "k", "1", in(world, seconds(2)));
+    store.put(yield, "k", "2", in(world, seconds(2)));
+  });
+  EXPECT_EQ(bench.server(1).seen.size(), 1U);
+  EXPECT_EQ(bench.server(2).seen.size(), 1U);
+}
+
 // R-raft-25.
 TEST(KvClient, WithASessionWhatIsLeftOpenIsSentAgainUnderItsNumber) {
   for (const Unsettled& way : ways_to_leave_open()) {

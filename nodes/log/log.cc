@@ -7,6 +7,7 @@
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 #include "nodes/base/little_endian.h"
+#include "nodes/base/marks.h"
 #include "nodes/log/directory.h"
 #include "nodes/log/newest.h"
 #include "nodes/log/segment.h"
@@ -264,6 +265,7 @@ Status Log::write_batch(Yield& yield, const Batch& batch, BytesView frames) {
     unwritten_->own_frames = frames;
   }
   if (!status) return status;
+  marks::may_stall(yield, "log.before_sync");
   // A failed sync is final. The kernel may have dropped the bytes and called them clean, so that a
   // second sync would succeed without them (Rebello and others, ATC 2020).
   if (Status synced = file_->sync(yield); !synced) return synced;
@@ -391,6 +393,7 @@ std::uint64_t Log::fitting(const char* frames, std::uint64_t bytes) const {
     const std::uint64_t frame = frame_bytes_at(frames + taken);
     if (taken + frame > room || frame > frame_bytes(segment_.record_bytes_max)) break;
     taken += frame;
+    if (taken < bytes && marks::unusual("log.split_batch")) break;
   }
   return taken;
 }

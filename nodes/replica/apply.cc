@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/base/marks.h"
 #include "nodes/replica/group.h"
 
 namespace plumbline::replica {
@@ -74,7 +75,8 @@ Status Group::apply_batch(Yield& yield) {
     if (!applied) return applied.error();
     bytes += applied->entry.payload.size();
     at_once ? publish(*applied) : batch.push_back(std::move(*applied));
-    if (bytes >= kBatchBytes || machine_->is_batch_full()) break;
+    if (bytes >= kBatchBytes || machine_->is_batch_full() || marks::unusual("replica.short_batch"))
+      break;
   }
   Status ended = end_batch(yield, last);
   // If the replica has ended meanwhile, its machine may have skipped or dropped these commands.

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/base/marks.h"
 #include "nodes/replica/alone.h"
 #include "nodes/replica/attendance.h"
 #include "nodes/replica/member_file.h"
@@ -75,6 +76,7 @@ Status Attendance::set_data_aside(Yield& yield) {
   if (!names) return names.error();
   for (const std::string& name : *names) {
     if (!is_of_replica(name, options())) continue;
+    marks::may_stall(yield, "replica.setting_aside");
     if (Status moved = set_aside(yield, world_.disk, name); !moved) return moved;
   }
   past_ = {.replica = past_.replica, .stage = Stage::kReturning};

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/raft/membership.h"
 #include "nodes/replica/lost_files.h"
 
@@ -17,6 +18,7 @@ void FixedScheduler::start_applying() {
 void FixedScheduler::apply_loop(Yield& yield) {
   for (;;) {
     to_apply_.wait(yield);
+    marks::may_stall(yield, "replica.before_apply");
     to_apply_.clear();
     while (group_.applied() < group_.last_to_apply()) {
       // Between two batches, so that a batch never meets another state than it began with.
@@ -26,6 +28,7 @@ void FixedScheduler::apply_loop(Yield& yield) {
       }
       group_.requests().answer_reads_up_to(group_.applied());
       if (group_.snapshots().is_due()) group_.snapshots().wake();
+      if (marks::unusual("replica.early_snapshot")) group_.snapshots().renew();
       const bool backlog = group_.applied() < group_.last_to_apply();
       if (backlog || group_.options().apply_pause > Duration{}) {
         world_.tasks.sleep_until(yield, world_.clock.now() + group_.options().apply_pause);
@@ -40,6 +43,7 @@ bool FixedScheduler::continue_from_snapshot(Yield& yield) {
   if (!group_.replace_machine(yield)) return false;
   if (group_.applied() != wanted.index) return true;
   const log::SnapshotId kept{wanted.index, wanted.term};
+  marks::may_stall(yield, "snapshot.installed");
   const auto removed = group_.snapshots().store().remove_older(yield, kept, wanted.index);
   if (removed) return true;
   if (removed.error().code != Errc::kCorrupt) {
@@ -98,6 +102,7 @@ void FixedScheduler::give_up_machine(const char* what, const Error& error,
   if (!others) return world_.tasks.halt(reason + kSoleMemberAdvice);
   group_.snapshots().note_discarded();
   world_.tasks.spawn("discard", [this, reason](Yield& yield) {
+    marks::may_stall(yield, "replica.before_discard");
     const Status discarded = group_.machine()->discard(yield);
     if (!discarded) return world_.tasks.halt(reason + "; " + discarded.error().message());
     world_.tasks.restart(reason + "; a leader sends the state again");

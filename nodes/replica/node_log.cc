@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/log/spare.h"
 #include "nodes/replica/lost_files.h"
 #include "nodes/world/space.h"
@@ -118,6 +119,7 @@ Status NodeLog::flush(Yield& yield) {
     done = log_->flush(yield);
   }
   if (!done || !base) return done;
+  marks::may_stall(yield, "log.base_durable");
   const Result<std::uint64_t> removed = log_->compact(yield);
   return removed ? Status() : Status(removed.error());
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/raft/membership.h"
 #include "nodes/replica/attendance.h"
 #include "nodes/replica/codec.h"
@@ -212,6 +213,7 @@ bool Replica::recover_groups(Yield& yield) {
     if (!group->recover(yield, found.at(id), damages_of(id, opened->damages), is_empty))
       return false;
   }
+  marks::may_stall(yield, "replica.before_recovery_is_durable");
   // Recovery's decisions are durable before any message leaves.
   const Status written = log_.write_recovered(yield);
   return written || halt("cannot recover the log: " + written.error().message());
@@ -323,6 +325,7 @@ void Replica::wind_down(UniqueFunction<void()> done) {
     };
     wait(
         kHandOverLimit, [](Group& group) { return group.hand_over(); }, &HostedGroups::hand_over);
+    marks::may_stall(yield, "replica.handed_over");
     // Not earlier, because the other members send their commands to a leader as its clients.
     PortObserver* const front = clients_->observer();
     if (front != nullptr) front->send_clients_away();

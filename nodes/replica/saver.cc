@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/replica/hosting.h"
 
 namespace plumbline::replica {
@@ -78,6 +79,7 @@ Status Saver::run_round(Yield& yield) {
   least_log_bytes_ = node_.log.bytes();
   std::vector<UniqueFunction<void()>> waiting = std::exchange(waiting_, {});
   if (Status flushed = flush_engine(yield); !flushed) return flushed;
+  marks::may_stall(yield, "replica.engine_flushed");
   for (const Noted& one : noted) {
     HostedGroup* const group = node_.find(one.group);
     if (group == nullptr || group->options().self != one.self) continue;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/replica/snapshot_meta.h"
 
 namespace plumbline::replica {
@@ -34,7 +35,7 @@ void SnapshotInbox::arrived(SnapshotChunk chunk) {
   if (finishing_ && chunk.content == *receiver_.content()) {
     return answer(chunk, SnapshotVerdict::kGoOn);
   }
-  if (queue_.size() >= kQueueMax) return;
+  if (queue_.size() >= kQueueMax || marks::unusual("snapshot.chunk_dropped")) return;
   queue_.push_back(std::move(chunk));
   start();
 }
@@ -131,8 +132,10 @@ Status SnapshotInbox::keep(Yield& yield, BytesView bytes) {
 
 Status SnapshotInbox::finish(Yield& yield) {
   const log::SnapshotId id = file_->header().id;
+  marks::may_stall(yield, "snapshot.received");
   Status done = file_->finish(yield);
   file_ = nullptr;
+  marks::may_stall(yield, "snapshot.before_load");
   // The log will begin behind it, so it is read back first.
   if (done) done = ports_.load(yield, id);
   if (!done) return done;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "nodes/base/marks.h"
+
 namespace plumbline::replica {
 namespace {
 
@@ -110,6 +112,7 @@ bool SnapshotOutbox::send(Yield& yield, Transfer& transfer, SnapshotSender::Piec
                       .offset = piece.offset,
                       .bytes = {},
                       .message = {}};
+  marks::may_stall(yield, "snapshot.before_chunk");
   if (!read(yield, transfer, piece, chunk.bytes)) return false;
   if (chunk.is_first() || chunk.is_last()) chunk.message = transfer.message;
   if (goes_on(transfer)) ports_.send(chunk);

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/replica/group.h"
 #include "nodes/replica/snapshot_file.h"
 #include "nodes/replica/snapshot_meta.h"
@@ -180,7 +181,8 @@ Status Snapshots::take_snapshot(Yield& yield) {
   world_.trace.emit(kTaken, taken.meta.index.value, bytes);
   applied_bytes_ -= taken.applied_bytes;
   segments_ = taken.segments;
-  const bool for_segment = std::exchange(for_segment_, false);
+  const bool for_segment =
+      std::exchange(for_segment_, false) || marks::unusual("snapshot.no_trailing_entries");
   group_.drive(
       raft::SnapshotTaken{.meta = taken.meta, .keep_trailing = !log_.is_full() && !for_segment});
   return {};
@@ -210,9 +212,11 @@ Result<bool> Snapshots::write_file(Yield& yield, Taken& taken) {
     if (!written) return written.error();
     return false;
   }
+  marks::may_stall(yield, "snapshot.written");
   Status done = (*file)->finish(yield);
   // Reads the file back. Only then the core is told, and drops log entries for it.
   if (done) {
+    marks::may_stall(yield, "snapshot.named");
     const auto removed = store_.remove_older(yield, header.id, core().base().index);
     if (!removed) done = removed.error();
   }
@@ -253,6 +257,7 @@ Result<bool> Snapshots::keep_checkpoint(Yield& yield, Taken& taken) {
                   .edition = static_cast<std::uint32_t>(world_.random.bits(edition)) | 1},
       .machine = taken.machine,
       .state = taken.capture});
+  marks::may_stall(yield, "snapshot.checkpoint_made");
   const auto removed = store_.remove_before(yield, {meta.index, meta.term});
   if (!removed) return removed.error();
   return taken.replacements == replacements_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "nodes/base/marks.h"
 #include "nodes/storage/large_commit.h"
 #include "nodes/storage/load.h"
 #include "nodes/storage/reads.h"
@@ -191,6 +192,7 @@ Result<std::unique_ptr<Engine>> Engine::load(Yield& yield, World& world, std::st
     static_cast<void>(remove_folder(yield, world.disk, path));
     return loaded.error();
   }
+  marks::may_stall(yield, "engine.files_loaded");
   auto parts = Parts::open(yield, world, std::move(root), *state, options);
   if (!parts) return parts.error();
   (*parts)->waits_to_take_over = true;
@@ -200,6 +202,7 @@ Result<std::unique_ptr<Engine>> Engine::load(Yield& yield, World& world, std::st
 Status Engine::take_over(Yield& yield) {
   if (!parts_->waits_to_take_over) return {};
   Disk& disk = parts_->database()->world.disk;
+  marks::may_stall(yield, "engine.before_take_over");
   const Status done = unmark_loaded(yield, disk, parts_->database()->path);
   if (!done) return done;
   parts_->waits_to_take_over = false;
@@ -270,7 +273,8 @@ Status Engine::attempt(Yield& yield, UniqueFunction<void()> call) {
   // Taking back a miss would rebuild the index of a long batch on the event loop.
   const bool is_long =
       parts.limits_writes() && parts.writes.GetWriteBatch()->Count() > kWritesInLoop;
-  if (yield.can_suspend() && !is_long && parts.try_within_limit(call, ReadFrom::kMemory)) {
+  if (yield.can_suspend() && !is_long && !marks::unusual("engine.read_on_worker") &&
+      parts.try_within_limit(call, ReadFrom::kMemory)) {
     return failure;
   }
   Workers& workers = parts.database()->world.workers;
@@ -296,6 +300,7 @@ bool Engine::is_in_large_commit() const { return parts_->large != nullptr; }
 Status Engine::commit(Yield& yield) {
   parts_->lacks_space_for_large = false;
   if (parts_->large) {
+    marks::may_stall(yield, "engine.large_commit_ends");
     if (Status ended = parts_->large->end(yield, parts_->writes); !ended) return ended;
     parts_->large.reset();
     parts_->unflushed_bytes = 0;
@@ -306,7 +311,8 @@ Status Engine::commit(Yield& yield) {
   without_log.no_slowdown = yield.can_suspend();
   rocksdb::WriteBatch* const writes = parts_->writes.GetWriteBatch();
   rocksdb::Status done = rocksdb::Status::Incomplete();
-  if (writes->GetDataSize() <= kCommitBytesInLoop && writes->Count() <= kWritesInLoop)
+  if (writes->GetDataSize() <= kCommitBytesInLoop && writes->Count() <= kWritesInLoop &&
+      !marks::unusual("engine.commit_on_worker"))
     done = parts_->database()->run([&] { return parts_->rocks().Write(without_log, writes); });
   // The commit is too long, or would have waited for flushes or compactions, or the disk was full.
   if (done.IsIncomplete() || done.IsNoSpace()) {
@@ -317,8 +323,9 @@ Status Engine::commit(Yield& yield) {
   if (done.IsNoSpace()) return status_of(done, parts_->database()->path);
   parts_->unflushed_bytes += writes->GetDataSize();
   parts_->writes.Clear();
-  if (done.ok() && parts_->unflushed_bytes >= parts_->options.flush_bytes &&
-      parts_->check_space_for_flush(yield)) {
+  const bool is_due = parts_->unflushed_bytes >= parts_->options.flush_bytes ||
+                      marks::unusual("engine.early_flush");
+  if (done.ok() && is_due && parts_->check_space_for_flush(yield)) {
     parts_->unflushed_bytes = 0;
     done = parts_->database()->run([&] { return parts_->database()->recovery->begin_flush(); });
   }

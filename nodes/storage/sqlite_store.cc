@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/fiber/fiber.h"
 #include "nodes/storage/sqlite_pages.h"
 #include "nodes/storage/states.h"
@@ -28,6 +29,7 @@ Status write_database(Yield& yield, Disk& disk, const std::string& path, machine
     pages.clear();
   }
   if (Status synced = (*file)->sync(yield); !synced) return synced;
+  marks::may_stall(yield, "sqlite.pages_loaded");
   return mark_complete(yield, disk, path, kSqliteDatabase);
 }
 

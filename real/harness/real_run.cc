@@ -125,6 +125,10 @@ void RealRun::decide(RunResult& result) const {
     result.at = TrueTime{found->to};
     return;
   }
+  if (const auto& objection = cluster_->recorder().objection()) {
+    result.at = objection->at;
+    return take(result, RunVerdict::kViolation, objection->property, objection->sentence);
+  }
   if (death_) {
     result.at = ended_;
     return take(result, death_->by_signal ? RunVerdict::kCrash : RunVerdict::kLiveness,

@@ -6,6 +6,8 @@
 #include "scenarios/cluster/moments.h"
 #include "scenarios/run/check_options.h"
 #include "scenarios/run/first_writes.h"
+#include "scenarios/run/reload_check.h"
+#include "scenarios/run/service_check.h"
 #include "scenarios/run/sim_run.h"
 
 namespace plumbline::scenarios {
@@ -77,6 +79,9 @@ void SimRun::decide(RunResult& result) const {
     return take(result, RunVerdict::kViolation,
                 {property, sentence, at, cluster_.event_recorded_at(at)});
   }
+  if (reload_ && reload_->violation()) {
+    return take(result, RunVerdict::kViolation, *reload_->violation());
+  }
   if (unjustified_halt_) return take(result, RunVerdict::kLiveness, *unjustified_halt_);
   if (const auto what = stuck()) {
     return take(result, RunVerdict::kLiveness,
@@ -88,6 +93,9 @@ void SimRun::decide(RunResult& result) const {
   }
   if (late_recovery_) return take(result, RunVerdict::kLiveness, *late_recovery_);
   if (unsteady_term_) return take(result, RunVerdict::kLiveness, *unsteady_term_);
+  if (const auto unserved = service_ ? service_->violation() : std::nullopt) {
+    return take(result, RunVerdict::kLiveness, *unserved);
+  }
   for (const checker::Report& report : result.checked.reports) {
     if (report.verdict != checker::Verdict::kUnknown) continue;
     result.verdict = RunVerdict::kIndeterminate;

@@ -6,6 +6,7 @@
 
 #include "checker/history/text.h"
 #include "scenarios/run/first_writes.h"
+#include "scenarios/run/reload_check.h"
 #include "scenarios/run/sim_run.h"
 #include "scenarios/run/stuck.h"
 #include "scenarios/spec/timeouts.h"
@@ -32,11 +33,14 @@ std::string stuck_nodes(const SimCluster& cluster, const std::set<NodeId>& outsi
 
 // Once done in peace, an idle cluster says nothing new: the run ends before its time. In safety
 // mode faults strike to the end.
-bool SimRun::finished() const {
+bool SimRun::finished() const { return reload_ ? reload_->is_done() : has_settled(); }
+
+bool SimRun::has_settled() const {
   return all_is_well() && !nemesis_.waits_for_members() && cluster_.now() >= steady_until_;
 }
 
 bool SimRun::all_is_well() const {
+  if (is_reloading()) return true;
   return scenario_.mode == Mode::kLiveness && in_peace_ && cluster_.all_clients_done() &&
          cluster_.has_recovered(nemesis_.outside());
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "scenarios/run/hooked_cluster.h"
+#include "scenarios/run/reload_check.h"
+#include "scenarios/run/service_check.h"
 #include "scenarios/spec/fault_kinds.h"
 
 #include "scenarios/run/sim_details.h"
@@ -101,15 +103,19 @@ SimRun::SimRun(const RunRequest& request)
       return find_harming_fault(cluster_, nemesis_.torment(), harm, from, to);
     });
   }
+  if (scenario_.reload) reload_ = std::make_shared<ReloadCheck>(cluster_);
+  if (ServiceCheck::applies_to(scenario_)) service_ = std::make_shared<ServiceCheck>(cluster_);
   simulation.set_after_event([this, details, checks = request.check_invariants](NodeId node) {
     if (details != nullptr) record_node_state(cluster_, node);
+    if (is_reloading()) return;
+    if (service_) service_->after_event();
     if (!checks) return;
     cluster_.after_event(node);
     cluster_.memory().after_event(node);
   });
   if (request.check_invariants) {
     simulation.set_on_message([this](NodeId from, std::string_view kind, BytesView payload) {
-      cluster_.message_sent(from, kind, payload);
+      if (!is_reloading()) cluster_.message_sent(from, kind, payload);
     });
   }
   simulation.set_on_halt(
@@ -141,6 +147,10 @@ sim::Stop SimRun::advance(TrueTime limit, std::uint64_t event) {
   limit = std::min(limit, TrueTime{} + milliseconds(scenario_.duration_ms));
   const std::function<bool()> done = [&] {
     if (observer_) observer_();
+    if (reload_ && !is_reloading() && has_settled()) {
+      end_checks();
+      reload_->begin(nemesis_.outside());
+    }
     return simulation.events() >= event || finished();
   };
   while (!futures_.empty() && TrueTime{} + futures_.front().at <= limit) {
@@ -169,9 +179,15 @@ void SimRun::run() {
   if (scenario_.mode == Mode::kLiveness && !all_is_well() && cluster_.has_stopped_for_damage()) {
     cluster_.simulation().trace().reached(kStopped);
   }
+  if (!is_reloading()) end_checks();
+}
+
+void SimRun::end_checks() {
   cluster_.recorder().run_ended();
   cluster_.at_end();
 }
+
+bool SimRun::is_reloading() const { return reload_ && reload_->has_begun(); }
 
 RunResult SimRun::break_off() {
   cluster_.recorder().run_ended();

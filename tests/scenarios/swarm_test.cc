@@ -103,6 +103,22 @@ TEST(Swarm, EveryKindIsDrawnByTheDefaultSuiteAndLyingDisksAreNot) {
   EXPECT_EQ(count[FaultKind::kDiskLies], 0);
 }
 
+TEST(Swarm, ASeedDrawsSomeOfTheWorkloadsAndAtLeastOne) {
+  Scenario scenario;
+  scenario.workloads = {{.kind = "a", .on_ppm = 500'000},
+                        {.kind = "b", .on_ppm = 500'000},
+                        {.kind = "c", .on_ppm = 0}};
+  std::set<std::string> seen;
+  for (std::uint64_t seed = 0; seed < 50; ++seed) {
+    const Scenario one = drawn(scenario, seed);
+    EXPECT_EQ(drawn(one, seed + 1).workloads.size(), one.workloads.size());
+    std::string kinds;
+    for (const WorkloadSpec& workload : one.workloads) kinds += workload.kind;
+    seen.insert(kinds);
+  }
+  EXPECT_EQ(seen, (std::set<std::string>{"a", "ab", "b"}));
+}
+
 TEST(Swarm, LyingDisksAreDrawnWhenTheyAreListed) {
   Scenario scenario = suite("default/disk");
   scenario.swarm->kinds = {FaultKind::kDiskLies};

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "scenarios/run/sim_cluster.h"
+
+namespace plumbline::scenarios {
+
+// The check `memory-equals-disk`, which follows the last operation of a run. The nodes save their
+// states and restart together. Each MemoryPart that returns with its former version must have its
+// former content.
+class ReloadCheck {
+ public:
+  explicit ReloadCheck(SimCluster& cluster) : cluster_(cluster) {}
+
+  // Ends the clients too. Nodes that are `outside`, or whose disks were damaged, keep running.
+  void begin(const std::set<NodeId>& outside);
+  bool has_begun() const { return has_begun_; }
+  bool is_done() const { return has_begun_ && (pending_.empty() || violation_); }
+  const std::optional<Violation>& violation() const { return violation_; }
+
+ private:
+  struct Pending {
+    MemoryPart before;
+    std::optional<TrueTime> differs_since = {};
+  };
+
+  void save(TrueTime until);
+  void restart();
+  void compare(TrueTime restarted);
+  // True if the part needs no further look.
+  bool compare(NodeId node, Pending& part, const MemoryPart& loaded);
+
+  SimCluster& cluster_;
+  bool has_begun_ = false;
+  std::map<NodeId, std::map<std::string, Pending>> pending_;
+  std::optional<Violation> violation_;
+};
+
+}  // namespace plumbline::scenarios

@@ -204,14 +204,18 @@ bool RaftCluster::must_serve(const std::set<NodeId>& healthy) const {
 
 std::vector<MemoryPart> RaftCluster::memory_of(NodeId node) const {
   const replica::Replica* const replica = replica_on(node);
-  if (replica == nullptr) return {};
+  // Within a batch, a machine is ahead of the applied index.
+  const auto is_idle = [](const replica::Group* member) {
+    return member != nullptr && member->applied() >= member->last_to_apply();
+  };
+  if (!is_idle(member_on(node, GroupId(1)))) return {};
   std::vector<MemoryPart> parts = SimCluster::memory_of(node);
   for (MemoryPart& part : parts) {
     if (part.version == 0) part.version = replica->applied().value;
   }
   for (const GroupId group : invariants_.groups()) {
     const replica::Group* const member = member_on(node, group);
-    if (member == nullptr) continue;
+    if (!is_idle(member)) continue;
     const std::string of = " of group " + std::to_string(group.value);
     parts.push_back({"state" + of,
                      "revision " + std::to_string(member->state().revision().value) + "\ndigest " +

@@ -18,7 +18,9 @@ struct Option {
   Kind kind;
 };
 
-constexpr std::array kPutOptions = {Option{"lease", Kind::kInt}, Option{"prev_kv", Kind::kBool}};
+constexpr std::array kPutOptions = {Option{"lease", Kind::kInt}, Option{"prev_kv", Kind::kBool},
+                                    Option{"ignore_value", Kind::kBool},
+                                    Option{"ignore_lease", Kind::kBool}};
 constexpr std::array kDeleteOptions = {Option{"prev_kv", Kind::kBool}};
 constexpr std::array kRangeOptions = {
     Option{"limit", Kind::kInt},        Option{"revision", Kind::kInt},

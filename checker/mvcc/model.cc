@@ -110,7 +110,10 @@ void MvccModel::choose(const KvRequest& request, Path& path) const {
 std::string_view MvccModel::refusal(const KvRequest& request, const Path& path,
                                     std::size_t& at) const {
   switch (request.kind) {
-    case RequestKind::kPut: return request.lease != 0 && ended(request.lease) ? kLeaseNotFound : "";
+    case RequestKind::kPut:
+      if (request.lease != 0 && ended(request.lease)) return kLeaseNotFound;
+      if (!request.ignore_value && !request.ignore_lease) return "";
+      return this->at(request.keys.key, revision_) ? "" : kKeyNotFound;
     case RequestKind::kRange:
       if (request.revision > revision_) return kFutureRevision;
       return request.revision != 0 && request.revision < compacted_ ? kCompacted : "";
@@ -170,6 +173,8 @@ KvResponse MvccModel::put(const KvRequest& request) {
   if (before != nullptr) {
     next.create = before->create;
     next.version = before->version + 1;
+    if (request.ignore_value) next.value = before->value;
+    if (request.ignore_lease) next.lease = before->lease;
   }
   write(at->first, at->second, std::move(next));
   return response;

@@ -86,6 +86,15 @@ std::int64_t named_revision(const KvRequest& request) {
   return least;
 }
 
+// The request without the branches that were not taken.
+KvRequest executed_part(KvRequest request, const KvResponse& response) {
+  if (!response.succeeded) request.then.swap(request.otherwise);
+  request.otherwise.clear();
+  for (std::size_t i = 0; i < request.then.size(); ++i)
+    request.then[i] = executed_part(std::move(request.then[i]), response.responses[i]);
+  return request;
+}
+
 std::int64_t greatest_named(const KvRequest& request) {
   std::int64_t greatest = 0;
   for_each_request(request, [&](const KvRequest& inner) {
@@ -116,8 +125,9 @@ Found read_below_compaction(const Journal& journal) {
   for (const Answer& answer : journal.answers()) {
     const Operation& op = journal.operation(answer.index);
     // What one member knows may lack the compaction too.
-    if (op.function != Function::kKv || answer.kind != Answer::Kind::kSight) continue;
-    const std::int64_t named = named_revision(parse_request(op.arguments[0]));
+    if (op.function != Function::kKv || answer.kind == Answer::Kind::kLoose) continue;
+    const std::int64_t named = named_revision(
+        executed_part(parse_request(op.arguments[0]), parse_response(op.results[0])));
     if (named == 0) continue;
     const Compaction* compaction = done_before(journal, named, op.invoked_at);
     if (compaction == nullptr) continue;

@@ -119,7 +119,9 @@ class Run {
       if (!change.request) continue;
       for_each_request(*change.request, [&](const KvRequest& request) {
         if (request.kind != RequestKind::kPut) return;
-        by_put_[{request.keys.key, request.value}].push_back(static_cast<std::int64_t>(i));
+        auto& writers = request.ignore_value ? keepers_[request.keys.key]
+                                             : by_put_[{request.keys.key, request.value}];
+        writers.push_back(static_cast<std::int64_t>(i));
       });
     }
   }
@@ -132,10 +134,19 @@ class Run {
       const auto writers = by_put_.find({fact->kv.key, fact->kv.value});
       if (fact->kv.version == 0 || writers == by_put_.end()) continue;
       const auto id = static_cast<std::uint32_t>(writers->second.front());
-      if (writers->second.size() > 1 || pinned_[id]) continue;
+      if (writers->second.size() > 1 || pinned_[id] || keepers_.contains(fact->kv.key)) continue;
       pinned_[id] = true;
       unused_.take(id);
     }
+  }
+
+  std::vector<std::int64_t> writers_of(const KeyValue& kv) const {
+    std::vector<std::int64_t> ids;
+    if (const auto puts = by_put_.find({kv.key, kv.value}); puts != by_put_.end())
+      ids = puts->second;
+    if (const auto keeps = keepers_.find(kv.key); keeps != keepers_.end())
+      ids.insert(ids.end(), keeps->second.begin(), keeps->second.end());
+    return ids;
   }
 
   bool spent() const { return steps_ > step_limit_; }
@@ -233,9 +244,7 @@ class Run {
     const auto put = std::find_if(fact, evidence_.begin(revision + 1),
                                   [](const Evidence::Fact& one) { return one.kv.version > 0; });
     if (put != evidence_.end() && put->revision == revision) {
-      const auto writers = by_put_.find({put->kv.key, put->kv.value});
-      if (writers == by_put_.end()) return choice;
-      for (const std::int64_t id : writers->second) {
+      for (const std::int64_t id : writers_of(put->kv)) {
         if (!used_[static_cast<std::size_t>(id)])
           choice.candidates.push_back({Candidate::Kind::kUnknown, id});
       }
@@ -470,6 +479,7 @@ class Run {
   std::vector<bool> pinned_;
   UnusedList unused_;  // Without the pinned.
   std::map<std::pair<std::string_view, Value>, std::vector<std::int64_t>> by_put_;
+  std::map<std::string_view, std::vector<std::int64_t>> keepers_;  // puts with ignore_value
   std::vector<Choice> choices_;
   Report failure_;
   std::int64_t failed_at_ = 0;

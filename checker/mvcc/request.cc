@@ -28,6 +28,8 @@ void take_option(KvRequest& request, const Value::List& option) {
   const std::string_view name = option[0].text();
   const Value& value = option[1];
   if (name == "prev_kv") request.prev_kv = value.truth();
+  if (name == "ignore_value") request.ignore_value = value.truth();
+  if (name == "ignore_lease") request.ignore_lease = value.truth();
   if (name == "keys_only") request.keys_only = value.truth();
   if (name == "count_only") request.count_only = value.truth();
   if (name == "serializable") request.serializable = value.truth();
@@ -176,6 +178,8 @@ Value to_value(const KvRequest& request) {
   list.push_back(put ? request.value : end_value(request.keys.end));
   add_option(list, "lease", request.lease);
   add_option(list, "prev_kv", request.prev_kv);
+  add_option(list, "ignore_value", request.ignore_value);
+  add_option(list, "ignore_lease", request.ignore_lease);
   if (request.kind == RequestKind::kRange) add_range_options(list, request);
   return Value(std::move(list));
 }

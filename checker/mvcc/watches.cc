@@ -250,15 +250,25 @@ Found reliable(const WatchCase& watches, const Watch& watch) {
   return first_difference(watches, watch, due(watches, watch, last), received(watch, first, last));
 }
 
+// A compaction at the revision of an event, or a later one, removes the state before the event.
+bool may_lack_previous(const Journal& journal, const Event& event, std::int64_t arrived) {
+  // The model may have placed an unknown put where the store has executed an unknown delete.
+  const bool may_be_new = event.kv.version == 1 && !journal.unknown().empty();
+  return std::ranges::any_of(journal.compactions(), [&](const Compaction& compaction) {
+    return may_be_new || (compaction.revision >= event.revision() &&
+                          journal.operation(compaction.index).invoked_at <= arrived);
+  });
+}
+
 Found previous_by_model(const WatchCase& watches, const Watch& watch) {
-  return for_events(watch, [&](const Event& event, const WatchResponse&) -> Found {
+  return for_events(watch, [&](const Event& event, const WatchResponse& response) -> Found {
     if (!watch.prev_kv) return std::nullopt;
     const auto expected = watches.model->at(event.kv.key, event.revision() - 1);
     if (expected == event.previous) return std::nullopt;
     const bool both = expected && event.previous;
     if (both && same_state(watches, *expected, *event.previous)) return std::nullopt;
-    // What was compacted away is not to be had any more.
-    if (!event.previous && !watches.journal.compactions().empty()) return std::nullopt;
+    if (!event.previous && may_lack_previous(watches.journal, event, response.at))
+      return std::nullopt;
     return blame(watches, watch, "watch-previous", event.revision(),
                  "reported " + event_text(event) + " with " +
                      (event.previous ? text_of(*event.previous) : std::string("nothing")) +

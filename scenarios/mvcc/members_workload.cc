@@ -35,10 +35,7 @@ std::string peer_url_of(NodeId node, std::uint64_t port = 2380) {
 class MembersClient : public ClientLoop {
  public:
   explicit MembersClient(ClientContext context)
-      : ClientLoop(context, Pace::kAfterAnswer),
-        client_(context.world, {.servers = context.servers,
-                                .timeout = milliseconds(context.slot.spec.timeout_ms),
-                                .attempt = milliseconds(context.slot.spec.attempt_ms.low)}) {}
+      : ClientLoop(context, Pace::kAfterAnswer), client_(context.world, client_options(context)) {}
 
  private:
   void operate(Yield& yield, std::uint64_t n) override {

@@ -74,6 +74,8 @@ void fill(pb::PutRequest& message, const KvRequest& request) {
   message.set_key(bytes_of(request.keys.key));
   message.set_value(bytes_of(request.value.text()));
   message.set_lease(request.lease);
+  message.set_ignore_value(request.ignore_value);
+  message.set_ignore_lease(request.ignore_lease);
   message.set_prev_kv(request.prev_kv);
 }
 

@@ -130,6 +130,27 @@ System mvcc_system() {
       {.name = "strict",
        .description = "with the workload members, 1: changes that endanger the quorum are refused",
        .value = 1},
+      {.name = "gateway",
+       .description = "1: about half of the clients use the JSON gateway in place of gRPC",
+       .value = 0},
+      {.name = "limits",
+       .description = "in the simulator, 1: the limits of requests and watches, the cache and the "
+                      "interval of progress reports are small; 2: so is the limit of responses",
+       .value = 0,
+       .allowed = {0, 2}},
+      {.name = "alarms",
+       .description = "1: the workload maintenance raises alarms, and clears them soon",
+       .value = 0},
+      {.name = "quota_kib",
+       .description = "in the simulator, unless 0: the size at which a member raises NOSPACE. The "
+                      "workload maintenance then frees space and clears the alarm",
+       .value = 0,
+       .allowed = {0, 1 << 20}},
+      {.name = "auto_compaction",
+       .description = "in the simulator, 1: the leader keeps two seconds of history; 2: it keeps "
+                      "20 revisions",
+       .value = 0,
+       .allowed = {0, 2}},
   };
   mvcc.options.push_back(upgrade_option());
   return mvcc;

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "nodes/base/assert.h"
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/mvcc/messages.h"
 
@@ -18,13 +19,6 @@ constexpr Duration kReconnectAfter = milliseconds(20);
 constexpr Duration kLookForProgressEvery = milliseconds(10);
 constexpr std::int64_t kAllWatches = -1;
 
-// Finds out soon that a server has lost its power.
-http2::ClientOptions stream_options() {
-  http2::ClientOptions options;
-  options.limits.silence = options.limits.ping_wait = seconds(1);
-  return options;
-}
-
 Value option(const char* name, Value value) {
   return Value(Value::List{Value(name), std::move(value)});
 }
@@ -35,6 +29,7 @@ Value to_value(const WatchWish& wish) {
   if (wish.start != 0) list.push_back(option("start", wish.start));
   if (wish.prev_kv) list.push_back(option("prev_kv", true));
   if (wish.fragment) list.push_back(option("fragment", true));
+  if (wish.progress) list.push_back(option("progress", true));
   if (wish.no_puts) list.push_back(option("filter", "put"));
   if (wish.no_deletes) list.push_back(option("filter", "delete"));
   return Value(std::move(list));
@@ -49,6 +44,7 @@ pb::WatchRequest to_wire(const WatchWish& wish, std::int64_t id, std::int64_t st
   create.set_start_revision(start);
   create.set_prev_kv(wish.prev_kv);
   create.set_fragment(wish.fragment);
+  create.set_progress_notify(wish.progress);
   if (wish.no_puts) create.add_filters(pb::WatchCreateRequest::NOPUT);
   if (wish.no_deletes) create.add_filters(pb::WatchCreateRequest::NODELETE);
   return request;
@@ -77,8 +73,7 @@ void RecordedWatches::run(Yield& yield) {
   while (!watches_.empty()) {
     const std::size_t at = at_;
     server_ = servers_[at].node;
-    http2::Client client(world_, servers_[at].address, stream_options());
-    stream_ = std::make_shared<http2::ClientCall>(client.begin(yield, kMethod));
+    stream_ = open_stream(yield, world_, servers_[at].address, kMethod, {}, json_style_);
     const auto stream = stream_;
     request_all(yield);
     read(yield, *stream);
@@ -91,7 +86,7 @@ void RecordedWatches::run(Yield& yield) {
   running_ = false;
 }
 
-void RecordedWatches::read(Yield& yield, http2::ClientCall& stream) {
+void RecordedWatches::read(Yield& yield, StoreStream& stream) {
   while (const std::optional<std::string> message = stream.read(yield)) {
     pb::WatchResponse response;
     if (!response.ParseFromString(*message)) return;
@@ -134,6 +129,10 @@ void RecordedWatches::send(Yield& yield, const pb::WatchRequest& message) {
 void RecordedWatches::cancel(Yield& yield, std::uint64_t number) {
   if (watches_.empty()) return;
   const auto offset = static_cast<std::ptrdiff_t>(number % watches_.size());
+  if (json_style_ != 0) {
+    close(watches_.extract(std::next(watches_.begin(), offset)).mapped());
+    return;
+  }
   pb::WatchRequest message;
   message.mutable_cancel_request()->set_watch_id(std::next(watches_.begin(), offset)->first);
   send(yield, message);
@@ -205,6 +204,8 @@ void RecordedWatches::receive_events(Watch& watch, const pb::WatchResponse& resp
   for (const std::string& bytes : response.events()) {
     pb::Event event;
     event.ParseFromString(bytes);
+    PLUMB_ASSERT(watch.wish.prev_kv || !event.has_prev_kv(),
+                 "a watch without prev_kv has received the previous value of " + event.kv().key());
     // What remains of a revision must come again.
     watch.wish.start = event.kv().mod_revision() + (response.fragment() ? 0 : 1);
     watch.sent_start = watch.wish.start;

@@ -12,6 +12,7 @@
 #include "nodes/client/server.h"
 #include "nodes/world/world.h"
 #include "scenarios/client/recorder.h"
+#include "scenarios/mvcc/gateway_client.h"
 
 namespace plumbline::scenarios {
 
@@ -24,6 +25,7 @@ struct WatchWish {
   bool fragment = false;
   bool no_puts = false;
   bool no_deletes = false;
+  bool progress = false;  // reports at intervals
 };
 
 // The watches of one client, all on one stream. Each is recorded. When the stream ends, they go on
@@ -37,6 +39,10 @@ class RecordedWatches {
   // Makes a pause after each response. REQUIRES: there is a server.
   RecordedWatches(World& world, std::vector<client::Server> servers, Recorder& recorder,
                   std::int64_t client, Pause pause);
+
+  // Later streams go through the JSON gateway, unless the style is zero. Each request then needs
+  // a new stream.
+  void set_json_style(std::uint64_t style) { json_style_ = style; }
 
   void add(Yield& yield, WatchWish wish);
   // One of them, which `number` selects.
@@ -64,7 +70,7 @@ class RecordedWatches {
   };
 
   void run(Yield& yield);
-  void read(Yield& yield, http2::ClientCall& stream);
+  void read(Yield& yield, StoreStream& stream);
   void request_all(Yield& yield);
   void request(Yield& yield, Id id, Watch& watch);
   void receive(const etcdserverpb::WatchResponse& response);
@@ -85,10 +91,11 @@ class RecordedWatches {
   std::map<Id, Watch> watches_;
   Id last_id_ = 0;
   std::int64_t newest_ = 0;  // revision in any response
+  std::uint64_t json_style_ = 0;
   bool running_ = false;
   bool awaits_progress_ = false;
-  NodeId server_;                              // of the stream
-  std::shared_ptr<http2::ClientCall> stream_;  // nullptr while there is none
+  NodeId server_;                        // of the stream
+  std::shared_ptr<StoreStream> stream_;  // nullptr while there is none
 };
 
 }  // namespace plumbline::scenarios

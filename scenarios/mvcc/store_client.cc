@@ -35,21 +35,66 @@ Fate fate_of(const http2::Reply& reply) {
   return has_changed_nothing(reply.status) ? Fate::kFailed : Fate::kUnknown;
 }
 
+bool has_met_limit(const CallResult& result) {
+  return result.problem.ends_with("database space exceeded") ||
+         result.problem.ends_with("corrupt cluster") ||
+         result.problem.starts_with("etcdserver: response is too large");
+}
+
+// Messages that follow each other are parsed as one, with the fields of all.
+http2::Reply read_all_parts(Yield& yield, http2::ClientCall call, const std::string& request) {
+  call.write(yield, request);
+  call.finish_writing();
+  http2::Reply reply;
+  while (const std::optional<Bytes> part = call.read(yield)) reply.message += *part;
+  reply.status = call.wait_for_status(yield);
+  reply.unprocessed = call.unprocessed();
+  return reply;
+}
+
 }  // namespace
+
+StoreClient::Options client_options(const ClientContext& context) {
+  const Scenario& scenario = context.scenario;
+  const Key protocol = Key("client.gateway").with(context.slot.id);
+  const bool speaks_json =
+      scenario.option("gateway") != 0 && context.random.below(protocol, 2) == 1;
+  return {.servers = context.servers,
+          .timeout = milliseconds(context.slot.spec.timeout_ms),
+          .attempt = milliseconds(context.slot.spec.attempt_ms.low),
+          .repeats_writes = scenario.option("retries") != 0,
+          .json_style = speaks_json ? context.random.bits(protocol.with(1)) | 1 : 0,
+          .gives_up_at_limits = scenario.option("alarms") != 0 ||
+                                scenario.option("quota_kib") != 0 ||
+                                scenario.option("limits") != 0};
+}
 
 StoreClient::StoreClient(World& world, Options options)
     : world_(world), options_(std::move(options)) {
   PLUMB_ASSERT(!options_.servers.empty());
 }
 
+http2::Reply StoreClient::transmit(Yield& yield, const client::Server& server,
+                                   const std::string& method, const std::string& request,
+                                   const http2::CallOptions& options) {
+  if (json_style() != 0) {
+    GatewayClient& json = gateways_.try_emplace(server.node, world_, server.address).first->second;
+    if (auto reply = json.call(yield, method, request, options, json_style()))
+      return *std::move(reply);
+  }
+  http2::Client& grpc = clients_.try_emplace(server.node, world_, server.address).first->second;
+  if (!method.ends_with("/RangeStream")) return grpc.call(yield, method, request, options);
+  return read_all_parts(yield, grpc.begin(yield, method, options), request);
+}
+
 CallResult StoreClient::attempt(Yield& yield, const client::Server& server,
                                 const std::string& method, const std::string& request,
                                 Instant deadline, http2::Metadata metadata) {
   if (!token_.empty()) metadata.emplace_back("token", token_);
-  http2::Client& client = clients_.try_emplace(server.node, world_, server.address).first->second;
-  http2::Reply reply = client.call(yield, method, request, {deadline, std::move(metadata)});
+  http2::Reply reply = transmit(yield, server, method, request, {deadline, std::move(metadata)});
   if (reconnects_ && world_.clock.now() >= deadline) clients_.erase(server.node);
-  return {fate_of(reply), std::move(reply.message), std::move(reply.status.message), server.node};
+  return {fate_of(reply), std::move(reply.message), std::move(reply.status.message), server.node,
+          reply.status.code};
 }
 
 // R-etcd-23
@@ -81,7 +126,9 @@ CallResult StoreClient::call(Yield& yield, const std::string& method, const std:
   CallResult result;
   const Retry::Verdict ended = retry.run(yield, world_, [&](Instant limit) -> Retry::Attempt {
     result = attempt(yield, server(), method, request, limit, number);
-    if (result.fate == Fate::kOk || result.fate == Fate::kRefused) return {Retry::kAnswered};
+    if (result.fate == Fate::kOk) return {Retry::kAnswered};
+    if (result.fate == Fate::kRefused || (options_.gives_up_at_limits && has_met_limit(result)))
+      return {Retry::kRefused};
     return {result.fate == Fate::kFailed ? Retry::kFailed : Retry::kUnknown};
   });
   if (ended == Retry::kUnknown && !only_reads) result.fate = Fate::kUnknown;

@@ -9,6 +9,8 @@
 #include "network/http2/client.h"
 #include "nodes/client/server.h"
 #include "nodes/world/world.h"
+#include "scenarios/mvcc/gateway_client.h"
+#include "scenarios/workload/workload.h"
 
 namespace plumbline::scenarios {
 
@@ -23,7 +25,8 @@ struct CallResult {
   Fate fate = Fate::kUnknown;
   std::string message;  // the response
   std::string problem;
-  NodeId server;  // the one that was asked last
+  NodeId server;                                // the one that was asked last
+  http2::GrpcCode code = http2::GrpcCode::kOk;  // of the last attempt
 };
 
 // Calls methods with one request and one response at the members of a store. It stays with one
@@ -36,6 +39,10 @@ class StoreClient {
     Duration attempt;  // of that, the patience with one server
     // Writes have an id and a sequence number, and are repeated also if their outcome is unknown.
     bool repeats_writes = false;
+    // Unless zero, calls go through the JSON gateway in this style (gateway_client.h).
+    std::uint64_t json_style = 0;
+    // A call fails at once if an alarm or the size of its response forbids it.
+    bool gives_up_at_limits = false;
   };
   // REQUIRES: there is a server.
   StoreClient(World& world, Options options);
@@ -49,6 +56,7 @@ class StoreClient {
 
   const std::vector<client::Server>& servers() const { return options_.servers; }
   const client::Server& server() const { return options_.servers[at_]; }
+  std::uint64_t json_style() const { return options_.json_style; }
   // From now on asks the server with this position first.
   void move_to(std::size_t position) { at_ = position % options_.servers.size(); }
   // From now on closes a connection on which an attempt has timed out. After a power loss of the
@@ -63,6 +71,8 @@ class StoreClient {
  private:
   CallResult attempt(Yield& yield, const client::Server& server, const std::string& method,
                      const std::string& request, Instant deadline, http2::Metadata metadata = {});
+  http2::Reply transmit(Yield& yield, const client::Server& server, const std::string& method,
+                        const std::string& request, const http2::CallOptions& options);
   // Empty if the call cannot be repeated.
   http2::Metadata number_call(Yield& yield, const std::string& method);
 
@@ -73,7 +83,11 @@ class StoreClient {
   std::uint64_t client_id_ = 0;
   std::uint64_t sequence_ = 0;
   std::map<NodeId, http2::Client> clients_;
+  std::map<NodeId, GatewayClient> gateways_;
   bool reconnects_ = false;
 };
+
+// What the scenario asks of this client, with the protocol that is drawn for it.
+StoreClient::Options client_options(const ClientContext& context);
 
 }  // namespace plumbline::scenarios

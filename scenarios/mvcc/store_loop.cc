@@ -10,13 +10,6 @@ namespace {
 
 constexpr char kPadding = '.';
 
-StoreClient::Options client_options(const ClientContext& context) {
-  return {.servers = context.servers,
-          .timeout = milliseconds(context.slot.spec.timeout_ms),
-          .attempt = milliseconds(context.slot.spec.attempt_ms.low),
-          .repeats_writes = context.scenario.option("retries") != 0};
-}
-
 std::string end_of_prefix(std::string prefix) {
   ++prefix.back();
   return prefix;

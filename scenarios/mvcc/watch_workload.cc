@@ -22,7 +22,9 @@ class WatchClient : public StoreLoop {
   explicit WatchClient(ClientContext context)
       : StoreLoop(context),
         watches_(context.world, context.servers, context.recorder, context.slot.id,
-                 [this] { return pause(); }) {}
+                 [this] { return pause(); }) {
+    watches_.set_json_style(store_.client().json_style());
+  }
 
  private:
   void act(Yield& yield) override {
@@ -77,6 +79,7 @@ class WatchClient : public StoreLoop {
     const std::uint64_t filter = draw("watch.filter", 8);
     wish.no_puts = filter == 0;
     wish.no_deletes = filter == 1;
+    wish.progress = context_.scenario.option("limits") != 0 && draw("watch.reports", 2) == 0;
     return wish;
   }
 

@@ -10,7 +10,6 @@ namespace plumbline::etcd {
 namespace {
 
 // As in etcd.
-constexpr Duration kCompactRevisionsEvery = seconds(300);
 constexpr Duration kNoteRevisionEveryMax = seconds(360);
 constexpr Duration kNoteRevisionEveryMin = milliseconds(100);
 
@@ -23,7 +22,8 @@ Compactor::Compactor(World& world, const replica::Group& group, Executor& execut
     world.tasks.spawn("compact", [this, age](Yield& yield) { keep_age(yield, age); });
   }
   if (const std::int64_t count = options.history_revisions; count > 0) {
-    world.tasks.spawn("compact", [this, count](Yield& yield) { keep_revisions(yield, count); });
+    world.tasks.spawn("compact", [this, count, every = options.compact_revisions_every](
+                                     Yield& yield) { keep_revisions(yield, count, every); });
   }
 }
 
@@ -42,9 +42,9 @@ void Compactor::keep_age(Yield& yield, Duration age) {
   }
 }
 
-void Compactor::keep_revisions(Yield& yield, std::int64_t revisions) {
+void Compactor::keep_revisions(Yield& yield, std::int64_t revisions, Duration every) {
   for (;;) {
-    world_.tasks.sleep_until(yield, world_.clock.now() + kCompactRevisionsEvery);
+    world_.tasks.sleep_until(yield, world_.clock.now() + every);
     if (executor_.leads()) compact(yield, mvcc::number_of(group_.state().revision()) - revisions);
   }
 }

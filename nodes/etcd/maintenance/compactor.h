@@ -18,7 +18,7 @@ class Compactor {
 
  private:
   void keep_age(Yield& yield, Duration age);
-  void keep_revisions(Yield& yield, std::int64_t revisions);
+  void keep_revisions(Yield& yield, std::int64_t revisions, Duration every);
   void compact(Yield& yield, std::int64_t revision);
 
   World& world_;

@@ -3,6 +3,8 @@
 #include "nodes/etcd/node.h"
 #include "nodes/etcd/state/engine_backend.h"
 #include "nodes/etcd/state/machine.h"
+#include "scenarios/mvcc/snapshots_workload.h"
+#include "scenarios/mvcc/workloads.h"
 #include "scenarios/raft/replica_of.h"
 
 namespace plumbline::scenarios {
@@ -46,9 +48,10 @@ void ComparedCluster::after_event(NodeId node) {
   if (!node || node.value > nodes().size() || violation()) return;
   const replica::Replica* const member = replica_of(simulation(), node);
   if (member == nullptr) return;
+  retention_.observe(*member->group(member->options().group), now());
   for (const auto& alarm :
        etcd::machine_of(*member->group(member->options().group)).alarms().all()) {
-    if (alarm.type != etcdserverpb::CORRUPT) continue;
+    if (alarm.type != etcdserverpb::CORRUPT || alarm.member >= kInventedMembersFrom) continue;
     is_found_ = true;
     if (is_forged_ && (alarm.member == 0 || alarm.member == kForgedNode.value)) continue;
     const std::string named = "the alarm CORRUPT names member " + std::to_string(alarm.member);
@@ -62,17 +65,24 @@ void ComparedCluster::after_event(NodeId node) {
   }
 }
 
+void ComparedCluster::at_end() {
+  RaftCluster::at_end();
+  if (!violation()) restore_snapshots(*this);
+}
+
 std::optional<Violation> ComparedCluster::violation() const {
   return false_alarm_ ? false_alarm_ : RaftCluster::violation();
 }
 
 bool ComparedCluster::has_recovered(const std::set<NodeId>& outside) const {
-  return is_forged_ == is_found_ && RaftCluster::has_recovered(outside);
+  return is_forged_ == is_found_ && !retention_.is_overdue(now()) &&
+         RaftCluster::has_recovered(outside);
 }
 
 std::string ComparedCluster::not_recovered(const std::set<NodeId>& outside) const {
   const bool is_missed = is_forged_ && !is_found_;
   return (is_missed ? "; the state of n1 was changed, but no member has raised CORRUPT" : "") +
+         std::string(retention_.is_overdue(now()) ? "; the leader does not compact" : "") +
          RaftCluster::not_recovered(outside);
 }
 

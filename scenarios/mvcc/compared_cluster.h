@@ -6,6 +6,7 @@
 #include <string>
 
 #include "nodes/etcd/maintenance/maintenance_options.h"
+#include "scenarios/mvcc/retention.h"
 #include "scenarios/raft/raft_cluster.h"
 
 namespace plumbline::scenarios {
@@ -20,11 +21,14 @@ etcd::MaintenanceOptions maintenance_of(const Scenario& scenario);
 //
 //  1. CORRUPT is raised only after a change, and names no other member than the changed one.
 //  2. After a change, the cluster has not recovered until it has raised CORRUPT.
+//
+// It also follows automatic compactions, and restores the snapshots that clients have saved.
 class ComparedCluster : public RaftCluster {
  public:
   using RaftCluster::RaftCluster;
 
   void after_event(NodeId node) override;
+  void at_end() override;
   std::optional<Violation> violation() const override;
   bool has_recovered(const std::set<NodeId>& outside) const override;
   std::string not_recovered(const std::set<NodeId>& outside) const override;
@@ -35,6 +39,7 @@ class ComparedCluster : public RaftCluster {
   bool is_forged_ = false;
   bool is_found_ = false;
   std::optional<Violation> false_alarm_;
+  Retention retention_{scenario(), recorder()};
 };
 
 }  // namespace plumbline::scenarios

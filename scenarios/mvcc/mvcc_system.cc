@@ -11,6 +11,8 @@
 #include "scenarios/mvcc/backup_workload.h"
 #include "scenarios/mvcc/compared_cluster.h"
 #include "scenarios/mvcc/members_workload.h"
+#include "scenarios/mvcc/settings.h"
+#include "scenarios/mvcc/snapshots_workload.h"
 #include "scenarios/mvcc/status_observer.h"
 #include "scenarios/mvcc/workloads.h"
 #include "scenarios/raft/operator_workload.h"
@@ -50,7 +52,8 @@ std::unique_ptr<replica::Replica> make_mvcc_member(const Scenario& scenario, Wor
   options.maintenance = maintenance_of(scenario);
   options.accounts = simulated_accounts(world);
   options.lease_checkpoint_interval = kShortCheckpointInterval;
-  return std::make_unique<etcd::Node>(world, std::move(replica), options);
+  return std::make_unique<etcd::Node>(world, std::move(replica),
+                                      with_drawn_limits(scenario, options));
 }
 
 std::vector<Workload> mvcc_workloads() {
@@ -79,6 +82,17 @@ std::vector<Workload> mvcc_workloads() {
        make_large_client},
       {"past", "reads earlier revisions, which must not wait for large commands", make_past_client},
       {"holder", "renews a short lease, which must not expire", make_holder_client},
+      {"requests", "requests and watches whose fields are all drawn; old pages and old revisions",
+       make_requests_client},
+      {"protocols", "changes and reads keys by dkv.v0 and by the protocol of the map",
+       make_protocols_client},
+      {"limits", "invalid requests, and requests at the limits of transactions and watchers",
+       make_limits_client},
+      {"maintenance", "compares status, metrics and hashes; defragments, and moves the leader",
+       make_maintenance_client},
+      {"alarms", "raises alarms, tries what they forbid, frees space, and clears them",
+       make_alarms_client},
+      snapshots_workload(),
       etcd_backup_workload(),
       operator_workload(),
       members_workload(),
@@ -130,28 +144,8 @@ System mvcc_system() {
       {.name = "strict",
        .description = "with the workload members, 1: changes that endanger the quorum are refused",
        .value = 1},
-      {.name = "gateway",
-       .description = "1: about half of the clients use the JSON gateway in place of gRPC",
-       .value = 0},
-      {.name = "limits",
-       .description = "in the simulator, 1: the limits of requests and watches, the cache and the "
-                      "interval of progress reports are small; 2: so is the limit of responses",
-       .value = 0,
-       .allowed = {0, 2}},
-      {.name = "alarms",
-       .description = "1: the workload maintenance raises alarms, and clears them soon",
-       .value = 0},
-      {.name = "quota_kib",
-       .description = "in the simulator, unless 0: the size at which a member raises NOSPACE. The "
-                      "workload maintenance then frees space and clears the alarm",
-       .value = 0,
-       .allowed = {0, 1 << 20}},
-      {.name = "auto_compaction",
-       .description = "in the simulator, 1: the leader keeps two seconds of history; 2: it keeps "
-                      "20 revisions",
-       .value = 0,
-       .allowed = {0, 2}},
   };
+  for (Option& option : protocol_and_limit_options()) mvcc.options.push_back(std::move(option));
   mvcc.options.push_back(upgrade_option());
   return mvcc;
 }

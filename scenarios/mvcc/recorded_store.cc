@@ -62,6 +62,11 @@ Message parsed(const CallResult& result) {
 
 }  // namespace
 
+std::string RecordedStore::method_for(const KvRequest& request) const {
+  return method_of(request) +
+         (streams_ranges_ && request.kind == RequestKind::kRange ? "Stream" : "");
+}
+
 bool RecordedStore::record(std::size_t index, const CallResult& result,
                            const std::vector<Value>& results,
                            std::optional<std::int64_t> revision) {
@@ -95,7 +100,7 @@ std::optional<KvAnswer> RecordedStore::send(Yield& yield, const KvRequest& reque
   const std::size_t index =
       recorder_.invoked(process_, Function::kKv, "", {checker::mvcc::to_value(recorded)});
   CallResult result =
-      client_.call(yield, method_of(request), to_wire(request), !may_write(request));
+      client_.call(yield, method_for(request), to_wire(request), !may_write(request));
   std::optional<KvAnswer> answer;
   if (result.fate == Fate::kOk) answer = from_wire(request.kind, result.message);
   if (result.fate == Fate::kOk && !answer) {
@@ -154,7 +159,7 @@ void RecordedStore::read_states(Yield& yield) {
   KvRequest all{.kind = RequestKind::kRange, .serializable = true, .keys = {kZero, kZero}};
   for (const client::Server& server : client_.servers()) {
     const std::size_t index = recorder_.invoked(process_, Function::kState, "", {});
-    const CallResult result = client_.call_at(yield, server, method_of(all), to_wire(all));
+    const CallResult result = client_.call_at(yield, server, method_for(all), to_wire(all));
     const auto answer =
         result.fate == Fate::kOk ? from_wire(all.kind, result.message) : std::nullopt;
     if (!answer) {

@@ -33,6 +33,9 @@ class RecordedStore {
   // All that each server holds, whether or not it is up to date.
   void read_states(Yield& yield);
 
+  // Whether later ranges and states use RangeStream, which no limit of responses refuses.
+  void stream_ranges(bool streams) { streams_ranges_ = streams; }
+
   StoreClient& client() { return client_; }
   // Ends an operation of the recorder. True when the answer has results.
   bool record(std::size_t index, const CallResult& result,
@@ -42,9 +45,12 @@ class RecordedStore {
   std::optional<KvAnswer> send(Yield& yield, const checker::mvcc::KvRequest& request,
                                const checker::mvcc::KvRequest& recorded);
 
+  std::string method_for(const checker::mvcc::KvRequest& request) const;
+
   StoreClient client_;
   Recorder& recorder_;
   std::int64_t process_;
+  bool streams_ranges_ = false;
 };
 
 }  // namespace plumbline::scenarios

@@ -1,7 +1,9 @@
 #include "scenarios/mvcc/store_client.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "network/etcd/admin.pb.h"
 #include "network/etcd/auth.pb.h"
 #include "nodes/base/assert.h"
 #include "nodes/base/retry.h"
@@ -41,12 +43,14 @@ bool has_met_limit(const CallResult& result) {
          result.problem.starts_with("etcdserver: response is too large");
 }
 
-// Messages that follow each other are parsed as one, with the fields of all.
+// Merges the parts of a RangeStream into the response of a Range.
 http2::Reply read_all_parts(Yield& yield, http2::ClientCall call, const std::string& request) {
   call.write(yield, request);
   call.finish_writing();
   http2::Reply reply;
-  while (const std::optional<Bytes> part = call.read(yield)) reply.message += *part;
+  etcdserverpb::RangeStreamResponse whole;
+  while (const std::optional<Bytes> part = call.read(yield)) whole.MergeFromString(*part);
+  reply.message = whole.range_response().SerializeAsString();
   reply.status = call.wait_for_status(yield);
   reply.unprocessed = call.unprocessed();
   return reply;
@@ -59,14 +63,14 @@ StoreClient::Options client_options(const ClientContext& context) {
   const Key protocol = Key("client.gateway").with(context.slot.id);
   const bool speaks_json =
       scenario.option("gateway") != 0 && context.random.below(protocol, 2) == 1;
+  const bool has_alarms = std::ranges::count(scenario.workloads, "alarms", &WorkloadSpec::kind) > 0;
   return {.servers = context.servers,
           .timeout = milliseconds(context.slot.spec.timeout_ms),
           .attempt = milliseconds(context.slot.spec.attempt_ms.low),
           .repeats_writes = scenario.option("retries") != 0,
           .json_style = speaks_json ? context.random.bits(protocol.with(1)) | 1 : 0,
-          .gives_up_at_limits = scenario.option("alarms") != 0 ||
-                                scenario.option("quota_kib") != 0 ||
-                                scenario.option("limits") != 0};
+          .gives_up_at_limits =
+              has_alarms || scenario.option("quota_kib") != 0 || scenario.option("limits") != 0};
 }
 
 StoreClient::StoreClient(World& world, Options options)

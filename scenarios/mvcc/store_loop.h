@@ -56,7 +56,7 @@ class StoreLoop : public ClientLoop {
   // With the option `maintenance` it also defragments, which must change no answer.
   void compact(Yield& yield, std::int64_t revision);
 
-  void end(Yield& yield) override { store_.read_states(yield); }
+  void end(Yield& yield) override;
 
   RecordedStore store_;
 

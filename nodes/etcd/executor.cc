@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/etcd/auth/guard.h"
 #include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/outline.h"
@@ -52,6 +53,7 @@ Executor::Answer Executor::answer(Yield& yield, const Request& request, Instant 
       !reviewed.read_only && reviewed.keys_max > 0 && member_.core() != nullptr;
   const auto pin = may_be_long ? machine_of(member_).pin_history() : nullptr;
   const bool from_here = reviewed.serializable || past_.catch_up(yield, request, deadline);
+  marks::may_stall(yield, "etcd.request_checked");
   const replica::Repeat repeat{static_cast<bool>(decode_origin(request.origin).attempt.session)};
   // A transaction that may write enters the log with both branches. If this member chose the
   // branch, another write could come between the comparison and its effect.
@@ -63,6 +65,7 @@ Executor::Answer Executor::answer(Yield& yield, const Request& request, Instant 
   if (!status.ok()) return {.status = std::move(status)};
   WriteResponses::Filled filled;
   if (!reviewed.read_only && is_outline(reply.answer)) {
+    marks::may_stall(yield, "etcd.outline_applied");
     filled = responses_.fill(yield, reply, pin.get(), deadline);
   }
   if (!filled.status.ok()) return {.status = std::move(filled.status)};

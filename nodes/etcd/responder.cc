@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "network/etcd/admin.pb.h"
+#include "nodes/base/marks.h"
 #include "nodes/etcd/convert.h"
 #include "nodes/etcd/field_writer.h"
 #include "nodes/etcd/range_response.h"
@@ -88,7 +89,10 @@ Executor::Answer Responder::read_whole(Yield& yield, http2::Call& call, BytesVie
 // A page has at least one key, so it may exceed its limit.
 Executor::Answer Responder::read_page(Yield& yield, http2::Call& call, BytesView message,
                                       const Ask& ask) {
-  const std::uint64_t bytes = std::min(kStreamPageBytes, bytes_ == 0 ? UINT64_MAX : bytes_ / 2);
+  const std::uint64_t bytes =
+      std::min(marks::unusual("etcd.short_range_page") ? 1 : kStreamPageBytes,
+               bytes_ == 0 ? UINT64_MAX : bytes_ / 2);
+  marks::may_stall(yield, "etcd.range_page");
   call.wait_until_writable(yield);
   return ask_in_room(yield, world_, with_read_limit(message, bytes, /*ends_early=*/true), ask);
 }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "network/http1/departure.h"
+#include "nodes/base/marks.h"
 #include "nodes/etcd/gateway/from_json.h"
 #include "nodes/etcd/gateway/heartbeat.h"
 #include "nodes/etcd/gateway/routes.h"
@@ -93,7 +94,8 @@ http2::CallOptions options_of(const http1::Request& request, Instant now) {
 
 template <class Convert>
 void convert(Yield& yield, World& world, std::size_t bytes, const Convert& run) {
-  bytes > kShortBytes ? world.workers.run(yield, run) : run();
+  bytes > kShortBytes || marks::unusual("gateway.on_worker") ? world.workers.run(yield, run)
+                                                             : run();
 }
 
 // Appends the response to `json`.
@@ -120,7 +122,7 @@ http1::Response respond_in_pieces(World& world, const Route& route, http2::Reply
 
 http1::Response respond(Yield& yield, World& world, const Route& route, http2::Reply reply) {
   if (!reply.status.ok()) return failure(reply.status);
-  if (reply.message.size() > kWholeBytesMax)
+  if (reply.message.size() > kWholeBytesMax || marks::unusual("gateway.in_pieces"))
     return respond_in_pieces(world, route, std::move(reply));
   http1::Response response{.content_type = kJson, .room = reply.room};
   if (!append_response(yield, world, response.body, route, reply.message)) {

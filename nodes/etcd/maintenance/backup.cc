@@ -12,6 +12,7 @@
 
 #include "network/etcd/admin.pb.h"
 #include "nodes/base/little_endian.h"
+#include "nodes/base/marks.h"
 #include "nodes/etcd/maintenance/alarms.h"
 #include "nodes/etcd/maintenance/maintenance_requests.h"
 #include "nodes/etcd/node.h"
@@ -130,9 +131,11 @@ Status send_backup(Yield& yield, World& world, machine::Snapshot& checkpoint, ht
   const std::uint64_t bytes = checkpoint.bytes() + padding;
   BackupHash hash;
   for (std::uint64_t sent = 0; sent < bytes;) {
+    marks::may_stall(yield, "etcd.backup_piece");
+    const std::size_t most = marks::unusual("etcd.short_backup_piece") ? 1000 : kBackupPieceBytes;
     Result<Bytes> piece = Errc::kCrashed;
     world.workers.run(yield, [&] {
-      piece = checkpoint.read(Yield::never(), sent, kBackupPieceBytes);
+      piece = checkpoint.read(Yield::never(), sent, most);
       if (!piece) return;
       if (sent + piece->size() == checkpoint.bytes()) piece->append(padding, '\0');
       hash.add(*piece);

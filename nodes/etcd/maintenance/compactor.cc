@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "network/etcd/messages.pb.h"
+#include "nodes/base/marks.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -57,6 +58,7 @@ void Compactor::compact(Yield& yield, std::int64_t revision) {
   etcdserverpb::CompactionRequest request;
   request.set_revision(revision);
   const Blob command(encode({Method::kCompact, request.SerializeAsString()}));
+  marks::may_stall(yield, "etcd.compaction_due");
   executor_.execute(yield, command, Instant::never());
 }
 

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "network/etcd/forward.pb.h"
+#include "nodes/base/marks.h"
 #include "nodes/etcd/maintenance/alarms.h"
 #include "nodes/etcd/mvcc/history_hash.h"
 #include "nodes/raft/membership.h"
@@ -73,8 +74,8 @@ void Comparison::hash_states(Yield& yield) {
     const FrozenRecords& records = *state->records;
     mvcc::StateHash hash(state->compacted, state->revision);
     for (bool done = false; !done && records.status();) {
-      world_.workers.run(yield,
-                         [&] { done = hash.advance(records.backend(), kHashedBytesAtOnce); });
+      const std::uint64_t bytes = marks::unusual("etcd.short_hash_step") ? 256 : kHashedBytesAtOnce;
+      world_.workers.run(yield, [&] { done = hash.advance(records.backend(), bytes); });
     }
     is_hashing_ = false;
     hashing_time_ = world_.clock.now() - begun;
@@ -150,6 +151,7 @@ Comparison::Round Comparison::run_round(Yield& yield) {
   if (entry.how != replica::Ended::kDone) return Round::kNotBegun;
   const std::optional<std::uint64_t> own = own_hash(yield, entry.index, Instant::never());
   if (!own) return Round::kNotBegun;
+  marks::may_stall(yield, "etcd.state_hashed");
   const auto members = raft::members_of(group_.core()->configuration());
   Hashes hashes;
   for (const ReplicaId member : members) {

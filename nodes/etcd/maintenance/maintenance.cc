@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "network/etcd/admin.pb.h"
+#include "nodes/base/marks.h"
 #include "nodes/etcd/auth/guard.h"
 #include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/maintenance/backup.h"
@@ -182,6 +183,7 @@ GrpcStatus Maintenance::defragment(Yield& yield, const Bytes& origin) {
         executor_.execute(yield, Blob(origin + sweep_command(*from)), Instant::never());
     if (swept.how != replica::Ended::kDone) return failure_of(swept);
     if (const access::Denied denial = denial_in(swept.answer)) return grpc_status(*denial);
+    marks::may_stall(yield, "etcd.swept");
     from = rest_of_sweep(swept.answer);
   }
   if (machine().engine() == nullptr) return {};

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/etcd/maintenance/alarms.h"
 
 namespace plumbline::etcd {
@@ -48,6 +49,7 @@ bool Quota::needs_alarm(std::uint64_t more_bytes) const {
 void Quota::raise(Yield& yield, Instant deadline) {
   const bool is_first = !std::exchange(is_raising_, true);
   const Blob command(raise_command({etcdserverpb::NOSPACE, group_.options().self.value}));
+  marks::may_stall(yield, "etcd.quota_reached");
   const bool raised = executor_.execute(yield, command, deadline).how == replica::Ended::kDone;
   if (!is_first) return;
   is_raising_ = false;

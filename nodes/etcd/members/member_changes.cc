@@ -12,6 +12,7 @@
 #include <optional>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/etcd/auth/guard.h"
 #include "nodes/etcd/members/member_list.h"
 #include "nodes/etcd/members/url.h"
@@ -204,6 +205,7 @@ membership::Outcome MemberChanges::carry_out(Yield& yield, const membership::Cha
     step.node = options_.node_at && url ? options_.node_at(url->address) : NodeId(step.id.value);
     const replica::Reply stored = store_record(yield, Method::kPublish, step.id, change, deadline);
     if (stored.how != replica::Ended::kDone) return outcome_to_repeat(stored.how, stored.cause);
+    marks::may_stall(yield, "members.record_stored");
     // Another leader may have given the number to another member meanwhile.
     if (!leads_in(term)) return outcome_to_repeat(replica::Ended::kNotLeader);
     if (auto refusal = check_caller(group_, change); refusal.code() != 0) return refusal;

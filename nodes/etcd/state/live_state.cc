@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/etcd/watch/events.h"
 
 namespace plumbline::etcd {
@@ -42,12 +43,13 @@ LiveState::Change LiveState::read_change(const mvcc::Store& store, const mvcc::B
   for (Revision at = before.next(); at <= change.revision; at = at.next()) {
     watch::Page page;
     if (is_watched) {
-      page = read_events(backend, store.compacted(),
-                         {.selection = {.keys = every_key, .previous = true},
-                          .from = {at, 0},
-                          .until = at,
-                          .bytes = kSharedRevisionBytes,
-                          .splits_revisions = true});
+      page = read_events(
+          backend, store.compacted(),
+          {.selection = {.keys = every_key, .previous = true},
+           .from = {at, 0},
+           .until = at,
+           .bytes = marks::unusual("watch.revision_not_shared") ? 1 : kSharedRevisionBytes,
+           .splits_revisions = true});
     }
     change.is_in_history = page.events.empty() || page.ends_within_revision();
     if (change.is_in_history) break;

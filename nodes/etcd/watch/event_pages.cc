@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/etcd/field_writer.h"
 #include "nodes/etcd/state/machine.h"
 #include "nodes/etcd/watch/events.h"
@@ -126,11 +127,13 @@ Result<std::vector<EventPages::Page>> EventPages::read_response(Yield& yield,
   std::vector<Page> pages{std::move(*page)};
   while (!takes_fragments && reading.until && pages.back().extent->next.revision == reading.until) {
     reading.from = pages.back().extent->next;
+    marks::may_stall(yield, "watch.within_revision");
     page = load(yield, reading, nullptr);
     if (!page) return page.error();
     bytes += page->extent->bytes;
     // The caller will wait for room for a page without bytes, and must hold no later one then.
-    if (!pages.back().bytes || bytes > memory_of(world_)->share(MemoryUse::kAnswer) / 2) {
+    if (!pages.back().bytes || bytes > memory_of(world_)->share(MemoryUse::kAnswer) / 2 ||
+        marks::unusual("watch.page_dropped")) {
       page->bytes.reset();
     }
     pages.push_back(std::move(*page));

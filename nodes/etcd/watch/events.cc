@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "network/etcd/messages.pb.h"
+#include "nodes/base/marks.h"
 #include "nodes/etcd/convert.h"
 #include "nodes/etcd/mvcc/change_scan.h"
 
@@ -34,12 +35,13 @@ watch::Event event_of(mvcc::KeyValue&& kv, std::optional<mvcc::KeyValue>&& befor
 watch::Page read_events(const mvcc::Backend& backend, std::int64_t compacted,
                         const watch::Reading& reading) {
   watch::PageBuilder page(reading);
+  const int passed_max = marks::unusual("watch.few_passed") ? 2 : kPassedMax;
   int passed = 0;
   Revision last;  // of an event in the page, which may end only after that revision
   for (mvcc::ChangeScan scan(backend, {reading.from.revision, reading.from.sub}); scan.next();) {
     const mvcc::Position at = scan.position();
     if (at.revision > reading.until) break;
-    if (passed >= kPassedMax && at.revision != last) return page.end({at.revision, at.sub});
+    if (passed >= passed_max && at.revision != last) return page.end({at.revision, at.sub});
     if (!reading.selection.keys.contains(scan.key())) {
       ++passed;
       continue;

@@ -12,6 +12,7 @@
 
 #include "network/http2/connection.h"
 #include "network/http2/message_reader.h"
+#include "nodes/base/marks.h"
 #include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/range_response.h"
 #include "nodes/etcd/response.h"
@@ -161,6 +162,7 @@ void WatchService::follow_accounts(Stream& stream) {
 }
 
 void WatchService::send_next(Yield& yield, http2::Call& call, Stream& stream) {
+  marks::may_stall(yield, "watch.next_response");
   call.wait_until_writable(yield);
   if (stream.status) return;
   follow_accounts(stream);
@@ -189,8 +191,10 @@ void WatchService::send_next(Yield& yield, http2::Call& call, Stream& stream) {
 
 void WatchService::send_history(Yield& yield, http2::Call& call, Stream& stream,
                                 const watch::Reading& reading) {
+  marks::may_stall(yield, "watch.history_needed");
   Result<std::vector<EventPages::Page>> pages = pages_.read_response(yield, reading);
   if (!pages) return end_by_damage(stream, pages.error());
+  marks::may_stall(yield, "watch.history_read");
   const EventPages::Extent& last = *pages->back().extent;
   // Events that the watcher needs are gone. It is cancelled with the compacted revision, because
   // its client would not notice a gap. The events of that revision itself still exist.
@@ -220,6 +224,7 @@ void WatchService::send_pages(Yield& yield, http2::Call& call, Stream& stream, c
   for (auto& [extent, events] : pages) {
     if (extent->bytes == 0) continue;
     if (!events) {
+      marks::may_stall(yield, "watch.page_read_again");
       call.wait_until_writable(yield);
       // The relay has room for the whole message, for which the holders of other answers may wait.
       Result<EventPages::Page> again =

@@ -33,6 +33,33 @@ Replayed replayed(const History& history, MvccOptions options = {}) {
   return replay(journal, options);
 }
 
+TEST(MvccReplay, APutOfUnknownOutcomeMayKeepTheValue) {
+  for (const std::int64_t seen : {1, 2}) {
+    StoreBuilder h;
+    h.put_ok(1, "a", 1, 10, 2);
+    h.request(2, put("a", 2, {option("ignore_value", true)}), 20);
+    h.range_ok(1, "a", {kv("a", seen, 2, 3, 2)}, 30, 3);
+    EXPECT_EQ(report_of(h, "mvcc-replay").verdict, seen == 1 ? Verdict::kValid : Verdict::kInvalid);
+  }
+}
+
+TEST(MvccReplay, OnlyTheBranchThatRanReadsBelowACompaction) {
+  for (const bool runs : {false, true}) {
+    const Value none{Value::List()};
+    const Value read = list_of({"range", "b", Value(), option("revision", 1)});
+    const Value written = list_of({"put", Value()});
+    const Value with_read = list_of({put("a", 2), read});
+    StoreBuilder h;
+    h.put_ok(1, "a", 1, 10, 2);
+    h.call(1, Function::kCompact, "", {2}, 20).ok(25).revision(2);
+    const Value responses = runs ? list_of({written, list_of({"range", none, 0, false})}) : none;
+    h.request(1, list_of({"txn", none, runs ? with_read : none, with_read}), 30)
+        .ok(35, {list_of({"txn", true, responses})})
+        .revision(runs ? 3 : 2);
+    EXPECT_EQ(report_of(h, "mvcc-compaction").verdict, runs ? Verdict::kInvalid : Verdict::kValid);
+  }
+}
+
 TEST(MvccReplay, CorrectStoresRaiseNoAlarm) {
   int undecided = 0;
   for (std::uint64_t seed = 0; seed < cases(4000U); ++seed) {

@@ -270,6 +270,19 @@ TEST(Watches, ACompactedStartIsRefusedWithTheRevision) {
   EXPECT_EQ(report.witness, (std::vector<std::uint64_t>{4, 5}));
 }
 
+TEST(Watches, OnlyACompactionOfThePreviousStateExcusesItsAbsence) {
+  for (const std::int64_t compacted : {2, 3}) {
+    B h;
+    h.put_ok(1, "a", 1, 10, 2);
+    h.put_ok(1, "a", 2, 20, 3);
+    h.call(1, Function::kCompact, "", {compacted}, 30).ok(35).revision(3);
+    h.watch(2, "a", "", {option("start", 3), option("prev_kv", true)}, 40, 90,
+            {B::told(50, 3, {B::put_event(kv("a", 2, 2, 3, 2))})});
+    EXPECT_EQ(report_of(h, "watch-previous-value").verdict,
+              compacted == 3 ? Verdict::kValid : Verdict::kInvalid);
+  }
+}
+
 TEST(Watches, CatchUpWhenNothingDisturbs) {
   B lags = watched_store();
   lags.watch(2, "a", "z", {option("start", 2)}, 50, 900, {B::told(60, 2, {put2()})});

@@ -129,7 +129,8 @@ class RestoredMember {
     PLUMB_ASSERT(engine, "a restored store cannot be opened");
     etcd::EngineBackend records(**engine);
     mvcc::Store store(records);
-    const auto all = etcd::execute(store, {etcd::Method::kRange, to_wire(read_of_snapshot())});
+    const auto all =
+        etcd::execute(store, {etcd::Method::kRange, scenarios::to_wire(read_of_snapshot())});
     keys = from_wire(checker::mvcc::RequestKind::kRange, all.value().value.value()).value();
     return etcd::Alarms(records).all().empty() && store.checkpoints().empty() &&
            etcd::Members(records).find(replica_.self) == nullptr;

@@ -35,7 +35,8 @@ std::string peer_url_of(NodeId node, std::uint64_t port = 2380) {
 class MembersClient : public ClientLoop {
  public:
   explicit MembersClient(ClientContext context)
-      : ClientLoop(context, Pace::kAfterAnswer), client_(context.world, client_options(context)) {}
+      : ClientLoop(context, Pace::kAfterAnswer),
+        client_(context.world, store_client_options(context)) {}
 
  private:
   void operate(Yield& yield, std::uint64_t n) override {

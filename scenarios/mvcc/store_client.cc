@@ -58,7 +58,7 @@ http2::Reply read_all_parts(Yield& yield, http2::ClientCall call, const std::str
 
 }  // namespace
 
-StoreClient::Options client_options(const ClientContext& context) {
+StoreClient::Options store_client_options(const ClientContext& context) {
   const Scenario& scenario = context.scenario;
   const Key protocol = Key("client.gateway").with(context.slot.id);
   const bool speaks_json =

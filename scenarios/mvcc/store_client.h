@@ -88,6 +88,6 @@ class StoreClient {
 };
 
 // What the scenario asks of this client, with the protocol that is drawn for it.
-StoreClient::Options client_options(const ClientContext& context);
+StoreClient::Options store_client_options(const ClientContext& context);
 
 }  // namespace plumbline::scenarios

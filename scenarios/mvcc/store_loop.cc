@@ -19,7 +19,7 @@ std::string end_of_prefix(std::string prefix) {
 
 StoreLoop::StoreLoop(ClientContext context)
     : ClientLoop(context, Pace::kAfterAnswer),
-      store_(context.world, client_options(context), context.recorder, context.slot.id),
+      store_(context.world, store_client_options(context), context.recorder, context.slot.id),
       end_(end_of_prefix(context.slot.key_prefix)) {
   for (std::int64_t number = 1; number <= context.slot.spec.keys.low; ++number) {
     keys_.push_back(key_name(static_cast<std::uint64_t>(number)));

@@ -173,8 +173,9 @@ class AlarmsClient : public JudgingLoop {
     dkv::v0::PutRequest request;
     request.set_key(Bytes(write.keys.key));
     request.set_value(Bytes(write.value.text()));
-    client::KvClient map(context_.world,
-                         {.servers = context_.servers, .token = store_.client().token()});
+    client::KvClient map(context_.world, {.servers = context_.servers,
+                                          .name = std::to_string(++map_clients_),
+                                          .token = store_.client().token()});
     const bool is_done =
         one_in(2) ? call_here(yield, "/dkv.v0.KVStore/Put", request.SerializeAsString()).fate ==
                         CallResult::Fate::kOk
@@ -226,6 +227,7 @@ class AlarmsClient : public JudgingLoop {
   const std::int64_t quota_;
   std::optional<Raised> held_;  // it is certainly raised
   std::set<Raised> cleared_;
+  int map_clients_ = 0;
   int puts_ = 0;  // of this operation
 };
 

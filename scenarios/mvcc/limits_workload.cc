@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "network/etcd/admin.pb.h"
 #include "scenarios/mvcc/judging_loop.h"
 #include "scenarios/mvcc/settings.h"
 #include "scenarios/mvcc/workloads.h"
@@ -75,12 +76,14 @@ class LimitsClient : public JudgingLoop {
 
   void act(Yield& yield) override {
     move_to_any_server();
-    switch (roll(8)) {
+    switch (roll(10)) {
       case 0: return send_long_txn(yield);
-      case 1: return has_small_limits() ? send_large_request(yield) : send_no_message(yield);
+      case 1: return send_large_request(yield);
       case 2: return send_bad_json(yield);
       case 3:
       case 4: return static_cast<void>(run_watchers(yield, {}));
+      case 5: return send_no_message(yield);
+      case 6: return send_invalid_change(yield);
       default: return send_invalid(yield);
     }
   }
@@ -171,12 +174,25 @@ class LimitsClient : public JudgingLoop {
   }
 
   void send_large_request(Yield& yield) {
+    if (!has_small_limits()) return;
     constexpr std::size_t kTagAndLengthBytes = 3;
     const std::int64_t excess = roll(2);
     pb::DeleteRangeRequest request;
     request.set_key(key(0));
     request.mutable_key()->resize(limits_.requests.bytes + excess - kTagAndLengthBytes, '.');
     send(yield, "DeleteRange", request, excess != 0 ? "request is too large" : "");
+  }
+
+  void send_invalid_change(Yield& yield) {
+    static constexpr const char* kUrls[] = {"n1:2380", "http://n1", "http://n1:0", "ftp://n1:2380"};
+    const std::int64_t kind = roll(4);
+    // The requests to remove and to promote have the same first field. Member 1 is a voter or gone.
+    pb::MemberUpdateRequest request;
+    request.set_id(kind == 0 ? (1ULL << 32) + 1 : 1);
+    if (kind == 2) request.add_peerurls(kUrls[roll(std::size(kUrls))]);
+    const std::string method = kind == 0 ? "Remove" : kind == 1 ? "Promote" : "Update";
+    expect(!ask_here<pb::MemberUpdateResponse>(yield, "Cluster/Member" + method, request),
+           kProperty, "has accepted an invalid Member" + method);
   }
 
   void send_no_message(Yield& yield) {

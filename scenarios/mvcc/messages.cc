@@ -58,8 +58,9 @@ void fill(pb::RangeRequest& message, const KvRequest& request) {
   message.set_limit(request.limit);
   message.set_revision(request.revision);
   message.set_sort_target(sort_target_of(request.sort));
-  // Without an order, etcd sorts only the first keys up to the limit.
-  if (request.sort != SortBy::kKey) message.set_sort_order(pb::RangeRequest::ASCEND);
+  // Without an order, etcd sorts only the first keys up to the limit. A negative limit is none.
+  if (request.sort != SortBy::kKey && request.limit >= 0)
+    message.set_sort_order(pb::RangeRequest::ASCEND);
   if (request.descend) message.set_sort_order(pb::RangeRequest::DESCEND);
   message.set_serializable(request.serializable);
   message.set_keys_only(request.keys_only);

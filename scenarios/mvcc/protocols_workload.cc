@@ -29,6 +29,7 @@ class ProtocolsClient : public JudgingLoop {
     content_.reset();
     map_.emplace(context_.world, client::Options{.servers = context_.servers,
                                                  .session = one_in(2),
+                                                 .name = std::to_string(unique_number()),
                                                  .forgets_session = true,
                                                  .token = store_.client().token()});
     for (int step = 0; step < 3 && change(yield, Bytes(put(0, step).value.text())); ++step) {

@@ -60,7 +60,8 @@ http2::Reply read_all_parts(Yield& yield, http2::ClientCall call, const std::str
 
 StoreClient::Options store_client_options(const ClientContext& context) {
   const Scenario& scenario = context.scenario;
-  const Key protocol = Key("client.gateway").with(context.slot.id);
+  const Key protocol =
+      Key("client.gateway").with(context.slot.id).with(context.world.incarnation.value);
   const bool speaks_json =
       scenario.option("gateway") != 0 && context.random.below(protocol, 2) == 1;
   const bool has_alarms = std::ranges::count(scenario.workloads, "alarms", &WorkloadSpec::kind) > 0;

@@ -87,7 +87,8 @@ class StoreClient {
   bool reconnects_ = false;
 };
 
-// What the scenario asks of this client, with the protocol that is drawn for it.
+// What the scenario asks of this client, with the protocol that is drawn for it. Call it once
+// after each start of the client.
 StoreClient::Options store_client_options(const ClientContext& context);
 
 }  // namespace plumbline::scenarios

@@ -47,11 +47,14 @@ bool is_utf8(std::string_view text) {
 
 std::string with_controls_escaped(std::string_view bytes) {
   std::string out;
-  for (const char c : bytes) {
-    if (static_cast<unsigned char>(c) >= 0x20 && c != 0x7f) {
-      out += c;
+  for (std::size_t length = 0; !bytes.empty(); bytes.remove_prefix(length)) {
+    const char c = bytes.front();
+    length = utf8_length(bytes);
+    if (length > 0 && static_cast<unsigned char>(c) >= 0x20 && c != 0x7f) {
+      out += bytes.substr(0, length);
     } else {
       out += "\\x" + hex_of_bytes({&c, 1});
+      length = 1;  // also of a byte that is not UTF-8, which JSON could not hold
     }
   }
   return out;

@@ -60,6 +60,15 @@ TEST(MvccReplay, OnlyTheBranchThatRanReadsBelowACompaction) {
   }
 }
 
+TEST(MvccReplay, AFindingAboutABinaryKeyIsText) {
+  StoreBuilder h;
+  h.put_ok(1, "k\xff", 1, 10, 2);
+  h.range_ok(1, "k\xff", {}, 30, 2);
+  const std::string sentence = report_of(h, "mvcc-replay").sentence;
+  EXPECT_NE(sentence.find("k\\xff"), std::string::npos) << sentence;
+  EXPECT_EQ(sentence.find('\xff'), std::string::npos) << sentence;
+}
+
 TEST(MvccReplay, CorrectStoresRaiseNoAlarm) {
   int undecided = 0;
   for (std::uint64_t seed = 0; seed < cases(4000U); ++seed) {

@@ -155,6 +155,8 @@ std::uint64_t Store::count(const KeyRange& keys, Revision at) const {
 std::uint64_t Store::count_page(const KeyRange& keys, Revision at, BytesView last,
                                 std::uint64_t passed) {
   const std::uint64_t all = count(keys, at);
+  // The rest of a transaction may still change the keys of its revision.
+  if (at > revision_) return all;
   pages_.remember({Bytes(last) + '\0', keys.end}, at, all - passed);  // the usual next request
   return all;
 }

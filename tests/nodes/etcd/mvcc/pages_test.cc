@@ -108,6 +108,19 @@ TEST_F(Pages, ShowOneStateAndCostWhatTheyReturn) {
   }
 }
 
+TEST(PageInTransaction, NextPageCountsTheLaterWrites) {
+  MemoryBackend backend;
+  Store store(backend);
+  const auto put = [](const char* key) { return Operation{PutRequest{.key = key}}; };
+  const Operation first{RangeRequest{.keys = {"a", "z"}, .limit = 1}};
+  store.apply({TxnRequest{.success = {put("a"), put("b"), first, put("c")}}});
+  const RangeRequest next{
+      .keys = {Bytes("a") + '\0', "z"}, .limit = 1, .revision = number_of(store.revision())};
+  store.apply(put("d"));
+  const auto answer = std::get<OperationResponse>(store.apply({next}));
+  EXPECT_EQ(std::get<RangeResponse>(answer.response).count, 2U);
+}
+
 TEST_F(Pages, OfThePresentCostLittleAnywhere) {
   for (int i = 0; i < 10; ++i) {
     const RangeResponse page = get({.keys = {std::to_string(i), ":"}, .limit = 1});

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "nodes/base/little_endian.h"
+#include "nodes/base/marks.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/log/log.h"
 #include "nodes/log/segment.h"
@@ -101,7 +102,7 @@ class DiskStorage final : public Storage {
     if (const auto row = uncommitted_.find(name); row != uncommitted_.end()) return row->second;
     std::unique_ptr<storage::Snapshot> snapshot = engine_->snapshot(storage::ReadFrom::kMemory);
     std::optional<Bytes> found = snapshot->get(name);
-    if (snapshot->missed()) {
+    if (snapshot->missed() || marks::unusual("ring.read_misses_cache")) {
       snapshot = engine_->snapshot(storage::ReadFrom::kDisk);
       world_.workers.run(yield, [&] { found = snapshot->get(name); });
     }
@@ -125,7 +126,9 @@ class DiskStorage final : public Storage {
 
   Status write(Yield& yield, const std::vector<Row>& rows) override {
     // By then, the engine has written most entries to its tables.
-    if (!is_full_ && logged_bytes_ >= 2 * options_.flush_bytes) {
+    const bool is_early =
+        logged_bytes_ >= options_.flush_bytes / 8 && marks::unusual("ring.early_flush");
+    if (!is_full_ && (is_early || logged_bytes_ >= 2 * options_.flush_bytes)) {
       if (Status done = accept_no_space(yield, shorten_log(yield)); !done) return done;
     }
     for (const Row& row : rows) {
@@ -310,6 +313,7 @@ class DiskStorage final : public Storage {
   Status shorten_log(Yield& yield) {
     Status done = engine_->flush(yield);
     if (!done) return done;
+    marks::may_stall(yield, "ring.tables_flushed");
     logged_bytes_ = 0;
     log_->append({.group = kGroup,
                   .kind = log::RecordKind::kBase,

@@ -8,6 +8,7 @@
 
 #include "nodes/base/hex.h"
 #include "nodes/base/little_endian.h"
+#include "nodes/base/marks.h"
 #include "nodes/ring/codec.h"
 
 namespace plumbline::ring {
@@ -87,6 +88,7 @@ bool Hints::deliver(Yield& yield, NodeId owner) {
       // Perhaps no owner has seen this version, so it is sent as a write, which the fence checks.
       Message request{.kind = Message::Kind::kWrite};
       for (const Row& row : page.rows) request.entries.push_back(local_.decode(yield, *row.value));
+      marks::may_stall(yield, "ring.deliver_hints");
       if (!remote_.ask(yield, owner, request)) return false;
       world_.trace.reached(kHintDelivered);
     }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "nodes/base/hash.h"
+#include "nodes/base/marks.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/ring/codec.h"
 
@@ -15,6 +16,9 @@ const trace::Probe kFenced{"ring.late_write_refused", trace::Probe::Need::kOptio
 const trace::Probe kTombstoneRemoved{"ring.tombstone_removed", trace::Probe::Need::kOptional};
 const trace::Probe kCopyHandedOver{"ring.copy_handed_over", trace::Probe::Need::kOptional};
 const trace::Probe kAbandoned{"ring.disk_abandoned", trace::Probe::Need::kOptional};
+const trace::Probe kFenceRaised{"ring.fence_raised", trace::Probe::Need::kOptional};
+const trace::Probe kSwitchStored{"ring.switch_stored", trace::Probe::Need::kOptional};
+const trace::Probe kEmptyDisk{"ring.refill_begins", trace::Probe::Need::kOptional};
 const trace::Probe kDiskFull{"ring.disk_full", trace::Probe::Need::kOptional};
 
 // Three owners may each have accepted other writes up to the limit, and repair must join them. A
@@ -170,6 +174,7 @@ void LocalKVRepo::store(Yield& yield, std::vector<Job> jobs) {
     }
     stored.push_back(all);
   }
+  if (!edits.empty()) marks::may_stall(yield, "ring.copies_admitted");
   commit(yield, edits);
   for (std::size_t i = 0; i < jobs.size(); ++i) {
     waiting_bytes_ -= bytes_of(jobs[i].entries);
@@ -300,6 +305,11 @@ void LocalKVRepo::install(State state) {
   const hash_ring::Record& old = before.view.record;
   world_.trace.emit(kNewState, record().epoch, state_.view.disks.size(), state_.horizon.fence,
                     state_.horizon.floor);
+  if (before.horizon.fence < state_.horizon.fence) world_.trace.reached(kFenceRaised);
+  if (old.step != record().step && record().step == hash_ring::Step::kSwitched) {
+    world_.trace.reached(kSwitchStored);
+  }
+  if (old.epoch == 0 && !state_.whole) world_.trace.reached(kEmptyDisk);
   const bool has_new_ranges = old.members != record().members || old.next != record().next;
   if (has_new_ranges || old.step != record().step) layout_ = {record(), options_.hash};
   if (has_new_ranges || before.horizon.floor != state_.horizon.floor) {
@@ -353,7 +363,8 @@ std::optional<Bytes> LocalKVRepo::read(Yield& yield, const Bytes& row) {
 }
 
 Page LocalKVRepo::scan(Yield& yield, const Bytes& from, const Bytes& until) {
-  Result<Page> page = storage_.scan(yield, from, until, options_.page_bytes);
+  const std::size_t bytes = marks::unusual("ring.short_page") ? 1 : options_.page_bytes;
+  Result<Page> page = storage_.scan(yield, from, until, bytes);
   if (!page) fail(yield, page.error());
   return std::move(*page);
 }

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "nodes/base/hex.h"
+#include "nodes/base/marks.h"
 
 namespace plumbline::ring {
 namespace {
@@ -142,6 +143,7 @@ void Membership::follow_discovery(Yield& yield) {
 Status Membership::fetch(Yield& yield) {
   next_fetch_ = world_.clock.now() + options_.interval * kIntervalsPerFetch;
   const std::uint64_t known = local_.record().epoch;
+  marks::may_stall(yield, "ring.fetch_record");
   const Result<Record> found = discovery_->get_nodes(yield);
   // Without an answer, the view stays. A node that concluded anything about the members from
   // silence would compute other owners than the rest of the ring.
@@ -186,6 +188,7 @@ Status Membership::propose(Yield& yield, const Record& next) {
   // proposed a different one for this epoch.
   Status stored = discovery_->propose(yield, next);
   if (!stored) return stored;
+  marks::may_stall(yield, "ring.record_accepted");
   adopt(yield, {next});
   for (const NodeId node : next.nodes()) {
     if (node != world_.self) remote_.send_view(node);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "nodes/base/hash.h"
+#include "nodes/base/marks.h"
 #include "nodes/ring/codec.h"
 
 namespace plumbline::ring {
@@ -21,6 +22,7 @@ void Owner::receive(NodeId from, Message request) {
     Message answer = request.kind == Kind::kCompare ? compare(from)
                      : request.kind == Kind::kPull  ? pull(yield, request)
                                                     : get(yield, request);
+    marks::may_stall(yield, "ring.answer_read");
     --open_;
     // Under a later view, the node may have removed what it was asked for.
     if (request.stamp != local_.stamp()) answer = {.kind = answer.kind, .refused = true};

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "nodes/base/hex.h"
+#include "nodes/base/marks.h"
 
 namespace plumbline::ring {
 namespace {
@@ -167,6 +168,7 @@ void Peers::begin_anew(NodeId witness, const hash_ring::Moment& lost) {
   const std::uint64_t disk =
       world_.random.bits(Key("ring.renewed_disk").with(lost.start).with(lost.writes));
   world_.tasks.spawn("ring.renew", [this, disk](Yield& yield) {
+    marks::may_stall(yield, "ring.renew_disk");
     membership_.renew_disk(yield, disk);
     has_forgotten_ = false;
     local_.set_trusted(true);

@@ -71,6 +71,7 @@ Answer Processor::remove(Yield& yield, const Bytes& key) {
 Answer Processor::run(Yield& yield, const Bytes& key, Operation operation) {
   ++counts_.requests;
   const Instant begin = world_.clock.now();
+  const Done done = listener_ ? listener_(key, operation.writes()) : Done();
   bool has_space = true;
   if (open_.size() < options_.requests_max) has_space = coordinate(yield, key, operation);
   // An operation that is still open fails here, or its outcome is unknown if it may be stored.
@@ -81,7 +82,7 @@ Answer Processor::run(Yield& yield, const Bytes& key, Operation operation) {
   } else {
     ++(operation.writes() ? counts_.writes : value ? counts_.hits : counts_.misses);
     counts_.bytes += value ? value->size() : 0;
-    if (done_) done_(key, operation.copy());
+    if (done) done(operation.copy());
   }
   counts_.time = counts_.time + (world_.clock.now() - begin);
   return {operation.outcome(), operation.copy(), !has_space};

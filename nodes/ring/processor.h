@@ -32,9 +32,11 @@ class Processor {
   Answer add_or_update(Yield& yield, const Bytes& key, Bytes value);
   Answer remove(Yield& yield, const Bytes& key);
   const Counts& metrics() const { return counts_; }
-  // `listener` is called with the result of each read and write that is done.
-  using Listener = std::function<void(const Bytes& key, const quorum::Copy&)>;
-  void on_done(Listener listener) { done_ = std::move(listener); }
+  // `listener` is called when a read or write begins. The function that it returns gets the copy
+  // that was read or written, if the operation succeeds.
+  using Done = std::function<void(const quorum::Copy&)>;
+  using Listener = std::function<Done(const Bytes& key, bool writes)>;
+  void on_begin(Listener listener) { listener_ = std::move(listener); }
 
   // See quorum::Horizon.
   void receive_mark(std::int64_t mark) { clock_.advance_to(mark); }
@@ -54,7 +56,7 @@ class Processor {
   // For each open operation, by its call: set when its phase or the view has changed.
   std::map<std::uint64_t, fiber::Event> open_;
   Counts counts_;
-  Listener done_;
+  Listener listener_;
 };
 
 }  // namespace plumbline::ring

@@ -10,11 +10,14 @@
 #include <utility>
 
 #include "nodes/base/hash.h"
+#include "nodes/base/marks.h"
 #include "nodes/ring/codec.h"
 
 namespace plumbline::ring {
 namespace {
 
+const trace::Probe kPageOfRefill{"ring.page_of_refill", trace::Probe::Need::kOptional};
+const trace::Probe kPageOfChange{"ring.page_of_change", trace::Probe::Need::kOptional};
 const trace::Probe kCopyFetched{"ring.copy_repaired", trace::Probe::Need::kOptional};
 
 // Writes on their way make digests differ for a moment. Another look is cheaper than a scan.
@@ -70,12 +73,15 @@ bool Puller::pull_rows(Yield& yield, NodeId source, Bytes from, const Bytes& unt
     const Page own = local_.scan(yield, from, until);
     Message request{.kind = Message::Kind::kPull, .from = from, .until = own.until};
     for (const Row& row : own.rows) request.digests.push_back(hash_bytes(*row.value));
+    marks::may_stall(yield, "ring.pull_page");
     std::optional<Message> page = ask(yield, source, request);
     if (!page || page->until <= from) return false;
     // The source's page may end before the own one. The next request continues from there.
     from = page->until;
     if (page->entries.empty()) continue;
     world_.trace.reached(kCopyFetched);
+    if (!local_.state().whole) world_.trace.reached(kPageOfRefill);
+    if (local_.record().step == hash_ring::Step::kCopying) world_.trace.reached(kPageOfChange);
     fetched_ += page->entries.size();
     stored_.wait(yield);
     stored_.clear();

@@ -1,10 +1,29 @@
 #include "nodes/ring/remote_repo.h"
 
+#include <string_view>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/ring/codec.h"
 
 namespace plumbline::ring {
+namespace {
+
+// In the order of Message::Kind, which begins with 1.
+constexpr std::string_view kMessageNames[] = {"",
+                                              "ring.view",
+                                              "ring.report",
+                                              "ring.get",
+                                              "ring.get_no_value",
+                                              "ring.write",
+                                              "ring.write_back",
+                                              "ring.compare",
+                                              "ring.pull",
+                                              "ring.copy",
+                                              "ring.stored",
+                                              "ring.page"};
+
+}  // namespace
 
 RemoteKVRepo::Call::Call(RemoteKVRepo& repo, Receiver receiver)
     : repo_(repo), number_(++repo.last_call_), receiver_(std::move(receiver)) {
@@ -75,6 +94,7 @@ void RemoteKVRepo::send(NodeId to, Message message) {
   message.full = local_.is_full();
   Bytes bytes = encode(message);
   counts_.bytes += bytes.size();
+  marks::name_message(kMessageNames[static_cast<std::size_t>(message.kind)]);
   carrier_.send(to, {"ring", message.call, static_cast<std::uint64_t>(message.kind)},
                 std::move(bytes));
 }

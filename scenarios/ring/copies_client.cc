@@ -21,7 +21,8 @@ constexpr std::int64_t kTtlsUntilRemoved = 10;
 
 // When the faults are over, lists the copies on all nodes until they agree or the time is up, and
 // records the last lists for the checker of convergence. It does not end while the ring is
-// changing, a member is not whole, or tombstones are overdue.
+// changing, a member is not whole, or tombstones are overdue. Nodes on which a fault stays are
+// left out, and keep the tombstones of the others from being removed.
 class CopiesClient final : public ClientLoop {
  public:
   explicit CopiesClient(ClientContext context) : ClientLoop(context) {}
@@ -46,6 +47,7 @@ class CopiesClient final : public ClientLoop {
     const Scenario& scenario = context_.scenario;
     const Instant last = world.clock.now() + milliseconds(scenario.quiet_ms) - kLastLookBeforeEnd;
     const bool ttl_is_short =
+        outside_.empty() &&
         scenario.option("tombstone_ttl_ms") * kTtlsUntilRemoved <= scenario.quiet_ms;
     for (Duration pause = kFirstLook;; pause = kLookAgain) {
       world.tasks.sleep_until(yield, world.clock.now() + pause);
@@ -63,24 +65,32 @@ class CopiesClient final : public ClientLoop {
     has_tombstones_ = false;
     std::map<NodeId, RingStatus> answers;
     for (const Server& server : ring_servers(context_.scenario, context_.servers)) {
+      if (outside_.contains(server.node)) continue;
+      const http1::Headers headers = ring_headers(context_.scenario);
       http1::Client client(context_.world, server.address);
-      const auto status = ask_ring_status(yield, context_.world, client);
+      const auto status = ask_ring_status(yield, context_.world, client, headers);
       if (!status) continue;
-      const http1::Reply list = client.call(yield, {.method = "GET", .path = "/copies"},
-                                            context_.world.clock.now() + seconds(1));
+      const http1::Reply list =
+          client.call(yield, {.method = "GET", .path = "/copies", .headers = headers},
+                      context_.world.clock.now() + seconds(1));
       if (!status->stable || !status->whole || list.status != 200) return false;
       answers[server.node] = *status;
-      add_copies(server.node, list.body);
+      const std::uint64_t pairs = add_copies(server.node, list.body);
+      // All owners might leave the same copy out of their lists.
+      if (context_.scenario.option("audit") != 0 && status->pairs != pairs) return false;
     }
     for (const auto& [node, status] : answers) {
       for (const auto& [member, state] : status.members) {
+        if (outside_.contains(member)) continue;
         if (!answers.contains(member) || answers.at(member).epoch != status.epoch) return false;
       }
     }
     return !answers.empty();
   }
 
-  void add_copies(NodeId node, BytesView lines) {
+  // Returns how many of the lines are no tombstones.
+  std::uint64_t add_copies(NodeId node, BytesView lines) {
+    std::uint64_t pairs = 0;
     for (std::size_t end = 0; (end = lines.find('\n')) != BytesView::npos;
          lines.remove_prefix(end + 1)) {
       const auto copy = parse_json_text(std::string(lines.substr(0, end)));
@@ -89,9 +99,12 @@ class CopiesClient final : public ClientLoop {
       copies.owners.clear();
       for (const auto& owner : copy["owners"])
         copies.owners.emplace_back(owner.get<std::uint32_t>());
+      std::erase_if(copies.owners, [&](NodeId owner) { return outside_.contains(owner); });
       copies.contents[node] = copy.value("digest", "");
       has_tombstones_ = has_tombstones_ || copy.value("deleted", false);
+      pairs += copy.value("deleted", false) ? 0 : 1;
     }
+    return pairs;
   }
 
   void record(const std::string& key, const Copies& copies) {
@@ -107,6 +120,7 @@ class CopiesClient final : public ClientLoop {
                                List(1, List{"copies", owners, contents}));
   }
 
+  const std::set<NodeId> outside_ = nodes_with_staying_faults(context_.scenario);
   std::map<std::string, Copies> keys_;
   bool has_tombstones_ = false;
 };

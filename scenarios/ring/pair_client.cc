@@ -56,11 +56,13 @@ class RingClient : public ClientLoop {
     const std::string key = pick_key(n);
     server_ = context_.random.below(key_for("workload.server", n), servers_.size());
     const auto reads = static_cast<std::uint64_t>(context_.slot.spec.read_ppm);
-    if (context_.random.chance(key_for("workload.kind", n), reads)) return read_back(yield, key);
+    if (context_.random.chance(key_for("workload.kind", n), reads)) return read(yield, key);
     change(yield, key, n);
   }
 
-  void read_back(Yield& yield, const std::string& key) override {
+  void read_back(Yield& yield, const std::string& key) override { read(yield, key); }
+
+  void read(Yield& yield, const std::string& key) {
     const std::size_t index = context_.recorder.invoked(context_.slot.id, Function::kRead, key, {});
     const http1::Reply reply =
         ask(yield, {.method = "GET", .path = reads_at_ + http1::encode_percent(key)});
@@ -73,7 +75,8 @@ class RingClient : public ClientLoop {
   }
 
   // Asks one node after the other until one may have received it and done something.
-  http1::Reply ask(Yield& yield, const http1::Request& request) {
+  http1::Reply ask(Yield& yield, http1::Request request) {
+    request.headers = ring_headers(context_.scenario);
     const WorkloadSpec& spec = context_.slot.spec;
     const Retry retry{.server = server_,
                       .servers = servers_.size(),
@@ -115,7 +118,7 @@ class RingClient : public ClientLoop {
 
 // Each key is a linearizable register, with unique values. A delete is recorded as a write of no
 // value.
-class PairClient final : public RingClient {
+class PairClient : public RingClient {
  public:
   PairClient(ClientContext context, const char* reads_at) : RingClient(context, reads_at) {}
 
@@ -145,6 +148,16 @@ class PairClient final : public RingClient {
   }
 };
 
+// A read repairs its key. Without the last reads, the comparison of the copies shows what hints
+// and repair have achieved alone.
+class BulkClient final : public PairClient {
+ public:
+  explicit BulkClient(ClientContext context) : PairClient(context, "/kv/") {}
+
+ private:
+  void read_back(Yield& /*yield*/, const std::string& /*key*/) override {}
+};
+
 // Needs the option "counter". A later write of the client's total includes an unknown one.
 class RingCounterClient final : public RingClient {
  public:
@@ -166,6 +179,10 @@ class RingCounterClient final : public RingClient {
 
 std::unique_ptr<Node> make_pair_client(ClientContext context) {
   return std::make_unique<PairClient>(context, "/kv/");
+}
+
+std::unique_ptr<Node> make_bulk_client(ClientContext context) {
+  return std::make_unique<BulkClient>(context);
 }
 
 std::unique_ptr<Node> make_one_copy_client(ClientContext context) {

@@ -6,6 +6,7 @@
 
 #include "scenarios/ring/node_status.h"
 #include "scenarios/ring/ring_operator.h"
+#include "scenarios/ring/ring_system.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -52,7 +53,9 @@ std::optional<std::string> find_misplaced_key(const ring::Node& node) {
 }  // namespace
 
 RingCluster::RingCluster(const System& system, const Scenario& scenario, sim::Options options)
-    : SimCluster(system, scenario, std::move(options)) {
+    : SimCluster(system, scenario, std::move(options)),
+      audit_(*this,
+             [this](const char* property, std::string text) { fail(property, std::move(text)); }) {
   const auto changes = [&](const Fault& fault) { return changes_ring(fault.kind, scenario); };
   if (std::none_of(scenario.faults.begin(), scenario.faults.end(), changes)) return;
   simulation().add_node(kRingOperator, "operator", [this](World& world) {
@@ -63,12 +66,33 @@ RingCluster::RingCluster(const System& system, const Scenario& scenario, sim::Op
   });
 }
 
+std::unique_ptr<Node> RingCluster::make_node(World& world) {
+  const NodeId node = world.self;
+  worlds_[node] = &world;
+  if (has_memory_storage(node, scenario())) {
+    may_refill_.insert(node);
+    audit_.expect_loss(node);
+  }
+  const bool is_audited = scenario().option("audit") != 0 && simulation().has_own_disk(node);
+  return make_ring_node({world, scenario(), servers()}, is_audited ? &audit_ : nullptr);
+}
+
+void RingCluster::wind_down(NodeId node, UniqueFunction<void()> done) {
+  auto* const running = dynamic_cast<ring::Node*>(simulation().node(node));
+  if (scenario().option("deregisters") == 0 || running == nullptr) return done();
+  worlds_.at(node)->tasks.spawn("stop", [running, done = std::move(done)](Yield& yield) mutable {
+    if (running->local().stamp() != 0) running->deregister(yield);
+    done();
+  });
+}
+
 bool RingCluster::can(FaultKind kind) const {
   return SimCluster::can(kind) || kind == FaultKind::kSiblingDisk || changes_ring(kind, scenario());
 }
 
 void RingCluster::wipe(NodeId node) {
   empty_disk(node);
+  audit_.expect_loss(node);
   may_refill_.insert(node);
   if (operator_ != nullptr) operator_->note_wiped(node);
 }
@@ -97,6 +121,7 @@ bool RingCluster::can_afford(FaultKind kind, NodeId node) const {
 
 void RingCluster::disk_changed(NodeId node, FaultKind kind, bool /*undone*/) {
   if (kind == FaultKind::kSiblingDisk) return;
+  if (kind != FaultKind::kMissingFile) audit_.expect_loss(node);
   may_refill_.insert(node);
   if (operator_ != nullptr) operator_->note_wiped(node);
 }
@@ -108,7 +133,7 @@ sim::DiskState RingCluster::sibling_disk(NodeId node, std::uint64_t seed) {
   for (const NodeId one : nodes()) {
     other.add_node(one, name_of(one), [&](World& world) {
       if (world.self == node) own_world = &world;
-      return make_node(world);
+      return SimCluster::make_node(world);
     });
   }
   for (const NodeId one : nodes()) {
@@ -137,7 +162,30 @@ void RingCluster::check_health(NodeId node, const ring::LocalKVRepo& local) {
   }
 }
 
+void RingCluster::check_replacement(const ring::Node& joining) {
+  const ring::Options& options = joining.options();
+  const hash_ring::Record& record = joining.local().record();
+  const auto before = records_.find(record.epoch - 1);
+  if (before == records_.end() || find_member(before->second.wanted, options.self.node)) return;
+  if (find_member(record.wanted, options.self.node) &&
+      find_member(record.wanted, options.replaces)) {
+    fail("changes-in-steps",
+         options.self.name + " joins, but does not replace " + name_of(options.replaces));
+  }
+}
+
+std::optional<NodeId> RingCluster::find_stuck_hints(const std::set<NodeId>& outside) const {
+  if (!outside.empty() || scenario().option("audit") == 0) return std::nullopt;
+  for (const NodeId node : nodes()) {
+    const ring::Node* const running = ring_node(node);
+    if (running == nullptr || running->metrics().hint_bytes == 0) continue;
+    if (running->local().record().nodes().contains(node)) return node;
+  }
+  return std::nullopt;
+}
+
 void RingCluster::fail(const char* property, std::string sentence) {
+  if (violation_) return;
   violation_ = Violation{.property = property,
                          .sentence = std::move(sentence),
                          .at = now(),
@@ -165,6 +213,7 @@ void RingCluster::after_event(NodeId node) {
   hash_ring::Record& first = records_.try_emplace(record.epoch, record).first->second;
   // A node may lose its disk with an identity that it has drawn and not yet sent.
   first.identity = record.identity;
+  check_replacement(*running);
   const std::optional<std::string> wrong =
       first == record ? find_misplaced_key(*running) : "has another record than other nodes";
   if (!wrong) return;
@@ -198,11 +247,13 @@ std::set<NodeId> RingCluster::with_spares(std::set<NodeId> outside) const {
 }
 
 bool RingCluster::has_recovered(const std::set<NodeId>& outside) const {
-  return SimCluster::has_recovered(with_spares(outside));
+  return SimCluster::has_recovered(with_spares(outside)) && !find_stuck_hints(outside);
 }
 
 std::string RingCluster::not_recovered(const std::set<NodeId>& outside) const {
-  return SimCluster::not_recovered(with_spares(outside));
+  const std::optional<NodeId> stuck = find_stuck_hints(outside);
+  return SimCluster::not_recovered(with_spares(outside)) +
+         (stuck ? "; " + name_of(*stuck) + " still has hints" : "");
 }
 
 }  // namespace plumbline::scenarios

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "nodes/ring/node.h"
+#include "scenarios/ring/ring_audit.h"
 #include "scenarios/run/sim_cluster.h"
 #include "scenarios/system/group_observer.h"
 
@@ -31,16 +32,23 @@ class RingCluster final : public SimCluster {
   std::string not_recovered(const std::set<NodeId>& outside) const override;
 
  private:
+  std::unique_ptr<Node> make_node(World& world) override;
+  void wind_down(NodeId node, UniqueFunction<void()> done) override;
   bool may_start(NodeId node) const override;
   bool can_afford(FaultKind kind, NodeId node) const override;
   void disk_changed(NodeId node, FaultKind kind, bool undone) override;
   sim::DiskState sibling_disk(NodeId node, std::uint64_t seed) override;
   void check_health(NodeId node, const ring::LocalKVRepo& local);
+  void check_replacement(const ring::Node& joining);
+  // A member that keeps hints although it reaches all their owners.
+  std::optional<NodeId> find_stuck_hints(const std::set<NodeId>& outside) const;
   void fail(const char* property, std::string sentence);
   std::set<NodeId> with_spares(std::set<NodeId> outside) const;
   // Null for any other node, and for one that is down.
   const ring::Node* ring_node(NodeId node) const;
 
+  RingAudit audit_;
+  std::map<NodeId, World*> worlds_;  // valid while the node is up
   GroupObserver* operator_ = nullptr;
   std::set<NodeId> were_whole_;
   std::set<NodeId> may_refill_;  // an operator has taken data from their disks

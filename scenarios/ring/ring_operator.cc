@@ -120,8 +120,9 @@ class RingOperator final : public GroupObserver {
          pause = kLookEvery) {
       world_.tasks.sleep_until(yield, world_.clock.now() + pause);
       const std::uint64_t disk = watched.disk;
-      const auto status =
-          watched.in_service ? ask_ring_status(yield, world_, client) : std::nullopt;
+      const auto status = watched.in_service
+                              ? ask_ring_status(yield, world_, client, ring_headers(*scenario_))
+                              : std::nullopt;
       if (!status || disk != watched.disk) continue;
       watched.status = *status;
       if (status->whole) refilling_.erase(server.node);
@@ -138,7 +139,8 @@ class RingOperator final : public GroupObserver {
       if (staying <= kMembersMin || state_of(node).empty() || state_of(node) == "leaving") continue;
       const http1::Request request{.method = "DELETE",
                                    .path = "/members/" + std::to_string(node.value),
-                                   .query = "epoch=" + std::to_string(newest_.epoch)};
+                                   .query = "epoch=" + std::to_string(newest_.epoch),
+                                   .headers = ring_headers(*scenario_)};
       client.call(yield, request, world_.clock.now() + seconds(1));
       return;
     }

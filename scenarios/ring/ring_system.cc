@@ -11,17 +11,18 @@
 #include "nodes/world/address.h"
 #include "nodes/world/log.h"
 #include "scenarios/ring/node_status.h"
+#include "scenarios/ring/ring_audit.h"
 #include "scenarios/ring/ring_cluster.h"
+#include "scenarios/ring/ring_contract.h"
 #include "scenarios/ring/ring_operator.h"
 #include "scenarios/ring/workloads.h"
 
 namespace plumbline::scenarios {
 namespace {
 
-// Flushes, compactions, reads from tables and repairs of several pages occur in short runs too.
+// Flushes, compactions and reads from tables occur in short runs too.
 constexpr storage::EngineOptions kSmallEngine{
     .flush_bytes = 8 << 10, .cache_bytes = 16 << 10, .table_bytes = 4 << 10};
-constexpr std::size_t kSmallPage = 600;
 
 std::unique_ptr<Node> make_discovery_node(const NodeContext& context) {
   replica::ReplicaOptions options;
@@ -66,32 +67,21 @@ ring::Options ring_options(const NodeContext& context) {
   options.points = option("points");
   if (option("coarse_hash") != 0) options.hash = coarse_position;
   if (option("counter") != 0) options.merger = std::make_shared<quorum::CounterMerger>();
-  options.timeout = seconds(3);
+  options.timeout = milliseconds(option("timeout_ms"));
   options.tombstone_ttl = milliseconds(option("tombstone_ttl_ms"));
   options.interval = milliseconds(option("interval_ms"));
-  options.page_bytes = kSmallPage;
-  options.hint_bytes_max = option("hints") * (16U << 10);
+  options.page_bytes = option("page_bytes");
+  options.requests_max = std::size_t{1} << option("requests_log2");
+  options.waiting_bytes_max = std::size_t{1} << option("waiting_bytes_log2");
+  options.hint_bytes_max = std::uint64_t{option("hints")} * option("hint_bytes");
   const bool is_founder = context.world.self.value <= context.scenario.cluster.nodes.low;
   if (is_founder && context.world.incarnation.value <= option("old_starts")) options.protocol = 1;
-  return options;
-}
-
-std::unique_ptr<Node> make_ring_node(NodeContext context) {
-  World& world = context.world;
-  std::vector<Address> discovery;
-  for (const Server& server : discovery_servers(context.scenario, context.servers)) {
-    if (server.node == world.self) return make_discovery_node(context);
-    discovery.push_back(server.address);
+  const std::int64_t last_founder = context.scenario.cluster.nodes.low;
+  if (option("replaces") != 0 && context.world.self.value == last_founder + 1 &&
+      context.world.incarnation.value == 1) {
+    options.replaces = options.founders.front().node;
   }
-  const bool by_http = context.scenario.option("http") == 2;
-  ring::Parts parts{
-      ring::make_disk_storage(world, kSmallEngine),
-      by_http ? ring::make_http_carrier(world, "")
-              : std::make_unique<ring::MessageCarrier>(world.transport),
-      ring::make_http_controller(world, {.listen = context.address(), .serves_peers = by_http}),
-      discovery.empty() ? nullptr
-                        : ring::make_http_discovery(world, discovery, "ring", kDiscoveryKey)};
-  return std::make_unique<ring::Node>(world, ring_options(context), std::move(parts));
+  return options;
 }
 
 // The settings of the scenario, as flags of plumbd.
@@ -120,6 +110,7 @@ std::vector<std::string> plumbd_ring_arguments(const ProcessContext& process) {
   add(is_discovery ? "--api-key" : "--discovery-api-key", kDiscoveryKey);
   if (is_discovery) return arguments;
   for (const Server& server : discovery) add("--discovery", text_of(server.address));
+  if (scenario.option("api_key") != 0) add("--api-key", ring_api_key(scenario));
   add("--copies", std::to_string(scenario.option("copies")));
   add("--read-quorum", std::to_string(scenario.option("read_quorum")));
   add("--write-quorum", std::to_string(scenario.option("write_quorum")));
@@ -129,25 +120,8 @@ std::vector<std::string> plumbd_ring_arguments(const ProcessContext& process) {
   return arguments;
 }
 
-}  // namespace
-
-System ring_system() {
-  System ring{.name = "ring", .make_node = make_ring_node, .has_identity = true};
-  // The words are those of ring::Message::Kind, which begins with 1.
-  ring.labels["ring"] =
-      "{b:|view|report|get|get-no-value|write|write-back|compare|pull|copy|stored|page}, call {a}";
-  ring.workloads = {
-      {"pairs", "reads, writes and deletes of unique values on a few keys, each at any node",
-       make_pair_client},
-      {"one-copy", "the same, but a read returns the copy of one node: a control",
-       make_one_copy_client},
-      {"counter", "each client raises its part of a counter, and reads the sum",
-       make_ring_counter_client},
-      {"copies", "one client that compares the copies of all nodes after the last fault",
-       make_copies_client},
-      {"unauthorised", "calls the routes and methods of the discovery without its key",
-       make_unauthorised_discovery_client}};
-  ring.options = {
+std::vector<Option> options_of_ring() {
+  return {
       {"copies", "nodes that keep each key", 3, {1, 9}},
       {"read_quorum", "copies that a read or write asks for", 2, {1, 9}},
       {"write_quorum", "copies that a write makes before it is confirmed", 2, {1, 9}},
@@ -175,7 +149,75 @@ System ring_system() {
       {"http",
        "in the simulator, 1: nodes register for pushes; 2: they also talk by HTTP",
        0,
-       {0, 2}}};
+       {0, 2}},
+      {"api_key", "1: the nodes of the ring demand an API key", 0},
+      {"timeout_ms", "in the simulator, how long a request waits for a quorum", 3'000, {1, 60'000}},
+      {"page_bytes", "in the simulator, the size of a page of copies", 600, {1, 1 << 20}},
+      {"hint_bytes", "in the simulator, the limit of a node's hints", 16 << 10, {0, 1 << 26}},
+      {"requests_log2", "in the simulator, a node allows 2^N open requests", 12, {0, 12}},
+      {"waiting_bytes_log2", "in the simulator, 2^N bytes may wait for a disk", 26, {0, 26}},
+      {"memory_node", "in the simulator, 1: the last founder has memory storage", 0},
+      {"replaces", "in the simulator, 1: the first spare replaces the first founder", 0},
+      {"deregisters", "in the simulator, 1: a node that is asked to stop deregisters", 0},
+      {"audit", "in the simulator, 1: invariants check each write to a disk and each message", 0},
+      {"contract", "1: seeds keep only the quorums and faults that a ring survives", 0}};
+}
+
+}  // namespace
+
+bool has_memory_storage(NodeId node, const Scenario& scenario) {
+  return scenario.option("memory_node") != 0 && node.value == scenario.cluster.nodes.low;
+}
+
+std::unique_ptr<Node> make_ring_node(NodeContext context, RingAudit* audit) {
+  World& world = context.world;
+  std::vector<Address> discovery;
+  for (const Server& server : discovery_servers(context.scenario, context.servers)) {
+    if (server.node == world.self) return make_discovery_node(context);
+    discovery.push_back(server.address);
+  }
+  const bool by_http = context.scenario.option("http") == 2;
+  const std::string key = ring_api_key(context.scenario);
+  ring::Parts parts{
+      has_memory_storage(world.self, context.scenario)
+          ? ring::make_memory_storage()
+          : ring::make_disk_storage(world, kSmallEngine),
+      by_http ? ring::make_http_carrier(world, key)
+              : std::make_unique<ring::MessageCarrier>(world.transport),
+      ring::make_http_controller(
+          world, {.listen = context.address(), .api_key = key, .serves_peers = by_http}),
+      discovery.empty() ? nullptr
+                        : ring::make_http_discovery(world, discovery, "ring", kDiscoveryKey)};
+  if (audit != nullptr) return audit->make_node(world, ring_options(context), std::move(parts));
+  return std::make_unique<ring::Node>(world, ring_options(context), std::move(parts));
+}
+
+System ring_system() {
+  System ring{.name = "ring",
+              .make_node = [](NodeContext context) { return make_ring_node(context, nullptr); },
+              .has_identity = true};
+  // The words are those of ring::Message::Kind, which begins with 1.
+  ring.labels["ring"] =
+      "{b:|view|report|get|get-no-value|write|write-back|compare|pull|copy|stored|page}, call {a}";
+  ring.workloads = {
+      {"pairs", "reads, writes and deletes of unique values on a few keys, each at any node",
+       make_pair_client},
+      {"bulk", "the same for many keys, which it does not read again in the end", make_bulk_client},
+      {"routes", "all routes of a node, valid and invalid; in the end each member must serve",
+       make_routes_client},
+      {"registry", "in the simulator, registers processes and records at the discovery",
+       make_registry_client},
+      {"one-copy", "the same, but a read returns the copy of one node: a control",
+       make_one_copy_client},
+      {"counter", "each client raises its part of a counter, and reads the sum",
+       make_ring_counter_client},
+      {"merges", "each client writes parts of its own counter, and deletes it", make_merges_client},
+      {"copies", "one client that compares the copies of all nodes after the last fault",
+       make_copies_client},
+      {"unauthorised", "calls the routes and methods of the discovery without its key",
+       make_unauthorised_discovery_client}};
+  ring.options = options_of_ring();
+  ring.keep_contract = keep_ring_contract;
   ring.program = {
       .name = "plumbd", .arguments = plumbd_ring_arguments, .make_observer = make_ring_operator};
   ring.make_cluster = [](const System& self, const Scenario& scenario, sim::Options options) {

@@ -7,6 +7,7 @@
 #include "scenarios/model/engine.h"
 #include "scenarios/model/ring_model.h"
 #include "scenarios/ring/ring_system.h"
+#include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
 
 namespace plumbline::scenarios {
@@ -58,6 +59,30 @@ TEST(RingSuite, MembersChangeDuringFaults) {
 TEST(RingSuite, MistakesOfAnOperatorLoseNothing) {
   for (const char* name : {"old-copy", "old-copy-kept", "wrong-disks", "upgrade"})
     expect_to_pass(std::string("ring-mistakes/ring-") + name);
+}
+
+TEST(RingSuite, AllSettingsAndFaultsTogetherLoseNothing) { expect_to_pass("everything/ring"); }
+
+TEST(RingSuite, DrawsOfEverythingKeepTheContract) {
+  const Systems systems("plumbline", {ring_system()});
+  Scenario scenario = *load_scenario("../../../scenarios/suites/everything/ring.json");
+  ASSERT_TRUE(systems.complete(scenario, "everything").ok());
+  std::set<FaultKind> kinds;
+  for (std::uint64_t seed = 0; seed < 500; ++seed) {
+    const Scenario drawn = draw_request(systems, scenario, seed).scenario;
+    EXPECT_EQ(problem_of(drawn), "") << seed;
+    EXPECT_EQ(drawn.option("read_quorum") + drawn.option("write_quorum"),
+              drawn.option("copies") + 1);
+    std::set<std::uint32_t> damaged;
+    for (const Fault& fault : drawn.faults) {
+      kinds.insert(fault.kind);
+      if (may_cost_the_node(fault.kind)) damaged.insert(fault.nodes.begin(), fault.nodes.end());
+    }
+    EXPECT_LE(damaged.size(), 1U) << seed;
+    EXPECT_FALSE(damaged.contains(1)) << "the discovery of seed " << seed;
+  }
+  for (const FaultKind kind : scenario.swarm->kinds)
+    EXPECT_TRUE(kinds.contains(kind)) << name_of(kind);
 }
 
 TEST(RingSuite, ReadsOfOneCopyAreNotLinearizable) {

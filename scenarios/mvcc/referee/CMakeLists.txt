@@ -1,0 +1,2 @@
+plumbline_room(scenarios_mvcc_referee
+  DEPS scenarios_client nodes_etcd network_etcd_lock network_etcd_election)

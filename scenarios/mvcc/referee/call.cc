@@ -16,7 +16,7 @@ bool is_about_state(const http2::GrpcStatus& status) {
        {"lease not found", "key not found", "member not found", "has been compacted",
         "future revision", "auth management", "role name is empty", "permission not given",
         "user ID or password", "session is expired", "election: not leader",
-        "election: no leader"}) {
+        "election: no leader", "member URLs are invalid"}) {
     if (text.ends_with(end)) return true;
   }
   return false;

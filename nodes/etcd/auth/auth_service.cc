@@ -16,6 +16,8 @@ using access::Denial;
 using http2::GrpcCode;
 using http2::GrpcStatus;
 
+const trace::Probe kAccountsChanged{"auth.accounts_changed", trace::Probe::Need::kOptional};
+
 const GrpcStatus kNoAuthMessage{GrpcCode::kInternal, "the request is no message of its method"};
 
 bool wants_password(const pb::AuthUserAddRequest& request) {
@@ -60,6 +62,7 @@ GrpcStatus AuthService::answer(Yield& yield, http2::ServerCall& call, AccountMet
   const Executor::Answer answer = executor_.answer(
       yield, {Method::kAccounts, account_request(method, *message), origin_in(call.metadata())},
       call.deadline());
+  if (answer.status.ok() && method < AccountMethod::kStatus) world_.trace.reached(kAccountsChanged);
   if (answer.status.ok()) call.write(yield, header_at(group_, answer.revision) + answer.response);
   return answer.status;
 }

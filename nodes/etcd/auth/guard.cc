@@ -12,6 +12,7 @@
 
 #include "network/http2/local_client.h"
 #include "nodes/base/base64.h"
+#include "nodes/base/marks.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/base/utf8.h"
 #include "nodes/etcd/response.h"
@@ -25,6 +26,8 @@ namespace {
 using access::Denial;
 using http2::GrpcCode;
 using http2::GrpcStatus;
+
+const trace::Probe kCallerUnknown{"auth.caller_unknown", trace::Probe::Need::kOptional};
 
 constexpr char kTokenName[] = "token";
 constexpr Duration kHashWaitsForLeader = seconds(1);
@@ -170,6 +173,7 @@ GrpcStatus Guard::identify(Yield& yield, const std::string& token, const std::st
                            Instant deadline, Identity& identity) {
   identity = identify(token, certified);
   if (!identity.denied && (token.empty() || !identity.caller.user.empty())) return {};
+  world_.trace.reached(kCallerUnknown);
   const replica::Reply reply = executor_.catch_up(yield, deadline);
   if (reply.how != replica::Ended::kDone) return failure_to_begin(reply);
   identity = identify(token, certified);
@@ -238,6 +242,7 @@ GrpcStatus Guard::admit(Yield& yield, http2::ServerCall& call) {
   if (accounts().enabled() && call.method().starts_with("/v3")) {
     call.set_metadata(kTokenName, tokens_.issue_for_self(accounts().state().key, origin.caller));
   }
+  if (accounts().enabled()) marks::may_stall(yield, "auth.admitted");
   return status;
 }
 

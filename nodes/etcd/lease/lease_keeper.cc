@@ -11,12 +11,17 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/etcd/lease/lease_requests.h"
 #include "nodes/fiber/sync.h"
 #include "nodes/replica/attempts.h"
 
 namespace plumbline::etcd {
 namespace {
+
+const trace::Probe kLeasesExpire{"lease.expiry_proposed", trace::Probe::Need::kOptional};
+const trace::Probe kCheckpointProposed{"lease.checkpoint_proposed", trace::Probe::Need::kOptional};
+const trace::Probe kWaitsForEntry{"lease.answer_waits_for_entry", trace::Probe::Need::kOptional};
 
 // Leases that expire within this time are revoked together.
 constexpr Duration kRevokeEvery = milliseconds(500);
@@ -104,6 +109,7 @@ void LeaseKeeper::revoke_expired(Yield& yield) {
       continue;
     }
     std::erase_if(revocation->leases, [this](LeaseId lease) { return may_be_replaced(lease); });
+    world_.trace.reached(kLeasesExpire);
     // The executor would forward the command to a new leader, which may have renewed the leases.
     propose_in_this_term(yield, world_, group_, Blob(revoke_command(revocation->leases)));
     live_.leases.revocation_ended(world_.clock.now());
@@ -129,6 +135,7 @@ bool LeaseKeeper::may_be_replaced(LeaseId lease) const {
 // The log shows what has become of them.
 void LeaseKeeper::propose(const std::vector<lease::Checkpoint>& checkpoints) {
   if (checkpoints.empty()) return;
+  world_.trace.reached(kCheckpointProposed);
   group_.propose(Blob(checkpoint_command(checkpoints)), [](const replica::Reply&) {});
 }
 
@@ -148,6 +155,7 @@ LeaseKeeper::Standings LeaseKeeper::ask(Yield& yield, std::span<const LeaseId> l
     for (const LeaseId lease : leases) live_.leases.keep_alive(*since, term, lease);
   }
   const replica::Reply confirmed = confirm(yield, deadline);
+  marks::may_stall(yield, "lease.leader_confirmed");
   const Instant until = std::min(deadline, world_.clock.now() + kWaitForEntries);
   while (confirmed.how == replica::Ended::kDone && follow_log() && executor_.term() == term) {
     std::vector<lease::Checkpoint> withdrawals;
@@ -157,6 +165,7 @@ LeaseKeeper::Standings LeaseKeeper::ask(Yield& yield, std::span<const LeaseId> l
     propose(withdrawals);
     const auto is_decided = [](const auto& standing) { return standing.has_value(); };
     if (std::ranges::all_of(standings, is_decided) || world_.clock.now() >= until) break;
+    world_.trace.reached(kWaitsForEntry);
     world_.tasks.sleep_until(yield, world_.clock.now() + kJudgeAgainEvery);
   }
   if (world_.clock.now() < *since + kWaitForEntries) {

@@ -10,6 +10,7 @@
 
 #include "network/etcd/forward.pb.h"
 #include "network/etcd/messages.pb.h"
+#include "nodes/base/marks.h"
 #include "nodes/etcd/auth/guard.h"
 #include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/response.h"
@@ -212,6 +213,7 @@ GrpcStatus LeaseService::look_up(Yield& yield, http2::ServerCall& call) {
   const Answer answer = ask(yield, {LeaseId(request.id())}, false);
   if (answer.reply.how != replica::Ended::kDone) return failure_of(answer.reply);
   const Standing standing = *answer.standings[0];
+  marks::may_stall(yield, "lease.time_looked_up");
   const replica::Reply known =
       executor_.read(yield, encode({Method::kLeaseTimeToLive, *message}), false, call.deadline());
   if (known.how != replica::Ended::kDone) return failure_of(known);

@@ -3,6 +3,8 @@
 #include <optional>
 #include <utility>
 
+#include "nodes/base/marks.h"
+
 namespace plumbline::locks {
 namespace {
 
@@ -32,6 +34,7 @@ Caller::Caller(World& world, http2::LocalClient& server, const http2::ServerCall
 }
 
 http2::Reply Caller::call(Yield& yield, const std::string& method, Bytes request) {
+  marks::may_stall(yield, "lock.before_call");
   return server_.call(yield, "/etcdserverpb." + method, std::move(request), options_);
 }
 
@@ -40,6 +43,7 @@ void Caller::watch(Yield& yield, const std::vector<KeyRange>& ranges, std::int64
   http2::CallOptions options = options_;
   // Otherwise a member that is cut off would let its clients wait for ever.
   options.metadata.emplace_back("hasleader", "true");
+  marks::may_stall(yield, "lock.before_watch");
   const auto watch = server_.begin(yield, "/etcdserverpb.Watch/Watch", options);
   if (has_left()) return;
   cancel_on_leaving(watch);

@@ -6,6 +6,7 @@ set(cold_targets
   plumbline plumbd plumbctl plumbline_reports checker_explain checker_verdict
   scenarios_cli scenarios_explore scenarios_nemesis scenarios_run scenarios_spec scenarios_system
   scenarios_testbed scenarios_map scenarios_mvcc scenarios_controller scenarios_ring
+  scenarios_mvcc_referee
   real_command_line real_console real_harness real_process nodes_discovery nodes_salvage
   network_etcd_admin network_etcd_auth network_etcd_cluster network_etcd_election network_etcd_lock)
 

@@ -91,7 +91,8 @@ class AccountsClient final : public RefereedLoop {
       case 1: return new_user();
       case 2: return named("UserDelete", user_);
       case 3:
-      case 4: return {"Auth/UserChangePassword", with_password<pb::AuthUserChangePasswordRequest>()};
+      case 4:
+        return {"Auth/UserChangePassword", with_password<pb::AuthUserChangePasswordRequest>()};
       case 5: return named(one_in(3) ? "AuthDisable" : "AuthEnable");
       case 6:
       case 7:

@@ -5,8 +5,10 @@
 #include <utility>
 
 #include "network/etcd/admin.pb.h"
+#include "network/etcd/auth.pb.h"
 #include "nodes/etcd/maintenance/backup.h"
 #include "nodes/etcd/node.h"
+#include "scenarios/mvcc/judged_calls.h"
 #include "scenarios/mvcc/store_client.h"
 
 namespace plumbline::scenarios {
@@ -20,7 +22,8 @@ class SnapshotClient final : public BackupLoop {
       : BackupLoop(context),
         store_(context.world, {.servers = context.servers,
                                .timeout = milliseconds(context.slot.spec.timeout_ms),
-                               .attempt = milliseconds(context.slot.spec.attempt_ms.low)}) {}
+                               .attempt = milliseconds(context.slot.spec.attempt_ms.low),
+                               .recorder = &context.recorder}) {}
 
  private:
   checker::Outcome write(Yield& yield, const std::string& key) override {
@@ -35,8 +38,8 @@ class SnapshotClient final : public BackupLoop {
 
   void back_up(Yield& yield, const Server& server, const std::string& name) override {
     http2::Client member(context_.world, server.address);
-    http2::ClientCall call =
-        member.begin(yield, "/etcdserverpb.Maintenance/Snapshot", {.deadline = deadline()});
+    http2::ClientCall call = member.begin(yield, "/etcdserverpb.Maintenance/Snapshot",
+                                          {deadline(), as_root(context_.recorder)});
     Bytes file;
     pb::SnapshotResponse piece;
     while (const std::optional<Bytes> message = call.read(yield)) {
@@ -48,12 +51,26 @@ class SnapshotClient final : public BackupLoop {
   StoreClient store_;
 };
 
+std::string sign_in_as_root(Yield& yield, http2::Client& client) {
+  pb::AuthenticateRequest request;
+  request.set_name("root");
+  request.set_password(kRootPassword);
+  pb::AuthenticateResponse response;
+  response.ParseFromString(
+      client.call(yield, "/etcdserverpb.Auth/Authenticate", request.SerializeAsString()).message);
+  return response.token();
+}
+
 std::optional<BackedUp> read_all_keys(Yield& yield, World& world, const Address& server) {
   pb::RangeRequest all;
   all.set_key(Bytes(1, '\0'));
   all.set_range_end(all.key());
-  const http2::Reply reply =
-      http2::Client(world, server).call(yield, "/etcdserverpb.KV/Range", all.SerializeAsString());
+  http2::Client client(world, server);
+  http2::Reply reply = client.call(yield, "/etcdserverpb.KV/Range", all.SerializeAsString());
+  if (reply.status.message.ends_with("user name is empty")) {
+    client.set_credentials({{"token", sign_in_as_root(yield, client)}});
+    reply = client.call(yield, "/etcdserverpb.KV/Range", all.SerializeAsString());
+  }
   pb::RangeResponse response;
   if (!reply.status.ok() || !response.ParseFromString(reply.message)) return std::nullopt;
   BackedUp found;

@@ -40,11 +40,11 @@ std::unique_ptr<Node> ComparedCluster::make_node(World& world) {
     forge_lease(world);
     is_forged_ = true;
   }
-  return RaftCluster::make_node(world);
+  return RefereedCluster::make_node(world);
 }
 
 void ComparedCluster::after_event(NodeId node) {
-  RaftCluster::after_event(node);
+  RefereedCluster::after_event(node);
   if (!node || node.value > nodes().size() || violation()) return;
   const replica::Replica* const member = replica_of(simulation(), node);
   if (member == nullptr) return;

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "nodes/etcd/maintenance/maintenance_options.h"
+#include "scenarios/mvcc/refereed_cluster.h"
 #include "scenarios/mvcc/retention.h"
-#include "scenarios/raft/raft_cluster.h"
 
 namespace plumbline::scenarios {
 
@@ -23,9 +23,9 @@ etcd::MaintenanceOptions maintenance_of(const Scenario& scenario);
 //  2. After a change, the cluster has not recovered until it has raised CORRUPT.
 //
 // It also follows automatic compactions, and restores the snapshots that clients have saved.
-class ComparedCluster : public RaftCluster {
+class ComparedCluster : public RefereedCluster {
  public:
-  using RaftCluster::RaftCluster;
+  using RefereedCluster::RefereedCluster;
 
   void after_event(NodeId node) override;
   void at_end() override;

@@ -114,13 +114,9 @@ std::unique_ptr<StoreStream> open_judged_stream(Yield& yield, World& world, Reco
   return std::make_unique<JudgedStream>(std::move(call), std::move(stream), is_watch, !token);
 }
 
-std::string root_token(Recorder& recorder) {
-  Referee* const judge = Referee::of(recorder);
-  return judge == nullptr ? "" : judge->root_token();
-}
-
 http2::Metadata as_root(Recorder& recorder) {
-  const std::string token = root_token(recorder);
+  Referee* const judge = Referee::of(recorder);
+  const std::string token = judge == nullptr ? "" : judge->root_token();
   return token.empty() ? http2::Metadata() : http2::Metadata{{"token", token}};
 }
 

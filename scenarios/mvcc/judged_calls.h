@@ -22,16 +22,15 @@ http2::Reply call_judged(Recorder* recorder, NodeId server, const std::string& m
                          const std::string& request, http2::CallOptions options,
                          const Transmit& transmit);
 
-// As open_stream(). Without `token`, the stream is that of root, or for some watches that of a drawn
-// user. A refusal then looks like a broken connection.
+// As open_stream(). Without `token`, the stream is that of root, or for some watches that of a
+// drawn user. A refusal then looks like a broken connection.
 std::unique_ptr<StoreStream> open_judged_stream(Yield& yield, World& world, Recorder& recorder,
                                                 const client::Server& server,
                                                 const std::string& method,
                                                 http2::CallOptions options, std::uint64_t style,
                                                 const std::optional<std::string>& token = {});
 
-// For calls that take neither of these ways. Both are empty while the accounts are disabled.
-std::string root_token(Recorder& recorder);
+// For calls that take neither of these ways. Empty while the accounts are disabled.
 http2::Metadata as_root(Recorder& recorder);
 
 // The password of root, whenever the workload `accounts` has enabled them.

@@ -7,6 +7,7 @@
 
 #include "network/etcd/messages.pb.h"
 #include "nodes/base/assert.h"
+#include "scenarios/mvcc/judged_calls.h"
 #include "scenarios/mvcc/store_loop.h"
 #include "scenarios/mvcc/workloads.h"
 
@@ -56,8 +57,9 @@ class KeepAliveClient : public StoreLoop {
     return context_.servers[server_ % context_.servers.size()].address;
   }
   http2::CallOptions one_attempt() const {
-    return {.deadline =
-                context_.world.clock.now() + milliseconds(context_.slot.spec.attempt_ms.low)};
+    return {
+        .deadline = context_.world.clock.now() + milliseconds(context_.slot.spec.attempt_ms.low),
+        .metadata = as_root(context_.recorder)};
   }
 
   void grant(Yield& yield) {

@@ -5,9 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "nodes/base/little_endian.h"
 #include "nodes/etcd/node.h"
-#include "nodes/service/access/secrets.h"
 #include "scenarios/mvcc/backup_workload.h"
 #include "scenarios/mvcc/compared_cluster.h"
 #include "scenarios/mvcc/members_workload.h"
@@ -30,16 +28,6 @@ constexpr watch::Watches::Options kSmallWatches{.shared_bytes = 8 << 10, .respon
 // Leases of 4 s get checkpoints, and shorter ones do not.
 constexpr Duration kShortCheckpointInterval = milliseconds(500);
 
-etcd::AccountOptions simulated_accounts(World& world) {
-  const auto draw_secret = [&world, drawn = std::make_shared<std::uint64_t>(0)](std::size_t bytes) {
-    Bytes secret;
-    while (secret.size() < bytes)
-      append_number(secret, world.random.bits(Key("accounts.secret").with(++*drawn)));
-    return secret.substr(0, bytes);
-  };
-  return {.draw_secret = draw_secret, .bcrypt_cost = access::kCostMin};
-}
-
 std::unique_ptr<replica::Replica> make_mvcc_member(const Scenario& scenario, World& world,
                                                    replica::ReplicaOptions replica) {
   etcd::Options options{.engine = kSmallEngine, .watches = kSmallWatches};
@@ -50,7 +38,7 @@ std::unique_ptr<replica::Replica> make_mvcc_member(const Scenario& scenario, Wor
   if (scenario.option("engine") == 0) options.engine.reset();
   options.members = member_options(scenario);
   options.maintenance = maintenance_of(scenario);
-  options.accounts = simulated_accounts(world);
+  options.accounts = simulated_accounts(scenario, world);
   options.lease_checkpoint_interval = kShortCheckpointInterval;
   return std::make_unique<etcd::Node>(world, std::move(replica),
                                       with_drawn_limits(scenario, options));
@@ -147,6 +135,7 @@ System mvcc_system() {
   };
   for (Option& option : protocol_and_limit_options()) mvcc.options.push_back(std::move(option));
   mvcc.options.push_back(upgrade_option());
+  add_refereed_workloads(mvcc);
   return mvcc;
 }
 

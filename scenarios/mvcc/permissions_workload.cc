@@ -149,11 +149,11 @@ class PermissionsClient final : public RefereedLoop {
         if (one_in(2)) return grant(pick(kSharedLeases), 3);
         [[fallthrough]];
       default:
-        return {pick({"Cluster/MemberAdd", "Cluster/MemberList", "Maintenance/Status",
-                      "Maintenance/Hash", "Maintenance/HashKV", "Maintenance/Defragment",
-                      "Maintenance/Snapshot", "Lease/LeaseLeases",
-                      "/dkv.v0.ClusterService/Status"}),
-                pb::AuthStatusRequest()};
+        return {
+            pick({"Cluster/MemberAdd", "Cluster/MemberList", "Maintenance/Status",
+                  "Maintenance/Hash", "Maintenance/HashKV", "Maintenance/Defragment",
+                  "Maintenance/Snapshot", "Lease/LeaseLeases", "/dkv.v0.ClusterService/Status"}),
+            pb::AuthStatusRequest()};
     }
   }
 
@@ -216,6 +216,7 @@ class PermissionsClient final : public RefereedLoop {
     client::KvClient map(context_.world, {.servers = {server()},
                                           .attempt_timeout = seconds(10),
                                           .pause_between_attempts = seconds(10),
+                                          .name = value,
                                           .token = token_});
     const auto send = [&] {
       if (reads) return map.get(yield, key, deadline());

@@ -6,6 +6,7 @@
 
 #include "nodes/base/assert.h"
 #include "scenarios/cluster/cluster.h"
+#include "scenarios/mvcc/judged_calls.h"
 #include "scenarios/mvcc/messages.h"
 
 namespace plumbline::scenarios {
@@ -73,7 +74,7 @@ void RecordedWatches::run(Yield& yield) {
   while (!watches_.empty()) {
     const std::size_t at = at_;
     server_ = servers_[at].node;
-    stream_ = open_stream(yield, world_, servers_[at].address, kMethod, {}, json_style_);
+    stream_ = open_judged_stream(yield, world_, recorder_, servers_[at], kMethod, {}, json_style_);
     const auto stream = stream_;
     request_all(yield);
     read(yield, *stream);

@@ -22,7 +22,8 @@ std::vector<Workload> refereed_workloads() {
        "in the simulator: enables the accounts, and keeps changing users, roles and passwords. The "
        "other workloads then send each call with a drawn token first",
        make_accounts_client},
-      {"permissions", "in the simulator: requests of all forms, at the edges of what their user may",
+      {"permissions",
+       "in the simulator: requests of all forms, at the edges of what their user may",
        make_permissions_client},
       {"lease-calls", "in the simulator: all calls about live and dead leases, at all members",
        make_lease_calls_client},
@@ -64,8 +65,9 @@ etcd::AccountOptions simulated_accounts(const Scenario& scenario, World& world) 
                                .token_ttl = seconds(scenario.option("token_ttl"))};
   if (scenario.option("signed_tokens") == 0) return options;
   const auto sign = [](BytesView text) { return access::sign(referee::kOperatorKey, text); };
-  options.signer = {"HS256", sign,
-                    [sign](BytesView text, BytesView signature) { return sign(text) == signature; }};
+  options.signer = {"HS256", sign, [sign](BytesView text, BytesView signature) {
+                      return sign(text) == signature;
+                    }};
   if (world.self == NodeId(2)) options.signer->sign = [](BytesView) { return std::nullopt; };
   return options;
 }

@@ -26,7 +26,7 @@ RefereedLoop::Request::Request(const std::string& method,
 RefereedLoop::RefereedLoop(ClientContext context)
     : ClientLoop(context, Pace::kAfterAnswer),
       referee_(referee_of(context)),
-      client_(context.world, client_options(context)),
+      client_(context.world, store_client_options(context)),
       position_(context.slot.id) {
   client_.move_to(position_);
 }

@@ -7,6 +7,8 @@
 #include "network/etcd/auth.pb.h"
 #include "nodes/base/assert.h"
 #include "nodes/base/retry.h"
+#include "scenarios/mvcc/judged_calls.h"
+#include "scenarios/mvcc/referee/referee.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -71,12 +73,18 @@ StoreClient::Options store_client_options(const ClientContext& context) {
           .repeats_writes = scenario.option("retries") != 0,
           .json_style = speaks_json ? context.random.bits(protocol.with(1)) | 1 : 0,
           .gives_up_at_limits =
-              has_alarms || scenario.option("quota_kib") != 0 || scenario.option("limits") != 0};
+              has_alarms || scenario.option("quota_kib") != 0 || scenario.option("limits") != 0,
+          .recorder = &context.recorder};
 }
 
 StoreClient::StoreClient(World& world, Options options)
     : world_(world), options_(std::move(options)) {
   PLUMB_ASSERT(!options_.servers.empty());
+}
+
+const std::string& StoreClient::token() const {
+  auto* const judge = options_.recorder ? referee::Referee::of(*options_.recorder) : nullptr;
+  return token_.empty() && judge != nullptr ? judge->root_token() : token_;
 }
 
 http2::Reply StoreClient::transmit(Yield& yield, const client::Server& server,
@@ -96,7 +104,11 @@ CallResult StoreClient::attempt(Yield& yield, const client::Server& server,
                                 const std::string& method, const std::string& request,
                                 Instant deadline, http2::Metadata metadata) {
   if (!token_.empty()) metadata.emplace_back("token", token_);
-  http2::Reply reply = transmit(yield, server, method, request, {deadline, std::move(metadata)});
+  http2::Reply reply =
+      call_judged(options_.recorder, server.node, method, request, {deadline, std::move(metadata)},
+                  [&](const http2::CallOptions& options) {
+                    return transmit(yield, server, method, request, options);
+                  });
   if (reconnects_ && world_.clock.now() >= deadline) clients_.erase(server.node);
   return {fate_of(reply), std::move(reply.message), std::move(reply.status.message), server.node,
           reply.status.code};

@@ -43,6 +43,8 @@ class StoreClient {
     std::uint64_t json_style = 0;
     // A call fails at once if an alarm or the size of its response forbids it.
     bool gives_up_at_limits = false;
+    // If its run has a referee, that judges the calls and supplies tokens (judged_calls.h).
+    Recorder* recorder = nullptr;
   };
   // REQUIRES: there is a server.
   StoreClient(World& world, Options options);
@@ -53,6 +55,8 @@ class StoreClient {
   // Asks this server and no other.
   CallResult call_at(Yield& yield, const client::Server& server, const std::string& method,
                      const std::string& request);
+  CallResult attempt(Yield& yield, const client::Server& server, const std::string& method,
+                     const std::string& request, Instant deadline, http2::Metadata metadata = {});
 
   const std::vector<client::Server>& servers() const { return options_.servers; }
   const client::Server& server() const { return options_.servers[at_]; }
@@ -64,13 +68,11 @@ class StoreClient {
   // REQUIRES: calls do not overlap.
   void reconnect_after_timeouts() { reconnects_ = true; }
 
-  // Of a user, for all later calls. Empty: none.
-  const std::string& token() const { return token_; }
+  // Of a user, for all later calls. Without one: that of root if a referee has it, or none.
+  const std::string& token() const;
   void set_token(std::string token) { token_ = std::move(token); }
 
  private:
-  CallResult attempt(Yield& yield, const client::Server& server, const std::string& method,
-                     const std::string& request, Instant deadline, http2::Metadata metadata = {});
   http2::Reply transmit(Yield& yield, const client::Server& server, const std::string& method,
                         const std::string& request, const http2::CallOptions& options);
   // Empty if the call cannot be repeated.

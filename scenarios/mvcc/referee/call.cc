@@ -15,8 +15,8 @@ bool is_about_state(const http2::GrpcStatus& status) {
   for (const char* const end :
        {"lease not found", "key not found", "member not found", "has been compacted",
         "future revision", "auth management", "role name is empty", "permission not given",
-        "user ID or password", "session is expired", "election: not leader",
-        "election: no leader", "member URLs are invalid"}) {
+        "user ID or password", "session is expired", "election: not leader", "election: no leader",
+        "member URLs are invalid"}) {
     if (text.ends_with(end)) return true;
   }
   return false;

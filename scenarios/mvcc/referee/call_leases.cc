@@ -105,7 +105,8 @@ void Call::judge_time_to_live(const pb::LeaseTimeToLiveResponse& response) {
            const LeaseLife* const lease = ledger_.lease_at(id, index);
            if (lease == nullptr) return left == -1;
            // A keep-alive takes effect at the leader before its checkpoint is withdrawn.
-           const std::int64_t most = referee_.renewed_.contains(id) ? 0 : lease->checkpoint_at(index);
+           const std::int64_t most =
+               referee_.renewed_.contains(id) ? 0 : lease->checkpoint_at(index);
            return left >= 0 && left <= (most == 0 ? lease->ttl : most) &&
                   (lease->granted > start_.committed || seconds(left + 1) >= promised);
          });

@@ -39,7 +39,8 @@ std::optional<Referee::Removal> Call::removal() const {
 
 void Call::judge_queue(const std::string& error, BytesView response) {
   if (error.empty()) {
-    const auto next = ledger_.revisions.upper_bound(std::max<std::int64_t>(revision_of(response), 0));
+    const auto next =
+        ledger_.revisions.upper_bound(std::max<std::int64_t>(revision_of(response), 0));
     if (next != ledger_.revisions.end() && next->second <= start_.committed) {
       object(kQueueProperty, "has the old revision " + std::to_string(revision_of(response)));
     }
@@ -77,7 +78,7 @@ void Call::judge_turn(const std::string& error, BytesView response) {
   const std::int64_t token = is_lock ? lock.fencing_token() : leader.rev();
   const std::string what = "granted " + quote(key) + " with the token " + std::to_string(token);
   const Index at = ledger_.index_of(revision_of(response));
-  expect("lock-owner", {at, at}, what, [&](Index index) {
+  expect("lock-ownership", {at, at}, what, [&](Index index) {
     const pb::KeyValue* const owner = ledger_.owner_at(request.name(), index);
     if (!was_created(owner, token) || owner->key() != key) return false;
     const LeaseLife* const lease = ledger_.lease_at(owner->lease(), index);
@@ -118,7 +119,9 @@ void Call::judge_leader(const std::string& error, BytesView response) {
     return owner != nullptr && owner->SerializeAsString() == kv.SerializeAsString();
   });
   expect_ruling(Ruling::kPermitted, {.reads = {{kv.key(), {}}}}, {at, ledger_.last});
-  const auto order = [](const auto& one) { return std::pair(one.create_revision(), one.version()); };
+  const auto order = [](const auto& one) {
+    return std::pair(one.create_revision(), one.version());
+  };
   if (leader_ && order(kv) <= order(*leader_)) {
     object(kQueueProperty, what + " twice, or after a later one");
   }

@@ -21,9 +21,9 @@ using etcd::Method;
 
 // By their numbers in the log (nodes/etcd/FORMAT.md), from 1 on.
 constexpr std::array kAccountChanges = {
-    "AuthEnable",         "AuthDisable",         "UserAdd",        "UserDelete",
-    "UserChangePassword", "UserGrantRole",       "UserRevokeRole", "RoleAdd",
-    "RoleDelete",         "RoleGrantPermission", "RoleRevokePermission"};
+    "AuthEnable",          "AuthDisable",    "UserAdd", "UserDelete", "UserChangePassword",
+    "UserGrantRole",       "UserRevokeRole", "RoleAdd", "RoleDelete", "RoleGrantPermission",
+    "RoleRevokePermission"};
 
 Needs needs_of_map(const replica::Command& command) {
   if (command.kind == replica::CommandKind::kOpenSession) return {};
@@ -193,7 +193,8 @@ void LogJudge::follow_leases(const Command& command) {
       if (lease == nullptr) continue;
       lease->checkpoints[ledger_.last] = one.left();
       const Duration promised = drift_.least(lease->promised_until - recorder_.now());
-      if (one.left() == 0 || (seconds(one.left()) >= promised && one.left() <= lease->ttl)) continue;
+      if (one.left() == 0 || (seconds(one.left()) >= promised && one.left() <= lease->ttl))
+        continue;
       object("lease-never-early", "records that lease " + std::to_string(one.lease()) + " has " +
                                       std::to_string(one.left()) +
                                       " s left, which contradicts its grant or a keep-alive");
@@ -204,7 +205,8 @@ void LogJudge::follow_leases(const Command& command) {
 void LogJudge::follow_grant(const Command& command) {
   constexpr std::int64_t kLeastTtl = 2;
   const auto request = parse<pb::LeaseGrantRequest>(command.request.message);
-  if (command.error.ends_with("lease already exists") && find_lease(request.id()) != nullptr) return;
+  if (command.error.ends_with("lease already exists") && find_lease(request.id()) != nullptr)
+    return;
   const auto granted = parse<pb::LeaseGrantResponse>(command.answer.value.value_or(Bytes()));
   const bool has_id = request.id() == 0 ? granted.id() > 0 : granted.id() == request.id();
   if (!has_id || find_lease(granted.id()) != nullptr ||
@@ -228,7 +230,8 @@ void LogJudge::end_leases(const Command& command, const std::vector<std::int64_t
   for (const std::int64_t id : ids) {
     LeaseLife* const lease = find_lease(id);
     if (lease == nullptr) continue;
-    if (auto keys = ledger_.keys_of(id, ledger_.last); !keys.empty()) due.push_back(std::move(keys));
+    if (auto keys = ledger_.keys_of(id, ledger_.last); !keys.empty())
+      due.push_back(std::move(keys));
     lease->ended = ledger_.last;
     if (command.request.method != Method::kLeaseExpire) continue;
     lease->expired_at = recorder_.now();

@@ -47,6 +47,7 @@ std::vector<Blob> Group::next_commands() const {
     const raft::Entry& entry = core_->entry(index);
     bytes += entry.payload.size();
     commands.push_back(entry.kind == raft::EntryKind::kCommand ? entry.payload : Blob());
+    if (index < end && marks::unusual("replica.short_batch")) break;
   }
   return commands;
 }
@@ -75,8 +76,7 @@ Status Group::apply_batch(Yield& yield) {
     if (!applied) return applied.error();
     bytes += applied->entry.payload.size();
     at_once ? publish(*applied) : batch.push_back(std::move(*applied));
-    if (bytes >= kBatchBytes || machine_->is_batch_full() || marks::unusual("replica.short_batch"))
-      break;
+    if (bytes >= kBatchBytes || machine_->is_batch_full()) break;
   }
   Status ended = end_batch(yield, last);
   // If the replica has ended meanwhile, its machine may have skipped or dropped these commands.

@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/partition/placement/step_run.h"
 
 namespace plumbline::partition {
@@ -73,12 +74,14 @@ void Driver::carry_out(Yield& yield, const mkv::Step& step) {
     if (!context_.parts->leads(kRegistryGroup) ||
         context_.registry().find_step(step.number()) == nullptr)
       return;
+    marks::may_stall(yield, "partition.step_round");
     const auto phase = run.phase();
     if (run.take(router_.send_all(yield, run.calls())))
       give_up_at = std::min(latest, context_.after(patience));
     // A timeout does not end the step, which may have taken effect. It only makes the run ask the
     // group to call a merge or a move off, and the group's log decides.
     if (context_.world.clock.now() >= give_up_at) run.give_up();
+    if (marks::unusual("partition.give_up_early")) run.give_up();
     const bool may_end = step.kind() == mkv::Step::MOVE || context_.has_protocol_2();
     if (!run.ending() && may_end && context_.committed_members().is_lost(step.add()))
       run.lose_new_replica();

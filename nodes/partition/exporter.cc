@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "nodes/base/crc32c.h"
+#include "nodes/base/marks.h"
 #include "nodes/partition/host/reader.h"
 #include "nodes/partition/state_store/files.h"
 #include "nodes/storage/states.h"
@@ -119,6 +120,7 @@ Result<Manifest> Exporter::write_rows(Yield& yield, const Reading& at,
   const auto file = context_.world.disk.open(yield, path, OpenMode::kCreate);
   if (!file) return file.error();
   for (Bytes from;;) {
+    marks::may_stall(yield, "partition.export_page");
     // All pages come from one view, so the rows are exactly those at the manifest's position.
     const auto rows = scan_rows(yield, *at.view, *at.record, {from, {}}, kExportedAtOnce);
     if (!rows) return rows.error();

@@ -9,6 +9,9 @@
 namespace plumbline::partition {
 namespace {
 
+const trace::Probe kReplicaEnds{"partition.replica_ends", trace::Probe::Need::kOptional};
+const trace::Probe kSourceKept{"partition.source_kept_for_merge", trace::Probe::Need::kOptional};
+
 // Between two looks at all replicas.
 constexpr Duration kKeeperPause = milliseconds(20);
 
@@ -69,10 +72,12 @@ void Keeper::examine(GroupId id) {
     // must stay until then, because the target takes its rows and locks from it.
     const std::shared_ptr<Part> target = context_.parts->find(GroupId(part->shape().frozen_for()));
     if (placement::awaits_merge(part->shape(), target == nullptr ? nullptr : &target->shape())) {
+      context_.world.trace.reached(kSourceKept);
       to_examine_.insert(id);
       return due_.set();
     }
   }
+  context_.world.trace.reached(kReplicaEnds);
   directory_.set_state(id, mkv::PROXY);
   context_.parts->end(id);
 }

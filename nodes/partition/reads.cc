@@ -11,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/fiber/read_in_room.h"
 #include "nodes/partition/host/reader.h"
 #include "nodes/partition/pipeline/timestamps.h"
@@ -86,6 +87,7 @@ std::optional<Reading> Reads::settle(Yield& yield, GroupId group, Instant deadli
                                      const MustWait& must_wait) {
   // Without step 1, a leader that was deposed and has not noticed it would answer with old rows.
   if (!context_.catch_up(yield, group, deadline)) return std::nullopt;
+  marks::may_stall(yield, "partition.read_confirmed");
   const std::shared_ptr<Part> part = context_.parts->find(group);
   // A frozen source must not answer: on another node, the target of the merge may have absorbed its
   // keys and accepted writes to them.
@@ -137,6 +139,7 @@ mkv::Reply Reads::read(Yield& yield, GroupId group, const mkv::Call& call, Insta
     // A split may have taken the keys away during the wait.
     if (!range_of(shape).contains(call.key()) || !pipeline::serves(shape, call.command())) break;
     std::uint64_t first_expiry = UINT64_MAX;
+    marks::may_stall(yield, "partition.read_has_view");
     Room reading = wait_to_read(yield, context_.world, two_phase::kAnswerBytesMax);
     Result<mkv::Reply> reply =
         call.kind() == mkv::Call::SCAN     ? scan(yield, *at, call.scan(), first_expiry)

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "nodes/base/hash.h"
+#include "nodes/base/marks.h"
 #include "nodes/base/secret.h"
 #include "nodes/partition/pipeline/operations.h"
 #include "nodes/partition/two_phase/coordinator.h"
@@ -33,6 +34,11 @@ bool has_no_effect(const mkv::Call& call) {
     case mkv::Call::PING: return true;
     default: return false;
   }
+}
+
+const std::string& kind_of(const mkv::Call& call) {
+  return call.kind() == mkv::Call::EXECUTE ? mkv::Command::Kind_Name(call.command().kind())
+                                           : mkv::Call::Kind_Name(call.kind());
 }
 
 }  // namespace
@@ -135,6 +141,7 @@ std::vector<mkv::Reply> Router::send_all(Yield& yield, const std::vector<mkv::Ca
   fiber::Event ended;
   const auto work = [&](Yield& own) {
     for (std::size_t i = next++; i < calls.size(); i = next++) {
+      marks::may_stall(own, "partition.call_of_round");
       replies[i] = send(own, calls[i], context_.after(context_.options.patience));
       two_phase::drop_excess_results(replies[i], result_bytes);
     }
@@ -151,6 +158,7 @@ mkv::Reply Router::send_to_registry(Yield& yield, mkv::Command command, Instant 
   mkv::Call call;
   call.set_group(kRegistryGroup.value);
   *call.mutable_command() = std::move(command);
+  marks::may_stall(yield, "partition.report_to_registry");
   return send(yield, call, deadline);
 }
 
@@ -180,6 +188,7 @@ mkv::Reply Router::ask(Yield& yield, NodeId node, const mkv::Call& call, Instant
   http2::CallOptions options{deadline, credentials_of(context_.options.token)};
   options.metadata.emplace_back(kReceiverField, name_of(node));
   options.is_wanted = while_leading(node, call);
+  marks::name_call(address->host, kind_of(call));
   const http2::Reply sent =
       connections_.call(yield, *address, kPeerMethod, call.SerializeAsString(), options);
   const bool is_cut_short = sent.status.code == http2::GrpcCode::kCancelled ||

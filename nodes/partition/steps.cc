@@ -11,6 +11,8 @@
 namespace plumbline::partition {
 namespace {
 
+const trace::Probe kMoveChanges{"partition.move_changes_members", trace::Probe::Need::kOptional};
+const trace::Probe kPromoted{"partition.promoted", trace::Probe::Need::kOptional};
 const trace::Probe kMoved{"partition.moved", trace::Probe::Need::kOptional};
 
 // The call has come to the right node, and the caller asks again.
@@ -74,6 +76,7 @@ mkv::Reply advance_move(Yield& yield, Context& context, Writer& writer, const mk
   } else if (!added || cancels) {
     change.changes.push_back({.kind = raft::ChangeKind::kRemove, .id = added ? added : removed});
   }
+  if (!change.changes.empty()) context.world.trace.reached(kMoveChanges);
   if (!change.changes.empty()) group.change_members(change, [](const replica::Reply&) {});
   return in_progress();
 }
@@ -115,16 +118,15 @@ mkv::Reply check_promotion(Yield& yield, Context& context, const mkv::Shape& sha
 
 // The replica may not know that its last entries were acknowledged, so it takes all of them.
 Status apply_rest_of_log(Yield& yield, const raft::Raft& core, Batch& batch) {
-  std::vector<mkv::Command> writes;
+  std::vector<std::pair<LogIndex, mkv::Command>> writes;
   for (LogIndex index(batch.record().applied() + 1);
        index > core.base().index && index <= core.last_index(); index = index.next()) {
     if (core.entry(index).kind != raft::EntryKind::kCommand) continue;
     auto command = decode_command(core.entry(index).payload.view());
-    if (command && !command->has_step()) writes.push_back(std::move(*command));
+    if (command && !command->has_step()) writes.emplace_back(index, std::move(*command));
   }
-  for (const mkv::Command& write : writes) {
-    if (const auto applied = batch.apply(yield, LogIndex(), write); !applied)
-      return applied.error();
+  for (const auto& [index, write] : writes) {
+    if (const auto applied = batch.apply(yield, index, write); !applied) return applied.error();
   }
   return {};
 }
@@ -152,6 +154,7 @@ mkv::Reply promote(Yield& yield, Context& context, const mkv::Call& call, Instan
       if (const Status applied = apply_rest_of_log(yield, *group->core(), batch); !applied)
         context.parts->storage().halt(applied.error());
       batch.promote(step);
+      context.world.trace.reached(kPromoted);
     }
     batch.commit_or_halt(yield);
   }

@@ -15,6 +15,7 @@
 #include <string>
 #include <tuple>
 
+#include "nodes/base/marks.h"
 #include "nodes/partition/host/batch.h"
 #include "nodes/raft/membership.h"
 #include "nodes/raft/quorum.h"
@@ -171,6 +172,7 @@ mkv::Reply Survivors::drop_lost(Yield& yield, GroupId group, bool accepts_loss) 
 
   const std::vector<mkv::Call> calls = survey_of(context_, group);
   const std::vector<mkv::Reply> replies = router_.send_all(yield, calls);
+  marks::may_stall(yield, "partition.survey_taken");
   std::uint64_t term = own.term();
   for (std::size_t i = 0; i < calls.size(); ++i) {
     // A silent survivor may have the only copy of an acknowledged write.

@@ -10,6 +10,7 @@
 #include <memory>
 
 #include "nodes/base/little_endian.h"
+#include "nodes/base/marks.h"
 
 namespace plumbline::partition {
 namespace {
@@ -70,6 +71,7 @@ void Transactions::run(Yield& yield, two_phase::Coordinator& coordinator, Instan
     const std::uint64_t before = coordinator.hash();
     coordinator.take(router_.send_all(
         yield, coordinator.calls([this](BytesView key) { return directory_.group_of(key); })));
+    marks::may_stall(yield, "partition.transaction_round");
     if (coordinator.hash() == before && !context_.pause(yield, kRoundPause, deadline)) return;
   }
 }
@@ -95,7 +97,8 @@ void Transactions::watch(const Part& part) {
 // Followers look too, so that a new leader need not wait again.
 void Transactions::look_for_abandoned(Yield& yield) {
   while (!watched_.empty()) {
-    context_.pause(yield, context_.options.patience);
+    const bool is_early = marks::unusual("partition.resume_early");
+    context_.pause(yield, is_early ? kRoundPause : context_.options.patience);
     for (auto& [group, seen] : watched_) seen = resume(group, seen);
     std::erase_if(watched_, [](const auto& one) { return one.second.empty(); });
   }

@@ -12,6 +12,7 @@
 #include <string>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/partition/host/batch.h"
 #include "nodes/partition/placement/policy.h"
 #include "nodes/raft/membership.h"
@@ -85,6 +86,7 @@ mkv::Reply Writer::write(Yield& yield, GroupId group, mkv::Command command, Inst
   const std::uint64_t ticket = queue.window.take_ticket();
   Staged staged{.status = run_stages(yield, shape, command),
                 .is_logged = !placement::is_unlogged(shape)};
+  marks::may_stall(yield, "partition.write_staged");
   command.set_version(pipeline::kCommandVersion);
   command.set_staged_for(shape.version());
   command.set_time(context_.time_of_day());
@@ -95,6 +97,7 @@ mkv::Reply Writer::write(Yield& yield, GroupId group, mkv::Command command, Inst
         for (Staged& due : queue.window.arrive(ticket, std::move(staged)))
           enqueue(group, queue, std::move(due));
       });
+  marks::may_stall(yield, "partition.write_applied");
   const LogIndex index = ended.index;
   mkv::Reply reply = reply_of(std::move(ended));
   bool is_safe = true;
@@ -190,6 +193,7 @@ void Writer::apply_unlogged(Yield& yield, GroupId group, Queue& queue) {
   batch.commit_or_halt(yield);
   // No log has these writes. If the policy survives a restart, the answer must wait for the disk.
   if (queue.is_saving) {
+    marks::may_stall(yield, "partition.write_unsaved");
     context_.save(yield, Instant::never());
     queue.is_saving = false;
   } else {

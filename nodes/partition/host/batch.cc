@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "nodes/base/hash.h"
+#include "nodes/base/marks.h"
 #include "nodes/partition/host/reader.h"
 #include "nodes/partition/pipeline/stages.h"
 #include "nodes/partition/placement/shape.h"
@@ -21,10 +22,30 @@ constexpr trace::Kind kReshaped{"partition.reshaped",
 const trace::Probe kSplit{"partition.split", trace::Probe::Need::kOptional};
 const trace::Probe kMerged{"partition.merged", trace::Probe::Need::kOptional};
 const trace::Probe kLocksMoved{"partition.locks_moved", trace::Probe::Need::kOptional};
+const trace::Probe kFrozen{"partition.frozen", trace::Probe::Need::kOptional};
+const trace::Probe kMergeRefused{"partition.merge_refused", trace::Probe::Need::kOptional};
+const trace::Probe kLateStep{"partition.step_repeated", trace::Probe::Need::kOptional};
+const trace::Probe kPurged{"partition.purged", trace::Probe::Need::kOptional};
+const trace::Probe kSwept{"partition.row_swept", trace::Probe::Need::kOptional};
+const trace::Probe kVoted{"partition.voted", trace::Probe::Need::kOptional};
+const trace::Probe kDecided{"partition.decided", trace::Probe::Need::kOptional};
+const trace::Probe kAborted{"partition.abort_decided", trace::Probe::Need::kOptional};
 
 // After this many writes, twice as many rows are examined for expiry.
 constexpr std::size_t kSweepEvery = 64;
 constexpr Duration kCommitAgainEvery = milliseconds(100);
+
+void note_progress(trace::Sink& trace, const mkv::Command& command,
+                   const pipeline::Effects& effects) {
+  if (command.has_step() && !effects.reshaped) return trace.reached(kLateStep);
+  if (effects.reply.fate() != mkv::Reply::DONE) return;
+  const bool has_etag = effects.reply.response().etag() != 0;
+  if (command.kind() == mkv::Command::PREPARE && has_etag) trace.reached(kVoted);
+  if (command.kind() == mkv::Command::DECIDE) trace.reached(has_etag ? kDecided : kAborted);
+  if (command.kind() == mkv::Command::FREEZE) trace.reached(kFrozen);
+  if (command.kind() == mkv::Command::REFUSE) trace.reached(kMergeRefused);
+  if (command.step().purge()) trace.reached(kPurged);
+}
 
 }  // namespace
 
@@ -76,6 +97,7 @@ Result<mkv::Reply> Batch::apply(Yield& yield, LogIndex index, const mkv::Command
     state.set_digest(
         hash_bytes(effects.reply.SerializeAsString(), combine(state.digest(), state.timestamp())));
   if (ports.on_apply) ports.on_apply(index, state, command, effects);
+  note_progress(parts_.world().trace, command, effects);
 
   if (effects.change) write(*effects.change);
   if (!effects.reshaped) return std::move(effects.reply);
@@ -154,14 +176,18 @@ void Batch::close(const mkv::Step& step) {
 // No command can see an expired row again, so each replica erases them at its own pace.
 Status Batch::sweep(Yield& yield) {
   if (record_.state().has_expiry()) part_->unswept_writes += writes_.size();
+  if (record_.state().has_expiry() && marks::unusual("partition.sweep_early"))
+    part_->unswept_writes += kSweepEvery;
   if (part_->unswept_writes < kSweepEvery) return {};
   const auto rows = scan_rows(yield, *parts_.storage().view(), record_, {part_->swept_to, {}},
                               2 * part_->unswept_writes);
   if (!rows) return rows.error();
   for (const mkv::Row& row : *rows) {
     // try_emplace() keeps a new value that this batch has written to the key.
-    if (pipeline::has_expired(row, record_.state().timestamp()))
+    if (pipeline::has_expired(row, record_.state().timestamp())) {
       writes_.try_emplace(row_key(record_, row.key()));
+      parts_.world().trace.reached(kSwept);
+    }
   }
   part_->unswept_writes = rows->empty() ? 0 : part_->unswept_writes - rows->size() / 2;
   part_->swept_to = rows->empty() ? Bytes() : placement::key_after(rows->back().key());
@@ -182,6 +208,7 @@ Status Batch::commit(Yield& yield) {
     if (Status swept = sweep(yield); !swept) return swept;
     if (!part_->has_ended()) publish();
   }
+  marks::may_stall(yield, "partition.batch_staged");
   if (Status committed = parts_.storage().commit(yield); !committed) return committed;
   part_->busy = false;
   part_->changed.notify();

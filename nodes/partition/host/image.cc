@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/partition/state_store/records.h"
 
 namespace plumbline::partition {
@@ -14,6 +15,7 @@ namespace {
 constexpr char kStateTag = 's';
 constexpr char kRowTag = 'r';
 constexpr char kChangeTag = 'b';
+constexpr std::size_t kShortPieceBytes = 100;
 
 Bytes encode_page(char tag, const state_store::Page& page) {
   Bytes bytes;
@@ -90,7 +92,9 @@ Result<mkv::Record> load_image(Yield& yield, Storage& storage, machine::Snapshot
   mkv::Record record;
   Bytes pending;
   for (std::uint64_t offset = 0; offset < from.bytes();) {
-    const Result<Bytes> piece = from.read(yield, offset, state_store::kPageBytes);
+    const std::size_t most =
+        marks::unusual("partition.short_piece") ? kShortPieceBytes : state_store::kPageBytes;
+    const Result<Bytes> piece = from.read(yield, offset, most);
     if (!piece) return piece.error();
     offset += piece->size();
     state_store::Writes writes;
@@ -103,6 +107,7 @@ Result<mkv::Record> load_image(Yield& yield, Storage& storage, machine::Snapshot
       }
     }
     storage.stage(std::move(writes));
+    marks::may_stall(yield, "partition.snapshot_piece");
     if (const Status committed = storage.commit(yield); !committed) return committed.error();
   }
   if (!pending.empty() || !record.has_state()) return foreign;

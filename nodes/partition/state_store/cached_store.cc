@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "nodes/base/hex.h"
+#include "nodes/base/marks.h"
 #include "nodes/fiber/sync.h"
 #include "nodes/partition/state_store/engine_store.h"
 #include "nodes/partition/state_store/stores.h"
@@ -50,6 +51,7 @@ class CachedStore final : public StateStore {
     versioned[Bytes(kCacheVersionKey)] = start_ + hex16(++commits_);
     lags_ = true;
     if (Status done = durable_->commit(yield, versioned); !done) return done;
+    marks::may_stall(yield, "partition.cache_lags");
     write_cache(yield, versioned);
     lags_ = false;
     return {};
@@ -84,6 +86,7 @@ class CachedStore final : public StateStore {
       }
       auto value = slow_->get(yield, key);
       if (!value || !value->has_value()) return value;
+      marks::may_stall(yield, "partition.cache_missed");
       const fiber::Lock lock(store_.writing_, yield);
       if (store_.commits_ == commits_) store_.write_cache(yield, {{Bytes(key), *value}});
       return value;

@@ -1,10 +1,12 @@
 #include "scenarios/partition/audit.h"
 
 #include <algorithm>
-#include <iterator>
+#include <sstream>
 #include <utility>
+#include <vector>
 
 #include "nodes/base/crc32c.h"
+#include "nodes/base/parse_number.h"
 #include "nodes/fiber/fiber.h"
 #include "nodes/partition/placement/policy.h"
 #include "nodes/storage/states.h"
@@ -13,6 +15,8 @@ namespace plumbline::scenarios {
 namespace {
 
 using placement::quote;
+using reference::group_name;
+using reference::lies_in;
 
 constexpr const char* kOneOwner = "one owner of a key";
 constexpr const char* kCover = "ranges cover all keys";
@@ -20,14 +24,38 @@ constexpr const char* kTimestamps = "rising timestamps";
 constexpr const char* kAtomicCommit = "atomic commit";
 constexpr const char* kExact = "exact snapshot";
 
-// Written here once more, so that the verdict does not depend on the store's ranges.
-bool lies_in(const Bytes& key, const Bytes& start, const Bytes& end) {
-  return !(key < start) && (end.empty() || key < end);
+// Whether a restore of the lines would write these rows.
+bool encodes(const std::string& lines, const std::vector<const mkv::Row*>& rows) {
+  std::istringstream text(lines);
+  auto next = rows.begin();
+  for (std::string line; std::getline(text, line); ++next) {
+    const Result<mkv::Row> row = partition::parse_row(line);
+    if (!row || next == rows.end() || !reference::are_equal(*row, **next)) return false;
+  }
+  return next == rows.end();
 }
 
-std::string group_name(const mkv::Shape& shape) {
-  return "group " + std::to_string(shape.group()) + " (" +
-         placement::describe(placement::range_of(shape)) + ")";
+// A restore skips the lines of a binlog that the snapshot has, takes the next ones, and stops at a
+// gap or a merge.
+bool continues(partition::Manifest reached, const reference::Frame* group) {
+  constexpr std::uint64_t kLines = 8;
+  if (group == nullptr) return true;
+  const std::uint64_t first = reached.position;
+  for (const auto& [position, change] : *group->changes) {
+    if (position < first || position > first + kLines) continue;
+    const Bytes end = change.has_end() && position > first ? change.end() : reached.end;
+    const bool grows = !reached.end.empty() && (end.empty() || end > reached.end);
+    const bool must_stop = grows || position > reached.position + 1;
+    const auto taken =
+        partition::continue_with(reached, partition::to_line(reached.partition, change));
+    if (must_stop || !taken) return must_stop && !taken;
+    const auto& rows = (position > first ? change : mkv::Change::default_instance()).rows();
+    if (reached.end != end || reached.position != position ||
+        !std::equal(rows.begin(), rows.end(), taken->rows().begin(), taken->rows().end(),
+                    reference::are_equal))
+      return false;
+  }
+  return true;
 }
 
 }  // namespace
@@ -39,19 +67,36 @@ void PartitionAudit::fail(const char* property, std::string sentence) {
 // Without a log, a crash may take back what a replica has applied. Then the history decides alone.
 void PartitionAudit::applied(LogIndex index, const mkv::GroupState& state,
                              const mkv::Command& command, const pipeline::Effects& effects) {
+  if (!index) return;
   const mkv::Shape& shape = state.shape();
   Seen& seen = groups_[shape.group()];
   if (index <= seen.applied) return;
   seen.applied = index;
   if (effects.change && placement::guarantee_of(shape.policy()).replicated)
     check_change(shape, *effects.change);
-  const std::set<Bytes> before = seen.prepared;
+  const std::set<Bytes> before = std::exchange(seen.prepared, {});
   remember(state);
   for (const mkv::GroupState& child : effects.children) remember(child);
-  if (effects.reshaped) return check_owner(shape);
+  if (effects.reshaped) check_owner(shape);
   for (const Bytes& id : before) {
-    if (!seen.prepared.contains(id))
+    if (!effects.reshaped && !seen.prepared.contains(id))
       check_decision(id, id == command.txn().id() ? effects.reply.response().etag() : 0, shape);
+  }
+  check_order(seen, command);
+  if (has_logs_ && !violation_) model_.apply(index, state, command, effects);
+}
+
+// The slow stage puts "NODE NUMBER" into the field `function` of writes that call no function.
+void PartitionAudit::check_order(Seen& seen, const mkv::Command& command) {
+  for (const mkv::Operation& one : command.operations()) {
+    if (one.kind() == mkv::Operation::GET) continue;
+    const std::size_t space = one.function().find(' ');
+    if (space == std::string::npos) return;
+    const std::uint64_t number =
+        parse_number<std::uint64_t>(one.function().substr(space + 1)).value_or(0);
+    if (std::exchange(seen.arrivals[one.function().substr(0, space)], number) >= number)
+      fail("stages keep the order", group_name(seen.shape) + " logs a write after a later one");
+    return;
   }
 }
 
@@ -67,8 +112,8 @@ void PartitionAudit::check_owner(const mkv::Shape& shape) {
   for (const auto& [group, seen] : groups_) {
     const mkv::Shape& other = seen.shape;
     if (group == shape.group() || other.frozen_for() != 0 || shape.frozen_for() != 0) continue;
-    if (lies_in(other.start(), shape.start(), shape.end()) ||
-        lies_in(shape.start(), other.start(), other.end())) {
+    if (replaced_.contains(group)) continue;
+    if (lies_in(other.start(), shape) || lies_in(shape.start(), other)) {
       fail(kOneOwner, group_name(shape) + " and " + group_name(other) + " both accept writes");
     }
   }
@@ -77,13 +122,11 @@ void PartitionAudit::check_owner(const mkv::Shape& shape) {
 void PartitionAudit::check_change(const mkv::Shape& shape, const mkv::Change& change) {
   std::uint64_t before = groups_[shape.group()].timestamp;
   for (const mkv::Row& row : change.rows()) {
-    if (!lies_in(row.key(), shape.start(), shape.end()) || shape.frozen_for() != 0) {
+    if (!lies_in(row.key(), shape) || shape.frozen_for() != 0) {
       fail(kOneOwner,
            group_name(shape) + " writes " + quote(row.key()) + ", which it does not serve");
     }
-    auto& versions = versions_[row.key()];
-    if (!versions.empty()) before = std::max(before, versions.rbegin()->first);
-    versions[change.timestamp()] = row;
+    before = std::max(before, std::exchange(timestamps_[row.key()], change.timestamp()));
   }
   if (change.timestamp() > before) return;
   fail(kTimestamps, group_name(shape) + " gives the timestamp " +
@@ -98,6 +141,17 @@ void PartitionAudit::check_decision(const Bytes& id, std::uint64_t decision,
 }
 
 void PartitionAudit::check_registry(const placement::Registry& registry) {
+  for (const mkv::Job& job : registry.state().jobs()) {
+    if (job.step().kind() != mkv::Step::PROMOTE) continue;
+    // A lost replica may have applied a split or a merge that the registry has never recorded.
+    const mkv::Shape& next = job.step().others(0);
+    for (const auto& [group, seen] : groups_) {
+      if (group < next.group() &&
+          (lies_in(next.start(), seen.shape) || lies_in(seen.shape.start(), next)))
+        replaced_.insert(group);
+    }
+    model_.expect_promotion(job.step());
+  }
   std::optional<Bytes> next = Bytes();
   std::set<std::uint64_t> ids;
   for (const auto& [start, one] : registry.placements()) {
@@ -113,15 +167,39 @@ void PartitionAudit::check_registry(const placement::Registry& registry) {
     fail(kCover, "the registry has no group for the keys from " + quote(*next));
 }
 
-std::string PartitionAudit::rows_at(const partition::Manifest& manifest) const {
-  std::string lines;
-  for (const auto& [key, versions] : versions_) {
-    const auto later = versions.upper_bound(manifest.timestamp);
-    if (!lies_in(key, manifest.start, manifest.end) || later == versions.begin()) continue;
-    const mkv::Row& row = std::prev(later)->second;
-    if (!row.absent()) lines += partition::to_line(row);
+void PartitionAudit::check_purged(const mkv::RmPartRequest& range, reference::Tick since) {
+  for (reference::Tick tick = since; tick <= model_.now(); ++tick) {
+    if (model_.rows().visible(range.start(), range.end(), tick).empty()) return;
   }
-  return lines;
+  fail("purged rows are gone",
+       "a purge of " + placement::describe(placement::range_of(range)) + " has left rows");
+}
+
+void PartitionAudit::expect_export(const std::string& name, const mkv::Position& position,
+                                   reference::Tick since) {
+  exports_[name] = {position, since};
+}
+
+// A manifest has no version, so any shape with its id and range may be the one.
+bool PartitionAudit::is_exact(const partition::Manifest& manifest, const std::string& lines) const {
+  return std::any_of(model_.shapes().begin(), model_.shapes().end(), [&](const auto& shape) {
+    return shape->id() == manifest.partition && shape->start() == manifest.start &&
+           shape->end() == manifest.end &&
+           encodes(lines, model_.rows().stored(*shape, manifest.timestamp)) &&
+           continues(manifest, model_.find_group(shape->group()));
+  });
+}
+
+bool PartitionAudit::is_as_promised(const std::string& name,
+                                    const partition::Manifest& manifest) const {
+  if (!exports_.contains(name)) return true;
+  const auto& [position, since] = exports_.at(name);
+  const auto is_included = [&](const mkv::Row* row) {
+    return model_.rows().stored_at(*row) <= manifest.timestamp;
+  };
+  const auto committed = model_.rows().visible(manifest.start, manifest.end, since);
+  return position.position() == manifest.position && position.timestamp() == manifest.timestamp &&
+         std::all_of(committed.begin(), committed.end(), is_included);
 }
 
 void PartitionAudit::check_exports(Disk& disk) {
@@ -134,7 +212,9 @@ void PartitionAudit::check_exports(Disk& disk) {
     const auto manifest = partition::parse_manifest(line ? *line : "");
     if (!manifest || !rows || crc32c(*rows) != manifest->crc32c) {
       fail(kExact, folder + " is visible, but not complete");
-    } else if (*rows != rows_at(*manifest)) {
+    } else if (!is_as_promised(name, *manifest)) {
+      fail(kExact, folder + " lacks an earlier commit, or is not at the position of its answer");
+    } else if (has_logs_ && !is_exact(*manifest, *rows)) {
       fail(kExact, folder + " differs from partition " + std::to_string(manifest->partition) +
                        " at position " + std::to_string(manifest->position));
     }

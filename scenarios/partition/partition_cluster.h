@@ -9,6 +9,7 @@
 
 #include "nodes/partition/node.h"
 #include "scenarios/partition/audit.h"
+#include "scenarios/partition/watched_store.h"
 #include "scenarios/raft/raft_cluster.h"
 
 namespace plumbline::scenarios {
@@ -23,6 +24,8 @@ class PartitionCluster : public RaftCluster {
   // An operator drains the node that the request would take away.
   void ask(const MemberWish& wish, WishDone done) override;
 
+  void start(NodeId node) override;
+
   void after_event(NodeId node) override;
   void at_end() override;
   std::optional<Violation> violation() const override;
@@ -31,6 +34,7 @@ class PartitionCluster : public RaftCluster {
   std::string not_recovered(const std::set<NodeId>& outside) const override;
 
  protected:
+  bool must_serve(const std::set<NodeId>& healthy) const override;
   bool can_afford(FaultKind kind, NodeId node) const override;
   sim::DiskState sibling_disk(NodeId node, std::uint64_t seed) override;
 
@@ -39,6 +43,12 @@ class PartitionCluster : public RaftCluster {
   bool can_lose_a_disk() const;
   void check_departures(const partition::Node& own);
   std::unique_ptr<replica::Replica> make(World& world, replica::ReplicaOptions replica);
+  std::unique_ptr<state_store::StateStore> make_watched_store(World& world);
+  pipeline::Stage make_slow_stage(World& world);
+  void check_resets(const placement::Registry& registry);
+  void check_merge(const mkv::Step& step);
+  void follow_in_sync_sets(const partition::Node& own);
+  void follow_promotions(const placement::Registry& registry);
   // Null while it is down.
   const partition::Node* node_on(NodeId node) const;
   std::string unfinished(const std::set<NodeId>& outside) const;
@@ -47,6 +57,12 @@ class PartitionCluster : public RaftCluster {
   PartitionAudit audit_;
   LogIndex registry_checked_;
   NodeId to_drain_;
+  std::map<NodeId, std::uint64_t> registry_digests_;
+  std::map<NodeId, std::shared_ptr<StoreMirror>> mirrors_;
+  std::map<GroupId, LogIndex> awaiting_votes_;  // the last write under the policy two-phase
+  std::uint64_t arrivals_ = 0;                  // at slow stages
+  NodeId stopped_;                              // until a promotion has ended
+  bool resumes_ = false;                        // no fault keeps that node down
   bool makes_sibling_ = false;
   std::optional<Violation> found_;
 };

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "nodes/partition/placement/policy.h"
+#include "scenarios/partition/data_judge.h"
 
 namespace plumbline::scenarios {
 
@@ -12,10 +13,25 @@ Bytes boundary(const Scenario& scenario, std::uint64_t number) {
   return "w1k" + std::to_string(keys - number % keys) + std::string(number / keys, '+');
 }
 
+std::size_t count_judged_keys(const Scenario& scenario) {
+  for (const WorkloadSpec& workload : scenario.workloads) {
+    if (workload.kind == kRequestsWorkload) return static_cast<std::size_t>(workload.keys.low);
+  }
+  return 0;
+}
+
+Bytes judged_key(std::size_t number) {
+  return reference::kFirstJudgedKey + std::to_string(10'000 + number).substr(1);
+}
+
 std::vector<Bytes> first_splits(const Scenario& scenario) {
   std::set<Bytes> keys;
   for (std::int64_t i = 1; i < scenario.option("partitions"); ++i)
     keys.insert(boundary(scenario, 2 * i - 1));
+  if (const std::size_t judged = count_judged_keys(scenario); judged > 0) {
+    keys.insert(reference::kFirstJudgedKey);
+    if (scenario.option("partitions") > 1) keys.insert(judged_key(judged / 2));
+  }
   return {keys.begin(), keys.end()};
 }
 
@@ -28,6 +44,10 @@ std::vector<std::string> stages_of(const Scenario& scenario) {
       !placement::guarantee_of(policy_of(scenario)).survives_restart)
     return {};
   return {"binlog:" + std::to_string(scenario.option("binlog"))};
+}
+
+std::string token_of(const Scenario& scenario) {
+  return scenario.option("token") != 0 ? kControlToken : "";
 }
 
 partition::Client::Options client_options(const ClientContext& context) {

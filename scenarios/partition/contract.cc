@@ -1,0 +1,72 @@
+#include "scenarios/partition/contract.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "nodes/partition/placement/policy.h"
+#include "scenarios/partition/workloads.h"
+#include "scenarios/spec/fault_kinds.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+bool costs_a_node(const Fault& fault) { return fault.stays || may_cost_the_node(fault.kind); }
+
+bool changes_a_member(const Fault& fault) {
+  return family_of(fault.kind) == FaultFamily::kOperator ||
+         (family_of(fault.kind) == FaultFamily::kMembership &&
+          fault.kind != FaultKind::kTransferLeadership);
+}
+
+}  // namespace
+
+bool has_logs(const Scenario& scenario) {
+  return placement::guarantee_of(policy_of(scenario)).replicated;
+}
+
+bool may_lose_a_node(const Scenario& scenario) {
+  return std::any_of(scenario.faults.begin(), scenario.faults.end(), costs_a_node);
+}
+
+bool changes_members(const Scenario& scenario) {
+  return std::any_of(scenario.faults.begin(), scenario.faults.end(), changes_a_member);
+}
+
+Range allowed_replicas(const Scenario& scenario) {
+  if (!has_logs(scenario)) return 1;
+  // Each of two replicas has all committed entries, so a promotion loses nothing.
+  if (scenario.option("promotions") != 0) return 2;
+  return {may_lose_a_node(scenario) ? 3 : changes_members(scenario) ? 2 : 1, 4};
+}
+
+// A seed either loses one node or changes members. The first such fault decides.
+void keep_partition_contract(Scenario& scenario) {
+  const auto moves_to_two = [](const WorkloadSpec& one) {
+    return one.kind == "partition-operator";
+  };
+  const bool can_spare_one =
+      has_logs(scenario) && scenario.option("promotions") == 0 &&
+      std::none_of(scenario.workloads.begin(), scenario.workloads.end(), moves_to_two);
+  std::optional<Fault> first;
+  std::erase_if(scenario.faults, [&](const Fault& fault) {
+    if (!costs_a_node(fault) && !changes_a_member(fault)) return false;
+    if (!changes_a_member(fault) && !can_spare_one) return true;
+    // PartitionCluster keeps three voters.
+    const bool removes =
+        fault.kind == FaultKind::kRemoveMember || fault.kind == FaultKind::kReplaceMember;
+    if (removes && scenario.cluster.nodes.low <= 3) return true;
+    if (!first) first = fault;
+    if (changes_a_member(*first)) return !changes_a_member(fault);
+    return changes_a_member(fault) || fault.nodes.front() != first->nodes.front();
+  });
+  // Only the registry has files of snapshots, and it seldom writes one.
+  for (Fault& fault : scenario.faults) {
+    if (fault.where == Structure::kSnapshot) fault.where = Structure::kAny;
+  }
+  if (first && !changes_a_member(*first))
+    scenario.options["replicas"] = std::max<std::int64_t>(3, scenario.option("replicas"));
+}
+
+}  // namespace plumbline::scenarios

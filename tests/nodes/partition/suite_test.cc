@@ -17,7 +17,8 @@ TEST(PartitionSuite, ClientsSeeOneOrderOfAllChanges) {
   for (const std::string name :
        {"data/partition-batches", "lifecycle/partition-changes", "txn/partition-append",
         "txn/partition-bank", "policies/partition-cache", "snapshot/partition-exports",
-        "snapshot/partition-binlog", "data/partition-flood", "lifecycle/partition-outage"}) {
+        "snapshot/partition-binlog", "data/partition-flood", "lifecycle/partition-outage",
+        "lifecycle/partition-promotions", "mistakes/partition-resets"}) {
     Result<Scenario> scenario =
         load_scenario("../../../scenarios/suites/partition-" + name + ".json");
     ASSERT_TRUE(scenario.ok()) << scenario.error().detail;

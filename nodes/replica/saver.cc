@@ -5,6 +5,7 @@
 
 #include "nodes/base/marks.h"
 #include "nodes/replica/hosting.h"
+#include "nodes/replica/lost_files.h"
 
 namespace plumbline::replica {
 namespace {
@@ -25,7 +26,8 @@ void Saver::start() {
       wanted_.clear();
       saved = run_round(yield);
     }
-    node_.world.tasks.halt("cannot save the states of the groups: " + saved.error().message());
+    node_.world.tasks.halt("cannot save the states of the groups: " + saved.error().message() +
+                           (saved.error().code == Errc::kCorrupt ? kAnyMemberAdvice : ""));
   });
 }
 

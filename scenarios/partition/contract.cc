@@ -20,6 +20,14 @@ bool changes_a_member(const Fault& fault) {
           fault.kind != FaultKind::kTransferLeadership);
 }
 
+// PartitionCluster keeps three voters, and takes a disk only when all replicas are rebuilt.
+bool is_in_vain(const Scenario& scenario, const Fault& fault) {
+  if (fault.kind == FaultKind::kRemoveMember || fault.kind == FaultKind::kReplaceMember)
+    return scenario.cluster.nodes.low <= 3;
+  return (fault.kind == FaultKind::kWipeAndRejoin || fault.kind == FaultKind::kEmptied) &&
+         fault.at * 2 > milliseconds(scenario.duration_ms - scenario.quiet_ms);
+}
+
 }  // namespace
 
 bool has_logs(const Scenario& scenario) {
@@ -41,7 +49,7 @@ Range allowed_replicas(const Scenario& scenario) {
   return {may_lose_a_node(scenario) ? 3 : changes_members(scenario) ? 2 : 1, 4};
 }
 
-// A seed either loses one node or changes members. The first such fault decides.
+// A seed loses one node, or changes members, or has mistakes. The first such fault decides.
 void keep_partition_contract(Scenario& scenario) {
   const auto moves_to_two = [](const WorkloadSpec& one) {
     return one.kind == "partition-operator";
@@ -53,12 +61,9 @@ void keep_partition_contract(Scenario& scenario) {
   std::erase_if(scenario.faults, [&](const Fault& fault) {
     if (!costs_a_node(fault) && !changes_a_member(fault)) return false;
     if (!changes_a_member(fault) && !can_spare_one) return true;
-    // PartitionCluster keeps three voters.
-    const bool removes =
-        fault.kind == FaultKind::kRemoveMember || fault.kind == FaultKind::kReplaceMember;
-    if (removes && scenario.cluster.nodes.low <= 3) return true;
+    if (is_in_vain(scenario, fault)) return true;
     if (!first) first = fault;
-    if (changes_a_member(*first)) return !changes_a_member(fault);
+    if (changes_a_member(*first)) return family_of(fault.kind) != family_of(first->kind);
     return changes_a_member(fault) || fault.nodes.front() != first->nodes.front();
   });
   // Only the registry has files of snapshots, and it seldom writes one.

@@ -52,7 +52,7 @@ class Tickets(OwnTest):
         self.assertIn("no built-in model", told)
 
     def test_the_story_of_its_bug_has_the_late_message(self):
-        self.run_program(TICKETS, "sim", "--seed", 3, code=1)
+        self.run_program(TICKETS, "sim", "--seed", 4, code=1)
         run = self.failed_run()
         self.run_program(TICKETS, "shrink", run, code=0)
         told = self.run_program(TICKETS, "why", run / "shrunk.json", "--futures", 4, code=0)

@@ -61,6 +61,7 @@ Bands bands_of(FaultKind kind) {
       return {{{1'000, 10'000}, {50'000, 300'000}, {900'000, 1'000'000}}};
     case FaultKind::kFlappingPartition: return {{{5, 50}, {100, 400}, {500, 2'000}}};
     case FaultKind::kAddMember: return {{{0, 0}, {0, 2}, {0, 2}}};
+    case FaultKind::kDiskFull: return {{{0, 0}, {0, 1}, {1, 1}}};
     case FaultKind::kMissingFile: return {{{0, 0}, {0, 0}, {0, 1}}};
     case FaultKind::kLostWrite:
     case FaultKind::kMisdirectedWrite:
@@ -78,7 +79,6 @@ Bands bands_of(FaultKind kind) {
     case FaultKind::kPowerLoss:
     case FaultKind::kPause:
     case FaultKind::kClockFreeze:
-    case FaultKind::kDiskFull:
     case FaultKind::kWipe:
     case FaultKind::kDiskLies:
     case FaultKind::kRemoveMember:

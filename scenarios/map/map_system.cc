@@ -17,6 +17,7 @@
 #include "scenarios/raft/operator_workload.h"
 #include "scenarios/raft/replica_system.h"
 #include "scenarios/raft/session_memory.h"
+#include "scenarios/spec/fault_kinds.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -57,6 +58,21 @@ std::vector<MemoryPart> memory_of_map(const Node& node) {
           {"size in bytes", std::to_string(map.encoded_bytes())}};
 }
 
+// A mistake of an operator waits until all other members are sound, and must strike at some time.
+void leave_room_for_mistakes(Scenario& drawn) {
+  constexpr std::int64_t kFaultsLastMsMin = 19'000;
+  const auto is_mistake = [](const Fault& fault) {
+    return family_of(fault.kind) == FaultFamily::kOperator;
+  };
+  const auto may_take_a_member = [](const Fault& fault) {
+    return fault.stays || may_cost_the_node(fault.kind) || fault.kind == FaultKind::kRemoveMember;
+  };
+  if (std::ranges::any_of(drawn.faults, may_take_a_member)) std::erase_if(drawn.faults, is_mistake);
+  if (std::ranges::any_of(drawn.faults, is_mistake)) {
+    drawn.duration_ms = std::max(drawn.duration_ms, drawn.quiet_ms + kFaultsLastMsMin);
+  }
+}
+
 // Salvages copies of its disks at drawn times.
 class MapCluster final : public RaftCluster {
  public:
@@ -94,6 +110,7 @@ System map_system() {
     return std::make_unique<MapCluster>(self, scenario, std::move(options));
   };
   map.memory = memory_of_map;
+  map.keep_contract = leave_room_for_mistakes;
   map.workloads = {
       {"register", "reads, writes and compare-and-swaps of unique values on a few keys",
        make_register_client},

@@ -37,7 +37,7 @@ class SalvageTrial {
   }
 
   Problem run() {
-    const bool is_damaged = damage(draw(3));
+    const bool is_damaged = draw(6) == 0 ? remove_file() : damage(draw(4));
     crashes_left_ = draw(3);
     while (!recovered_) {
       simulation_.start(node_);
@@ -64,9 +64,14 @@ class SalvageTrial {
  private:
   Status recover(Yield& yield, World& world) {
     const auto image = simulation_.current_image(node_);
-    const auto contents = directory::read_contents({*image, image.get(), "data", log::read_owner});
+    const directory::Place place{*image, image.get(), "data", log::read_owner};
+    const auto contents = directory::read_contents(place);
     if (!contents) return contents.error();
     const directory::Owner owner{node_, sample_.options.self, sample_.options.log.identity.cluster};
+    if (image->list(Yield::never(), directory::kRecoveredLog) &&
+        directory::decide_start(place, contents->identity ? contents->owner() : owner, true)) {
+      return Error{Errc::kInvalid, "a node could start although its recovery was interrupted"};
+    }
     auto survey = salvage::take_survey(yield, world, owner);
     if (!survey) return survey.error();
     const auto losses = salvage::losses_of(*survey);
@@ -146,6 +151,15 @@ class SalvageTrial {
       is_damaged = simulation_.rot(node_, Key("salvage.rot").with(draws_), area) || is_damaged;
     }
     return is_damaged;
+  }
+
+  bool remove_file() {
+    std::vector<std::string> paths;
+    for (const auto& [path, name] : simulation_.disk(node_).names()) {
+      if (!name.is_directory()) paths.push_back(path);
+    }
+    simulation_.wipe_disk(node_, paths[draw(paths.size())]);
+    return true;
   }
 
   replica::Group& member() const {

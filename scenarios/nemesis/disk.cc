@@ -27,7 +27,13 @@ bool start_sync_error(Torment& torment, const Fault& fault) {
 }
 
 bool start_full(Torment& torment, const Fault& fault) {
-  return strike(torment, fault, {.full = true});
+  const bool struck = strike(torment, fault, {.full = true});
+  if (fault.amount != 1) return struck;
+  for (const NodeId node : torment.targets(fault)) {
+    torment.take_down(fault.id, node, Torment::Death::kKill);
+    torment.release(fault.id, node);
+  }
+  return struck;
 }
 
 bool start_lies(Torment& torment, const Fault& fault) {

@@ -43,6 +43,12 @@ void open_directory(World& world, Disk& image, const std::string& system) {
   if (found->has_data && found->owner().node) {
     PLUMB_ASSERT(!start_as(world.self.next()).ok(),
                  "another node could start on the data of " + place.name);
+    for (const directory::Owner& other :
+         {directory::Owner{.node = world.self, .cluster = 2, .store = system},
+          directory::Owner{.node = world.self, .cluster = 1, .store = "other"}}) {
+      PLUMB_ASSERT(!directory::decide_start(place, other, /*accepts_later_replica=*/true).ok(),
+                   "another store could start on the data of " + place.name);
+    }
   }
   for (const char* name : {directory::kSpareIdentityFile, directory::kIdentityFile}) {
     try_to_write(world.disk, name, encode(start->identity));

@@ -53,9 +53,16 @@ std::vector<MemoryPart> memory_of_map(const Node& node) {
   for (const auto& [key, value] : map.values()) {
     values += key + " with the hash " + hex16(hash_bytes(value)) + "\n";
   }
-  return {{"values", values},
-          memory_of_sessions(map.sessions()),
-          {"size in bytes", std::to_string(map.encoded_bytes())}};
+  std::vector<MemoryPart> parts = {{"values", values},
+                                   memory_of_sessions(map.sessions()),
+                                   {"size in bytes", std::to_string(map.encoded_bytes())}};
+  const raft::Raft& core = *replica::replica_in(&node)->core();
+  const raft::Durability& writes = core.volatile_state().durability;
+  if (writes.synced() == writes.issued()) {
+    parts.push_back({"log", "after entry " + std::to_string(core.base().index.value),
+                     core.snapshot().index.next().value});
+  }
+  return parts;
 }
 
 // A mistake of an operator waits until all other members are sound, and must strike at some time.

@@ -14,6 +14,7 @@
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/map/workloads.h"
 #include "scenarios/raft/frames.h"
+#include "scenarios/spec/scenario.h"
 #include "scenarios/workload/client_loop.h"
 #include "scenarios/workload/dead_handles.h"
 
@@ -30,6 +31,8 @@ constexpr std::size_t kLongestKey = 4096;
 constexpr std::size_t kLongestValue = 1 << 20;
 constexpr std::uint64_t kCommandsInBurst = 40;
 constexpr std::uint64_t kAnswersKept = 6;
+constexpr std::int64_t kLargeValuesFrom = 10'000;
+constexpr Duration kBurstAnsweredWithin = seconds(4);
 
 MaybeValue value_in(const ClientReply& reply) {
   return reply.has_value() ? MaybeValue(reply.value()) : std::nullopt;
@@ -102,6 +105,14 @@ std::vector<ClientRequest> invalid_commands(bool with_long_ones) {
   return all;
 }
 
+// After these faults, a node may still halt, restart or be replaced in the final phase.
+bool may_last(const Fault& fault) {
+  const FaultFamily family = family_of(fault.kind);
+  return fault.stays || family == FaultFamily::kMembership || family == FaultFamily::kOperator ||
+         (family == FaultFamily::kDisk && fault.kind != FaultKind::kDiskSlow) ||
+         fault.kind == FaultKind::kKillInDiskCall;
+}
+
 class OwnKeysClient : public ClientLoop {
  public:
   explicit OwnKeysClient(ClientContext context)
@@ -161,10 +172,42 @@ class OwnKeysClient : public ClientLoop {
   }
 
   void end(Yield& yield) override {
+    operation_ = context_.slot.next_operation++;
     for (const Server& server : context_.servers) read(yield, server, 0, kCommandsInBurst);
     dead_.try_all([&](const ClientRequest& dead, const Server& server) {
       if (&server == &leader()) send_dead(yield, dead, server);
     });
+    const Scenario& scenario = context_.scenario;
+    if (scenario.mode != Mode::kLiveness || std::ranges::any_of(scenario.faults, may_last)) return;
+    read_without_retry(yield);
+    if (context_.slot.spec.value_bytes.low >= kLargeValuesFrom) send_longest_value(yield);
+  }
+
+  // Retries would hide a server that drops requests or connections.
+  void read_without_retry(Yield& yield) {
+    std::vector<ClientRequest> requests(kCommandsInBurst, empty_request());
+    for (std::size_t i = 0; i < requests.size(); ++i) {
+      requests[i].mutable_get()->set_key(keys_[i % keys_.size()].name);
+      requests[i].mutable_get()->set_serializable(true);
+    }
+    if (!was_executed(ask(yield, leader(), {requests.front()}).front())) return;
+    const auto replies = exchange_frames(yield, context_, leader(), requests, kBurstAnsweredWithin);
+    const auto served = std::ranges::count_if(replies, was_executed);
+    if (served == std::ssize(replies)) return;
+    context_.recorder.object("one-reply", name_of(asked_) + " serves only " +
+                                              std::to_string(served) + " of " +
+                                              std::to_string(replies.size()) +
+                                              " reads on one connection, after the last fault");
+  }
+
+  void send_longest_value(Yield& yield) {
+    ClientRequest request = command_request(wire::Command::COMPARE_AND_SWAP, "absent");
+    wire::Command& command = *request.mutable_command();
+    command.set_expected("");
+    (draw(2) == 0 ? command.mutable_value() : command.mutable_expected())->resize(kLongestValue);
+    const ClientReply reply = ask(yield, leader(), {request}).front();
+    expect(!is_final_reply(reply) || reply.result() == ClientReply::MISMATCH, "own-keys", request,
+           reply, "the key has no value, and the request is within the limits");
   }
 
   // Takes the new session if it has none. Otherwise the new one stays unused until it has expired.

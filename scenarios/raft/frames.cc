@@ -45,7 +45,8 @@ wire::ClientRequest empty_request() {
 
 std::vector<wire::ClientReply> exchange_frames(Yield& yield, const ClientContext& context,
                                                const Server& server,
-                                               std::vector<wire::ClientRequest> requests) {
+                                               std::vector<wire::ClientRequest> requests,
+                                               Duration longer) {
   World& world = context.world;
   const auto exchange = std::make_shared<FrameExchange>();
   for (std::size_t i = 0; i < requests.size(); ++i) {
@@ -56,7 +57,8 @@ std::vector<wire::ClientReply> exchange_frames(Yield& yield, const ClientContext
     exchange->run(own, world.streams, server.address);
     exchange->ended.set();
   });
-  const Instant deadline = world.clock.now() + milliseconds(context.slot.spec.attempt_ms.low);
+  const Instant deadline =
+      world.clock.now() + milliseconds(context.slot.spec.attempt_ms.low) + longer;
   if (!exchange->ended.wait_until(yield, world.tasks, deadline)) world.tasks.cancel(task);
   std::vector<wire::ClientReply> replies(requests.size());
   for (;;) {

@@ -112,6 +112,22 @@ void FrontVisit::check_probes(Yield& yield) {
          "answers /health with " + std::to_string(health.status) + " " + health.body);
 }
 
+// No store has all of them, so an unknown path is no fault.
+void FrontVisit::check_single_probes(Yield& yield) {
+  for (const std::string path :
+       {"/livez/serializable_read", "/readyz/serializable_read", "/readyz/shutdown",
+        "/readyz/non_learner", "/readyz/disk_space", "/readyz/data_corruption", "/readyz/quota",
+        "/readyz/forwarding", "/readyz/partitions", "/readyz/quorum", "/readyz/group_2",
+        "/readyz/commit", "/readyz/linearizable_read"}) {
+    const http1::Reply reply = call(yield, {.method = "GET", .path = path, .query = "verbose"});
+    if (reply.status != 200 && reply.status != 503) continue;
+    const std::string name = path.substr(path.rfind('/') + 1);
+    const bool passes = reply.body == "ok\n" || reply.body == "[+]" + name + " ok\nok\n";
+    expect(reply.status == 200 ? passes : reply.body.starts_with("[-]" + name + " failed: "),
+           "answers " + path + " with " + std::to_string(reply.status) + " " + reply.body);
+  }
+}
+
 FrontVisit::Metrics FrontVisit::scrape(Yield& yield) {
   const http1::Reply reply = call(yield, {.method = "GET", .path = "/metrics"});
   // A ring may ask for its key.

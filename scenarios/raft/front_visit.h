@@ -25,6 +25,7 @@ class FrontVisit {
   Metrics scrape(Yield& yield);
 
   void check_probes(Yield& yield);
+  void check_single_probes(Yield& yield);
   void check_grpc_health(Yield& yield);
   void check_grpc_over_http1(Yield& yield);
   void check_reflection(Yield& yield, const std::string& version);

@@ -72,6 +72,8 @@ Members RaftCluster::members() const {
     const bool open = replica != nullptr && replica->core()->configuration_index() > best->commit();
     members.settled &= !open;
   }
+  // A member that has forgotten something has no vote, and its leader is about to replace it.
+  members.settled &= !find_unhealed({});
   for (const ReplicaId id : best->configuration().voters) {
     const NodeId node = raft::node_of(best->configuration(), id);
     const auto identity = identities_.find(node);

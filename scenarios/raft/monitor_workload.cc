@@ -83,7 +83,7 @@ class MonitorClient : public ClientLoop {
     const bool has_raft = !context_.scenario.system.starts_with("ring");
     const std::uint64_t kind = context_.random.below(key_for("monitor.kind", n), has_raft ? 12 : 5);
     switch (kind) {
-      case 0: return visit.check_probes(yield);
+      case 0: return n % 2 == 0 ? visit.check_probes(yield) : visit.check_single_probes(yield);
       case 1: return visit.check_grpc_health(yield);
       case 2: return visit.check_grpc_over_http1(yield);
       case 3: return visit.check_reflection(yield, n % 2 == 0 ? "v1" : "v1alpha");
@@ -192,6 +192,8 @@ class MonitorClient : public ClientLoop {
     require((status.role() == "leader") == (status.leader_replica() == status.replica()),
             "only a leader names itself as leader");
     require(status.protocol() <= status.latest_protocol(), "it supports its group's protocol");
+    require(status.leader_replica() != 0 || !status.waits_for().empty(),
+            "without a leader, it waits for something");
     for (const wire::PeerProgress& peer : status.peers()) {
       require(peer.match() < peer.next() && peer.match() <= status.last_index() &&
                   peer.snapshot_sent() <= peer.snapshot_total(),

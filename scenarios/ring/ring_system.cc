@@ -10,6 +10,7 @@
 #include "nodes/ring/node.h"
 #include "nodes/world/address.h"
 #include "nodes/world/log.h"
+#include "scenarios/raft/monitor_workload.h"
 #include "scenarios/ring/node_status.h"
 #include "scenarios/ring/ring_audit.h"
 #include "scenarios/ring/ring_cluster.h"
@@ -215,7 +216,8 @@ System ring_system() {
       {"copies", "one client that compares the copies of all nodes after the last fault",
        make_copies_client},
       {"unauthorised", "calls the routes and methods of the discovery without its key",
-       make_unauthorised_discovery_client}};
+       make_unauthorised_discovery_client},
+      monitor_workload()};
   ring.options = options_of_ring();
   ring.keep_contract = keep_ring_contract;
   ring.program = {

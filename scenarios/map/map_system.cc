@@ -66,6 +66,7 @@ std::vector<MemoryPart> memory_of_map(const Node& node) {
 }
 
 // A mistake of an operator waits until all other members are sound, and must strike at some time.
+// After an upgrade, a founder that has missed all entries counts as emptied, and so as one mistake.
 void leave_room_for_mistakes(Scenario& drawn) {
   constexpr std::int64_t kFaultsLastMsMin = 19'000;
   const auto is_mistake = [](const Fault& fault) {
@@ -74,7 +75,10 @@ void leave_room_for_mistakes(Scenario& drawn) {
   const auto may_take_a_member = [](const Fault& fault) {
     return fault.stays || may_cost_the_node(fault.kind) || fault.kind == FaultKind::kRemoveMember;
   };
-  if (std::ranges::any_of(drawn.faults, may_take_a_member)) std::erase_if(drawn.faults, is_mistake);
+  if (std::ranges::any_of(drawn.faults, may_take_a_member)) {
+    std::erase_if(drawn.faults, is_mistake);
+    drawn.options[kUpgrade] = 0;
+  }
   if (std::ranges::any_of(drawn.faults, is_mistake)) {
     drawn.duration_ms = std::max(drawn.duration_ms, drawn.quiet_ms + kFaultsLastMsMin);
   }

@@ -104,7 +104,23 @@ class MembersClient : public ClientLoop {
     PLUMB_ASSERT(seen_.empty() || id > *seen_.rbegin(),
                  "number " + std::to_string(id) + " is given to a second member");
     seen_.insert(id);
+    check_addition(*response);
     context_.world.trace.reached(kMemberAdded);
+  }
+
+  void check_addition(const pb::MemberAddResponse& response) const {
+    const pb::Member& added = response.member();
+    int voters = 0;
+    int started = 0;
+    for (const pb::Member& member : response.members()) {
+      PLUMB_ASSERT(member.id() != added.id() || member.islearner() == added.islearner(),
+                   "a member was added in another role");
+      voters += member.islearner() ? 0 : 1;
+      started += member.islearner() || member.name().empty() ? 0 : 1;
+    }
+    const bool needs_quorum = context_.scenario.option("strict") != 0 && !added.islearner();
+    PLUMB_ASSERT(!needs_quorum || voters <= 2 || 2 * started > voters,
+                 "a voter was added, although the started members are no majority then");
   }
 
   void remove(Yield& yield, std::uint64_t id) {
@@ -129,7 +145,13 @@ class MembersClient : public ClientLoop {
     request.set_id(member.id());
     request.add_peerurls(member.peerurls(0));
     request.add_peerurls(peer_url_of(NodeId(1), 1 + draw("members.port", 4)));
-    if (!call<pb::MemberUpdateResponse>(yield, "Cluster/MemberUpdate", request)) return;
+    const auto response = call<pb::MemberUpdateResponse>(yield, "Cluster/MemberUpdate", request);
+    if (!response) return;
+    for (const pb::Member& now : response->members()) {
+      if (now.id() != member.id()) continue;
+      PLUMB_ASSERT(member.name().empty() || !now.name().empty(), "an update has removed a name");
+      PLUMB_ASSERT(now.peerurls_size() == 2, "an update has not replaced the peer URLs");
+    }
     context_.world.trace.reached(kMemberUpdated);
   }
 

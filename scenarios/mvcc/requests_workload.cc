@@ -280,7 +280,10 @@ class RequestsClient : public JudgingLoop {
       expect(compacted_ < revision && revision <= response.header().revision(), kRefusal,
              "has accepted" + what + ", which is compacted or in the future");
       compacted_ = revision;
-      if (revision > 1) dead_revisions_.keep(revision - 1);
+      if (revision == 1) return;
+      dead_revisions_.keep(revision - 1);
+      // Another member may not have applied the compaction yet.
+      read_around(yield, revision - 1, context_.servers[roll(context_.servers.size())]);
     } else if (result.problem.ends_with("future revision")) {
       expect(revision > newest(), kRefusal, "has refused" + what + " as being in the future");
     } else if (result.problem.ends_with("has been compacted")) {

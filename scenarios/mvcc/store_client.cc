@@ -141,13 +141,17 @@ CallResult StoreClient::call(Yield& yield, const std::string& method, const std:
                     .patience = options_.attempt,
                     .pause = Retry::always(kAgainAfter)};
   CallResult result;
+  bool has_lost_session = false;
   const Retry::Verdict ended = retry.run(yield, world_, [&](Instant limit) -> Retry::Attempt {
     result = attempt(yield, server(), method, request, limit, number);
     if (result.fate == Fate::kOk) return {Retry::kAnswered};
-    if (result.fate == Fate::kRefused || (options_.gives_up_at_limits && has_met_limit(result)))
+    has_lost_session = !number.empty() && result.code == GrpcCode::kAborted;
+    if (has_lost_session || result.fate == Fate::kRefused ||
+        (options_.gives_up_at_limits && has_met_limit(result)))
       return {Retry::kRefused};
     return {result.fate == Fate::kFailed ? Retry::kFailed : Retry::kUnknown};
   });
+  if (has_lost_session) client_id_ = sequence_ = 0;
   if (ended == Retry::kUnknown && !only_reads) result.fate = Fate::kUnknown;
   return result;
 }

@@ -5,6 +5,7 @@
 
 #include "nodes/raft/membership.h"
 #include "scenarios/raft/raft_cluster.h"
+#include "scenarios/raft/replica_system.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -110,6 +111,9 @@ void RaftCluster::renew(NodeId node) {
   empty_disk(node);
   const ReplicaId id(seats_.rbegin()->first.value + 1);
   identities_[node] = {.replica = id, .joins = true, .since = now()};
+  // It may be made a voter before its first start is recorded, like a founder of such a store.
+  identities_[node].looks_emptied =
+      scenario().options.contains(kUpgrade) && scenario().option(kUpgrade) != 0;
   seats_[id] = node;
   simulation().tell(kRenewed, node.value, id.value);
 }

@@ -13,6 +13,7 @@
 #include "scenarios/mvcc/snapshots_workload.h"
 #include "scenarios/mvcc/status_observer.h"
 #include "scenarios/mvcc/workloads.h"
+#include "scenarios/raft/monitor_workload.h"
 #include "scenarios/raft/operator_workload.h"
 #include "scenarios/raft/replica_system.h"
 
@@ -82,6 +83,7 @@ std::vector<Workload> mvcc_workloads() {
        make_alarms_client},
       snapshots_workload(),
       etcd_backup_workload(),
+      monitor_workload(),
       operator_workload(),
       members_workload(),
   };

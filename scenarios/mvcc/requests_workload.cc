@@ -61,6 +61,8 @@ class RequestsClient : public JudgingLoop {
 
   void act(Yield& yield) override {
     puts_ = 0;
+    // Later grants may all exceed the quota.
+    if (newest() == 0) replace_lease(yield);
     if (one_in(4)) move_to_any_server();
     if (context_.faults_over) watches_.end();
     const std::int64_t kind = roll(24);
@@ -296,6 +298,7 @@ class RequestsClient : public JudgingLoop {
   }
 
   void replace_lease(Yield& yield) {
+    if (std::exchange(last_grant_, unique_number()) == unique_number()) return;
     if (lease_ != 0) store_.revoke(yield, std::exchange(lease_, 0));
     if (store_.grant(yield, unique_number(), kEndlessTtl)) lease_ = unique_number();
   }
@@ -328,7 +331,8 @@ class RequestsClient : public JudgingLoop {
   std::vector<NextPage> pages_;
   std::int64_t compacted_ = 0;  // by this client
   std::int64_t lease_ = 0;
-  int puts_ = 0;  // of this operation
+  std::int64_t last_grant_ = 0;  // an operation has only one number for a lease
+  int puts_ = 0;                 // of this operation
 };
 
 }  // namespace

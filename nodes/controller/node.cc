@@ -118,4 +118,8 @@ Node::~Node() = default;
 http1::Server& Node::http() { return own_store().service().front().http(); }
 Store& Node::store() { return own_store().service().store(); }
 
+const namespaces::Summary& Node::summary() const {
+  return own_store().service().store().live().summary();
+}
+
 }  // namespace plumbline::controller

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "network/http1/server.h"
+#include "nodes/controller/namespaces/follower.h"
 #include "nodes/controller/options.h"
 #include "nodes/replica/store_node.h"
 
@@ -20,6 +21,7 @@ class Node final : public replica::StoreNode<NodeStore> {
   // For further routes.
   http1::Server& http();
   Store& store();
+  const namespaces::Summary& summary() const;
 };
 
 }  // namespace plumbline::controller

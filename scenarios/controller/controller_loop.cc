@@ -16,6 +16,7 @@ constexpr std::uint32_t kClientsPerPoller = 4;
 
 ControllerLoop::ControllerLoop(ClientContext context, const char* model) : ClientLoop(context) {
   context.recorder.history().meta.semantics = model;
+  manage_own_token(context_, space_name());
 }
 
 client::NamespaceOptions ControllerLoop::namespace_options() const {
@@ -24,6 +25,7 @@ client::NamespaceOptions ControllerLoop::namespace_options() const {
   for (std::size_t i = 0; i < servers.size(); ++i) {
     options.controller.members.push_back(servers[(context_.slot.id + i) % servers.size()].address);
   }
+  options.controller.token = own_secret(context_);
   options.controller.attempt = milliseconds(context_.slot.spec.attempt_ms.low);
   if (context_.slot.id % kClientsPerPoller == 0) options.sync = client::Sync::kPolling;
   return options;

@@ -5,6 +5,7 @@
 
 #include "nodes/controller/cache_client/cached_namespace.h"
 #include "scenarios/controller/http_store.h"
+#include "scenarios/controller/own_token.h"
 #include "scenarios/workload/client_loop.h"
 
 namespace plumbline::scenarios {
@@ -50,7 +51,7 @@ class ControllerLoop : public ClientLoop {
   Answer put_number(Yield& yield, client::CachedNamespace& space, const std::string& key,
                     std::optional<std::int64_t> number);
 
-  HttpStore http_{context_};
+  HttpStore http_{context_, own_secret(context_)};
 };
 
 }  // namespace plumbline::scenarios

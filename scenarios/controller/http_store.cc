@@ -6,6 +6,8 @@
 #include "network/http1/path.h"
 #include "nodes/base/json/json.h"
 #include "nodes/base/retry.h"
+#include "scenarios/controller/api/audit.h"
+#include "scenarios/controller/grpc_requests.h"
 #include "scenarios/controller/typed_number.h"
 
 namespace plumbline::scenarios {
@@ -36,6 +38,20 @@ std::string text_in(const json& entry, const char* member) {
 
 cache::Value value_of(const json& entry) {
   return {text_in(entry, "value"), text_in(entry, "type")};
+}
+
+bool uses_grpc(const ClientContext& context) {
+  return context.scenario.options.contains("grpc") && context.scenario.option("grpc") != 0 &&
+         (context.slot.id + context.slot.next_operation) % 2 == 0;
+}
+
+// Of a request for keys, whose path is /v1/ROUTE/NAMESPACE.
+void check_rights(api::Audit& audit, api::Index from, const std::string& secret,
+                  const http1::Request& request, int status) {
+  const std::vector<std::string> path = http1::split_path(request.path);
+  if (path.size() < 3) return;
+  const auto needs = request.method == "GET" ? controller::Needs::kRead : controller::Needs::kWrite;
+  audit.check_refusal(from, {secret, needs, *http1::decode_percent(path[2])}, request, status);
 }
 
 }  // namespace
@@ -92,9 +108,10 @@ http1::Reply HttpStore::ask(Yield& yield, const http1::Request& request) {
                     .deadline = world.clock.now() + milliseconds(spec.timeout_ms),
                     .patience = milliseconds(spec.attempt_ms.low),
                     .pause = Retry::always(kAgainAfter)};
+  const auto send = uses_grpc(context_) && has_grpc_method(request) ? ask_by_grpc : http1::ask;
   http1::Reply reply;
   retry.run(yield, world, [&](Instant limit) -> Retry::Attempt {
-    reply = http1::ask(yield, world, server(), request, limit);
+    reply = send(yield, world, server(), request, limit);
     if (reply.status != 0 && reply.status < 500) return {Retry::kAnswered};
     return {outcome_of(request, reply) == Outcome::kFail ? Retry::kFailed : Retry::kUnknown};
   });
@@ -107,7 +124,10 @@ checker::Operation HttpStore::record(Yield& yield, checker::Function function,
   const std::size_t index =
       context_.recorder.invoked(context_.slot.id, function, key, std::move(arguments));
   if (!token_.empty()) request.headers.emplace_back("authorization", "Bearer " + token_);
+  api::Audit* const audit = api::audit_of(context_);
+  const api::Index from = audit == nullptr ? 0 : audit->model().last();
   const http1::Reply reply = ask(yield, request);
+  if (audit != nullptr) check_rights(*audit, from, token_, request, reply.status);
   checker::Operation answer;
   answer.outcome = outcome_of(request, reply);
   if (answer.outcome == Outcome::kOk) {

@@ -45,6 +45,7 @@ class VersionsClient final : public ControllerLoop {
       // Without faults a poll waits so long that its timeout cannot hide a missed change.
       const std::int64_t wait_ms = context_.faults_over ? 60'000 : 2'000;
       http1::Request request = key_request("GET", space_name(), key_);
+      client::authorize(request, {.token = own_secret(context_)});
       if (polled_) {
         request.query =
             "since=" + polled_->header("plum-revision") + "&waitMs=" + std::to_string(wait_ms);

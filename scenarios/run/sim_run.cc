@@ -117,6 +117,8 @@ SimRun::SimRun(const RunRequest& request)
     simulation.set_on_message([this](NodeId from, std::string_view kind, BytesView payload) {
       if (!is_reloading()) cluster_.message_sent(from, kind, payload);
     });
+  } else {
+    cluster_.recorder().reference().reset();  // it would not follow the run
   }
   simulation.set_on_halt(
       [this](NodeId node, const std::string& reason) { node_halted(node, reason); });

@@ -2,6 +2,7 @@
 #include <memory>
 #include <string>
 
+#include "nodes/base/marks.h"
 #include "nodes/controller/routes.h"
 
 namespace plumbline::controller {
@@ -13,6 +14,7 @@ constexpr long kDownloadsMax = 4;
 
 // A client notices a failure by the length of the body.
 void send_file(Yield& yield, Store& store, machine::Capture& file, http1::WriteBody write) {
+  marks::may_stall(yield, "controller.backup_captured");
   for (std::uint64_t sent = 0; sent < file.bytes();) {
     const Result<Bytes> piece = file.read(yield, sent, store.options().page_bytes);
     if (!piece) store.report_damage(namespaces::with_advice(piece.error()).error());

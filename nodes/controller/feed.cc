@@ -14,10 +14,18 @@
 #include <utility>
 #include <variant>
 
+#include "nodes/base/marks.h"
 #include "nodes/fiber/read_in_room.h"
+#include "nodes/trace/trace.h"
 
 namespace plumbline::controller {
 namespace {
+
+const trace::Probe kStateInPages{"controller.state_in_pages", trace::Probe::Need::kOptional};
+const trace::Probe kReplayInPages{"controller.replay_in_pages", trace::Probe::Need::kOptional};
+const trace::Probe kStreamLags{"controller.stream_lags", trace::Probe::Need::kOptional};
+const trace::Probe kStreamReset{"controller.stream_reset", trace::Probe::Need::kOptional};
+const trace::Probe kStreamsCutOff{"controller.streams_cut_off", trace::Probe::Need::kOptional};
 
 using namespaces::Tables;
 
@@ -141,6 +149,8 @@ class Feed::Sender {
         return events;
       };
       if (!emit_in_room(read)) return false;
+      if (page.next) feed_.world_.trace.reached(kStateInPages);
+      marks::may_stall(yield_, "controller.state_page_sent");
     }
     return true;
   }
@@ -164,6 +174,7 @@ class Feed::Sender {
         return events;
       };
       if (!emit_in_room(read)) return false;
+      if (page.next) feed_.world_.trace.reached(kReplayInPages);
     }
     return true;
   }
@@ -195,6 +206,7 @@ class Feed::Sender {
 
   // The client lags by more than the shared events, or the budget has no room for them.
   bool send_latest(watch::Position from) {
+    feed_.world_.trace.reached(kStreamLags);
     const Revision until = revision();
     feed_.watches_.finish(id_, {.next = {until.next(), 0}});
     return replay({access_.space, from, until, /*latest_only=*/true}) && emit_synced(until);
@@ -228,6 +240,7 @@ Feed::Feed(World& world, Store& store, Encode encode)
 // A member that is cut off must not let its clients take their state for current.
 void Feed::send_heartbeats(Yield& yield) {
   const std::optional<Refusal> failure = store_.reach_leader(yield);
+  if (failure) world_.trace.reached(kStreamsCutOff);
   for (auto& [id, listener] : listeners_) {
     if (failure) listener.ended = failure;
     watches_.request_progress(id);
@@ -269,7 +282,7 @@ void Feed::follow(const namespaces::Changes& changes) {
     std::vector<watch::Event> events;
     std::size_t bytes = 0;
     for (const namespaces::Write& write : commit.writes) {
-      if (bytes > kEncodedCommitBytesMax) break;
+      if (bytes > kEncodedCommitBytesMax || marks::unusual("controller.long_commit")) break;
       events.push_back({.revision = commit.revision,
                         .deleted = !write.value,
                         .key = Blob(watched_key(commit.space, write.key)),
@@ -316,6 +329,7 @@ std::optional<Refusal> Feed::accept(Yield& yield, Subscription& subscription) {
 std::optional<Refusal> Feed::stream(Yield& yield, const Subscription& subscription,
                                     const Send& send) {
   const Access& access = subscription.access;
+  marks::may_stall(yield, "controller.stream_accepted");
   if (auto refusal = check_room()) return refusal;
   for (std::optional<Revision> since = subscription.since;; since.reset()) {
     const watch::StreamId id = listen(watched_range(access.space, namespaces::names_with("")));
@@ -323,6 +337,7 @@ std::optional<Refusal> Feed::stream(Yield& yield, const Subscription& subscripti
     std::optional<Refusal> ended = std::move(listeners_.at(id).ended);
     close(id);
     if (!has_gap) return ended;
+    world_.trace.reached(kStreamReset);
   }
 }
 
@@ -338,6 +353,7 @@ std::optional<Refusal> Feed::wait(Yield& yield, const Access& access, const KeyR
     is_over = tables.has_changed(access.space, keys, since);
   };
   std::optional<Refusal> refusal = store_.read(yield, access, look);
+  marks::may_stall(yield, "controller.poll_has_looked");
   while (!refusal && !is_over) {
     const watch::Watches::Next next = watches_.next(id);
     if (const auto* const response = std::get_if<watch::Response>(&next)) {

@@ -2,10 +2,16 @@
 
 #include <utility>
 
+#include "nodes/base/marks.h"
+#include "nodes/trace/trace.h"
 #include "nodes/world/address.h"
 
 namespace plumbline::controller {
 namespace {
+
+const trace::Probe kReadExpiresKeys{"controller.read_expires_keys", trace::Probe::Need::kOptional};
+const trace::Probe kTokenChanged{"controller.token_changed", trace::Probe::Need::kOptional};
+const trace::Probe kDeniedInLog{"controller.denied_in_log", trace::Probe::Need::kOptional};
 
 // Clients give up after 5 s.
 constexpr Duration kTimeMax = seconds(4);
@@ -108,6 +114,7 @@ Store::Written Store::write(Yield& yield, const Access& access, namespaces::Comm
   // The state machine checks the caller again, because a revocation may enter the log first.
   if (!guard_.has_all_rights(access.caller)) command.caller = access.caller;
   const Blob encoded(namespaces::encode(command));
+  const bool changes_token = !command.token.name.empty();
   command = {};  // short items take many times the memory of their request
   if (encoded.size() > kCommandBytesMax) {
     return {Refusal{413, "the write has " + std::to_string(encoded.size()) +
@@ -115,9 +122,13 @@ Store::Written Store::write(Yield& yield, const Access& access, namespaces::Comm
   }
   // A token may lose its rights between two attempts, and the refusal would hide the first outcome.
   const replica::Repeat repeat{command.attempt.session && guard_.has_all_rights(access.caller)};
+  marks::may_stall(yield, "controller.write_admitted");
   const replica::Reply reply = executor_.execute(yield, encoded, Instant::never(), repeat);
   if (reply.how != replica::Ended::kDone) return {failure_of(reply)};
-  return written_by(namespaces::outcome_of(reply.answer));
+  namespaces::Outcome outcome = namespaces::outcome_of(reply.answer);
+  if (outcome.verdict == namespaces::Verdict::kDenied) world_.trace.reached(kDeniedInLog);
+  if (changes_token) world_.trace.reached(kTokenChanged);
+  return written_by(std::move(outcome));
 }
 
 std::uint64_t Store::next_nonce() {
@@ -140,6 +151,7 @@ std::optional<Refusal> Store::expire(Yield& yield, std::optional<Duration> first
     // While the log takes no entry, keys stay. No client can replace them meanwhile either.
     if (reply.how == replica::Ended::kNoSpace) return std::nullopt;
     if (!reply.index) return failure_of_read(reply);
+    world_.trace.reached(kReadExpiresKeys);
     if (!now) now = live_->summary().clock;
     first = live_->summary().next_expiry;
   }
@@ -158,6 +170,7 @@ Refusal Store::report_damage(const Error& error) {
 
 std::optional<Refusal> Store::show(Yield& yield, const Access& access,
                                    const namespaces::Machine::View& view) {
+  marks::may_stall(yield, "controller.before_reading");
   Revision shown;
   const Status done = machine().show(yield, [&](const namespaces::Tables& tables) {
     shown = tables.revision();

@@ -1,11 +1,16 @@
 #include "nodes/controller/namespaces/machine.h"
 
+#include "nodes/base/marks.h"
 #include "nodes/controller/namespaces/command.h"
 #include "nodes/storage/sqlite_pages.h"
+#include "nodes/trace/trace.h"
 #include "nodes/world/aside.h"
 
 namespace plumbline::namespaces {
 namespace {
+
+const trace::Probe kDiscarded{"controller.database_discarded", trace::Probe::Need::kOptional};
+const trace::Probe kLoaded{"controller.database_loaded", trace::Probe::Need::kOptional};
 
 // A longer command is decoded only on a worker.
 constexpr std::size_t kForecastBytesMax = 64 << 10;
@@ -30,6 +35,7 @@ Status Machine::open(Yield& yield) {
 }
 
 Status Machine::discard(Yield& yield) {
+  world_.trace.reached(kDiscarded);
   const auto replace = [&world = world_, root = root_] {
     return set_aside(Yield::never(), world.disk, root);
   };
@@ -42,6 +48,7 @@ Status Machine::discard(Yield& yield) {
 
 Status Machine::load(Yield& yield, LogIndex index, machine::Snapshot& from) {
   const Status done = use(yield, storage::SqliteStore::load(yield, world_, root_, from));
+  if (done) world_.trace.reached(kLoaded);
   if (!done || position_.applied == index) return done;
   return Error{Errc::kInvalid, "the snapshot has the state after entry " +
                                    std::to_string(position_.applied.value) + ", not after entry " +
@@ -99,7 +106,7 @@ void Machine::forecast_batch() {
       batch_.executed.push_back({.position = position});
       continue;
     }
-    if (bytes.size() > kForecastBytesMax) return;
+    if (bytes.size() > kForecastBytesMax || marks::unusual("controller.no_forecast")) return;
     std::optional<Command> command = decode_command(bytes.view());
     if (!command) return;
     std::optional<machine::Answer> answer = forecast_->execute(position.applied, *command);

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/controller/namespaces/command.h"
 
 namespace plumbline::namespaces {
@@ -19,9 +20,9 @@ constexpr std::size_t kItemBytes = 128;      // besides names and value
 // Counts what a page holds, and the work for it.
 class Filling {
  public:
-  explicit Filling(PageSize size) : left_(size) {}
+  explicit Filling(PageSize size) : left_(size), rows_max_(marks::unusual("controller.short_page") ? 3 : kExaminedMax) {}
   // False: the page ends before the next row.
-  bool examine() { return left_.bytes > 0 && left_.items > 0 && ++examined_ <= kExaminedMax; }
+  bool examine() { return left_.bytes > 0 && left_.items > 0 && ++examined_ <= rows_max_; }
   void add(std::size_t bytes) {
     left_.bytes -= std::min(left_.bytes, kItemBytes + bytes);
     --left_.items;
@@ -33,6 +34,7 @@ class Filling {
 
  private:
   PageSize left_;
+  const std::int64_t rows_max_;
   std::int64_t examined_ = 0;
 };
 

@@ -5,10 +5,16 @@
 
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
+#include "nodes/base/marks.h"
 #include "nodes/storage/sqlite_pages.h"
+#include "nodes/trace/trace.h"
 
 namespace plumbline::namespaces {
 namespace {
+
+const trace::Probe kCheckpointBegins{"controller.checkpoint_begins", trace::Probe::Need::kOptional};
+const trace::Probe kReadOnFullDisk{"controller.read_on_full_disk", trace::Probe::Need::kOptional};
+const trace::Probe kCaptureFlushes{"controller.capture_flushes", trace::Probe::Need::kOptional};
 
 // The weight of a command is its size and this for each key. It stands for the time of writing it,
 // which a reader may have to wait for.
@@ -30,9 +36,14 @@ std::uint64_t weight_of(BytesView bytes, const Command& command) {
 // The pages of a batch take up to twenty times the bytes of its repeated names. Version 0.2.0 has
 // logged batches without a limit for these.
 bool must_spill(const Blob& bytes) {
+  if (marks::unusual("controller.spill")) return true;
   if (bytes.size() * kNameBytesMax <= kNameBytesInMemory) return false;
   const std::optional<Command> command = decode_command(bytes.view());
   return command && repeated_name_bytes(*command) > kNameBytesInMemory;
+}
+
+bool is_transaction_full(storage::Sqlite& database) {
+  return database.cached_bytes() > kCachedBytesMax || marks::unusual("controller.short_transaction");
 }
 
 }  // namespace
@@ -69,7 +80,7 @@ Status WriteBehind::execute(Yield& yield, Batch& batch) {
 
 Status WriteBehind::enqueue(Yield& yield, const Batch& batch) {
   if (has_failed()) return status_;
-  if (lacks_space() || weight_ >= kWeightMax) {
+  if (lacks_space() || weight_ >= kWeightMax || marks::unusual("controller.full_queue")) {
     if (Status flushed = flush(yield); !flushed) return flushed;
   }
   for (std::size_t i = 0; i < batch.commands.size(); ++i) {
@@ -95,6 +106,7 @@ void WriteBehind::write_queue(Yield& yield) {
       is_due_.clear();
       is_due_.wait_until(yield, world_.tasks, world_.clock.now() + kDueAfter);
     }
+    marks::may_stall(yield, "controller.queue_due");
     if (!flush(yield)) continue;
     if (Status copied = shorten_log(yield); !copied) status_ = std::move(copied);
   } while (!queue_.empty() && !has_failed());
@@ -150,7 +162,7 @@ Result<Position> WriteBehind::begin(const Queue& queue, bool must_have_all) {
     const auto executed = execute_next(*position, queued.command.view());
     if (!database.status()) return database.status().error();
     PLUMB_ASSERT(executed && position->digest == queued.digest, "a forecast answer was wrong");
-    if (!must_have_all && database.cached_bytes() > kCachedBytesMax) break;
+    if (!must_have_all && is_transaction_full(database)) break;
   }
   writer_.save(*position);
   return position;
@@ -165,7 +177,7 @@ Status WriteBehind::execute_batch(Position& position, Batch& batch) {
     if (!executed) return executed.error();
     weight += executed->weight;
     batch.executed.push_back(std::move(*executed));
-    const bool is_full = weight > kWeightMax || store_->database().cached_bytes() > kCachedBytesMax;
+    const bool is_full = weight > kWeightMax || is_transaction_full(store_->database());
     // The batch can end only after a command, because the machine sees no other entry.
     if (is_full && !bytes.empty() && batch.executed.size() > known) break;
   }
@@ -193,7 +205,8 @@ Status WriteBehind::end(Status executed) {
 }
 
 Status WriteBehind::shorten_log(Yield& yield) {
-  if (store_->sizes().log_pages < kLogPagesMax) return {};
+  if (store_->sizes().log_pages < kLogPagesMax && !marks::unusual("controller.checkpoint")) return {};
+  world_.trace.reached(kCheckpointBegins);
   const LogIndex written = written_.applied;
   const Status copied = store_->checkpoint(yield);
   if (copied) durable_ = std::max(durable_, written);
@@ -208,6 +221,7 @@ Status WriteBehind::show(Yield& yield, const View& view) {
   if (!lacks_space() || queue_.empty()) {
     return store_->read(yield, [&](storage::Sqlite& reader) { view(Tables(reader)); });
   }
+  world_.trace.reached(kReadOnFullDisk);
   // A transaction needs no space before its commit.
   const fiber::Lock lock(transaction_, yield);
   const Queue queue = queue_;
@@ -221,6 +235,7 @@ Status WriteBehind::show(Yield& yield, const View& view) {
 }
 
 Result<std::shared_ptr<machine::Capture>> WriteBehind::capture(Yield& yield) {
+  if (!queue_.empty()) world_.trace.reached(kCaptureFlushes);
   if (const Status flushed = flush(yield); !flushed) return flushed.error();
   const LogIndex written = written_.applied;
   auto captured = store_->capture(yield);

@@ -41,10 +41,10 @@ class DownloadClient final : public BackupLoop {
   HttpStore store_{context_};
 };
 
-std::optional<BackedUp> read_saved_keys(const Scenario& scenario, Yield& yield, World& world, const Address& server) {
+std::optional<BackedUp> read_saved_keys(const Scenario& scenario, Yield& yield, World& world,
+                                        const Address& server) {
   const http1::Request get = as_administrator(scenario, {"GET", "/v1/kv/saved"});
-  const http1::Reply reply =
-      http1::ask(yield, world, server, get, world.clock.now() + seconds(10));
+  const http1::Reply reply = http1::ask(yield, world, server, get, world.clock.now() + seconds(10));
   if (reply.status != 200) return std::nullopt;
   BackedUp found;
   for (const nlohmann::json& entry : parse_json_or_throw(reply.body)) {
@@ -66,7 +66,9 @@ std::optional<Violation> check_controller_backups(SimCluster& cluster) {
   const auto make_node = [&](World& world, replica::ReplicaOptions options) {
     return std::make_unique<controller::Node>(world, std::move(options), store);
   };
-  return check_downloads(cluster, {1, controller::restore_store, make_node, std::bind_front(read_saved_keys, std::cref(cluster.scenario()))});
+  return check_downloads(cluster,
+                         {1, controller::restore_store, make_node,
+                          std::bind_front(read_saved_keys, std::cref(cluster.scenario()))});
 }
 
 }  // namespace plumbline::scenarios

@@ -11,8 +11,8 @@
 #include "scenarios/controller/api/client.h"
 #include "scenarios/controller/api/operations.h"
 #include "scenarios/controller/api/restored_store.h"
-#include "scenarios/controller/own_token.h"
 #include "scenarios/controller/backup_workload.h"
+#include "scenarios/controller/own_token.h"
 #include "scenarios/controller/workloads.h"
 #include "scenarios/raft/raft_cluster.h"
 #include "scenarios/raft/replica_system.h"
@@ -69,6 +69,8 @@ class AuditedCluster : public RaftCluster {
   }
 
  private:
+  std::string operator_token() const override { return admin_secret(scenario()); }
+
   std::optional<api::Audit> audit_;
 };
 
@@ -107,7 +109,6 @@ System controller_system() {
     return std::make_unique<WithBackups<AuditedCluster, check_controller_backups>>(
         self, scenario, std::move(options));
   };
-  controller.operator_token = admin_secret;
   controller.memory = describe_memory;
   controller.workloads = {
       {"value", "reads, writes and deletes of single keys with all types and awkward names",
@@ -137,7 +138,8 @@ System controller_system() {
        "makes each request without a token, with a revoked one, and in the session of another",
        make_unauthorised_http_client},
       controller_backup_workload(),
-      {api::kWorkload, "in the simulator: all requests with drawn tokens, judged by a model", api::make_client},
+      {api::kWorkload, "in the simulator: all requests with drawn tokens, judged by a model",
+       api::make_client},
       {"any", "the workload that the option any selects", make_any_client},
   };
   controller.options = {
@@ -146,11 +148,17 @@ System controller_system() {
        .description = "in the simulator, 1: the history has 2 KiB, so streams are often reset"},
       {.name = "small_buffers",
        .description = "in the simulator, 1: streams soon skip values, and lists have many pages"},
-      {"size_doublings", "doubles the sizes of short_history and small_buffers this often", 0, {0, 10}},
+      {"size_doublings",
+       "doubles the sizes of short_history and small_buffers this often",
+       0,
+       {0, 10}},
       {"history_ms", "in the simulator, the age limit of the history; 0: a day", 0, {0, 600'000}},
       {"streams_max", "in the simulator, the limit of a member's streams; 0: 5,000", 0, {0, 5000}},
       {"grpc", "1: half of the plain reads and writes use gRPC"},
-      {"any", "from 0: value, versions, batch, cache, hand-over, crash, ttl, counter, lock", 0, {0, std::ssize(kAnyWorkloads) - 1}},
+      {"any",
+       "from 0: value, versions, batch, cache, hand-over, crash, ttl, counter, lock",
+       0,
+       {0, std::ssize(kAnyWorkloads) - 1}},
   };
   controller.options.push_back(upgrade_option());
   return controller;

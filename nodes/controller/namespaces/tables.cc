@@ -20,7 +20,8 @@ constexpr std::size_t kItemBytes = 128;      // besides names and value
 // Counts what a page holds, and the work for it.
 class Filling {
  public:
-  explicit Filling(PageSize size) : left_(size), rows_max_(marks::unusual("controller.short_page") ? 3 : kExaminedMax) {}
+  explicit Filling(PageSize size)
+      : left_(size), rows_max_(marks::unusual("controller.short_page") ? 3 : kExaminedMax) {}
   // False: the page ends before the next row.
   bool examine() { return left_.bytes > 0 && left_.items > 0 && ++examined_ <= rows_max_; }
   void add(std::size_t bytes) {

@@ -43,7 +43,8 @@ bool must_spill(const Blob& bytes) {
 }
 
 bool is_transaction_full(storage::Sqlite& database) {
-  return database.cached_bytes() > kCachedBytesMax || marks::unusual("controller.short_transaction");
+  return database.cached_bytes() > kCachedBytesMax ||
+         marks::unusual("controller.short_transaction");
 }
 
 }  // namespace
@@ -205,7 +206,8 @@ Status WriteBehind::end(Status executed) {
 }
 
 Status WriteBehind::shorten_log(Yield& yield) {
-  if (store_->sizes().log_pages < kLogPagesMax && !marks::unusual("controller.checkpoint")) return {};
+  if (store_->sizes().log_pages < kLogPagesMax && !marks::unusual("controller.checkpoint"))
+    return {};
   world_.trace.reached(kCheckpointBegins);
   const LogIndex written = written_.applied;
   const Status copied = store_->checkpoint(yield);

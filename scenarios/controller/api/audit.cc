@@ -68,7 +68,8 @@ std::uint64_t fingerprint_of(const Command& command) {
 
 std::string shorten(const std::string& text) {
   std::string shown = text.substr(0, kShownBytesMax);
-  std::ranges::replace_if(shown, [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(
+      shown, [](char c) { return c < ' ' || c > '~'; }, '?');
   return shown.size() < text.size() ? shown + "..." : shown;
 }
 
@@ -180,8 +181,8 @@ Duration Audit::expired_at(TrueTime time) const {
   if (may_lack_space()) return {};
   const Index index = committed_at(time);
   const Entry& last = entries_[index];
-  const bool runs_on = last.clock_runs && last.term == terms_.rbegin()->first &&
-                       last.term == entries_.back().term;
+  const bool runs_on =
+      last.clock_runs && last.term == terms_.rbegin()->first && last.term == entries_.back().term;
   const Duration since = time - last.committed;
   return runs_on ? model_.at(index).clock + since - drift_over(since) : Duration();
 }
@@ -225,9 +226,9 @@ void Audit::permit(const Command& command) { ++permits_[fingerprint_of(command)]
 
 void Audit::withdraw(const Command& command) {
   if (--permits_[fingerprint_of(command)] >= 0) return;
-  const std::string subject =
-      command.writes.empty() ? "token " + command.token.name
-                             : "key " + command.writes.front().key + " in " + command.space;
+  const std::string subject = command.writes.empty()
+                                  ? "token " + command.token.name
+                                  : "key " + command.writes.front().key + " in " + command.space;
   recorder_.object(kAnswers, "a write of " + shorten(subject) +
                                  " has taken effect twice, or although it was refused");
 }

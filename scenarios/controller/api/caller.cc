@@ -195,7 +195,8 @@ bool Caller::expect(const Exchange& exchange, const json& shown,
   for (Index index = exchange.from; index <= model.last(); ++index) {
     if (expected(index) != shown) continue;
     if (!audit.was_allowed(exchange.from, exchange.claim, model.at(index).revision))
-      object(kRights, exchange, "was served, but \"" + exchange.claim.secret + "\" lacks the right");
+      object(kRights, exchange,
+             "was served, but \"" + exchange.claim.secret + "\" lacks the right");
     return true;
   }
   expect_equal(exchange, shown, expected(exchange.from));

@@ -109,7 +109,8 @@ void JudgedCache::write(Caller& caller) {
   if (!outcome.ok() && outcome.ending != Ending::kUnknown) audit_.withdraw(command);
   if (outcome.ok() || outcome.ending == Ending::kConflict) check_outcome(from, command, outcome);
   if (!outcome.ok()) return;
-  for (const namespaces::Item& item : command.writes) written_[item.key] = std::max(written_[item.key], outcome.revision);
+  for (const namespaces::Item& item : command.writes)
+    written_[item.key] = std::max(written_[item.key], outcome.revision);
   check_view(cache_.view());
 }
 

@@ -155,9 +155,9 @@ void expect_no_effect(Caller& caller, const Exchange& exchange) {
 }  // namespace
 
 void send_invalid_request(Caller& caller) {
-  const Invalid invalid = caller.one_of({draw_invalid_value, draw_invalid_body, draw_invalid_body,
-                                         draw_invalid_header, draw_invalid_target,
-                                         draw_invalid_token, draw_too_large})(caller);
+  const Invalid invalid =
+      caller.one_of({draw_invalid_value, draw_invalid_body, draw_invalid_body, draw_invalid_header,
+                     draw_invalid_target, draw_invalid_token, draw_too_large})(caller);
   Exchange exchange{{caller.audit.options().admin_token}, invalid.request, invalid.by_grpc};
   if (!caller.send(exchange)) return;
   caller.expect_equal(exchange, exchange.reply.status, invalid.status);
@@ -170,7 +170,8 @@ void send_invalid_request(Caller& caller) {
 void send_as_page(Caller& caller) {
   if (caller.one_in(4)) return read_description(caller);
   const bool is_allowed = caller.one_in(2);
-  const std::string own = "http://" + text_of(caller.server.address);
+  const Address& address = caller.server.address;
+  const std::string own = "http://" + address.host + ":" + std::to_string(address.port);
   const std::string origin =
       is_allowed ? caller.one_of({kListedOrigin, "http://localhost:3000", "http://127.0.0.1"})
                  : caller.one_of({"https://listed.example.test", "http://listed.example", "null",

@@ -28,11 +28,12 @@ json usage_at(const Model& model, Index index, const std::string& space, const j
     return std::clamp(shown.is_object() ? shown.value(name, least) : least, least, most);
   };
   const Revision changed = model.last_change(space, state.revision);
-  return {{"namespace", space},
-          {"keys", keys.size()},
-          {"bytes", bytes},
-          {"storedBytes", between("storedBytes", bytes - compressible, bytes)},
-          {"revision", between("revision", changed.value, std::max(changed, state.forgotten).value)}};
+  return {
+      {"namespace", space},
+      {"keys", keys.size()},
+      {"bytes", bytes},
+      {"storedBytes", between("storedBytes", bytes - compressible, bytes)},
+      {"revision", between("revision", changed.value, std::max(changed, state.forgotten).value)}};
 }
 
 // Each page of the list may show another state. `shown` is null if the list lacks the namespace.

@@ -1,7 +1,7 @@
 // Keys, lists and the versions of a key.
 
-#include <optional>
 #include <algorithm>
+#include <optional>
 
 #include "network/http1/path.h"
 #include "scenarios/controller/api/operations.h"
@@ -64,7 +64,8 @@ void draw_wait(Caller& caller, Exchange& exchange) {
 // Moves the query to the next page. False: there is none.
 bool list_page(Caller& caller, const Claim& claim, Query& query) {
   const Model& model = caller.model;
-  Exchange exchange{claim, {"GET", path_of("/v1/kv/", claim.space, query.only_names ? "keys" : "")}};
+  Exchange exchange{claim,
+                    {"GET", path_of("/v1/kv/", claim.space, query.only_names ? "keys" : "")}};
   query.add_to(exchange);
   draw_wait(caller, exchange);
   if (!caller.send_allowed(exchange)) return false;
@@ -150,7 +151,8 @@ void read_key(Caller& caller) {
   if (found != nullptr && !query.at) caller.expect_unexpired(exchange, *found);
   const Revision changed = exchange.revision_in("plum-changed");
   if (!exchange.by_grpc && (changed < model.last_change(space, revision) || changed > revision))
-    caller.object(kAnswers, exchange, "has the wrong Plum-Changed " + std::to_string(changed.value));
+    caller.object(kAnswers, exchange,
+                  "has the wrong Plum-Changed " + std::to_string(changed.value));
 }
 
 void list_keys(Caller& caller) {

@@ -91,7 +91,8 @@ class StreamJudge {
     Versions changes = model_.changes(watch_.space, from, to);
     std::erase_if(changes, [&](const Version* change) {
       const bool is_replaced = change->next != nullptr && change->next->revision <= to;
-      return may_skip && is_replaced && !std::ranges::binary_search(received_, change, comes_before);
+      return may_skip && is_replaced &&
+             !std::ranges::binary_search(received_, change, comes_before);
     });
     return changes == received_;
   }

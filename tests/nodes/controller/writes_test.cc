@@ -147,6 +147,36 @@ TEST_F(ControllerWrites, KeepTheRestOfTheirTtlThroughARestart) {
   EXPECT_EQ(value("a/k"), "404");
 }
 
+TEST_F(ControllerWrites, OfASessionAreRepeatedAtTheNextLeader) {
+  const std::string session = json::parse(ask("POST /v1/sessions").body)["session"];
+  put("a/n", "1", {{"type", "int"}});
+  simulation().pause(leader());
+  EXPECT_EQ(status("POST /v1/increment/a/n", "", {{"Plum-Session", session + ",1,1"}}), 200);
+  EXPECT_EQ(value("a/n"), "2");
+}
+
+using ControllerReplay = ServedStore;
+
+TEST_F(ControllerReplay, DoesNotCountAgainstTheTtlOfALock) {
+  start({}, [](replica::ReplicaOptions& options) {
+    options.apply_batch = 1;
+    options.apply_pause = milliseconds(200);
+  });
+  put("a/lock", "held", {{"ttl", 4}});
+  for (int i = 0; i < 35; ++i) {
+    cluster_->start_client([to = cluster_->server(leader()).address](Yield& yield, World& world) {
+      http1::ask(yield, world, to, {"POST", "/v1/increment/a/n"}, world.clock.now() + seconds(1));
+    });
+  }
+  pass(milliseconds(300));
+  restart_all();
+  ASSERT_TRUE(cluster_->settle());
+  EXPECT_EQ(value("a/n"), "35");
+  EXPECT_EQ(value("a/lock"), "held");
+  pass(seconds(4));
+  EXPECT_EQ(value("a/lock"), "404");
+}
+
 TEST(LogClock, CountsOnlyTheTimeOfOneTerm) {
   lease::LogClock clock;
   EXPECT_EQ(clock.read({1000}, Term(1), {5}).ns, 5);

@@ -49,7 +49,7 @@ class RestoredStore {
     std::optional<std::string> problem;
     simulation_.add_node(kMember, "restored", [&](World& world) -> std::unique_ptr<Node> {
       problem = restore(world);
-      if (problem) return std::make_unique<Node>();
+      if (!audit_) return std::make_unique<Node>();
       return std::make_unique<controller::Node>(world, options_, old_.options());
     });
     simulation_.add_node(kClient, "c1", [this](World& world) {
@@ -59,9 +59,12 @@ class RestoredStore {
     simulation_.set_after_event([this](NodeId node) {
       if (audit_ && node == kMember && replica_of(simulation_, node)) audit_->observe(node);
     });
-    simulation_.start(kMember);
-    simulation_.run_for(milliseconds(1));
-    if (problem) return problem;
+    while (!audit_) {
+      if (has_tried_damaged_) simulation_.kill(kMember);
+      simulation_.start(kMember);
+      simulation_.run_for(milliseconds(1));
+      if (problem) return problem;
+    }
     simulation_.start(kClient);
     simulation_.run_for(kUsedFor);
     is_over_ = true;
@@ -72,12 +75,16 @@ class RestoredStore {
   }
 
  private:
+  // The first start gets a damaged file, and the second one the backup.
   std::optional<std::string> restore(World& world) {
     const Audit::Backup& backup = *old_.backup;
     const auto restore_from = [&](const Bytes& file) {
       return controller::restore_store(world, options_, *machine::copied(file));
     };
-    if (restore_from(damaged(backup.file, seed_))) return "a damaged backup was restored";
+    if (!std::exchange(has_tried_damaged_, true)) {
+      if (restore_from(damaged(backup.file, seed_))) return "a damaged backup was restored";
+      return std::nullopt;
+    }
     const Result<Revision> base = restore_from(backup.file);
     if (!base) return "a backup cannot be restored: " + base.error().message();
     if (restore_from(backup.file)) return "a backup was restored over an existing store";
@@ -103,6 +110,7 @@ class RestoredStore {
   const std::vector<Server> servers_ = {{kMember, {"restored", 7070}}};
   replica::ReplicaOptions options_;
   ClientSlot slot_{.id = 1, .spec = {.operations = 40, .attempt_ms = 3000}};
+  bool has_tried_damaged_ = false;
   bool is_over_ = false;
   Recorder recorder_{[this] { return simulation_.now(); }};
   std::optional<Audit> audit_;

@@ -11,6 +11,7 @@ namespace {
 
 const trace::Probe kReadExpiresKeys{"controller.read_expires_keys", trace::Probe::Need::kOptional};
 const trace::Probe kTokenChanged{"controller.token_changed", trace::Probe::Need::kOptional};
+const trace::Probe kWriteRepeated{"controller.write_repeated", trace::Probe::Need::kOptional};
 const trace::Probe kDeniedInLog{"controller.denied_in_log", trace::Probe::Need::kOptional};
 
 // Clients give up after 5 s.
@@ -55,6 +56,13 @@ std::optional<Refusal> failure_of_read(const replica::Reply& reply) {
 bool needs_tokens(const Guard& guard, const Access& access) {
   if (access.needs == Needs::kNothing) return false;
   return guard.is_open() ? access.needs != Needs::kToken : !guard.has_all_rights(access.caller);
+}
+
+// The session or the right may end between two attempts. That refusal would hide the first outcome.
+bool holds_for_all_attempts(const replica::Reply& reply) {
+  const namespaces::Verdict verdict = namespaces::outcome_of(reply.answer).verdict;
+  return reply.how == replica::Ended::kDone && verdict != namespaces::Verdict::kForgotten &&
+         verdict != namespaces::Verdict::kDenied;
 }
 
 Store::Written written_by(namespaces::Outcome outcome) {
@@ -114,16 +122,21 @@ Store::Written Store::write(Yield& yield, const Access& access, namespaces::Comm
   // The state machine checks the caller again, because a revocation may enter the log first.
   if (!guard_.has_all_rights(access.caller)) command.caller = access.caller;
   const Blob encoded(namespaces::encode(command));
+  const bool has_session = static_cast<bool>(command.attempt.session);
   const bool changes_token = !command.token.name.empty();
   command = {};  // short items take many times the memory of their request
   if (encoded.size() > kCommandBytesMax) {
     return {Refusal{413, "the write has " + std::to_string(encoded.size()) +
                              " bytes; the limit is " + std::to_string(kCommandBytesMax)}};
   }
-  // A token may lose its rights between two attempts, and the refusal would hide the first outcome.
-  const replica::Repeat repeat{command.attempt.session && guard_.has_all_rights(access.caller)};
   marks::may_stall(yield, "controller.write_admitted");
-  const replica::Reply reply = executor_.execute(yield, encoded, Instant::never(), repeat);
+  const Instant limit = world_.clock.now() + kTimeMax;
+  replica::Reply reply = executor_.execute(yield, encoded, Instant::never());
+  if (has_session && reply.how == replica::Ended::kUnknown && world_.clock.now() < limit) {
+    world_.trace.reached(kWriteRepeated);
+    replica::Reply again = executor_.execute(yield, encoded, limit, replica::Repeat::kSafe);
+    if (holds_for_all_attempts(again)) reply = std::move(again);
+  }
   if (reply.how != replica::Ended::kDone) return {failure_of(reply)};
   namespaces::Outcome outcome = namespaces::outcome_of(reply.answer);
   if (outcome.verdict == namespaces::Verdict::kDenied) world_.trace.reached(kDeniedInLog);

@@ -45,6 +45,8 @@ Timekeeper::Timekeeper(World& world, replica::Group& group, forward::Executor& e
 // A leader continues from the last applied reading, by its monotonic clock. So an election can
 // delay an expiry, but a step in the time of day cannot bring one forward.
 Duration Timekeeper::now() {
+  // Clients wait for the replay, so they cannot renew their keys meanwhile.
+  if (!group_.has_replayed()) return live_.summary().clock;
   return clock_.read(world_.clock.now(), group_.core()->term(), live_.summary().clock);
 }
 

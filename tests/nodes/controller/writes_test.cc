@@ -169,8 +169,9 @@ TEST_F(ControllerReplay, DoesNotCountAgainstTheTtlOfALock) {
     });
   }
   pass(milliseconds(300));
-  restart_all();
-  ASSERT_TRUE(cluster_->settle());
+  for (const NodeId node : cluster_->nodes) simulation().kill(node);
+  cluster_->start_all();
+  pass(seconds(7));
   EXPECT_EQ(value("a/n"), "35");
   EXPECT_EQ(value("a/lock"), "held");
   pass(seconds(4));

@@ -71,6 +71,15 @@ class AuditedCluster : public RaftCluster {
  private:
   std::string operator_token() const override { return admin_secret(scenario()); }
 
+  // The database is the snapshot. Runs without an audit may be stored ones, which stay as they are.
+  sim::Area area_of(Structure where) const override {
+    if (!audit_ || where != Structure::kSnapshot) return RaftCluster::area_of(where);
+    return {.prefix = std::string(controller::Node::kDirectory) + "/"};
+  }
+  bool has_any(NodeId node, Structure where) const override {
+    return audit_ || RaftCluster::has_any(node, where);
+  }
+
   std::optional<api::Audit> audit_;
 };
 

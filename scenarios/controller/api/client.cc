@@ -205,7 +205,7 @@ class Client final : public ClientLoop {
   const std::vector<Kind> kinds_ = {
       {50, write_key},
       {14, write_batch},
-      {3, write_many_keys},
+      {4, write_many_keys},
       {2, open_session},
       {12, repeat_old_write},
       {has_tokens_ ? 14U : 1U, change_token},
@@ -218,6 +218,8 @@ class Client final : public ClientLoop {
       {1, download_backup},
       {10, send_invalid_request},
       {2, send_as_page},
+      {has_tokens_ ? 2U : 0U, send_as_operator},
+      {3, end_session_of_cache},
       {6, [](Caller& caller) { follow_stream(caller, milliseconds(600)); }},
       {20, [this](Caller& caller) { use_cache(caller); }},
       {5, [this](Caller& caller) { poll_for_write(caller); }}};

@@ -45,7 +45,7 @@ client::NamespaceOptions JudgedCache::draw_options(Caller& caller, const JudgedC
   for (std::size_t i = 0; i < servers.size(); ++i)
     options.controller.members.push_back(servers[(first + i) % servers.size()].address);
   options.controller.token = audit_.options().admin_token;
-  options.controller.attempt = milliseconds(context_.slot.spec.attempt_ms.low);
+  options.controller.attempt = attempt_time();
   if (earlier != nullptr && earlier->space_ == space_) options.start = earlier->cache_.view();
   options.publish = [this](const cache::View& view) { check_view(view); };
   return options;
@@ -101,6 +101,7 @@ void JudgedCache::write(Caller& caller) {
   const bool increments = caller.one_in(4);
   if (increments) command.writes = {{.key = writes.front().key, .delta = delta}};
   const Index from = model_.last();
+  const Instant began = context_.world.clock.now();
   audit_.permit(command);
   const client::NamespaceOutcome outcome =
       increments ? cache_.increment(caller.yield, writes.front().key, delta, caller.deadline())
@@ -108,6 +109,14 @@ void JudgedCache::write(Caller& caller) {
   caller.was_served = outcome.ok();
   if (!outcome.ok() && outcome.ending != Ending::kUnknown) audit_.withdraw(command);
   if (outcome.ok() || outcome.ending == Ending::kConflict) check_outcome(from, command, outcome);
+  // The client waits for its copy after a comparison, but only for a limited time.
+  const bool compares = std::ranges::any_of(command.writes, [](const namespaces::Item& item) {
+    return item.if_revision || item.expected;
+  });
+  if (compares && outcome.ok() && cache_.view().revision() < outcome.revision &&
+      context_.world.clock.now() - began < std::min(caller.patience, attempt_time())) {
+    fail("does not catch up after a write with a condition");
+  }
   if (!outcome.ok()) return;
   for (const namespaces::Item& item : command.writes)
     written_[item.key] = std::max(written_[item.key], outcome.revision);

@@ -28,6 +28,7 @@ class JudgedCache {
   using Values = std::map<std::string, cache::Value>;
 
   client::NamespaceOptions draw_options(Caller& caller, const JudgedCache* earlier);
+  Duration attempt_time() const { return milliseconds(context_.slot.spec.attempt_ms.low); }
   void get(Caller& caller);
   void write(Caller& caller);
   void check_outcome(Index from, const namespaces::Command& command,

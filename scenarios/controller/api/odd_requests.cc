@@ -1,7 +1,9 @@
-// Requests whose answers do not depend on the keys: invalid ones, and those of web pages.
+// Requests whose answers do not depend on the keys: invalid ones, and those of pages and operators.
 
 #include <utility>
 
+#include "network/http2/client.h"
+#include "nodes/client/channel.h"
 #include "scenarios/controller/api/operations.h"
 
 namespace plumbline::scenarios::api {
@@ -11,6 +13,8 @@ namespace {
 constexpr const char* kUnwrittenSpace = "no";
 constexpr const char* kUnwrittenKey = "/v1/kv/no/k";
 constexpr const char* kValidPut = R"({"value":"1"})";
+
+constexpr std::uint32_t kNoSuchReplica = 999'999;
 
 struct Invalid {
   http1::Request request;
@@ -165,6 +169,31 @@ void send_invalid_request(Caller& caller) {
   if (reason.empty() || reason.find('\n') < reason.size() - 1)
     caller.object(kAnswers, exchange, "does not give its reason in one line");
   expect_no_effect(caller, exchange);
+}
+
+// No stored token is enough for the requests of members and of plumbctl.
+void send_as_operator(Caller& caller) {
+  World& world = caller.context.world;
+  const std::string secret = Caller::secret(caller.below(Caller::kSecrets));
+  Exchange exchange{{secret}, {"POST", "/plumbline.Member/Execute"}};
+  caller.prepare(exchange);
+  http2::Client member(world, caller.server.address);
+  const http2::Reply forwarded = member.call(caller.yield, exchange.request.path, "",
+                                             {caller.deadline(), exchange.request.headers});
+  const http2::GrpcCode code = forwarded.status.code;
+  if (code == http2::GrpcCode::kOk || code == http2::GrpcCode::kNotFound)
+    caller.object(kRights, exchange, "takes a client for a member");
+
+  wire::ClientRequest request;
+  request.set_version(1);
+  request.set_id(1);
+  request.set_group(1);
+  request.set_token(secret);
+  request.mutable_transfer()->set_to(kNoSuchReplica);
+  const wire::ClientReply reply =
+      client::Channel(world, caller.server).call(caller.yield, request, caller.deadline()).reply;
+  if (reply.result() == wire::ClientReply::INVALID && reply.detail().find("token") == Bytes::npos)
+    caller.context.recorder.object(kRights, "a client's token may ask for another leader");
 }
 
 void send_as_page(Caller& caller) {

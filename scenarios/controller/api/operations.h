@@ -14,6 +14,7 @@ void write_batch(Caller& caller);
 void write_many_keys(Caller& caller);
 void open_session(Caller& caller);
 void repeat_old_write(Caller& caller);
+void end_session_of_cache(Caller& caller);
 void change_token(Caller& caller);
 // Puts and deletes with the conditions that a batch can have.
 std::vector<namespaces::Item> draw_items(Caller& caller, const std::string& space);
@@ -36,6 +37,7 @@ void download_backup(Caller& caller);
 // odd_requests.cc
 void send_invalid_request(Caller& caller);
 void send_as_page(Caller& caller);
+void send_as_operator(Caller& caller);
 inline constexpr const char* kListedOrigin = "https://listed.example";
 
 // streams.cc. The caller counts as served once it has received a heartbeat.

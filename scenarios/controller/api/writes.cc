@@ -91,6 +91,8 @@ std::optional<Index> execute(Caller& caller, Exchange& exchange, Command& comman
   if (status != 0 && status != 200 && status != 504) audit.withdraw(command);
   if (!caller.was_served) return std::nullopt;
 
+  if (status == 200 && caller.model.now().clock < audit.expired_at(exchange.began))
+    caller.object(kClock, exchange, "was executed by a clock that is behind");
   const std::uint64_t fingerprint = fingerprint_of(command);
   const bool has_revision = command.kind == Command::Kind::kWrite && status != 403;
   const Revision revision = exchange.revision_in(status == 200 ? "etag" : "plum-revision");
@@ -246,6 +248,23 @@ void repeat_old_write(Caller& caller) {
   if (caller.one_in(5)) sent.secret = caller.draw_secret({"", Needs::kWrite, sent.command.space});
   if (caller.one_in(10)) ++sent.command.nonce;
   send_write(caller, std::move(sent));
+}
+
+// The store drops a session only after thousands of others. To the C++ client, this looks the same.
+void end_session_of_cache(Caller& caller) {
+  for (Index index = caller.model.last(); index > 0; --index) {
+    const Audit::Entry& entry = caller.audit.entry(index);
+    const auto is_drawn = [&](const Audit::Sent& own) { return own.command.nonce == entry.nonce; };
+    if (!entry.attempt.session || entry.answer.status != 200) continue;
+    if (std::ranges::any_of(caller.audit.sessions, is_drawn)) continue;
+    const Sequence far = entry.attempt.sequence.plus(1'000'000);
+    const Command command{.space = "api",
+                          .writes = {{"absent"}},
+                          .attempt = {entry.attempt.session, far, far},
+                          .nonce = entry.nonce};
+    send_write(caller, {caller.audit.options().admin_token, command});
+    return;
+  }
 }
 
 void change_token(Caller& caller) {

@@ -14,6 +14,7 @@
 #include "scenarios/controller/backup_workload.h"
 #include "scenarios/controller/own_token.h"
 #include "scenarios/controller/workloads.h"
+#include "scenarios/raft/monitor_workload.h"
 #include "scenarios/raft/raft_cluster.h"
 #include "scenarios/raft/replica_system.h"
 
@@ -147,6 +148,7 @@ System controller_system() {
        "makes each request without a token, with a revoked one, and in the session of another",
        make_unauthorised_http_client},
       controller_backup_workload(),
+      monitor_workload(),
       {api::kWorkload, "in the simulator: all requests with drawn tokens, judged by a model",
        api::make_client},
       {"any", "the workload that the option any selects", make_any_client},

@@ -210,6 +210,7 @@ class Client final : public ClientLoop {
       {12, repeat_old_write},
       {has_tokens_ ? 14U : 1U, change_token},
       {22, read_key},
+      {3, read_by_grpc_over_http1},
       {14, list_keys},
       {10, read_history},
       {4, read_usage},

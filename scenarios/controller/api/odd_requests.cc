@@ -83,13 +83,13 @@ Invalid draw_invalid_header(Caller& caller) {
 }
 
 Invalid draw_invalid_target(Caller& caller) {
+  if (caller.one_in(3)) return {{caller.one_of({"GET", "PUT", "POST", "DELETE"}), "/v1/kv//k"}};
   if (caller.one_in(2)) {
     return {{"GET", "/v1/kv/no",
              caller.one_of({"limit=0", "limit=x", "limit=1&limit=1", "details=2", "other=%0a%ff",
                             "prefix=%f", "waitMs=1", "since=0&waitMs=300001", "key="})}};
   }
-  return caller.one_of<Invalid>({{{"GET", "/v1/kv//k"}},
-                                 {{"GET", "/v1/kv//k"}, 400, true},
+  return caller.one_of<Invalid>({{{"GET", "/v1/kv//k"}, 400, true},
                                  {{"GET", "/v1/kv/no/k%00"}, 400, true},
                                  {{"GET", "/v1/kv/no%00/k"}},
                                  {{"GET", "/v1/kv/no/%ff"}},

@@ -23,6 +23,7 @@ bool write_as_administrator(Caller& caller, const std::string& space, namespaces
 
 // reads.cc
 void read_key(Caller& caller);
+void read_by_grpc_over_http1(Caller& caller);
 void list_keys(Caller& caller);
 void read_history(Caller& caller);
 // All entries of the claim's namespace.

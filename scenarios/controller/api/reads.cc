@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <optional>
 
+#include "network/controller/kv.pb.h"
 #include "network/http1/path.h"
+#include "network/http2/call.h"
 #include "scenarios/controller/api/operations.h"
 
 namespace plumbline::scenarios::api {
@@ -153,6 +155,27 @@ void read_key(Caller& caller) {
   if (!exchange.by_grpc && (changed < model.last_change(space, revision) || changed > revision))
     caller.object(kAnswers, exchange,
                   "has the wrong Plum-Changed " + std::to_string(changed.value));
+}
+
+// The client of HTTP shows no trailers, so only an answer with a value is judged.
+void read_by_grpc_over_http1(Caller& caller) {
+  Exchange exchange{caller.draw_claim(Needs::kRead), {"POST", "/KVService/Get"}};
+  const std::string& space = exchange.claim.space;
+  KVGetRequest request;
+  request.set_namespace_(space);
+  request.set_key(caller.draw_key(space));
+  const Bytes prefix = http2::message_prefix(request.ByteSizeLong());
+  exchange.request.headers = {{"content-type", "application/grpc"}};
+  exchange.request.body = prefix + request.SerializeAsString();
+  if (!caller.send(exchange) || exchange.reply.body.size() <= prefix.size()) return;
+  KVGetResponse response;
+  if (!response.ParseFromString(exchange.reply.body.substr(prefix.size())))
+    return caller.object(kAnswers, exchange, "has a malformed answer");
+  caller.expect(exchange, {response.revision(), response.value()}, [&](Index index) {
+    const Revision at = caller.model.at(index).revision;
+    const Version* const found = caller.model.find(space, request.key(), at);
+    return found == nullptr ? json() : json{found->revision.value, found->value->data};
+  });
 }
 
 void list_keys(Caller& caller) {

@@ -56,6 +56,16 @@ std::vector<std::string> plumbd_arguments(const ProcessContext& process) {
   return arguments;
 }
 
+// A fault that stays uses up the group's redundancy. After a removal or a lost disk, the other
+// members might be no majority.
+void keep_majority(Scenario& drawn) {
+  if (std::ranges::none_of(drawn.faults, &Fault::stays)) return;
+  std::erase_if(drawn.faults, [](const Fault& fault) {
+    const FaultFamily family = family_of(fault.kind);
+    return family == FaultFamily::kMembership || family == FaultFamily::kOperator;
+  });
+}
+
 }  // namespace
 
 Option upgrade_option() {
@@ -91,6 +101,7 @@ System replica_system(std::string name, MakeReplicaOf make_replica,
   };
   system.has_raft_settings = true;
   system.has_identity = true;
+  system.keep_contract = keep_majority;
   system.labels = {{"pre-vote", "term {a}, last entry {b}"},
                    {"pre-vote-reply", "term {a}"},
                    {"vote", "term {a}, last entry {b}"},

@@ -113,8 +113,8 @@ class Client final : public ClientLoop {
       poll.has_ended = true;
     });
     caller.sleep(milliseconds(caller.one_of({0, 0, 5, 100, 1000})));
-    while (!write_as_administrator(caller, space, {key, namespaces::Value()})) {
-      caller.sleep(milliseconds(500));
+    for (int n = 1; !write_as_administrator(caller, space, {key, namespaces::Value()}); ++n) {
+      caller.sleep(milliseconds(300) * n);
       caller.server = context_.servers[caller.below(context_.servers.size())];
     }
     poll.is_due = true;
@@ -143,12 +143,12 @@ class Client final : public ClientLoop {
 
   // If the store never serves the operation, the run fails for lack of liveness.
   void insist(Yield& yield, const Operation& operation) {
-    for (;; ++member_) {
+    for (Duration pause = kLookEvery;; ++member_, pause = pause + kLookEvery) {
       Caller caller = make_caller(yield, "api.last", last_operations_++);
       caller.server = context_.servers[member_ % context_.servers.size()];
       run(caller, operation);
       if (caller.was_served || context_.recorder.objection()) return;
-      caller.sleep(kLookEvery);
+      caller.sleep(pause);
     }
   }
 

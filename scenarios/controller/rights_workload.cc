@@ -20,11 +20,13 @@ class RightsClient final : public ControllerLoop {
  private:
   void operate(Yield& yield, std::uint64_t n) override {
     cache_.reset();
+    published_ = {};
     token_ = "t" + std::to_string(unique_value(n));
     if (!grant(yield, draw("rights.kind", n, 4))) return;
     client::NamespaceOptions options = namespace_options();
     options.name = kGranted;
     options.controller.token = secret();
+    options.publish = [this](const cache::View& view) { published_ = view; };
     cache_.emplace(context_.world, std::move(options));
     use(yield, kGranted);
     use(yield, kForeign);
@@ -66,8 +68,8 @@ class RightsClient final : public ControllerLoop {
   }
 
   void read_cache() {
-    if (!cache_ || !cache_->view().loaded()) return;
-    const cache::Change seen = cache_->view().read(token_);
+    if (!published_.loaded()) return;
+    const cache::Change seen = published_.read(token_);
     observe(Function::kRead, key_in(kGranted), {decode_number(seen.value)}, seen.revision,
             cache_name());
   }
@@ -78,6 +80,7 @@ class RightsClient final : public ControllerLoop {
   HttpStore admin_{context_, kAdminToken};
   std::string token_;
   std::int64_t written_ = 0;
+  cache::View published_;  // what the threads of a program read
   std::optional<client::CachedNamespace> cache_;
 };
 

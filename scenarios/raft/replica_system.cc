@@ -6,6 +6,7 @@
 #include "nodes/world/address.h"
 #include "scenarios/raft/raft_cluster.h"
 #include "scenarios/raft/replica_observer.h"
+#include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/timeouts.h"
 
 namespace plumbline::scenarios {
@@ -57,12 +58,18 @@ std::vector<std::string> plumbd_arguments(const ProcessContext& process) {
 }
 
 // A fault that stays uses up the group's redundancy. After a removal or a lost disk, the other
-// members might be no majority.
+// members might be no majority. A mistake waits until all other members are sound, so it would
+// never strike beside a fault that may take one. An upgrade can count as such a mistake.
 void keep_majority(Scenario& drawn) {
-  if (std::ranges::none_of(drawn.faults, &Fault::stays)) return;
-  std::erase_if(drawn.faults, [](const Fault& fault) {
+  const auto may_take_member = [](const Fault& fault) {
+    return fault.stays || may_cost_the_node(fault.kind) || fault.kind == FaultKind::kRemoveMember;
+  };
+  if (std::ranges::none_of(drawn.faults, may_take_member)) return;
+  if (drawn.options.contains(kUpgrade)) drawn.options[kUpgrade] = 0;
+  const bool one_stays = std::ranges::any_of(drawn.faults, &Fault::stays);
+  std::erase_if(drawn.faults, [&](const Fault& fault) {
     const FaultFamily family = family_of(fault.kind);
-    return family == FaultFamily::kMembership || family == FaultFamily::kOperator;
+    return (one_stays && family == FaultFamily::kMembership) || family == FaultFamily::kOperator;
   });
 }
 

@@ -29,14 +29,26 @@ class AccountsClient final : public RefereedLoop {
     role_ = one_in(7) ? pick({"root", "root", "root", ""}) : pick(kRoles);
     const Request change = one_in(2) ? change_of_user() : change_of_role();
     // A sign-in may meet the change.
-    if (one_in(4)) in_background([this, call = sign_in()](Yield& own) { ask(own, call, ""); });
+    if (one_in(change.path.ends_with("Password") ? 1 : 6)) ask_soon(sign_in(), "");
     ask(yield, change, one_in(8) ? draw_token() : referee_.root_token());
     ask(yield, read());
     if (one_in(3)) try_token(one_in(2) ? last_token_of_user() : draw_token());
     if (!one_in(3)) return;
     in_background([this, at = pick(context_.servers), call = sign_in()](Yield& own) {
-      ask_at(own, at, call, "");
+      const CallResult result = ask_at(own, at, call, "");
+      if (is_ok(result))
+        keep_using(own, referee::parse<pb::AuthenticateResponse>(result.message).token());
     });
+  }
+
+  // A simple token outlives its first expiry at this member, and a signed one does not.
+  void keep_using(Yield& yield, const std::string& token) {
+    const Server member = pick(context_.servers);
+    const Duration pause = seconds(context_.scenario.option("token_ttl")) * 2 / 3;
+    for (int uses = 0; uses < 5 && pause <= seconds(2) && !context_.faults_over; ++uses) {
+      sleep(yield, pause);
+      ask_at(yield, member, named("UserGet", referee_.user_of(token)), token);
+    }
   }
 
   void end(Yield& yield) override {

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <array>
 #include <memory>
 #include <optional>
@@ -21,6 +22,8 @@ class ElectionClient final : public RefereedLoop {
   explicit ElectionClient(ClientContext context) : RefereedLoop(context), dead_(context, 3) {}
 
  private:
+  static constexpr std::int64_t kLongTtl = 3600;
+
   void act(Yield& yield) override {
     const Bytes name = Bytes(referee::kQueueKeys) + pick({"a", "a", "ab"});
     if (find_lease(lease_) == nullptr) {
@@ -29,7 +32,7 @@ class ElectionClient final : public RefereedLoop {
       if (!is_ok(ask(yield, grant(lease_, pick({2, 3}))))) return;
     }
     const std::optional<LeaderKey> own = find_key(name, lease_);
-    switch (below(14)) {
+    switch (below(15)) {
       case 0: ask(yield, about_lease(pick({"LeaseRevoke", "LeaseKeepAlive"}), lease_)); return;
       case 1: return ask_all(about_name("Leader", name));
       case 2: return observe(name);
@@ -43,6 +46,7 @@ class ElectionClient final : public RefereedLoop {
       case 8:
         if (own) ask(yield, about_key("Proclaim", *own));
         break;
+      case 9: return in_background([this](Yield& waiter) { wait_patiently(waiter); });
       default:
         if (own && is_ok(ask(yield, release(*own)))) dead_.keep(*own);
     }
@@ -53,6 +57,7 @@ class ElectionClient final : public RefereedLoop {
   void end(Yield& yield) override {
     dead_.try_all([this](const LeaderKey& key, const Server& at) { use_dead(key, at); });
     while (!hand_over(yield)) sleep(yield, milliseconds(50));
+    wait_for_background(yield);
   }
 
   void enter(const Bytes& name) {
@@ -80,6 +85,38 @@ class ElectionClient final : public RefereedLoop {
     }
   }
 
+  std::unique_ptr<StoreStream> open(Yield& yield, const Server& member, const Request& request,
+                                    Instant until = Instant::never()) {
+    auto call = open_judged_stream(yield, context_.world, context_.recorder, member, request.path,
+                                   {until}, 0);
+    call->write(yield, request.bytes);
+    return call;
+  }
+
+  // The leader of a new queue leaves while a candidate and an observer arrive. Neither a deadline
+  // nor an expiry ends their calls, so these hang if the member misses that moment.
+  void wait_patiently(Yield& yield) {
+    if (std::ranges::any_of(context_.scenario.faults, &Fault::stays)) return;
+    const Bytes name = new_name();
+    const std::int64_t first = unique_number();
+    const std::int64_t second = unique_number();
+    for (const Request& step :
+         {grant(first, kLongTtl), grant(second, kLongTtl), entry(name, first, false)}) {
+      if (!is_ok(ask(yield, step, referee_.root_token()))) return;
+    }
+    const auto candidate = open(yield, server(), entry(name, second, one_in(2)));
+    const auto observer = open(yield, server(), about_name("Observe", name));
+    while (find_lease(first) != nullptr) {
+      sleep(yield, up_to(milliseconds(30)));
+      if (!is_ok(ask(yield, about_lease("LeaseRevoke", first), referee_.root_token())))
+        sleep(yield, milliseconds(200));
+    }
+    if (!candidate->read(yield)) return;
+    while (const std::optional<Bytes> report = observer->read(yield)) {
+      if (referee::parse<v3electionpb::LeaderResponse>(*report).kv().lease() == second) return;
+    }
+  }
+
   // Four candidates enter a new queue. One gives up, one loses its lease, and the first resigns.
   // True if the last one then leads, and an observer has seen each value.
   bool hand_over(Yield& yield) {
@@ -89,21 +126,18 @@ class ElectionClient final : public RefereedLoop {
     const auto soon = [&](const auto& holds) { return wait_until(yield, seconds(2), holds); };
     const Instant until = context_.world.clock.now() + seconds(8);
     const auto begin = [&](const Request& request) {
-      const std::shared_ptr<StoreStream> call = open_judged_stream(
-          yield, context_.world, context_.recorder, server(), request.path, {until}, 0);
-      call->write(yield, request.bytes);
-      return call;
+      return open(yield, server(), request, until);
     };
-    std::array<std::shared_ptr<StoreStream>, 4> calls;
+    std::array<std::unique_ptr<StoreStream>, 4> calls;
     std::array<LeaderKey, 4> keys;
     for (std::size_t i = 0; i < calls.size(); ++i) {
       const std::int64_t lease = unique_number();
-      if (!is_ok(ask(yield, grant(lease, 3600), root))) return false;
+      if (!is_ok(ask(yield, grant(lease, kLongTtl), root))) return false;
       calls[i] = begin(entry(name, lease, false));
       if (!soon([&] { return find_key(name, lease).has_value(); })) return false;
       keys[i] = *find_key(name, lease);
     }
-    const std::shared_ptr<StoreStream> observer = begin(about_name("Observe", name));
+    const std::unique_ptr<StoreStream> observer = begin(about_name("Observe", name));
     calls[kLeaving]->cancel();
     return calls[kFirst]->read(yield) && observer->read(yield) &&
            soon([&] { return !find_key(name, keys[kLeaving].lease()); }) &&

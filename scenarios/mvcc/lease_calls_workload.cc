@@ -13,7 +13,9 @@ namespace pb = etcdserverpb;
 // asks all members about the lease, because a deposed leader would give the answer from before.
 class LeaseCallsClient final : public RefereedLoop {
  public:
-  using RefereedLoop::RefereedLoop;
+  explicit LeaseCallsClient(ClientContext context) : RefereedLoop(context) {
+    in_background([this](Yield& yield) { stay_with_old_leaders(yield); });
+  }
 
  private:
   // Simulated members give checkpoints to leases that are longer than the first, and soon to those
@@ -31,6 +33,7 @@ class LeaseCallsClient final : public RefereedLoop {
       case 3: return begin(yield);
       case 4:
       case 5:
+        ask_soon(question(lease), referee_.root_token());
         if (is_ok(ask(yield, about_lease("LeaseRevoke", lease)))) ask_all(question(lease));
         return;
       case 6:
@@ -64,6 +67,21 @@ class LeaseCallsClient final : public RefereedLoop {
     wait_for_background(yield);
   }
 
+  // Two members act as leaders only for moments, which calls at drawn times would seldom meet.
+  void stay_with_old_leaders(Yield& yield) {
+    const auto term_of = [this](const Server& one) { return referee_.member(one.node).leads_in; };
+    for (; !context_.faults_over; sleep(yield, milliseconds(25))) {
+      const Server& newest = *std::ranges::max_element(context_.servers, {}, term_of);
+      for (const Server& old : context_.servers) {
+        if (!term_of(old) || term_of(old) >= term_of(newest)) continue;
+        const std::string root = referee_.root_token();
+        const std::int64_t id = draw_lease();
+        ask_at(yield, newest, find_lease(id) ? about_lease("LeaseRevoke", id) : grant(id, 2), root);
+        ask_at(yield, old, question(id), root);
+      }
+    }
+  }
+
   // Mostly one that exists.
   std::int64_t draw_lease() {
     for (int tries = one_in(4) ? 1 : 10;;) {
@@ -76,6 +94,7 @@ class LeaseCallsClient final : public RefereedLoop {
     const auto ttl = one_in(5) ? pick<std::int64_t>({-1, 0, 1, kLongestTtl, kLongestTtl + 1})
                                : pick<std::int64_t>({2, 2, kShortTtl, 4, 6, kLongTtl});
     const auto id = pick<std::int64_t>({0, unique_number(), pick(leases_), pick(kSharedLeases)});
+    if (id != 0) ask_soon(question(id), referee_.root_token());
     const CallResult result = ask(yield, grant(id, ttl));
     const std::int64_t lease =
         id != 0 ? id : referee::parse<pb::LeaseGrantResponse>(result.message).id();

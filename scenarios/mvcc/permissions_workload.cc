@@ -1,4 +1,6 @@
+#include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "network/etcd/admin.pb.h"
@@ -85,6 +87,7 @@ class PermissionsClient final : public RefereedLoop {
   template <class Message>
   Request filled(const std::string& method) {
     Message message;
+    written_.clear();
     fill(message);
     return {"KV/" + method, message};
   }
@@ -126,7 +129,20 @@ class PermissionsClient final : public RefereedLoop {
         case 2: fill(*part.mutable_request_delete_range()); break;
         default: fill(*part.mutable_request_txn(), depth + 1);
       }
+      if (!claim_keys(part)) fill(*part.mutable_request_range());
     }
+  }
+
+  // False if an earlier part writes the same key. A history has no revision with a key twice.
+  bool claim_keys(const pb::RequestOp& part) {
+    const pb::DeleteRangeRequest& range = part.request_delete_range();
+    const KeyRange keys{part.request_put().key() + range.key(), range.range_end()};
+    if (keys.key.empty()) return true;
+    const bool is_free = std::ranges::none_of(written_, [&](const KeyRange& other) {
+      return other.contains(keys.key) || keys.contains(other.key);
+    });
+    if (is_free) written_.push_back(keys);
+    return is_free;
   }
 
   // None of these disturbs other workloads if it is permitted.
@@ -185,17 +201,19 @@ class PermissionsClient final : public RefereedLoop {
 
   // The token that has opened the session may have died since, and other users try it too.
   void use_session(Yield& yield) {
-    if (session_ == 0 || one_in(5)) {
+    if (sessions_.empty() || one_in(3)) {
       const CallResult opened =
           ask(yield, {"/plumbline.Retries/OpenClient", pb::OpenClientRequest()}, token_);
-      session_ = referee::parse<pb::OpenClientResponse>(opened.message).client_id();
-      session_token_ = token_;
+      if (!is_ok(opened)) return;
+      sessions_.emplace_back(referee::parse<pb::OpenClientResponse>(opened.message).client_id(),
+                             token_);
     }
+    const auto [session, opener] = pick(sessions_);
     const Request put = filled<pb::PutRequest>("Put");
-    for (const std::string& token : {session_token_, token_}) {
+    for (const std::string& token : {opener, token_}) {
       client_.attempt(yield, server(), put.path, put.bytes, deadline(),
                       {{"token", token},
-                       {"client-id", std::to_string(session_)},
+                       {"client-id", std::to_string(session)},
                        {"client-sequence", std::to_string(1 + below(3))}});
     }
   }
@@ -261,9 +279,9 @@ class PermissionsClient final : public RefereedLoop {
     return request;
   }
 
-  std::string token_;  // of this operation
-  std::uint64_t session_ = 0;
-  std::string session_token_;
+  std::string token_;              // of this operation
+  std::vector<KeyRange> written_;  // by the request that is being drawn
+  std::vector<std::pair<std::uint64_t, std::string>> sessions_;  // with their tokens
 };
 
 }  // namespace

@@ -104,12 +104,16 @@ void RefereedCluster::observe_clock(NodeId node) {
 void RefereedCluster::after_event(NodeId node) {
   RaftCluster::after_event(node);
   if (!clocks_.contains(node) || simulation().node(node) == nullptr) return;
+  for (const NodeId other : nodes()) {
+    if (other == node || !simulation().is_up(other)) referee_->member(other).leads_in = {};
+  }
   observe_clock(node);
   referee::Referee::Member& member = referee_->member(node);
   if (!simulation().has_own_disk(node)) member.foreign_at = now();
   const replica::Replica* const running = replica_on(node);
   if (running == nullptr) return;
   const raft::Raft& core = *running->core();
+  if (core.leader() == core.self()) member.leads_in = core.term();
   const referee::Index& last = referee_->ledger().last;
   while (last < core.commit().value && last >= core.base().index.value) {
     const raft::Entry& entry = core.entry(LogIndex(last + 1));

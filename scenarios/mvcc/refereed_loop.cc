@@ -90,6 +90,13 @@ void RefereedLoop::ask_all(const Request& request, const Token& token) {
   }
 }
 
+void RefereedLoop::ask_soon(const Request& request, const Token& token) {
+  in_background([=, this, at = server(), pause = up_to(milliseconds(20))](Yield& yield) {
+    sleep(yield, pause);
+    ask_at(yield, at, request, token);
+  });
+}
+
 void RefereedLoop::stream(const Server& member, std::vector<Request> requests, Duration pause,
                           const std::string& token) {
   in_background([=, this, requests = std::move(requests)](Yield& yield) {

@@ -68,6 +68,8 @@ class RefereedLoop : public ClientLoop {
   // Asks all members at once, and waits for none. So the request also reaches a leader that is
   // paused or cut off.
   void ask_all(const Request& request, const Token& token = {});
+  // Asks in the background, about when the next command is committed.
+  void ask_soon(const Request& request, const Token& token);
   // In the background: sends the requests on one stream, each after the pause, and reads responses
   // for two seconds.
   void stream(const Server& member, std::vector<Request> requests, Duration pause,

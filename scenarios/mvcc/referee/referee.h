@@ -33,6 +33,7 @@ class Referee {
     TrueTime started_at;
     std::optional<TrueTime> foreign_at;  // its last event on the disk of another store
     bool has_second_protocol = false;
+    Term leads_in;  // zero: it does not act as a leader
     // The extremes of its time of day minus the true time.
     Duration ahead_min{INT64_MAX / 2};
     Duration ahead_max;
@@ -45,7 +46,7 @@ class Referee {
   // Of the run with this recorder; nullptr if it has none.
   static Referee* of(Recorder& recorder);
 
-  // -- For the cluster.
+  // -- For the cluster. Clients only read members.
   LogJudge& log() { return log_; }
   Member& member(NodeId node) { return members_[node]; }
 

@@ -147,21 +147,24 @@ class PermissionsClient final : public RefereedLoop {
 
   // None of these disturbs other workloads if it is permitted.
   Request about_store() {
-    constexpr std::uint64_t kAbsent = 987'654'321;  // as a member and as a revision
+    constexpr std::uint64_t kAbsent = 987'654'321;  // as the id of a member
     pb::MemberUpdateRequest numbered;
     numbered.set_id(kAbsent);
     pb::AlarmRequest alarm;
     alarm.set_action(one_in(2) ? pb::AlarmRequest::GET : pb::AlarmRequest::DEACTIVATE);
     alarm.set_memberid(kAbsent);
     alarm.set_alarm(pb::NOSPACE);
-    switch (below(6)) {
+    pb::CompactionRequest compaction;
+    compaction.set_revision(-2);
+    switch (below(7)) {
       case 0: return {"Maintenance/Alarm", alarm};
-      case 1:
+      case 1: return {"KV/Compact", compaction};
       case 2:
-        return {pick({"KV/Compact", "Cluster/MemberRemove", "Cluster/MemberUpdate",
-                      "Cluster/MemberPromote", "Maintenance/MoveLeader"}),
-                numbered};
       case 3:
+        return {pick({"Cluster/MemberRemove", "Cluster/MemberUpdate", "Cluster/MemberPromote",
+                      "Maintenance/MoveLeader"}),
+                numbered};
+      case 4:
         if (one_in(2)) return grant(pick(kSharedLeases), 3);
         [[fallthrough]];
       default:

@@ -111,7 +111,6 @@ void ForkPool::launch(std::optional<std::uint64_t> number, const Job& job) {
   running.number = number;
   running.answer_fd = answer[0];
   running.error_fd = error[0];
-  running.started_s = monotonic_seconds();
   running_.emplace(child, std::move(running));
 }
 
@@ -164,10 +163,10 @@ void ForkPool::reap(const Sink& sink) {
 }
 
 void ForkPool::enforce_time_limit() {
-  const std::uint64_t now = monotonic_seconds();
   for (auto& [pid, job] : running_) {
     job.watchdog.check(pid, *job.box);
-    if (job.timed_out || now - job.started_s < options_.wall_seconds_max) continue;
+    const auto used = static_cast<std::uint64_t>(job.watchdog.time_used().ns / seconds(1).ns);
+    if (job.timed_out || used < options_.wall_seconds_max) continue;
     job.timed_out = true;
     ::kill(pid, SIGKILL);
   }

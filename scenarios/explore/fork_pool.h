@@ -24,7 +24,7 @@ struct JobEnd {
     kFinished,     // it returned its answer
     kCrashed,      // a signal, an endless event, or an exit without an answer
     kOutOfMemory,  // it met the memory limit
-    kTimedOut,     // killed by the wall clock: the machine's fault until proven otherwise
+    kTimedOut,     // killed at the time limit: the machine's fault until proven otherwise
   };
   How how = How::kFinished;
   std::string answer;
@@ -51,7 +51,7 @@ class ForkPool {
  public:
   struct Options {
     unsigned jobs = 1;
-    std::uint64_t wall_seconds_max = 120;
+    std::uint64_t wall_seconds_max = 120;  // of Watchdog::time_used()
     std::uint64_t memory_bytes_max = 4ULL
                                      << 30;  // of address space; not enforced under the sanitizers
     // Two seconds after this holds, running jobs are killed. Their ends do not reach the sink.
@@ -81,7 +81,6 @@ class ForkPool {
     std::optional<std::uint64_t> number;  // none: its end is ignored
     int answer_fd = -1;
     int error_fd = -1;
-    std::uint64_t started_s = 0;
     bool timed_out = false;
     JobEnd end;
     std::shared_ptr<BlackBox> box;

@@ -59,6 +59,8 @@ void Watchdog::check(pid_t job, BlackBox& box) {
   if (now - checked_at_ < EventTimer::kInterval) return;
   checked_at_ = now;
   const sim::Vitals vitals = box.vitals;
+  const std::optional<ProcessUse> use = use_of(job);
+  if (use) whole_job_.add(*use);
   if (!is_dying_ && box.cause != BlackBox::Cause::kNone) {
     is_dying_ = true;
     timer_ = {};
@@ -68,7 +70,7 @@ void Watchdog::check(pid_t job, BlackBox& box) {
     longest_ = std::max(longest_, std::exchange(timer_, {}).total());
     return;
   }
-  if (const std::optional<ProcessUse> use = use_of(job)) timer_.add(*use);
+  if (use) timer_.add(*use);
   if (is_dying_) {
     if (timer_.total() >= scaled(kLastWordsMax)) ::kill(job, SIGKILL);
     return;

@@ -39,6 +39,8 @@ class Watchdog {
   void check(pid_t job, BlackBox& box);
   // Of the events that have ended; accurate to a few intervals.
   Duration longest_event() const { return longest_; }
+  // How long the job has computed or slept. Time in which it waited for a processor is left out.
+  Duration time_used() const { return whole_job_.total(); }
 
  private:
   Duration checked_at_;
@@ -46,6 +48,7 @@ class Watchdog {
   bool is_dying_ = false;
   EventTimer timer_;
   Duration longest_;
+  EventTimer whole_job_;
 };
 
 // While it exists, this limit replaces longer ones in this process and in its jobs; zero has no

@@ -47,5 +47,32 @@ TEST(ForkPoolTest, JobsEndWithTheProcessThatStartedThem) {
   ::close(pipe[0]);
 }
 
+// The first job gets no processor until the second, which began later, has met the limit.
+TEST(ForkPoolTest, TimeWithoutAProcessorDoesNotCountForTheLimit) {
+  const auto stopped = [] { return std::to_string(::raise(SIGSTOP)); };
+  const auto endless = []() -> std::string {
+    for (;;) ::pause();
+  };
+  const std::array<ForkPool::Job, 2> jobs = {stopped, endless};
+  std::uint64_t next = 0;
+  const auto source = [&]() -> NumberedJob {
+    if (next == jobs.size()) return std::nullopt;
+    const std::uint64_t number = next++;
+    return std::pair{number, jobs.at(number)};
+  };
+  std::map<std::uint64_t, JobEnd::How> ends;
+  const auto resume = [&] {
+    siginfo_t child{};
+    if (ends.contains(1)) ::waitid(P_ALL, 0, &child, WSTOPPED | WNOHANG);
+    if (child.si_pid != 0) ::kill(child.si_pid, SIGCONT);
+  };
+  ForkPool({.jobs = 2, .wall_seconds_max = 1})
+      .run(
+          source, [&](std::uint64_t number, const JobEnd& end) { ends[number] = end.how; },
+          [] { return false; }, resume);
+  EXPECT_EQ(ends.at(0), JobEnd::How::kFinished);
+  EXPECT_EQ(ends.at(1), JobEnd::How::kTimedOut);
+}
+
 }  // namespace
 }  // namespace plumbline::scenarios

@@ -71,6 +71,10 @@ set(PLUMBLINE_WOVEN_DIR "")
 if(PLUMBLINE_PLANTS)
   include(cmake/weave.cmake)
   target_compile_definitions(plumbline_flags INTERFACE PLUMBLINE_PLANTS=1)
+elseif(PLUMBLINE_MUTANTS)
+  # tests/mutants/draw.py writes these copies. The glob makes CMake notice a new draw.
+  set(PLUMBLINE_WOVEN_DIR ${plumbline_BINARY_DIR}/woven)
+  file(GLOB_RECURSE mutated CONFIGURE_DEPENDS ${PLUMBLINE_WOVEN_DIR}/*.cc)
 endif()
 
 # The files of the module in `folder` whose names match `pattern`. A subfolder belongs to the module

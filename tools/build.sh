@@ -39,6 +39,7 @@ build() {
   case "$preset" in
     asan | fuzz) install_missing "libclang-rt-${clang#clang-}-dev" ;;
     clang) ;;
+    mutants) install_missing "python3-$clang" ;;
     debug) compiler=${CXX:-g++} ;;
     gcc) compiler=g++ ;;
     *) compiler=${CXX:-$compiler} ;;

@@ -145,6 +145,9 @@ def check_dead_files(tree_):
     included = set()
     for path in tree_.sources():
         included.update(re.findall(r'^\s*#\s*include\s+"([^"]+)"', tree_.texts[path], re.M))
+    for path in tree_.paths(".py"):
+        if not path.endswith("_test.py"):  # a program that writes sources
+            included.update(re.findall(r'#include "([^"]+)"', tree_.texts[path]))
     findings = [f"{path}: nobody includes it" for path in tree_.paths(".h")
                 if path not in included and path.rpartition("/")[2] not in included]
     for path in tree_.paths():

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <iostream>
 #include <iterator>
 #include <sstream>
 
@@ -132,7 +133,6 @@ void rewrite_files() {
   }
   for (std::uint64_t round = 1; round <= kFurtherSeeds; ++round)
     facts.merge(simulate(runs_of_round(varied, round)));
-  if (testing::Test::HasFailure()) return;
   std::ofstream(kGapsFile) << as_text(gaps_in(facts));
   std::ofstream(kRunsFile) << as_text(covering_runs(facts));
 }
@@ -143,9 +143,16 @@ TEST(Unsent, WorkloadsSendAllThatStoresServeExceptTheKnownGaps) {
   const Names runs = lines_in(std::ifstream(kRunsFile));
   FactsByRun facts = simulate(runs);
   // After an unrelated change, a rare request may need another seed.
-  for (std::uint64_t round = 1; round <= kFurtherSeeds && !without(gaps_in(facts), known).empty();
-       ++round) {
-    facts.merge(simulate(runs_of_round(runs, round)));
+  for (std::uint64_t round = 1; round <= kFurtherSeeds; ++round) {
+    const Names missing = without(gaps_in(facts), known);
+    if (missing.empty()) break;
+    std::cerr << "trying further seeds for:\n" << as_text(missing);
+    Names serving = runs;
+    std::erase_if(serving, [&](const std::string& run) {
+      return std::ranges::none_of(
+          missing, [&](const std::string& name) { return facts[run].contains("served " + name); });
+    });
+    facts.merge(simulate(runs_of_round(serving, round)));
   }
   SCOPED_TRACE("to rewrite unsent.txt, run this test with PLUMBLINE_REWRITE=1");
   EXPECT_EQ(as_text(without(gaps_in(facts), known)), "") << "no workload sends these";

@@ -175,11 +175,15 @@ bool RaftCluster::has_stopped_for_damage() const {
   const Members known = members();
   std::size_t voters = known.voters.size() + known.ghosts.size();
   if (voters == 0) voters = static_cast<std::size_t>(scenario().cluster.nodes.low);
+  const raft::Raft* const best = best_informed();
   std::size_t reporting = 0;
   for (const NodeId node : nodes()) {
     const bool was_wiped = disk_was_wiped(node) && !simulation().halted(node).empty();
     const bool damaged = disk_was_damaged(node) && (is_in_doubt(node) || is_forgetful(node));
-    reporting += was_wiped || damaged || has_refused_its_log(node) ? 1 : 0;
+    // It has returned as a learner, but the replica that it has lost still counts for the quorum.
+    const bool lacks_vote = best != nullptr && identities_.contains(node) &&
+                            raft::is_voter(best->configuration(), identities_.at(node).forgetful);
+    reporting += was_wiped || damaged || lacks_vote || has_refused_its_log(node) ? 1 : 0;
   }
   return 2 * reporting >= voters;
 }

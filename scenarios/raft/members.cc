@@ -75,6 +75,9 @@ Members RaftCluster::members() const {
   }
   // A member that has forgotten something has no vote, and its leader is about to replace it.
   members.settled &= !find_unhealed({});
+  for (const raft::Seat& seat : best->configuration().seats) {
+    members.settled &= !is_forgetful(seat.node) || may_stay_down(seat.node);
+  }
   for (const ReplicaId id : best->configuration().voters) {
     const NodeId node = raft::node_of(best->configuration(), id);
     const auto identity = identities_.find(node);

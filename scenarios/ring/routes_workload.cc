@@ -215,8 +215,18 @@ class RoutesClient final : public JudgingClient {
     if (!is_ready) return is_outside;
     // On its bad links, a node may be ready and yet run out of time.
     if (is_outside && !has_staying(FaultKind::kPartition)) return true;
+    if (!is_outside && !reaches_discovery(yield)) return false;
     const Bytes key = own_name() + "-" + std::to_string(draw(4));
     return write(yield, key, draw_value()) && read(yield, key);
+  }
+
+  // A node asks the discovery before it refuses a removal. A majority of that must be enough.
+  bool reaches_discovery(Yield& yield) {
+    const std::int64_t members = context_.scenario.option("discovery");
+    const auto lost = std::ranges::count_if(nodes_with_staying_faults(context_.scenario),
+                                            [&](NodeId node) { return node.value <= members; });
+    return 2 * lost >= members ||
+           expect(yield, {"DELETE", "/members/99"}, {404, 503}).status == 404;
   }
 
   bool has_staying(FaultKind kind) const {

@@ -205,7 +205,12 @@ class RequestsClient final : public DrawingLoop {
     switch (below(9)) {
       case 0: call.operations.Clear(); break;
       case 1: last.mutable_key()->resize(one_in(2) ? 0 : kLongestKey + 1); break;
-      case 2:
+      case 2: {
+        const auto size_of = [](const auto& request, auto) { return request.ByteSizeLong(); };
+        last.mutable_value()->resize(kLongestRequest);
+        last.mutable_value()->resize(2 * kLongestRequest + 1 - with_request(call, size_of));
+        break;
+      }
       case 3:
         last.set_ttl_seconds(
             any_of(std::array{-0.5, kLongestTtl + 1, std::numeric_limits<double>::quiet_NaN()}));

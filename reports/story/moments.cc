@@ -102,10 +102,18 @@ class MomentBuilder {
     }
   }
 
+  // What a node wrote at once may arrive in several chunks.
+  bool continues_arrival(const Moment& moment) const {
+    if (!moment.previous || !has_arrival(moment) || first_kind(moment) == "net.deliver")
+      return false;
+    const Moment& before = moments_[*moment.previous];
+    return before.cause == moment.cause && first_kind(before) == "stream.chunk";
+  }
+
   void link_work() {
     for (std::size_t i = 0; i < moments_.size(); ++i) {
       Moment& moment = moments_[i];
-      moment.work = i;
+      moment.work = continues_arrival(moment) ? moments_[*moment.previous].work : i;
       if (!moment.cause || moment.node == 0 || has_arrival(moment)) continue;
       const Moment& cause = moments_[*moment.cause];
       if (cause.node != moment.node || moment.time_ns - moments_[cause.work].time_ns > kWorkNsMax)

@@ -24,9 +24,10 @@ constexpr double kOtherNode = 0.7;
 constexpr double kToldBefore = 0.4;
 constexpr double kPathShare = 0.9;
 constexpr double kLateArrival = 1.5;
-constexpr double kClient = 0.7;
+constexpr double kClient = 0.55;
 constexpr double kServesProof = 1.4;
 constexpr double kSingleArrival = 0.4;
+constexpr double kRepeated = 0.5;
 
 struct Clause {
   const Deed* deed = nullptr;
@@ -101,9 +102,24 @@ class Narrator {
       // A step on the direct path matters even if an earlier line has the same kind of deed.
       const double closeness =
           suspect.closeness * std::pow(novelty, 1 - suspect.closeness * kPathShare);
-      scores[i] = (scores[i] + suspect.mentions[i]) * novelty + closeness * weight_of(deed.type);
+      // What a node sends for an operation of the proof shows a decision, even without a record.
+      const bool decides = suspect.serves_proof && deed.type == Deed::Type::kEffect;
+      scores[i] = (scores[i] + suspect.mentions[i]) * novelty +
+                  closeness * (decides ? 1 : weight_of(deed.type));
     }
     return scores;
+  }
+
+  // Equal for two pieces of work that begin alike, such as the retries of one request, or one write
+  // at each of its copies.
+  std::string shape_of(std::size_t index) const {
+    const std::size_t first = moments_[index].work;
+    std::string shape = std::to_string(moments_[first].received.value_or(0));
+    for (const Deed& deed : suspects_[first].deeds) {
+      if (deed.type != Deed::Type::kTraffic) shape += deed.kind;
+    }
+    for (const std::size_t operation : moments_[first].answered) shape += std::to_string(operation);
+    return shape;
   }
 
   double score(std::size_t index) const {
@@ -112,12 +128,14 @@ class Narrator {
     if (suspect.deeds.empty() || moment.node == 0 || told_work_.contains(moment.work)) return 0;
     if (fault_events_.contains(moment.event)) return 0;
     // The lines of the servers show a client's traffic.
-    if (moment.is_client && moment.called.empty() && moment.logs.empty()) return 0;
+    const bool acts = !moment.called.empty() || !moment.logs.empty() || !moment.probes.empty();
+    if (moment.is_client && !acts && !suspect.serves_proof) return 0;
     const Deed& last = suspect.deeds.back();
     const bool only_receives = last.type == Deed::Type::kArrival || last.kind == "stream.accepted";
     const double value = std::ranges::max(deed_scores(suspect)) *
-                         (only_receives ? kSingleArrival : 1) *
-                         (moment.late_arrival ? kLateArrival : 1);
+                         (only_receives && !moment.is_client ? kSingleArrival : 1) *
+                         (moment.late_arrival ? kLateArrival : 1) *
+                         std::pow(kRepeated, told_shapes_.count(shape_of(index)));
     if (suspect.serves_proof) return value * kServesProof;
     return value * (moment.is_client ? kClient : 1) * (suspect.is_named ? 1 : kOtherNode) *
            (suspect.differs || contrasts_.empty() ? 1 : kSameInContrasts);
@@ -140,6 +158,7 @@ class Narrator {
   void add(std::size_t index) {
     const Moment& moment = moments_[index];
     if (!told_work_.insert(moment.work).second) return;
+    told_shapes_.insert(shape_of(index));
     Why::Step step{moment.time_ns, moment.event, moment.node,
                    name_of_node(run_.trace, moment.node)};
     std::vector<Clause> clauses;
@@ -197,6 +216,7 @@ class Narrator {
   std::vector<std::size_t> candidates_;
   std::map<std::size_t, Why::Step> lines_;  // by moment
   std::set<std::size_t> told_work_;
+  std::multiset<std::string> told_shapes_;
   std::map<std::string, double> told_;    // the factor of each kind of deed that has a line
   std::set<std::uint64_t> fault_events_;  // that have a line
 };

@@ -19,6 +19,10 @@ constexpr double kThroughRoutine = 0.995;
 // The closeness of the first difference that a fault makes, and of the arrival of a request.
 constexpr double kAtFault = 0.6;
 constexpr double kAtRequest = 0.95;
+// A call adds little to the line of its arrival.
+constexpr double kAtCall = 0.6;
+// An answer lets its client make the next call, but seldom decides what that call returns.
+constexpr double kToEarlierOperation = 0.4;
 // The last symptom is the wrong one more often than those that it contradicts.
 constexpr double kEarlierSymptom = 0.85;
 
@@ -78,6 +82,8 @@ class Weighing {
     weigh_behaviours();
     weigh_mentions();
     mark_requests();
+    for (const std::size_t i : symptoms_) mark_path_of_answer(i);
+    if (!symptoms_.empty()) mark_sources_of_client(symptoms_.back());
     spread_closeness();
     return std::move(suspects_);
   }
@@ -178,7 +184,7 @@ class Weighing {
       for (const std::size_t operation : moment.called) {
         waits_until[moment.node] = 0;
         if (!proof.contains(operation)) continue;
-        raise(i, kToCause);
+        raise(i, kAtCall);
         waits_until[moment.node] = run_.history.operations[operation].returned_at;
       }
       for (const std::uint32_t node : moment.written_to) {
@@ -187,6 +193,34 @@ class Weighing {
       if (!serves) continue;
       raise(i, kAtRequest);
       suspects_[i].serves_proof = true;
+    }
+  }
+
+  // Between a request and its answer, a node may ask others, and decide by what they reply.
+  void mark_path_of_answer(std::size_t answer) {
+    if (moments_[answer].answered.empty()) return;
+    const auto& operation = run_.history.operations[moments_[answer].answered.front()];
+    for (auto i = moments_[answer].cause; i && moments_[*i].is_server(); i = moments_[*i].cause) {
+      if (moments_[*i].time_ns < operation.invoked_at) return;
+      raise(i, kToCause);
+      suspects_[*i].serves_proof |= moments_[*i].node == moments_[answer].node;
+    }
+  }
+
+  // If no server gave the wrong result, a client made it of what it got earlier, as a cache or a
+  // watch does. So the last data that each server sent unasked is close, at both ends.
+  void mark_sources_of_client(std::size_t symptom) {
+    if (!moments_[symptom].is_client) return;
+    std::set<std::uint32_t> sources;
+    for (auto i = moments_[symptom].previous; i; i = moments_[*i].previous) {
+      const std::optional<std::size_t> cause = moments_[*i].cause;
+      if (!cause || !moments_[*cause].is_server() || !moments_[*cause].answered.empty()) continue;
+      if (std::ranges::count(moments_[*cause].written_to, moments_[*i].node) == 0) continue;
+      if (!sources.insert(moments_[*cause].node).second) continue;
+      for (const std::size_t end : {*i, *cause}) {
+        raise(end, kToCause);
+        suspects_[end].serves_proof = true;
+      }
     }
   }
 
@@ -200,6 +234,7 @@ class Weighing {
       for (const Behaviour& behaviour : suspect.behaviours) {
         passed = std::max(passed, behaviour.weight * kToCause);
       }
+      if (!moment.called.empty() && !moment.ended.empty()) passed *= kToEarlierOperation;
       raise(moment.cause, passed * (moment.work == i ? kToCause : kThroughRoutine));
       const bool counts = decides(suspect) || suspect.closeness > kToPrevious;
       raise(moment.previous, suspect.closeness * (counts ? kToPrevious : kThroughRoutine));

@@ -17,7 +17,8 @@ namespace {
 using reports::Share;
 using reports::Why;
 
-constexpr std::int64_t kFirstIntervals = 6;
+constexpr std::uint64_t kFirstIntervalsMin = 2;
+constexpr std::uint64_t kFirstIntervalsMax = 6;
 // An interval is halved while the curve rises by this share in it, down to kFinestUs.
 constexpr double kRiseMin = 0.15;
 constexpr std::int64_t kFinestUs = 2'000;
@@ -142,9 +143,12 @@ class CauseSearch {
 
   void draw_curves() {
     std::vector<Sample> samples;
-    for (std::int64_t i = 0; i <= kFirstIntervals; ++i) {
+    // Two curves get half of the futures for their first points.
+    const auto intervals = static_cast<std::int64_t>(
+        std::clamp(futures_max_ / (4 * options_.futures), kFirstIntervalsMin, kFirstIntervalsMax));
+    for (std::int64_t i = 0; i <= intervals; ++i) {
       for (const bool new_faults : {false, true}) {
-        samples.push_back({run_, end_us_ * i / kFirstIntervals, new_faults});
+        samples.push_back({run_, end_us_ * i / intervals, new_faults});
       }
     }
     for (int round = 0; round <= kRefinementsMax && !samples.empty(); ++round) {

@@ -144,6 +144,19 @@ TEST(Story, OfAWrongAnswerHasOnlyWhatHappenedBeforeIt) {
                                   "the run fails (safety): the read is stale"));
 }
 
+TEST(Story, OfAClientsOwnResultHasWhatEachServerSentLast) {
+  Script script;
+  script.receives(kClient, script.does(2, "pushes change {a}", 7));
+  script.routine();
+  for (std::uint64_t i = 0; i < 30; ++i) {
+    script.receives(kClient, script.does(1, "pushes change {a}", i));
+  }
+  script.does(kClient, "reads its cache");
+  script.fails("the cache is wrong");
+  EXPECT_THAT(script.story(), Contains("n2: pushes change 7; sends data to c1"));
+  EXPECT_THAT(script.story(), Contains("n1: pushes change 29; sends data to c1"));
+}
+
 TEST(Story, HasTheLogOfASystemWithoutRecords) {
   Script script;
   const std::uint64_t event = script.event(2);

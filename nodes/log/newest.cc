@@ -1,5 +1,6 @@
 #include "nodes/log/newest.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "nodes/log/frame.h"
@@ -18,8 +19,9 @@ Result<NewestSegment> find_newest(Yield& yield, Disk& disk, const std::string& d
   const auto names = disk.list(yield, directory);
   if (!names && names.error().code == Errc::kNotFound) return newest;
   if (!names) return names.error();
+  const auto last = std::find_if(names->rbegin(), names->rend(), parse_segment_name);
+  if (last != names->rend()) newest.found = last->substr(0, last->rfind('.'));
   for (const std::string& name : *names) {
-    if (parse_segment_name(name)) newest.found = name.substr(0, name.rfind('.'));
     if (!name.starts_with(kNewestPrefix)) continue;
     const std::string segment = name.substr(kNewestPrefix.size());
     if (parse_segment_name(segment + std::string(kSegmentSuffix))) {

@@ -130,26 +130,9 @@ void restore_copies(Segment& segment) {
   }
 }
 
-std::optional<Frame> read_numbered(const Segment& segment, std::uint64_t at, RecordNumber number) {
-  std::optional<Frame> frame = read_frame(segment.bytes, at, segment.header);
-  if (!frame || frame->number != number) return std::nullopt;
-  return frame;
-}
-
-// The record of that number: right at `at`, or as the first of a batch at the next sector. Between
-// the two lies padding, and what it holds does not matter.
-std::optional<Frame> find_next(const Segment& segment, std::uint64_t& at, RecordNumber number) {
-  if (std::optional<Frame> frame = read_numbered(segment, at, number)) return frame;
-  const std::uint64_t boundary = round_up(at, kSectorBytes);
-  std::optional<Frame> first = read_numbered(segment, boundary, number);
-  if (!first || first->floor != number) return std::nullopt;
-  at = boundary;
-  return first;
-}
-
 void scan_whole(const Segment& segment, Scan& scan) {
   std::uint64_t at = segment.header.data_at();
-  while (std::optional<Frame> frame = find_next(segment, at, scan.next)) {
+  while (std::optional<Frame> frame = find_next(segment.bytes, segment.header, at, scan.next)) {
     scan.frames.push_back({at, *frame});
     at += frame->bytes;
     scan.end = at;
@@ -224,6 +207,17 @@ Result<Segment> read_segment(Yield& yield, Disk& disk, const std::string& path, 
   header->many_groups ? read_chained_claims(segment) : read_claims(segment);
   restore_copies(segment);
   return segment;
+}
+
+std::optional<Frame> find_next(BytesView segment, const SegmentHeader& header, std::uint64_t& at,
+                               RecordNumber number) {
+  std::optional<Frame> frame = read_frame(segment, at, header);
+  if (frame && frame->number == number) return frame;
+  const std::uint64_t boundary = round_up(at, kSectorBytes);
+  frame = read_frame(segment, boundary, header);
+  if (!frame || frame->number != number || frame->floor != number) return std::nullopt;
+  at = boundary;
+  return frame;
 }
 
 void Scan::prove(RecordNumber upto, std::string what) {

@@ -59,6 +59,11 @@ struct Scan {
 
 Scan scan_segment(const Segment& segment);
 
+// The record of that number: right at `at`, or as the first of a batch at the next sector, to which
+// `at` then moves. Between the two lies padding, and what it holds does not matter.
+std::optional<Frame> find_next(BytesView segment, const SegmentHeader& header, std::uint64_t& at,
+                               RecordNumber number);
+
 bool all_zeros(BytesView bytes);
 
 }  // namespace plumbline::log

@@ -27,6 +27,18 @@ witness::Mark mark_at(BytesView bytes, std::size_t at) {
           number_at<std::uint64_t>(bytes, at + 12)};
 }
 
+// Removes the encoded stamp from `payload`, and returns it. Empty if there is none.
+BytesView cut_stamp(BytesView& payload) {
+  google::protobuf::io::CodedInputStream head(reinterpret_cast<const std::uint8_t*>(payload.data()),
+                                              static_cast<int>(payload.size()));
+  std::uint32_t size = 0;
+  if (head.ReadTag() != kStampTag || !head.ReadVarint32(&size)) return "";
+  const BytesView rest = payload.substr(static_cast<std::size_t>(head.CurrentPosition()));
+  if (size > rest.size()) return "";
+  payload = rest.substr(size);
+  return rest.substr(0, size);
+}
+
 }  // namespace
 
 Bytes put_stamp(const witness::Stamp& stamp, BytesView message) {
@@ -60,14 +72,11 @@ Bytes put_stamp(const witness::Stamp& stamp, BytesView message) {
 }
 
 std::optional<witness::Stamp> take_stamp(BytesView& payload) {
-  google::protobuf::io::CodedInputStream head(reinterpret_cast<const std::uint8_t*>(payload.data()),
-                                              static_cast<int>(payload.size()));
-  std::uint32_t size = 0;
-  if (head.ReadTag() != kStampTag || !head.ReadVarint32(&size)) return std::nullopt;
-  const BytesView rest = payload.substr(static_cast<std::size_t>(head.CurrentPosition()));
+  BytesView rest = payload;
+  const BytesView bytes = cut_stamp(rest);
   wire::Stamp in;
-  if (size > rest.size() || !in.ParseFromArray(rest.data(), static_cast<int>(size)) ||
-      in.marks().empty() || in.marks().size() % kMarkBytes != 0) {
+  if (!in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())) || in.marks().empty() ||
+      in.marks().size() % kMarkBytes != 0) {
     return std::nullopt;
   }
   witness::Stamp stamp{
@@ -88,8 +97,13 @@ std::optional<witness::Stamp> take_stamp(BytesView& payload) {
   for (std::size_t at = kMarkBytes; at < in.marks().size(); at += kMarkBytes) {
     stamp.marks.push_back(mark_at(in.marks(), at));
   }
-  payload = rest.substr(size);
+  payload = rest;
   return stamp;
+}
+
+BytesView without_stamp(BytesView payload) {
+  cut_stamp(payload);
+  return payload;
 }
 
 }  // namespace plumbline::replica

@@ -13,5 +13,7 @@ Bytes put_stamp(const witness::Stamp& stamp, BytesView message);
 
 // Removes the stamp from the beginning of `payload`. Nothing if it has none.
 std::optional<witness::Stamp> take_stamp(BytesView& payload);
+// What follows the stamp, which is not decoded.
+BytesView without_stamp(BytesView payload);
 
 }  // namespace plumbline::replica

@@ -9,9 +9,9 @@
 namespace plumbline::scenarios {
 namespace {
 
-// Positions of a log that are compared again after each event, round and round: what was
-// overwritten in the middle is found within a few events at no cost that grows with the log.
-constexpr int kComparedAgain = 2;
+// After so many events, one more position of a log is compared again, round and round. That finds
+// what was overwritten in the middle, at a cost that does not grow with the log.
+constexpr std::uint64_t kEventsPerComparison = 4;
 
 }  // namespace
 
@@ -43,6 +43,7 @@ void RaftInvariants::observe_start(Mirror& mirror, const replica::Group& member)
   mirror.cursor = 0;
   mirror.snapshot = {};
   mirror.removal = {};
+  mirror.on_disk.reset();
 }
 
 // A damaged disk excuses no forgotten term or vote, for they are in two places; and lost entries
@@ -92,12 +93,10 @@ void RaftInvariants::observe_log(Mirror& mirror, const raft::Raft& core) {
                     ", although no entry of a leader conflicts with them");
   }
   compare_log_from(mirror, core, LogIndex(same + 1));
-  for (int i = 0; i < kComparedAgain && mirror.log.size() > base; ++i) {
-    const LogIndex index(1 + base + mirror.cursor++ % (mirror.log.size() - base));
-    const LoggedEntry now = logged(core.entry(index));
-    if (mirror.holds(index, now)) continue;
-    compare_log_from(mirror, core, index);
-  }
+  if (++mirror.cursor % kEventsPerComparison != 0 || mirror.log.size() <= base) return;
+  const std::uint64_t turn = mirror.cursor / kEventsPerComparison;
+  const LogIndex index(1 + base + turn % (mirror.log.size() - base));
+  if (!mirror.holds(index, logged(core.entry(index)))) compare_log_from(mirror, core, index);
 }
 
 // A log that begins behind a snapshot stands for what was committed up to there (thesis 5.1).
@@ -124,6 +123,7 @@ void RaftInvariants::observe_base(Mirror& mirror, const raft::Raft& core) {
     }
   }
   mirror.base = base.index;
+  mirror.on_disk.reset();
 }
 
 // REQUIRES: first > core.base().index.

@@ -9,6 +9,7 @@
 #include "nodes/log/log.h"
 #include "nodes/raft/invariants.h"
 #include "nodes/replica/map_machine.h"
+#include "scenarios/invariants/log_tail.h"
 
 namespace plumbline::scenarios {
 
@@ -61,7 +62,7 @@ struct Mirror {
   // Entries up to here were synced, and after a restart on a damaged disk some of them were gone.
   // Zero again when the log has come back to there.
   LogIndex lost_up_to;
-  std::uint64_t cursor = 0;  // of the log positions that are compared again, a few after each event
+  std::uint64_t cursor = 0;  // counts events, and so chooses the position that is compared again
   LogIndex snapshot;         // the last one whose configuration was checked
   std::vector<std::pair<ReplicaId, LogIndex>> matches;  // of its followers, while it leads
   std::uint64_t changes = 0;                            // HostedGroup::changes()
@@ -78,6 +79,15 @@ struct Mirror {
   bool has_removed_entries = false;  // from the end of its log, in this event
   raft::Ticket removal;  // the write that removes them from the disk, until it is synced
   raft::Ticket synced;
+
+  // What the disk is known to hold, if it agreed with this mirror when it was last read.
+  struct OnDisk {
+    LogTail tail;
+    raft::HardState hard_state;
+    LogIndex last;
+    int looks = 0;  // at the tail, since the whole disk was read
+  };
+  std::optional<OnDisk> on_disk;
 
   bool holds(LogIndex index, const LoggedEntry& entry) const {
     return index.value <= log.size() && log[index.value - 1] == entry;

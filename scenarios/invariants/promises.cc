@@ -14,6 +14,30 @@ namespace plumbline::scenarios {
 namespace {
 
 constexpr const char* kProperty = raft::invariant::kDurability;
+// Then the whole disk is read again, because a bug may also overwrite what was correct.
+constexpr int kLooksAtTailMax = 16;
+
+// Whether the new records only continue what is known, and with it contain all that the replica has
+// synced. False is no violation yet: only a whole recovery can tell.
+bool tail_confirms(Mirror& mirror, Disk& image) {
+  Mirror::OnDisk& known = *mirror.on_disk;
+  for (const log::Record& record : known.tail.read_on(image)) {
+    if (record.group != mirror.group) continue;
+    if (record.kind == log::RecordKind::kHardState) {
+      known.hard_state = {.term = record.term, .voted_for = record.voted_for};
+      continue;
+    }
+    // Each segment repeats the base.
+    if (record.kind == log::RecordKind::kBase && record.keep_tail && record.index == mirror.base)
+      continue;
+    if (record.kind != log::RecordKind::kEntry || record.index != known.last.next()) return false;
+    const auto kind = static_cast<raft::EntryKind>(record.entry_kind);
+    if (!mirror.holds(record.index, logged({record.term, kind, record.payload}))) return false;
+    known.last = record.index;
+  }
+  return known.last >= mirror.durable && known.hard_state.term == mirror.promised.term &&
+         known.hard_state.voted_for == mirror.promised.voted_for;
+}
 
 }  // namespace
 
@@ -24,6 +48,7 @@ struct RaftInvariants::Image {
   raft::SnapshotMeta base;  // entries up to it are in a snapshot that can be read
   bool base_is_committed = false;
   std::vector<raft::Entry> entries;
+  std::optional<LogTail> tail;
 
   bool keeps(const Mirror& mirror, LogIndex up_to) const {
     if (!holds_base(mirror)) return false;
@@ -47,15 +72,18 @@ RaftInvariants::Image RaftInvariants::recover_image(const Mirror& mirror) const 
   Yield& now = Yield::never();
   const std::unique_ptr<Disk> disk = simulation_.durable_image(mirror.node);
   replica::GroupLog log(mirror.group);
-  const auto found = log::recover(now, *disk, replica::Replica::kLogDirectory, mirror.log_options,
-                                  [&](const log::Record& record) { log.take(record); });
+  const auto all =
+      log::recover_all(now, *disk, replica::Replica::kLogDirectory, mirror.log_options);
   trace::NullSink silent;
   log::SnapshotStore store(*disk, silent, replica::Group::snapshot_directory(mirror.group),
                            mirror.log_options.identity);
-  if (!found) {
-    image.error = found.error().message();
+  if (!all) {
+    image.error = all.error().message();
     return image;
   }
+  for (const log::Record& record : all->records) log.take(record);
+  image.tail.emplace(*all);
+  const std::vector<log::Damage>& damages = all->found.damages;
   const auto recovered = [&]() -> Result<replica::RecoveredGroup> {
     const LogIndex kept = mirror.kept_state.value_or(LogIndex());
     if (mirror.kept_state && (!kept || kept < log.base().index)) {
@@ -63,9 +91,9 @@ RaftInvariants::Image RaftInvariants::recover_image(const Mirror& mirror) const 
       // would take a second engine in the running node.
       const auto list = store.list(now);
       const bool has_none = is_hosted_ && !list && list.error().code == Errc::kNotFound;
-      if (has_none) return replica::recover_group(log, found->damages, {});
+      if (has_none) return replica::recover_group(log, damages, {});
       if (!list) return list.error();
-      return replica::recover_group(log, found->damages, list->readable);
+      return replica::recover_group(log, damages, list->readable);
     }
     std::shared_ptr<machine::Machine> own;
     if (mirror.kept_state) {
@@ -74,7 +102,7 @@ RaftInvariants::Image RaftInvariants::recover_image(const Mirror& mirror) const 
       own = mirror.make_machine();
     }
     auto opened =
-        replica::open_group(now, store, log, found->damages, std::move(own), mirror.make_machine);
+        replica::open_group(now, store, log, damages, std::move(own), mirror.make_machine);
     if (!opened) return opened.error();
     return std::move(opened->group);
   }();
@@ -135,7 +163,14 @@ bool RaftInvariants::has_synced(const Mirror& mirror, LogIndex index,
   return image.error.empty() && image.keeps(mirror, index);
 }
 
-void RaftInvariants::check_durable_image(const Mirror& mirror) {
+void RaftInvariants::check_durable_tail(Mirror& mirror) {
+  const bool is_confirmed = mirror.on_disk && ++mirror.on_disk->looks <= kLooksAtTailMax &&
+                            tail_confirms(mirror, *simulation_.durable_image(mirror.node));
+  if (!is_confirmed) check_durable_image(mirror);
+}
+
+void RaftInvariants::check_durable_image(Mirror& mirror) {
+  mirror.on_disk.reset();
   const Harm harm = harm_to(mirror);
   if (harm == Harm::kOften) return;
   ++images_checked_;
@@ -158,7 +193,10 @@ void RaftInvariants::check_durable_image(const Mirror& mirror) {
     fail(kProperty, who + " would lack entries, although it has synced all up to " +
                         std::to_string(kept_for_sure.value));
   }
-  if (harm == Harm::kNone) check_further_entries(mirror, image);
+  if (harm != Harm::kNone) return;
+  check_further_entries(mirror, image);
+  if (mirror.removal) return;  // the disk may still have entries that the mirror lacks
+  mirror.on_disk = {*image.tail, kept, image.base.index.plus(image.entries.size())};
 }
 
 // A disk may hold entries that the log in memory lacks, but only until their removal is synced.

@@ -6,6 +6,7 @@
 #include "nodes/base/hash.h"
 #include "nodes/replica/codec.h"
 #include "nodes/replica/hosted_groups.h"
+#include "nodes/replica/stamp_codec.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -16,7 +17,7 @@ constexpr std::uint64_t kPromisesPerImage = 64;
 }  // namespace
 
 LoggedEntry logged(const raft::Entry& entry) {
-  return {entry.term, hash_bytes(entry.payload.view(), static_cast<std::uint64_t>(entry.kind))};
+  return {entry.term, hash_bytes(entry.payload.view()) + static_cast<std::uint64_t>(entry.kind)};
 }
 
 RaftInvariants::RaftInvariants(sim::Simulation& simulation, const std::vector<NodeId>& nodes,
@@ -87,7 +88,7 @@ std::optional<replica::GroupMessage> RaftInvariants::decode(std::string_view kin
   using enum raft::MessageKind;
   const auto is = [kind](raft::MessageKind one) { return kind == replica::name_of(one); };
   if (!is(kAppendReply) && !is(kVoteReply) && !is(kVote) && !is(kTimeoutNow)) return std::nullopt;
-  return replica::decode_message(payload);
+  return replica::decode_message(replica::without_stamp(payload));
 }
 
 void RaftInvariants::message_sent(NodeId from, raft::Message message) {
@@ -140,7 +141,7 @@ void RaftInvariants::after_event(NodeId node) {
   check_disk_at_rare_moment(*mirror, core);
   for (const raft::Message& message : promises) {
     check_promise(*mirror, core, message);
-    if (++promises_seen_ % kPromisesPerImage == 0) check_durable_image(*mirror);
+    if (++promises_seen_ % kPromisesPerImage == 0) check_durable_tail(*mirror);
   }
   check_quorum_at_rare_moment(*mirror, core);
   mirror->before.emplace(core);

@@ -89,7 +89,8 @@ class RaftInvariants {
   Image recover_image(const Mirror& mirror) const;
   void check_promise(const Mirror& mirror, const raft::Raft& core, const raft::Message& message);
   bool has_synced(const Mirror& mirror, LogIndex index, const LoggedEntry& entry) const;
-  void check_durable_image(const Mirror& mirror);
+  void check_durable_image(Mirror& mirror);
+  void check_durable_tail(Mirror& mirror);
   void check_further_entries(const Mirror& mirror, const Image& image);
   // rare_moments.cc
   bool has_reached_rare_probe();

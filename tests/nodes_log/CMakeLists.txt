@@ -1,4 +1,5 @@
-plumbline_tests(test_nodes_log DEPS nodes_log nodes_fiber LIBS rapidcheck rapidcheck_gtest)
+plumbline_tests(test_nodes_log DEPS nodes_log nodes_fiber scenarios_invariants
+  LIBS rapidcheck rapidcheck_gtest)
 
 # The same for version 3 of the format. Its claims keep a copy of each short batch, so
 # many_groups_test.cc has longer batches for the tests that need a record to be lost.

@@ -68,7 +68,7 @@ Result<std::unique_ptr<Stream>> Connections::connect(Yield& yield, Machine& mach
   const Key nameless =
       Key("stream").with(machine.id).with(machine.incarnation).with(server->id).with(address.port);
   const auto connection =
-      std::make_shared<Connection>(nameless.with(attempts_.next(nameless.hash())));
+      std::make_shared<Connection>(nameless.with(attempts_.next(nameless.hash())).counted());
   connection->number = next_number_++;
   connection->ends[0].owner = machine.owner();
   connection->ends[1].owner = server->owner();

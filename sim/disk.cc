@@ -95,7 +95,7 @@ Key SimDisk::key_of(const Subject& subject) {
                       .with(machine_.incarnation)
                       .with(subject.what)
                       .with(subject.offset);
-  return key.with(attempts_.next(key.hash()));
+  return key.with(attempts_.next(key.hash())).counted();
 }
 
 Duration SimDisk::usual_latency(const Subject& subject, const Key& key) {

@@ -8,6 +8,7 @@ namespace {
 
 // Four children a node: half the levels of a binary heap, and the children lie in two cache lines.
 constexpr std::size_t kArity = 4;
+constexpr std::size_t kCancelledKept = 32;
 
 }  // namespace
 
@@ -43,6 +44,13 @@ bool EventQueue::cancel(EventHandle handle) {
   // The function may own things whose destructors come back here, so it leaves the slot first.
   const UniqueFunction<void()> dropped = std::move(slot.run);
   free_slot(handle.slot);
+  // Most timeouts are cancelled long before their time, and would make the heap deep.
+  if (heap_.size() > 2 * (slots_.size() - free_.size()) + kCancelledKept) {
+    std::erase_if(heap_, [this](const Entry& entry) {
+      return slots_[entry.slot].generation != entry.generation;
+    });
+    for (std::size_t i = 0; i < heap_.size(); ++i) sift_up(i, heap_[i]);
+  }
   return true;
 }
 

@@ -29,7 +29,7 @@ struct Event {
 };
 
 // What is to happen, ordered by (time, order of pushing). A cancelled event's function is destroyed
-// at once; its place in the heap goes when its time comes.
+// at once; its place in the heap goes when its time comes, or when there are many such places.
 class EventQueue {
  public:
   EventHandle push(TrueTime time, Owner owner, UniqueFunction<void()> run,

@@ -141,8 +141,14 @@ void Inode::write(std::uint64_t offset, BytesView bytes) {
   for (std::uint64_t done = 0; done < bytes.size();) {
     const std::uint64_t within = (offset + done) % kPageBytes;
     const std::uint64_t part = std::min<std::uint64_t>(kPageBytes - within, bytes.size() - done);
-    Page& page = writable(slots_[(offset + done) / kPageBytes].cached);
-    std::memcpy(page.data() + within, bytes.data() + done, part);
+    const std::uint64_t page = (offset + done) / kPageBytes;
+    // A log fills each new segment with zeros. Its pages share one copy until they are written.
+    if (done >= kPageBytes &&
+        bytes.substr(done, part) == bytes.substr(done - kPageBytes, kPageBytes)) {
+      slots_[page].cached = slots_[page - 1].cached;
+    } else {
+      std::memcpy(writable(slots_[page].cached).data() + within, bytes.data() + done, part);
+    }
     done += part;
   }
   size_ = std::max(size_, end);

@@ -40,13 +40,14 @@ Duration delay_at(const LinkSettings& settings, const LinkState& state, std::uin
 Fate decide(const LinkSettings& settings, const LinkState& state, const MessageIdentity& message,
             KeyedRandom& random) {
   Fate fate;
+  const Key key = message.key("net").counted();
   const std::uint64_t loss = sum_ppm(settings.loss_ppm, state.loss_ppm);
-  if (random.chance(message.key("net.loss"), loss)) return fate;
-  const std::uint64_t rank = random.below(message.key("net.delay"), kRanks);
+  if (random.chance(key.of("net.loss"), loss)) return fate;
+  const std::uint64_t rank = random.below(key.of("net.delay"), kRanks);
   fate.deliveries.push_back(delay_at(settings, state, rank));
   const std::uint64_t duplicate = sum_ppm(settings.duplicate_ppm, state.duplicate_ppm);
-  if (random.chance(message.key("net.duplicate"), duplicate)) {
-    const std::uint64_t again = random.below(message.key("net.delay_again"), kRanks);
+  if (random.chance(key.of("net.duplicate"), duplicate)) {
+    const std::uint64_t again = random.below(key.of("net.delay_again"), kRanks);
     fate.deliveries.push_back(delay_at(settings, state, again));
   }
   return fate;

@@ -127,10 +127,12 @@ KeyedRandom::Draw KeyedRandom::decide(const Key& key) {
 }
 
 void KeyedRandom::note_drawn(const Key& key, std::uint64_t hash) {
-  if (drawn_count_ * 2 >= drawn_.size()) rehash();
+  ++drawn_count_;
+  if (key.is_counted()) return;
+  if (remembered_count_ * 2 >= drawn_.size()) rehash();
   const bool fresh = insert(hash == 0 ? 1 : hash);
   PLUMB_ASSERT(fresh, "key drawn twice: " + key.text());
-  ++drawn_count_;
+  ++remembered_count_;
 }
 
 bool KeyedRandom::insert(std::uint64_t hash) {

@@ -33,6 +33,14 @@ class Key {
   constexpr Key with(Id<Tag, Rep> id) const {
     return with(static_cast<std::uint64_t>(id.value));
   }
+  // For a key that contains a count of its own uses, and so cannot occur twice. KeyedRandom need
+  // not remember it, nor the keys that are made from it.
+  constexpr Key counted() const {
+    Key key = *this;
+    key.is_counted_ = true;
+    return key;
+  }
+  constexpr bool is_counted() const { return is_counted_; }
   // The same decision's other half: same subject and parts under another purpose.
   constexpr Key of(std::string_view purpose) const {
     Key key = *this;
@@ -51,6 +59,7 @@ class Key {
   std::string_view subject_;
   std::array<std::uint64_t, kPartsMax> parts_{};
   int count_ = 0;
+  bool is_counted_ = false;
 };
 
 // One replaced decision: `value` is the decision's outcome (0 or 1 of a chance, the number of a
@@ -116,6 +125,7 @@ class KeyedRandom {
   std::vector<Replaced> overrides_;   // by hash
   std::vector<std::uint64_t> drawn_;  // open addressing, 0 is free
   std::uint64_t drawn_count_ = 0;
+  std::uint64_t remembered_count_ = 0;
 };
 
 }  // namespace plumbline

@@ -253,6 +253,13 @@ TEST(KeyedRandomDeathTest, DrawingOneKeyTwiceIsAnAssertionThatNamesIt) {
   EXPECT_DEATH(random.below(Key("nothing"), 0), "bound > 0");
 }
 
+TEST(KeyedRandom, ACountedKeyDecidesAlikeButIsNotRemembered) {
+  KeyedRandom random(9);
+  const std::uint64_t counted = random.bits(kDelay.counted());
+  EXPECT_EQ(random.bits(kDelay), counted);
+  EXPECT_EQ(random.draws(), 2U);
+}
+
 TEST(KeyDeathTest, HasRoomForEightParts) {
   Key key("full");
   for (std::uint64_t i = 0; i < Key::kPartsMax; ++i) key = key.with(i);

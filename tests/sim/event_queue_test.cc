@@ -22,6 +22,19 @@ TEST(EventQueue, RunsByTimeAndThenByTheOrderOfPushing) {
   EXPECT_EQ(log, "abcd");
 }
 
+TEST(EventQueue, KeepsItsOrderWhenMostEventsAreCancelled) {
+  EventQueue queue;
+  std::vector<std::pair<int, int>> ran;
+  for (int i = 0; i < 2'000; ++i) {
+    const int time = i * 37 % 101;
+    const EventHandle handle = queue.push({time}, {}, [&, time, i] { ran.emplace_back(time, i); });
+    if (i % 10 != 0) queue.cancel(handle);
+  }
+  while (!queue.empty()) queue.pop().run();
+  EXPECT_EQ(ran.size(), 200U);
+  EXPECT_TRUE(std::ranges::is_sorted(ran));
+}
+
 TEST(EventQueue, ACancelledEventNeitherRunsNorKeepsItsFunction) {
   EventQueue queue;
   const auto token = std::make_shared<int>(1);

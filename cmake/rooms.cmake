@@ -201,3 +201,12 @@ function(plumbline_descriptors name function)
   target_link_libraries(${name} PUBLIC plumbline_flags)
   target_compile_options(${name} PRIVATE -Wno-overlength-strings)
 endfunction()
+
+# The allocator of glibc takes a sixth of a put's processor time, and a seventh of a seed's.
+# Sanitizers bring their own.
+function(plumbline_use_jemalloc program)
+  find_library(JEMALLOC_LIBRARY jemalloc)
+  if(JEMALLOC_LIBRARY AND NOT PLUMBLINE_SANITIZE)
+    target_link_libraries(${program} PRIVATE ${JEMALLOC_LIBRARY})
+  endif()
+endfunction()

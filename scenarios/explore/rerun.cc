@@ -40,8 +40,11 @@ constexpr int kRerunPrevented = 3;
 std::vector<std::string> other_environment() {
   std::vector<std::string> variables = {
       "PLUMBLINE_RERUN=" + std::string(1 + ::getpid() % 3001, 'x'),
-      "MALLOC_PERTURB_=" + std::to_string(1 + ::getpid() % 254), "MALLOC_ARENA_MAX=1",
-      "LC_ALL=C.UTF-8", "TZ=Asia/Kathmandu"};
+      "MALLOC_PERTURB_=" + std::to_string(1 + ::getpid() % 254),
+      "MALLOC_ARENA_MAX=1",
+      "MALLOC_CONF=junk:true,tcache:false",
+      "LC_ALL=C.UTF-8",
+      "TZ=Asia/Kathmandu"};
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string text = *variable;
     const bool replaced = text.starts_with("PLUMBLINE_RERUN=") || text.starts_with("MALLOC_") ||

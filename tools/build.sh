@@ -38,6 +38,7 @@ build() {
   compiler=${clang/clang/clang++}
   case "$preset" in
     asan | fuzz) install_missing "libclang-rt-${clang#clang-}-dev" ;;
+    coverage) install_missing "libclang-rt-${clang#clang-}-dev" "llvm-${clang#clang-}" ;;
     clang) ;;
     mutants) install_missing "python3-$clang" ;;
     debug) compiler=${CXX:-g++} ;;

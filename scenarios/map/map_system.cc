@@ -17,7 +17,6 @@
 #include "scenarios/raft/operator_workload.h"
 #include "scenarios/raft/replica_system.h"
 #include "scenarios/raft/session_memory.h"
-#include "scenarios/spec/fault_kinds.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -65,25 +64,6 @@ std::vector<MemoryPart> memory_of_map(const Node& node) {
   return parts;
 }
 
-// A mistake of an operator waits until all other members are sound, and must strike at some time.
-// After an upgrade, a founder that has missed all entries counts as emptied, and so as one mistake.
-void leave_room_for_mistakes(Scenario& drawn) {
-  constexpr std::int64_t kFaultsLastMsMin = 19'000;
-  const auto is_mistake = [](const Fault& fault) {
-    return family_of(fault.kind) == FaultFamily::kOperator;
-  };
-  const auto may_take_a_member = [](const Fault& fault) {
-    return fault.stays || may_cost_the_node(fault.kind) || fault.kind == FaultKind::kRemoveMember;
-  };
-  if (std::ranges::any_of(drawn.faults, may_take_a_member)) {
-    std::erase_if(drawn.faults, is_mistake);
-    drawn.options[kUpgrade] = 0;
-  }
-  if (std::ranges::any_of(drawn.faults, is_mistake)) {
-    drawn.duration_ms = std::max(drawn.duration_ms, drawn.quiet_ms + kFaultsLastMsMin);
-  }
-}
-
 // Salvages copies of its disks at drawn times.
 class MapCluster final : public RaftCluster {
  public:
@@ -121,7 +101,6 @@ System map_system() {
     return std::make_unique<MapCluster>(self, scenario, std::move(options));
   };
   map.memory = memory_of_map;
-  map.keep_contract = leave_room_for_mistakes;
   map.workloads = {
       {"register", "reads, writes and compare-and-swaps of unique values on a few keys",
        make_register_client},

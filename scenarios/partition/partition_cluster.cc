@@ -372,4 +372,6 @@ std::string PartitionCluster::unfinished(const std::set<NodeId>& outside) const 
   return {};
 }
 
+std::string PartitionCluster::operator_token() const { return token_of(scenario()); }
+
 }  // namespace plumbline::scenarios

@@ -34,6 +34,7 @@ class PartitionCluster : public RaftCluster {
   std::string not_recovered(const std::set<NodeId>& outside) const override;
 
  protected:
+  std::string operator_token() const override;
   bool must_serve(const std::set<NodeId>& healthy) const override;
   bool can_afford(FaultKind kind, NodeId node) const override;
   sim::DiskState sibling_disk(NodeId node, std::uint64_t seed) override;

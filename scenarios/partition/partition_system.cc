@@ -102,7 +102,6 @@ System partition_system() {
     add_partition_flags(process, arguments);
     return arguments;
   };
-  partition.operator_token = token_of;
   partition.keep_contract = keep_partition_contract;
   partition.memory = partition_memory;
   partition.workloads = {

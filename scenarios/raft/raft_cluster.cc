@@ -102,7 +102,6 @@ RaftCluster::RaftCluster(const System& system, const Scenario& scenario, sim::Op
   simulation().add_node(NodeId(kOperator), "operator", [this](World& world) {
     client::Options store;
     store.servers = servers();
-    if (const auto& token = this->system().operator_token) store.token = token(this->scenario());
     return std::make_unique<Operator>(world, std::move(store), wishes_);
   });
 }

@@ -57,6 +57,16 @@ std::vector<std::string> plumbd_arguments(const ProcessContext& process) {
   return arguments;
 }
 
+// A mistake of an operator waits until all other members are sound, which takes a calm time.
+void leave_time_for_mistakes(Scenario& drawn) {
+  constexpr std::int64_t kFaultsLastMsMin = 19'000;
+  const auto is_mistake = [](const Fault& fault) {
+    return family_of(fault.kind) == FaultFamily::kOperator;
+  };
+  if (std::ranges::none_of(drawn.faults, is_mistake)) return;
+  drawn.duration_ms = std::max(drawn.duration_ms, drawn.quiet_ms + kFaultsLastMsMin);
+}
+
 // A fault that stays uses up the group's redundancy. After a removal or a lost disk, the other
 // members might be no majority. A mistake waits until all other members are sound, so it would
 // never strike beside a fault that may take one. An upgrade can count as such a mistake.
@@ -64,7 +74,7 @@ void keep_majority(Scenario& drawn) {
   const auto may_take_member = [](const Fault& fault) {
     return fault.stays || may_cost_the_node(fault.kind) || fault.kind == FaultKind::kRemoveMember;
   };
-  if (std::ranges::none_of(drawn.faults, may_take_member)) return;
+  if (std::ranges::none_of(drawn.faults, may_take_member)) return leave_time_for_mistakes(drawn);
   if (drawn.options.contains(kUpgrade)) drawn.options[kUpgrade] = 0;
   const bool one_stays = std::ranges::any_of(drawn.faults, &Fault::stays);
   std::erase_if(drawn.faults, [&](const Fault& fault) {

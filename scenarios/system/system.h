@@ -177,9 +177,6 @@ struct System {
   // A Raft store of this project sets no versions: RaftCluster::memory_of() does that.
   std::function<std::vector<MemoryPart>(const Node&)> memory = {};
 
-  // For the Raft stores: the token with which the simulated operator changes members and leaders.
-  std::function<std::string(const Scenario&)> operator_token = {};
-
   // Called with each scenario that was drawn from a swarm. It removes or changes the faults that
   // together exceed what the system promises to survive.
   std::function<void(Scenario& drawn)> keep_contract = {};

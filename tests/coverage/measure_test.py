@@ -20,7 +20,8 @@ class Table(unittest.TestCase):
              "| `nodes/etcd/gateway` | 20 | 20 | 0.0 % |"])
 
     def test_one_missed_line_is_not_rounded_away(self):
-        self.assertIn("| `nodes/log` | 10,000 | 1 | 99.9 % |", rows({"nodes/log/a.cc": (9999, 10000)}))
+        self.assertIn("| `nodes/log` | 10,000 | 1 | 99.9 % |",
+                      rows({"nodes/log/a.cc": (9999, 10000)}))
 
 
 if __name__ == "__main__":

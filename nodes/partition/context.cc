@@ -91,11 +91,15 @@ bool Context::save_once(Yield& yield, const mkv::Command& command, mkv::Call::Ki
 // While a node with a new disk replaces its former member, it has two, and the later one counts.
 std::map<NodeId, mkv::Replica> Context::members() const {
   std::map<NodeId, mkv::Replica> all;
-  for (const raft::Seat& member : node.core()->configuration().seats) {
+  const raft::Configuration& now = node.core()->configuration();
+  for (const raft::Seat& member : now.seats) {
+    const bool is_outgoing = std::ranges::count(now.voters, member.id) == 0 &&
+                             raft::find_learner(now, member.id) == nullptr;
+    if (is_outgoing) continue;
     all[member.node].set_node(member.node.value);
     all[member.node].set_member(member.id.value);
   }
-  for (const raft::Learner& learner : node.core()->configuration().learners) {
+  for (const raft::Learner& learner : now.learners) {
     std::erase_if(all,
                   [&](const auto& one) { return one.second.member() == learner.replaces.value; });
   }

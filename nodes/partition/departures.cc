@@ -50,7 +50,7 @@ std::optional<std::string> problem_of_new_disk(Yield& yield, const Context& cont
 
 }  // namespace
 
-void change_members(Yield& yield, Context& context, Router& router,
+void change_members(Yield& yield, Context& context, Router& router, const Writer& writer,
                     const raft::ChangeMembers& change, replica::Done done) {
   using replica::Ended;
   replica::Group& group = *context.node.group(kRegistryGroup);
@@ -74,7 +74,9 @@ void change_members(Yield& yield, Context& context, Router& router,
           {.how = Ended::kInvalid,
            .detail = advise_drain(member, " has replicas of " + placement::names_of(groups))});
     }
-    if (group.applied() < group.core()->last_index()) return done({.how = Ended::kNotReady});
+    // A job that has passed refuse_job() may still wait in the writer or in the log.
+    if (writer.has_requests(kRegistryGroup) || group.applied() < group.core()->last_index())
+      return done({.how = Ended::kNotReady});
   }
   group.change_members(change, std::move(done));
 }

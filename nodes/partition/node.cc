@@ -191,10 +191,10 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
 
  private:
   void guard_change(const raft::ChangeMembers& change, replica::Done done) {
-    world_.tasks.spawn("change members",
-                       [this, change, own = std::move(done)](Yield& yield) mutable {
-                         change_members(yield, all->context, all->router, change, std::move(own));
-                       });
+    world_.tasks.spawn(
+        "change members", [this, change, own = std::move(done)](Yield& yield) mutable {
+          change_members(yield, all->context, all->router, all->writer, change, std::move(own));
+        });
   }
 
   World& world_;

@@ -42,6 +42,8 @@ class Writer {
   void hand_over(Yield& yield, GroupId group, Instant deadline);
   // The group has applied writes that no client may see before they are durable.
   bool is_saving(GroupId group) const;
+  // A command may be on its way to the group's log.
+  bool has_requests(GroupId group) const { return queues_.contains(group); }
 
  private:
   struct Staged {

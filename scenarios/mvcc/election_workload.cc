@@ -132,7 +132,9 @@ class ElectionClient final : public RefereedLoop {
     std::array<LeaderKey, 4> keys;
     for (std::size_t i = 0; i < calls.size(); ++i) {
       const std::int64_t lease = unique_number();
-      if (!is_ok(ask(yield, grant(lease, kLongTtl), root))) return false;
+      const CallResult granted = ask(yield, grant(lease, kLongTtl), root);
+      // A store at its quota owes no election. The workload `alarms` judges that refusal.
+      if (!is_ok(granted)) return granted.problem.ends_with("database space exceeded");
       calls[i] = begin(entry(name, lease, false));
       if (!soon([&] { return find_key(name, lease).has_value(); })) return false;
       keys[i] = *find_key(name, lease);

@@ -112,11 +112,16 @@ ReplicaId RaftCluster::identity_in(const raft::Configuration& configuration, Nod
 void RaftCluster::renew(NodeId node) {
   insert_own_disk(node);
   empty_disk(node);
-  const ReplicaId id(seats_.rbegin()->first.value + 1);
+  // A node that heals takes the next free id, and cannot know of a spare that waits to be added.
+  constexpr std::uint32_t kIdsForHealing = 8;
+  const bool upgrades = scenario().options.contains(kUpgrade) && scenario().option(kUpgrade) != 0;
+  const bool heals = upgrades || std::ranges::any_of(scenario().faults, [](const Fault& fault) {
+                       return family_of(fault.kind) == FaultFamily::kOperator;
+                     });
+  const ReplicaId id(seats_.rbegin()->first.value + 1 + (heals ? kIdsForHealing : 0));
   identities_[node] = {.replica = id, .joins = true, .since = now()};
   // It may be made a voter before its first start is recorded, like a founder of such a store.
-  identities_[node].looks_emptied =
-      scenario().options.contains(kUpgrade) && scenario().option(kUpgrade) != 0;
+  identities_[node].looks_emptied = upgrades;
   seats_[id] = node;
   simulation().tell(kRenewed, node.value, id.value);
 }

@@ -1,7 +1,9 @@
 // The settings of jemalloc, which reads them from this symbol.
 // - Each seed has a new process. Huge pages spare it most of its page faults.
-// - To return unused pages after a while, jemalloc would read the real clock in simulated code.
+// - jemalloc must not read the real clock in simulated code. It would do so to return unused pages
+//   after a while, and when it creates its arena for very large blocks.
 extern "C" {
 extern const char* const malloc_conf;  // NOLINT(readability-identifier-naming): jemalloc's name
-const char* const malloc_conf = "thp:always,dirty_decay_ms:-1,muzzy_decay_ms:-1";
+const char* const malloc_conf =
+    "thp:always,dirty_decay_ms:-1,muzzy_decay_ms:-1,oversize_threshold:0";
 }

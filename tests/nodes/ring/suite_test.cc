@@ -61,11 +61,13 @@ TEST(RingSuite, MistakesOfAnOperatorLoseNothing) {
     expect_to_pass(std::string("ring-mistakes/ring-") + name);
 }
 
-TEST(RingSuite, AllSettingsAndFaultsTogetherLoseNothing) { expect_to_pass("everything/ring"); }
+TEST(RingSuite, AllSettingsAndFaultsTogetherLoseNothing) {
+  expect_to_pass("everything/everything-ring");
+}
 
 TEST(RingSuite, DrawsOfEverythingKeepTheContract) {
   const Systems systems("plumbline", {ring_system()});
-  Scenario scenario = *load_scenario("../../../scenarios/suites/everything/ring.json");
+  Scenario scenario = *load_scenario("../../../scenarios/suites/everything/everything-ring.json");
   ASSERT_TRUE(systems.complete(scenario, "everything").ok());
   std::set<FaultKind> kinds;
   for (std::uint64_t seed = 0; seed < 500; ++seed) {

@@ -17,7 +17,13 @@ std::string_view name_of(Verdict verdict) {
 }
 
 void CheckResult::add(Report report) {
-  report.sentence = with_controls_escaped(report.sentence);
+  // Callers may look for a binary key in the sentence, so only ASCII controls are escaped here.
+  std::string sentence;
+  for (const char c : report.sentence) {
+    const bool is_ascii = static_cast<unsigned char>(c) < 0x80;
+    sentence += is_ascii ? with_controls_escaped({&c, 1}) : std::string(1, c);
+  }
+  report.sentence = std::move(sentence);
   verdict = merge(verdict, report.verdict);
   reports.push_back(std::move(report));
 }

@@ -139,31 +139,35 @@ void DiskState::apply(Names& names, const NameChange& change) {
   }
 }
 
+static bool lies_in(std::string_view path, std::string_view directory) {
+  if (path.size() <= directory.size()) return false;
+  if (!directory.empty() && path[directory.size()] != '/') return false;
+  return path.starts_with(directory) && path.find('/', directory.size() + 1) == path.npos;
+}
+
 void DiskState::sync_directory(std::string_view path, std::uint64_t up_to) {
   // A rename between two directories is one change of both, so the sync of one takes earlier
   // changes of the other along: a later half must not become durable before an earlier one.
   std::set<std::string, std::less<>> directories{std::string(path)};
   const auto touches = [&](const NameChange& change) {
-    return (!change.removed.empty() && directories.contains(parent_of(change.removed))) ||
-           (!change.added.empty() && directories.contains(parent_of(change.added)));
+    return std::ranges::any_of(directories, [&](const std::string& directory) {
+      return lies_in(change.removed, directory) || lies_in(change.added, directory);
+    });
   };
   for (std::size_t known = 0; known != directories.size();) {
     known = directories.size();
     for (const NameChange& change : pending_) {
-      if (change.number > up_to || !touches(change)) continue;
-      if (!change.removed.empty()) directories.emplace(parent_of(change.removed));
-      if (!change.added.empty()) directories.emplace(parent_of(change.added));
+      const bool is_rename = !change.removed.empty() && !change.added.empty();
+      if (!is_rename || change.number > up_to || !touches(change)) continue;
+      directories.emplace(parent_of(change.removed));
+      directories.emplace(parent_of(change.added));
     }
   }
-  std::vector<NameChange> left;
-  for (NameChange& change : pending_) {
-    if (change.number <= up_to && touches(change)) {
-      apply(durable_names_, change);
-    } else {
-      left.push_back(std::move(change));
-    }
-  }
-  pending_ = std::move(left);
+  std::erase_if(pending_, [&](const NameChange& change) {
+    const bool is_synced = change.number <= up_to && touches(change);
+    if (is_synced) apply(durable_names_, change);
+    return is_synced;
+  });
 }
 
 std::vector<std::shared_ptr<Inode>> DiskState::files() const {

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "nodes/etcd/response.h"
+#include "nodes/raft/describe.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -18,6 +19,10 @@ bool is_stream(std::string_view method) {
   constexpr std::array kNames{"/Watch",       "/LeaseKeepAlive", "/Observe",
                               "/RangeStream", "/Snapshot",       "/ServerReflectionInfo"};
   return std::ranges::any_of(kNames, [&](const char* name) { return method.ends_with(name); });
+}
+
+bool waits_for_changes(std::string_view method) {
+  return method.ends_with("/Watch") || method.ends_with("/Observe");
 }
 
 http2::GrpcStatus no_leader() { return failure_of({.how = replica::Ended::kNotLeader}); }
@@ -47,9 +52,12 @@ void LeaderCheck::end_streams_without_leader(Yield& yield) {
     world_.tasks.sleep_until(yield, world_.clock.now() + kLeaderCheckEvery);
     const bool has_leader = group_.core() != nullptr && group_.core()->leader();
     checks = has_leader ? 0 : checks + 1;
-    if (checks < kChecksWithoutLeader) continue;
+    const bool is_removed = group_.core() != nullptr && raft::was_removed(*group_.core());
+    if (!is_removed && checks < kChecksWithoutLeader) continue;
     for (OpenStream& stream : streams_) {
-      if (!lacks_leader(group_, stream.call.metadata())) continue;
+      // An operator may still save the data of a removed member.
+      const bool waits_in_vain = is_removed && waits_for_changes(stream.call.method());
+      if (!waits_in_vain && !lacks_leader(group_, stream.call.metadata())) continue;
       stream.was_ended = true;
       stream.call.finish(no_leader());
     }

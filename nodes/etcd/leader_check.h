@@ -11,7 +11,7 @@ namespace plumbline::etcd {
 
 // A member without a leader may lag for as long as it has none. A client that prefers to go to
 // another member sends the metadata `hasleader: true`. This class refuses such calls of any method,
-// and ends such streams.
+// and ends such streams. A removed member lags for ever, so it ends the watches of all clients.
 class LeaderCheck {
  public:
   // REQUIRES: group and server live as long as the node, as this does.

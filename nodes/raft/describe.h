@@ -19,6 +19,8 @@ const char* name_of(Role role);
 const char* name_of(Refusal refusal);
 // Role, term and log.
 std::string describe(const Raft& raft);
+// Whether it has committed a configuration in which it is no member any more.
+bool was_removed(const Raft& raft);
 // What has to happen before this replica can go on, or that it is no member any more; empty when
 // nothing is missing.
 std::string waits_for(const Raft& raft);

@@ -150,7 +150,9 @@ mkv::Reply promote(Yield& yield, Context& context, const mkv::Call& call, Instan
     begin_empty(context, step);
   } else if (const std::shared_ptr<Part> part = context.parts->find(former)) {
     Batch batch(yield, *context.parts, part);
-    if (const replica::Group* const group = context.node.group(former)) {
+    const replica::Group* const group = context.node.group(former);
+    // A crash repeats the promotion, which must then find the same entries.
+    if (group != nullptr && group->core()->durable_index() >= group->core()->last_index()) {
       if (const Status applied = apply_rest_of_log(yield, *group->core(), batch); !applied)
         context.parts->storage().halt(applied.error());
       batch.promote(step);

@@ -31,6 +31,7 @@ class CopiesClient final : public ClientLoop {
   struct Copies {
     std::vector<NodeId> owners;
     std::map<NodeId, std::string> contents;
+    bool has_value = false;
 
     bool agree() const {
       return contents.size() == owners.size() &&
@@ -85,6 +86,10 @@ class CopiesClient final : public ClientLoop {
         if (!answers.contains(member) || answers.at(member).epoch != status.epoch) return false;
       }
     }
+    // Each node removes tombstones when it has the reports of all. A node that is now away may have
+    // reported to only some of them, and a key without a row is as deleted as one with a tombstone.
+    if (!outside_.empty())
+      std::erase_if(keys_, [](const auto& key) { return !key.second.has_value; });
     return !answers.empty();
   }
 
@@ -102,6 +107,7 @@ class CopiesClient final : public ClientLoop {
       std::erase_if(copies.owners, [&](NodeId owner) { return outside_.contains(owner); });
       copies.contents[node] = copy.value("digest", "");
       has_tombstones_ = has_tombstones_ || copy.value("deleted", false);
+      copies.has_value = copies.has_value || !copy.value("deleted", false);
       pairs += copy.value("deleted", false) ? 0 : 1;
     }
     return pairs;

@@ -1,8 +1,10 @@
 #include <map>
 #include <string>
+#include <vector>
 
 #include "network/http1/effect.h"
 #include "nodes/base/base64.h"
+#include "nodes/ring/quorum/merger.h"
 #include "scenarios/ring/judging_client.h"
 #include "scenarios/ring/node_status.h"
 #include "scenarios/ring/workloads.h"
@@ -56,10 +58,19 @@ class MergesClient final : public JudgingClient {
     }
     require(decode_base64(object_in(reply).value("value", "")) == merged,
             "the value should be " + merged);
+    if (samples_.size() < kSamplesMax) samples_.push_back(merged);
   }
 
-  void end(Yield& yield) override { read(yield); }
+  // A run meets few of the orders in which copies can arrive. The merger's laws cover the others.
+  void end(Yield& yield) override {
+    read(yield);
+    const auto broken = quorum::check_merger(quorum::CounterMerger(), samples_);
+    require(!broken, broken.value_or(""));
+  }
 
+  static constexpr std::size_t kSamplesMax = 4;
+
+  std::vector<Bytes> samples_;
   std::uint64_t generation_ = 0;
   std::map<std::string, std::uint64_t> parts_;
 };

@@ -1,6 +1,8 @@
 #include "scenarios/raft/replica_system.h"
 
 #include <algorithm>
+#include <optional>
+#include <set>
 #include <utility>
 
 #include "nodes/world/address.h"
@@ -83,6 +85,33 @@ void keep_majority(Scenario& drawn) {
   });
 }
 
+// Moves one fault of each kind that `waits` before all faults that could keep it waiting for ever.
+void let_go_first(Scenario& drawn, bool (*waits)(FaultKind), bool (*hinders)(FaultKind)) {
+  std::optional<Duration> hindered;
+  for (const Fault& fault : drawn.faults) {
+    if (hinders(fault.kind)) hindered = std::min(fault.at, hindered.value_or(fault.at));
+  }
+  std::set<FaultKind> moved;
+  for (Fault& fault : drawn.faults) {
+    if (hindered && waits(fault.kind) && moved.insert(fault.kind).second)
+      fault.at = std::min(fault.at, microseconds(hindered->ns / microseconds(2).ns));
+  }
+}
+
+// A node that has left the group makes no disk calls, and no operator errs with it. Members change
+// only while the group can spare one.
+void order_waiting_faults(Scenario& drawn) {
+  constexpr auto kChangesMembers = [](FaultKind kind) {
+    return family_of(kind) == FaultFamily::kMembership;
+  };
+  constexpr auto kNeedsMember = [](FaultKind kind) {
+    return family_of(kind) == FaultFamily::kOperator ||
+           (damages(kind) && kind != FaultKind::kBitRot);
+  };
+  let_go_first(drawn, kChangesMembers, [](FaultKind kind) { return kind == FaultKind::kWipe; });
+  let_go_first(drawn, kNeedsMember, kChangesMembers);
+}
+
 }  // namespace
 
 Option upgrade_option() {
@@ -118,7 +147,10 @@ System replica_system(std::string name, MakeReplicaOf make_replica,
   };
   system.has_raft_settings = true;
   system.has_identity = true;
-  system.keep_contract = keep_majority;
+  system.keep_contract = [](Scenario& drawn) {
+    keep_majority(drawn);
+    order_waiting_faults(drawn);
+  };
   system.labels = {{"pre-vote", "term {a}, last entry {b}"},
                    {"pre-vote-reply", "term {a}"},
                    {"vote", "term {a}, last entry {b}"},

@@ -141,10 +141,15 @@ void RaftCluster::follow_healing(NodeId node) {
   if (running == nullptr) return;
   if (running->core() != nullptr && running->core()->durable_index() > LogIndex(1)) {
     identity.looks_emptied = false;
+    identity.has_had_entries = true;
   }
   if (running->has_forgotten()) {
     // Healing also repairs what a bug has lost, and would hide that bug. So it needs a cause.
-    const bool is_expected = is_forgetful(node) || identity.looks_emptied;
+    // A founder that was removed before its first entry cannot tell that from an emptied disk.
+    const raft::Raft* const best = best_informed();
+    const bool is_too_late = !identity.has_had_entries && best != nullptr &&
+                             !raft::is_member(best->configuration(), identity.replica);
+    const bool is_expected = is_forgetful(node) || identity.looks_emptied || is_too_late;
     if (!is_expected && disk_was_wiped(node)) {
       // It must refuse to start, because the peers that remember it may be out of reach.
       fail("wiped-member-stays-down",

@@ -116,8 +116,9 @@ class CauseSearch {
       futures.push_back(sample.new_faults ? with_new_faults(sample.run, future)
                                           : with_planned_faults(sample.run, future));
     }
-    const std::vector<JobEnd> ends = fork_futures(
-        holder, futures, {}, [](SimRun& run, std::size_t) { return answer_with_outcome(run); });
+    const std::vector<JobEnd> ends =
+        fork_futures(holder, futures, {},
+                     [this](SimRun& run, std::size_t) { return answer_as_variant(run, wanted_); });
     return std::to_string(std::count_if(ends.begin(), ends.end(), [&](const JobEnd& end) {
       return outcome_of(end).fails_like(wanted_);
     }));
@@ -192,7 +193,7 @@ class CauseSearch {
       why_.faults.push_back({.id = fault.id, .kind = name_of(fault.kind), .at_us = at_us});
       RunFile without = run_;
       without.overrides.push_back({fault_key(fault), 0});
-      runs.push_back(trial_job(systems_, without));
+      runs.push_back(variant_job(systems_, without, wanted_));
       samples.push_back({run_, std::max<std::int64_t>(0, at_us - 1)});
       samples.push_back({without, samples.back().at_us});
     }

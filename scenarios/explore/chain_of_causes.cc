@@ -60,7 +60,8 @@ std::vector<reports::Contrast> find_contrasts(const Systems& systems,
                                               std::uint64_t& records_max) {
   const auto folder = [&](std::size_t i) { return scratch + "/" + std::to_string(i); };
   std::vector<ForkPool::Job> trials;
-  for (const Omission& omission : omissions) trials.push_back(trial_job(systems, omission.run));
+  for (const Omission& omission : omissions)
+    trials.push_back(variant_job(systems, omission.run, failure));
   const std::vector<JobEnd> ends = ForkPool({.jobs = jobs}).run_all(trials);
   std::size_t next = 0;
   const auto source = [&]() -> std::optional<std::pair<std::uint64_t, ForkPool::Job>> {

@@ -1,5 +1,7 @@
 #include "scenarios/explore/run_outcome.h"
 
+#include <algorithm>
+
 #include "nodes/base/hex.h"
 #include "nodes/base/json/json.h"
 #include "scenarios/explore/diagnosis.h"
@@ -53,6 +55,12 @@ std::string answer_with_outcome(SimRun& run) {
   return answer_with(run.judge());
 }
 
+std::string answer_as_variant(SimRun& run, const RunOutcome& failure) {
+  const std::uint64_t events_max = std::max(kCompleteTraceEventsMax, 4 * failure.events);
+  run.run_to_event(events_max);
+  return run.simulation().events() < events_max ? answer_with_outcome(run) : "{}";
+}
+
 RunOutcome outcome_of(const JobEnd& end) {
   const auto answer = parse_json_text(end.answer);
   if (answer.is_object()) {
@@ -85,6 +93,13 @@ ForkPool::Job trial_job(const Systems& systems, RunFile file) {
   return [&systems, file = std::move(file)] {
     SimRun run(prepare_trial(systems, file));
     return answer_with_outcome(run);
+  };
+}
+
+ForkPool::Job variant_job(const Systems& systems, RunFile file, const RunOutcome& failure) {
+  return [&systems, file = std::move(file), failure] {
+    SimRun run(prepare_trial(systems, file));
+    return answer_as_variant(run, failure);
   };
 }
 

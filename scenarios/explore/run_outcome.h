@@ -36,12 +36,16 @@ struct RunOutcome {
 
 // In the process of a job: runs to the end, and returns the answer for outcome_of().
 std::string answer_with_outcome(SimRun& run);
+// The same for a variant of a failed run. A variant that gets far longer, as in a busy loop, ends
+// early without a verdict.
+std::string answer_as_variant(SimRun& run, const RunOutcome& failure);
 RunOutcome outcome_of(const JobEnd& end);
 
 // The request of a run whose trace records nobody reads. Also switches the run's plant on.
 RunRequest prepare_trial(const Systems& systems, const RunFile& file);
 // A job that answers with the outcome of the run. `systems` outlive it.
 ForkPool::Job trial_job(const Systems& systems, RunFile file);
+ForkPool::Job variant_job(const Systems& systems, RunFile file, const RunOutcome& failure);
 // The same, and it writes the files of the run into `directory`, with the complete trace, also if
 // the run dies. If it cannot, the verdict is empty, and the answer is the reason.
 ForkPool::Job recording_job(const Systems& systems, RunFile file, std::string directory);

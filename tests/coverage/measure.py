@@ -17,6 +17,7 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+SUITES = ROOT / "scenarios/suites"
 MEASURED = ("nodes", "network")
 # A campaign with these statuses has run its seeds. Those of the controls must fail.
 STATUSES_OF_A_CAMPAIGN = (0, 1, 4)
@@ -36,10 +37,12 @@ def run_suite(program: pathlib.Path, suite: pathlib.Path, seeds: int, work: path
     # which it shares with its parent. One job at a time keeps the counts exact.
     environment = {**os.environ, "LLVM_PROFILE_FILE": str(work / "%c%p.profraw")}
     scenarios = len(list(suite.glob("*.json"))) if suite.is_dir() else 1
+    saved = ["--regressions", ROOT / "scenarios/regressions"] if suite == SUITES / "default" else []
     with tempfile.TemporaryDirectory(dir=work) as out:
         done = subprocess.run(
             [program, "sim", suite, "--seeds", str(seeds * scenarios), "--jobs", "1", "--out", out,
-             "--progress", "none"], env=environment, capture_output=True, text=True, check=False)
+             "--progress", "none", *saved],
+            env=environment, capture_output=True, text=True, check=False)
     if done.returncode not in STATUSES_OF_A_CAMPAIGN:
         sys.exit(f"{suite} did not run (status {done.returncode}): {done.stderr.strip()}")
     note = "; some failed" if done.returncode == 1 else ""
@@ -87,19 +90,19 @@ def write_report(build: pathlib.Path, work: pathlib.Path, out: pathlib.Path) -> 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="./dev coverage", description=__doc__)
     parser.add_argument("suites", nargs="*", type=pathlib.Path, metavar="SUITE",
-                        help="folders or scenario files (default: all in scenarios/suites)")
-    parser.add_argument("--seeds", type=int, default=20, help="of each scenario (default: 20)")
+                        help="folders or scenario files (default: all suites except real)")
+    parser.add_argument("--seeds", type=int, default=8, help="of each scenario (default: 8)")
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)))
     parser.add_argument("--build", type=pathlib.Path, default=ROOT / "build/coverage")
     parser.add_argument("--out", type=pathlib.Path, default=ROOT / "out/coverage")
     arguments = parser.parse_args()
-    suites = arguments.suites or sorted(p.parent for p in ROOT.glob("scenarios/suites/*/*.json"))
+    suites = arguments.suites or sorted(
+        suite for suite in SUITES.iterdir() if suite.is_dir() and suite.name != "real")
     program = arguments.build / "bin/plumbline"
     with tempfile.TemporaryDirectory() as folder:
         work = pathlib.Path(folder)
         with concurrent.futures.ThreadPoolExecutor(max(1, arguments.jobs)) as pool:
-            list(pool.map(lambda suite: run_suite(program, suite, arguments.seeds, work),
-                          dict.fromkeys(suites)))
+            list(pool.map(lambda suite: run_suite(program, suite, arguments.seeds, work), suites))
         files = write_report(arguments.build, work, arguments.out)
     print(table(lines_by_module(ROOT, files)))
     for source in sorted(path for top in MEASURED for path in (ROOT / top).rglob("*.cc")):

@@ -33,12 +33,14 @@ class LeaseClient : public StoreLoop {
       case 4:
       case 5: return keep_alive(yield);
       case 6: ask(yield, put(chosen())); return;  // no longer attached
+      case 7: return renew_at_last_moment(yield);
       default: return attach(yield);
     }
   }
 
   void begin(Yield& yield) {
     const auto ttl = static_cast<std::int64_t>(draw("lease.ttl", kTtlMax - kTtlMin + 1) + kTtlMin);
+    ttl_ = seconds(ttl);
     // A number that the client chooses is known also when the answer is lost.
     lease_ = store_.grant(yield, unique_number(), ttl) ? unique_number() : 0;
     if (lease_ != 0) attach(yield);
@@ -46,6 +48,18 @@ class LeaseClient : public StoreLoop {
 
   void keep_alive(Yield& yield) {
     if (!store_.keep_alive(yield, lease_)) lease_ = 0;
+  }
+
+  // The request arrives shortly before the lease expires, or while it is being revoked.
+  void renew_at_last_moment(Yield& yield) {
+    keep_alive(yield);
+    if (lease_ == 0 || draw("lease.last_moment", 2) == 0) return;
+    const std::int64_t span_us = 3 * context_.scenario.network.latency_us.high;
+    const auto early_us =
+        static_cast<std::int64_t>(draw("lease.early", static_cast<std::uint64_t>(span_us) + 1));
+    World& world = context_.world;
+    world.tasks.sleep_until(yield, world.clock.now() + ttl_ - microseconds(early_us));
+    keep_alive(yield);
   }
 
   // Several keys at once: their lease ends for all of them in one revision.
@@ -79,6 +93,7 @@ class LeaseClient : public StoreLoop {
   }
 
   std::int64_t lease_ = 0;  // that it keeps alive; 0: none
+  Duration ttl_;            // of that lease
 };
 
 }  // namespace

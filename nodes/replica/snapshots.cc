@@ -44,6 +44,12 @@ Result<Bytes> read_chunk(Yield& yield, machine::Capture& capture, std::uint64_t 
   return chunk;
 }
 
+// Such a member takes no snapshot. With a compacted log it would look like a restored backup, and
+// would vote even if its peers knew that its disk was emptied.
+bool is_empty_founder(const Group& group) {
+  return group.applied() <= LogIndex(1) && !group.core()->snapshot().index;
+}
+
 }  // namespace
 
 // An eighth may stay before a snapshot, or a quarter while a follower needs it, and an eighth may
@@ -108,6 +114,7 @@ bool Snapshots::is_due() const {
 bool Snapshots::save_machine() {
   if (!group_.machine()->durable() || log_.is_full() || group_.snapshot_bytes() > kSavedAtStopMax)
     return true;
+  if (is_empty_founder(group_)) return true;
   if (!for_stop_) {
     if (group_.applied() > core().commit()) return true;  // its files are ahead of the log
     for_stop_ = group_.applied();
@@ -157,6 +164,7 @@ Status Snapshots::take_snapshot(Yield& yield) {
   // A leader's snapshot is about to replace this state; or the machine's own files hold more than
   // the log, whose end was lost.
   if (group_.applied() < core().base().index || group_.applied() > core().commit()) return {};
+  if (is_empty_founder(group_)) return {};
   Taken taken{.meta = core().meta_at(group_.applied()),
               .digest = group_.machine()->digest(),
               .applied_bytes = applied_bytes_,

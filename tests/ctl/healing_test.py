@@ -68,6 +68,22 @@ class Healing(unittest.TestCase):
             nodes.launch()
             nodes.await_healing(3, 3)
 
+    def test_emptied_member_that_was_stopped_before_it_met_a_peer_does_not_vote(self):
+        for kind in ("mvcc", "controller"):
+            with self.subTest(kind), self.running(kind, "--trailing-entries=0") as nodes:
+                nodes.kill(2)
+                nodes.fill("later")
+                nodes.kill(1)
+                nodes.empty(3)
+                nodes.launch(3)
+                nodes[3].await_line("cannot reach node 1")
+                nodes[3].stop()  # which asks for a snapshot
+                nodes.launch(2, 3)
+                nodes[3].await_line(FORGOTTEN)
+                self.assertNotIn("leads in term", nodes[2].log())
+                nodes.launch(1)
+                nodes.await_healing(3, 3)
+
     def test_missing_newest_segment_heals(self):
         with self.running("mvcc", "--segment-kib=16") as nodes:
             def segments():

@@ -1,5 +1,8 @@
 #include "scenarios/mvcc/compared_cluster.h"
 
+#include <cstring>
+#include <utility>
+
 #include "nodes/etcd/node.h"
 #include "nodes/etcd/state/engine_backend.h"
 #include "nodes/etcd/state/machine.h"
@@ -26,6 +29,14 @@ void forge_lease(World& world) {
   world.trace.reached(kForged);
 }
 
+std::uint64_t snapshots_installed(const sim::Simulation& simulation) {
+  for (const trace::Probe* const probe : trace::Probe::all()) {
+    if (std::strcmp(probe->name(), "raft.snapshot_installed") == 0)
+      return simulation.trace().probe_counts().at(probe->index());
+  }
+  return 0;
+}
+
 }  // namespace
 
 etcd::MaintenanceOptions maintenance_of(const Scenario& scenario) {
@@ -39,6 +50,7 @@ std::unique_ptr<Node> ComparedCluster::make_node(World& world) {
   if (may_forge && is_late && world.self == kForgedNode && !is_forged_) {
     forge_lease(world);
     is_forged_ = true;
+    snapshots_ = snapshots_installed(simulation());
   }
   return RefereedCluster::make_node(world);
 }
@@ -48,12 +60,17 @@ void ComparedCluster::after_event(NodeId node) {
   if (!node || node.value > nodes().size() || violation()) return;
   const replica::Replica* const member = replica_of(simulation(), node);
   if (member == nullptr) return;
+  if (is_forged_) {
+    const std::uint64_t before = std::exchange(snapshots_, snapshots_installed(simulation()));
+    if (snapshots_ > before) replaced_.insert(node);
+  }
   retention_.observe(*member->group(member->options().group), now());
   for (const auto& alarm :
        etcd::machine_of(*member->group(member->options().group)).alarms().all()) {
     if (alarm.type != etcdserverpb::CORRUPT || alarm.member >= kInventedMembersFrom) continue;
     is_found_ = true;
     if (is_forged_ && (alarm.member == 0 || alarm.member == kForgedNode.value)) continue;
+    if (replaced_.size() > replaced_.count(kForgedNode)) continue;
     const std::string named = "the alarm CORRUPT names member " + std::to_string(alarm.member);
     false_alarm_ =
         Violation{.property = "corruption-alarm",
@@ -74,14 +91,17 @@ std::optional<Violation> ComparedCluster::violation() const {
   return false_alarm_ ? false_alarm_ : RaftCluster::violation();
 }
 
+bool ComparedCluster::misses_forgery() const {
+  return is_forged_ && !is_found_ && !replaced_.contains(kForgedNode);
+}
+
 bool ComparedCluster::has_recovered(const std::set<NodeId>& outside) const {
-  return is_forged_ == is_found_ && !retention_.is_overdue(now()) &&
-         RaftCluster::has_recovered(outside);
+  return !misses_forgery() && !retention_.is_overdue(now()) && RaftCluster::has_recovered(outside);
 }
 
 std::string ComparedCluster::not_recovered(const std::set<NodeId>& outside) const {
-  const bool is_missed = is_forged_ && !is_found_;
-  return (is_missed ? "; the state of n1 was changed, but no member has raised CORRUPT" : "") +
+  return (misses_forgery() ? "; the state of n1 was changed, but no member has raised CORRUPT"
+                           : "") +
          std::string(retention_.is_overdue(now()) ? "; the leader does not compact" : "") +
          RaftCluster::not_recovered(outside);
 }

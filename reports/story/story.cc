@@ -67,14 +67,21 @@ class Narrator {
 
   // The last faults without which the run does not fail.
   void add_faults() {
+    std::set<std::uint32_t> told;
     for (std::size_t i = moments_.size(); i-- > 0 && lines_.size() < kFaultLinesMax;) {
       if (moments_[i].node != 0) continue;
       for (const TraceRecord* record : moments_[i].records) {
         if (run_.trace.name_of(*record) != "fault.started") continue;
         const std::optional id = static_cast<std::uint32_t>(record->numbers[0]);
-        const auto fault = std::ranges::find(run_.faults, std::to_string(*id), &FaultPeriod::id);
-        if (fault == run_.faults.end() || std::ranges::count(contrasts_, id, &Contrast::fault) == 0)
+        const auto fault =
+            std::find_if(run_.faults.rbegin(), run_.faults.rend(), [&](const FaultPeriod& one) {
+              return one.id == std::to_string(*id) && one.start_ns <= moments_[i].time_ns;
+            });
+        if (fault == run_.faults.rend() ||
+            std::ranges::count(contrasts_, id, &Contrast::fault) == 0)
           continue;
+        // A fault that has had no effect begins again, so only its last start counts.
+        if (!told.insert(*id).second) continue;
         lines_[i] = {moments_[i].time_ns, moments_[i].event, 0, fault_line(*fault)};
         fault_events_.insert(moments_[i].event);
       }

@@ -109,6 +109,18 @@ TEST(Story, HasTheHarmThatTheRunWithoutTheFaultLacks) {
   EXPECT_THAT(lines, Not(Contains(HasSubstr("sets up a"))));
 }
 
+TEST(Story, HasOnlyTheLastStartOfARepeatedFault) {
+  Script script;
+  script.fault(4);
+  script.fault(4);
+  script.run.faults.back().nodes = "n2";
+  script.does(2, "drops its log");
+  script.fails("entry 1 is lost");
+  const auto lines = script.story({contrast_of(late_message(false).run, 4)});
+  EXPECT_THAT(lines, Contains("fault 4: delay of n2").Times(1));
+  EXPECT_THAT(lines, Not(Contains("fault 4: delay")));
+}
+
 TEST(Story, HasWhatTheVerdictNames) {
   Script script;
   for (std::uint64_t entry = 1; entry < 100; ++entry) script.does(1, "applies entry {a}", entry);

@@ -33,7 +33,7 @@ target_sources(ring_bench PRIVATE controller_load.cc)
 target_link_libraries(ring_bench PRIVATE network_http1)
 target_sources(partitions_bench PRIVATE partitions_load.cc)
 target_link_libraries(partitions_bench PRIVATE nodes_partition_client)
-target_sources(store_bench PRIVATE measured_store.cc)
+target_sources(store_bench PRIVATE kubernetes_mix.cc measured_store.cc)
 # Built with all others, because a test runs it.
 set_target_properties(store_bench PROPERTIES EXCLUDE_FROM_ALL FALSE)
 add_test(NAME store_bench COMMAND store_bench --quick WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})

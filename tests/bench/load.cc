@@ -3,10 +3,23 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/hash.h"
+#include "nodes/base/little_endian.h"
 #include "nodes/fiber/fiber.h"
 #include "real/tls/context.h"
 
 namespace plumbline::bench {
+
+Bytes make_value(std::size_t size) {
+  static std::uint64_t words = 0;
+  Bytes value;
+  value.reserve(size + sizeof words);
+  const std::size_t half = (size + 1) / 2;
+  while (value.size() < half) append_number(value, mix(++words));
+  value.resize(half);
+  value.append(value, 0, size - half);
+  return value;
+}
 
 StoreClients::StoreClients(bool tls) : tls_(tls) {
   real::AsioWorldOptions options;

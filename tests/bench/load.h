@@ -15,6 +15,10 @@ namespace plumbline::bench {
 
 inline constexpr Duration kCallMax = seconds(30);
 
+// Another value at each call. Its second half repeats the first, which is random, so that it
+// compresses to about half.
+Bytes make_value(std::size_t size);
+
 // The world of a benchmark's clients. They run in this thread, while one of the methods waits.
 class StoreClients {
  public:

@@ -23,5 +23,13 @@ TEST(Load, ClientsShareTheOperationsAndRetryOrSkipAFailure) {
   }
 }
 
+TEST(Load, ValuesDifferAndRepeatTheirFirstHalf) {
+  for (const std::size_t size : {0, 1, 7, 256}) EXPECT_EQ(make_value(size).size(), size);
+  const Bytes value = make_value(256);
+  EXPECT_EQ(value.substr(0, 128), value.substr(128));
+  EXPECT_NE(value.substr(0, 64), value.substr(64, 64));
+  EXPECT_NE(value, make_value(256));
+}
+
 }  // namespace
 }  // namespace plumbline::bench

@@ -1,22 +1,18 @@
 #include "tests/bench/measured_store.h"
 
+#include <functional>
 #include <memory>
 #include <utility>
 
 #include "network/etcd/messages.pb.h"
 #include "nodes/base/hash.h"
+#include "tests/bench/kubernetes_mix.h"
 
 namespace plumbline::bench {
 namespace {
 
 namespace pb = etcdserverpb;
 
-constexpr char kPut[] = "/etcdserverpb.KV/Put";
-constexpr char kTxn[] = "/etcdserverpb.KV/Txn";
-constexpr char kRange[] = "/etcdserverpb.KV/Range";
-constexpr char kCompact[] = "/etcdserverpb.KV/Compact";
-constexpr char kWatch[] = "/etcdserverpb.Watch/Watch";
-constexpr char kStatus[] = "/etcdserverpb.Maintenance/Status";
 constexpr std::size_t kValueBytes = 256;
 constexpr std::uint64_t kKeysPerTxn = 100;
 constexpr double kWaitSecondsMax = 300;
@@ -28,7 +24,7 @@ Bytes key_of(std::uint64_t number) {
 
 void set_key_and_value(pb::PutRequest& put, std::uint64_t key) {
   put.set_key(key_of(key));
-  put.set_value(std::string(kValueBytes, 'v'));
+  put.set_value(make_value(kValueBytes));
 }
 
 Bytes put_of(std::uint64_t key) {
@@ -49,13 +45,6 @@ Bytes get_of(std::uint64_t key) {
   pb::RangeRequest get;
   get.set_key(key_of(key));
   return get.SerializeAsString();
-}
-
-template <class Message>
-Message parsed(const Bytes& bytes) {
-  Message message;
-  if (!message.ParseFromString(bytes)) give_up("a response is no " + message.GetTypeName());
-  return message;
 }
 
 template <class Operate>
@@ -173,12 +162,29 @@ MeasuredStore::Work MeasuredStore::measure(Load& load, const Run& run) {
 
 MeasuredStore::Work MeasuredStore::measure(std::uint32_t clients, const EtcdOperation& operation,
                                            double seconds) {
-  Load load = start_load(clients, Load::kEndless, operation);
+  Load load = start_load(clients, Load::kEndless, [&](const EtcdCall& call, std::uint64_t) {
+    operation(call, operations_++);
+  });
   load.wait_until_all_have_begun();
   load.take();
   return measure(load, [&] {
     clients_.pass(seconds);
     load.wait_for(clients);
+  });
+}
+
+MeasuredStore::Work MeasuredStore::serve_kubernetes(std::uint32_t clients, std::uint64_t objects,
+                                                    double seconds) {
+  KubernetesMix kubernetes(clients_, objects);
+  start_load(clients, objects, std::bind_front(&KubernetesMix::update, &kubernetes)).finish();
+  kubernetes.begin_watches(addresses_);
+  Load load =
+      start_load(clients, Load::kEndless, std::bind_front(&KubernetesMix::operate, &kubernetes));
+  return measure(load, [&] {
+    clients_.pass(seconds);
+    load.wait_for(clients);
+    load.stop();
+    kubernetes.end_watches(addresses_.front());
   });
 }
 

@@ -1,10 +1,10 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <vector>
 
+#include "tests/bench/etcd_calls.h"
 #include "tests/bench/load.h"
 #include "tests/bench/store_servers.h"
 
@@ -12,10 +12,6 @@ namespace plumbline::bench {
 
 inline constexpr std::uint64_t kPageKeys = 1000;
 inline constexpr std::uint32_t kWritingClients = 16;
-
-// Makes a gRPC call until it succeeds, and returns the response.
-using EtcdCall = std::function<Bytes(const char* method, const Bytes& request)>;
-using EtcdOperation = std::function<void(const EtcdCall&, std::uint64_t number)>;
 
 // Operations on random keys among the first `keys`.
 EtcdOperation random_puts(std::uint64_t keys);
@@ -45,6 +41,8 @@ class MeasuredStore {
                 std::uint32_t nodes, bool tls);
 
   Work measure(std::uint32_t clients, const EtcdOperation& operation, double seconds);
+  // Runs a KubernetesMix. The time ends when the watchers have all events.
+  Work serve_kubernetes(std::uint32_t clients, std::uint64_t objects, double seconds);
   // Puts each key once, 100 in a transaction. REQUIRES: 100 divides `keys`.
   Work fill(std::uint64_t keys);
   // Milliseconds for the keys from this one on.
@@ -73,6 +71,7 @@ class MeasuredStore {
   StoreServers servers_;
   std::vector<Address> addresses_;
   std::string version_;
+  std::uint64_t operations_ = 0;  // of all calls of measure(), so that each has other keys
 };
 
 }  // namespace plumbline::bench

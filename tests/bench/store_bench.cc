@@ -1,8 +1,10 @@
 // `plumbd replica --store mvcc` and etcd under the same load, on the same disk:
 //
-//   store_bench           about a quarter of an hour
-//   store_bench --quick   whether it works, in seconds; its figures mean nothing
+//   store_bench           about an hour
+//   store_bench --writes  only the puts and the mix of Kubernetes, without TLS; a quarter of an
+//   hour store_bench --quick   whether it works, in seconds; its figures mean nothing
 //
+// The variable ETCD names the path of another etcd than Debian's.
 // Both stores run all the time, and one at a time has work. Nothing is judged here.
 #include <cinttypes>
 #include <cstring>
@@ -15,13 +17,20 @@ namespace {
 
 struct Scale {
   std::uint64_t keys = 1'000'000;  // on one node; on three a tenth
-  double seconds = 3;              // of each load
+  std::uint64_t objects = 10'000;  // of Kubernetes
+  int rounds = 3;
+  double seconds = 10;             // of each round of a load
   std::uint32_t clients = 1000;    // at most; also the number of watchers
   std::uint64_t pages = 20;
   std::uint64_t watched_puts = 1000;
 };
-constexpr Scale kQuick{
-    .keys = 3000, .seconds = 0.05, .clients = 120, .pages = 3, .watched_puts = 20};
+constexpr Scale kQuick{.keys = 3000,
+                       .objects = 100,
+                       .rounds = 1,
+                       .seconds = 0.05,
+                       .clients = 120,
+                       .pages = 3,
+                       .watched_puts = 20};
 constexpr std::uint64_t kContendedKeys = 1000;
 
 class Comparison {
@@ -36,16 +45,31 @@ class Comparison {
                 nodes == 1 ? "" : "s", keys, tls ? "on" : "off", etcd_.version().c_str());
   }
 
-  void compare_loads() {
+  static void print_head() {
     std::printf("%18s %26s   %26s   %26s\n", "", "operations per second", "processor us for each",
                 "99 % take at most ms");
     std::printf("%18s", "");
     for (int i = 0; i < 3; ++i) std::printf(" %9s %9s %6s  ", "etcd", "plumbd", "ratio");
     std::printf("\n");
+  }
+
+  void compare_puts() {
+    print_head();
     const Work etcd = etcd_.fill(keys_);
     print("txn", kWritingClients, etcd, plumbd_.fill(keys_));
     for (const std::uint32_t clients : {1u, 16u, 100u, scale_.clients})
       compare("put", clients, random_puts(keys_));
+  }
+
+  void compare_kubernetes() {
+    print_head();
+    compare_rounds("k8s", 100, [this](MeasuredStore& store) {
+      return store.serve_kubernetes(100, scale_.objects, scale_.seconds);
+    });
+  }
+
+  // REQUIRES: compare_puts() has stored the keys.
+  void compare_reads() {
     for (const std::uint32_t clients : {1u, 16u, 100u, scale_.clients})
       compare("get", clients, random_gets(keys_));
     compare("cas", 100, random_swaps(kContendedKeys));
@@ -109,8 +133,30 @@ class Comparison {
   }
 
   void compare(const char* name, std::uint32_t clients, const EtcdOperation& operation) {
-    const Work etcd = etcd_.measure(clients, operation, scale_.seconds);
-    print(name, clients, etcd, plumbd_.measure(clients, operation, scale_.seconds));
+    compare_rounds(name, clients, [&](MeasuredStore& store) {
+      return store.measure(clients, operation, scale_.seconds);
+    });
+  }
+
+  // The stores take turns, so that a slow minute of the machine meets both.
+  void compare_rounds(const char* name, std::uint32_t clients,
+                      const std::function<Work(MeasuredStore&)>& round) {
+    std::vector<Work> etcd;
+    std::vector<Work> plumbd;
+    for (int i = 0; i < scale_.rounds; ++i) {
+      etcd.push_back(round(etcd_));
+      plumbd.push_back(round(plumbd_));
+    }
+    print(name, clients, medians_of(etcd), medians_of(plumbd));
+  }
+
+  static Work medians_of(std::vector<Work> rounds) {
+    Work medians;
+    for (const auto figure : {&Work::per_second, &Work::processor_us, &Work::slow_ms}) {
+      std::ranges::sort(rounds, {}, figure);
+      medians.*figure = rounds[rounds.size() / 2].*figure;
+    }
+    return medians;
   }
 
   static void print(const char* name, std::uint32_t clients, const Work& etcd, const Work& plumbd) {
@@ -140,35 +186,51 @@ class Comparison {
 void compare_all(bool tls, const Scale& scale) {
   {
     Comparison three_nodes(3, scale.keys / 10, tls, scale);
-    three_nodes.compare_loads();
+    three_nodes.compare_puts();
+    three_nodes.compare_reads();
     three_nodes.compare_watches();
   }
   {
     Comparison one_node(1, scale.keys, tls, scale);
-    one_node.compare_loads();
+    one_node.compare_puts();
+    one_node.compare_reads();
     one_node.compare_watches();
     one_node.compare_state();
   }
   Comparison(1, scale.keys / 10, tls, scale).compare_compaction();
 }
 
+void compare_kubernetes(const Scale& scale) {
+  for (const std::uint32_t nodes : {3, 1})
+    Comparison(nodes, scale.objects, false, scale).compare_kubernetes();
+}
+
 int run(int argc, char** argv) {
   const bool quick = argc == 2 && std::strcmp(argv[1], "--quick") == 0;
-  if (argc != 1 && !quick) {
-    std::fprintf(stderr, "usage: store_bench [--quick]\n");
+  const bool only_writes = argc == 2 && std::strcmp(argv[1], "--writes") == 0;
+  if (argc != 1 && !quick && !only_writes) {
+    std::fprintf(stderr, "usage: store_bench [--writes | --quick]\n");
     return 2;
   }
   const Scale scale = quick ? kQuick : Scale();
   std::printf(
       "plumbd %s --store mvcc beside etcd with %u processors, one disk and the default settings\n"
-      "of both, which sync each put. Keys have 13 bytes and values 256. Each client has a\n"
-      "connection, and sends a request when the previous one was answered; clients use all nodes\n"
-      "in turn. Reads are linearizable. First, txn stores all keys, 100 in each transaction. A "
-      "cas\n"
-      "reads one of 1,000 keys, and repeats a compare-and-swap until it succeeds. %u watchers "
-      "watch\n"
-      "one key, which 16 clients write. Ratios are plumbd / etcd.\n",
-      PLUMBLINE_VERSION, std::thread::hardware_concurrency(), scale.clients);
+      "of both, which sync each put. Keys have 13 bytes. Values have 256, and compress to half.\n"
+      "Each client has a connection, and sends a request when the previous one was answered;\n"
+      "clients use all nodes in turn. Reads are linearizable. Ratios are plumbd / etcd. A load\n"
+      "shows the medians of %d rounds of %g s, except for txn.\n"
+      "  k8s       compares and puts objects of 2 KiB, with 30 watchers, lists and compactions\n"
+      "  txn       stores all keys once, 100 in each transaction\n"
+      "  cas       reads one of 1,000 keys, and repeats a compare-and-swap until it succeeds\n"
+      "  watchers  %u of them watch one key, which 16 clients write\n",
+      PLUMBLINE_VERSION, std::thread::hardware_concurrency(), scale.rounds, scale.seconds,
+      scale.clients);
+  compare_kubernetes(scale);
+  if (only_writes) {
+    Comparison(3, scale.keys / 10, false, scale).compare_puts();
+    Comparison(1, scale.keys, false, scale).compare_puts();
+    return 0;
+  }
   for (const bool tls : {false, true}) compare_all(tls, scale);
   if (quick) return 0;
   for (const char* const load : {"l", "xl"}) Comparison(3, 0, false, scale).check_perf(load);

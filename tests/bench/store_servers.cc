@@ -8,8 +8,12 @@
 namespace plumbline::bench {
 namespace {
 
-constexpr char kEtcd[] = "/usr/bin/etcd";
 constexpr char kRedis[] = "/usr/bin/redis-server";
+
+std::string etcd_program() {
+  const char* const chosen = std::getenv("ETCD");
+  return chosen != nullptr && *chosen != '\0' ? chosen : "/usr/bin/etcd";
+}
 
 std::string name_of(std::size_t node) { return "n" + std::to_string(node + 1); }
 
@@ -88,7 +92,7 @@ std::vector<std::string> StoreServers::flags_of_redis(std::size_t node) const {
 
 harness::ChildOptions StoreServers::command_of(std::size_t node) const {
   const std::string output = nodes_[node]->directory + ".log";
-  if (product_ == Product::kEtcd) return {kEtcd, flags_of_etcd(node), output};
+  if (product_ == Product::kEtcd) return {etcd_program(), flags_of_etcd(node), output};
   if (product_ == Product::kRedis || product_ == Product::kRedisCluster) {
     return {kRedis, flags_of_redis(node), output};
   }

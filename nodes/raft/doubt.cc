@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/raft/quorum.h"
 #include "nodes/raft/raft.h"
 
 namespace plumbline::raft {

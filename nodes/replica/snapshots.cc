@@ -279,6 +279,10 @@ Result<SnapshotSource> Snapshots::open_snapshot(Yield& yield, log::SnapshotId id
     return SnapshotSource{checkpoint->content, {checkpoint, checkpoint->state.get()}};
   }
   auto file = store_.read(yield, id);
+  // A full disk has cost the checkpoint, or the file was removed. No newer snapshot would follow in
+  // an idle store.
+  const bool is_missing = !file && file.error().code == Errc::kNotFound;
+  if (is_missing && !checkpoint_ && id.index == core().snapshot().index) renew();
   if (!file) return file.error();
   const auto meta = decode_stored_meta((*file)->header().meta.view());
   if (!meta) return Errc::kCorrupt;

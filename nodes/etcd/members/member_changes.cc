@@ -67,6 +67,18 @@ raft::ChangeKind raft_kind_of(membership::Change::Kind kind) {
   }
 }
 
+// A founder's address is taken even before the log has its record.
+std::vector<std::string> urls_in_flags(const replica::Group& group, const MemberOptions& options,
+                                       ReplicaId member) {
+  const auto named = std::ranges::find(options.named, member, &NamedMember::id);
+  if (named != options.named.end()) return named->peer_urls;
+  if (!group.options().nodes) return {};
+  const NodeId node = raft::node_of(group.core()->configuration(), member);
+  const std::string address = group.options().nodes()[node].for_nodes;
+  if (address.empty()) return {};
+  return {"http://" + address};
+}
+
 }  // namespace
 
 MemberChanges::MemberChanges(World& world, replica::Group& group, Executor& executor,
@@ -249,6 +261,7 @@ std::vector<MemberState> MemberChanges::describe_members(const Rounds& rounds) c
                        .has_started = !listed.name().empty(),
                        .is_active = id == core.self(),
                        .peer_urls = {listed.peerurls().begin(), listed.peerurls().end()}};
+    if (member.peer_urls.empty()) member.peer_urls = urls_in_flags(group_, options_, id);
     if (!raft::is_voter(core.configuration(), id)) {
       member.role = listed.islearner() ? MemberState::Role::kLearner : MemberState::Role::kJoining;
     }

@@ -20,7 +20,10 @@ bool related(std::strong_ordering order, Relation relation) {
 // An absent key counts as one of zeros, but has no value to compare.
 bool related(const KeyValue* kv, const Compare& compare) {
   if (compare.target == Target::kValue) {
-    return kv != nullptr && related(kv->value <=> compare.operand, compare.relation);
+    // etcd's API cannot tell an empty value from none, so a history may have either.
+    const auto as_sent = [](const Value& value) { return value.is_nil() ? Value("") : value; };
+    return kv != nullptr &&
+           related(as_sent(kv->value) <=> as_sent(compare.operand), compare.relation);
   }
   std::int64_t number = 0;
   if (kv != nullptr) {

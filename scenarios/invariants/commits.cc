@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "nodes/raft/describe.h"
+#include "nodes/raft/membership.h"
 #include "scenarios/invariants/majority.h"
 #include "scenarios/invariants/raft_invariants.h"
 
@@ -45,6 +46,13 @@ void RaftInvariants::first_commit(const Mirror& mirror, const raft::Raft& core, 
     holders.clear();
     for (const Mirror& other : mirrors_) {
       if (has_synced(other, index, entry)) holders.push_back(other.replica);
+    }
+    // An acknowledgment can arrive after its sender has lost its disk. That replica never votes
+    // again, so each later majority includes another holder.
+    for (const Mirror& other : replaced_) {
+      if (raft::is_voter(configuration, other.replica) && other.holds_durably(index, entry) &&
+          std::ranges::count(holders, other.replica) == 0)
+        holders.push_back(other.replica);
     }
   }
   if (may_decide(configuration, holders)) {

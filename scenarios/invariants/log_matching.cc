@@ -18,6 +18,7 @@ constexpr std::uint64_t kEventsPerComparison = 4;
 void RaftInvariants::observe_start(Mirror& mirror, const replica::Group& member) {
   const raft::Raft& core = *member.core();
   if (mirror.replica != core.self()) {
+    if (mirror.durable) replaced_.push_back(mirror);
     mirror = Mirror{.node = mirror.node,
                     .replica = core.self(),
                     .damages_at_start = mirror.damages_at_start,

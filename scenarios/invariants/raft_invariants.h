@@ -104,6 +104,7 @@ class RaftInvariants {
   Damages damages_;
   IsLeftOut is_left_out_;
   std::vector<Mirror> mirrors_;
+  std::vector<Mirror> replaced_;  // of replicas whose nodes now run other ones
   std::optional<Violation> violation_;
 
   std::map<Term, NodeId> leaders_;

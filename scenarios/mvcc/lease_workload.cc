@@ -53,7 +53,7 @@ class LeaseClient : public StoreLoop {
   // The request arrives shortly before the lease expires, or while it is being revoked.
   void renew_at_last_moment(Yield& yield) {
     keep_alive(yield);
-    if (lease_ == 0 || draw("lease.last_moment", 2) == 0) return;
+    if (lease_ == 0 || context_.faults_over || draw("lease.last_moment", 2) == 0) return;
     const std::int64_t span_us = 3 * context_.scenario.network.latency_us.high;
     const auto early_us =
         static_cast<std::int64_t>(draw("lease.early", static_cast<std::uint64_t>(span_us) + 1));

@@ -70,6 +70,12 @@ void keep_partition_contract(Scenario& scenario) {
   for (Fault& fault : scenario.faults) {
     if (fault.where == Structure::kSnapshot) fault.where = Structure::kAny;
   }
+  // A full disk can come with a restart, after which such a policy may lack writes.
+  if (!placement::guarantee_of(policy_of(scenario)).survives_restart) {
+    for (Fault& fault : scenario.faults) {
+      if (fault.kind == FaultKind::kDiskFull) fault.amount = 0;
+    }
+  }
   if (first && !changes_a_member(*first))
     scenario.options["replicas"] = std::max<std::int64_t>(3, scenario.option("replicas"));
 }

@@ -106,13 +106,17 @@ struct Admission {
 
 // Whether the request leads from one state to the other.
 struct Effect {
+  // New numbers are above those of this state. One event can end a job and admit the request, and
+  // then `before` has its numbers already.
+  const State& at_call;
   const State& before;
   const State& after;
 
   bool operator()(const mkv::AddPartitionRequest& add) const {
     const mkv::Placement& made = with_start(after, add.start());
     return made.has_shape() && made.shape().end() == add.end() && are_alike(made.shape(), add) &&
-           (add.id() == 0 ? made.shape().id() > before.last_id() : made.shape().id() == add.id()) &&
+           (add.id() == 0 ? made.shape().id() > at_call.last_id()
+                          : made.shape().id() == add.id()) &&
            (add.nodes().empty() ||
             nodes_of(made) == NodeSet(add.nodes().begin(), add.nodes().end()));
   }
@@ -126,7 +130,7 @@ struct Effect {
     for (const Bytes& key : split.keys()) {
       if (part->shape().end() != key) return false;
       part = &with_start(after, key);
-      if (part->shape().id() <= before.last_id() || !are_alike(part->shape(), parent.shape()) ||
+      if (part->shape().id() <= at_call.last_id() || !are_alike(part->shape(), parent.shape()) ||
           nodes_of(*part) != nodes_of(parent))
         return false;
     }
@@ -142,13 +146,13 @@ struct Effect {
   }
   bool operator()(const mkv::PromoteRequest& promote) const {
     const mkv::Placement& promoted = with_id(after, promote.id());
-    return promoted.shape().group() > before.last_group() &&
+    return promoted.shape().group() > at_call.last_group() &&
            nodes_of(promoted) == NodeSet{promote.node()};
   }
   bool operator()(const mkv::ResetRequest& reset) const {
     const mkv::Shape& lost = with_id(before, reset.id()).shape();
     const mkv::Shape& made = with_id(after, reset.id()).shape();
-    return reset.id() == 0 || (made.group() > before.last_group() && are_alike(made, lost) &&
+    return reset.id() == 0 || (made.group() > at_call.last_group() && are_alike(made, lost) &&
                                made.start() == lost.start() && made.end() == lost.end());
   }
   bool operator()(const mkv::DrainRequest& drain) const {
@@ -219,7 +223,8 @@ bool ControlJudge::explains_success(const ControlRequest& request, Age since,
     if (std::visit(Admission{before->second}, request) != Code::kOk) continue;
     bool is_done = false;
     for (auto after = before; after != states_.end(); ++after) {
-      is_done = is_done || std::visit(Effect{before->second, after->second}, request);
+      is_done =
+          is_done || std::visit(Effect{states_.at(since), before->second, after->second}, request);
       if (is_done &&
           shows(after->second, list, std::holds_alternative<mkv::ListPartRequest>(request)))
         return true;

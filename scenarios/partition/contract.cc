@@ -76,8 +76,11 @@ void keep_partition_contract(Scenario& scenario) {
       if (fault.kind == FaultKind::kDiskFull) fault.amount = 0;
     }
   }
-  if (first && !changes_a_member(*first))
-    scenario.options["replicas"] = std::max<std::int64_t>(3, scenario.option("replicas"));
+  if (!first || changes_a_member(*first)) return;
+  scenario.options["replicas"] = std::max<std::int64_t>(3, scenario.option("replicas"));
+  // An upgrade costs the vote of a founder without entries (docs/operating/upgrading.md). With
+  // the lost node, that could be a majority.
+  scenario.options["upgrade"] = 0;
 }
 
 }  // namespace plumbline::scenarios

@@ -51,7 +51,7 @@ void KubernetesMix::begin_watches(const std::vector<Address>& servers) {
   watchers_.resize(kApiServers * kKinds);
   for (std::size_t i = 0; i < watchers_.size(); ++i) {
     watchers_[i].kind = i % kKinds;
-    const Address server = servers[i / kKinds % servers.size()];
+    const Address& server = servers[i / kKinds % servers.size()];
     clients_.world().tasks.spawn(
         "watcher", [this, server, i](Yield& yield) { watch(yield, server, watchers_[i]); });
   }

@@ -19,8 +19,8 @@ struct Scale {
   std::uint64_t keys = 1'000'000;  // on one node; on three a tenth
   std::uint64_t objects = 10'000;  // of Kubernetes
   int rounds = 3;
-  double seconds = 10;             // of each round of a load
-  std::uint32_t clients = 1000;    // at most; also the number of watchers
+  double seconds = 10;           // of each round of a load
+  std::uint32_t clients = 1000;  // at most; also the number of watchers
   std::uint64_t pages = 20;
   std::uint64_t watched_puts = 1000;
 };

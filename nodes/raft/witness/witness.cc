@@ -94,6 +94,9 @@ Verdict Witness::receive(NodeId from, const Stamp& stamp, const Local& local) {
     past_.stage = Past::Stage::kForgetful;
     return Verdict::kForgotten;
   }
+  // The node now waits to be added under a new number. That number must not go to an earlier start
+  // that has asked for a seat, or the new member would seem to have forgotten that start.
+  if (!stamp.returns && stamp.own.replica >= local.core.configuration().next_id) peer.asking = {};
   // A node that repeats this life has received a stamp of this node. So it listens at the address
   // that is recorded for its number, and it has compared its disk with the marks in that stamp.
   if (stamp.heard_life != options_.life) return stamp.returns ? Verdict::kDrop : Verdict::kDeliver;

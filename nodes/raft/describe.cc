@@ -60,10 +60,10 @@ std::string waits_as_leader(const Raft& raft, const Leader& leader) {
   return text;
 }
 
-// Its number was given away, and the members that are committed are others. Who joins may not yet
-// hold the entry that adds it: then its number is still to come.
 }  // namespace
 
+// Its number was given away, and the members that are committed are others. Who joins may not yet
+// hold the entry that adds it: then its number is still to come.
 bool was_removed(const Raft& raft) {
   const Configuration& members = raft.configuration();
   return raft.configuration_index() <= raft.commit() && raft.self() < members.next_id &&

@@ -1,8 +1,8 @@
 // `plumbd replica --store mvcc` and etcd under the same load, on the same disk:
 //
 //   store_bench           about an hour
-//   store_bench --writes  only the puts and the mix of Kubernetes, without TLS; a quarter of an
-//   hour store_bench --quick   whether it works, in seconds; its figures mean nothing
+//   store_bench --writes  only the puts and the mix of Kubernetes, without TLS
+//   store_bench --quick   whether it works, in seconds; its figures mean nothing
 //
 // The variable ETCD names the path of another etcd than Debian's.
 // Both stores run all the time, and one at a time has work. Nothing is judged here.

@@ -103,8 +103,12 @@ Effects apply_decision(mkv::GroupState& state, const mkv::Command& command) {
       command.kind() == mkv::Command::DECIDE ? two_phase::decide(ledger, txn) : txn.etag();
   effects.reply.mutable_response()->set_etag(decision);
   std::vector<mkv::Row> rows = two_phase::finish(ledger, txn.id(), decision);
-  if (rows.empty()) return effects;
-  // The etag of the commit may come from another group. Later writes here must get greater ones.
+  // The etag of the commit may come from another group. Later writes here must get greater ones,
+  // also if a purge has dropped the rows. Replicas of the first protocol lack that second rule.
+  if (rows.empty()) {
+    if (command.follows_clock()) state.set_timestamp(std::max(state.timestamp(), decision));
+    return effects;
+  }
   stamp(state, std::max(follow_clock(state, command), decision));
   effects.change = make_change(state, std::move(rows));
   return effects;

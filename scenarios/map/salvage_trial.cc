@@ -98,7 +98,8 @@ class SalvageTrial {
   }
 
   Problem check_new_store() {
-    if (!start_and_lead()) return "the new store does not serve: " + describe();
+    if (!start_and_lead())
+      return "the new store does not serve: " + describe() + "; the survey: " + report_;
     if (member().identity() == sample_.identity) return "the new store has the old identity";
     const auto expected = sample_.digests.find(reach_);
     if (admits_loss_ || expected == sample_.digests.end() ||

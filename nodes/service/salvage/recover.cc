@@ -122,6 +122,16 @@ Status remove_unfinished_log(Yield& yield, Disk& disk) {
   return disk.sync_directory(yield, kUnfinishedLog);
 }
 
+// The new log relies on these snapshots. The node may have died before their names were durable.
+Status sync_snapshots(Yield& yield, Disk& disk, const Survey& survey) {
+  Status done;
+  for (const auto& [id, group] : survey.groups) {
+    if (done && group.snapshot.index)
+      done = disk.sync_directory(yield, replica::Group::snapshot_directory(id));
+  }
+  return done;
+}
+
 Status rename_folder(Yield& yield, Disk& disk, const char* from, const char* to) {
   Status done = disk.sync_directory(yield, from);
   if (done) done = disk.rename(yield, from, to);
@@ -166,6 +176,7 @@ Status recover(Yield& yield, World& world, const Survey& survey) {
   Disk& disk = world.disk;
   Status done = finish_recovery(yield, disk);
   if (done) done = remove_unfinished_log(yield, disk);
+  if (done) done = sync_snapshots(yield, disk, survey);
   if (done) done = write_log(yield, world, survey);
   if (!done) static_cast<void>(remove_unfinished_log(yield, disk));
   // The new configuration has no recorded start from which a node could tell its replica.

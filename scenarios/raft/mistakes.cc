@@ -149,6 +149,12 @@ void RaftCluster::follow_healing(NodeId node) {
     const raft::Raft* const best = best_informed();
     const bool is_too_late = !identity.has_had_entries && best != nullptr &&
                              !raft::is_member(best->configuration(), identity.replica);
+    // Nor can a founder without an identity tell the marks of another store from those of its own.
+    const bool is_misled = !running->group(GroupId(1))->identity() &&
+                           std::ranges::any_of(nodes(), [this](NodeId other) {
+                             return !simulation().has_own_disk(other);
+                           });
+    identity.looks_emptied = identity.looks_emptied || is_misled;
     const bool is_expected = is_forgetful(node) || identity.looks_emptied || is_too_late;
     if (!is_expected && disk_was_wiped(node)) {
       // It must refuse to start, because the peers that remember it may be out of reach.

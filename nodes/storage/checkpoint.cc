@@ -4,7 +4,7 @@
 #include "nodes/fiber/fiber.h"
 #include "nodes/storage/database.h"
 #include "nodes/storage/image_list.h"
-#include "nodes/storage/rocksdb_version.h"
+#include "nodes/storage/keep_tables.h"
 #include "nodes/storage/states.h"
 #include "nodes/storage/status.h"
 
@@ -12,22 +12,6 @@ namespace plumbline::storage {
 namespace {
 
 constexpr const char* kTableChecksum = "FileChecksumCrc32c";
-
-// RocksDB deletes no table while this lives.
-class KeepTables {
- public:
-  explicit KeepTables(rocksdb::DB& rocks) : rocks_(rocks), kept_(rocks.DisableFileDeletions()) {}
-  ~KeepTables() {
-    if (kept_.ok()) enable_file_deletions(rocks_);
-  }
-  KeepTables(const KeepTables&) = delete;
-  KeepTables& operator=(const KeepTables&) = delete;
-  const rocksdb::Status& status() const { return kept_; }
-
- private:
-  rocksdb::DB& rocks_;
-  rocksdb::Status kept_;
-};
 
 class Checkpoint final : public machine::Capture {
  public:
@@ -134,7 +118,7 @@ Result<LiveFiles> live_files(const Database& database, const KeepTables& keep) {
   rocksdb::LiveFilesStorageInfoOptions with_checksums;
   with_checksums.include_checksum_info = true;
   rocksdb::Status found = keep.status();
-  if (found.ok()) found = database.recovery->flush();
+  if (found.ok()) found = database.tables->flush();
   if (found.ok()) found = database.rocks->GetLiveFilesStorageInfo(with_checksums, &files);
   if (!found.ok()) return status_of(found, database.path).error();
 

@@ -24,6 +24,8 @@ namespace plumbline::storage {
 namespace {
 
 constexpr int kFilterBitsPerGroup = 10;
+// Each compaction rewrites the whole next level. But each table that waits for it slows reads.
+constexpr int kTablesPerCompaction = 6;
 
 // RocksDB returns what concerns its caller.
 class NoLog final : public rocksdb::Logger {
@@ -98,17 +100,13 @@ rocksdb::Options options_of(const EngineOptions& given, const Database& database
   options.max_bgerror_resume_count = 0;
   options.listeners.push_back(database.recovery);
 
-  // Engine::commit() counts bytes and begins flushes, so that RocksDB's estimate of memory decides
+  // Each write is flushed at once (table_writer.cc), so RocksDB's estimate of memory decides
   // nothing.
   options.write_buffer_size = std::max<std::uint64_t>(8 * given.flush_bytes, 64 << 20);
   options.arena_block_size = 64 << 10;
-  // Keys of one kind are often written in their order.
-  options.memtable_insert_with_hint_prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(1));
-  // Some records are written again and again. Going back in memory over what is left of them takes
-  // a search for each.
-  options.max_sequential_skip_in_iterations = 1;
-  // Writers are stopped when flushes or compactions lag too far, and never just slowed down.
+  // Engine::commit() slows writers down. RocksDB would do that by the clock.
   options.max_write_buffer_number = 3;
+  options.level0_file_num_compaction_trigger = kTablesPerCompaction;
   options.level0_slowdown_writes_trigger = Recovery::kNewTablesMax;
   options.level0_stop_writes_trigger = Recovery::kNewTablesMax;
   options.soft_pending_compaction_bytes_limit = 0;
@@ -119,13 +117,21 @@ rocksdb::Options options_of(const EngineOptions& given, const Database& database
   options.table_cache_numshardbits = 0;
   options.target_file_size_base = given.table_bytes;
   options.max_bytes_for_level_base = 4 * given.table_bytes;
+  // Otherwise the first ingested tables would each take a level, and stay there.
+  options.level_compaction_dynamic_level_bytes = true;
   options.compression = rocksdb::kLZ4Compression;
   options.table_factory = make_tables(given);
   options.prefix_extractor = std::make_shared<Groups>(given.group_of);
-  options.memtable_prefix_bloom_size_ratio = 0.001;  // some 20 bits for each group
   options.file_checksum_gen_factory = rocksdb::GetFileChecksumGenCrc32cFactory();
   options.max_manifest_file_size = 0;  // each change writes a new one: see file_system.cc
   return options;
+}
+
+// No checksum covers this field of an ingested table. The engine leaves it zero.
+bool has_own_sequence(const rocksdb::TableProperties& table) {
+  const auto field = table.user_collected_properties.find("rocksdb.external_sst_file.global_seqno");
+  return field != table.user_collected_properties.end() &&
+         field->second.find_first_not_of('\0') != std::string::npos;
 }
 
 // RocksDB does not say which table has kept it from opening.
@@ -137,7 +143,7 @@ std::string damaged_tables(Database& database, const rocksdb::Options& options) 
     rocksdb::SstFileReader table(options);
     rocksdb::Status status = table.Open(database.path + "/" + name);
     if (status.ok()) status = table.VerifyChecksum();
-    if (!status.ok()) found += " " + name;
+    if (!status.ok() || has_own_sequence(*table.GetTableProperties())) found += " " + name;
   }
   return found;
 }
@@ -148,6 +154,9 @@ Result<std::shared_ptr<Database>> open_on(World& world, std::string path,
   const auto database = std::make_shared<Database>(world, std::move(path));
   database->env = make_env(world, kOpenNeedsOptionsFile ? keep_options_in_memory(files) : files);
   const rocksdb::Options all = options_of(options, *database);
+  database->cache = all.table_factory->GetOptions<rocksdb::BlockBasedTableOptions>()->block_cache;
+  database->options = options;
+  database->tables = std::make_shared<TableWriter>(*database, all);
   rocksdb::DB** const opened = database->recovery->place_of_rocks();
   const rocksdb::Status done = rocksdb::DB::Open(all, database->path, opened);
   database->rocks.reset(*opened);
@@ -166,7 +175,10 @@ Database::Database(World& its_world, std::string its_path)
     : world(its_world), path(std::move(its_path)), env(make_env(its_world)) {}
 
 Database::~Database() {
-  world.workers.run(Yield::never(), [this] { rocks.reset(); });
+  world.workers.run(Yield::never(), [this] {
+    if (tables) tables->close();
+    rocks.reset();
+  });
   if (clean_up) world.workers.post(nullptr, std::move(clean_up));
 }
 
@@ -187,7 +199,7 @@ Result<std::shared_ptr<Database>> open_database(World& world, std::string path,
 
 Result<std::optional<Bytes>> rewrite_next_table(const Database& database, const Bytes& from) {
   rocksdb::DB& rocks = *database.rocks;
-  rocksdb::Status done = from.empty() ? database.recovery->flush() : rocksdb::Status::OK();
+  rocksdb::Status done = from.empty() ? database.tables->flush() : rocksdb::Status::OK();
   std::vector<rocksdb::LiveFileMetaData> tables;
   rocks.GetLiveFilesMetaData(&tables);
   std::optional<Bytes> last;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <rocksdb/cache.h>
 #include <rocksdb/db.h>
 #include <rocksdb/perf_level.h>
 
@@ -11,11 +12,13 @@
 #include "nodes/fiber/fiber.h"
 #include "nodes/fiber/sync.h"
 #include "nodes/storage/engine.h"
+#include "nodes/storage/layers.h"
 #include "nodes/storage/recovery.h"
+#include "nodes/storage/table_writer.h"
 
 namespace plumbline::storage {
 
-// An open RocksDB with what it stands on.
+// An open RocksDB with what it stands on, and the layers over it.
 struct Database {
   Database(World& its_world, std::string its_path);
   ~Database();  // blocks the thread while a background job runs, which then ends soon
@@ -39,6 +42,10 @@ struct Database {
   std::unique_ptr<rocksdb::Env> env;
   std::shared_ptr<Recovery> recovery = std::make_shared<Recovery>();
   std::unique_ptr<rocksdb::DB> rocks;
+  std::shared_ptr<rocksdb::Cache> cache;
+  EngineOptions options;
+  Layers layers;
+  std::shared_ptr<TableWriter> tables;
   // If it was opened on a full disk: the manifest that stands for its first one (opening_files.h).
   std::string old_manifest;
   // Runs on a worker after RocksDB was closed.

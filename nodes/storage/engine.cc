@@ -1,22 +1,20 @@
 #include "nodes/storage/engine.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "nodes/base/marks.h"
 #include "nodes/storage/large_commit.h"
+#include "nodes/storage/layer_cursor.h"
 #include "nodes/storage/load.h"
+#include "nodes/storage/pacer.h"
 #include "nodes/storage/reads.h"
+#include "nodes/storage/rocksdb_version.h"
 #include "nodes/storage/states.h"
 #include "nodes/storage/status.h"
-#include "nodes/world/space.h"
 
 namespace plumbline::storage {
 
-// A longer commit runs on a worker. In the event loop it could outlast an election timeout.
-constexpr std::size_t kCommitBytesInLoop = 4 << 20;
-constexpr std::uint32_t kWritesInLoop = 20'000;
-// A crash loses three write buffers at most, and the log may have one more.
-constexpr std::uint64_t kFlushesRepeatedMax = 4;
 // A large commit costs two flushes. It would save no memory for an attempt with a few long values.
 constexpr std::uint32_t kLargeWritesMin = 8;
 // All attempts of an ordinary commit may write this many times as much as a single one.
@@ -43,50 +41,49 @@ static Result<T> result_with_space(Yield& yield, std::shared_ptr<Database> datab
   return result;
 }
 
+// No later commit reaches the tables while a checkpoint lists them.
+static void wait_while_held(Yield& yield, Database& database) {
+  if (database.layers.is_held()) const fiber::Lock lock(database.whole_state, yield);
+}
+
 struct Engine::Parts {
   std::string root;
   std::uint64_t state;
   EngineOptions options;
   std::shared_ptr<Reads> reads;
-  // All writes since the last commit, with the newest of each key in front.
-  rocksdb::WriteBatchWithIndex writes{rocksdb::BytewiseComparator(), 0, /*overwrite_key=*/true};
-  std::uint64_t unflushed_bytes = 0;
   std::uint64_t checkpoints = 0;
   bool waits_to_take_over = false;
-  // From a start until its first flush. Shared with calls that may outlive the engine.
-  std::shared_ptr<bool> may_lack_space = std::make_shared<bool>(false);
   std::unique_ptr<LargeCommit> large = nullptr;
   bool lacks_space_for_large = false;  // until the next commit
+  std::uint64_t lent_bytes = 0;
+  Pacer pacer = {};
 
-  // The size of `writes` at which the running attempt stops, or writes a part of a large commit.
+  struct Size {
+    std::uint64_t bytes = 0;
+    std::uint64_t count = 0;
+  };
+  Size written = {};  // since the last commit, or the last part of a large one
+  // At this size the running attempt stops, or writes a part of a large commit.
   struct Limit {
-    std::uint64_t bytes = UINT64_MAX;
-    std::uint32_t count = 0;
+    Size size = {.bytes = UINT64_MAX};
     bool writes_part = false;
   };
   Limit limit = {};
 
   bool limits_writes() const { return options.large_commit_bytes != 0 && !lacks_space_for_large; }
-  void keep_to_limit();
+  void write(BytesView key, std::optional<BytesView> value);
   bool try_within_limit(UniqueFunction<void()>& call, ReadFrom from);
-
-  // After a flush has failed, RocksDB takes no commit. But a node that starts on a full disk must
-  // apply its log again before it serves reads. So the first flush waits for space, unless more is
-  // in memory than a start repeats. The engine may be destroyed during this call.
-  Status check_space_for_flush(Yield& yield) const {
-    const std::shared_ptr<bool> may_lack = may_lack_space;
-    if (unflushed_bytes > kFlushesRepeatedMax * options.flush_bytes) *may_lack = false;
-    if (!*may_lack || unflushed_bytes == 0) return {};
-    const std::shared_ptr<Database> kept = database();
-    Status found = check_space(yield, kept->world.disk, kept->path,
-                               std::min(unflushed_bytes, options.flush_bytes));
-    if (found) *may_lack = false;
-    return found;
-  }
+  void slow_down(Yield& yield);
 
   const std::shared_ptr<Database>& database() const { return reads->database; }
   rocksdb::DB& rocks() const { return *reads->database->rocks; }
-  bool wrote() { return writes.GetWriteBatch()->Count() != 0; }
+  // The view ends with the call, so that an idle engine keeps no layer that is stored.
+  auto with_own_writes(const auto& read) const {
+    reads->layers = database()->layers.with_writes();
+    auto result = read();
+    reads->layers = {};
+    return result;
+  }
 
   static Result<std::unique_ptr<Parts>> open(Yield& yield, World& world, std::string root,
                                              std::uint64_t state, const EngineOptions& options);
@@ -110,40 +107,47 @@ Result<std::unique_ptr<Engine::Parts>> Engine::Parts::open(Yield& yield, World& 
   return parts;
 }
 
-void Engine::Parts::keep_to_limit() {
-  const rocksdb::WriteBatch& batch = *writes.GetWriteBatch();
-  if (batch.GetDataSize() < limit.bytes || batch.Count() < limit.count) return;
+void Engine::Parts::write(BytesView key, std::optional<BytesView> value) {
+  if (reads->missed) return;  // it would be taken back
+  reads->keeps_iterators = true;
+  database()->layers.write(key, value);
+  written.bytes += Layer::bytes_of(key, value);
+  ++written.count;
+  if (written.bytes < limit.size.bytes || written.count < limit.size.count) return;
   if (!limit.writes_part) return reads->note(rocksdb::Status::Incomplete("a large write"));
-  const rocksdb::Status written = large->write_part(writes);
+  written = {};
   // Without space, the writes wait in memory.
-  if (!written.IsNoSpace()) reads->note(written);
-  limit.bytes = batch.GetDataSize() + options.large_commit_bytes;
+  if (const rocksdb::Status done = large->write_part(); !done.IsNoSpace()) reads->note(done);
 }
 
 // False: the call has missed something or written too much, and its writes were taken back.
 bool Engine::Parts::try_within_limit(UniqueFunction<void()>& call, ReadFrom from) {
-  const rocksdb::WriteBatch& batch = *writes.GetWriteBatch();
-  const std::uint64_t bytes_before = batch.GetDataSize();
+  const Size before = written;
   if (limits_writes()) {
     const std::uint64_t most = options.large_commit_bytes;
-    limit = {std::min(bytes_before + most, kAttemptsAtLimit * most),
-             batch.Count() + kLargeWritesMin};
+    limit.size = {std::min(before.bytes + most, kAttemptsAtLimit * most),
+                  before.count + kLargeWritesMin};
   }
-  writes.SetSavePoint();
   reads->read_from(from);
   call();
   reads->read_from(ReadFrom::kDisk);
   limit = {};
-  // Taking writes back costs time for all that were not committed yet. So nothing is written
-  // after a read has missed something, and most calls read before they write.
-  const bool takes_back = reads->missed && batch.GetDataSize() != bytes_before;
-  const rocksdb::Status ended = database()->run(
-      [&] { return takes_back ? writes.RollbackToSavePoint() : writes.PopSavePoint(); });
-  PLUMB_ASSERT(ended.ok(), ended.ToString());
   if (!reads->missed) return true;
+  database()->layers.take_back(before.count);
+  written = before;
   reads->missed = false;
   reads->failure = {};
   return false;
+}
+
+void Engine::Parts::slow_down(Yield& yield) {
+  const Database& kept = *database();
+  if (!pacer.add(written.bytes) || !yield.can_suspend()) return;
+  const std::uint64_t waiting = kept.layers.frozen_bytes() == 0 ? 0 : kept.layers.bytes();
+  const Duration pause = pacer.take_pause(
+      {.new_tables = kept.run([&] { return kept.recovery->new_tables(); }),
+       .percent_in_memory = 100 * waiting / std::max<std::uint64_t>(options.flush_bytes, 1)});
+  if (pause > Duration()) kept.world.tasks.sleep_until(yield, kept.world.clock.now() + pause);
 }
 
 // What stays because of an error is removed at the next start.
@@ -166,7 +170,6 @@ Result<std::unique_ptr<Engine>> Engine::open(Yield& yield, World& world, std::st
   if (!parts) return parts.error();
   const Status cleaned = remove_others(yield, world.disk, root, *state, Others::kAll);
   if (!cleaned) return cleaned.error();
-  *(*parts)->may_lack_space = true;
   return std::unique_ptr<Engine>(new Engine(std::move(*parts)));
 }
 
@@ -210,22 +213,23 @@ Status Engine::take_over(Yield& yield) {
 }
 
 std::optional<Bytes> Engine::get(BytesView key) const {
-  return parts_->reads->get([&](Bytes& value) {
-    return parts_->writes.GetFromBatchAndDB(&parts_->rocks(), parts_->reads->options,
-                                            {key.data(), key.size()}, &value);
-  });
+  return parts_->with_own_writes([&] { return parts_->reads->value_of(key); });
 }
 
-std::unique_ptr<Cursor> Engine::cursor() const {
-  return make_cursor(parts_->reads, Within::kAll, parts_->wrote() ? &parts_->writes : nullptr);
-}
+std::unique_ptr<Cursor> Engine::cursor() const { return cursor_before({}); }
 
 std::unique_ptr<Cursor> Engine::cursor_in_group() const {
-  return make_cursor(parts_->reads, Within::kGroup, parts_->wrote() ? &parts_->writes : nullptr);
+  return parts_->with_own_writes([&] { return make_cursor(parts_->reads, Within::kGroup); });
 }
 
 std::unique_ptr<Cursor> Engine::cursor_before(BytesView end) const {
-  return make_cursor(parts_->reads, Within::kAll, parts_->wrote() ? &parts_->writes : nullptr, end);
+  return parts_->with_own_writes(
+      [&] { return make_cursor(parts_->reads, Within::kAll, nullptr, end); });
+}
+
+std::unique_ptr<Cursor> Engine::cursor_in_writes() const {
+  if (parts_->large) return cursor();
+  return parts_->with_own_writes([&] { return first_layer_of(parts_->reads); });
 }
 
 Status Engine::status() const { return parts_->reads->failure; }
@@ -236,7 +240,7 @@ std::unique_ptr<Snapshot> Engine::snapshot(ReadFrom from) const {
 }
 
 std::unique_ptr<Snapshot> Engine::snapshot_with_writes() const {
-  return make_snapshot(parts_->database(), parts_->writes);
+  return make_snapshot_with_writes(parts_->database());
 }
 
 std::uint64_t Engine::bytes() const {
@@ -244,36 +248,27 @@ std::uint64_t Engine::bytes() const {
   parts_->database()->run([&] {
     return parts_->rocks().GetIntProperty(rocksdb::DB::Properties::kTotalSstFilesSize, &tables);
   });
-  return tables + parts_->unflushed_bytes;
+  return tables + parts_->database()->layers.bytes();
 }
 
-void Engine::put(BytesView key, BytesView value) {
-  if (parts_->reads->missed) return;  // see attempt()
-  const rocksdb::Status done = parts_->database()->run([&] {
-    return parts_->writes.Put({key.data(), key.size()}, {value.data(), value.size()});
-  });
-  PLUMB_ASSERT(done.ok(), done.ToString());
-  parts_->keep_to_limit();
+void Engine::lend_cache(std::uint64_t bytes) {
+  if (std::exchange(parts_->lent_bytes, bytes) == bytes) return;
+  const Database& database = *parts_->database();
+  const std::uint64_t all = parts_->options.cache_bytes;
+  database.world.workers.run(Yield::never(),
+                             [&] { database.cache->SetCapacity(all - std::min(all, bytes)); });
 }
 
-void Engine::erase(BytesView key) {
-  if (parts_->reads->missed) return;
-  const rocksdb::Status done = parts_->database()->run([&] {
-    return parts_->writes.Delete({key.data(), key.size()});
-  });
-  PLUMB_ASSERT(done.ok(), done.ToString());
-  parts_->keep_to_limit();
-}
+void Engine::put(BytesView key, BytesView value) { parts_->write(key, value); }
+
+void Engine::erase(BytesView key) { parts_->write(key, std::nullopt); }
 
 // The call runs up to three times: on the event loop, on a worker, and as a large commit.
 Status Engine::attempt(Yield& yield, UniqueFunction<void()> call) {
   Parts& parts = *parts_;
   const Status& failure = parts.reads->failure;
   if (!failure) return failure;
-  // Taking back a miss would rebuild the index of a long batch on the event loop.
-  const bool is_long =
-      parts.limits_writes() && parts.writes.GetWriteBatch()->Count() > kWritesInLoop;
-  if (yield.can_suspend() && !is_long && !marks::unusual("engine.read_on_worker") &&
+  if (yield.can_suspend() && !marks::unusual("engine.read_on_worker") &&
       parts.try_within_limit(call, ReadFrom::kMemory)) {
     return failure;
   }
@@ -283,13 +278,12 @@ Status Engine::attempt(Yield& yield, UniqueFunction<void()> call) {
     workers.run(yield, [&] { fits = parts.try_within_limit(call, ReadFrom::kDisk); });
     if (fits) return failure;
     const Status current = take_over(yield);
-    auto large = current ? LargeCommit::begin(yield, parts.database(), parts.options.flush_bytes)
-                         : current.error();
+    auto large = current ? LargeCommit::begin(yield, parts.database()) : current.error();
     if (!large && large.error().code != Errc::kNoSpace) return large.error();
     parts.lacks_space_for_large = !large;
     if (large) parts.large = std::move(*large);
   }
-  if (parts.large) parts.limit = {.bytes = parts.options.large_commit_bytes, .writes_part = true};
+  if (parts.large) parts.limit = {.size = {parts.options.large_commit_bytes}, .writes_part = true};
   workers.run(yield, std::move(call));
   parts.limit = {};
   return failure;
@@ -299,66 +293,59 @@ bool Engine::is_in_large_commit() const { return parts_->large != nullptr; }
 
 Status Engine::commit(Yield& yield) {
   parts_->lacks_space_for_large = false;
+  // An idle engine must not keep tables that a compaction has replaced.
+  parts_->reads->keeps_iterators = false;
+  parts_->reads->spares = {};
   if (parts_->large) {
     marks::may_stall(yield, "engine.large_commit_ends");
-    if (Status ended = parts_->large->end(yield, parts_->writes); !ended) return ended;
+    parts_->written = {};
+    if (Status ended = parts_->large->end(yield); !ended) return ended;
     parts_->large.reset();
-    parts_->unflushed_bytes = 0;
   }
-  if (!parts_->wrote()) return {};
-  rocksdb::WriteOptions without_log;
-  without_log.disableWAL = true;
-  without_log.no_slowdown = yield.can_suspend();
-  rocksdb::WriteBatch* const writes = parts_->writes.GetWriteBatch();
-  rocksdb::Status done = rocksdb::Status::Incomplete();
-  if (writes->GetDataSize() <= kCommitBytesInLoop && writes->Count() <= kWritesInLoop &&
-      !marks::unusual("engine.commit_on_worker"))
-    done = parts_->database()->run([&] { return parts_->rocks().Write(without_log, writes); });
-  // The commit is too long, or would have waited for flushes or compactions, or the disk was full.
-  if (done.IsIncomplete() || done.IsNoSpace()) {
-    without_log.no_slowdown = false;
-    done = with_space(yield, *parts_->database(),
-                      [&] { return parts_->rocks().Write(without_log, writes); });
+  if (parts_->written.count == 0) return {};
+  parts_->slow_down(yield);
+  Database& database = *parts_->database();
+  TableWriter& tables = *database.tables;
+  if (tables.needs_waiting() || marks::unusual("engine.commit_on_worker")) {
+    wait_while_held(yield, database);
+    const rocksdb::Status done = with_space(yield, database, [&] { return tables.catch_up(); });
+    if (!done.ok() && tables.needs_waiting()) return status_of(done, database.path);
   }
-  if (done.IsNoSpace()) return status_of(done, parts_->database()->path);
-  parts_->unflushed_bytes += writes->GetDataSize();
-  parts_->writes.Clear();
-  const bool is_due = parts_->unflushed_bytes >= parts_->options.flush_bytes ||
-                      marks::unusual("engine.early_flush");
-  if (done.ok() && is_due && parts_->check_space_for_flush(yield)) {
-    parts_->unflushed_bytes = 0;
-    done = parts_->database()->run([&] { return parts_->database()->recovery->begin_flush(); });
-  }
-  return status_of(done, parts_->database()->path);
+  database.layers.commit(marks::unusual("engine.early_flush") ? 0 : parts_->options.flush_bytes);
+  parts_->written = {};
+  tables.begin();
+  return {};
 }
 
 Status Engine::flush(Yield& yield) {
-  if (Status found = parts_->check_space_for_flush(yield); !found) return found;
-  const Database& database = *parts_->database();
-  const rocksdb::Status done =
-      with_space(yield, database, [&] { return database.recovery->flush(); });
-  if (done.ok()) parts_->unflushed_bytes = 0;
-  return status_of(done, parts_->database()->path);
+  const std::shared_ptr<Database> kept = parts_->database();
+  wait_while_held(yield, *kept);
+  return status_of(with_space(yield, *kept, [&] { return kept->tables->flush(); }), kept->path);
 }
 
 Result<std::shared_ptr<machine::Capture>> Engine::checkpoint(Yield& yield) {
+  return checkpoint(yield, {});
+}
+
+Result<std::shared_ptr<machine::Capture>> Engine::checkpoint(Yield& yield,
+                                                             UniqueFunction<void()> is_fixed) {
   const std::string links =
       state_path(parts_->root, parts_->state) + "." + std::to_string(++parts_->checkpoints);
   const std::shared_ptr<Database> kept = parts_->database();
-  const bool has_large_commits = parts_->options.large_commit_bytes != 0;
-  if (const Status found = parts_->check_space_for_flush(yield); !found) return found.error();
-  std::optional<fiber::Lock> lock;
-  if (has_large_commits) lock.emplace(kept->whole_state, yield);
+  const fiber::Lock lock(kept->whole_state, yield);
   if (kept->has_part) return Error{Errc::kCrashed, kept->path + " was closed during a commit"};
+  std::optional<Layers::Hold> hold;
+  if (is_fixed && hold.emplace(kept->layers)) is_fixed();
+  marks::may_stall(yield, "engine.checkpoint_fixed");
   return result_with_space<std::shared_ptr<machine::Capture>>(
       yield, kept, [&](const auto& database) { return make_checkpoint(database, links); });
 }
 
 Result<std::optional<Bytes>> Engine::rewrite_tables(Yield& yield, const Bytes& from) {
-  if (from.empty()) parts_->unflushed_bytes = 0;
+  const std::shared_ptr<Database> kept = parts_->database();
+  wait_while_held(yield, *kept);
   return result_with_space<std::optional<Bytes>>(
-      yield, parts_->database(),
-      [&](const auto& database) { return rewrite_next_table(*database, from); });
+      yield, kept, [&](const auto& database) { return rewrite_next_table(*database, from); });
 }
 
 }  // namespace plumbline::storage

@@ -79,8 +79,8 @@ struct EngineOptions {
   std::uint64_t rewritten_bytes_max() const { return 8 * table_bytes; }
 };
 
-// An ordered map of bytes on the node's disk, which may be larger than memory: RocksDB without its
-// own log. Keys are ordered by their bytes.
+// An ordered map of bytes on the node's disk, which may be larger than memory: recent writes in
+// layers, over the tables of RocksDB. Keys are ordered by their bytes.
 //
 // Writes are seen by this engine's own reads at once, and by others after commit(). A loss of power
 // takes back whole commits, the last ones first, but none from before the last successful flush().
@@ -118,6 +118,8 @@ class Engine final : public Reader {
   std::unique_ptr<Cursor> cursor() const override;
   std::unique_ptr<Cursor> cursor_in_group() const override;
   std::unique_ptr<Cursor> cursor_before(BytesView end) const override;
+  // It may find only what was written since the last commit, and so need not search the tables.
+  std::unique_ptr<Cursor> cursor_in_writes() const;
   Status status() const override;
   std::unique_ptr<Snapshot> snapshot(ReadFrom from) const;
   // Also shows the writes since the last commit. For one long read on a worker, which does not
@@ -125,6 +127,8 @@ class Engine final : public Reader {
   std::unique_ptr<Snapshot> snapshot_with_writes() const;
   // The size of its tables and of what waits to be written to them.
   std::uint64_t bytes() const;
+  // The caller now uses this much of EngineOptions::cache_bytes itself.
+  void lend_cache(std::uint64_t bytes);
 
   void put(BytesView key, BytesView value);
   void erase(BytesView key);
@@ -134,18 +138,21 @@ class Engine final : public Reader {
   // that is an error, what `call` has read and written is of no use.
   Status attempt(Yield& yield, UniqueFunction<void()> call);
   // Applies all writes since the last commit, or none. After kNoSpace they are still there, for the
-  // next call.
+  // next call. It pauses while the tables lag behind.
   Status commit(Yield& yield);
   // From the attempt() that has exceeded EngineOptions::large_commit_bytes until commit() succeeds.
   // Meanwhile snapshots and a restart find the commit before, and checkpoints wait.
   bool is_in_large_commit() const;
-  // Makes all commits durable.
-  Status flush(Yield& yield);
 
-  // While one of the next two calls is suspended, others may run, and the engine may be destroyed.
+  // While one of the next calls is suspended, others may run, and the engine may be destroyed.
   //
+  // Makes all commits so far durable.
+  Status flush(Yield& yield);
   // A durable image of the committed state. It shares its tables with the engine by hard links.
   Result<std::shared_ptr<machine::Capture>> checkpoint(Yield& yield);
+  // The image has no commit that begins after it has called `is_fixed`, if it does.
+  Result<std::shared_ptr<machine::Capture>> checkpoint(Yield& yield,
+                                                       UniqueFunction<void()> is_fixed);
   // Writes about one table again without what is erased or replaced, beginning with the key `from`.
   // Returns where to continue, or nothing after the last table.
   Result<std::optional<Bytes>> rewrite_tables(Yield& yield, const Bytes& from);

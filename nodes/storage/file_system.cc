@@ -127,6 +127,9 @@ class ManifestFile final : public rocksdb::FSSequentialFile {
   std::size_t offset_ = 0;
 };
 
+// A sync of the node's log waits for all that the device was given before it.
+constexpr std::uint64_t kUnsyncedBytesMax = 1 << 20;
+
 class WritableFile : public rocksdb::FSWritableFile {
  public:
   explicit WritableFile(std::unique_ptr<File> file) : file_(std::move(file)) {}
@@ -134,8 +137,10 @@ class WritableFile : public rocksdb::FSWritableFile {
   using FSWritableFile::Append;
   IOStatus Append(const Slice& bytes, const IOOptions&, IODebugContext*) override {
     const Status done = file_->write(at_once(), size_, {bytes.data(), bytes.size()});
-    if (done) size_ += bytes.size();
-    return io_status_of(done);
+    if (!done) return io_status_of(done);
+    const bool is_due = size_ % kUnsyncedBytesMax + bytes.size() >= kUnsyncedBytesMax;
+    size_ += bytes.size();
+    return is_due ? io_status_of(file_->sync(at_once())) : IOStatus::OK();
   }
   IOStatus Truncate(std::uint64_t size, const IOOptions&, IODebugContext*) override {
     const Status done = file_->truncate(at_once(), size);
@@ -180,7 +185,8 @@ class WritableManifest final : public WritableFile {
 
 class Directory final : public rocksdb::FSDirectory {
  public:
-  Directory(Disk& disk, std::string path) : disk_(disk), path_(std::move(path)) {}
+  Directory(Disk& disk, std::string path, std::atomic<bool>& is_uncertain)
+      : disk_(disk), path_(std::move(path)), is_uncertain_(is_uncertain) {}
 
   IOStatus Fsync(const IOOptions&, IODebugContext*) override {
     return io_status_of(disk_.sync_directory(at_once(), path_));
@@ -189,15 +195,17 @@ class Directory final : public rocksdb::FSDirectory {
   // uncertain, so the engine must be opened again.
   IOStatus FsyncWithDirOptions(const IOOptions& options, IODebugContext* debug,
                                const rocksdb::DirFsyncOptions& sync) override {
-    const IOStatus done = Fsync(options, debug);
-    const bool too_late = done.IsNoSpace() && sync.reason == rocksdb::DirFsyncOptions::kFileRenamed;
-    return too_late ? IOStatus::IOError(done.ToString()) : done;
+    IOStatus done = Fsync(options, debug);
+    if (done.ok() || sync.reason != rocksdb::DirFsyncOptions::kFileRenamed) return done;
+    is_uncertain_ = true;
+    return IOStatus::IOError(done.ToString());
   }
   IOStatus Close(const IOOptions&, IODebugContext*) override { return IOStatus::OK(); }
 
  private:
   Disk& disk_;
   std::string path_;
+  std::atomic<bool>& is_uncertain_;
 };
 
 // No other process opens these files: the node's data directory is locked.
@@ -238,7 +246,7 @@ class PortFileSystem final : public rocksdb::FileSystem {
   }
   IOStatus NewDirectory(const std::string& path, const IOOptions&,
                         std::unique_ptr<rocksdb::FSDirectory>* result, IODebugContext*) override {
-    *result = std::make_unique<Directory>(disk_, clean(path));
+    *result = std::make_unique<Directory>(disk_, clean(path), is_uncertain_);
     return IOStatus::OK();
   }
 
@@ -272,6 +280,9 @@ class PortFileSystem final : public rocksdb::FileSystem {
   }
 
   IOStatus DeleteFile(const std::string& path, const IOOptions&, IODebugContext*) override {
+    // RocksDB removes the table of a failed ingestion, although a start may find it in the
+    // manifest.
+    if (is_uncertain_) return IOStatus::OK();
     // After a new manifest has failed, RocksDB may take the one that still counts for obsolete.
     if (is_manifest(path) && file_number(path) == current_manifest_) return IOStatus::OK();
     return io_status_of(disk_.remove(at_once(), clean(path)));
@@ -358,6 +369,7 @@ class PortFileSystem final : public rocksdb::FileSystem {
   Disk& disk_;
   const OpenTables open_tables_max_;
   std::atomic<std::uint64_t> current_manifest_ = 0;
+  std::atomic<bool> is_uncertain_ = false;  // which of two manifests counts
 };
 
 }  // namespace

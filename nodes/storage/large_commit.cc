@@ -8,17 +8,14 @@
 
 namespace plumbline::storage {
 
-LargeCommit::LargeCommit(Yield& yield, std::shared_ptr<Database> database,
-                         std::uint64_t flush_bytes)
+LargeCommit::LargeCommit(Yield& yield, std::shared_ptr<Database> database)
     : database_(std::move(database)),
       lock_(database_->whole_state, yield),
-      before_(moment_of(database_)),
-      flush_bytes_(flush_bytes) {}
+      before_(moment_of(database_)) {}
 
 Result<std::unique_ptr<LargeCommit>> LargeCommit::begin(Yield& yield,
-                                                        std::shared_ptr<Database> database,
-                                                        std::uint64_t flush_bytes) {
-  std::unique_ptr<LargeCommit> commit(new LargeCommit(yield, std::move(database), flush_bytes));
+                                                        std::shared_ptr<Database> database) {
+  std::unique_ptr<LargeCommit> commit(new LargeCommit(yield, std::move(database)));
   Status made;
   commit->database_->world.workers.run(yield, [&] { made = commit->make_fallback(); });
   if (!made) return made.error();
@@ -40,8 +37,8 @@ Status LargeCommit::make_fallback() {
 
 Status LargeCommit::fill_fallback() {
   Disk& disk = database_->world.disk;
-  // After a flush has failed, RocksDB would refuse an ordinary commit too.
-  Status done = check_space(Yield::never(), disk, fallback_, 2 * flush_bytes_);
+  // After a flush has failed, the engine would refuse an ordinary commit too.
+  Status done = check_space(Yield::never(), disk, fallback_, 2 * database_->options.flush_bytes);
   if (done) done = mark_loaded(Yield::never(), disk, fallback_);
   if (!done) return done;
   const rocksdb::Status ran = database_->recovery->with_space([&] {
@@ -61,26 +58,21 @@ Status LargeCommit::remove_fallback() {
   return remove_folder(Yield::never(), disk, fallback_);
 }
 
-rocksdb::Status LargeCommit::write_part(rocksdb::WriteBatchWithIndex& writes) {
-  rocksdb::WriteOptions without_log;
-  without_log.disableWAL = true;
-  rocksdb::Status done = database_->recovery->with_space(
-      [&] { return database_->rocks->Write(without_log, writes.GetWriteBatch()); });
-  if (done.IsNoSpace()) return done;
-  unflushed_bytes_ += writes.GetWriteBatch()->GetDataSize();
-  writes.Clear();
-  if (!done.ok() || unflushed_bytes_ < flush_bytes_) return done;
-  unflushed_bytes_ = 0;
-  return database_->recovery->begin_flush();
+rocksdb::Status LargeCommit::write_part() {
+  TableWriter& tables = *database_->tables;
+  database_->layers.commit(database_->options.flush_bytes);
+  tables.begin();
+  if (!tables.needs_waiting()) return {};
+  return database_->recovery->with_space([&] { return tables.catch_up(); });
 }
 
-Status LargeCommit::end(Yield& yield, rocksdb::WriteBatchWithIndex& writes) {
+Status LargeCommit::end(Yield& yield) {
+  database_->layers.commit(database_->options.flush_bytes);
   Status ended;
   database_->world.workers.run(yield, [&] {
-    Recovery& recovery = *database_->recovery;
-    rocksdb::Status done = write_part(writes);
     // The tables may have some of the parts. The fallback is needed until they have all.
-    if (done.ok()) done = recovery.with_space([&] { return recovery.flush(); });
+    const rocksdb::Status done =
+        database_->recovery->with_space([this] { return database_->tables->flush(); });
     ended = done.ok() ? remove_fallback() : status_of(done, database_->path);
   });
   if (ended) database_->has_part = false;

@@ -1,8 +1,5 @@
 #pragma once
 
-#include <rocksdb/utilities/write_batch_with_index.h>
-
-#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -23,17 +20,16 @@ class LargeCommit {
  public:
   // Errors: kNoSpace, and then the engine can continue with an ordinary commit.
   static Result<std::unique_ptr<LargeCommit>> begin(Yield& yield,
-                                                    std::shared_ptr<Database> database,
-                                                    std::uint64_t flush_bytes);
+                                                    std::shared_ptr<Database> database);
 
   const Moment& before() const { return before_; }
-  // Moves the writes to RocksDB. After kNoSpace they are still there. Blocks the thread.
-  rocksdb::Status write_part(rocksdb::WriteBatchWithIndex& writes);
+  // Lets the writes so far leave the memory. After kNoSpace they stay there. Blocks the thread.
+  rocksdb::Status write_part();
   // Writes the last part, and makes all durable. Can be repeated after kNoSpace.
-  Status end(Yield& yield, rocksdb::WriteBatchWithIndex& writes);
+  Status end(Yield& yield);
 
  private:
-  LargeCommit(Yield& yield, std::shared_ptr<Database> database, std::uint64_t flush_bytes);
+  LargeCommit(Yield& yield, std::shared_ptr<Database> database);
   Status make_fallback();
   Status fill_fallback();
   Status remove_fallback();
@@ -41,8 +37,6 @@ class LargeCommit {
   const std::shared_ptr<Database> database_;
   const fiber::Lock lock_;
   const Moment before_;
-  const std::uint64_t flush_bytes_;
-  std::uint64_t unflushed_bytes_ = 0;
   std::string fallback_;
 };
 

@@ -1,5 +1,6 @@
 #include "nodes/storage/reads.h"
 
+#include "nodes/storage/layer_cursor.h"
 #include "nodes/storage/status.h"
 
 namespace plumbline::storage {
@@ -12,7 +13,16 @@ class RocksCursor final : public Cursor {
  public:
   RocksCursor(std::shared_ptr<Reads> reads, Within within, rocksdb::WriteBatchWithIndex* writes,
               BytesView end)
-      : reads_(std::move(reads)), end_(end), bound_(end_) {
+      : reads_(std::move(reads)),
+        end_(end),
+        bound_(end_),
+        tier_(reads_->options.read_tier),
+        layers_(reads_->layers.list) {
+    if (end.empty() && writes == nullptr)
+      spare_ = &reads_->spares[static_cast<std::size_t>(within)];
+    if (spare_ != nullptr && spare_->tier == tier_ && spare_->layers.lock() == layers_)
+      place_ = std::move(spare_->iterator);
+    if (place_) return;
     rocksdb::ReadOptions options = reads_->options;
     options.total_order_seek = within == Within::kAll;
     options.prefix_same_as_start = within == Within::kGroup;
@@ -27,8 +37,17 @@ class RocksCursor final : public Cursor {
     });
   }
 
+  ~RocksCursor() override {
+    if (spare_ != nullptr && reads_->keeps_iterators && reads_->failure)
+      *spare_ = {std::move(place_), tier_, layers_};
+  }
+  RocksCursor(const RocksCursor&) = delete;
+  RocksCursor& operator=(const RocksCursor&) = delete;
+
   void seek(BytesView key) override {
-    move([&] { place_->Seek(slice_of(key)); });
+    move([&] {
+      if (!place_->Valid() || view_of(place_->key()) != key) place_->Seek(slice_of(key));
+    });
   }
   void seek_before(BytesView key) override {
     move([&] {
@@ -49,9 +68,7 @@ class RocksCursor final : public Cursor {
  private:
   template <class Move>
   void move(Move move) {
-    if (reads_->options.read_tier == rocksdb::kBlockCacheTier && reads_->moves_left-- <= 0) {
-      return reads_->note(rocksdb::Status::Incomplete("a long read"));
-    }
+    if (!reads_->may_move()) return;
     const bool valid = reads_->database->run([&] {
       move();
       return place_->Valid();
@@ -62,60 +79,47 @@ class RocksCursor final : public Cursor {
   std::shared_ptr<Reads> reads_;
   const Bytes end_;
   const rocksdb::Slice bound_;  // of end_
+  const rocksdb::ReadTier tier_;
+  const std::shared_ptr<const Layers::List> layers_;
+  Reads::Spare* spare_ = nullptr;
   std::unique_ptr<rocksdb::Iterator> place_;
 };
 
 class RocksSnapshot final : public Snapshot {
  public:
-  // Without `at`, of the present.
-  RocksSnapshot(std::shared_ptr<Database> database, ReadFrom from, Moment at = nullptr)
-      : reads_(std::make_shared<Reads>(Reads{std::move(database)})),
-        at_(at ? std::move(at) : moment_of(reads_->database)) {
+  RocksSnapshot(std::shared_ptr<Database> database, ReadFrom from, Moment at)
+      : reads_(std::make_shared<Reads>(Reads{std::move(database)})), at_(std::move(at.tables)) {
+    reads_->layers = std::move(at.layers);
+    reads_->keeps_iterators = true;
     reads_->options.snapshot = at_.get();
     reads_->read_from(from);
   }
   RocksSnapshot(const RocksSnapshot&) = delete;
   RocksSnapshot& operator=(const RocksSnapshot&) = delete;
 
-  void add(rocksdb::WriteBatchWithIndex& writes) {
-    reads_->options.fill_cache = false;
-    const rocksdb::Status copied = reads_->database->run([&] {
-      writes_ = std::make_unique<rocksdb::WriteBatchWithIndex>(rocksdb::BytewiseComparator(), 0,
-                                                               /*overwrite_key=*/true);
-      rocksdb::Status done;
-      const std::unique_ptr<rocksdb::WBWIIterator> at(writes.NewIterator());
-      for (at->SeekToFirst(); done.ok() && at->Valid(); at->Next()) {
-        const rocksdb::WriteEntry write = at->Entry();
-        done = write.type == rocksdb::kPutRecord ? writes_->Put(write.key, write.value)
-                                                 : writes_->Delete(write.key);
-      }
-      return done;
-    });
-    reads_->note(copied);
-  }
+  void spare_cache() { reads_->options.fill_cache = false; }
 
-  std::optional<Bytes> get(BytesView key) const override {
-    rocksdb::DB* const rocks = reads_->database->rocks.get();
-    return reads_->get([&](Bytes& value) {
-      return writes_ ? writes_->GetFromBatchAndDB(rocks, reads_->options, slice_of(key), &value)
-                     : rocks->Get(reads_->options, slice_of(key), &value);
-    });
-  }
+  std::optional<Bytes> get(BytesView key) const override { return reads_->value_of(key); }
   std::unique_ptr<Cursor> cursor() const override { return cursor_before({}); }
   std::unique_ptr<Cursor> cursor_in_group() const override {
-    return make_cursor(reads_, Within::kGroup, writes_.get());
+    return make_cursor(reads_, Within::kGroup);
   }
   std::unique_ptr<Cursor> cursor_before(BytesView end) const override {
-    return make_cursor(reads_, Within::kAll, writes_.get(), end);
+    return make_cursor(reads_, Within::kAll, nullptr, end);
   }
   Status status() const override { return reads_->failure; }
   bool missed() const override { return reads_->missed; }
 
  private:
   std::shared_ptr<Reads> reads_;
-  Moment at_;
-  std::unique_ptr<rocksdb::WriteBatchWithIndex> writes_;  // may be null
+  std::shared_ptr<const rocksdb::Snapshot> at_;
 };
+
+Moment moment_with(const std::shared_ptr<Database>& database, Layers::View layers) {
+  return {std::move(layers),
+          {database->rocks->GetSnapshot(),
+           [database](const rocksdb::Snapshot* at) { database->rocks->ReleaseSnapshot(at); }}};
+}
 
 }  // namespace
 
@@ -131,20 +135,29 @@ void Reads::note(const rocksdb::Status& status) {
   missed = status.IsIncomplete();
 }
 
-std::unique_ptr<Cursor> make_cursor(std::shared_ptr<Reads> reads, Within within,
-                                    rocksdb::WriteBatchWithIndex* writes, BytesView end) {
-  return std::make_unique<RocksCursor>(std::move(reads), within, writes, end);
+bool Reads::may_move() {
+  if (options.read_tier != rocksdb::kBlockCacheTier || moves_left-- > 0) return true;
+  note(rocksdb::Status::Incomplete("a long read"));
+  return false;
 }
 
-std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database,
-                                        rocksdb::WriteBatchWithIndex& writes) {
-  auto snapshot = std::make_unique<RocksSnapshot>(std::move(database), ReadFrom::kDisk);
-  snapshot->add(writes);
-  return snapshot;
+std::optional<Bytes> Reads::value_of(BytesView key) {
+  if (const Layer::Write* const write = layers.find(key)) return std::optional<Bytes>(write->value);
+  return get([&](Bytes& value) { return database->rocks->Get(options, slice_of(key), &value); });
+}
+
+std::unique_ptr<Cursor> make_cursor(std::shared_ptr<Reads> reads, Within within,
+                                    rocksdb::WriteBatchWithIndex* writes, BytesView end) {
+  return with_layers(reads, std::make_unique<RocksCursor>(reads, within, writes, end), within, end);
+}
+
+Moment moment_of(const std::shared_ptr<Database>& database) {
+  return moment_with(database, database->layers.committed());
 }
 
 std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database, ReadFrom from) {
-  return std::make_unique<RocksSnapshot>(std::move(database), from);
+  Moment now = moment_of(database);
+  return make_snapshot(std::move(database), from, std::move(now));
 }
 
 std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database, ReadFrom from,
@@ -152,9 +165,25 @@ std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database, Read
   return std::make_unique<RocksSnapshot>(std::move(database), from, std::move(at));
 }
 
-Moment moment_of(const std::shared_ptr<Database>& database) {
-  return {database->rocks->GetSnapshot(),
-          [database](const rocksdb::Snapshot* at) { database->rocks->ReleaseSnapshot(at); }};
+std::unique_ptr<Snapshot> make_snapshot_with_writes(std::shared_ptr<Database> database) {
+  Moment now = moment_with(database, database->layers.with_writes());
+  auto snapshot =
+      std::make_unique<RocksSnapshot>(std::move(database), ReadFrom::kDisk, std::move(now));
+  snapshot->spare_cache();
+  return snapshot;
+}
+
+std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database,
+                                        rocksdb::WriteBatchWithIndex& writes) {
+  Layers copy;
+  const std::unique_ptr<rocksdb::WBWIIterator> at(writes.NewIterator());
+  for (at->SeekToFirst(); at->Valid(); at->Next()) {
+    const rocksdb::WriteEntry write = at->Entry();
+    const bool puts = write.type == rocksdb::kPutRecord;
+    copy.write(view_of(write.key), puts ? std::optional(view_of(write.value)) : std::nullopt);
+  }
+  Moment now = moment_with(database, copy.with_writes());
+  return make_snapshot(std::move(database), ReadFrom::kDisk, std::move(now));
 }
 
 }  // namespace plumbline::storage

@@ -3,6 +3,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/utilities/write_batch_with_index.h>
 
+#include <array>
 #include <memory>
 #include <optional>
 
@@ -20,10 +21,23 @@ struct Reads {
   Status failure = {};
   bool missed = false;
   int moves_left = 0;  // from memory
+  Layers::View layers = {};
+  // Making an iterator costs as much as a search, so the next cursor gets that of the last one.
+  struct Spare {
+    std::unique_ptr<rocksdb::Iterator> iterator;
+    rocksdb::ReadTier tier = rocksdb::kReadAllTier;
+    std::weak_ptr<const Layers::List> layers;  // that had all which its tables lack
+  };
+  std::array<Spare, 2> spares = {};  // by Within
+  bool keeps_iterators = false;
 
   // Must not wait for the disk from now on, or may.
   void read_from(ReadFrom from);
   void note(const rocksdb::Status& status);
+  // Counts a move of a cursor. False: it is one too many, and the read has missed.
+  bool may_move();
+  // From the layers or the tables.
+  std::optional<Bytes> value_of(BytesView key);
   // `find` reads one value.
   template <class Find>
   std::optional<Bytes> get(Find find) {
@@ -37,18 +51,25 @@ struct Reads {
 
 enum class Within { kAll, kGroup };
 
-// With `writes`, if given, in front of what the database holds. An empty `end` is no bound.
+// With `writes`, if given, in front of what the tables hold. An empty `end` is no bound.
 std::unique_ptr<Cursor> make_cursor(std::shared_ptr<Reads> reads, Within within,
                                     rocksdb::WriteBatchWithIndex* writes = nullptr,
                                     BytesView end = {});
-// What RocksDB holds now stays readable while this lives.
-using Moment = std::shared_ptr<const rocksdb::Snapshot>;
+
+// A state of a database, which stays readable while this lives.
+struct Moment {
+  Layers::View layers;
+  std::shared_ptr<const rocksdb::Snapshot> tables;
+};
+// Of the last commit. REQUIRES: no commit runs meanwhile.
 Moment moment_of(const std::shared_ptr<Database>& database);
 
 std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database, ReadFrom from);
 std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database, ReadFrom from,
                                         Moment at);
 // See Engine::snapshot_with_writes().
+std::unique_ptr<Snapshot> make_snapshot_with_writes(std::shared_ptr<Database> database);
+// Deprecated.
 std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database,
                                         rocksdb::WriteBatchWithIndex& writes);
 

@@ -2,6 +2,7 @@
 
 #include <limits>
 #include <string>
+#include <utility>
 
 #include "nodes/storage/rocksdb_version.h"
 
@@ -9,7 +10,7 @@ namespace plumbline::storage {
 namespace {
 
 constexpr int kResuming = std::numeric_limits<int>::min();
-// Tables that can be added during one call: three write buffers, and the flushes of other calls.
+// Tables that can be added during one call: all layers, and the flushes of other calls.
 constexpr int kTablesToCome = 6;
 
 rocksdb::Status still_stopped() { return rocksdb::Status::NoSpace("a flush has failed"); }
@@ -31,6 +32,21 @@ rocksdb::Status Recovery::resume_and_call(UniqueFunction<rocksdb::Status()>& cal
     const rocksdb::Status compacted = wait_for_compactions();
     return compacted.ok() ? call() : compacted;
   });
+}
+
+rocksdb::Status Recovery::without_waiting(UniqueFunction<rocksdb::Status()> call) {
+  if (new_tables() >= kNewTablesMax - kTablesToCome) return rocksdb::Status::Busy();
+  return unless_resuming(std::move(call));
+}
+
+rocksdb::Status Recovery::unless_stopped() const {
+  return is_stopped_ ? still_stopped() : rocksdb::Status::OK();
+}
+
+int Recovery::new_tables() const {
+  std::string tables;
+  const std::string property = rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0";
+  return rocks_->GetProperty(property, &tables) ? std::stoi(tables) : 0;
 }
 
 rocksdb::Status Recovery::flush() {
@@ -107,10 +123,7 @@ rocksdb::Status Recovery::resume() {
 // RocksDB's own wait would last as long as the disk is full.
 rocksdb::Status Recovery::wait_for_compactions() {
   const std::uint64_t failed_before = failed_compactions_;
-  const std::string property = rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0";
-  std::string tables;
-  while (rocks_->GetProperty(property, &tables) &&
-         std::stoi(tables) >= kNewTablesMax - kTablesToCome) {
+  while (new_tables() >= kNewTablesMax - kTablesToCome) {
     if (is_stopped_) return still_stopped();
     if (failed_compactions_ != failed_before)
       return rocksdb::Status::NoSpace("a compaction has failed");

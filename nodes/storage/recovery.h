@@ -32,9 +32,14 @@ class Recovery final : public rocksdb::EventListener {
   // thread. Errors: NoSpace, without `call`, while RocksDB stays stopped, or if `call` might wait
   // for a compaction that lacks space. A `call` that returns NoSpace may be repeated.
   rocksdb::Status with_space(UniqueFunction<rocksdb::Status()> call);
+  // The same without resuming or waiting. Errors: Busy or NoSpace, without `call`.
+  rocksdb::Status without_waiting(UniqueFunction<rocksdb::Status()> call);
+  rocksdb::Status unless_stopped() const;
+  // The tables that no compaction has read yet.
+  int new_tables() const;
   // Makes all writes durable. REQUIRES: called within with_space().
   rocksdb::Status flush();
-  // Never blocks.
+  // Never blocks. Deprecated.
   rocksdb::Status begin_flush();
 
   void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) override;

@@ -10,6 +10,10 @@
 #define PLUMB_ROCKSDB_SINCE(MAJOR, MINOR) \
   (ROCKSDB_MAJOR > (MAJOR) || (ROCKSDB_MAJOR == (MAJOR) && ROCKSDB_MINOR >= (MINOR)))
 
+#if PLUMB_ROCKSDB_SINCE(8, 0)
+#include <rocksdb/advanced_cache.h>
+#endif
+
 // The symbol of DBImpl::WriteOptionsFile(), which sim/rocksdb replaces.
 #if PLUMB_ROCKSDB_SINCE(8, 11)
 #define PLUMB_ROCKSDB_WRITE_OPTIONS "_ZN7rocksdb6DBImpl16WriteOptionsFileERKNS_12WriteOptionsEb"
@@ -57,7 +61,6 @@ inline rocksdb::BlockBasedTableOptions pinned_table_options() {
 template <class Options = rocksdb::Options>
 Options pinned_options() {
   Options options;
-  options.level_compaction_dynamic_level_bytes = false;
   options.compaction_readahead_size = 0;
   options.write_dbid_to_manifest = false;
   options.atomic_flush = kFlushesAtomically;

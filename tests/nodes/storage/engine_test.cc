@@ -217,14 +217,20 @@ TEST(Engine, BackgroundWorkDelaysNoTask) {
   EXPECT_TRUE(one.run([&](Yield& yield, World& world) {
     const auto engine = Engine::open(yield, world, "kv", kSmall);
     if (!expect_ok(engine)) return;
-    Instant last = world.clock.now();
+    world.tasks.spawn("heartbeat", [&](Yield& beside) {
+      for (;;) {
+        const Instant last = world.clock.now();
+        world.tasks.sleep_until(beside, last + milliseconds(10));
+        longest = std::max(longest, world.clock.now() - last);
+      }
+    });
+    // More than the disk can take, so the writer itself has to wait.
     for (std::uint64_t number = 1; number <= 1'000; ++number) {
-      expect_ok(workload::commit(**engine, number));
+      expect_ok(workload::commit(**engine, number, yield));
       world.tasks.sleep_until(yield, world.clock.now() + milliseconds(10));
-      longest = std::max(longest, world.clock.now() - last);
-      last = world.clock.now();
     }
   }));
+  EXPECT_GE(longest, milliseconds(10));
   EXPECT_LT(longest, milliseconds(11));
 }
 

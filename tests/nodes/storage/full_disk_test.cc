@@ -133,6 +133,13 @@ void commit_on_a_scarce_disk(Yield& yield, ScarceNode& node, const std::string& 
       --maintainers;
     });
   }
+  // Not each seed has let a job of RocksDB fail yet.
+  node.disk.refused_percent = 15;
+  for (int flushes = 0; flushes < 100 && node.workers.pauses == 0; ++flushes) {
+    (*engine)->erase("absent");
+    expect_ok_or_no_space((*engine)->commit(yield));
+    expect_ok_or_no_space((*engine)->flush(yield));
+  }
   node.disk.refused_percent = 0;
   while (maintainers > 0) idle(yield, world, 1'000);
   // A job that failed just before may stop the engine once more.
@@ -243,7 +250,9 @@ TEST(FullDisk, NoCallWaitsForACompactionThatLacksSpace) {
   options.disk.capacity_bytes = 1 << 20;
   OneEngine one(1, options);
   EXPECT_TRUE(one.run([](Yield& yield, World& world) {
-    const auto engine = Engine::open(yield, world, "kv", kSmall);
+    EngineOptions with_one_level = kSmall;
+    with_one_level.table_bytes = 1 << 20;
+    const auto engine = Engine::open(yield, world, "kv", with_one_level);
     if (!expect_ok(engine)) return;
     const auto store = [&](const Bytes& value) {
       (*engine)->put("a", value);

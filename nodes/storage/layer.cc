@@ -1,0 +1,110 @@
+#include "nodes/storage/layer.h"
+
+#include <iterator>
+
+namespace plumbline::storage {
+namespace {
+
+constexpr std::size_t kArenaBlockBytes = 32 << 10;
+constexpr std::size_t kSharedBytesMax = kArenaBlockBytes / 8;
+constexpr std::uint64_t kBytesPerWrite = 16;
+
+const Layer::Write* last_up_to(const Layer::Write* write, Layer::Number last) {
+  while (write != nullptr && write->number > last) write = write->older;
+  return write;
+}
+
+}  // namespace
+
+void* Layer::Arena::do_allocate(std::size_t size, std::size_t alignment) {
+  const auto add_block = [this](std::size_t bytes) {
+    return blocks_.emplace_back(std::make_unique_for_overwrite<char[]>(bytes)).get();
+  };
+  if (size > kSharedBytesMax) return add_block(size);
+  if (std::align(alignment, size, free_, free_bytes_) == nullptr) {
+    free_ = add_block(kArenaBlockBytes);
+    free_bytes_ = kArenaBlockBytes;
+  }
+  void* const memory = free_;
+  free_ = static_cast<char*>(free_) + size;
+  free_bytes_ -= size;
+  return memory;
+}
+
+BytesView Layer::Arena::copy(BytesView bytes) {
+  char* const memory = static_cast<char*>(do_allocate(bytes.size(), 1));
+  return {memory, bytes.copy(memory, bytes.size())};
+}
+
+Layer::Layer()
+    : keys_(*new (key_memory_.allocate(sizeof(Keys), alignof(Keys))) Keys(&key_memory_)) {}
+
+std::uint64_t Layer::bytes_of(BytesView key, std::optional<BytesView> value) {
+  return kBytesPerWrite + key.size() + value.value_or(BytesView()).size();
+}
+
+void Layer::write(BytesView key, std::optional<BytesView> value) {
+  bytes_ += bytes_of(key, value);
+  void* const memory = value_memory_.allocate(sizeof(Write), alignof(Write));
+  if (value) value = value_memory_.copy(*value);
+  auto at = keys_.lower_bound(key);
+  const std::lock_guard lock(mutex_);
+  if (at == keys_.end() || at->first != key)
+    at = keys_.emplace_hint(at, key_memory_.copy(key), nullptr);
+  at->second = new (memory) Write{at->second, ++written_, value};
+  uncommitted_.push_back(&at->second);
+}
+
+void Layer::take_back(std::size_t count) {
+  const std::lock_guard lock(mutex_);
+  for (; uncommitted_.size() > count; uncommitted_.pop_back()) {
+    const Write*& newest = *uncommitted_.back();
+    newest = newest->older;
+  }
+}
+
+void Layer::commit() {
+  if (!uncommitted_.empty()) committed_ = written_;
+  uncommitted_.clear();
+}
+
+std::unique_lock<std::mutex> Layer::lock_for_reading() const {
+  return is_frozen_ ? std::unique_lock<std::mutex>() : std::unique_lock(mutex_);
+}
+
+const Layer::Write* Layer::find(BytesView key, Number last) const {
+  const auto lock = lock_for_reading();
+  const auto found = keys_.find(key);
+  return found == keys_.end() ? nullptr : last_up_to(found->second, last);
+}
+
+void Layer::Place::seek(BytesView key) {
+  const auto lock = layer_.lock_for_reading();
+  go_to(layer_.keys_.lower_bound(key));
+}
+
+void Layer::Place::seek_before(BytesView key) {
+  const auto lock = layer_.lock_for_reading();
+  go_before(layer_.keys_.lower_bound(key));
+}
+
+void Layer::Place::next() {
+  const auto lock = layer_.lock_for_reading();
+  go_to(std::next(at_));
+}
+
+void Layer::Place::previous() {
+  const auto lock = layer_.lock_for_reading();
+  go_before(at_);
+}
+
+void Layer::Place::go_to(Keys::const_iterator key) {
+  at_ = key;
+  write_ = valid() ? last_up_to(at_->second, last_) : nullptr;
+}
+
+void Layer::Place::go_before(Keys::const_iterator key) {
+  go_to(key == layer_.keys_.cbegin() ? layer_.keys_.cend() : std::prev(key));
+}
+
+}  // namespace plumbline::storage

@@ -318,11 +318,11 @@ Status Log::settle(Yield& yield) {
 // A base counts here only when its flush has returned: what it makes obsolete is still there until
 // then (TiKV #11746). Each name is gone for good before the next one goes: the log that a crash
 // leaves begins later, and has no gap.
-Result<std::uint64_t> Log::compact(Yield& yield) {
+Result<std::uint64_t> Log::compact(Yield& yield, std::uint64_t most) {
   PLUMB_ASSERT(!flushing_);
   if (failed_) return *failed_;
   if (mending_ || unwritten_) return std::uint64_t{0};
-  const std::uint64_t count = uses_.obsolete(groups_);
+  const std::uint64_t count = std::min<std::uint64_t>(uses_.obsolete(groups_), most);
   const bool short_of_room = reserve_ == Reserve::kReleased || reserve_ == Reserve::kSpent;
   if (count > 0 && short_of_room) trace_.reached(kMadeRoom);
   flushing_ = true;

@@ -73,7 +73,9 @@ class Log {
   Status settle(Yield& yield);
   // Removes leading segments all of whose entries lie below the durable bases or were replaced;
   // returns how many. No disk call when there are none. Possible while the log is full.
-  Result<std::uint64_t> compact(Yield& yield);
+  Result<std::uint64_t> compact(Yield& yield) { return compact(yield, UINT64_MAX); }
+  // Removes at most so many.
+  Result<std::uint64_t> compact(Yield& yield, std::uint64_t most);
   // The next segment begins with these entries once more, so that they keep no earlier segment. A
   // group is left out unless they are its whole log by then. Replaces those of an earlier call.
   // REQUIRES: the entries of each group are consecutive, and there is at least one.

@@ -111,6 +111,11 @@ class Machine {
 
   // Captures the current state. REQUIRES: no other capture exists, except for checkpoints.
   virtual Result<std::shared_ptr<Capture>> capture(Yield& yield) = 0;
+  // The same, but commands may be applied again as soon as it has called `go_on`.
+  virtual Result<std::shared_ptr<Capture>> capture_beside(Yield& yield,
+                                                          UniqueFunction<void()> /*go_on*/) {
+    return capture(yield);
+  }
   // The disk space that a capture would need now. The node reserves it for the time when the disk
   // is full.
   virtual std::uint64_t capture_bytes() const = 0;

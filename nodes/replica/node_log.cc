@@ -21,6 +21,7 @@ constexpr Duration kSettleAfter = milliseconds(20);
 constexpr Duration kAskForSpaceEvery = milliseconds(100);
 // Deletes are accepted while this part of the reserve is free.
 constexpr std::uint64_t kReservePerDeletes = 4;
+constexpr std::uint64_t kRemovedPerFlush = 2;
 
 // The log does not know that there may be no other member.
 Error with_advice(Error error) {
@@ -111,6 +112,7 @@ void NodeLog::run(Yield& yield) {
 
 // Once a base is durable, the segments before it can go.
 Status NodeLog::flush(Yield& yield) {
+  const std::uint64_t created = segments_created();
   bool base = std::exchange(base_written_, false);
   Status done = log_->flush(yield);
   while (!done && log_->is_full()) {
@@ -120,8 +122,15 @@ Status NodeLog::flush(Yield& yield) {
   }
   if (!done || !base) return done;
   marks::may_stall(yield, "log.base_durable");
-  const Result<std::uint64_t> removed = log_->compact(yield);
-  return removed ? Status() : Status(removed.error());
+  // Each removal takes a sync, so the flushes that wait get their turns in between.
+  const std::uint64_t most = full_ ? UINT64_MAX : kRemovedPerFlush + segments_created() - created;
+  const Result<std::uint64_t> removed = log_->compact(yield, most);
+  if (!removed) return removed.error();
+  if (*removed == most) {
+    base_written_ = true;
+    to_sync_.set();
+  }
+  return {};
 }
 
 // The log writes nothing while a snapshot is written: it would take the space that was given up for

@@ -171,7 +171,7 @@ Status Snapshots::take_snapshot(Yield& yield) {
               .segments = log_.segments_created(),
               .replacements = replacements_,
               .machine = group_.machine()};
-  auto capture = group_.machine()->capture(yield);
+  auto capture = taken.machine->capture_beside(yield, [&lock] { lock.reset(); });
   lock.reset();
   if (!capture && capture.error().code == Errc::kCorrupt) {
     group_.machine_failed("cannot capture the state: ", capture.error(), core().configuration());

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "network/etcd/auth.pb.h"
+#include "network/etcd/messages.pb.h"
 #include "nodes/etcd/gateway/gateway.h"
 #include "nodes/etcd/locks/services.h"
 #include "nodes/etcd/response.h"
@@ -31,6 +32,11 @@ access::OriginPolicy policy_of_dkv(const replica::ReplicaOptions& replica, const
   access::OriginPolicy policy = service::policy_without_pages(replica, options.origins);
   for (const std::string& url : options.members.client_urls) policy.origins.push_back(url);
   return policy;
+}
+
+bool is_physical(const Bytes& compaction) {
+  etcdserverpb::CompactionRequest request;
+  return request.ParseFromString(compaction) && request.physical();
 }
 
 }  // namespace
@@ -108,7 +114,11 @@ GrpcStatus Service::answer(Yield& yield, http2::ServerCall& call, Method method)
   const std::optional<Bytes> message = call.read(yield);
   if (!message) return {GrpcCode::kInternal, "the call has no request"};
   const auto ask = [&](BytesView request) {
-    return executor_.answer(yield, {method, request, origin_in(call.metadata())}, call.deadline());
+    Executor::Answer answer =
+        executor_.answer(yield, {method, request, origin_in(call.metadata())}, call.deadline());
+    if (method == Method::kCompact && answer.status.ok() && is_physical(*message))
+      maintenance_.sweeper().finish(yield, call.deadline());
+    return answer;
   };
   if (call.method() == kRangeStream) {
     return responder_.stream(yield, call, *message, std::cref(ask));

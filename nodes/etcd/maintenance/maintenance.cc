@@ -40,6 +40,7 @@ Maintenance::Maintenance(World& world, replica::Group& group, LiveState& live, E
       etcd_version_(options.etcd_version),
       quota_(world, group, executor, options.quota_bytes),
       compactor_(world, group, executor, options),
+      sweeper_(world, group, live, executor),
       comparison_(world, group, live, executor, server, options) {
   const auto add = [&](const std::string& name, auto answer) {
     server.add("/etcdserverpb.Maintenance/" + name,
@@ -178,14 +179,9 @@ GrpcStatus Maintenance::answer_defragment(Yield& yield, http2::ServerCall& call)
 // Records are removed through the log, because equal logs must give equal records. Tables are
 // rewritten on this member only.
 GrpcStatus Maintenance::defragment(Yield& yield, const Bytes& origin) {
-  for (std::optional<mvcc::Position> from(std::in_place); from;) {
-    const replica::Reply swept =
-        executor_.execute(yield, Blob(origin + sweep_command(*from)), Instant::never());
-    if (swept.how != replica::Ended::kDone) return failure_of(swept);
-    if (const access::Denied denial = denial_in(swept.answer)) return grpc_status(*denial);
-    marks::may_stall(yield, "etcd.swept");
-    from = rest_of_sweep(swept.answer);
-  }
+  const replica::Reply swept = sweeper_.sweep(yield, origin);
+  if (swept.how != replica::Ended::kDone) return failure_of(swept);
+  if (const access::Denied denial = denial_in(swept.answer)) return grpc_status(*denial);
   if (machine().engine() == nullptr) return {};
   for (std::optional<Bytes> from(std::in_place); from;) {
     Result<std::optional<Bytes>> next = machine().engine()->rewrite_tables(yield, *from);

@@ -8,6 +8,7 @@
 #include "nodes/etcd/maintenance/comparison.h"
 #include "nodes/etcd/maintenance/maintenance_options.h"
 #include "nodes/etcd/maintenance/quota.h"
+#include "nodes/etcd/maintenance/sweeper.h"
 #include "nodes/etcd/state/live_state.h"
 #include "nodes/replica/group.h"
 #include "nodes/world/world.h"
@@ -25,6 +26,7 @@ class Maintenance {
               http2::Server& server, const MaintenanceOptions& options);
 
   Quota& quota() { return quota_; }
+  Sweeper& sweeper() { return sweeper_; }
 
  private:
   // Another one after each suspension, possibly.
@@ -46,6 +48,7 @@ class Maintenance {
   const std::string etcd_version_;
   Quota quota_;
   Compactor compactor_;
+  Sweeper sweeper_;
   Comparison comparison_;
   bool is_defragmenting_ = false;
   std::uint32_t snapshots_ = 0;

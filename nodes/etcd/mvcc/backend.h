@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "nodes/base/bytes.h"
+#include "nodes/etcd/mvcc/layout.h"
 
 namespace plumbline::mvcc {
 
@@ -39,8 +40,15 @@ class Backend {
   virtual std::unique_ptr<Cursor> cursor_in_group() const { return cursor(); }
   // The cursor may find only keys that are less than `end`.
   virtual std::unique_ptr<Cursor> cursor_before(BytesView /*end*/) const { return cursor(); }
+  // The cursor may find only the records of changes from this revision on.
+  virtual std::unique_ptr<Cursor> cursor_for_changes(Revision /*first*/) const { return cursor(); }
   virtual void put(BytesView key, BytesView value) = 0;
   virtual void erase(BytesView key) = 0;
+
+  // What each write asks about a client's key. A backend may know that without a search.
+  virtual std::optional<Head> head_of(BytesView key) const;
+  // The last segment that begins before the key.
+  virtual Segment segment_before(BytesView key) const;
 };
 
 }  // namespace plumbline::mvcc

@@ -31,6 +31,8 @@ class ChangeScan {
   std::optional<KeyValue> before(const KeyValue& changed, std::int64_t compacted) const;
 
  private:
+  KeyValue version_at(Position at) const;
+
   const Backend& backend_;
   std::unique_ptr<Cursor> cursor_;
   bool began_ = false;

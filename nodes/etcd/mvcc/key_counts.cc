@@ -36,7 +36,7 @@ bool KeyCounts::begins_segment(BytesView key) { return hash_bytes(key) % kSegmen
 void KeyCounts::add(BytesView key) {
   if (!begins_segment(key)) return deferred_.push_back({Bytes(key), 1});
   settle();
-  Segment segment = segment_before(key);
+  Segment segment = backend_.segment_before(key);
   const std::uint64_t rest = keys_of_segment_from(key);
   write({Bytes(key), rest + 1});
   segment.keys -= rest;
@@ -50,7 +50,7 @@ void KeyCounts::remove(BytesView key) {
 }
 
 void KeyCounts::remove_first_of_segment(BytesView key) {
-  Segment segment = segment_before(key);
+  Segment segment = backend_.segment_before(key);
   const Bytes record = count_key(key);
   const std::optional<Bytes> keys = backend_.get(record);
   if (!keys) return;  // the backend has failed
@@ -71,7 +71,7 @@ void KeyCounts::settle() {
       deferred_.pop_back();
       continue;
     }
-    Segment segment = segment_before(deferred_.back().key);
+    Segment segment = backend_.segment_before(deferred_.back().key);
     for (; !deferred_.empty() && deferred_.back().key > segment.first; deferred_.pop_back()) {
       segment.keys += deferred_.back().keys;
     }
@@ -94,14 +94,6 @@ std::uint64_t KeyCounts::count(const KeyRange& keys) const {
     of_segment = number_at<std::uint64_t>(cursor->value(), 0);
   }
   return count + keys_between(backend_, begin, versions.end);
-}
-
-KeyCounts::Segment KeyCounts::segment_before(BytesView key) const {
-  const std::unique_ptr<Cursor> cursor = backend_.cursor();
-  cursor->seek_before(count_key(key));
-  if (!at_segment(*cursor)) return {};
-  return {Bytes(cursor->key().substr(kCounts.size())),
-          number_at<std::uint64_t>(cursor->value(), 0)};
 }
 
 std::uint64_t KeyCounts::keys_of_segment_from(BytesView key) const {

@@ -36,18 +36,12 @@ class KeyCounts {
   std::uint64_t count(const KeyRange& keys) const;
 
  private:
-  struct Segment {
-    Bytes first;  // empty for the keys before the first one that begins a segment
-    std::uint64_t keys = 0;
-  };
-
   struct Deferred {
     Bytes key;  // if it is added, it does not begin a segment
     int keys;   // 1: added, -1: removed
   };
 
   void remove_first_of_segment(BytesView key);
-  Segment segment_before(BytesView key) const;
   std::uint64_t keys_of_segment_from(BytesView key) const;
   void write(const Segment& segment);
 

@@ -27,6 +27,18 @@ struct Version {
   BytesView value;
 };
 
+// The present version of a key, without its value.
+struct Head {
+  Position position;
+  Version version;
+};
+
+// What a record of a count says (key_counts.h).
+struct Segment {
+  Bytes first;  // empty for the keys before the first one that begins a segment
+  std::uint64_t keys = 0;
+};
+
 // Records from `begin` up to but not including `end`.
 struct Span {
   Bytes begin;

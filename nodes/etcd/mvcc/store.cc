@@ -116,6 +116,9 @@ std::optional<Position> Store::sweep(Position from, std::uint64_t changes_max) {
     const Change change = decode_change(cursor->value());
     if (change.before && change.before.revision < kept) {
       replaced.push_back(version_key(change.key, change.before));
+      // No older version is left that the mark of a delete would have to hide.
+      if (change.deletes)
+        replaced.push_back(version_key(change.key, position_of_change(cursor->key())));
     }
   }
   for (const Bytes& record : replaced) backend_.erase(record);
@@ -126,9 +129,7 @@ std::optional<Refusal> Store::refusal_of(const PutRequest& put) const {
   // No revocation would ever delete a key that is attached to a lease that has ended.
   if (put.lease && !ttl_of(put.lease)) return Refusal::kLeaseNotFound;
   const bool keeps = put.ignore_value || put.ignore_lease;
-  if (keeps && !KeyScan(backend_, KeyRange{put.key, {}}, KeyScan::kNewest).next()) {
-    return Refusal::kKeyNotFound;
-  }
+  if (keeps && !backend_.head_of(put.key)) return Refusal::kKeyNotFound;
   return std::nullopt;
 }
 
@@ -138,18 +139,24 @@ PutResponse Store::execute(const PutRequest& request) {
                .version = 1,
                .lease = request.lease,
                .value = request.value};
-  KeyScan scan(backend_, KeyRange{request.key, {}}, KeyScan::kNewest);
+  std::optional<KeyScan> scan;  // only for the value
+  std::optional<Head> head;
+  if (!request.ignore_value && !request.prev_kv) {
+    head = backend_.head_of(request.key);
+  } else if (scan.emplace(backend_, KeyRange{request.key, {}}, KeyScan::kNewest); scan->next()) {
+    head = {scan->position(), scan->version()};
+    if (request.ignore_value) next.value = scan->version().value;
+    if (request.prev_kv && has_room_for(*scan)) response.prev_kv = scan->key_value();
+  }
   Position position_before;
   LeaseId lease_before;
   // Only a key that exists continues its count. After a delete, it begins again with version 1.
-  if (scan.next()) {
-    const Version& before = scan.version();
+  if (head) {
+    const Version& before = head->version;
     next.create_revision = before.create_revision;
     next.version = before.version + 1;
-    if (request.ignore_value) next.value = before.value;
     if (request.ignore_lease) next.lease = before.lease;
-    if (request.prev_kv && has_room_for(scan)) response.prev_kv = scan.key_value();
-    position_before = scan.position();
+    position_before = head->position;
     lease_before = before.lease;
   }
   const Bytes record = encode(next);
@@ -192,8 +199,6 @@ void Store::change(BytesView key, Position before, const Bytes& record) {
   } else if (!before) {
     counts_.add(key);
   }
-  // A request with one change then reads before it writes. A backend can repeat that cheaply.
-  if (changes_ == 0) counts_.settle();
   const Position at{revision_.next(), changes_++};
   const Bytes version = version_key(key, at);
   backend_.put(version, record);

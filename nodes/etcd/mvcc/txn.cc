@@ -47,6 +47,10 @@ void Store::choose(const Operation& operation, Branches& branches) const {
 }
 
 bool Store::holds(const Compare& compare) const {
+  if (compare.keys.single() && compare.target != CompareTarget::kValue) {
+    const Head head = backend_.head_of(compare.keys.key).value_or(Head());
+    return related(compared(head.version, head.position.revision, compare), compare.relation);
+  }
   KeyScan scan(backend_, compare.keys, KeyScan::kNewest);
   if (!scan.next()) {
     // As in etcd, the numbers of an absent key are 0, and each comparison of its value fails.

@@ -19,6 +19,8 @@ constexpr std::uint32_t kPositionVersion = 1;
 constexpr std::size_t kPositionBytes = 20;
 
 constexpr std::uint32_t kReadsAhead = 100;
+// Of the cache. A head spares a read of a whole block, so it makes better use of the memory.
+constexpr std::uint64_t kEighthsForIndex = 6;
 
 Bytes session_key(SessionId id) { return kSessions + hex16(id.value); }
 
@@ -75,10 +77,11 @@ Status DiskMachine::load(Yield& yield, LogIndex index, machine::Snapshot& from) 
 
 Status DiskMachine::use(Yield& yield, std::unique_ptr<storage::Engine> engine) {
   engine_ = std::move(engine);
-  backend_.emplace(*engine_);
+  backend_.emplace(*engine_, options_.cache_bytes / 8 * kEighthsForIndex);
   Status restored;
   const Status read = engine_->attempt(yield, [&] { restored = restore(); });
   durable_ = applied_;
+  backend_->note_commit(committed_);
   return read ? restored : read;
 }
 
@@ -111,15 +114,18 @@ Status DiskMachine::restore() {
 void DiskMachine::expect(Yield& yield, const std::vector<Blob>& commands) {
   if (reads_ahead_ == 0 || commands.size() < 2) return;
   --reads_ahead_;
+  std::vector<Bytes> keys;
+  for (const Blob& command : commands) {
+    const std::optional<Request> request = decode(command.view());
+    auto key = request ? key_put_by(*request) : std::nullopt;
+    if (key && !backend_->knows_head_of(*key)) keys.push_back(std::move(*key));
+  }
+  if (keys.size() < 2) return;
   const auto snapshot = engine_->snapshot(storage::ReadFrom::kDisk);
   NewestVersions newest;
   world_.workers.run(yield, [&] {
     const EngineBackend backend(*snapshot);
-    for (const Blob& command : commands) {
-      const std::optional<Request> request = decode(command.view());
-      const auto key = request ? key_put_by(*request) : std::nullopt;
-      if (key) read_newest(backend, *key, newest);
-    }
+    for (const Bytes& key : keys) read_newest(backend, key, newest);
   });
   if (snapshot->status()) backend_->begin_batch(std::move(newest));
 }
@@ -130,10 +136,12 @@ Status DiskMachine::change(Yield& yield, const Call& call) {
   const Status done = engine_->attempt(yield, [&] {
     if (++attempts > 1) reads_ahead_ = kReadsAhead;
     next.emplace(*store_);
+    backend_->drop_attempt();
     backend_->take_writes();
     call(*next);
   });
   if (!done) return done;
+  backend_->keep_attempt();
   // A batch of many commands that each fit the event loop must not occupy it either.
   records_ += backend_->take_writes();
   if (records_ >= slicing_.records && yield.can_suspend()) {
@@ -166,15 +174,18 @@ Status DiskMachine::save_batch(Yield& yield, LogIndex applied) {
     machine::Sessions::append(record, id, session->second);
     engine_->put(session_key(id), record);
   }
-  Status saved = engine_->commit(yield);
-  if (saved) committed_ = revision();
-  return saved;
+  if (Status saved = engine_->commit(yield); !saved) return saved;
+  committed_ = revision();
+  backend_->note_commit(committed_);
+  return {};
 }
 
-Result<std::shared_ptr<machine::Capture>> DiskMachine::capture(Yield& yield) {
+Result<std::shared_ptr<machine::Capture>> DiskMachine::capture_beside(
+    Yield& yield, UniqueFunction<void()> go_on) {
   if (const Status done = engine_->take_over(yield); !done) return done.error();
-  auto checkpoint = engine_->checkpoint(yield);
-  if (checkpoint) durable_ = applied_;
+  const LogIndex captured = applied_;
+  auto checkpoint = engine_->checkpoint(yield, std::move(go_on));
+  if (checkpoint) durable_ = captured;
   return checkpoint;
 }
 

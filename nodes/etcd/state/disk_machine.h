@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "nodes/etcd/mvcc/layout.h"
+#include "nodes/etcd/state/indexed_backend.h"
 #include "nodes/etcd/state/machine.h"
-#include "nodes/etcd/state/read_ahead.h"
 #include "nodes/etcd/state/slicing.h"
 #include "nodes/storage/engine.h"
 #include "nodes/world/world.h"
@@ -45,7 +45,11 @@ class DiskMachine final : public Machine {
   Status show(Yield& yield, const View& view) const override;
   std::uint64_t digest() const override { return digest_; }
   void expect(Yield& yield, const std::vector<Blob>& commands) override;
-  Result<std::shared_ptr<machine::Capture>> capture(Yield& yield) override;
+  Result<std::shared_ptr<machine::Capture>> capture(Yield& yield) override {
+    return capture_beside(yield, {});
+  }
+  Result<std::shared_ptr<machine::Capture>> capture_beside(Yield& yield,
+                                                           UniqueFunction<void()> go_on) override;
   // A capture writes only what is not in tables yet.
   std::uint64_t capture_bytes() const override { return 2 * options_.flush_bytes; }
   std::uint64_t bytes() const override { return engine_->bytes(); }
@@ -70,6 +74,7 @@ class DiskMachine final : public Machine {
   void read_store(BytesView request, Answered done) override;
   std::unique_ptr<FrozenRecords> freeze() const override;
   Status save_batch(Yield& yield, LogIndex applied) override;
+  ErasedVersions take_erased() override { return backend_->take_erased(); }
 
   struct Pages;
 
@@ -85,7 +90,7 @@ class DiskMachine final : public Machine {
   const Slicing slicing_;
   std::uint64_t records_ = 0;  // written in this slice
   std::unique_ptr<storage::Engine> engine_;
-  std::optional<BatchBackend> backend_;  // on engine_
+  std::optional<IndexedBackend> backend_;  // on engine_
   std::optional<mvcc::Store> store_;     // on backend_
   mvcc::PageCounts pages_;               // of reads
   std::uint32_t reads_ahead_ = 0;        // for so many batches

@@ -16,18 +16,21 @@ class EngineBackend : public mvcc::Backend {
   explicit EngineBackend(const storage::Snapshot& snapshot) : reader_(snapshot) {}
 
   std::optional<Bytes> get(BytesView key) const override { return reader_.get(key); }
-  std::unique_ptr<mvcc::Cursor> cursor() const override {
-    return std::make_unique<EngineCursor>(reader_.cursor());
-  }
+  std::unique_ptr<mvcc::Cursor> cursor() const override { return wrap(reader_.cursor()); }
   std::unique_ptr<mvcc::Cursor> cursor_in_group() const override {
-    return std::make_unique<EngineCursor>(reader_.cursor_in_group());
+    return wrap(reader_.cursor_in_group());
   }
   std::unique_ptr<mvcc::Cursor> cursor_before(BytesView end) const override {
-    return std::make_unique<EngineCursor>(reader_.cursor_before(end));
+    return wrap(reader_.cursor_before(end));
   }
   // REQUIRES: made of an engine, as for erase().
   void put(BytesView key, BytesView value) override { engine_->put(key, value); }
   void erase(BytesView key) override { engine_->erase(key); }
+
+ protected:
+  static std::unique_ptr<mvcc::Cursor> wrap(std::unique_ptr<storage::Cursor> cursor) {
+    return std::make_unique<EngineCursor>(std::move(cursor));
+  }
 
  private:
   class EngineCursor final : public mvcc::Cursor {

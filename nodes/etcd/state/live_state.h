@@ -7,6 +7,7 @@
 
 #include "nodes/etcd/mvcc/backend.h"
 #include "nodes/etcd/mvcc/store.h"
+#include "nodes/etcd/state/erased_versions.h"
 #include "nodes/etcd/state/frozen_state.h"
 #include "nodes/fiber/sync.h"
 #include "nodes/service/lease/leases.h"
@@ -48,6 +49,7 @@ class LiveState {
   lease::Leases leases;
   fiber::Event watches_woken;           // see Watches::woken()
   fiber::Channel<FrozenState> to_hash;  // for Comparison
+  ErasedVersions erased;                // for Sweeper
 
  private:
   Clock& clock_;

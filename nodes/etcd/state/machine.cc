@@ -39,6 +39,7 @@ SessionId fingerprint_of(const std::string& user) {
 Status Machine::end_batch(Yield& yield, LogIndex applied) {
   if (Status saved = save_batch(yield, applied); !saved) return saved;
   batch_bytes_ = 0;
+  if (live_ != nullptr) live_->erased.add(take_erased());
   // Watches and leases follow only after the batch is saved, so a read sees what an event reports.
   announce_changes();
   return {};

@@ -79,6 +79,8 @@ class Machine : public machine::Machine {
   virtual std::unique_ptr<FrozenRecords> freeze() const = 0;
   // As end_batch().
   virtual Status save_batch(Yield& /*yield*/, LogIndex /*applied*/) { return {}; }
+  // Since the last call.
+  virtual ErasedVersions take_erased() { return {}; }
 
   // Passes the changes of the commands so far to watches and leases. REQUIRES: reads see them.
   void announce_changes();

@@ -24,7 +24,7 @@ void read_newest(const mvcc::Backend& from, BytesView client_key, NewestVersions
 
 // The records of an engine during one batch. What was read ahead is not searched again, unless the
 // batch has written the key.
-class BatchBackend final : public EngineBackend {
+class BatchBackend : public EngineBackend {
  public:
   using EngineBackend::EngineBackend;
 

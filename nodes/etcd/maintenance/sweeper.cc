@@ -1,0 +1,94 @@
+#include "nodes/etcd/maintenance/sweeper.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "nodes/base/marks.h"
+#include "nodes/etcd/auth/origin.h"
+#include "nodes/etcd/maintenance/maintenance_requests.h"
+
+namespace plumbline::etcd {
+namespace {
+
+constexpr Duration kLookForGarbageEvery = seconds(1);
+constexpr Duration kPhysicalWaitMax = seconds(300);
+// A read passes fewer within a millisecond.
+constexpr std::uint64_t kErasedForRewrite = 1'000;
+// Rewrites take at most about 5 % of the time.
+constexpr std::int64_t kRestPerRewrite = 20;
+
+}  // namespace
+
+Sweeper::Sweeper(World& world, replica::Group& group, LiveState& live, Executor& executor)
+    : world_(world), group_(group), live_(live), executor_(executor) {
+  world.tasks.spawn("sweep", [this](Yield& yield) { run(yield); });
+}
+
+replica::Reply Sweeper::sweep(Yield& yield, const Bytes& origin) {
+  const std::int64_t compacted = machine_of(group_).compacted();
+  replica::Reply reply;
+  for (std::optional<mvcc::Position> from(std::in_place); from;) {
+    reply = executor_.execute(yield, Blob(origin + sweep_command(*from)), Instant::never());
+    if (reply.how != replica::Ended::kDone || denial_in(reply.answer)) return reply;
+    marks::may_stall(yield, "etcd.swept");
+    from = rest_of_sweep(reply.answer);
+  }
+  swept_ = std::max(swept_, compacted);
+  return reply;
+}
+
+void Sweeper::finish(Yield& yield, Instant deadline) {
+  const Instant now = world_.clock.now();
+  const Instant limit = now + (std::min(deadline, now + kPhysicalWaitMax) - now) / 2;
+  const std::uint64_t own = ++asked_;
+  was_asked_.set();
+  while (finished_ < own) {
+    has_finished_.clear();
+    if (!has_finished_.wait_until(yield, world_.tasks, limit)) return;
+  }
+}
+
+void Sweeper::run(Yield& yield) {
+  for (;;) {
+    const bool is_asked =
+        was_asked_.wait_until(yield, world_.tasks, world_.clock.now() + kLookForGarbageEvery);
+    was_asked_.clear();
+    const std::uint64_t asked = asked_;
+    // A defragmentation knows how to use the reserve of a full disk.
+    if (group_.core() != nullptr && !group_.disk_is_full()) {
+      const bool has_garbage = machine_of(group_).compacted() > swept_;
+      if (has_garbage && (is_asked || executor_.leads())) sweep(yield, {});
+      if (is_rewrite_due() || is_asked) rewrite(yield);
+    }
+    finished_ = asked;
+    has_finished_.set();
+  }
+}
+
+// While versions are still being erased, RocksDB's own compactions are at work too.
+bool Sweeper::is_rewrite_due() {
+  const std::uint64_t erased = live_.erased.count;
+  if (std::exchange(erased_before_, erased) != erased || erased == 0) return false;
+  return (erased >= kErasedForRewrite || marks::unusual("etcd.early_rewrite")) &&
+         world_.clock.now() >= rests_until_;
+}
+
+void Sweeper::rewrite(Yield& yield) {
+  const ErasedVersions erased = std::exchange(live_.erased, {});
+  if (erased.count == 0) return;
+  const Instant begun = world_.clock.now();
+  Status done = machine_of(group_).engine()->flush(yield);
+  for (std::optional<Bytes> from = erased.first; done && from && *from <= erased.last;) {
+    Result<std::optional<Bytes>> next = machine_of(group_).engine()->rewrite_tables(yield, *from);
+    if (!next) done = next.error();
+    if (next) from = std::move(*next);
+    group_.renew_snapshot();  // the last one keeps the old tables
+  }
+  if (!done && done.error().code == Errc::kCorrupt) group_.report_damage(done.error());
+  if (!done) live_.erased.add(erased);
+  const Instant now = world_.clock.now();
+  rests_until_ = now + (now - begun) * kRestPerRewrite;
+}
+
+}  // namespace plumbline::etcd

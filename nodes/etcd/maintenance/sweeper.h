@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstdint>
+
+#include "nodes/etcd/executor.h"
+#include "nodes/etcd/state/live_state.h"
+#include "nodes/fiber/sync.h"
+#include "nodes/replica/group.h"
+#include "nodes/world/world.h"
+
+namespace plumbline::etcd {
+
+// Makes what a compaction has removed cost nothing, also if no write follows.
+//
+//  1. The leader erases the unreadable records through the log.
+//  2. Each member rewrites its tables where many were erased, because reads pass them one by one.
+class Sweeper {
+ public:
+  // REQUIRES: all live as long as the node, as this does.
+  Sweeper(World& world, replica::Group& group, LiveState& live, Executor& executor);
+
+  // Erases all unreadable records. Returns the last reply, which may be a failure or a denial.
+  replica::Reply sweep(Yield& yield, const Bytes& origin);
+  // For a physical compaction: takes both steps at once. The compaction has succeeded in any case,
+  // so this returns well before the deadline, while the steps go on.
+  void finish(Yield& yield, Instant deadline);
+
+ private:
+  void run(Yield& yield);
+  bool is_rewrite_due();
+  void rewrite(Yield& yield);
+
+  World& world_;
+  replica::Group& group_;
+  LiveState& live_;
+  Executor& executor_;
+  std::int64_t swept_ = 0;  // a compacted revision
+  std::uint64_t erased_before_ = 0;
+  Instant rests_until_;
+  std::uint64_t asked_ = 0;  // calls of finish()
+  std::uint64_t finished_ = 0;
+  fiber::Event was_asked_;
+  fiber::Event has_finished_;
+};
+
+}  // namespace plumbline::etcd

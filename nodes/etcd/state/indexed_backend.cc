@@ -1,0 +1,110 @@
+#include "nodes/etcd/state/indexed_backend.h"
+
+#include "nodes/base/little_endian.h"
+#include "nodes/base/marks.h"
+
+namespace plumbline::etcd {
+namespace {
+
+constexpr std::uint64_t kShareOfSegments = 16;
+constexpr std::uint64_t kKnownSegmentBytes = 128;  // without its keys
+
+}  // namespace
+
+IndexedBackend::IndexedBackend(storage::Engine& engine, std::uint64_t bytes_max)
+    : BatchBackend(engine),
+      records_(engine),
+      heads_(bytes_max - bytes_max / kShareOfSegments),
+      segment_bytes_max_(bytes_max / kShareOfSegments) {}
+
+void IndexedBackend::keep_attempt() {
+  if (marks::unusual("etcd.head_forgotten")) heads_of_attempt_.clear();
+  for (const auto& [key, head] : heads_of_attempt_) heads_.put(key, head);
+  heads_of_attempt_.clear();
+  segments_of_attempt_.clear();
+}
+
+void IndexedBackend::drop_attempt() {
+  for (const Bytes& first : segments_of_attempt_) segments_.erase(first);
+  segments_of_attempt_.clear();
+  heads_of_attempt_.clear();
+}
+
+void IndexedBackend::note_commit(Revision revision) {
+  committed_ = revision;
+  records_.lend_cache(heads_.bytes() + segment_bytes_);
+}
+
+bool IndexedBackend::knows_head_of(BytesView key) const { return heads_.find(key).has_value(); }
+
+std::optional<mvcc::Head> IndexedBackend::head_of(BytesView key) const {
+  const std::optional<mvcc::Head> known = heads_.find(key);
+  return known ? known : BatchBackend::head_of(key);
+}
+
+std::unique_ptr<mvcc::Cursor> IndexedBackend::cursor_for_changes(Revision first) const {
+  return first > committed_ ? wrap(records_.cursor_in_writes()) : cursor();
+}
+
+IndexedBackend::Segments::iterator IndexedBackend::known_segment_before(BytesView key) const {
+  auto segment = segments_.lower_bound(key);
+  if (segment == segments_.begin()) return segments_.end();
+  const std::optional<Bytes>& end = (--segment)->second.end;
+  return !end || key <= *end ? segment : segments_.end();
+}
+
+mvcc::Segment IndexedBackend::segment_before(BytesView key) const {
+  if (const auto known = known_segment_before(key); known != segments_.end())
+    return {known->first, known->second.keys};
+  mvcc::Segment segment = BatchBackend::segment_before(key);
+  KnownSegment known{.keys = segment.keys};
+  const std::unique_ptr<mvcc::Cursor> next = cursor_before(mvcc::kAfterCounts);
+  next->seek(mvcc::count_key(key));
+  if (next->valid() && next->key().starts_with(mvcc::kCounts))
+    known.end = next->key().substr(mvcc::kCounts.size());
+  if (segment_bytes_ > segment_bytes_max_) {
+    segments_.clear();
+    segments_of_attempt_.clear();
+    segment_bytes_ = 0;
+  }
+  segment_bytes_ += kKnownSegmentBytes + segment.first.size() + (known.end ? known.end->size() : 0);
+  segments_[segment.first] = std::move(known);
+  segments_of_attempt_.push_back(segment.first);
+  return segment;
+}
+
+void IndexedBackend::put(BytesView key, BytesView value) {
+  if (key.starts_with(mvcc::kVersionRecords)) note_version(key, value);
+  if (key.starts_with(mvcc::kCounts))
+    note_count(key.substr(mvcc::kCounts.size()), number_at<std::uint64_t>(value, 0));
+  BatchBackend::put(key, value);
+}
+
+// An erased version is never the head of its key.
+void IndexedBackend::erase(BytesView key) {
+  if (key.starts_with(mvcc::kCounts)) segments_.erase(Bytes(key.substr(mvcc::kCounts.size())));
+  if (key.starts_with(mvcc::kVersionRecords)) erased_.add(key);
+  BatchBackend::erase(key);
+}
+
+// The old head goes at once, and the new one counts when the attempt does.
+void IndexedBackend::note_version(BytesView key, BytesView record) {
+  Bytes client_key = mvcc::key_of_group(mvcc::group_of(key));
+  heads_.forget(client_key);
+  const std::optional<mvcc::Version> version = mvcc::decode_version(record);
+  // The same attempt may have put the key that it now deletes.
+  if (!version) return heads_of_attempt_.clear();
+  heads_of_attempt_.emplace_back(std::move(client_key),
+                                 mvcc::Head{mvcc::position_of(key), *version});
+}
+
+void IndexedBackend::note_count(BytesView first, std::uint64_t keys) {
+  if (const auto known = segments_.find(first); known != segments_.end()) {
+    known->second.keys = keys;
+    segments_of_attempt_.emplace_back(first);
+  } else if (const auto divided = known_segment_before(first); divided != segments_.end()) {
+    divided->second.end = first;
+  }
+}
+
+}  // namespace plumbline::etcd

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "nodes/etcd/state/erased_versions.h"
+#include "nodes/etcd/state/head_index.h"
+#include "nodes/etcd/state/read_ahead.h"
+
+namespace plumbline::etcd {
+
+// The records that commands change. It remembers heads and segments, so that a put needs no search.
+//
+// The engine may take an attempt back, and the reads of such an attempt may be wrong. So the owner
+// ends each attempt with keep_attempt() or drop_attempt().
+class IndexedBackend final : public BatchBackend {
+ public:
+  IndexedBackend(storage::Engine& engine, std::uint64_t bytes_max);
+
+  void keep_attempt();
+  void drop_attempt();
+  // The engine has committed all up to this revision, and nothing else.
+  void note_commit(Revision revision);
+  ErasedVersions take_erased() { return std::exchange(erased_, {}); }
+  bool knows_head_of(BytesView key) const;
+
+  std::optional<mvcc::Head> head_of(BytesView key) const override;
+  mvcc::Segment segment_before(BytesView key) const override;
+  std::unique_ptr<mvcc::Cursor> cursor_for_changes(Revision first) const override;
+  void put(BytesView key, BytesView value) override;
+  void erase(BytesView key) override;
+
+ private:
+  struct KnownSegment {
+    std::uint64_t keys = 0;
+    std::optional<Bytes> end;  // no other segment begins before it; nothing: none at all
+  };
+  using Segments = std::map<Bytes, KnownSegment, std::less<>>;  // by their first keys
+
+  void note_version(BytesView key, BytesView record);
+  void note_count(BytesView first, std::uint64_t keys);
+  Segments::iterator known_segment_before(BytesView key) const;
+
+  storage::Engine& records_;
+  Revision committed_;
+  ErasedVersions erased_;
+  HeadIndex heads_;
+  std::vector<std::pair<Bytes, mvcc::Head>> heads_of_attempt_;
+  const std::uint64_t segment_bytes_max_;
+  mutable std::uint64_t segment_bytes_ = 0;  // also of those that were removed
+  mutable Segments segments_;
+  mutable std::vector<Bytes> segments_of_attempt_;
+};
+
+}  // namespace plumbline::etcd

@@ -9,8 +9,10 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 #include <optional>
+#include <utility>
 
 #include "nodes/fiber/fiber.h"
 #include "real/asio/posix_error.h"
@@ -48,6 +50,7 @@ int flags_of(OpenMode mode) {
 // The page cache takes a few bytes at once. A commit makes several such writes, and a change of
 // threads for each would take longer than they do.
 constexpr std::size_t kWrittenHereMax = 256u << 10;
+constexpr std::size_t kPreparedBytes = 128u << 10;
 
 class AsioFile : public File {
  public:
@@ -63,15 +66,20 @@ class AsioFile : public File {
     return calls_->run(yield, [&] { return read_at(*file_, offset, into); });
   }
   Status write(Yield& yield, std::uint64_t offset, BytesView bytes) override {
+    if (is_log(yield)) unsynced_bytes_ += bytes.size();
     if (bytes.size() <= kWrittenHereMax) {
-      return calls_->alive() ? write_at(*file_, offset, bytes) : Status(Errc::kCrashed);
+      if (!calls_->alive()) return Errc::kCrashed;
+      if (is_log(yield) && bytes.size() < kPreparedBytes / 4) prepare_after(offset + bytes.size());
+      return write_at(*file_, offset, bytes);
     }
     return calls_->run(yield, [&] { return write_at(*file_, offset, bytes); });
   }
   Status sync(Yield& yield) override {
+    if (is_log(yield)) return calls_->sync_log(yield, file_, std::exchange(unsynced_bytes_, 0));
     return calls_->sync(yield, [file = file_] { return sync_data(*file); });
   }
   Status allocate(Yield& yield, std::uint64_t size) override {
+    is_allocated_ = true;
     return calls_->run(yield, [&] { return reserve(*file_, size); });
   }
   Status truncate(Yield& yield, std::uint64_t size) override {
@@ -83,8 +91,19 @@ class AsioFile : public File {
   }
 
  private:
+  // Logs allocate their space, and are then written by a task with many syncs.
+  bool is_log(const Yield& yield) const { return yield.can_suspend() && is_allocated_; }
+
+  void prepare_after(std::uint64_t end) {
+    if (end + kPreparedBytes / 4 <= prepared_end_) return;
+    prepared_end_ = write_zeros_ahead(*file_, std::max(end, prepared_end_), kPreparedBytes);
+  }
+
   std::shared_ptr<Descriptor> file_;
   std::shared_ptr<DiskCalls> calls_;
+  bool is_allocated_ = false;
+  std::uint64_t unsynced_bytes_ = 0;
+  std::uint64_t prepared_end_ = 0;
 };
 
 Result<std::vector<std::string>> names_in(DIR* directory, std::string_view path) {
@@ -123,6 +142,22 @@ Status DiskCalls::sync(Yield& yield, UniqueFunction<Status()> sync) {
   yield.suspend();
   PLUMB_ASSERT(outcome->has_value());
   return **outcome;
+}
+
+Status DiskCalls::sync_log(Yield& yield, const std::shared_ptr<Descriptor>& file,
+                           std::uint64_t unsynced_bytes) {
+  const bool is_on_loop = place_.is_on_loop(unsynced_bytes, life_->stream_reads());
+  // A leader's messages leave first, so that its followers sync at the same time.
+  if (is_on_loop) give_way(yield);
+  const auto time = std::make_shared<std::chrono::nanoseconds>();
+  Status done = sync(is_on_loop ? Yield::never() : yield, [file, time] {
+    const auto begun = std::chrono::steady_clock::now();
+    Status synced = sync_data(*file);
+    *time = std::chrono::steady_clock::now() - begun;
+    return synced;
+  });
+  place_.note_sync(nanoseconds(time->count()));
+  return done;
 }
 
 AsioDisk::AsioDisk(std::shared_ptr<Descriptor> root, std::shared_ptr<Life> life)

@@ -6,6 +6,7 @@
 #include "nodes/world/disk.h"
 #include "real/asio/life.h"
 #include "real/asio/posix_file.h"
+#include "real/asio/sync_place.h"
 #include "real/asio/workers.h"
 
 namespace plumbline::real {
@@ -20,6 +21,9 @@ class DiskCalls {
   // Runs a sync on a worker while the fiber waits, or here when the fiber must not wait. The sync
   // must own or share all that it touches, for the fiber may be unwound while it runs.
   Status sync(Yield& yield, UniqueFunction<Status()> sync);
+  // The same for a log, whose short syncs may run on the loop (sync_place.h).
+  Status sync_log(Yield& yield, const std::shared_ptr<Descriptor>& file,
+                  std::uint64_t unsynced_bytes);
   // The same for calls that take no longer than the device does for a few blocks. The fiber is not
   // unwound before the call has ended: so nothing changes on the disk after the node has stopped.
   template <class Call>
@@ -33,12 +37,13 @@ class DiskCalls {
  private:
   std::shared_ptr<Life> life_;
   AsioWorkers calls_;
+  SyncPlace place_;
   // Two, so that the sync of a directory or of a second log need not queue behind one slow sync.
   WorkerPool workers_{2};
 };
 
 // The files under one directory of the machine. Small writes, and reads of what the page cache has,
-// are done on the loop. All other calls may wait for the device, and leave it. Before each read
+// are done on the loop, and so are some short syncs. All other calls leave it. Before each read
 // others have a turn, for a node that reads a long file back must be heard meanwhile. Paths cannot
 // leave the directory: names are checked, and the last one is never followed when it is a symbolic
 // link. With Yield::never(), the disk and its files may be used from any thread.

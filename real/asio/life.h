@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <boost/asio/io_context.hpp>
+#include <cstdint>
 #include <memory>
 
 #include "nodes/fiber/fiber.h"
@@ -19,6 +20,8 @@ class Life : public std::enable_shared_from_this<Life> {
   boost::asio::io_context& loop() { return loop_; }
   fiber::Scheduler& scheduler() { return scheduler_; }
   bool alive() const { return alive_; }
+  void count_stream_read() { ++stream_reads_; }
+  std::uint64_t stream_reads() const { return stream_reads_; }
   // Runs what is due on the loop, other fibers included, before this fiber goes on.
   void give_way(Yield& yield);
   // The node fell silent: no port has an effect any more, and no fiber runs on from its next wait.
@@ -31,6 +34,7 @@ class Life : public std::enable_shared_from_this<Life> {
 
   boost::asio::io_context& loop_;
   std::atomic<bool> alive_ = true;
+  std::uint64_t stream_reads_ = 0;
   fiber::Scheduler scheduler_;
 };
 

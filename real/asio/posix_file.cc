@@ -5,6 +5,8 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
 #include <filesystem>
 #include <vector>
@@ -70,6 +72,18 @@ Status write_at(const Descriptor& file, std::uint64_t offset, BytesView bytes) {
     bytes.remove_prefix(static_cast<std::size_t>(put));
   }
   return {};
+}
+
+std::uint64_t write_zeros_ahead(const Descriptor& file, std::uint64_t from, std::uint64_t bytes) {
+  // A longer write makes larger units in the page cache, which each later sync would have to pass.
+  static constexpr std::array<char, 16 << 10> kZeros{};
+  std::uint64_t at = (from + kZeros.size() - 1) / kZeros.size() * kZeros.size();
+  if (::lseek(file.number(), static_cast<off_t>(at), SEEK_DATA) >= 0 || errno != ENXIO) return at;
+  const Result<std::uint64_t> size = size_of(file);
+  const std::uint64_t end = std::min(at + bytes, size ? *size : 0);
+  while (at + kZeros.size() <= end && write_at(file, at, {kZeros.data(), kZeros.size()}))
+    at += kZeros.size();
+  return at;
 }
 
 // An interrupted sync has reported no error of the device yet, so asking again is not a retry of a

@@ -35,6 +35,10 @@ Result<std::size_t> read_at(const Descriptor& file, std::uint64_t offset, std::s
 std::optional<std::size_t> read_cached(const Descriptor& file, std::uint64_t offset,
                                        std::span<char> into);
 Status write_at(const Descriptor& file, std::uint64_t offset, BytesView bytes);
+// The first write to an allocated block makes the next sync store that the block is in use, which
+// doubles its time. This does that for many blocks at once, if all from there on are unused. The
+// content and the size stay the same. Returns the end of what needs no further call.
+std::uint64_t write_zeros_ahead(const Descriptor& file, std::uint64_t from, std::uint64_t bytes);
 Status sync_data(const Descriptor& file);
 // For a directory, whose names are its data.
 Status sync_names(const Descriptor& directory);

@@ -58,6 +58,7 @@ Result<std::size_t> AsioStream::read(Yield& yield, std::span<char> into) {
     error_code failed;
     const std::size_t got = socket_.read_some(asio::buffer(into.data(), into.size()), failed);
     drained_ = got < into.size();
+    life_->count_stream_read();
     if (!failed) return got;
     if (failed == asio::error::eof) return std::size_t{0};
     if (!would_block(failed)) return broken("read", failed);

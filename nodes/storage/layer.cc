@@ -37,17 +37,27 @@ BytesView Layer::Arena::copy(BytesView bytes) {
 }
 
 Layer::Layer()
-    : keys_(*new (key_memory_.allocate(sizeof(Keys), alignof(Keys))) Keys(&key_memory_)) {}
+    : keys_(*new (key_memory_.allocate(sizeof(Keys), alignof(Keys))) Keys(&key_memory_)) {
+  last_written_.fill(keys_.end());
+}
 
 std::uint64_t Layer::bytes_of(BytesView key, std::optional<BytesView> value) {
   return kBytesPerWrite + key.size() + value.value_or(BytesView()).size();
+}
+
+Layer::Keys::iterator Layer::lower_bound_from(Keys::iterator hint, BytesView key) {
+  if (hint == keys_.end() || key < hint->first) return keys_.lower_bound(key);
+  if (key != hint->first) ++hint;
+  return hint == keys_.end() || key <= hint->first ? hint : keys_.lower_bound(key);
 }
 
 void Layer::write(BytesView key, std::optional<BytesView> value) {
   bytes_ += bytes_of(key, value);
   void* const memory = value_memory_.allocate(sizeof(Write), alignof(Write));
   if (value) value = value_memory_.copy(*value);
-  auto at = keys_.lower_bound(key);
+  const std::size_t kind = key.empty() ? 0 : static_cast<std::uint8_t>(key.front());
+  Keys::iterator& at = last_written_[kind % last_written_.size()];
+  at = lower_bound_from(at, key);
   const std::lock_guard lock(mutex_);
   if (at == keys_.end() || at->first != key)
     at = keys_.emplace_hint(at, key_memory_.copy(key), nullptr);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -71,6 +72,7 @@ class Layer {
   };
   using Keys = std::pmr::map<BytesView, const Write*>;
 
+  Keys::iterator lower_bound_from(Keys::iterator hint, BytesView key);
   std::unique_lock<std::mutex> lock_for_reading() const;
 
   // A search touches only the first, which is small enough for the processor's caches.
@@ -78,6 +80,8 @@ class Layer {
   Arena value_memory_;
   mutable std::mutex mutex_;
   Keys& keys_;  // in key_memory_, and freed with it
+  // By the first byte. Keys of one kind are often written in their order, or again and again.
+  std::array<Keys::iterator, 32> last_written_;
   std::vector<const Write**> uncommitted_;
   Number written_ = 0;
   Number committed_ = 0;

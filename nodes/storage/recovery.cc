@@ -39,10 +39,6 @@ rocksdb::Status Recovery::without_waiting(UniqueFunction<rocksdb::Status()> call
   return unless_resuming(std::move(call));
 }
 
-rocksdb::Status Recovery::unless_stopped() const {
-  return is_stopped_ ? still_stopped() : rocksdb::Status::OK();
-}
-
 int Recovery::new_tables() const {
   std::string tables;
   const std::string property = rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0";

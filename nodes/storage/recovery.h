@@ -20,6 +20,7 @@ namespace plumbline::storage {
 // - Resume() runs alone, without other jobs and without other calls that request a flush.
 //
 // The second bug: once RocksDB has stopped, Flush() never waits again, although it reports success.
+// And each later ingestion would get the file number 0.
 class Recovery final : public rocksdb::EventListener {
  public:
   // With this many tables that no compaction has read yet, RocksDB lets writes and flushes wait.
@@ -34,7 +35,7 @@ class Recovery final : public rocksdb::EventListener {
   rocksdb::Status with_space(UniqueFunction<rocksdb::Status()> call);
   // The same without resuming or waiting. Errors: Busy or NoSpace, without `call`.
   rocksdb::Status without_waiting(UniqueFunction<rocksdb::Status()> call);
-  rocksdb::Status unless_stopped() const;
+  bool may_ingest() const { return !has_ever_stopped_; }
   // The tables that no compaction has read yet.
   int new_tables() const;
   // Makes all writes durable. REQUIRES: called within with_space().

@@ -37,7 +37,8 @@ rocksdb::Status copy_to(Sink& sink, const Layers::Piece& piece) {
 }  // namespace
 
 void TableWriter::begin() {
-  if (has_failed_ || database_->layers.frozen_bytes() == 0 || has_job_.exchange(true)) return;
+  if (has_failed_ || !database_->recovery->may_ingest()) return;
+  if (database_->layers.frozen_bytes() == 0 || has_job_.exchange(true)) return;
   database_->world.workers.post(nullptr, [self = shared_from_this()] {
     while (self->store_in_background()) {
     }
@@ -52,7 +53,7 @@ bool TableWriter::store_in_background() {
   const std::unique_lock lock(storing_, std::try_to_lock);
   if (!lock || database_ == nullptr) return false;
   const std::optional<Layers::Piece> piece = database_->layers.oldest_frozen();
-  if (!piece) return false;
+  if (!piece || !database_->recovery->may_ingest()) return false;
   return database_->recovery->without_waiting([&] { return store(*piece, false); }).ok();
 }
 
@@ -97,7 +98,8 @@ void TableWriter::close() {
 rocksdb::Status TableWriter::store(const Layers::Piece& piece, bool may_wait) {
   const bool is_small = piece.bytes < database_->options.flush_bytes / kSmallPiecesPerLayer;
   rocksdb::Status done = broken_;
-  if (done.ok()) done = is_small && may_wait ? write_and_flush(piece) : ingest(piece);
+  const bool uses_buffer = may_wait && (is_small || !database_->recovery->may_ingest());
+  if (done.ok()) done = uses_buffer ? write_and_flush(piece) : ingest(piece);
   has_failed_ = !done.ok();
   if (done.IsNoSpace()) return done;
   has_stored_ = true;
@@ -107,8 +109,6 @@ rocksdb::Status TableWriter::store(const Layers::Piece& piece, bool may_wait) {
 }
 
 rocksdb::Status TableWriter::ingest(const Layers::Piece& piece) {
-  // The write buffer still has a piece whose flush has failed.
-  if (rocksdb::Status ready = database_->recovery->unless_stopped(); !ready.ok()) return ready;
   rocksdb::DB& rocks = *database_->rocks;
   const std::string path = database_->path + kNextTable;
   rocksdb::SstFileWriter writer({}, options_);

@@ -111,6 +111,14 @@ EtcdOperation random_puts(std::uint64_t keys) {
                         [](const EtcdCall& call, std::uint64_t key) { call(kPut, put_of(key)); });
 }
 
+EtcdOperation untaken_puts(std::uint64_t keys) {
+  return on_random_keys(keys, [](const EtcdCall& call, std::uint64_t key) {
+    pb::TxnRequest txn;
+    set_key_and_value(*txn.add_failure()->mutable_request_put(), key);
+    call(kTxn, txn.SerializeAsString());
+  });
+}
+
 EtcdOperation random_gets(std::uint64_t keys) {
   return on_random_keys(keys,
                         [](const EtcdCall& call, std::uint64_t key) { call(kRange, get_of(key)); });

@@ -16,6 +16,8 @@ inline constexpr std::uint32_t kWritingClients = 16;
 // Operations on random keys among the first `keys`.
 EtcdOperation random_puts(std::uint64_t keys);
 EtcdOperation random_gets(std::uint64_t keys);
+// Transactions with a put in the branch that is not taken. They pass the log, and store nothing.
+EtcdOperation untaken_puts(std::uint64_t keys);
 // Reads a key, and writes it if it is unchanged; otherwise repeats that with the new revision.
 EtcdOperation random_swaps(std::uint64_t keys);
 

@@ -59,6 +59,7 @@ class Comparison {
     print("txn", kWritingClients, etcd, plumbd_.fill(keys_));
     for (const std::uint32_t clients : {1u, 16u, 100u, scale_.clients})
       compare("put", clients, random_puts(keys_));
+    compare("nil", 100, untaken_puts(keys_));
   }
 
   void compare_kubernetes() {
@@ -205,6 +206,28 @@ void compare_kubernetes(const Scale& scale) {
     Comparison(nodes, scale.objects, false, scale).compare_kubernetes();
 }
 
+// The mean, because a median would leave out the rounds with a compaction of the tables.
+void measure_growth(const Scale& scale) {
+  StoreClients clients;
+  const Scratch small_folder;
+  const Scratch large_folder;
+  MeasuredStore small(clients, Product::kPlumbd, small_folder.path(), 1, false);
+  MeasuredStore large(clients, Product::kPlumbd, large_folder.path(), 1, false);
+  const std::uint64_t few = scale.keys / 10;
+  const std::uint64_t many = 2 * scale.keys;
+  large.fill(many);
+  small.fill(few);
+  double few_us = 0;
+  double many_us = 0;
+  for (int i = 0; i < scale.rounds; ++i) {
+    few_us += small.measure(100, random_puts(few), scale.seconds).processor_us / scale.rounds;
+    many_us += large.measure(100, random_puts(many), scale.seconds).processor_us / scale.rounds;
+  }
+  std::printf("\nplumbd, 100 clients, mean processor us for a put: %.1f with %" PRIu64
+              " keys, %.1f with %" PRIu64 "; ratio %.2f\n",
+              few_us, few, many_us, many, many_us / few_us);
+}
+
 int run(int argc, char** argv) {
   const bool quick = argc == 2 && std::strcmp(argv[1], "--quick") == 0;
   const bool only_writes = argc == 2 && std::strcmp(argv[1], "--writes") == 0;
@@ -221,10 +244,12 @@ int run(int argc, char** argv) {
       "shows the medians of %d rounds of %g s, except for txn.\n"
       "  k8s       compares and puts objects of 2 KiB, with 30 watchers, lists and compactions\n"
       "  txn       stores all keys once, 100 in each transaction\n"
+      "  nil       a put that passes the log and stores nothing\n"
       "  cas       reads one of 1,000 keys, and repeats a compare-and-swap until it succeeds\n"
       "  watchers  %u of them watch one key, which 16 clients write\n",
       PLUMBLINE_VERSION, std::thread::hardware_concurrency(), scale.rounds, scale.seconds,
       scale.clients);
+  measure_growth(scale);
   compare_kubernetes(scale);
   if (only_writes) {
     Comparison(3, scale.keys / 10, false, scale).compare_puts();

@@ -12,6 +12,7 @@
 #include "real/asio/data_directory.h"
 #include "real/asio/file_system.h"
 #include "real/asio/posix_file.h"
+#include "real/asio/sync_place.h"
 #include "tests/real/support.h"
 
 namespace plumbline::real {
@@ -36,6 +37,41 @@ class RealDisk : public RealTest {
   Disk& disk_ = world_->world().disk;
   Yield& now_ = Yield::never();
 };
+
+TEST_F(RealDisk, ZerosAheadOfALogChangeNeitherItsBytesNorItsSize) {
+  Bytes expected(700'001, '\0');
+  in_fiber(*world_, [&](Yield& yield) {
+    const auto log = std::move(*disk_.open(yield, "log", OpenMode::kCreate));
+    const auto other = std::move(*disk_.open(yield, "log", OpenMode::kWrite));
+    const auto write = [&](File& file, std::size_t at, const Bytes& bytes) {
+      EXPECT_TRUE(file.write(yield, at, bytes).ok());
+      expected.replace(at, bytes.size(), bytes);
+    };
+    EXPECT_TRUE(log->allocate(yield, expected.size()).ok());
+    write(*other, 70'500, "through another descriptor");
+    for (std::size_t at = 0; at < expected.size(); at += 5'000) {
+      write(*log, at, Bytes(at == 300'000 ? 200'000 : 1, 'x'));
+      EXPECT_TRUE(log->sync(yield).ok());
+    }
+  });
+  EXPECT_TRUE(get("log") == expected);
+}
+
+TEST(SyncPlace, IsTheLoopOnlyForOneClientOnAFastDevice) {
+  SyncPlace place;
+  const auto syncs_until_on_loop = [&] {
+    int syncs = 0;
+    for (; !place.is_on_loop(512, 0); ++syncs) place.note_sync(microseconds(200));
+    return syncs;
+  };
+  EXPECT_EQ(syncs_until_on_loop(), 64);
+  place.note_sync(milliseconds(100));
+  place.note_sync(milliseconds(2));
+  EXPECT_EQ(syncs_until_on_loop(), 799);
+  EXPECT_FALSE(place.is_on_loop(1 << 20, 1));
+  EXPECT_FALSE(place.is_on_loop(512, 17));
+  EXPECT_TRUE(place.is_on_loop(512, 18));
+}
 
 void round_trip(Disk& disk, Yield& yield, std::string_view path) {
   auto file = disk.open(yield, path, OpenMode::kCreate);

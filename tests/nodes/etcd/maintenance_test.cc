@@ -274,8 +274,7 @@ TEST(Compactor, KeepsANumberOfRevisions) {
   EXPECT_EQ(store.machine(store.server).compacted(), 7);
 }
 
-TEST(Defragment, SweepsInSeveralStepsAndChangesNoHash) {
-  MaintainedStore store({}, {}, 1);
+void put_600_keys(MaintainedStore& store) {
   for (int round = 0; round < 6; ++round) {
     pb::TxnRequest txn;
     for (int i = 100 * round; i < 100 * (round + 1); ++i) {
@@ -285,6 +284,11 @@ TEST(Defragment, SweepsInSeveralStepsAndChangesNoHash) {
     }
     store.ask<pb::TxnResponse>("KV/Txn", txn);
   }
+}
+
+TEST(Defragment, SweepsInSeveralStepsAndChangesNoHash) {
+  MaintainedStore store({}, {}, 1);
+  put_600_keys(store);
   ASSERT_TRUE(store.put("stays", "v").ok() && store.erase_all().ok());
   pb::CompactionRequest compact;
   compact.set_revision(9);
@@ -295,6 +299,22 @@ TEST(Defragment, SweepsInSeveralStepsAndChangesNoHash) {
             before.hash());
   EXPECT_LT(store.machine(store.server).bytes(), 30U << 10);
   EXPECT_EQ(store.ask<pb::RangeResponse>("KV/Range", every_key()).count(), 1);
+}
+
+TEST(Compaction, FreesDeletedKeysWithoutLaterWrites) {
+  for (const bool is_physical : {false, true}) {
+    MaintainedStore store;
+    put_600_keys(store);
+    ASSERT_TRUE(store.erase_all().ok());
+    pb::CompactionRequest compact;
+    compact.set_revision(8);
+    compact.set_physical(is_physical);
+    store.ask<pb::CompactionResponse>("KV/Compact", compact);
+    EXPECT_EQ(store.machine(store.server).bytes() < 30U << 10, is_physical);
+    store.cluster.simulation.run_for(seconds(5));
+    for (const NodeId node : {NodeId(1), NodeId(2), NodeId(3)})
+      EXPECT_LT(store.machine(node).bytes(), 30U << 10) << node.value;
+  }
 }
 
 TEST(Restore, StartsThreeMembersAtOneLaterRevision) {

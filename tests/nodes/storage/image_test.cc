@@ -65,6 +65,24 @@ std::pair<Content, std::size_t> found_in_kv(OneEngine& one) {
   return found;
 }
 
+TEST(Image, LacksTheCommitsAfterItWasFixed) {
+  OneEngine one;
+  EXPECT_TRUE(one.run([](Yield& yield, World& world) {
+    const auto engine = std::move(*Engine::open(yield, world, "kv", kSmall));
+    commit_all(*engine, 1, 3);
+    const auto image = engine->checkpoint(yield, [&] { commit_all(*engine, 4, 15); });
+    if (!expect_ok(image)) return;
+    const auto loaded = Engine::load(yield, world, "other", **image, kSmall);
+    if (expect_ok(loaded)) expect_eq(workload::read_all(**loaded), workload::content_after(3));
+    expect_ok(engine->flush(yield));
+  }));
+  one.simulation.power_loss(kNode);
+  EXPECT_TRUE(one.run([](Yield& yield, World& world) {
+    const auto engine = Engine::open(yield, world, "kv", kSmall);
+    if (expect_ok(engine)) expect_eq(workload::read_all(**engine), workload::content_after(15));
+  }));
+}
+
 TEST(Image, ReplacesTheStateInItsFolderWhenItTakesOver) {
   OneEngine one;
   const auto load = [&](bool take_over) {

@@ -260,6 +260,7 @@ TEST(FullDisk, NoCallWaitsForACompactionThatLacksSpace) {
       const Status committed = (*engine)->commit(yield);
       return committed ? (*engine)->flush(yield) : committed;
     };
+    expect_ok(store(""));  // otherwise the next table would go straight to the last level
     // One table, which cannot be compressed. The disk has no space for a second copy.
     Bytes large;
     while (large.size() < 300'000) large += std::to_string(combine(1, large.size()));

@@ -4,10 +4,11 @@ Both are folders with plumbd and plumbctl; OLD_BIN has those of release 0.2.0.
 """
 
 import contextlib
+import os
 import unittest
 
 from five_stores import Nodes
-from support import NODES, RAFT_STORES, STORES, given, main, until
+from support import NODES, RAFT_STORES, STORES, given, insist, main, until
 
 WRITES_PER_STAGE = 30
 
@@ -63,6 +64,31 @@ class Upgrade(unittest.TestCase):
                 nodes.launch(3)
                 if kind in RAFT_STORES:
                     self.assertEqual(until(nodes.replicas), {1: 1, 2: 2, 3: 3})
+
+    def test_each_release_loads_the_snapshot_of_the_other(self):
+        for sender, receiver in ((given.new, given.old), (given.old, given.new)):
+            with self.subTest(sender=sender), Nodes("mvcc", receiver) as nodes:
+                nodes.launch(3)
+                nodes.programs = sender
+                nodes.launch(1, 2)
+                nodes.await_all()
+                nodes.fill("before")
+                nodes[3].stop()
+                nodes.use_servers(1, 2)
+                # Enough for ingested tables, and for logs that node 3 cannot continue.
+                values = {f"long{number}": os.urandom(100_000) for number in range(100)}
+                for key, value in values.items():
+                    insist(nodes.ctl, "put", key, "-", input=value)
+                for node in (1, 2):  # a new leader keeps no entries for node 3
+                    nodes[node].stop()
+                    nodes.launch(node)
+                nodes.fill("after", 50)
+                nodes.programs = receiver
+                nodes.launch(3)
+                until(lambda: nodes[3].ctl("get", "--stale", nodes.stored[-1]).returncode == 0)
+                self.assertTrue(list(nodes[3].data.glob("**/mvcc/[2-9]")), "no state was loaded")
+                for key, value in values.items():
+                    self.assertEqual(nodes[3].insist("get", "--stale", key), value)
 
     def test_last_node_heals_on_an_empty_directory(self):
         for kind, joined in [*((kind, False) for kind in RAFT_STORES), ("map", True)]:

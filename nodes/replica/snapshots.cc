@@ -315,7 +315,24 @@ void Snapshots::shorten_log() {
   // After deletes, the file of a new snapshot is smaller than the last one.
   const bool may_gain =
       log_.segments() > 1 || (log_.has_space_for_deletes() && !group_.machine()->durable());
+  // While the machine lags, new entries would use up the reserve before a snapshot could free
+  // anything. Then not even the record of that snapshot would fit, and the disk would stay full.
+  const LogIndex last = std::min(group_.last_to_apply(), core().durable_index());
+  if (log_.segments() > 1 && group_.applied() < last) shortens_at_ = last;
   if (group_.applied() <= core().snapshot().index || !may_gain) return;
+  for_space_ = true;
+  wake();
+}
+
+bool Snapshots::is_shortening() const {
+  return for_space_ ||
+         (shortens_at_ && group_.applied() < std::min(shortens_at_, group_.last_to_apply()));
+}
+
+void Snapshots::note_applied(std::uint64_t bytes) {
+  applied_bytes_ += bytes;
+  if (!shortens_at_ || group_.applied() < shortens_at_) return;
+  shortens_at_ = {};
   for_space_ = true;
   wake();
 }

@@ -40,7 +40,9 @@ class Snapshots {
   void wake() { wanted_.set(); }
   // Takes one even if nothing was applied since the last.
   void renew();
-  void note_applied(std::uint64_t bytes) { applied_bytes_ += bytes; }
+  void note_applied(std::uint64_t bytes);
+  // The machine needs the space that the log could free, so the log must not wait for it.
+  void note_machine_lacks_space() { shortens_at_ = {}; }
   std::uint64_t take_applied_bytes() { return std::exchange(applied_bytes_, 0); }
   // A leader's snapshot has replaced the state, so one that is being taken is given up.
   void note_replaced();
@@ -49,7 +51,7 @@ class Snapshots {
   bool is_discarded() const { return is_discarded_; }
   // group.h describes these.
   void shorten_log();
-  bool is_shortening() const { return for_space_; }
+  bool is_shortening() const;
   void leave_oldest_segment();
   bool save_machine();
 
@@ -109,6 +111,7 @@ class Snapshots {
   bool renew_ = false;
   // One is to free space, and is not written yet.
   bool for_space_ = false;
+  LogIndex shortens_at_;  // the next snapshot for space is due when this entry is applied
   // One is to free the oldest segment of the log, and is not written yet.
   bool for_segment_ = false;
   // The node is about to end, and waits for one that includes this entry.

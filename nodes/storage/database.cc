@@ -14,6 +14,7 @@
 
 #include "nodes/storage/env.h"
 #include "nodes/storage/file_system.h"
+#include "nodes/storage/next_table.h"
 #include "nodes/storage/opening_files.h"
 #include "nodes/storage/options_in_memory.h"
 #include "nodes/storage/rocksdb_version.h"
@@ -160,7 +161,11 @@ Result<std::shared_ptr<Database>> open_on(World& world, std::string path,
   rocksdb::DB** const opened = database->recovery->place_of_rocks();
   const rocksdb::Status done = rocksdb::DB::Open(all, database->path, opened);
   database->rocks.reset(*opened);
-  if (done.ok()) return database;
+  if (done.ok()) {
+    // A crash may have left this file, which nothing would remove before the next ingestion.
+    files->DeleteFile(database->path + kNextTable, {}, nullptr).PermitUncheckedError();
+    return database;
+  }
   Error error = status_of(done, database->path).error();
   if (error.code == Errc::kCorrupt) {
     const std::string tables = damaged_tables(*database, all);
@@ -184,7 +189,8 @@ Database::~Database() {
 
 Result<std::shared_ptr<Database>> open_database(World& world, std::string path,
                                                 const EngineOptions& options) {
-  const auto files = make_file_system(world.disk, options.open_tables_max);
+  const auto files =
+      keep_next_table_in_memory(make_file_system(world.disk, options.open_tables_max));
   auto database = open_on(world, path, files, options);
   if (database || database.error().code != Errc::kNoSpace) return database;
   const auto current = read_file(world.disk, path + "/" + kCurrent);

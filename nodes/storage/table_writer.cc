@@ -8,11 +8,11 @@
 
 #include "nodes/storage/database.h"
 #include "nodes/storage/keep_tables.h"
+#include "nodes/storage/next_table.h"
 
 namespace plumbline::storage {
 namespace {
 
-constexpr const char* kNextTable = "/layer.tmp";
 // In units of EngineOptions::flush_bytes: with so much in frozen layers, commits wait.
 constexpr std::uint64_t kFrozenMax = 2;
 // A node that starts on a full disk must apply its log again before it serves reads. That is what

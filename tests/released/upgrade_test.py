@@ -85,7 +85,12 @@ class Upgrade(unittest.TestCase):
                 nodes.fill("after", 50)
                 nodes.programs = receiver
                 nodes.launch(3)
-                until(lambda: nodes[3].ctl("get", "--stale", nodes.stored[-1]).returncode == 0)
+                nodes.kill(1)
+                nodes.fill("with-node-3")
+                last = nodes.statuses()[2]["revision"]
+                nodes.use_servers(3)
+                until(lambda: nodes.statuses().get(3, {}).get("revision", 0) >= last)
+                nodes.kill(2)
                 self.assertTrue(list(nodes[3].data.glob("**/mvcc/[2-9]")), "no state was loaded")
                 for key, value in values.items():
                     self.assertEqual(nodes[3].insist("get", "--stale", key), value)

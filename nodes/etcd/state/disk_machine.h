@@ -91,9 +91,9 @@ class DiskMachine final : public Machine {
   std::uint64_t records_ = 0;  // written in this slice
   std::unique_ptr<storage::Engine> engine_;
   std::optional<IndexedBackend> backend_;  // on engine_
-  std::optional<mvcc::Store> store_;     // on backend_
-  mvcc::PageCounts pages_;               // of reads
-  std::uint32_t reads_ahead_ = 0;        // for so many batches
+  std::optional<mvcc::Store> store_;       // on backend_
+  mvcc::PageCounts pages_;                 // of reads
+  std::uint32_t reads_ahead_ = 0;          // for so many batches
   machine::Sessions sessions_;
   std::uint64_t digest_ = 0;
   Revision committed_;  // after the last batch

@@ -55,6 +55,34 @@ TEST_F(StorageDamage, ADamagedTableIsReportedWithItsNameAndNeverServed) {
   EXPECT_GT(reported, 2 * kSeeds / 3);
 }
 
+TEST(StorageReadErrors, WhileTablesAreAddedLoseNoFlushedCommit) {
+  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    OneEngine one(seed);
+    sim::DiskFaults faults;
+    faults.read_error_ppm = 50'000;
+    std::uint64_t flushed = 0;
+    EXPECT_TRUE(one.run([&](Yield& yield, World& world) {
+      const auto engine = std::move(*Engine::open(yield, world, "kv", kSmall));
+      {
+        const sim::OutsideScope outside;
+        one.simulation.set_disk_faults(kNode, faults);
+      }
+      while (flushed < 20 && workload::commit(*engine, flushed + 1) && engine->flush(yield))
+        ++flushed;
+    }));
+    one.simulation.set_disk_faults(kNode, {});
+    EXPECT_TRUE(one.run([&](Yield& yield, World& world) {
+      const auto engine = Engine::open(yield, world, "kv", kSmall);
+      if (!expect_ok(engine)) return;
+      const std::uint64_t last = workload::number_of(workload::read_all(**engine));
+      expect_eq(last >= flushed, true);
+      for (const auto& [key, value] : workload::content_after(last))
+        expect_eq((*engine)->get(key) == value, true);
+    }));
+  }
+}
+
 // The list of tables. Without its end, it would show an earlier state, or an empty one.
 TEST_F(StorageDamage, ADamagedListOfTablesIsReported) {
   const Content expected = workload::content_after(kCommits);

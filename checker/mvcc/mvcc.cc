@@ -63,6 +63,36 @@ void append(std::vector<Report>& reports, std::vector<Report> more) {
                  std::make_move_iterator(more.end()));
 }
 
+std::vector<Report> check_beside_answers(const mvcc::Journal& journal,
+                                         const mvcc::Replayed& replayed,
+                                         const MvccOptions& options) {
+  std::vector<Report> reports;
+  if (!journal.watches().empty()) {
+    const mvcc::MvccModel* model = replayed.model ? &*replayed.model : nullptr;
+    append(reports, mvcc::check_watches({journal, model, options}));
+  }
+  if (!journal.renewals().empty() || !journal.revocations().empty()) {
+    append(reports, mvcc::check_leases({journal, replayed, options}));
+  }
+  if (!journal.states().empty()) {
+    reports.push_back(mvcc::check_convergence(journal, replayed, options));
+  }
+  return reports;
+}
+
+void keep_only_proven(std::vector<Report>& reports, const std::vector<Report>& without_model) {
+  for (Report& report : reports) {
+    if (report.verdict != Verdict::kInvalid) continue;
+    const auto proof = std::ranges::find(without_model, report.property, &Report::property);
+    report = proof != without_model.end() && proof->verdict == Verdict::kInvalid
+                 ? *proof
+                 : mvcc::undecided(
+                       report.property,
+                       "undecided because the budget was spent; in the one order that was found, " +
+                           report.sentence);
+  }
+}
+
 }  // namespace
 
 bool has_mvcc(const History& history) {
@@ -86,16 +116,9 @@ std::vector<Report> check_mvcc(const History& history, const MvccOptions& option
     reports.push_back(who_lies(broken, options.judge_data(history)));
   }
   reports.push_back(mvcc::check_refusals(journal));
-  if (!journal.watches().empty()) {
-    const mvcc::MvccModel* model = replayed.model ? &*replayed.model : nullptr;
-    append(reports, mvcc::check_watches({journal, model, options}));
-  }
-  if (!journal.renewals().empty() || !journal.revocations().empty()) {
-    append(reports, mvcc::check_leases({journal, replayed, options}));
-  }
-  if (!journal.states().empty()) {
-    reports.push_back(mvcc::check_convergence(journal, replayed, options));
-  }
+  std::vector<Report> others = check_beside_answers(journal, replayed, options);
+  if (replayed.is_guess) keep_only_proven(others, check_beside_answers(journal, {}, options));
+  append(reports, std::move(others));
   return reports;
 }
 

@@ -559,7 +559,11 @@ Replayed replay(const Journal& journal, const MvccOptions& options) {
     for (const bool early : {false, true}) {
       Run run(journal, options, evidence, leases, early, kAnyDelay, steps);
       const Verdict verdict = run.run();
-      if (verdict == Verdict::kValid) return proof_of(run, trust, steps);
+      if (verdict == Verdict::kValid) {
+        replayed = proof_of(run, trust, steps);
+        replayed.is_guess = spent;
+        return replayed;
+      }
       // Old changes that never happened can use up the budget. A search without them can still
       // prove the history valid, but not invalid.
       for (const std::int64_t delay_max : kShortDelays) {

@@ -35,6 +35,9 @@ struct Replayed {
   std::vector<Placed> placed;
   // Whether watches were taken at their word to tell who made a revision that nobody claims.
   bool watches_believed = true;
+  // The budget ended the search for an order that also fits watches, final states and the times of
+  // leases. So where they differ from this model, the model may be wrong.
+  bool is_guess = false;
 };
 
 // The complete check of a store that publishes revisions: its changes are made one after another in

@@ -146,6 +146,23 @@ TEST(MvccReplay, AWrongChoiceIsNotFollowedByAllThatWasLostLongAgo) {
   EXPECT_GT(report.steps, 1000U) << "the search among all changes was meant to spend the budget";
 }
 
+// Only the final state shows that the delete came last, and many choices lie in between.
+TEST(MvccReplay, ASpentBudgetDoesNotAccuseTheFinalState) {
+  StoreBuilder store;
+  store.put_ok(1, "k", 0, 0, 2);
+  store.request(2, put("k", 1), 10).unknown(50);
+  store.request(3, erase("k"), 20).unknown(50);
+  store.put_ok(1, "other", 0, 100, 5);
+  for (int i = 1; i <= 6; ++i) store.request(10 + i, put("other", i), 200 + i).unknown(250);
+  store.put_ok(1, "other", 9, 300, 12);
+  const Value other = list_of({"other", 9, 5, 12, 8, 0});
+  store.call(4, Function::kState, "", {}, 400)
+      .ok(405, {list_of({"state", 12, Value(std::vector<Value>{other})})});
+  const History history = store.history();
+  EXPECT_EQ(report_of(history, "convergence").verdict, Verdict::kValid);
+  EXPECT_EQ(report_of(history, "convergence", {.step_budget = 100}).verdict, Verdict::kUnknown);
+}
+
 TEST(MvccReplay, AHundredThousandOperations) {
   Dice dice(11);
   MvccShape shape{.operations = 100'000, .clients = 50, .keys = 24, .watches = 1, .leases = 3};

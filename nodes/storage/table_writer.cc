@@ -1,5 +1,6 @@
 #include "nodes/storage/table_writer.h"
 
+#include <rocksdb/snapshot.h>
 #include <rocksdb/sst_file_writer.h>
 #include <rocksdb/write_batch.h>
 
@@ -126,6 +127,11 @@ rocksdb::Status TableWriter::ingest(const Layers::Piece& piece) {
     file.options.verify_file_checksum = false;
     file.files_checksums = {table.file_checksum};
     file.files_checksum_func_names = {table.file_checksum_func_name};
+    // The first table would get the sequence number 0, and so would the next snapshots. Beside such
+    // a snapshot, a compaction drops all keys of that number. Any open snapshot forces a higher
+    // one.
+    std::optional<rocksdb::ManagedSnapshot> open;
+    if (rocks.GetLatestSequenceNumber() == 0) open.emplace(&rocks);
     // At its end RocksDB removes the old manifests, which an ingestion alone would leave.
     const KeepTables keep(rocks);
     done = rocks.IngestExternalFiles({file});

@@ -77,6 +77,25 @@ TEST(Layers, AFlushDuringACommitStoresOnlyTheCommitsBefore) {
   }
 }
 
+TEST(Layers, TheFirstTableSurvivesACompactionBesideItsReaders) {
+  for (const bool has_earlier_reader : {false, true}) {
+    OneEngine one;
+    EXPECT_TRUE(one.run([&](Yield& yield, World& world) {
+      const auto engine = std::move(*Engine::open(yield, world, "kv", kSmall));
+      const auto earlier = has_earlier_reader ? engine->snapshot(ReadFrom::kDisk) : nullptr;
+      for (const std::uint64_t number : {1, 2, 3}) expect_ok(workload::commit(*engine, number));
+      expect_ok(engine->flush(yield));
+      const auto reader = engine->snapshot(ReadFrom::kDisk);
+      for (const std::uint64_t number : {4, 5}) {
+        expect_ok(workload::commit(*engine, number));
+        expect_ok(engine->rewrite_tables(yield, ""));
+      }
+      expect_eq(workload::read_all(*reader), workload::content_after(3));
+      expect_eq(workload::read_all(*engine), workload::content_after(5));
+    }));
+  }
+}
+
 TEST(Pacer, PausesGrowWithTheLagInSmallSteps) {
   Pacer pacer;
   const auto pause_at = [&](const Pacer::Lag& lag) {

@@ -150,7 +150,8 @@ class Engine final : public Reader {
   Status flush(Yield& yield);
   // A durable image of the committed state. It shares its tables with the engine by hard links.
   Result<std::shared_ptr<machine::Capture>> checkpoint(Yield& yield);
-  // The image has no commit that begins after it has called `is_fixed`, if it does.
+  // Calls `is_fixed` as soon as later commits cannot enter the image. It does not call it if there
+  // are uncommitted writes.
   Result<std::shared_ptr<machine::Capture>> checkpoint(Yield& yield,
                                                        UniqueFunction<void()> is_fixed);
   // Writes about one table again without what is erased or replaced, beginning with the key `from`.

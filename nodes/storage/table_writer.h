@@ -47,7 +47,7 @@ class TableWriter : public std::enable_shared_from_this<TableWriter> {
   rocksdb::Status broken_;  // an error other than a lack of space is final
   std::atomic<int> waiting_calls_ = 0;
   std::atomic<bool> has_job_ = false;
-  std::atomic<bool> has_stored_ = false;
+  std::atomic<bool> has_stored_ = false;  // or is broken; until then, kFrozenMaxAtStart applies
   std::atomic<bool> has_failed_ = false;
 };
 

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "network/etcd/admin.pb.h"
-#include "nodes/base/marks.h"
 #include "nodes/etcd/auth/guard.h"
 #include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/maintenance/backup.h"

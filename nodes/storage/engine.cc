@@ -12,6 +12,7 @@
 #include "nodes/storage/rocksdb_version.h"
 #include "nodes/storage/states.h"
 #include "nodes/storage/status.h"
+#include "nodes/storage/usage.h"
 
 namespace plumbline::storage {
 
@@ -186,11 +187,22 @@ Result<std::unique_ptr<Engine>> Engine::create(Yield& yield, World& world, std::
 Result<std::unique_ptr<Engine>> Engine::load(Yield& yield, World& world, std::string root,
                                              machine::Snapshot& from,
                                              const EngineOptions& options) {
+  return load_from(yield, world, std::move(root), &from, options);
+}
+
+Result<std::unique_ptr<Engine>> Engine::load_empty(Yield& yield, World& world, std::string root,
+                                                   const EngineOptions& options) {
+  return load_from(yield, world, std::move(root), nullptr, options);
+}
+
+Result<std::unique_ptr<Engine>> Engine::load_from(Yield& yield, World& world, std::string root,
+                                                  machine::Snapshot* from,
+                                                  const EngineOptions& options) {
   const auto state = add_state(yield, world.disk, root);
   if (!state) return state.error();
   const std::string path = state_path(root, *state);
   Status loaded = mark_loaded(yield, world.disk, path);
-  if (loaded) loaded = load_files(yield, world.disk, path, from);
+  if (loaded && from != nullptr) loaded = load_files(yield, world.disk, path, *from);
   if (!loaded) {
     static_cast<void>(remove_folder(yield, world.disk, path));
     return loaded.error();
@@ -346,6 +358,10 @@ Result<std::optional<Bytes>> Engine::rewrite_tables(Yield& yield, const Bytes& f
   wait_while_held(yield, *kept);
   return result_with_space<std::optional<Bytes>>(
       yield, kept, [&](const auto& database) { return rewrite_next_table(*database, from); });
+}
+
+Result<Engine::Usage> Engine::measure_usage(Yield& yield) const {
+  return measure(yield, parts_->database(), bytes());
 }
 
 }  // namespace plumbline::storage

@@ -106,6 +106,9 @@ class Engine final : public Reader {
   static Result<std::unique_ptr<Engine>> load(Yield& yield, World& world, std::string root,
                                               machine::Snapshot& from,
                                               const EngineOptions& options = {});
+  // The same for a state that the caller fills.
+  static Result<std::unique_ptr<Engine>> load_empty(Yield& yield, World& world, std::string root,
+                                                    const EngineOptions& options = {});
   // Makes a loaded state the one that open() finds, durably. An engine that is open on the state
   // before can then only be read. A loaded engine that ends without this call leaves nothing.
   Status take_over(Yield& yield);
@@ -157,9 +160,19 @@ class Engine final : public Reader {
   // Writes about one table again without what is erased or replaced, beginning with the key `from`.
   // Returns where to continue, or nothing after the last table.
   Result<std::optional<Bytes>> rewrite_tables(Yield& yield, const Bytes& from);
+  struct Usage {
+    std::uint64_t bytes = 0;
+    std::uint64_t bytes_in_use = 0;
+  };
+  // Reads all records to find the share of bytes() that is neither erased nor replaced. It assumes
+  // that all records compress equally well.
+  Result<Usage> measure_usage(Yield& yield) const;
 
  private:
   struct Parts;
+  static Result<std::unique_ptr<Engine>> load_from(Yield& yield, World& world, std::string root,
+                                                   machine::Snapshot* from,
+                                                   const EngineOptions& options);
   explicit Engine(std::unique_ptr<Parts> parts);
   std::unique_ptr<Parts> parts_;
 };

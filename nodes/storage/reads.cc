@@ -167,8 +167,12 @@ std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database, Read
 
 std::unique_ptr<Snapshot> make_snapshot_with_writes(std::shared_ptr<Database> database) {
   Moment now = moment_with(database, database->layers.with_writes());
+  return make_snapshot_for_scan(std::move(database), std::move(now));
+}
+
+std::unique_ptr<Snapshot> make_snapshot_for_scan(std::shared_ptr<Database> database, Moment at) {
   auto snapshot =
-      std::make_unique<RocksSnapshot>(std::move(database), ReadFrom::kDisk, std::move(now));
+      std::make_unique<RocksSnapshot>(std::move(database), ReadFrom::kDisk, std::move(at));
   snapshot->spare_cache();
   return snapshot;
 }

@@ -72,5 +72,7 @@ std::unique_ptr<Snapshot> make_snapshot_with_writes(std::shared_ptr<Database> da
 // Deprecated.
 std::unique_ptr<Snapshot> make_snapshot(std::shared_ptr<Database> database,
                                         rocksdb::WriteBatchWithIndex& writes);
+// Reads from the disk, and does not displace other blocks from the cache.
+std::unique_ptr<Snapshot> make_snapshot_for_scan(std::shared_ptr<Database> database, Moment at);
 
 }  // namespace plumbline::storage

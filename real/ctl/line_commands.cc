@@ -19,6 +19,7 @@ struct LineFlags {
   std::string key;  // or a prefix
   bool values = false;
   std::optional<std::int64_t> since;
+  std::int64_t until = std::numeric_limits<std::int64_t>::max();
   std::int64_t limit = std::numeric_limits<std::int64_t>::max();
 };
 
@@ -132,7 +133,7 @@ Report run_watch(Remote& remote, const CommonFlags& flags, const LineFlags& aske
   const Remote::Json now = remote.read("changes", arguments);
   arguments["revision"] = asked.since.value_or(now.at("revision").get<std::int64_t>());
   arguments["waitMs"] = kWatchWaitMs;
-  for (;;) {
+  while (arguments["revision"].get<std::int64_t>() < asked.until - 1) {
     const std::string seen = dump_json(arguments["revision"]);
     Remote::Json page;
     try {
@@ -144,9 +145,12 @@ Report run_watch(Remote& remote, const CommonFlags& flags, const LineFlags& aske
       return {Outcome::kRefused, "the history does not have the changes after revision " + seen +
                                      "; list the keys, and watch again"};
     }
-    if (!lines.print(page)) return {.is_printed = true};
+    std::erase_if(page.at("items").get_ref<Remote::Json::array_t&>(),
+                  [&](const Remote::Json& item) { return item.at("revision") >= asked.until; });
+    if (!lines.print(page)) break;
     for (const char* const name : {"revision", "skip", "rights"}) arguments[name] = page.at(name);
   }
+  return {.is_printed = true};
 }
 
 }  // namespace
@@ -168,6 +172,7 @@ void add_line_commands(CLI::App& app, CommonFlags& flags, Report& report) {
   list->add_flag("--values", asked->values, "add the value and the revision of each key");
   CLI::App* const watch = add("watch", "Print each change as it happens", run_watch);
   watch->add_option("--since", asked->since, "begin after this revision")->check(at_least(0));
+  watch->add_option("--until", asked->until, "end before this revision")->check(at_least(1));
   add("history", "Print the versions of a key, newest first", run_history)
       ->add_option("KEY", asked->key, "the key")
       ->required();

@@ -27,12 +27,14 @@ void Watches::changed(std::vector<Event> events) {
   }
   recent_.add(std::move(events));
   wake_held_back();
+  wake_ending();
 }
 
 void Watches::note(Number number, const Event& event) {
   Watcher& watcher = watchers_.at(number);
   const bool wanted = event.deleted ? watcher.selection.deletes : watcher.selection.puts;
   if (!wanted || event.revision < watcher.from.revision) return;
+  if (event.revision > watcher.last) return;
   if (watcher.is_up_to_date()) {
     watcher.from = {event.revision, 0};
     Stream& stream = streams_.at(watcher.stream);
@@ -51,10 +53,26 @@ void Watches::changed_up_to(Revision revision) {
       stream.behind.insert(number);
       wake(watcher.stream, stream);
     }
-    watcher.until = revision;
+    watcher.until = std::min(revision, watcher.last);
   }
   recent_.restart_after(revision);
   wake_held_back();
+  wake_ending();
+}
+
+void Watches::wake_ending() {
+  while (!endings_.empty() && endings_.begin()->first <= recent_.last()) {
+    const Number number = endings_.extract(endings_.begin()).value().second;
+    const StreamId id = watchers_.at(number).stream;
+    streams_.at(id).behind.insert(number);
+    wake(id, streams_.at(id));
+  }
+}
+
+std::size_t Watches::count_lagging() const {
+  std::size_t count = 0;
+  for (const auto& [id, stream] : streams_) count += stream.behind.size();
+  return count;
 }
 
 void Watches::compacted(Revision revision) { compacted_ = std::max(compacted_, revision); }
@@ -119,13 +137,17 @@ void Watches::create(StreamId stream_id, Request request) {
   ranges_.add(request.selection.keys, number);
   if (from <= recent_.last()) stream.behind.insert(number);
   if (from > recent_.last().next()) stream.ahead.insert(number);
+  const Revision last = request.end ? request.end->previous() : Revision(UINT64_MAX);
   watchers_.emplace(number, Watcher{.stream = stream_id,
                                     .id = request.id,
                                     .selection = std::move(request.selection),
                                     .splits_revisions = request.splits_revisions,
                                     .progress = request.progress,
                                     .from = {from, 0},
-                                    .until = recent_.last()});
+                                    .until = std::min(recent_.last(), last),
+                                    .last = last});
+  if (request.end) endings_.emplace(last, number);
+  wake_ending();
 }
 
 void Watches::cancel(StreamId stream_id, WatcherId id) {
@@ -159,6 +181,7 @@ void Watches::remove(Stream& stream, Number number) {
   stream.behind.erase(number);
   stream.for_progress.erase(number);
   stream.ahead.erase(number);
+  endings_.erase({watcher.last, number});
   if (stream.unfinished == number) stream.unfinished = 0;
   if (stream.reading == number) stream.reading = 0;
   watchers_.erase(found);
@@ -236,6 +259,7 @@ std::optional<Response> Watches::next_progress(Stream& stream) {
     const Number number = stream.for_progress.extract(stream.for_progress.begin()).value();
     const Watcher& watcher = watchers_.at(number);
     if (!watcher.is_up_to_date() || starts_in_future(number)) continue;
+    if (is_ending(watcher)) continue;
     return Response{
         .kind = Response::Kind::kProgress, .watcher = watcher.id, .revision = recent_.last()};
   }
@@ -244,6 +268,14 @@ std::optional<Response> Watches::next_progress(Stream& stream) {
 
 Watches::Next Watches::serve(Stream& stream, Number number, const HasRoom& has_room) {
   const Watcher& watcher = watchers_.at(number);
+  if (is_ending(watcher) && watcher.is_up_to_date()) {
+    Response ended{.kind = Response::Kind::kCanceled,
+                   .watcher = watcher.id,
+                   .revision = recent_.last(),
+                   .is_complete = true};
+    remove(stream, number);
+    return ended;
+  }
   Reading reading{.selection = watcher.selection,
                   .from = watcher.from,
                   .until = watcher.until,
@@ -280,12 +312,12 @@ std::optional<Response> Watches::deliver(Stream& stream, Number number, Page pag
   watcher.from = page.next;
   const bool is_fragment = page.ends_within_revision();
   stream.unfinished = is_fragment ? number : 0;
-  if (watcher.is_up_to_date()) stream.behind.erase(number);
+  if (watcher.is_up_to_date() && !is_ending(watcher)) stream.behind.erase(number);
   if (page.events.empty()) return std::nullopt;
   watcher.was_silent = false;
   Response response{.watcher = watcher.id, .is_fragment = is_fragment};
   response.revision = watcher.is_up_to_date()
-                          ? recent_.last()
+                          ? std::min(recent_.last(), watcher.last)
                           : std::max(page.next.revision.previous(), page.events.back().revision);
   response.events = std::move(page.events);
   return response;

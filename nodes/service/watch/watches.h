@@ -30,6 +30,7 @@ struct Request {
   bool progress = false;          // see Watches::report_progress()
   WatcherId id;                   // zero: the stream's next free number, from 0
   bool permitted = true;          // otherwise it is refused, in its turn
+  std::optional<Revision> end = {};  // the first revision that it does not want; not zero
 };
 
 struct Response {
@@ -52,6 +53,7 @@ struct Response {
   Revision compacted;
   std::vector<Event> events;
   bool is_fragment = false;  // the next response has more of the last revision
+  bool is_complete = false;  // kCanceled, because the watcher has had all events before its end
 };
 
 // Delivers the changes of a store to its watchers. A client has one stream with any number of
@@ -65,6 +67,8 @@ struct Response {
 //     misses nothing.
 //  4. The revision of a report of progress is >= the watcher's first revision - 1. A client
 //     continues after that revision, so a member that lags would otherwise send it back in time.
+//  5. A watcher with an end is canceled when it has all events before that revision, even if none
+//     of the last changes was to its keys.
 class Watches {
  public:
   struct Options {
@@ -86,6 +90,8 @@ class Watches {
   // The history before this revision is gone.
   void compacted(Revision revision);
   bool has_watchers() const { return !watchers_.empty(); }
+  // The watchers whose events wait to be sent.
+  std::size_t count_lagging() const;
 
   // A client.
   StreamId open();
@@ -128,6 +134,7 @@ class Watches {
     bool progress;
     Position from;
     Revision until;
+    Revision last;            // that it wants; until <= last
     bool was_silent = false;  // since the last report_progress()
 
     bool is_up_to_date() const { return from.revision > until; }
@@ -137,7 +144,7 @@ class Watches {
     WatcherId next_id;
     std::size_t range_bytes = 0;
     std::deque<Response> answers;
-    std::set<Number> behind;        // not up to date; they take turns
+    std::set<Number> behind;        // not up to date, or at their end; they take turns
     std::set<Number> for_progress;  // by report_progress()
     std::set<Number> ahead;         // they started in the future, and may still do so
     Number last_served = 0;
@@ -154,6 +161,8 @@ class Watches {
   bool starts_in_future(Number number) const;
   bool holds_back_progress(StreamId id, Stream& stream);
   void wake_held_back();
+  bool is_ending(const Watcher& watcher) const { return watcher.last <= recent_.last(); }
+  void wake_ending();
   std::optional<Response> next_progress(Stream& stream);
   Next serve(Stream& stream, Number number, const HasRoom& has_room);
   std::optional<Response> deliver(Stream& stream, Number number, Page page);
@@ -166,6 +175,7 @@ class Watches {
   std::map<StreamId, Stream> streams_;
   std::vector<StreamId> woken_;
   std::set<StreamId> held_back_;  // their answer about progress waits for a later revision
+  std::set<std::pair<Revision, Number>> endings_;  // by Watcher::last, until the store has that
   Number last_watcher_ = 0;
   StreamId last_stream_;
 };

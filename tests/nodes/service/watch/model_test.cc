@@ -46,6 +46,8 @@ class Client {
     if (*rc::gen::arbitrary<bool>()) {
       request.from = Revision(*rc::gen::inRange<std::uint64_t>(1, store_.revision.value + 4));
     }
+    if (*rc::gen::inRange(0, 3) == 0)
+      request.end = Revision(*rc::gen::inRange<std::uint64_t>(1, store_.revision.value + 8));
     const Revision from = request.from.value_or(store_.revision.next());
     created_.push_back({request, {from, 0}, store_.compacted});
     watches_.create(stream_, request);
@@ -78,7 +80,8 @@ class Client {
   void drain() {
     while (take_one()) {
     }
-    for (const auto& [id, watcher] : watchers_) RC_ASSERT(!next_event(watcher));
+    for (const auto& [id, watcher] : watchers_)
+      RC_ASSERT(!next_event(watcher) && !has_ended(watcher));
   }
   void close() { watches_.close(stream_); }
 
@@ -89,10 +92,15 @@ class Client {
     Revision compacted;
   };
 
+  bool has_ended(const Watcher& watcher) const {
+    return watcher.request.end && *watcher.request.end <= store_.revision.next();
+  }
+
   // The first event that the watcher has not seen, and its position.
   std::optional<std::pair<Event, Position>> next_event(const Watcher& watcher) const {
     Position at;
     for (const Event& event : store_.history) {
+      if (watcher.request.end && event.revision >= *watcher.request.end) break;
       at = event.revision == at.revision ? Position{at.revision, at.sub + 1}
                                          : Position{event.revision, 0};
       const Selection& selection = watcher.request.selection;
@@ -118,7 +126,7 @@ class Client {
         watchers_.emplace(*response.watcher, created_.front());
         break;
       case Kind::kCanceled:
-        RC_ASSERT(canceled_.contains(*response.watcher));
+        RC_ASSERT(may_be_canceled(response));
         watchers_.erase(*response.watcher);
         return;
       case Kind::kCompacted:
@@ -136,6 +144,12 @@ class Client {
         return;
     }
     created_.erase(created_.begin());
+  }
+
+  bool may_be_canceled(const Response& response) const {
+    if (!response.is_complete) return canceled_.contains(*response.watcher);
+    const Watcher& watcher = watchers_.at(*response.watcher);
+    return has_ended(watcher) && !next_event(watcher);
   }
 
   void check_events(const Response& response) {

@@ -3,6 +3,18 @@
 #include <charconv>
 
 namespace plumbline {
+namespace {
+
+constexpr std::string_view kSocketPrefix = "unix://";
+
+}  // namespace
+
+Address socket_address(std::string_view path) { return {std::string(kSocketPrefix).append(path)}; }
+
+std::string_view socket_path_of(const Address& address) {
+  const std::string_view host = address.host;
+  return host.substr(host.starts_with(kSocketPrefix) ? kSocketPrefix.size() : host.size());
+}
 
 Result<Address> parse_address(std::string_view text) {
   const Error bad{Errc::kInvalid, "address \"" + std::string(text) + "\" is not host:port"};
@@ -24,6 +36,7 @@ Result<Address> parse_address(std::string_view text) {
 }
 
 std::string text_of(const Address& address) {
+  if (!socket_path_of(address).empty()) return address.host;
   const bool v6 = address.host.find(':') != address.host.npos;
   return (v6 ? "[" + address.host + "]" : address.host) + ":" + std::to_string(address.port);
 }

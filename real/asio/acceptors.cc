@@ -3,7 +3,9 @@
 #include <cerrno>
 #include <utility>
 
+#include "nodes/world/address.h"
 #include "real/asio/posix_error.h"
+#include "real/asio/unix_socket.h"
 
 namespace plumbline::real {
 
@@ -25,9 +27,15 @@ bool is_broken(const error_code& failed) {
 
 Result<std::unique_ptr<Acceptors>> Acceptors::listen(asio::io_context& loop,
                                                      const Address& address) {
+  std::unique_ptr<Acceptors> result(new Acceptors(loop, address));
+  if (const std::string path(socket_path_of(address)); !path.empty()) {
+    auto acceptor = listen_at_path(loop, path);
+    if (!acceptor) return acceptor.error();
+    result->acceptors_.push_back(std::move(*acceptor));
+    return result;
+  }
   const auto endpoints = resolve_now(loop, address);
   if (!endpoints) return Error{Errc::kInvalid, endpoints.error().detail, /*by_system=*/true};
-  std::unique_ptr<Acceptors> result(new Acceptors(loop, address));
   std::optional<Error> foreign;
   for (Tcp::endpoint endpoint : *endpoints) {
     endpoint.port(result->address_.port);

@@ -95,9 +95,12 @@ void look_up(asio::io_context& loop, const Address& address,
 
 }  // namespace
 
-bool has_name(const Address& address) { return !numeric(address); }
+bool has_name(const Address& address) {
+  return !numeric(address) && socket_path_of(address).empty();
+}
 
 Result<bool> is_loopback(const Address& address) {
+  if (!socket_path_of(address).empty()) return true;
   asio::io_context own;
   const auto endpoints = resolve_now(own, address);
   if (!endpoints) return endpoints.error();

@@ -60,14 +60,15 @@ class AsioListener : public Listener {
   std::unique_ptr<Stream> opened(Tcp::socket socket) {
     prepare(socket);
     allow_slow_reader(socket);
-    const Tcp::endpoint peer = peer_of(socket);
+    const bool is_unix = !socket_path_of(address()).empty();
+    const Tcp::endpoint peer = is_unix ? Tcp::endpoint() : peer_of(socket);
     auto stream = std::make_unique<AsioStream>(
         life_, std::move(socket),
-        peer.address().is_loopback() ? StreamOrigin::kLoopback : StreamOrigin::kRemote);
+        is_unix || peer.address().is_loopback() ? StreamOrigin::kLoopback : StreamOrigin::kRemote);
     if (!ciphers_) return stream;
     return std::make_unique<CipherStream>(
         std::move(stream), ciphers_->accept(), ciphers_, handshakes_,
-        CipherStream::Peer{Ciphers::Side::kAccepting, address_of(peer)});
+        CipherStream::Peer{Ciphers::Side::kAccepting, is_unix ? address() : address_of(peer)});
   }
 
   std::unique_ptr<Stream> take_arrival() {

@@ -51,13 +51,15 @@ void add_tls_flags(CLI::App& command, tls::Options& options) {
                                "other nodes need a certificate"));
   add_tls_file(command, "--peer-crl-file", options.peers.crl_file, "revoked certificates of nodes");
   add_name("--peer-cert-allowed-cn", options.peers.allowed_cn,
-           "a node's certificate must have this common name");
+           "a node's certificate must have one of these common names");
   add_name("--peer-cert-allowed-hostname", options.peers.allowed_hostname,
            "a node's certificate must be valid for this host");
   as_tls_flag(
       command.add_option("--cipher-suites", options.cipher_suites,
                          "NAME,...: the only suites for all connections, as IANA names them"))
       ->delimiter(',');
+  add_name("--tls-min-version", options.versions.min, "TLS1.2 (default) or TLS1.3");
+  add_name("--tls-max-version", options.versions.max, "TLS1.2 or TLS1.3 (default)");
 }
 
 void add_tls_call_flags(CLI::App& command, tls::Options& options) {

@@ -38,6 +38,7 @@ class Context final : public real::Ciphers {
     bool counts_failures = true;  // in its notices
     std::string accepts;          // for messages: "client" or "node"
     TakeNotice notice;            // may be absent
+    Versions versions = {};
   };
 
   explicit Context(Setup setup) : setup_(std::move(setup)) {}

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <sstream>
 #include <string_view>
 #include <system_error>
 
@@ -87,6 +88,27 @@ Status set_cipher_suites(SSL_CTX* context, const std::vector<std::string>& names
                "--cipher-suites has no safe suite; add one such as TLS_AES_128_GCM_SHA256"};
 }
 
+// It only narrows what the cipher suites allow.
+Status limit_versions(SSL_CTX* context, const Versions& versions) {
+  if (versions.min == "TLS1.3") SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
+  if (versions.max == "TLS1.2") SSL_CTX_set_max_proto_version(context, TLS1_2_VERSION);
+  const auto max = SSL_CTX_get_max_proto_version(context);
+  if (max == 0 || max >= SSL_CTX_get_min_proto_version(context)) return {};
+  return Error{Errc::kInvalid,
+               "--tls-min-version, --tls-max-version and --cipher-suites allow no version of TLS "
+               "together; remove one of them"};
+}
+
+// A common name may have a comma itself.
+bool allows_one(const std::string& list, const auto& matches) {
+  if (list.empty() || matches(list)) return true;
+  std::istringstream items(list);
+  for (std::string item; std::getline(items, item, ',');) {
+    if (!item.empty() && matches(item)) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 Credentials::Credentials(const Context::Setup& setup)
@@ -117,6 +139,7 @@ Result<std::shared_ptr<Credentials>> Credentials::read(const Context::Setup& set
   ERR_clear_error();
   auto made = std::make_shared<Credentials>(setup);
   Status done = set_cipher_suites(made->context_.get(), setup.cipher_suites);
+  if (done) done = limit_versions(made->context_.get(), setup.versions);
   if (done) done = made->read_certificate(setup.flags);
   if (done) done = made->read_authorities(setup.flags.trusted_ca);
   if (done) done = made->read_revocations(setup.flags.crl);
@@ -242,11 +265,10 @@ bool Credentials::is_revoked(X509* certificate) const {
 }
 
 bool Credentials::has_allowed_name(X509* certificate) const {
-  if (!settings_.allowed_cn.empty() && common_name_of(certificate) != settings_.allowed_cn) {
-    return false;
-  }
-  const std::string& host = settings_.allowed_hostname;
-  return host.empty() || is_for_host(certificate, host);
+  const std::string own = common_name_of(certificate);
+  return allows_one(settings_.allowed_cn, [&](const std::string& name) { return name == own; }) &&
+         allows_one(settings_.allowed_hostname,
+                    [&](const std::string& host) { return is_for_host(certificate, host); });
 }
 
 // stat() follows links, so it also notices a link that now leads to another folder.

@@ -35,12 +35,18 @@ Status check_settings(const Settings& settings, const std::string& prefix, bool 
   return has_only_key ? needs(prefix + "key-file", prefix + "cert-file") : Status();
 }
 
+Status check_version(const std::string& flag, const std::string& version) {
+  if (version.empty() || version == "TLS1.2" || version == "TLS1.3") return {};
+  return Error{Errc::kInvalid, flag + " " + version + " is unknown; write TLS1.2 or TLS1.3"};
+}
+
 Context::Setup for_clients(const Options& options, const TakeNotice& notice) {
   return {.settings = options.clients,
           .flags = {"--cert-file", "--key-file", "--trusted-ca-file", "--client-crl-file"},
           .cipher_suites = options.cipher_suites,
           .accepts = "client",
-          .notice = notice};
+          .notice = notice,
+          .versions = options.versions};
 }
 
 Context::Setup for_peers(const Options& options, const TakeNotice& notice) {
@@ -50,7 +56,8 @@ Context::Setup for_peers(const Options& options, const TakeNotice& notice) {
       .cipher_suites = options.cipher_suites,
       .verifies_servers = !makes_certificate(options.peers),
       .accepts = "node",
-      .notice = notice};
+      .notice = notice,
+      .versions = options.versions};
 }
 
 Context::Setup for_servers(const Options& options, const TakeNotice& notice) {
@@ -73,6 +80,8 @@ Result<NodeTls> NodeTls::open(const Options& options, bool calls_servers,
                               const TakeNotice& notice) {
   Status checked = check_settings(options.clients, "--", calls_servers);
   if (checked) checked = check_settings(options.peers, "--peer-", /*calls_servers=*/false);
+  if (checked) checked = check_version("--tls-min-version", options.versions.min);
+  if (checked) checked = check_version("--tls-max-version", options.versions.max);
   if (!checked) return checked.error();
   NodeTls made;
   made.notice_ = notice;

@@ -18,12 +18,19 @@ struct Settings {
   // The common name in a client's certificate also names its user.
   bool client_cert_auth = false;
   std::string crl_file;  // revoked certificates; may be DER too
-  // The other end's certificate must have this common name, or must be valid for this host.
+  // The other end's certificate must have this common name, or must be valid for this host. Each
+  // may list several, with commas between them.
   std::string allowed_cn;
   std::string allowed_hostname;
 
   bool has_certificate() const { return automatic || !cert_file.empty(); }
   bool requires_certificates() const { return has_certificate() && !trusted_ca_file.empty(); }
+};
+
+// The versions of TLS: "TLS1.2", "TLS1.3", or empty for no further limit.
+struct Versions {
+  std::string min;
+  std::string max;
 };
 
 // Of a node.
@@ -35,6 +42,7 @@ struct Options {
   std::string client_key_file;
   // Names of IANA, for all connections. Empty: OpenSSL's choice.
   std::vector<std::string> cipher_suites;
+  Versions versions = {};
 
   bool listens_with_tls() const { return clients.has_certificate() || peers.has_certificate(); }
   bool has_files() const {

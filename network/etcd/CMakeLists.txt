@@ -8,6 +8,9 @@ target_link_libraries(network_etcd_admin PUBLIC network_etcd)
 plumbline_messages(network_etcd_auth auth)
 target_link_libraries(network_etcd_auth PUBLIC network_etcd)
 
+plumbline_messages(network_etcd_snapshot snapshot)
+target_link_libraries(network_etcd_snapshot PUBLIC network_etcd_auth)
+
 plumbline_messages(network_etcd_cluster cluster)
 target_link_libraries(network_etcd_cluster PUBLIC network_etcd)
 

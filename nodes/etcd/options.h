@@ -41,6 +41,7 @@ struct Options {
 
   Duration lease_checkpoint_interval = lease::kCheckpointInterval;
   Slicing slicing = {};
+  bool has_gateway = true;
 };
 
 }  // namespace plumbline::etcd

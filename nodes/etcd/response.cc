@@ -4,6 +4,7 @@
 
 #include "network/etcd/messages.pb.h"
 #include "nodes/etcd/mvcc/request.h"
+#include "nodes/etcd/state/machine.h"
 
 namespace plumbline::etcd {
 
@@ -29,10 +30,14 @@ std::string describe_cause(const replica::Reply& reply) {
 
 }  // namespace
 
+std::uint64_t cluster_id_of(const replica::Group& group) {
+  return machine_of(group).members().cluster_id().value_or(group.options().log.identity.cluster);
+}
+
 Bytes header_at(const replica::Group& group, Revision revision) {
   etcdserverpb::CompactionResponse response;
   etcdserverpb::ResponseHeader& header = *response.mutable_header();
-  header.set_cluster_id(group.options().log.identity.cluster);
+  header.set_cluster_id(cluster_id_of(group));
   header.set_member_id(group.options().self.value);
   if (group.has_replayed()) header.set_revision(mvcc::number_of(revision));
   header.set_raft_term(group.core()->term().value);

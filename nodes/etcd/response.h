@@ -8,6 +8,9 @@
 // What the responses of all services have in common.
 namespace plumbline::etcd {
 
+// As clients see it.
+std::uint64_t cluster_id_of(const replica::Group& group);
+
 // The beginning of each response: its header, field 1. `revision` is that of the store when the
 // request was executed.
 Bytes header_at(const replica::Group& group, Revision revision);

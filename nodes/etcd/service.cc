@@ -68,7 +68,8 @@ Service::Service(World& world, replica::Group& group, const std::shared_ptr<Live
   }
   dkv_.protect(guard_, policy_of_dkv(group.options(), options_));
   locks::add_services(world, server_, own_client_);
-  gateway::add_routes(world, http(), own_client_);
+  monitor_.follow(maintenance_.space());
+  if (options_.has_gateway) gateway::add_routes(world, http(), own_client_);
   const auto add = [&](const char* name, Method method) {
     server_.add(name, [this, method](Yield& yield, http2::ServerCall call) {
       return answer(yield, call, method);
@@ -118,6 +119,7 @@ GrpcStatus Service::answer(Yield& yield, http2::ServerCall& call, Method method)
         executor_.answer(yield, {method, request, origin_in(call.metadata())}, call.deadline());
     if (method == Method::kCompact && answer.status.ok() && is_physical(*message))
       maintenance_.sweeper().finish(yield, call.deadline());
+    if (method == Method::kLeaseLeases && answer.status.ok()) leases_.sort_by_end(answer.response);
     return answer;
   };
   if (call.method() == kRangeStream) {

@@ -64,7 +64,7 @@ endforeach()
 
 # The protocols of clients. The files keep their paths, by which they import each other.
 foreach(proto controller/kv partition/messages wire/messages etcd/admin etcd/auth etcd/dkv
-    etcd/election etcd/health etcd/lock etcd/messages etcd/retries etcd/rpc)
+    etcd/downgrade etcd/election etcd/health etcd/lock etcd/messages etcd/retries etcd/rpc)
   cmake_path(GET proto PARENT_PATH parent)
   install(FILES ../network/${proto}.proto DESTINATION ${headers}/network/${parent})
 endforeach()

@@ -94,7 +94,11 @@ class AlarmsClient : public JudgingLoop {
       expect(!cleared_.contains(alarm), kAlarms, "lists an alarm again that was cleared");
       const std::uint64_t owner = alarm.second / kInventedMembersFrom;
       const bool is_quota = owner == 0 && alarm.first == pb::NOSPACE;
-      expect(!is_quota || quota_ != 0, kQuota, "lists NOSPACE, although there is no quota");
+      // A member also lists its own full disk.
+      const bool may_be_full =
+          std::ranges::count(context_.scenario.faults, FaultKind::kDiskFull, &Fault::kind) != 0;
+      expect(!is_quota || quota_ != 0 || may_be_full, kQuota,
+             "lists NOSPACE, although there is no quota and no full disk");
       if (is_quota) free_space(yield, alarm.second);
       if (is_quota || (owner == context_.slot.id && alarm != held_))
         clear(yield, alarm, /*was_held=*/false);

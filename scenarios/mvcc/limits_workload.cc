@@ -84,6 +84,7 @@ class LimitsClient : public JudgingLoop {
       case 4: return static_cast<void>(run_watchers(yield, {}));
       case 5: return send_no_message(yield);
       case 6: return send_invalid_change(yield);
+      case 7: return ask_for_downgrade(yield);
       default: return send_invalid(yield);
     }
   }
@@ -195,6 +196,11 @@ class LimitsClient : public JudgingLoop {
            kProperty, "has accepted an invalid Member" + method);
   }
 
+  void ask_for_downgrade(Yield& yield) {
+    const CallResult result = call_here(yield, "/etcdserverpb.Maintenance/Downgrade", "");
+    expect(result.fate != CallResult::Fate::kOk, kProperty, "has accepted a downgrade");
+  }
+
   void send_no_message(Yield& yield) {
     static constexpr const char* kMethods[] = {"/etcdserverpb.KV/Range",
                                                "/etcdserverpb.KV/RangeStream",
@@ -222,7 +228,7 @@ class LimitsClient : public JudgingLoop {
     const Case cases[] = {
         {"/v3/kv/range", begun},
         {"/v3/kv/range", "[]"},
-        {"/v3/kv/range", R"({"key":"abc"})"},
+        {"/v3/kv/range", R"({"key":"a"})"},
         {"/v3/kv/range", R"({"key":["YQ=="]})"},
         {"/v3/kv/range", begun + R"("limit":1.5})"},
         {"/v3/kv/range", begun + R"("limit":true})"},

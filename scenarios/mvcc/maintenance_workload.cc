@@ -70,7 +70,7 @@ class MaintenanceClient : public JudgingLoop {
     const auto& errors = status->errors();
     const bool misses_leader =
         std::count(errors.begin(), errors.end(), "etcdserver: no leader") != 0;
-    expect(misses_leader == (status->leader() == 0) &&
+    expect(misses_leader == (status->leader() == 0) && status->dbsizeinuse() <= status->dbsize() &&
                status->raftterm() == status->header().raft_term() &&
                !(status->islearner() && status->leader() == status->header().member_id()),
            kStatus, "has a status that contradicts itself");
@@ -203,7 +203,7 @@ class MaintenanceClient : public JudgingLoop {
     const std::int64_t hashed = revision != 0 ? revision : last;
     const std::string what = " revision " + std::to_string(hashed) + " after the compaction at " +
                              std::to_string(compacted);
-    expect(revision == 0 || (compacted < revision && revision <= last), kHashes,
+    expect(revision == 0 || (compacted <= revision && revision <= last), kHashes,
            "has hashed" + what + ", although it has no such revision");
     // Each revision adds to the history, so hashes are equal exactly if their revisions are.
     for (const auto& [other, hash] : histories_[compacted]) {

@@ -54,6 +54,7 @@ std::vector<MemoryPart> memory_of_mvcc_member(const Node& node) {
           {"leases", leases},
           {"names and addresses of members", members},
           {"alarms", alarms},
+          {"number of keys", std::to_string(machine.keys())},
           {"history", "compacted " + std::to_string(machine.compacted()) + "\ndigest " +
                           std::to_string(machine.store().digest())},
           memory_of_sessions(machine.known_sessions())};

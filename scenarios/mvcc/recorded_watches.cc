@@ -43,6 +43,7 @@ pb::WatchRequest to_wire(const WatchWish& wish, std::int64_t id, std::int64_t st
   create.set_key(wish.key);
   create.set_range_end(wish.end);
   create.set_start_revision(start);
+  create.set_end_revision(wish.end_revision);
   create.set_prev_kv(wish.prev_kv);
   create.set_fragment(wish.fragment);
   create.set_progress_notify(wish.progress);
@@ -187,6 +188,10 @@ bool RecordedWatches::receive(Watch& watch, const pb::WatchResponse& response) {
   if (response.compact_revision() > 0) {
     note(watch, "compacted", response.compact_revision());
   } else if (response.canceled()) {
+    // This end promises what a report of progress would.
+    if (response.cancel_reason().ends_with("end revision") &&
+        watch.wish.start < watch.wish.end_revision)
+      note(watch, "progress", watch.wish.end_revision - 1);
     note(watch, "canceled", revision);
   } else if (response.created()) {
     note(watch, "created", revision);
@@ -207,6 +212,9 @@ void RecordedWatches::receive_events(Watch& watch, const pb::WatchResponse& resp
     event.ParseFromString(bytes);
     PLUMB_ASSERT(watch.wish.prev_kv || !event.has_prev_kv(),
                  "a watch without prev_kv has received the previous value of " + event.kv().key());
+    PLUMB_ASSERT(
+        watch.wish.end_revision == 0 || event.kv().mod_revision() < watch.wish.end_revision,
+        "a watch has received an event from after its end for " + event.kv().key());
     // What remains of a revision must come again.
     watch.wish.start = event.kv().mod_revision() + (response.fragment() ? 0 : 1);
     watch.sent_start = watch.wish.start;

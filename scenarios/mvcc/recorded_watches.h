@@ -26,6 +26,7 @@ struct WatchWish {
   bool no_puts = false;
   bool no_deletes = false;
   bool progress = false;  // reports at intervals
+  std::int64_t end_revision = 0;
 };
 
 // The watches of one client, all on one stream. Each is recorded. When the stream ends, they go on

@@ -80,6 +80,9 @@ class WatchClient : public StoreLoop {
     wish.no_puts = filter == 0;
     wish.no_deletes = filter == 1;
     wish.progress = context_.scenario.option("limits") != 0 && draw("watch.reports", 2) == 0;
+    // etcd does not know this field, and scenarios with drawn limits never run against it.
+    if (context_.scenario.option("limits") != 0 && draw("watch.ends", 3) == 0)
+      wish.end_revision = past_ + static_cast<std::int64_t>(draw("watch.end", 30));
     return wish;
   }
 

@@ -3,24 +3,31 @@ of Debian's etcd-server, or of plumbd."""
 
 import json
 import re
+import shutil
 from concurrent import futures
 
 import certificates
 from support import NODES, PATIENT_ETCDCTL, Cluster, Node, Place
 
 USER, PASSWORD = "root", "secret"
+# For comparisons with Debian's etcd.
+SAME_VERSION = {"PLUMBLINE_EMULATED_ETCD_VERSION": "3.4.23"}
+UTILITY = shutil.which("etcdutl") or "etcdctl"  # for files of snapshots
 
 
 class Member(Node):
     def command(self, *flags, added="", **fields):
         """`added` is what `etcdctl member add` has printed; otherwise it is a first member."""
-        url = self.place.url
         variables = map("=".join, re.findall(r'^(ETCD_\w+)="(.*)"$', added, flags=re.MULTILINE))
         if not added:
-            first = ",".join(f"{one.name}={url(one.peer)}" for one in self.place)
-            flags = (f"--name={self.name}", f"--initial-advertise-peer-urls={url(self.peer)}",
-                     f"--initial-cluster={first}", *flags)
+            flags = (*self.first_flags(), *flags)
         return ["env", *variables, *super().command(*flags, scheme=self.place.scheme, **fields)]
+
+    def first_flags(self):
+        url = self.place.url
+        first = ",".join(f"{one.name}={url(one.peer)}" for one in self.place)
+        return (f"--name={self.name}", f"--initial-advertise-peer-urls={url(self.peer)}",
+                f"--initial-cluster={first}")
 
     def is_ready(self):
         """Scripts wait for this word."""
@@ -34,7 +41,7 @@ class Etcd(Cluster):
     def __init__(self, *flags, kind="mvcc as etcd", members=NODES, tls=False):
         super().__init__(kind, *flags, members=members, node_type=Member)
         self.scheme = "https" if tls else "http"
-        self.authority = None
+        self.authority = self.pair = None
         self.has_accounts = False
         self.client_flags = []  # of etcdctl
         if tls:
@@ -43,7 +50,7 @@ class Etcd(Cluster):
     def issue_certificates(self):
         authority = certificates.Authority(self.path / "authority")
         self.authority = authority.cert
-        pair = authority.issue("member")
+        self.pair = pair = authority.issue("member")
         for kind in ("", "peer-"):
             self.flags += (f"--{kind}cert-file={pair.cert}", f"--{kind}key-file={pair.key}")
         self.flags += (f"--peer-trusted-ca-file={authority.cert}", "--peer-client-cert-auth")
@@ -65,6 +72,17 @@ class Etcd(Cluster):
         assert done.returncode == 0, done.stderr
         return done.stdout
 
+    def restore(self, file, *flags):
+        """Starts all members from a snapshot."""
+        if self.kind != "etcd":
+            self.start(flags=(f"--restore={file}", *flags))
+            return
+        for member in self:
+            done = self.run(UTILITY, "snapshot", "restore", file, f"--data-dir={member.data}",
+                            *member.first_flags(), *flags)
+            assert done.returncode == 0, done.stderr
+        self.start()
+
     def found(self):
         """Starts all members, and makes the first one lead."""
         self.start()
@@ -77,7 +95,9 @@ class Etcd(Cluster):
 def both_by_flags(test, flags=(), tls=False, accounts=False):
     """Three members of etcd-server and of plumbd with the same flags, until the test ends."""
     def start(kind):
-        members = test.enterContext(Etcd(*flags, "--bcrypt-cost=4", kind=kind, tls=tls)).found()
+        members = test.enterContext(Etcd(*flags, "--bcrypt-cost=4", kind=kind, tls=tls))
+        members.environment |= SAME_VERSION
+        members.found()
         if accounts:
             members.enable_accounts()
         return members
@@ -89,6 +109,7 @@ def both_by_flags(test, flags=(), tls=False, accounts=False):
 def both_stores(test):
     """Three members of etcd-server and of plumbd, until the test ends."""
     theirs, ours = test.enterContext(Etcd(kind="etcd")), test.enterContext(Place())
+    ours.environment |= SAME_VERSION
     with futures.ThreadPoolExecutor() as together:
         starting = together.submit(ours.dev_cluster, "--store", "mvcc")
         theirs.found()

@@ -92,7 +92,7 @@ lock/unlock {"key":<own/7>}
 election/leader {"name":<n>}
 """
 # The texts of these errors are those of a JSON library.
-MALFORMED = ["{", "[]", '{"key":"foo"}', '{"key":7}', '{"key":<a>,"limit":1.5}',
+MALFORMED = ["{", "[]", '{"key":"hello"}', '{"key":7}', '{"key":<a>,"limit":1.5}',
              '{"key":<a>,"sort_order":"UP"}']
 # What etcd's dashboard and `etcdctl check` read.
 METRICS = """

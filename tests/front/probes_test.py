@@ -202,7 +202,7 @@ class Mvcc(EachProcess, unittest.TestCase):
     health_without_quorum = (503, SERVING)
 
     def check_version(self, answer):
-        self.assertEqual(set(answer), {"etcdserver", "etcdcluster"})
+        self.assertEqual(set(answer), {"etcdserver", "etcdcluster", "storage"})
 
     def test_a_directory_that_the_log_level_once_made_an_mvcc_store_still_opens(self):
         self.start()

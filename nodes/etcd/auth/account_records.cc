@@ -41,6 +41,13 @@ Bytes record_of(const Accounts::Role& role) {
   return record.SerializeAsString();
 }
 
+Bytes record_of(const Accounts::State& state) {
+  pb::StoredAccounts record;
+  record.set_key(state.key);
+  record.set_revision(state.revision);
+  return record.SerializeAsString();
+}
+
 template <class All>
 void write_account_records(mvcc::Backend& backend, const char* prefix, const All& all,
                            const std::set<std::string>& changed) {
@@ -83,10 +90,13 @@ void save_accounts(Accounts& accounts, mvcc::Backend& backend) {
   const Accounts::State& state = accounts.state();
   write_account_records(backend, kUserRecords, state.users, changed.users);
   write_account_records(backend, kRoleRecords, state.roles, changed.roles);
-  pb::StoredAccounts record;
-  record.set_key(state.key);
-  record.set_revision(state.revision);
-  backend.put(kAccountsRecord, record.SerializeAsString());
+  backend.put(kAccountsRecord, record_of(state));
+}
+
+void save_all_accounts(const Accounts::State& state, mvcc::Backend& backend) {
+  for (const auto& [name, user] : state.users) backend.put(kUserRecords + name, record_of(user));
+  for (const auto& [name, role] : state.roles) backend.put(kRoleRecords + name, record_of(role));
+  backend.put(kAccountsRecord, record_of(state));
 }
 
 access::Permission from_wire(const pb::Permission& message) {

@@ -10,6 +10,8 @@ namespace plumbline::etcd {
 access::Accounts load_accounts(const mvcc::Backend& backend);
 // Writes what has changed since the last call.
 void save_accounts(access::Accounts& accounts, mvcc::Backend& backend);
+// REQUIRES: the backend has no accounts.
+void save_all_accounts(const access::Accounts::State& state, mvcc::Backend& backend);
 
 access::Permission from_wire(const etcdserverpb::Permission& message);
 void to_wire(const access::Permission& permission, etcdserverpb::Permission& message);

@@ -34,9 +34,28 @@ std::string describe(const Field& field) {
   return names;
 }
 
+// Rewrites "1.5e3" as "1500", with no rounding. Empty if the number is no integer, or far too long.
+std::string without_exponent(BytesView text) {
+  constexpr std::int64_t kDigitsMax = 20;
+  const BytesView mantissa = text.substr(0, text.find_first_of("eE"));
+  BytesView power = mantissa == text ? "0" : text.substr(mantissa.size() + 1);
+  if (power.starts_with('+') && !power.starts_with("+-")) power.remove_prefix(1);
+  const std::optional<std::int32_t> exponent = parse_number<std::int32_t>(power);
+  const std::string sign = mantissa.starts_with('-') ? "-" : "";
+  std::string digits(mantissa.substr(sign.size()));
+  const std::size_t point = std::min(digits.find('.'), digits.size());
+  digits.erase(point, 1);
+  if (!exponent || point == 0 || digits.find_first_not_of("0123456789") != digits.npos) return {};
+  digits.erase(digits.find_last_not_of('0') + 1);
+  if (digits.empty()) return "0";
+  const std::int64_t zeros = static_cast<std::int64_t>(point) + *exponent - std::ssize(digits);
+  if (zeros < 0 || zeros > kDigitsMax) return {};
+  return sign + digits + std::string(static_cast<std::size_t>(zeros), '0');
+}
+
 template <class Number>
 std::optional<std::uint64_t> parse_as(BytesView text) {
-  const std::optional<Number> number = parse_number<Number>(text);
+  const std::optional<Number> number = parse_number<Number>(without_exponent(text));
   return number ? std::optional(static_cast<std::uint64_t>(*number)) : std::nullopt;
 }
 
@@ -51,13 +70,10 @@ std::optional<std::uint64_t> number_in(const Field& field, BytesView text) {
   return parse_as<std::int32_t>(text);
 }
 
-// As strict as etcd, so that most text that a user forgot to encode is refused. The program base64
-// breaks long lines.
+// The program base64 breaks long lines.
 std::optional<Bytes> bytes_in(std::string& text) {
   std::erase_if(text, [](char c) { return c == '\n' || c == '\r'; });
-  const bool is_standard =
-      text.size() % 4 == 0 && text.find('-') == text.npos && text.find('_') == text.npos;
-  return is_standard ? decode_base64(text) : std::nullopt;
+  return decode_base64(text);
 }
 
 // Encodes one object while it is parsed, so that no tree is built.
@@ -81,8 +97,8 @@ class Encoder final : public nlohmann::json::json_sax_t {
   bool number_unsigned(std::uint64_t value) override {
     return ignores() || add_number(number_in(field(), std::to_string(value)));
   }
-  bool number_float(number_float_t /*value*/, const std::string& /*text*/) override {
-    return ignores() || refuse();
+  bool number_float(number_float_t /*value*/, const std::string& text) override {
+    return ignores() || add_number(number_in(field(), text));
   }
   bool binary(binary_t& /*value*/) override { return false; }  // not in JSON
   bool string(std::string& text) override {

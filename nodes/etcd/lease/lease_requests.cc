@@ -13,10 +13,6 @@ namespace {
 
 namespace pb = etcdserverpb;
 
-// In seconds, as in etcd with its default settings.
-constexpr std::int64_t kTtlMin = 2;
-constexpr std::int64_t kTtlMax = 9'000'000'000;
-
 template <class Message>
 std::optional<Message> parsed(const Request& request) {
   Message message;

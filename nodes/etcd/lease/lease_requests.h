@@ -11,6 +11,10 @@
 // Requests about leases, as requests.h has those about keys.
 namespace plumbline::etcd {
 
+// In seconds, as in etcd with its default settings.
+inline constexpr std::int64_t kTtlMin = 2;
+inline constexpr std::int64_t kTtlMax = 9'000'000'000;
+
 bool is_about_leases(Method method);
 Review review_lease_request(const Request& request);
 // REQUIRES: the review has no refusal.

@@ -80,6 +80,7 @@ LeaseService::LeaseService(World& world, replica::Group& group, LiveState& live,
                            http2::Server& server, Duration checkpoint_interval)
     : world_(world),
       group_(group),
+      live_(live),
       executor_(executor),
       keeper_(world, group, live, executor, checkpoint_interval) {
   server.add(kAskLeader,
@@ -92,6 +93,18 @@ LeaseService::LeaseService(World& world, replica::Group& group, LiveState& live,
 
 Standing LeaseService::standing_of(Yield& yield, LeaseId lease) {
   return ask(yield, {lease}, false).standings[0].value_or(Standing{Standing::Kind::kNotLeading});
+}
+
+void LeaseService::sort_by_end(Bytes& response) const {
+  pb::LeaseLeasesResponse list;
+  list.ParseFromString(response);
+  std::vector<std::pair<Instant, std::int64_t>> ends;
+  for (const pb::LeaseStatus& one : list.leases())
+    ends.emplace_back(live_.leases.end_of(LeaseId(one.id())), one.id());
+  std::ranges::sort(ends);
+  list.Clear();
+  for (const auto& [end, id] : ends) list.add_leases()->set_id(id);
+  response = list.SerializeAsString();
 }
 
 // `leases` may grow meanwhile. Each attempt asks about all, so that none waits for another.
@@ -200,6 +213,7 @@ GrpcStatus LeaseService::renew(Yield& yield, http2::ServerCall& call,
     pb::LeaseKeepAliveResponse response;
     response.set_id(leases[i].value);
     response.set_ttl(seconds_of(answer.standings[i]->ttl));  // 0 when there is no such lease
+    if (response.ttl() != 0) ++live_.counts.renewed_leases;
     call.write(yield, header + response.SerializeAsString());
   }
   leases.resize(kept);

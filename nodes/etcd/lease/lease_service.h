@@ -23,6 +23,8 @@ class LeaseService {
 
   // What the leader knows of the lease.
   lease::Standing standing_of(Yield& yield, LeaseId lease);
+  // Orders a LeaseLeasesResponse as etcd does. Only the leader knows of keep-alives.
+  void sort_by_end(Bytes& response) const;
 
  private:
   struct Answer {
@@ -42,6 +44,7 @@ class LeaseService {
 
   World& world_;
   replica::Group& group_;
+  LiveState& live_;
   Executor& executor_;
   LeaseKeeper keeper_;
 };

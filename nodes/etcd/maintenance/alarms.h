@@ -40,6 +40,8 @@ class Alarms {
   // Raises or clears one.
   etcdserverpb::AlarmResponse apply(const etcdserverpb::AlarmRequest& request,
                                     mvcc::Backend& backend);
+  // For a copy that is only shown.
+  void add_unrecorded(const Alarm& alarm) { all_.insert(alarm); }
   // Those of this type; all for NONE.
   etcdserverpb::AlarmResponse list(etcdserverpb::AlarmType type) const;
   const std::set<Alarm>& all() const { return all_; }

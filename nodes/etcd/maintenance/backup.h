@@ -6,12 +6,12 @@
 #include "nodes/replica/options.h"
 #include "nodes/world/world.h"
 
-// The file of `etcdctl snapshot save`, as FORMAT.md describes it.
+// The file of `etcdctl snapshot save`, as snapshot/FORMAT.md describes it.
 namespace plumbline::etcd {
 
-// Sends a checkpoint of the engine as the messages of Maintenance.Snapshot. Ends early, without an
-// error, when the call is over. Errors: those of the checkpoint.
-Status send_backup(Yield& yield, World& world, machine::Snapshot& checkpoint, http2::Call& call);
+// Sends a file and its hash as the messages of Maintenance.Snapshot. Ends early, without an
+// error, when the call is over. Errors: those of the file.
+Status send_backup(Yield& yield, World& world, machine::Snapshot& file, http2::Call& call);
 
 // Writes one first member of a new store with the records of `backup` to the disk, and returns the
 // revision of the backup. All first members need the same backup. Blocks the thread for the disk.

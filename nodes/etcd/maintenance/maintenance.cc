@@ -12,6 +12,7 @@
 #include "nodes/etcd/maintenance/maintenance_requests.h"
 #include "nodes/etcd/mvcc/history_hash.h"
 #include "nodes/etcd/response.h"
+#include "nodes/etcd/snapshot/export.h"
 #include "nodes/raft/membership.h"
 
 namespace plumbline::etcd {
@@ -27,6 +28,7 @@ using http2::GrpcStatus;
 using mvcc::Refusal;
 
 constexpr Duration kStatusWaitsForReplay = seconds(1);
+constexpr Duration kStatusWaitsForSize = milliseconds(100);
 constexpr Duration kLookAtDefragmentEvery = milliseconds(50);
 
 }  // namespace
@@ -36,7 +38,8 @@ Maintenance::Maintenance(World& world, replica::Group& group, LiveState& live, E
     : world_(world),
       group_(group),
       executor_(executor),
-      etcd_version_(options.etcd_version),
+      options_(options),
+      space_(world, group, options),
       quota_(world, group, executor, options.quota_bytes),
       compactor_(world, group, executor, options),
       sweeper_(world, group, live, executor),
@@ -53,6 +56,20 @@ Maintenance::Maintenance(World& world, replica::Group& group, LiveState& live, E
   add("Alarm", &Maintenance::answer_alarm);
   add("Snapshot", &Maintenance::answer_snapshot);
   add("Defragment", &Maintenance::answer_defragment);
+  server.add("/etcdserverpb.Maintenance/Downgrade", [](Yield&, const http2::ServerCall&) {
+    return GrpcStatus{
+        GrpcCode::kUnimplemented,
+        "this is plumbd, which cannot become an older etcd; restore its snapshot with "
+        "that etcd, or pass --emulated-etcd-version to report another version"};
+  });
+}
+
+// A full disk refuses writes with the error of NOSPACE. It has no room to record that alarm, and
+// needs no `alarm disarm` either.
+Alarms Maintenance::shown_alarms() const {
+  Alarms alarms = machine().alarms();
+  if (group_.disk_is_full()) alarms.add_unrecorded({pb::NOSPACE, group_.options().self.value});
+  return alarms;
 }
 
 GrpcStatus Maintenance::answer_status(Yield& yield, http2::ServerCall& call) {
@@ -63,18 +80,25 @@ GrpcStatus Maintenance::answer_status(Yield& yield, http2::ServerCall& call) {
     const replica::Reply reply = executor_.catch_up_once(yield, limit);
     if (reply.how != replica::Ended::kDone) return failure_to_begin(reply);
   }
+  space_.refresh(yield, std::min(limit, world_.clock.now() + kStatusWaitsForSize));
   pb::StatusResponse status;
-  status.set_version(etcd_version_);
-  const auto bytes = static_cast<std::int64_t>(machine().bytes());
-  status.set_dbsize(bytes);
-  status.set_dbsizeinuse(bytes);
+  status.set_version(options_.etcd_version);
+  const Space::Sizes sizes = space_.sizes();
+  status.set_dbsize(static_cast<std::int64_t>(sizes.all));
+  status.set_dbsizeinuse(static_cast<std::int64_t>(sizes.in_use));
+  status.set_storageversion(options_.storage_version());
+  if (!status.storageversion().empty()) {
+    status.set_dbsizequota(static_cast<std::int64_t>(sizes.limit));
+    status.mutable_downgradeinfo();
+  }
   status.set_leader(core.leader().value);
   status.set_raftindex(core.commit().value);
   status.set_raftterm(core.term().value);
   status.set_raftappliedindex(group_.applied().value);
   status.set_islearner(raft::find_learner(core.configuration(), group_.options().self) != nullptr);
   if (!core.leader()) status.add_errors(failure_of({.how = replica::Ended::kNotLeader}).message);
-  for (const Alarm& alarm : machine().alarms().all()) status.add_errors(text_of(alarm));
+  const Alarms alarms = shown_alarms();
+  for (const Alarm& alarm : alarms.all()) status.add_errors(text_of(alarm));
   call.write(yield, header_at(group_, machine().revision()) + status.SerializeAsString());
   return {};
 }
@@ -112,12 +136,13 @@ GrpcStatus Maintenance::answer_hash_kv(Yield& yield, http2::ServerCall& call) {
     last = store.revision();
     const std::int64_t wanted = request.revision() > 0 ? request.revision() : mvcc::number_of(last);
     refusal.reset();
-    if (request.revision() > 0 && wanted <= store.compacted()) refusal = Refusal::kCompacted;
+    if (wanted < store.compacted()) refusal = Refusal::kCompacted;
     if (wanted > mvcc::number_of(last)) refusal = Refusal::kFutureRevision;
     if (refusal) return;
     response.set_hash(mvcc::hash_of_history(backend, store.compacted(),
                                             Revision(static_cast<std::uint64_t>(wanted))));
     response.set_compact_revision(store.compacted());
+    if (!options_.storage_version().empty()) response.set_hash_revision(wanted);
   };
   if (const Status read = machine().show(yield, hash); !read) return unreadable(read.error());
   if (refusal) return grpc_status(*refusal);
@@ -141,7 +166,7 @@ GrpcStatus Maintenance::answer_alarm(Yield& yield, http2::ServerCall& call) {
   }
   if (reply.how != replica::Ended::kDone) return failure_of(reply);
   if (const access::Denied denial = denial_in(reply.answer)) return grpc_status(*denial);
-  const Bytes response = lists ? machine().alarms().list(request.alarm()).SerializeAsString()
+  const Bytes response = lists ? shown_alarms().list(request.alarm()).SerializeAsString()
                                : reply.answer.value.value_or(Bytes());
   call.write(yield, header_at(group_, reply.answer.revision) + response);
   return {};
@@ -151,14 +176,16 @@ GrpcStatus Maintenance::answer_snapshot(Yield& yield, http2::ServerCall& call) {
   // The guard has waited until this member had applied all acknowledged writes.
   storage::Engine* const engine = machine().engine();
   if (engine == nullptr) return {GrpcCode::kUnimplemented, "this member has no storage engine"};
-  if (snapshots_ == kSnapshotsMax) return failure_of({.how = replica::Ended::kOverloaded});
-  ++snapshots_;
-  const auto checkpoint = engine->checkpoint(yield);
-  const Status sent =
-      checkpoint ? send_backup(yield, world_, **checkpoint, call) : checkpoint.error();
-  --snapshots_;
+  auto* const slot = std::ranges::find(sends_snapshot_, false);
+  if (slot == sends_snapshot_.end()) return failure_of({.how = replica::Ended::kOverloaded});
+  *slot = true;
+  const auto file = export_records(yield, world_, engine->snapshot(storage::ReadFrom::kDisk),
+                                   "sorting-" + std::to_string(slot - sends_snapshot_.begin()),
+                                   [&] { return !call.over(); });
+  const Status sent = file ? send_backup(yield, world_, **file, call) : file.error();
+  *slot = false;
   if (sent) return {};
-  if (checkpoint && sent.error().code == Errc::kCorrupt) return unreadable(sent.error());
+  if (sent.error().code == Errc::kCorrupt) return unreadable(sent.error());
   return {GrpcCode::kUnavailable, "the snapshot cannot be read: " + sent.error().message()};
 }
 

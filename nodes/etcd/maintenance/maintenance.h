@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 
 #include "network/http2/server.h"
@@ -8,6 +9,7 @@
 #include "nodes/etcd/maintenance/comparison.h"
 #include "nodes/etcd/maintenance/maintenance_options.h"
 #include "nodes/etcd/maintenance/quota.h"
+#include "nodes/etcd/maintenance/space.h"
 #include "nodes/etcd/maintenance/sweeper.h"
 #include "nodes/etcd/state/live_state.h"
 #include "nodes/replica/group.h"
@@ -18,7 +20,7 @@ namespace plumbline::etcd {
 // etcd's service Maintenance without MoveLeader, and what a member does by itself to stay healthy.
 class Maintenance {
  public:
-  // Snapshots that a member sends at a time. Each keeps the tables of its checkpoint on the disk.
+  // Snapshots that a member sends at a time. Each keeps the records of its moment on the disk.
   static constexpr std::uint32_t kSnapshotsMax = 4;
 
   // REQUIRES: all but the options live as long as the node, as this does.
@@ -27,6 +29,7 @@ class Maintenance {
 
   Quota& quota() { return quota_; }
   Sweeper& sweeper() { return sweeper_; }
+  Space& space() { return space_; }
 
  private:
   // Another one after each suspension, possibly.
@@ -40,18 +43,20 @@ class Maintenance {
   http2::GrpcStatus answer_defragment(Yield& yield, http2::ServerCall& call);
 
   http2::GrpcStatus defragment(Yield& yield, const Bytes& origin);
+  Alarms shown_alarms() const;
   http2::GrpcStatus unreadable(const Error& error);
 
   World& world_;
   replica::Group& group_;
   Executor& executor_;
-  const std::string etcd_version_;
+  const MaintenanceOptions options_;
+  Space space_;
   Quota quota_;
   Compactor compactor_;
   Sweeper sweeper_;
   Comparison comparison_;
   bool is_defragmenting_ = false;
-  std::uint32_t snapshots_ = 0;
+  std::array<bool, kSnapshotsMax> sends_snapshot_ = {};
 };
 
 }  // namespace plumbline::etcd

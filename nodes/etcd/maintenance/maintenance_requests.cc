@@ -4,6 +4,7 @@
 
 #include "network/etcd/admin.pb.h"
 #include "network/etcd/forward.pb.h"
+#include "nodes/etcd/auth/account_records.h"
 #include "nodes/etcd/state/machine.h"
 
 namespace plumbline::etcd {
@@ -65,6 +66,22 @@ Bytes restored_command(Revision revision) {
   return encode({Method::kRestored, restored.SerializeAsString()});
 }
 
+Status Machine::begin_restored(Yield& yield, const Request& request) {
+  const auto restored = *message_in<forward::Restored>(request);
+  if (restored.cluster_id() != 0) members_.set_cluster_id(restored.cluster_id(), backend());
+  // With the former key, the file would be enough to sign a token of root.
+  if (accounts_.enabled() && !restored.signing_key().empty()) {
+    access::Accounts::State state = accounts_.state();
+    state.key = restored.signing_key();
+    accounts_ = access::Accounts(std::move(state));
+    save_accounts(accounts_, backend());
+  }
+  // Clients may have seen revisions that the backup lacks. The store skips ahead and compacts, so
+  // that a watch from before `first` fails, and does not continue in another history.
+  const Revision first(restored.revision());
+  return first ? change(yield, [&](mvcc::Store& store) { store.skip_to(first); }) : Status();
+}
+
 Result<machine::Answer> Machine::maintain(Yield& yield, LogIndex index, const Request& request) {
   if (!is_maintenance_message(request)) return Error{Errc::kInvalid, "a malformed command"};
   Bytes response;
@@ -79,10 +96,7 @@ Result<machine::Answer> Machine::maintain(Yield& yield, LogIndex index, const Re
       response = encode_sweep(store.sweep(from, kSweptChangesMax));
     });
   } else if (request.method == Method::kRestored) {
-    // Clients may have seen revisions that the backup lacks. The store skips ahead and compacts, so
-    // that a watch from before `first` fails, and does not continue in another history.
-    const Revision first(message_in<forward::Restored>(request)->revision());
-    done = change(yield, [&](mvcc::Store& store) { store.skip_to(first); });
+    done = begin_restored(yield, request);
   } else if (live_ != nullptr) {
     if (live_->to_hash.size() == kFrozenStatesMax) live_->to_hash.try_pop();
     live_->to_hash.push({index, revision(), store().compacted(), freeze()});

@@ -11,7 +11,7 @@
 //   kAlarm     raises or clears an alarm
 //   kSweep     removes some records that a compaction has made unreadable
 //   kCompare   has each member hash its state at this entry
-//   kRestored  gives a restored store its first revision
+//   kRestored  gives a restored store its first revision, its cluster id and its key for tokens
 namespace plumbline::etcd {
 
 bool is_about_maintenance(Method method);

@@ -59,14 +59,14 @@ membership::Change change_by(const pb::MemberPromoteRequest& request) {
 }
 
 // Scripts that start etcd wait for these words.
-void report_publication(const replica::ReplicaOptions& options, const pb::Member& self) {
+void report_publication(const replica::Group& group, const pb::Member& self) {
+  const replica::ReplicaOptions& options = group.options();
   if (!options.notice) return;
   std::string urls;
   for (const std::string& url : self.clienturls()) urls += (urls.empty() ? "" : " ") + url;
-  options.notice({Notice::Level::kInfo, "has enabled capabilities for version 3.4"});
+  options.notice({Notice::Level::kInfo, "has enabled capabilities for version 3.6"});
   options.notice({Notice::Level::kInfo, "has published {Name:" + self.name() + " ClientURLs:[" +
-                                            urls + "]} to cluster " +
-                                            hex16(options.log.identity.cluster)});
+                                            urls + "]} to cluster " + hex16(cluster_id_of(group))});
   options.notice({Notice::Level::kInfo, "is ready to serve client requests"});
 }
 
@@ -125,7 +125,7 @@ bool Cluster::publish_named(Yield& yield, pb::Member self) {
   }
   self.clear_peerurls();
   if (!store(yield, Method::kUpdateMember, self)) return false;
-  report_publication(group_.options(), self);
+  report_publication(group_, self);
   return true;
 }
 

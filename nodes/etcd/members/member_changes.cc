@@ -189,7 +189,7 @@ membership::Outcome MemberChanges::check(Yield& yield, const membership::Change&
     }
     if (auto refusal = check_caller(group_, change); refusal.code() != 0) return refusal;
     const ChangeVerdict verdict =
-        judge_change(change, describe_members(rounds), options_.is_strict);
+        judge_change(change, describe_members(rounds), options_.is_strict, options_.learners_max);
     // Answers to the heartbeats may be on their way, so a refusal that they could lift waits.
     const Instant again_at = world_.clock.now() + replica::kAgainEvery;
     if (!verdict.may_improve || again_at >= until) return outcome_with(verdict.status);

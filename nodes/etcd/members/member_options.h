@@ -40,6 +40,7 @@ struct MemberOptions {
   std::function<NodeId(const Address&)> node_at;
   // Called when this member has changed the members as their leader, before it answers.
   std::function<void()> changed;
+  std::size_t learners_max = 1;
 };
 
 }  // namespace plumbline::etcd

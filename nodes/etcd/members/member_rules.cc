@@ -65,7 +65,7 @@ ChangeVerdict judge_urls(const membership::Change& change, const MemberStates& m
 }
 
 ChangeVerdict judge_addition(const membership::Change& change, const MemberStates& members,
-                             bool is_strict) {
+                             bool is_strict, std::size_t learners_max) {
   const bool adds_learner = change.kind() == membership::Change::ADD_LEARNER;
   const VoterCount voters = count_voters(members, 0, true);
   // A single member could otherwise never get a second one.
@@ -74,9 +74,10 @@ ChangeVerdict judge_addition(const membership::Change& change, const MemberState
   if (is_strict && !adds_learner && !has_quorum) return refuse_as_unstarted();
   if (is_strict && voters.active < voters.all) return refuse_as_unhealthy();
   if (ChangeVerdict urls = judge_urls(change, members); !urls.status.ok()) return urls;
-  const bool has_learner = static_cast<std::size_t>(voters.all) < members.size();
-  return adds_learner && has_learner ? refuse_change("too many learner members in cluster")
-                                     : ChangeVerdict();
+  const std::size_t learners = members.size() - static_cast<std::size_t>(voters.all);
+  return adds_learner && learners >= learners_max
+             ? refuse_change("too many learner members in cluster")
+             : ChangeVerdict();
 }
 
 ChangeVerdict judge_removal(const MemberState& member, const MemberStates& members,
@@ -105,13 +106,14 @@ ChangeVerdict judge_promotion(const MemberState& member, const MemberStates& mem
 }  // namespace
 
 ChangeVerdict judge_change(const membership::Change& change,
-                           const std::vector<MemberState>& members, bool is_strict) {
+                           const std::vector<MemberState>& members, bool is_strict,
+                           std::size_t learners_max) {
   using membership::Change;
   const bool adds = change.kind() == Change::ADD_VOTER || change.kind() == Change::ADD_LEARNER;
   if ((adds || change.kind() == Change::UPDATE) && !has_valid_urls(change)) {
     return {{http2::GrpcCode::kInvalidArgument, "etcdserver: given member URLs are invalid"}};
   }
-  if (adds) return judge_addition(change, members, is_strict);
+  if (adds) return judge_addition(change, members, is_strict, learners_max);
   const auto member = std::find_if(members.begin(), members.end(), [&](const MemberState& one) {
     return one.id == change.member();
   });

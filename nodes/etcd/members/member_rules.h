@@ -32,6 +32,7 @@ struct ChangeVerdict {
 
 // `is_strict`: a change must leave a quorum of members that run.
 ChangeVerdict judge_change(const membership::Change& change,
-                           const std::vector<MemberState>& members, bool is_strict);
+                           const std::vector<MemberState>& members, bool is_strict,
+                           std::size_t learners_max = 1);
 
 }  // namespace plumbline::etcd

@@ -3,6 +3,7 @@
 #include <limits>
 #include <utility>
 
+#include "nodes/base/little_endian.h"
 #include "nodes/etcd/members/url.h"
 
 namespace plumbline::etcd {
@@ -10,12 +11,14 @@ namespace {
 
 // No record of nodes/etcd/mvcc begins like this.
 constexpr BytesView kRecords = "m";
+constexpr BytesView kClusterIdRecord = "C";
 
 Bytes key_of(ReplicaId member) { return Bytes(kRecords) + std::to_string(member.value); }
 
 }  // namespace
 
 Members::Members(const mvcc::Backend& backend) {
+  if (const auto id = backend.get(kClusterIdRecord)) cluster_id_ = number_at<std::uint64_t>(*id, 0);
   const std::unique_ptr<mvcc::Cursor> record = backend.cursor();
   for (record->seek(kRecords); record->valid() && record->key().starts_with(kRecords);
        record->next()) {
@@ -43,6 +46,13 @@ void Members::publish(Method method, etcdserverpb::Member member, mvcc::Backend&
   }
   backend.put(key_of(id), member.SerializeAsString());
   all_[id] = std::move(member);
+}
+
+void Members::set_cluster_id(std::uint64_t id, mvcc::Backend& backend) {
+  Bytes record;
+  append_number(record, id);
+  backend.put(kClusterIdRecord, record);
+  cluster_id_ = id;
 }
 
 const etcdserverpb::Member* Members::find(ReplicaId member) const {

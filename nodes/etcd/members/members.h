@@ -34,8 +34,13 @@ class Members {
   std::optional<Address> client_address_of(ReplicaId member) const;
   const std::map<ReplicaId, etcdserverpb::Member>& all() const { return all_; }
 
+  // The id that a restore has given to the cluster. Nothing: it has that of its options.
+  std::optional<std::uint64_t> cluster_id() const { return cluster_id_; }
+  void set_cluster_id(std::uint64_t id, mvcc::Backend& backend);
+
  private:
   std::map<ReplicaId, etcdserverpb::Member> all_;
+  std::optional<std::uint64_t> cluster_id_;
 };
 
 }  // namespace plumbline::etcd

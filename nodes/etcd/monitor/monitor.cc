@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "nodes/base/hex.h"
 #include "nodes/etcd/dkv/dkv.h"
 #include "nodes/etcd/state/machine.h"
 #include "nodes/service/raft_front/readiness.h"
@@ -13,6 +14,20 @@ namespace {
 
 // Their file descriptors are among those that the process keeps for itself.
 constexpr std::uint64_t kScrapersMax = 64;
+
+void report_counts(const LiveState::Counts& counts, MetricsText& text) {
+  text.counter("etcd_mvcc_put_total", "Puts that were applied.").add(counts.puts);
+  text.counter("etcd_mvcc_delete_total", "Keys that were deleted.").add(counts.deletes);
+  text.counter("etcd_server_slow_apply_total", "Commands that took more than 100 ms to apply.")
+      .add(counts.slow_commands);
+  text.counter("etcd_debugging_lease_granted_total", "New leases.").add(counts.granted_leases);
+  text.counter("etcd_debugging_lease_renewed_total", "Keep-alives of this member's clients.")
+      .add(counts.renewed_leases);
+  text.counter("etcd_debugging_lease_revoked_total", "Leases that have ended, for any reason.")
+      .add(counts.revoked_leases);
+  text.counter("etcd_debugging_server_lease_expired_total", "Leases that have expired.")
+      .add(counts.expired_leases);
+}
 
 }  // namespace
 
@@ -53,10 +68,12 @@ void Monitor::add_routes(http1::Server& http) {
 void Monitor::add_own_routes(http1::Server& http) {
   add_health_route(http, group_, front_->probes());
   http.add("GET", "/version", [this](Yield&, const http1::Request&) {
-    const std::string& version = options_.maintenance.etcd_version;
-    return http1::Response{.content_type = "application/json",
-                           .body = R"({"etcdserver":")" + version + R"(","etcdcluster":")" +
-                                   version.substr(0, version.rfind('.')) + ".0\"}"};
+    const MaintenanceOptions& versions = options_.maintenance;
+    std::string body = R"({"etcdserver":")" + versions.etcd_version + R"(","etcdcluster":")" +
+                       versions.cluster_version();
+    if (!versions.storage_version().empty())
+      body += R"(","storage":")" + versions.storage_version();
+    return http1::Response{.content_type = "application/json", .body = body + "\"}"};
   });
 }
 
@@ -69,7 +86,14 @@ void Monitor::serve_at(std::unique_ptr<Listener> listener) {
 void Monitor::report(MetricsText& text) const {
   text.gauge("etcd_server_version", "The version of etcd whose API this member has.")
       .add(1, "server_version=\"" + options_.maintenance.etcd_version + '"');
+  const std::string version = options_.maintenance.cluster_version();
+  text.gauge("etcd_cluster_version", "The same without its last number.")
+      .add(1, service::label("cluster_version", version.substr(0, version.rfind('.'))));
+  const std::string id = hex16(group_.options().self.value);
+  text.gauge("etcd_server_id", "The id of this member, in hexadecimal.")
+      .add(1, service::label("server_id", id.substr(id.find_first_not_of('0'))));
   report_raft(text);
+  report_space(text);
   report_store(text);
   report_traffic(front_->traffic(), text);
   if (options_.report_process) options_.report_process(text);
@@ -94,26 +118,37 @@ void Monitor::report_raft(MetricsText& text) const {
   }
 }
 
+void Monitor::report_space(MetricsText& text) const {
+  const std::uint64_t bytes = group_.state().bytes();
+  const Space::Sizes sizes = space_ != nullptr
+                                 ? space_->sizes()
+                                 : Space::Sizes{bytes, bytes, options_.maintenance.quota_bytes};
+  // The second name is that of older dashboards.
+  for (const char* const name :
+       {"etcd_mvcc_db_total_size_in_bytes", "etcd_debugging_mvcc_db_total_size_in_bytes"}) {
+    text.gauge(name, "The size of the records in RocksDB.").add(sizes.all);
+  }
+  text.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "The same without erased records.")
+      .add(sizes.in_use);
+  if (sizes.limit == 0) return;
+  text.gauge("etcd_server_quota_backend_bytes", "The size at which writes stop.").add(sizes.limit);
+}
+
 void Monitor::report_store(MetricsText& text) const {
   const auto& machine = machine_of(group_);
-  // The second name is that of older dashboards. No space waits for a defragmentation.
-  for (const char* const name :
-       {"etcd_mvcc_db_total_size_in_bytes", "etcd_debugging_mvcc_db_total_size_in_bytes",
-        "etcd_mvcc_db_total_size_in_use_in_bytes"}) {
-    text.gauge(name, "The size of the records in RocksDB.").add(machine.bytes());
-  }
-  if (const std::uint64_t quota = options_.maintenance.quota_bytes; quota != 0) {
-    text.gauge("etcd_server_quota_backend_bytes", "The size that raises NOSPACE.").add(quota);
-  }
+  if (machine.live() != nullptr) report_counts(machine.live()->counts, text);
   text.gauge("plumbline_rocksdb_durable_index", "The last index that RocksDB has made durable.")
       .add(group_.saved().value_or(LogIndex()).value);
   const WatchService::Counts watches = watches_.counts();
   text.gauge("etcd_debugging_mvcc_watch_stream_total", "Open streams of watchers.")
       .add(watches.streams);
   text.gauge("etcd_debugging_mvcc_watcher_total", "Watchers.").add(watches.watchers);
+  text.gauge("etcd_debugging_mvcc_slow_watcher_total", "Watchers with events that wait.")
+      .add(watches.lagging_watchers);
   text.counter("etcd_debugging_mvcc_events_total", "Events that were sent to watchers.")
       .add(watches.events);
   if (!group_.has_replayed()) return;
+  text.gauge("etcd_debugging_mvcc_keys_total", "Keys that exist.").add(machine.keys());
   text.gauge("etcd_debugging_mvcc_compact_revision", "The revision of the last compaction.")
       .add(static_cast<std::uint64_t>(std::max<std::int64_t>(machine.compacted(), 0)));
   text.gauge("etcd_debugging_mvcc_current_revision", "The revision of the store.")

@@ -6,6 +6,7 @@
 #include "network/http1/server.h"
 #include "network/http2/server.h"
 #include "nodes/etcd/executor.h"
+#include "nodes/etcd/maintenance/space.h"
 #include "nodes/etcd/monitor/health.h"
 #include "nodes/etcd/monitor/metrics_text.h"
 #include "nodes/etcd/monitor/traffic.h"
@@ -35,18 +36,22 @@ class Monitor {
   void add_routes(http1::Server& http);
   // Serves them, and no keys, at a further address. REQUIRES: the log is recovered.
   void serve_at(std::unique_ptr<Listener> listener);
+  // Without this, all space counts as in use. REQUIRES: it lives as long as the node.
+  void follow(Space& space) { space_ = &space; }
   Traffic& traffic() { return front_->traffic(); }
 
  private:
   void add_own_routes(http1::Server& http);
   void report(MetricsText& text) const;
   void report_raft(MetricsText& text) const;
+  void report_space(MetricsText& text) const;
   void report_store(MetricsText& text) const;
 
   const std::shared_ptr<service::RaftFront> front_;
   replica::Group& group_;
   const WatchService& watches_;
   const Options& options_;
+  Space* space_ = nullptr;
   const std::shared_ptr<Clients> scrapers_;  // the clients of serve_at()
 };
 

@@ -38,6 +38,11 @@ std::uint64_t failed_writes(const Traffic::Methods& methods) {
   return failed;
 }
 
+std::uint64_t answered_calls(const Traffic::Methods& methods, const std::string& name) {
+  const auto calls = methods.find("/etcdserverpb.KV/" + name);
+  return calls == methods.end() ? 0 : calls->second.ended_with(0);
+}
+
 }  // namespace
 
 void report_traffic(const Traffic& traffic, MetricsText& text) {
@@ -49,6 +54,10 @@ void report_traffic(const Traffic& traffic, MetricsText& text) {
   text.counter("etcd_server_proposals_failed_total",
                "Writes that failed for lack of a leader, of time or of space.")
       .add(failed_writes(methods));
+  text.counter("etcd_mvcc_range_total", "Ranges that this member has answered.")
+      .add(answered_calls(methods, "Range") + answered_calls(methods, "RangeStream"));
+  text.counter("etcd_mvcc_txn_total", "Transactions that this member has answered.")
+      .add(answered_calls(methods, "Txn"));
   text.counter("grpc_server_started_total", "Calls that have begun.");
   for (const auto& [method, calls] : methods) text.add(calls.started, labels_of_method(method));
   text.counter("grpc_server_handled_total", "Calls that have ended.");

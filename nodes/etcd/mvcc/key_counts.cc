@@ -96,6 +96,14 @@ std::uint64_t KeyCounts::count(const KeyRange& keys) const {
   return count + keys_between(backend_, begin, versions.end);
 }
 
+std::uint64_t KeyCounts::count_all() const {
+  std::uint64_t all = 0;
+  const std::unique_ptr<Cursor> at = backend_.cursor_before(kAfterCounts);
+  for (at->seek(kCounts); at_segment(*at); at->next())
+    all += number_at<std::uint64_t>(at->value(), 0);
+  return all;
+}
+
 std::uint64_t KeyCounts::keys_of_segment_from(BytesView key) const {
   const std::unique_ptr<Cursor> cursor = backend_.cursor();
   cursor->seek(count_key(key));

@@ -34,6 +34,8 @@ class KeyCounts {
   void settle();
   // REQUIRES: nothing was added or removed since settle().
   std::uint64_t count(const KeyRange& keys) const;
+  // The same for all keys. It reads no versions.
+  std::uint64_t count_all() const;
 
  private:
   struct Deferred {

@@ -52,6 +52,7 @@ void Store::continue_from(const Store& other) {
   digest_ = other.digest_;
   dropped_ = other.dropped_;
   written_bytes_ = other.written_bytes_;
+  tally_ = other.tally_;
 }
 
 void Store::save() {
@@ -199,6 +200,8 @@ void Store::change(BytesView key, Position before, const Bytes& record) {
   } else if (!before) {
     counts_.add(key);
   }
+  ++(record.empty() ? tally_.deletes : tally_.puts);
+  tally_.keys += (record.empty() ? 0 : 1) - (before ? 1 : 0);
   const Position at{revision_.next(), changes_++};
   const Bytes version = version_key(key, at);
   backend_.put(version, record);

@@ -31,6 +31,13 @@ struct Reading {
   bool ends_early = false;
 };
 
+// What one Store object has changed.
+struct Tally {
+  std::uint64_t puts = 0;
+  std::uint64_t deletes = 0;  // of single keys
+  std::int64_t keys = 0;      // created minus deleted
+};
+
 // A flat space of binary keys with its history, as etcd 3.4 to 3.7 have it (R-etcd-1, R-etcd-2).
 //
 //  1. A request that changes something makes one revision, whatever the number of keys; any other
@@ -95,8 +102,11 @@ class Store {
   std::uint64_t digest() const { return digest_; }
   // Of the versions that this store has written.
   std::uint64_t written_bytes() const { return written_bytes_; }
+  const Tally& tally() const { return tally_; }
 
  private:
+  friend class HistoryLoader;
+
   // Which branch each transaction takes, nested ones included, in the order in which they are met.
   using Branches = std::vector<bool>;
   // The present version of a key that is about to be deleted.
@@ -149,6 +159,7 @@ class Store {
   bool needs_counts_ = false;         // also of the ranges that exceed the limit
   std::uint64_t written_bytes_ = 0;
   std::uint64_t read_bytes_ = 0;
+  Tally tally_;
 };
 
 }  // namespace plumbline::mvcc

@@ -43,11 +43,22 @@ class FrozenEngine final : public FrozenRecords {
 
 }  // namespace
 
-std::optional<LogIndex> DiskMachine::applied_in(storage::Engine& engine) {
-  const Bytes position = engine.get(kPositionKey).value_or(Bytes());
-  const bool is_known =
-      is_known_position(position) && mvcc::Store::is_saved_in(EngineBackend(engine));
+std::optional<LogIndex> DiskMachine::applied_in(const mvcc::Backend& records) {
+  const Bytes position = records.get(kPositionKey).value_or(Bytes());
+  const bool is_known = is_known_position(position) && mvcc::Store::is_saved_in(records);
   return is_known ? std::optional(LogIndex(number_at<std::uint64_t>(position, 4))) : std::nullopt;
+}
+
+std::optional<LogIndex> DiskMachine::applied_in(storage::Engine& engine) {
+  return applied_in(EngineBackend(engine));
+}
+
+void DiskMachine::put_position(storage::Engine& engine, LogIndex applied, std::uint64_t digest) {
+  Bytes position;
+  append_number(position, kPositionVersion);
+  append_number(position, applied.value);
+  append_number(position, digest);
+  engine.put(kPositionKey, position);
 }
 
 std::unique_ptr<FrozenRecords> DiskMachine::freeze() const {
@@ -158,11 +169,7 @@ Status DiskMachine::save_batch(Yield& yield, LogIndex applied) {
   backend_->begin_batch({});
   records_ = 0;
   applied_ = applied;
-  Bytes position;
-  append_number(position, kPositionVersion);
-  append_number(position, applied.value);
-  append_number(position, digest_);
-  engine_->put(kPositionKey, position);
+  put_position(*engine_, applied, digest_);
   store_->save();
   for (const SessionId id : sessions_.take_changed()) {
     const auto session = sessions_.all().find(id);

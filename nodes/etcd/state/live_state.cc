@@ -58,12 +58,20 @@ LiveState::Change LiveState::read_change(const mvcc::Store& store, const mvcc::B
   return change;
 }
 
+void LiveState::count_command(const mvcc::Tally& before, const mvcc::Tally& after, Instant begun) {
+  constexpr Duration kSlow = milliseconds(100);  // as in etcd
+  counts.puts += after.puts - before.puts;
+  counts.deletes += after.deletes - before.deletes;
+  if (now() - begun > kSlow) ++counts.slow_commands;
+}
+
 void LiveState::follow(Change change) {
   watches.compacted(change.compacted);
   for (std::vector<watch::Event>& events : change.events) watches.changed(std::move(events));
   if (change.is_in_history) watches.changed_up_to(change.revision);
   if (watches.has_watchers()) watches_woken.set();
   for (const auto& [lease, ttl] : change.leases) {
+    ++(ttl ? counts.granted_leases : counts.revoked_leases);
     if (ttl) {
       leases.granted(clock_.now(), lease, seconds(*ttl));
     } else {

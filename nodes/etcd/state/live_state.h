@@ -45,6 +45,20 @@ class LiveState {
   // After the batch of the command: from now on, its history can be read.
   void follow(Change change);
 
+  // Since this member has started.
+  struct Counts {
+    std::uint64_t puts = 0;
+    std::uint64_t deletes = 0;
+    std::uint64_t slow_commands = 0;
+    std::uint64_t granted_leases = 0;
+    std::uint64_t renewed_leases = 0;
+    std::uint64_t revoked_leases = 0;  // with those that have expired
+    std::uint64_t expired_leases = 0;
+  };
+  Instant now() const { return clock_.now(); }
+  void count_command(const mvcc::Tally& before, const mvcc::Tally& after, Instant begun);
+
+  Counts counts;
   watch::Watches watches;
   lease::Leases leases;
   fiber::Event watches_woken;           // see Watches::woken()

@@ -62,6 +62,7 @@ void Machine::restore_caches() {
   members_ = Members(backend());
   accounts_ = load_accounts(backend());
   alarms_ = Alarms(backend());
+  first_keys_ = mvcc::KeyCounts(backend()).count_all();
   // Without these, a leader would neither renew nor revoke the leases from before its restart.
   leases_ = store().leases();
   checkpoints_ = store().checkpoints();
@@ -86,6 +87,8 @@ Result<machine::Answer> Machine::apply(Yield& yield, LogIndex index, BytesView c
   sessions().expire(index);
   if (request->method == Method::kCompact) freeze_pinned(index);
   const std::uint64_t written = store().written_bytes();
+  const mvcc::Tally tally = store().tally();
+  const Instant begun = live_ != nullptr ? live_->now() : Instant();
   Result<machine::Answer> answer = execute_once(yield, index, *request);
   if (!answer) return answer;
   has_outlined_ = has_outlined_ || is_outline(*answer);
@@ -93,6 +96,8 @@ Result<machine::Answer> Machine::apply(Yield& yield, LogIndex index, BytesView c
   set_digest(combine(combine(combine(digest(), index.value), store().digest()), hash_of(*answer)));
   if (live_ == nullptr) return answer;
   const std::vector<LeaseId> leases = leases_changed_by(*request, *answer);
+  live_->count_command(tally, store().tally(), begun);
+  if (request->method == Method::kLeaseExpire) live_->counts.expired_leases += leases.size();
   const bool is_watched = live_->watches.has_watchers();
   LiveState::Change change;
   const Status read = attempt(yield, [&] {

@@ -50,6 +50,7 @@ class Machine : public machine::Machine {
   const LiveState* live() const { return live_.get(); }
   // For its numbers. Read its records through show().
   virtual const mvcc::Store& store() const = 0;
+  std::uint64_t keys() const { return first_keys_ + store().tally().keys; }
   // As mvcc::Store::compacted().
   std::int64_t compacted() const { return store().compacted(); }
   // While a large command is applied: the revision that reads see. Otherwise zero.
@@ -104,10 +105,12 @@ class Machine : public machine::Machine {
   std::optional<machine::Answer> publish(const Request& request);
   // In maintenance_requests.cc.
   Result<machine::Answer> maintain(Yield& yield, LogIndex index, const Request& request);
+  Status begin_restored(Yield& yield, const Request& request);
 
   std::shared_ptr<HistoryPin> pin_ = std::make_shared<HistoryPin>();
   bool has_outlined_ = false;      // since the last compaction
   std::uint64_t batch_bytes_ = 0;  // of versions, answers and events
+  std::uint64_t first_keys_ = 0;   // when the store was opened
   Members members_;
   access::Accounts accounts_;
   Alarms alarms_;

@@ -40,6 +40,9 @@ watch::Request from_wire(pb::WatchCreateRequest&& message) {
   if (message.start_revision() > 0) {
     request.from = Revision(static_cast<std::uint64_t>(message.start_revision()));
   }
+  if (message.end_revision() > 0) {
+    request.end = Revision(static_cast<std::uint64_t>(message.end_revision()));
+  }
   request.splits_revisions = message.fragment();
   request.progress = message.progress_notify();
   request.id = watch::WatcherId(message.watch_id());
@@ -255,7 +258,9 @@ void WatchService::count(Stream& stream, const watch::Response& response) {
 }
 
 WatchService::Counts WatchService::counts() const {
-  Counts counts{.streams = streams_.size(), .events = events_};
+  Counts counts{.streams = streams_.size(),
+                .events = events_,
+                .lagging_watchers = live_.watches.count_lagging()};
   for (const auto& [id, stream] : streams_) counts.watchers += stream->watchers;
   return counts;
 }
@@ -268,7 +273,8 @@ Bytes WatchService::encode(const watch::Response& response) const {
   message.set_canceled(response.kind == Kind::kRefused || response.kind == Kind::kCanceled ||
                        response.kind == Kind::kCompacted);
   message.set_compact_revision(mvcc::number_of(response.compacted));
-  message.set_cancel_reason(text_of(response.refusal));
+  message.set_cancel_reason(response.is_complete ? "the watch has reached its end revision"
+                                                 : text_of(response.refusal));
   message.set_fragment(response.is_fragment);
   return header_at(group_, response.revision) + message.SerializeAsString();
 }

@@ -30,6 +30,7 @@ class WatchService {
     std::uint64_t streams = 0;
     std::uint64_t watchers = 0;
     std::uint64_t events = 0;  // sent since the start
+    std::uint64_t lagging_watchers = 0;
   };
   Counts counts() const;
 

@@ -143,6 +143,11 @@ Instant Leases::deadline(const Lease& lease) const {
   return after(std::max(lease.renewed_at, leading_since_), lease.time_for_new_leader());
 }
 
+Instant Leases::end_of(LeaseId lease) const {
+  const auto known = leases_.find(lease);
+  return known == leases_.end() ? Instant() : deadline(known->second);
+}
+
 void Leases::fix_deadline(Lease& lease, Instant at) const {
   lease.fixed_in = period_;
   lease.fixed = at;

@@ -72,6 +72,8 @@ class Leases {
   // The log has recorded a checkpoint, or this member has found it in its state.
   void recorded(Instant now, const Checkpoint& checkpoint);
   bool has_checkpoint(LeaseId lease) const;
+  // By what this member knows. A lease that has ended has the earliest time.
+  Instant end_of(LeaseId lease) const;
   // Calls `visit` with the id, the time to live and the checkpoint of each lease.
   void for_each(const auto& visit) const {
     for (const auto& [id, lease] : leases_) visit(id, lease.ttl, lease.checkpoint);

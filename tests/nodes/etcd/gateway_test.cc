@@ -54,7 +54,7 @@ TEST(GatewayJson, AcceptsEachFormOfAValue) {
 }
 
 TEST(GatewayJson, NamesTheFieldThatIsWrong) {
-  for (const char* const value : {"7", "\"foo\"", "\"my-k\"", "[\"YQ==\"]", "{}", "true"}) {
+  for (const char* const value : {"7", "\"hello\"", "\"my k\"", "[\"YQ==\"]", "{}", "true"}) {
     EXPECT_THAT(converted("PutRequest", std::string("{\"key\":") + value + "}"),
                 StartsWith("the field \"key\" must be Base64"));
   }

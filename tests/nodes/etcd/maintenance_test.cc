@@ -11,18 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "network/etcd/admin.pb.h"
-#include "network/http2/client.h"
-#include "nodes/base/hash.h"
-#include "nodes/base/little_endian.h"
-#include "nodes/etcd/maintenance/backup.h"
-#include "nodes/etcd/node.h"
-#include "nodes/etcd/state/engine_backend.h"
-#include "nodes/replica/first_log.h"
 #include "nodes/world/memory_budget.h"
-#include "tests/nodes/etcd/elect.h"
-#include "tests/nodes/etcd/sealed.h"
-#include "tests/nodes_replica/cluster.h"
+#include "tests/nodes/etcd/maintained_store.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -33,149 +23,6 @@ using http2::GrpcStatus;
 
 const GrpcStatus kOverQuota{GrpcCode::kResourceExhausted,
                             "etcdserver: mvcc: database space exceeded"};
-
-// It cannot be compressed.
-Bytes noise(std::size_t bytes, std::uint64_t seed) {
-  Bytes value;
-  while (value.size() < bytes) append_number(value, combine(mix(seed), value.size()));
-  return value.substr(0, bytes);
-}
-
-pb::RangeRequest every_key() {
-  pb::RangeRequest range;
-  range.set_key(Bytes(1, '\0'));
-  range.set_range_end(Bytes(1, '\0'));
-  return range;
-}
-
-struct MaintainedStore {
-  using Prepare = std::function<void(World&, const replica::ReplicaOptions&)>;
-  struct Called {
-    GrpcStatus status;
-    std::vector<Bytes> messages;
-  };
-
-  // `first_prepare` may write to the disk before a member starts.
-  explicit MaintainedStore(const MaintenanceOptions& maintenance = {}, Prepare first_prepare = {},
-                           std::uint32_t nodes = 3)
-      : prepare(std::move(first_prepare)),
-        cluster(
-            {.nodes = nodes,
-             .make =
-                 [this, maintenance](World& world, std::vector<replica::ReplicaOptions> groups) {
-                   if (prepare) prepare(world, groups.front());
-                   Options options;
-                   options.engine->flush_bytes = 32 << 10;
-                   options.engine->table_bytes = 16 << 10;
-                   options.maintenance = maintenance;
-                   return std::make_unique<Node>(world, std::move(groups.front()), options);
-                 }}),
-        server(test::elect(cluster)) {}
-
-  Called call(const std::string& method, const google::protobuf::MessageLite& request) {
-    Called called;
-    cluster.run_client([&](Yield& yield, World& world) {
-      http2::Client client(world, cluster.server(server).address);
-      http2::ClientCall open = client.begin(yield, "/etcdserverpb." + method);
-      open.write(yield, request.SerializeAsString());
-      open.finish_writing();
-      while (auto message = open.read(yield)) called.messages.push_back(std::move(*message));
-      called.status = open.wait_for_status(yield);
-    });
-    return called;
-  }
-  // All messages, merged.
-  template <class Response>
-  Response ask(const std::string& method, const google::protobuf::MessageLite& request) {
-    const Called called = call(method, request);
-    EXPECT_EQ(called.status.message, "") << method;
-    Response response;
-    for (const Bytes& message : called.messages) EXPECT_TRUE(response.MergeFromString(message));
-    return response;
-  }
-
-  GrpcStatus put(const Bytes& key, const Bytes& value, std::int64_t lease = 0) {
-    pb::PutRequest request;
-    request.set_key(key);
-    request.set_value(value);
-    request.set_lease(lease);
-    return call("KV/Put", request).status;
-  }
-  void fill(int keys, std::size_t bytes) {
-    for (int i = 0; i < keys; ++i) ASSERT_TRUE(put("k" + std::to_string(i), noise(bytes, i)).ok());
-  }
-  GrpcStatus erase_all() {
-    pb::DeleteRangeRequest request;
-    request.set_key("k");
-    request.set_range_end("l");
-    return call("KV/DeleteRange", request).status;
-  }
-  GrpcStatus grant(std::int64_t lease) {
-    pb::LeaseGrantRequest request;
-    request.set_id(lease);
-    request.set_ttl(1000);
-    return call("Lease/LeaseGrant", request).status;
-  }
-  void compact_and_defragment() {
-    pb::CompactionRequest request;
-    request.set_revision(mvcc::number_of(machine(server).revision()));
-    ask<pb::CompactionResponse>("KV/Compact", request);
-    ask<pb::DefragmentResponse>("Maintenance/Defragment", pb::DefragmentRequest());
-  }
-  pb::AlarmResponse change_alarm(pb::AlarmRequest::AlarmAction action, const Alarm& alarm) {
-    pb::AlarmRequest request;
-    request.set_action(action);
-    request.set_alarm(alarm.type);
-    request.set_memberid(alarm.member);
-    return ask<pb::AlarmResponse>("Maintenance/Alarm", request);
-  }
-  std::set<Alarm> alarms() {
-    const pb::AlarmResponse listed = change_alarm(pb::AlarmRequest::GET, {});
-    std::set<Alarm> all;
-    for (const auto& one : listed.alarms()) all.insert({one.alarm(), one.memberid()});
-    return all;
-  }
-  Bytes save() {
-    const Called called = call("Maintenance/Snapshot", pb::SnapshotRequest());
-    EXPECT_EQ(called.status.message, "");
-    Bytes file;
-    for (const Bytes& message : called.messages) {
-      pb::SnapshotResponse part;
-      EXPECT_TRUE(part.ParseFromString(message));
-      file += part.blob();
-    }
-    return file;
-  }
-  const Machine& machine(NodeId node) {
-    return static_cast<const Machine&>(cluster.replica(node).state());
-  }
-
-  // Starts a follower again with changed records.
-  NodeId forge(const std::function<void(mvcc::Backend&)>& change) {
-    const NodeId node = cluster.followers().front();
-    cluster.settle();
-    cluster.replica(node).group(GroupId(1))->renew_snapshot();
-    cluster.simulation.run_for(seconds(1));
-    cluster.simulation.kill(node);
-    prepare = [&](World& world, const replica::ReplicaOptions&) {
-      world.workers.run(Yield::never(), [&] {
-        const auto engine = storage::Engine::open(Yield::never(), world, Node::kDirectory,
-                                                  {.group_of = mvcc::group_in});
-        EngineBackend records(**engine);
-        change(records);
-        EXPECT_TRUE((*engine)->commit(Yield::never()) && (*engine)->flush(Yield::never()));
-      });
-    };
-    cluster.simulation.start(node);
-    cluster.simulation.run_for(milliseconds(1));
-    prepare = {};
-    return node;
-  }
-
-  Prepare prepare;
-  replica::test::Cluster cluster;
-  NodeId server;  // of all calls
-};
 
 TEST(Quota, RefusesWritesEverywhereUntilSpaceIsReturnedAndTheAlarmIsCleared) {
   MaintainedStore store({.quota_bytes = 100 << 10});
@@ -317,66 +164,24 @@ TEST(Compaction, FreesDeletedKeysWithoutLaterWrites) {
   }
 }
 
-TEST(Restore, StartsThreeMembersAtOneLaterRevision) {
-  MaintainedStore former;
-  former.fill(20, 3000);
-  ASSERT_TRUE(former.grant(7).ok() && former.put("leased", "v", 7).ok());
-  former.change_alarm(pb::AlarmRequest::ACTIVATE, {pb::NOSPACE, 1});
-  const auto saved = former.ask<pb::RangeResponse>("KV/Range", every_key());
-  const Bytes file = former.save();
-  for (const NodeId node : former.cluster.followers()) former.cluster.simulation.kill(node);
-  EXPECT_EQ(former.call("Maintenance/Snapshot", pb::SnapshotRequest()).status.code,
-            GrpcCode::kFailedPrecondition)
-      << "the others may have acknowledged later writes";
-  EXPECT_EQ(file, test::sealed(file.substr(0, file.size() - 32)));
-
-  MaintainedStore store({.compares_at_start = true}, [&](World& world, const auto& options) {
-    const Result<Revision> restored = restore_store(world, options, {}, *machine::copied(file));
-    EXPECT_EQ(mvcc::number_of(*restored), saved.header().revision());
-    EXPECT_FALSE(restore_store(world, options, {}, *machine::copied(file))) << "it has a store";
-  });
-  store.prepare = {};
-  const Revision first = store.machine(store.server).revision();
-  EXPECT_GT(first, Revision(1'000'000'000));
-  pb::RangeRequest past = every_key();
-  past.set_revision(saved.header().revision());
-  EXPECT_EQ(store.call("KV/Range", past).status.code, GrpcCode::kOutOfRange);
-  store.ask<pb::DefragmentResponse>("Maintenance/Defragment", pb::DefragmentRequest());
-  for (const NodeId node : store.cluster.nodes) store.cluster.simulation.power_loss(node);
-  store.cluster.elect();
-  for (const NodeId node : store.cluster.nodes) {
-    store.server = node;
-    auto found = store.ask<pb::RangeResponse>("KV/Range", every_key());
-    EXPECT_EQ(found.header().revision(), mvcc::number_of(first));
-    *found.mutable_header() = saved.header();
-    EXPECT_EQ(found.SerializeAsString(), saved.SerializeAsString());
-  }
-  store.cluster.simulation.run_for(seconds(5));
-  EXPECT_TRUE(store.alarms().empty());
-  EXPECT_TRUE(store.put("leased", "again", 7).ok());
-}
-
-TEST(Restore, RefusesAFileWithAnyOneByteChanged) {
-  MaintainedStore former;
-  former.fill(1, 10);
-  const Bytes file = former.save();
-  const auto check = [&](World& world, const replica::ReplicaOptions& options) {
-    const auto is_refused = [&](const Bytes& changed) {
-      const auto restored = restore_store(world, options, {}, *machine::copied(changed));
-      return !restored && restored.error().code == Errc::kInvalid &&
-             replica::check_has_no_log(world.disk);
-    };
-    for (std::size_t at = 0; at < file.size(); ++at) {
-      Bytes changed = file;
-      changed[at] = static_cast<char>(changed[at] ^ 1);
-      EXPECT_TRUE(is_refused(changed) && is_refused(file.substr(0, at))) << at;
-      if (at > 300 || at % 20 != 0) continue;
-      EXPECT_TRUE(is_refused(test::sealed(changed.substr(0, file.size() - 32)))) << at;
-    }
-    EXPECT_TRUE(restore_store(world, options, {}, *machine::copied(file)).ok());
+TEST(Status, ReportsTheSizeThatADefragmentationLeaves) {
+  MaintainedStore store({}, {}, 1);
+  store.fill(20, 20'000);
+  ASSERT_TRUE(store.put("stays", noise(100'000, 99)).ok() && store.erase_all().ok());
+  const auto ask = [&] {
+    store.cluster.simulation.run_for(seconds(5));
+    return store.ask<pb::StatusResponse>("Maintenance/Status", pb::StatusRequest());
   };
-  MaintainedStore store({}, check, 1);
-  EXPECT_EQ(store.machine(store.server).members().find(ReplicaId(2)), nullptr);
+  EXPECT_GT(ask().dbsizeinuse(), 500'000) << "the history is in use";
+  pb::CompactionRequest compact;
+  compact.set_revision(ask().header().revision());
+  store.ask<pb::CompactionResponse>("KV/Compact", compact);
+  const pb::StatusResponse before = ask();
+  EXPECT_GT(before.dbsize(), 500'000);
+  store.ask<pb::DefragmentResponse>("Maintenance/Defragment", pb::DefragmentRequest());
+  const pb::StatusResponse after = ask();
+  EXPECT_LT(std::abs(before.dbsizeinuse() - after.dbsize()), 10'000);
+  EXPECT_EQ(after.dbsizeinuse(), after.dbsize());
 }
 
 TEST(Snapshot, AMemberSendsOnlyAFewAtATime) {

@@ -332,7 +332,7 @@ TEST_P(EtcdService, TellsItsStatus) {
     const auto status = call<pb::StatusResponse>(node, "Maintenance/Status", pb::StatusRequest());
     EXPECT_EQ(status.header().member_id(), node.value);
     EXPECT_EQ(status.leader(), leader_.value);
-    EXPECT_EQ(status.version(), "3.4.23");
+    EXPECT_EQ(status.version(), "3.6.0");
     EXPECT_GE(status.raftindex(), status.raftappliedindex());
     EXPECT_GT(status.raftappliedindex(), 0U);
     EXPECT_FALSE(status.islearner());
@@ -388,8 +388,9 @@ TEST_P(EtcdService, AllMembersHaveTheSameHashOfARevision) {
     EXPECT_EQ(hash(node, 0), hash(leader_, 0));
   }
   EXPECT_NE(hash(leader_, 0), compacted);
+  EXPECT_NE(hash(leader_, 25), compacted) << "since etcd 3.5, the compacted revision has a hash";
   pb::HashKVRequest request;
-  request.set_revision(25);
+  request.set_revision(24);
   EXPECT_EQ(refusal(leader_, "Maintenance/HashKV", request).code, GrpcCode::kOutOfRange);
 }
 

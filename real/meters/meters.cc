@@ -134,6 +134,11 @@ void Meters::set_receiver(Receiver receiver) {
       });
 }
 
+void Meters::count_ping(NodeId peer, std::optional<Duration> round_trip) {
+  if (round_trip) return peers_[peer].round_trips.add(*round_trip);
+  ++peers_[peer].failed_pings;
+}
+
 void Meters::report(service::MetricsText& text) const {
   report_process(text);
   report_volume(directory_, text);

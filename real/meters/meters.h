@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -23,6 +24,8 @@ class Meters : private Disk, private Transport {
   struct Peer {
     std::uint64_t received_bytes = 0;
     std::uint64_t sent_bytes = 0;
+    service::Histogram round_trips = {};
+    std::uint64_t failed_pings = 0;
   };
 
   // It reports the space of the volume that has `directory`, unless that is empty.
@@ -36,6 +39,8 @@ class Meters : private Disk, private Transport {
   Files log() const { return log_.copy(); }
   Files engine() const { return engine_.copy(); }
   const std::map<NodeId, Peer>& peers() const { return peers_; }
+  // Without a time, the ping has failed.
+  void count_ping(NodeId peer, std::optional<Duration> round_trip);
 
  private:
   // An engine uses its files on workers.

@@ -8,7 +8,8 @@ target_link_libraries(real_process PUBLIC
   plumbline_flags nodes_replica nodes_etcd nodes_controller nodes_partition real_embed
   nodes_discovery nodes_salvage real_asio real_tls real_command_line real_console)
 find_package(OpenSSL 3 REQUIRED)
-target_link_libraries(real_process PRIVATE OpenSSL::Crypto)
+find_library(YAML_LIBRARY yaml-cpp REQUIRED)
+target_link_libraries(real_process PRIVATE OpenSSL::Crypto ${YAML_LIBRARY})
 add_executable(plumbd ${main})
 target_link_libraries(plumbd PRIVATE plumbline_flags real_process real_console_page)
 plumbline_use_jemalloc(plumbd)

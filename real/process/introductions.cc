@@ -1,6 +1,7 @@
 #include "real/process/introductions.h"
 
-#include "network/wire/messages.pb.h"
+#include <algorithm>
+
 #include "nodes/base/host.h"
 #include "real/asio/address.h"
 
@@ -11,6 +12,8 @@ namespace {
 constexpr char kTag = 4 << 3 | 2;
 // Before the address of a node with TLS. Releases without TLS ignore such an address.
 constexpr BytesView kTlsScheme = "https://";
+// Further pings count as failed.
+constexpr int kUnansweredPingsMax = 4;
 
 }  // namespace
 
@@ -29,11 +32,28 @@ void Introductions::learn(NodeId from, BytesView payload) {
   const bool has_tls = text.starts_with(kTlsScheme);
   const auto address = real::parse_address(text.substr(has_tls ? kTlsScheme.size() : 0));
   if (address) known_[from] = {*address, has_tls, !message.has_stamp()};
+  // A node of 0.2.0 answers no ping, so its own introductions must do.
+  if (message.has_pong() || !message.has_stamp()) unanswered_.erase(from);
+  if (message.has_pong() && meters_ != nullptr && message.pong() >= 0)
+    meters_->count_ping(from, clock_->now() - Instant{message.pong()});
+  if (!message.has_ping() || !known_.contains(self_)) return;
+  wire::PeerMessage answer;
+  answer.set_pong(message.ping());
+  send_own(from, answer);
 }
 
 void Introductions::send_to(NodeId peer) {
   if (peer == self_) return;
   wire::PeerMessage message;
+  if (meters_ != nullptr) {
+    message.set_ping(clock_->now().ns);
+    if (unanswered_[peer] == kUnansweredPingsMax) meters_->count_ping(peer, std::nullopt);
+    unanswered_[peer] = std::min(unanswered_[peer] + 1, kUnansweredPingsMax);
+  }
+  send_own(peer, message);
+}
+
+void Introductions::send_own(NodeId peer, wire::PeerMessage message) {
   const Known& own = known_.at(self_);
   message.set_client_address(Bytes(own.has_tls ? kTlsScheme : "") + real::text_of(own.address));
   message.mutable_stamp();  // its presence distinguishes this node from one of 0.2.0

@@ -4,13 +4,16 @@
 #include <optional>
 #include <string>
 
+#include "network/wire/messages.pb.h"
 #include "nodes/world/streams.h"
 #include "nodes/world/transport.h"
+#include "real/meters/meters.h"
 
 namespace plumbline::process {
 
 // A node's Transport. Beside the node's own messages it carries the addresses at which nodes listen
-// for clients, so that a client that knows one server can ask it for all others.
+// for clients, so that a client that knows one server can ask it for all others. These
+// messages also serve as pings.
 class Introductions : public Transport {
  public:
   Introductions(Transport& inner, NodeId self) : inner_(inner), self_(self) {}
@@ -25,6 +28,11 @@ class Introductions : public Transport {
 
   // Where this node listens for clients, and whether it has TLS for them.
   void set_own(const Address& address, bool has_tls) { known_[self_] = {address, has_tls}; }
+  // From now on each send_to() is a ping, whose result `meters` counts. Both outlive this.
+  void measure(const Clock& clock, real::Meters& meters) {
+    clock_ = &clock;
+    meters_ = &meters;
+  }
   // REQUIRES: set_own() was called.
   void send_to(NodeId peer);
   // Empty when the node has not sent it yet. `host`: where other nodes reach it; this replaces an
@@ -42,11 +50,15 @@ class Introductions : public Transport {
     bool is_of_earlier_release = false;
   };
 
+  void send_own(NodeId peer, wire::PeerMessage message);
   void learn(NodeId from, BytesView payload);
 
   Transport& inner_;
   const NodeId self_;
   std::map<NodeId, Known> known_;
+  const Clock* clock_ = nullptr;
+  real::Meters* meters_ = nullptr;
+  std::map<NodeId, int> unanswered_;  // pings in a row
 };
 
 }  // namespace plumbline::process

@@ -24,9 +24,10 @@ void add_log_flags(CLI::App& command) {
   const auto set_format = [](const std::string& format) {
     if (format == "json") log_as_json();
   };
+  // "console" is etcd's name for text.
   add("--log-format", set_format, "the form of the lines on standard error")
       ->envname("PLUMBLINE_LOG_FORMAT")
-      ->check(CLI::IsMember({"text", "json"}))
+      ->check(CLI::IsMember({"text", "json", "console"}))
       ->default_str("text");
 }
 

@@ -139,6 +139,7 @@ std::vector<std::string> ReplicaProcess::own_hosts() const {
   for (const Address& other : settings_.options.other_client_addresses) hosts.push_back(other.host);
   const auto own = book_.find(settings_.options.log.identity.node);
   if (own != book_.end()) hosts.push_back(own->second.host);
+  std::erase_if(hosts, [](const std::string& host) { return !socket_path_of({host}).empty(); });
   return hosts;
 }
 
@@ -170,6 +171,7 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
   options.notice = [self = world.self](const Notice& notice) { log_notice(self, notice); };
   options.nodes = [this] { return nodes(); };
   meters_.emplace(*node_world_, settings_.data);
+  introductions_->measure(world.clock, *meters_);
   std::unique_ptr<replica::Replica> made = driver_->make_node(meters_->world(), std::move(options));
   if (service::Front* const front = service::front_of(*made)) {
     front->add_metrics([this](service::MetricsText& text) {

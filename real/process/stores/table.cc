@@ -7,11 +7,13 @@
 #include <utility>
 
 #include "real/process/console_flags.h"
+#include "real/process/log_line.h"
 #include "real/process/node_flags.h"
 #include "real/process/replica_process.h"
 #include "real/process/stores/controller/controller_flags.h"
 #include "real/process/stores/controller/kind.h"
 #include "real/process/stores/etcd/account_flags.h"
+#include "real/process/stores/etcd/config_file.h"
 #include "real/process/stores/etcd/etcd_flags.h"
 #include "real/process/stores/etcd/go_flags.h"
 #include "real/process/stores/etcd/kind.h"
@@ -57,11 +59,18 @@ void add_replica_command(CommandLine& line) {
   add_token_flag(command, flags->admin_token_file);
   add_flags(command, flags->console);
   add_flags(command, flags->metrics);
-  const auto words = std::make_shared<GoArguments>(command, line.argc, line.argv);
+  const std::vector<std::string> typed(line.argv, line.argv + line.argc);
+  const Result<ConfiguredWords> configured = typed.size() > 1 && typed[1] == command.get_name()
+                                                 ? apply_config_file(typed)
+                                                 : ConfiguredWords{typed, {}};
+  const auto words = std::make_shared<GoArguments>(command, configured ? configured->words : typed);
   line.argc = words->argc();
   line.argv = words->argv();
   // It captures `words` to keep line.argv valid.
-  line.runs[&command] = [&command, flags, words] {
+  line.runs[&command] = [&command, flags, words, configured] {
+    if (!configured) return run_or_refuse(configured.error());
+    for (const std::string& name : configured->overridden)
+      log_line("warning", "ignores " + name + ", because the config file has another value");
     if (has_etcd_option(command)) warn_of_unknown_variables(*command.get_parent(), "ETCD_");
     auto settings =
         with_accounts(understand(command, flags->replica, flags->etcd), flags->accounts);

@@ -15,6 +15,7 @@
 #include "real/process/stores/etcd/etcd_option.h"
 #include "real/process/stores/etcd/go_flags.h"
 #include "real/process/stores/etcd/kind.h"
+#include "real/process/stores/etcd/unused_flags.h"
 #include "real/process/stores/table.h"
 
 namespace plumbline::process {
@@ -27,34 +28,13 @@ constexpr std::array kFlagsOfNumbers = {"--node",       "--peer",         "--lis
                                         "--peers-file", "--replica",      "--cluster-id"};
 constexpr std::array kFlagsOfNames = {"--data-dir",
                                       "--listen-client-urls",
+                                      "--listen-client-http-urls",
                                       "--listen-peer-urls",
                                       "--initial-advertise-peer-urls",
                                       "--initial-cluster",
                                       "--initial-cluster-state",
                                       "--initial-cluster-token",
                                       "--force-new-cluster"};
-
-// They tune parts that only etcd has, or ask for what is always so here.
-constexpr std::array kIgnoredValues = {"--wal-dir",
-                                       "--max-wals",
-                                       "--max-snapshots",
-                                       "--backend-batch-interval",
-                                       "--backend-batch-limit",
-                                       "--grpc-keepalive-min-time",
-                                       "--metrics",
-                                       "--logger",
-                                       "--log-outputs",
-                                       "--log-package-levels",
-                                       "--experimental-backend-bbolt-freelist-type",
-                                       "--experimental-compaction-batch-limit",
-                                       "--experimental-warning-apply-duration"};
-constexpr std::array kIgnoredSwitches = {"--enable-v2",
-                                         "--enable-grpc-gateway",
-                                         "--enable-pprof",
-                                         "--pre-vote",
-                                         "--debug",
-                                         "--initial-election-tick-advance",
-                                         "--experimental-enable-lease-checkpoint"};
 
 constexpr std::size_t kEtcdRequestBytesMax = 32 << 20;
 constexpr std::size_t kBytesAroundRequest = 512 << 10;  // as in etcd
@@ -83,6 +63,10 @@ void add_etcd_member_flags(CLI::App& command, EtcdFlags& flags) {
     command.get_option("--data")->envname("");
   add("--listen-client-urls", flags.listen_client_urls, "URL,...: where it listens for clients")
       ->capture_default_str();
+  add("--listen-client-http-urls", flags.listen_client_http_urls,
+      "URL,...: further addresses for clients, which are not advertised");
+  as_in_etcd(command.add_flag("--enable-grpc-gateway", flags.enable_grpc_gateway,
+                              "serve the JSON gateway; on by default"));
   add("--advertise-client-urls", flags.advertise_client_urls,
       "URL,...: where clients reach it (default: --listen-client-urls)");
   add("--listen-peer-urls", flags.listen_peer_urls, "where it listens for other members")
@@ -121,6 +105,14 @@ void add_etcd_limit_flags(CLI::App& command, EtcdFlags& flags) {
   add("--snapshot-count", flags.snapshot_count, "the same as --snapshot-log-entries")
       ->check(CLI::Range(0, 1 << 30))
       ->excludes("--snapshot-log-entries");
+  add("--snapshot-catchup-entries,--experimental-snapshot-catchup-entries",
+      flags.snapshot_catchup_entries, "the same as --trailing-entries")
+      ->check(CLI::Range(0, 1 << 30))
+      ->excludes("--trailing-entries");
+  add("--max-learners,--experimental-max-learners", flags.max_learners,
+      "maximum number of learners")
+      ->check(CLI::Range(0, 1 << 30))
+      ->capture_default_str();
   add("--max-txn-ops", flags.max_txn_ops, "maximum number of operations in a transaction")
       ->check(positive)
       ->capture_default_str();
@@ -140,7 +132,8 @@ void add_etcd_limit_flags(CLI::App& command, EtcdFlags& flags) {
                "silence of a client after which it gets a ping; 0: never");
   add_duration("--grpc-keepalive-timeout", flags.grpc_keepalive_timeout,
                "time for its answer; 0: no pings");
-  add_duration("--experimental-watch-progress-notify-interval", flags.watch_progress_interval,
+  add_duration("--watch-progress-notify-interval,--experimental-watch-progress-notify-interval",
+               flags.watch_progress_interval,
                "time between progress reports to watchers that ask for them");
 }
 
@@ -150,6 +143,7 @@ void set_etcd_timing(const CLI::App& command, const EtcdFlags& etcd, ReplicaFlag
   constexpr std::int64_t kEtcdElectionMs = 1000;
   constexpr std::int64_t kHeartbeatsPerElection = 5;
   flags.snapshot_log_entries = etcd.snapshot_count.value_or(flags.snapshot_log_entries);
+  flags.trailing_entries = etcd.snapshot_catchup_entries.value_or(flags.trailing_entries);
   if (!etcd.heartbeat_interval && !etcd.election_timeout) return;
   flags.has_election_timeout = true;
   if (command.count("--election-timeout-ms") == 0) {
@@ -167,6 +161,8 @@ void set_etcd_limits(const EtcdFlags& etcd, ReplicaSettings& settings) {
   };
   etcd::Options& options = settings.mvcc;
   options.members.is_strict = etcd.strict_reconfig_check;
+  options.members.learners_max = etcd.max_learners;
+  options.has_gateway = etcd.enable_grpc_gateway;
   options.requests = {.txn_operations = etcd.max_txn_ops, .bytes = etcd.max_request_bytes};
   http2::Limits& limits = options.connections;
   limits.calls = std::min(etcd.max_concurrent_streams, kEtcdStreamsMax);
@@ -191,6 +187,7 @@ Result<ReplicaSettings> understand_numbered(const CLI::App& command, const Repli
   for (const char* name : kRequiredWithNumbers) {
     if (command.count(name) == 0) return invalid(std::string(name) + " is required");
   }
+  if (const Status own = check_is_not_of_etcd(flags.data); !own) return own.error();
   Result<ReplicaSettings> settings = understand(flags);
   if (!settings) return settings;
   if (command.count("--name") != 0) settings->options.name = etcd.name;
@@ -231,14 +228,19 @@ void add_flags(CLI::App& command, EtcdFlags& flags) {
   add_etcd_member_flags(command, flags);
   add_etcd_limit_flags(command, flags);
   add_log_flags(command);
-  CLI::Option& level = *command.get_option("--log-level");
-  level.each([&flags](const std::string& given) { flags.log_level = given; });
-  if (std::getenv(level.get_envname().c_str()) == nullptr &&
-      std::getenv("ETCD_LOG_LEVEL") != nullptr)
-    level.envname("ETCD_LOG_LEVEL");
-  const std::string ignored = "accepted without effect";
-  for (const char* name : kIgnoredValues) as_in_etcd(command.add_option(name, ignored));
-  for (const char* name : kIgnoredSwitches) as_in_etcd(command.add_flag(name, ignored));
+  command.get_option("--log-level")->each([&flags](const std::string& given) {
+    flags.log_level = given;
+  });
+  for (const char* const name : {"--log-level", "--log-format"}) {
+    CLI::Option& option = *command.get_option(name);
+    const std::string variable = etcd_variable_of(name);
+    if (std::getenv(option.get_envname().c_str()) == nullptr &&
+        std::getenv(variable.c_str()) != nullptr)
+      option.envname(variable);
+  }
+  // apply_config_file() reads it before the flags are parsed.
+  as_in_etcd(command.add_option("--config-file", "etcd's settings in YAML"))->type_name("FILE");
+  add_unused_flags(command);
 }
 
 bool has_etcd_option(const CLI::App& command) {
@@ -256,6 +258,8 @@ Result<ReplicaSettings> understand(const CLI::App& command, ReplicaFlags flags,
     return invalid("--store " + flags.store + " cannot be used with the flags of etcd or its " +
                    "variables ETCD_...; remove them, or pass --store mvcc");
   }
+  const Result<std::vector<std::string>> unused = find_unused_flags(command);
+  if (!unused) return unused.error();
   if (is_etcd) flags.store = kMvccKind.name;
   const auto is_in_name = [](char c) { return c >= ' ' && c <= '~' && c != ',' && c != '='; };
   if (etcd.name.empty() || !std::all_of(etcd.name.begin(), etcd.name.end(), is_in_name)) {
@@ -272,13 +276,7 @@ Result<ReplicaSettings> understand(const CLI::App& command, ReplicaFlags flags,
                                               : understand_numbered(command, flags, etcd);
   if (!settings || &kind_named(settings->store) != &kMvccKind) return settings;
   set_etcd_limits(etcd, *settings);
-  const auto note_ignored = [&](const auto& names) {
-    for (const char* name : names) {
-      if (command.count(name) != 0) settings->without_effect.emplace_back(name);
-    }
-  };
-  note_ignored(kIgnoredValues);
-  note_ignored(kIgnoredSwitches);
+  settings->without_effect.insert(settings->without_effect.end(), unused->begin(), unused->end());
   return settings;
 }
 

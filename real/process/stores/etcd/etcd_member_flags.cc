@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/base/utf8.h"
 #include "nodes/etcd/members/url.h"
 #include "nodes/log/owner.h"
 #include "nodes/raft/membership.h"
@@ -43,6 +44,18 @@ Error no_url(const std::string& flag, const std::string& text) {
                  " is no URL; write it as http://HOST:PORT or https://HOST:PORT");
 }
 
+// unix://PATH, or unixs://PATH with TLS. The slashes are optional.
+std::optional<etcd::Url> parse_socket_url(std::string_view text) {
+  const bool has_tls = text.starts_with("unixs:");
+  if (!has_tls && !text.starts_with("unix:")) return std::nullopt;
+  text.remove_prefix(text.find(':') + 1);
+  if (text.starts_with("//")) text.remove_prefix(2);
+  if (text.empty() || !is_utf8(text)) return std::nullopt;
+  return etcd::Url{has_tls, socket_address(text)};
+}
+
+bool is_on_network(const etcd::Url& url) { return socket_path_of(url.address).empty(); }
+
 Result<GivenUrls> parse_given_urls(const std::string& flag, const std::string& list) {
   GivenUrls given{split_at_commas(list), {}};
   if (given.texts.empty() || given.texts.size() > kUrlsOfFlagMax) {
@@ -50,11 +63,26 @@ Result<GivenUrls> parse_given_urls(const std::string& flag, const std::string& l
                    std::to_string(kUrlsOfFlagMax));
   }
   for (const std::string& text : given.texts) {
-    const std::optional<etcd::Url> url = etcd::parse_url(text);
+    std::optional<etcd::Url> url = etcd::parse_url(text);
+    if (!url && flag.find("-client-") != std::string::npos) url = parse_socket_url(text);
     if (!url) return no_url(flag, text);
     given.urls.push_back(*url);
   }
   return given;
+}
+
+// `texts` has only those that are advertised by default. The first of `urls` is the one that other
+// members name to plumbctl, so sockets come last.
+Result<GivenUrls> parse_client_urls(const EtcdFlags& etcd) {
+  auto all = parse_given_urls("--listen-client-urls", etcd.listen_client_urls);
+  if (!all) return all;
+  if (!etcd.listen_client_http_urls.empty()) {
+    auto http = parse_given_urls("--listen-client-http-urls", etcd.listen_client_http_urls);
+    if (!http) return http;
+    all->urls.insert(all->urls.end(), http->urls.begin(), http->urls.end());
+  }
+  std::stable_partition(all->urls.begin(), all->urls.end(), is_on_network);
+  return all;
 }
 
 // A name that appears several times has several URLs. `etcdctl member add` prints no name for other
@@ -171,12 +199,7 @@ Result<Naming> name_member(const CLI::App& command, const EtcdFlags& etcd,
     if (const Status same = check_restart(command, etcd, data, *stored); !same) return same.error();
     return Naming{.membership = *stored, .other_urls = {}};
   }
-  std::error_code ignored;
-  if (std::filesystem::exists(data + "/member", ignored)) {
-    return invalid("data directory " + data +
-                   " has the files of etcd itself; name an empty directory, and copy the keys "
-                   "with `etcdctl make-mirror`");
-  }
+  if (const Status own = check_is_not_of_etcd(data); !own) return own.error();
   const auto view = real::DirectoryView::open(data, log::read_owner);
   if (!view && view.error().code == Errc::kNotFound) return name_new_member(etcd);
   const auto found = view ? directory::read_contents(view->place()) : view.error();
@@ -200,7 +223,7 @@ const etcd::Url& choose_peer_url(const std::vector<etcd::Url>& urls, const EtcdF
 // A listener on 0.0.0.0 also takes its port on all addresses of IPv6.
 bool is_served_by_earlier(const std::vector<etcd::Url>& urls, std::size_t index) {
   const etcd::Url& url = urls[index];
-  if (url.address.host.find(':') == std::string::npos) return false;
+  if (!is_on_network(url) || url.address.host.find(':') == std::string::npos) return false;
   for (std::size_t i = 0; i < index; ++i) {
     if (urls[i].address == Address{"0.0.0.0", url.address.port})
       return urls[i].is_https == url.is_https;
@@ -235,6 +258,16 @@ Result<std::vector<std::string>> follow_schemes(const std::vector<etcd::Url>& cl
 
 }  // namespace
 
+Status check_is_not_of_etcd(const std::string& data) {
+  std::error_code ignored;
+  if (!std::filesystem::exists(data + "/member", ignored)) return {};
+  return invalid("data directory " + data +
+                 " has the files of etcd itself; run `etcdctl snapshot save etcd.db` while etcd "
+                 "runs, stop it, and start each member once with an empty directory and `--restore "
+                 "etcd.db`. If etcd was stopped cleanly, `--restore " +
+                 data + "/member/snap/db` works too");
+}
+
 Status set_client_urls(const std::string& list, ReplicaSettings& settings) {
   if (list.empty()) return {};
   const auto given = parse_given_urls("--advertise-client-urls", list);
@@ -245,7 +278,7 @@ Status set_client_urls(const std::string& list, ReplicaSettings& settings) {
 
 Result<ReplicaSettings> understand_named(const CLI::App& command, ReplicaFlags flags,
                                          const EtcdFlags& etcd) {
-  const auto clients = parse_given_urls("--listen-client-urls", etcd.listen_client_urls);
+  const auto clients = parse_client_urls(etcd);
   if (!clients) return clients.error();
   const auto peers = parse_given_urls("--listen-peer-urls", etcd.listen_peer_urls);
   if (!peers) return peers.error();
@@ -256,6 +289,7 @@ Result<ReplicaSettings> understand_named(const CLI::App& command, ReplicaFlags f
       parse_listen("--listen-peer-urls", text_of(peer.address), flags.may_be_public());
   if (!listens) return listens.error();
   for (const etcd::Url& url : clients->urls) {
+    if (!is_on_network(url)) continue;
     const auto address =
         parse_listen("--listen-client-urls", text_of(url.address), flags.may_be_public());
     if (!address) return address.error();
@@ -268,11 +302,13 @@ Result<ReplicaSettings> understand_named(const CLI::App& command, ReplicaFlags f
   // As the only member of a store, until it takes its seat.
   flags.node = 1;
   flags.peers = {"1=" + text_of(peer.address)};
-  flags.listen = text_of(clients->urls.front().address);
+  const etcd::Url& first = clients->urls.front();
+  flags.listen = is_on_network(first) ? text_of(first.address) : "127.0.0.1:0";
   Result<ReplicaSettings> settings = understand(flags);
   if (!settings) return settings;
   if (naming->membership.number() != 0) take_seat(naming->membership, *settings);
   settings->naming = std::move(*naming);
+  settings->options.client_address = first.address;
   settings->options.name = etcd.name;
   settings->options.heals = etcd.heal;
   settings->without_effect = *ignored;
@@ -287,7 +323,7 @@ Result<ReplicaSettings> understand_named(const CLI::App& command, ReplicaFlags f
     if (&peers->urls[i] == &peer) continue;
     settings->without_effect.push_back("--listen-peer-urls " + peers->texts[i]);
   }
-  const bool has_fixed_port = clients->urls.front().address.port != 0;
+  const bool has_fixed_port = first.address.port != 0 || !is_on_network(first);
   if (has_fixed_port) settings->mvcc.members.client_urls = clients->texts;
   const Status advertised = set_client_urls(etcd.advertise_client_urls, *settings);
   return advertised ? settings : advertised.error();

@@ -13,6 +13,9 @@ namespace plumbline::process {
 Result<ReplicaSettings> understand_named(const CLI::App& command, ReplicaFlags flags,
                                          const EtcdFlags& etcd);
 
+// Refuses a data directory of etcd, with the commands that move its data.
+Status check_is_not_of_etcd(const std::string& data);
+
 // From the value of --advertise-client-urls, which may be empty.
 Status set_client_urls(const std::string& list, ReplicaSettings& settings);
 

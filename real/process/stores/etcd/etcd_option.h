@@ -1,8 +1,10 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
-#include <cctype>
+#include <cstdlib>
 #include <string>
+
+#include "real/process/stores/etcd/etcd_settings.h"
 
 namespace plumbline::process {
 
@@ -11,9 +13,13 @@ inline constexpr char kEtcdOptions[] = "Options of etcd (they imply --store mvcc
 
 // Makes `option` one of etcd's, which its variable ETCD_... may set too.
 inline CLI::Option* as_in_etcd(CLI::Option* option) {
-  std::string variable = "ETCD_" + option->get_lnames().front();
-  for (char& c : variable) c = c == '-' ? '_' : static_cast<char>(std::toupper(c));
-  return option->envname(variable)->group(kEtcdOptions);
+  // CLI11 has one variable for an option, also if that has two names.
+  for (const std::string& name : option->get_lnames()) {
+    const std::string variable = etcd_variable_of("--" + name);
+    if (option->get_envname().empty() || std::getenv(variable.c_str()) != nullptr)
+      option->envname(variable);
+  }
+  return option->group(kEtcdOptions);
 }
 
 }  // namespace plumbline::process

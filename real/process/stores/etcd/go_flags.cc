@@ -33,7 +33,7 @@ std::optional<Duration> parse_go_duration(std::string_view text) {
   return sum <= kNanosecondsMax ? std::optional(Duration{std::llround(sum)}) : std::nullopt;
 }
 
-GoArguments::GoArguments(CLI::App& command, int argc, char** argv) {
+GoArguments::GoArguments(CLI::App& command, const std::vector<std::string>& given) {
   std::map<std::string, const CLI::Option*> options;
   for (CLI::Option* option : command.get_options()) {
     const std::string& group = option->get_group();
@@ -41,9 +41,8 @@ GoArguments::GoArguments(CLI::App& command, int argc, char** argv) {
     if (option->get_expected_max() == 1) option->take_last();
     for (const std::string& name : option->get_lnames()) options["--" + name] = option;
   }
-  const bool is_command = argc > 1 && argv[1] == command.get_name();
-  for (int i = 0; i < argc; ++i) {
-    std::string word = argv[i];
+  const bool is_command = given.size() > 1 && given[1] == command.get_name();
+  for (std::string word : given) {
     if (is_command && options.contains("-" + word.substr(0, word.find('=')))) word.insert(0, "-");
     const auto option = options.find(word.substr(0, word.find('=')));
     const bool is_empty = is_command && option != options.end() && word == option->first + "=";

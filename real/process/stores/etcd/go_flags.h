@@ -20,7 +20,9 @@ std::optional<Duration> parse_go_duration(std::string_view text);
 class GoArguments {
  public:
   // REQUIRES: `command` has all its options.
-  GoArguments(CLI::App& command, int argc, char** argv);
+  GoArguments(CLI::App& command, const std::vector<std::string>& given);
+  GoArguments(CLI::App& command, int argc, char** argv)
+      : GoArguments(command, std::vector<std::string>(argv, argv + argc)) {}
   GoArguments(const GoArguments&) = delete;
   GoArguments& operator=(const GoArguments&) = delete;
 

@@ -4,9 +4,12 @@
 
 #include "nodes/base/parse_number.h"
 #include "nodes/etcd/memory_limit.h"
+#include "nodes/etcd/snapshot/schema.h"
 #include "real/process/backup_file.h"
 #include "real/process/node_flags.h"
+#include "real/process/stores/etcd/etcd_member_flags.h"
 #include "real/process/stores/etcd/etcd_option.h"
+#include "real/process/stores/etcd/feature_gates.h"
 #include "real/process/stores/etcd/go_flags.h"
 #include "real/process/stores/etcd/kind.h"
 
@@ -26,6 +29,36 @@ Status set_retention(const MaintenanceFlags& flags, etcd::MaintenanceOptions& op
   const std::optional<Duration> age = parse_go_duration(number ? text + "h" : text);
   if (!age) return invalid(flag + " is no time; write a number of hours, or as 90s or 1h30m");
   options.history_age = *age;
+  return {};
+}
+
+Status set_comparisons(MaintenanceFlags flags, ReplicaSettings& settings) {
+  // etcd compares hashes that its compactions have made anyway. Each comparison here reads all
+  // data.
+  constexpr Duration kCompactHashCheckMin = seconds(300);
+  const auto ignored = apply_feature_gates(flags);
+  if (!ignored) return ignored.error();
+  settings.without_effect.insert(settings.without_effect.end(), ignored->begin(), ignored->end());
+  const std::string advice = " is no time; write it as 90s or 1h30m";
+  const std::optional<Duration> every = parse_go_duration(flags.corrupt_check_time);
+  if (!every) return invalid("--corrupt-check-time " + flags.corrupt_check_time + advice);
+  const std::optional<Duration> other = parse_go_duration(flags.compact_hash_check_time);
+  if (!other) return invalid("--compact-hash-check-time " + flags.compact_hash_check_time + advice);
+  etcd::MaintenanceOptions& options = settings.mvcc.maintenance;
+  options.compares_at_start = flags.initial_corrupt_check;
+  const bool uses_other = flags.compact_hash_check && *every == Duration();
+  options.compare_every = uses_other ? std::max(*other, kCompactHashCheckMin) : *every;
+  return {};
+}
+
+// The rule is that of etcdutl.
+Status set_bump(const MaintenanceFlags& flags, etcd::MaintenanceOptions& options) {
+  if (flags.mark_compacted != (flags.bump_revision.value_or(0) > 0)) {
+    return invalid(
+        "--bump-revision above 0 and --mark-compacted need each other, so that watchers notice the "
+        "jump; pass both or neither");
+  }
+  options.bump_revision = flags.bump_revision;
   return {};
 }
 
@@ -59,10 +92,34 @@ Status set_snapshot(const std::string& path, ReplicaSettings& settings) {
         "--restore starts a first member of a new cluster; a member that joins receives its data "
         "from the leader, so leave the flag out");
   }
+  if (Status own = check_is_not_of_etcd(path); !own) return own;
   const auto backup = open_backup(path, "a snapshot");
   if (!backup) return backup.error();
   settings.backup = *backup;
   return {};
+}
+
+void add_restore_flags(CLI::App& command, MaintenanceFlags& flags) {
+  adder(command)("--restore", flags.restore,
+                 "start a new cluster with this file of `etcdctl snapshot save`; only for the "
+                 "first start of each member")
+      ->type_name("FILE")
+      ->check([](const std::string& text) {
+        return text.empty() ? "a file without a name cannot be read" : "";
+      })
+      ->group(kEtcdOptions);
+  adder(command)(
+      "--bump-revision", flags.bump_revision,
+      "what the restore adds to the revision (default: 0 for a snapshot of etcd; for one "
+      "of plumbd, more than can have been lost)")
+      ->check(CLI::Range(std::int64_t{0}, std::int64_t{etcd_file::kNumberMax}))
+      ->needs("--restore")
+      ->group(kEtcdOptions);
+  command
+      .add_flag("--mark-compacted", flags.mark_compacted,
+                "compact the history up to that revision, so that watchers start again")
+      ->envname("PLUMBLINE_MARK_COMPACTED")
+      ->group(kEtcdOptions);
 }
 
 }  // namespace
@@ -79,12 +136,18 @@ void add_flags(CLI::App& command, MaintenanceFlags& flags) {
       "history to keep: hours or a time like 30m if periodic, otherwise revisions; 0: all");
   as_in_etcd(command.add_flag("--experimental-initial-corrupt-check", flags.initial_corrupt_check,
                               "compare the states of all members after the start"));
-  add("--experimental-corrupt-check-time", flags.corrupt_check_time,
+  add("--corrupt-check-time,--experimental-corrupt-check-time", flags.corrupt_check_time,
       "time between two comparisons of the states of all members; 0s: never");
-  // etcd does not have these three, but they imply its store too.
-  adder(command)(
-      "--emulated-etcd-version", flags.etcd_version,
-      "the version that it reports to clients; Kubernetes uses more features from 3.5.13 on")
+  as_in_etcd(command.add_flag("--experimental-compact-hash-check-enabled", flags.compact_hash_check,
+                              "compare the states of all members at intervals"));
+  add("--compact-hash-check-time,--experimental-compact-hash-check-time",
+      flags.compact_hash_check_time, "that interval; less than 5m counts as 5m");
+  as_in_etcd(command.add_option("--feature-gates", flags.feature_gates,
+                                "NAME=true,...: InitialCorruptCheck and CompactHashCheck work"))
+      ->delimiter(',');
+  // etcd does not have the rest, but they imply its store too.
+  adder(command)("--emulated-etcd-version", flags.etcd_version,
+                 "the version that it reports to clients, which choose features by it")
       ->capture_default_str()
       ->group(kEtcdOptions);
   if (command.get_option_no_throw(kMemoryFlag) == nullptr)
@@ -93,30 +156,18 @@ void add_flags(CLI::App& command, MaintenanceFlags& flags) {
   memory.description(
       memory.get_description() +
       ". It also sizes the caches and the log of mvcc. For the map, add --store map");
-  adder(command)("--restore", flags.restore,
-                 "start a new cluster with this file of `etcdctl snapshot save`; only for the "
-                 "first start of each member")
-      ->type_name("FILE")
-      ->check([](const std::string& text) {
-        return text.empty() ? "a file without a name cannot be read" : "";
-      })
-      ->group(kEtcdOptions);
+  add_restore_flags(command, flags);
 }
 
 Result<ReplicaSettings> with_maintenance(Result<ReplicaSettings> settings,
                                          const MaintenanceFlags& flags) {
   if (!settings) return settings;
   etcd::MaintenanceOptions& options = settings->mvcc.maintenance;
-  const std::optional<Duration> every = parse_go_duration(flags.corrupt_check_time);
-  if (!every) {
-    return invalid("--experimental-corrupt-check-time " + flags.corrupt_check_time +
-                   " is no time; write it as 90s or 1h30m");
-  }
-  options.compare_every = *every;
-  options.compares_at_start = flags.initial_corrupt_check;
   options.quota_bytes =
       static_cast<std::uint64_t>(std::max<std::int64_t>(flags.quota_backend_bytes, 0));
   Status done = set_retention(flags, options);
+  if (done) done = set_comparisons(flags, *settings);
+  if (done) done = set_bump(flags, options);
   if (done) done = set_version(flags.etcd_version, options);
   if (flags.memory_mib_max != 0) settings->memory_mib_max = flags.memory_mib_max;
   if (done && settings->store == kMvccKind.name)

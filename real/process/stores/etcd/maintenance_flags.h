@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "real/process/replica_flags.h"
 
@@ -20,6 +21,11 @@ struct MaintenanceFlags {
   std::uint64_t memory_mib_max = 0;
   std::string etcd_version = etcd::MaintenanceOptions().etcd_version;
   std::optional<std::string> restore;
+  std::optional<std::uint64_t> bump_revision = {};
+  bool mark_compacted = false;
+  bool compact_hash_check = false;
+  std::string compact_hash_check_time = "1m";
+  std::vector<std::string> feature_gates = {};
 };
 
 void add_flags(CLI::App& command, MaintenanceFlags& flags);

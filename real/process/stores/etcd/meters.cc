@@ -1,5 +1,6 @@
 #include "real/process/stores/etcd/meters.h"
 
+#include <map>
 #include <string>
 
 namespace plumbline::process {
@@ -24,6 +25,18 @@ void report_as_etcd(const real::Meters& meters, etcd::MetricsText& text) {
       .add(engine.read_bytes);
   text.counter("plumbline_rocksdb_written_bytes_total", "Bytes written to RocksDB's files.")
       .add(engine.written_bytes);
+}
+
+void report_pings_as_etcd(const real::Meters& meters, const std::set<NodeId>& members,
+                          etcd::MetricsText& text) {
+  std::map<std::string, const real::Meters::Peer*> peers;
+  for (const auto& [node, peer] : meters.peers()) {
+    if (members.contains(node)) peers[service::label("To", std::to_string(node.value))] = &peer;
+  }
+  text.histogram("etcd_network_peer_round_trip_time_seconds", "Pings of another member.");
+  for (const auto& [labels, peer] : peers) text.add(peer->round_trips, labels);
+  text.counter("etcd_network_peer_sent_failures_total", "Pings of a member that does not answer.");
+  for (const auto& [labels, peer] : peers) text.add(peer->failed_pings, labels);
 }
 
 }  // namespace plumbline::process

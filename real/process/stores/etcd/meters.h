@@ -1,5 +1,7 @@
 #pragma once
 
+#include <set>
+
 #include "nodes/etcd/monitor/metrics_text.h"
 #include "real/meters/meters.h"
 
@@ -18,5 +20,9 @@ class Meters : public real::Meters {
     report_as_etcd(*this, text);
   }
 };
+
+// Only for `members`: the flags may name other nodes, which need not run.
+void report_pings_as_etcd(const real::Meters& meters, const std::set<NodeId>& members,
+                          etcd::MetricsText& text);
 
 }  // namespace plumbline::process

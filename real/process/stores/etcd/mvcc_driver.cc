@@ -1,6 +1,7 @@
 #include "real/process/stores/etcd/mvcc_driver.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <optional>
 #include <utility>
 
@@ -82,6 +83,11 @@ std::unique_ptr<replica::Replica> MvccDriver::make_node(World& world,
       std::ranges::count(settings().plain_client_addresses, options.client_address) == 0) {
     mvcc.members.client_scheme = "https://";
   }
+  mvcc.maintenance.free_bytes = [data = settings().data]() -> std::uint64_t {
+    std::error_code failed;
+    const std::filesystem::space_info space = std::filesystem::space(data, failed);
+    return failed ? 0 : space.available;
+  };
   mvcc.members.changed = [this] { rosters_->update(); };
   auto node = console::make_mvcc(world, std::move(options), mvcc, settings().console);
   node_ = node.get();
@@ -96,6 +102,13 @@ Status MvccDriver::before_ready() {
     node_->service().monitor().serve_at(std::move(*listener));
   }
   return {};
+}
+
+void MvccDriver::report(const real::Meters& meters, service::MetricsText& text) {
+  report_as_etcd(meters, text);
+  std::set<NodeId> members;
+  for (const auto& seat : replica().core()->configuration().seats) members.insert(seat.node);
+  report_pings_as_etcd(meters, members, text);
 }
 
 void MvccDriver::before_halt(const std::string& reason) {

@@ -24,9 +24,7 @@ class MvccDriver final : public Driver {
   // Listens at --listen-metrics-urls.
   Status before_ready() override;
   void after_ready() override { update_rosters(); }
-  void report(const real::Meters& meters, service::MetricsText& text) override {
-    report_as_etcd(meters, text);
-  }
+  void report(const real::Meters& meters, service::MetricsText& text) override;
   void peer_listed(NodeId node, const Address& address) override { rosters_->pin(node, address); }
   void before_halt(const std::string& reason) override;
 

@@ -1,0 +1,16 @@
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "nodes/base/result.h"
+
+namespace plumbline::process {
+
+// Values by the first of EtcdSetting::flags().
+using ConfigFlags = std::map<std::string, std::string>;
+
+// Translates the text of etcd's --config-file to flags. Errors: kInvalid, with the line if known.
+Result<ConfigFlags> parse_etcd_config(std::string text);
+
+}  // namespace plumbline::process

@@ -29,6 +29,16 @@ foreach(script accounts clients dkv etcd3 full_volume healing history identity l
     maintenance members messages missing_files open_tables pages stores tls_limits)
   ctl_release_test(${script} ${script})
 endforeach()
+ctl_release_test(move move)
+ctl_release_test(settings settings)
+add_library(bad_disk MODULE bad_disk.cc)
+target_link_libraries(bad_disk PRIVATE ${CMAKE_DL_LIBS})
+ctl_release_test(alerts alerts $<TARGET_FILE:bad_disk>)
+add_executable(test_settings_page settings_page_test.cc
+  ${plumbline_SOURCE_DIR}/real/process/stores/etcd/etcd_settings.cc)
+target_link_libraries(test_settings_page PRIVATE plumbline_flags GTest::gtest_main)
+add_test(NAME test_settings_page COMMAND test_settings_page
+  WORKING_DIRECTORY ${plumbline_SOURCE_DIR})
 ctl_release_test(elections elections)
 set_tests_properties(ctl_dkv PROPERTIES RESOURCE_LOCK install)
 ctl_release_test(large_commands large_commands)

@@ -9,10 +9,15 @@ import unittest
 import certificates
 import etcd
 from support import NODES, Server, main, open_http, until
+from support.place import CONTROL
 
 TOKEN = "secret"
 SPACE = "/api/v1/namespaces/default"
 MAPS = f"{SPACE}/configmaps"
+# Of kubeadm 1.34, and their names before etcd 3.6.
+NEW_FLAGS = ("--feature-gates=InitialCorruptCheck=true", "--watch-progress-notify-interval=5s")
+OLD_FLAGS = ("--experimental-initial-corrupt-check=true",
+             "--experimental-watch-progress-notify-interval=5s")
 
 
 def map_of(name, group):
@@ -30,7 +35,7 @@ def version_of(one):
 class ApiServer(Server):
     """Compacts the store each 2 s, and keeps events for 2 s."""
 
-    def __init__(self, members):
+    def __init__(self, members, **other_flags):
         super().__init__(members, "apiserver")
         self.port = members.base + 9
         authority = certificates.Authority(members.path / "kubernetes")
@@ -40,13 +45,15 @@ class ApiServer(Server):
         tokens.write_text(f"{TOKEN},admin,1,system:masters\n", encoding="ascii")
         flags = {
             "etcd-servers": ",".join(map(members.url, members.servers)),
-            "etcd-cafile": members.authority, "etcd-certfile": pair.cert, "etcd-keyfile": pair.key,
+            "etcd-cafile": members.authority, "etcd-certfile": members.pair.cert,
+            "etcd-keyfile": members.pair.key,
             "etcd-compaction-interval": "2s", "event-ttl": "2s",
             "bind-address": "127.0.0.1", "advertise-address": "127.0.0.1", "secure-port": self.port,
             "endpoint-reconciler-type": "none", "service-cluster-ip-range": "192.0.2.0/24",
             "tls-cert-file": pair.cert, "tls-private-key-file": pair.key, "token-auth-file": tokens,
             "service-account-issuer": "test", "service-account-key-file": pair.cert,
             "service-account-signing-key-file": pair.key, "authorization-mode": "RBAC"}
+        flags |= other_flags
         self.execute("kube-apiserver", *(f"--{name}={value}" for name, value in flags.items()))
 
     def request(self, method, path, body=None):
@@ -72,8 +79,7 @@ class Kubernetes(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.members = cls.enterClassContext(etcd.Etcd(
-            "--emulated-etcd-version=3.5.13", "--experimental-initial-corrupt-check=true",
-            "--experimental-watch-progress-notify-interval=1s", tls=True)).found()
+            *NEW_FLAGS, "--watch-progress-notify-interval=1s", tls=True)).found()
         cls.api = ApiServer(cls.members).await_ready()
 
     def create(self, group, count):
@@ -131,6 +137,63 @@ class Kubernetes(unittest.TestCase):
             events = [json.loads(lines.readline()) for _ in created]
         self.assertEqual({one["type"] for one in events}, {"ADDED"})
         self.assertEqual(names_of(one["object"] for one in events), names_of(created))
+
+
+class Move(unittest.TestCase):
+    """Follows docs/stores/etcd-move.md, while the API server keeps running."""
+
+    def setUp(self):
+        self.members = members = self.enterContext(etcd.Etcd(kind="etcd", tls=True))
+        members.flags += ("--client-cert-auth=true", f"--trusted-ca-file={members.authority}",
+                          "--snapshot-count=10000")
+        members.client_flags += [f"--cert={members.pair.cert}", f"--key={members.pair.key}"]
+        self.choose("etcd")
+        self.api = ApiServer(members.found(), **{"etcd-compaction-interval": "5m"}).await_ready()
+        self.created = []
+
+    def choose(self, kind):
+        self.members.kind = kind
+        for member in self.members:
+            metrics = self.members.address(CONTROL + member.number)
+            member.flags = (*(OLD_FLAGS if kind == "etcd" else NEW_FLAGS),
+                            f"--listen-metrics-urls=http://{metrics}")
+
+    def move_to(self, kind):
+        """The API server writes all the time. It cannot reach the members at other ports."""
+        members = self.members
+        members.kill()
+        for member in members:
+            hidden = members.url(members.address(member.number + 4))
+            member.launch(f"--listen-client-urls={hidden}")
+        for member in members:
+            member.await_ready()
+        members.use_servers(5)
+        members.etcdctl("get", "k")
+        members.etcdctl("snapshot", "save", "moved.db")
+        members.empty(*NODES)
+        self.choose(kind)
+        members.restore("moved.db")
+
+    def write_and_list(self):
+        for _ in range(5):
+            self.created.append(map_of(f"{len(self.created):03}", "move"))
+            until(lambda: self.api.status("POST", MAPS, self.created[-1]) in (201, 409))
+        # The first list is from the cache of the API server, which follows a watch.
+        chosen, names = f"{MAPS}?labelSelector=group=move", names_of(self.created)
+        cached = f"{chosen}&resourceVersion=0"
+        until(lambda: names_of(self.api.call("GET", cached)["items"]) == names)
+        self.assertEqual(names_of(self.api.call("GET", chosen)["items"]), names)
+
+    def test_lists_and_a_watch_stay_right(self):
+        chosen = f"{MAPS}?labelSelector=group=move"
+        start = version_of(self.api.call("GET", chosen))
+        with self.api.request("GET", f"{chosen}&watch=1&resourceVersion={start}") as lines:
+            self.write_and_list()
+            for kind in ("mvcc as etcd", "etcd"):
+                self.move_to(kind)
+                self.write_and_list()
+            events = [json.loads(lines.readline()) for _ in self.created]
+        self.assertEqual(names_of(one["object"] for one in events), names_of(self.created))
 
 
 if __name__ == "__main__":

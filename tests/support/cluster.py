@@ -26,7 +26,7 @@ COMMANDS = {
     "dkv": "env DKV_NODE_ID=n{node} DKV_DB_PATH={data} DKV_RPC_PORT={port}"
            " DKV_REST_PORT={rest_port} DKV_CLUSTER={dkv_cluster} ./dkv",
     "mvcc as etcd": "{plumbd} replica" + ETCD_FLAGS,
-    "etcd": "/usr/bin/etcd" + ETCD_FLAGS,
+    "etcd": os.environ.get("ETCD", "/usr/bin/etcd") + ETCD_FLAGS,
 }
 
 

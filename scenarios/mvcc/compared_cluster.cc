@@ -14,6 +14,7 @@ namespace plumbline::scenarios {
 namespace {
 
 constexpr NodeId kForgedNode{1};
+constexpr LeaseId kForgedLease{-1};
 const trace::Probe kForged{"mvcc.state_forged", trace::Probe::Need::kOptional};
 
 // Adds a lease that no command has granted. It does not expire within a run.
@@ -23,7 +24,7 @@ void forge_lease(World& world) {
                                               {.group_of = mvcc::group_in});
     PLUMB_ASSERT(engine, "the option `forgery` needs disks without faults");
     etcd::EngineBackend records(**engine);
-    (void)mvcc::Store(records).grant(LeaseId(-1), 1'000'000);
+    (void)mvcc::Store(records).grant(kForgedLease, 1'000'000);
     PLUMB_ASSERT((*engine)->commit(Yield::never()) && (*engine)->flush(Yield::never()));
   });
   world.trace.reached(kForged);
@@ -92,7 +93,12 @@ std::optional<Violation> ComparedCluster::violation() const {
 }
 
 bool ComparedCluster::misses_forgery() const {
-  return is_forged_ && !is_found_ && !replaced_.contains(kForgedNode);
+  if (!is_forged_ || is_found_ || replaced_.contains(kForgedNode)) return false;
+  // The start may have replaced the forged state by a snapshot that the member had received before.
+  const replica::Replica* const member = replica_of(simulation(), kForgedNode);
+  if (member == nullptr) return true;
+  const etcd::Machine& machine = etcd::machine_of(*member->group(member->options().group));
+  return machine.live()->leases.end_of(kForgedLease) != Instant();
 }
 
 bool ComparedCluster::has_recovered(const std::set<NodeId>& outside) const {

@@ -4,4 +4,4 @@ plumbline_messages(network_grpc messages)
 plumbline_descriptors(network_grpc_descriptors service_descriptors
   grpc/messages grpc/reflection_v1 grpc/reflection_v1alpha controller/kv partition/messages
   etcd/admin etcd/auth etcd/dkv etcd/election etcd/health etcd/lock etcd/messages etcd/retries
-  etcd/rpc)
+  etcd/downgrade etcd/rpc)

@@ -58,7 +58,7 @@ Maintenance::Maintenance(World& world, replica::Group& group, LiveState& live, E
   add("Defragment", &Maintenance::answer_defragment);
   server.add("/etcdserverpb.Maintenance/Downgrade", [](Yield&, const http2::ServerCall&) {
     return GrpcStatus{
-        GrpcCode::kUnimplemented,
+        GrpcCode::kFailedPrecondition,
         "this is plumbd, which cannot become an older etcd; restore its snapshot with "
         "that etcd, or pass --emulated-etcd-version to report another version"};
   });

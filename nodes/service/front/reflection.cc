@@ -52,7 +52,9 @@ std::string file_of_symbol(const Catalog& catalog, const std::string& symbol) {
 
 void add_with_imports(const Catalog& catalog, const std::string& name, grpc_wire::Files& files) {
   const Catalog::File& file = catalog.files.at(name);
-  if (std::count(files.file().begin(), files.file().end(), file.descriptor) != 0) return;
+  // Each file comes after all that import it, so a client can load them from the last to the first.
+  auto& listed = *files.mutable_file();
+  listed.erase(std::remove(listed.begin(), listed.end(), file.descriptor), listed.end());
   files.add_file(file.descriptor);
   for (const std::string& imported : file.imports) add_with_imports(catalog, imported, files);
 }

@@ -8,6 +8,7 @@
 #include "nodes/etcd/auth/account_records.h"
 #include "nodes/etcd/mvcc/key_scan.h"
 #include "nodes/etcd/mvcc/memory_backend.h"
+#include "nodes/etcd/mvcc/store.h"
 #include "nodes/etcd/snapshot/import.h"
 
 namespace plumbline::etcd {

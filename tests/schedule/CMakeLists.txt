@@ -13,6 +13,7 @@ list(JOIN with_processes | with_processes)
 set(longest_first
   testbed_explorer ctl_full_volume test_nodes_log test_nodes_storage ctl_long_commands
   test_nodes_controller check_pages_in_a_browser packaging_recipes ctl_missing_files test_nodes_etcd
+  ctl_alerts ctl_move
   ctl_healing test_nodes_log_version_3 ctl_tls ctl_etcdctl test_scenarios_run ctl_open_tables
   ctl_accounts test_checker_mvcc released_data consumers_installed console_browser test_nodes_ring
   ctl_gateway released_interface tidy_banned_calls test_scenarios_model test_reports

@@ -9,11 +9,16 @@ namespace plumbline::etcd {
 namespace {
 
 constexpr std::int64_t kRestPerMeasurement = 100;
+// Earlier rest counts too, because a compaction changes the size several times in a row.
+constexpr Duration kSavedRestMax = seconds(1000);
 
 }  // namespace
 
 Space::Space(World& world, const replica::Group& group, MaintenanceOptions options)
-    : world_(world), group_(group), options_(std::move(options)) {}
+    : world_(world),
+      group_(group),
+      options_(std::move(options)),
+      rests_until_(world.clock.now() - kSavedRestMax) {}
 
 Space::Sizes Space::sizes() {
   const Machine& machine = machine_of(group_);
@@ -43,7 +48,7 @@ void Space::measure(Yield& yield) {
   const Result<storage::Engine::Usage> usage = machine_of(group_).engine()->measure_usage(yield);
   if (usage) measured_ = {.all = usage->bytes, .in_use = usage->bytes_in_use};
   const Instant now = world_.clock.now();
-  rests_until_ = now + (now - begun) * kRestPerMeasurement;
+  rests_until_ = std::max(rests_until_, now - kSavedRestMax) + (now - begun) * kRestPerMeasurement;
   is_measuring_ = false;
   has_measured_.set();
 }

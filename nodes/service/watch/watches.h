@@ -25,11 +25,11 @@ using WatcherId = Id<struct WatcherTag, std::int64_t>;
 
 struct Request {
   Selection selection;
-  std::optional<Revision> from;   // none: all changes after this request
-  bool splits_revisions = false;  // responses may have a part of a revision
-  bool progress = false;          // see Watches::report_progress()
-  WatcherId id;                   // zero: the stream's next free number, from 0
-  bool permitted = true;          // otherwise it is refused, in its turn
+  std::optional<Revision> from;      // none: all changes after this request
+  bool splits_revisions = false;     // responses may have a part of a revision
+  bool progress = false;             // see Watches::report_progress()
+  WatcherId id;                      // zero: the stream's next free number, from 0
+  bool permitted = true;             // otherwise it is refused, in its turn
   std::optional<Revision> end = {};  // the first revision that it does not want; not zero
 };
 

@@ -137,7 +137,7 @@ class Export final : public machine::Snapshot {
     for (const auto& [name, role] : accounts.state().roles) {
       etcd_file::Role record;
       record.set_name(name);
-      for (const access::Permission& one : role) to_wire(one, *record.add_permissions());
+      for (const access::Permission& one : role) etcd::to_wire(one, *record.add_permissions());
       add(etcd_file::kRoles, name, record.SerializeAsString());
     }
   }

@@ -146,7 +146,7 @@ class Import {
     for (const etcdserverpb::Permission& one : role.permissions()) {
       // etcd stores a permission of an unknown type, but it allows nothing there.
       if (etcdserverpb::Permission::Type_IsValid(one.permtype()))
-        permissions.push_back(from_wire(one));
+        permissions.push_back(etcd::from_wire(one));
     }
     return true;
   }

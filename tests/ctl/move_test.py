@@ -182,6 +182,11 @@ class Move(unittest.TestCase):
             self.assertIn(reason, line)
         self.assertEqual(Gateway(ours.start().address).revision(), 1)
 
+    def test_a_member_that_would_join_refuses_to_restore(self):
+        member = self.prepare(OURS, NODES)[2]
+        member.launch("--restore=saved.db", "--initial-cluster-state=existing")
+        self.assertIn("--initial-cluster-state new", member.await_exit(2))
+
     def test_a_bump_cancels_the_watchers_of_the_former_cluster(self):
         member, store = self.start(THEIRS)
         store.call("kv/put", key=b"k")

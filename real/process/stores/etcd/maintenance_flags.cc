@@ -87,6 +87,12 @@ Status set_version(const std::string& text, etcd::MaintenanceOptions& options) {
 }
 
 Status set_snapshot(const std::string& path, ReplicaSettings& settings) {
+  // kubeadm leaves this state in the manifests of all members but the first.
+  if (settings.naming && settings.naming->membership.founders() == 0) {
+    return invalid(
+        "--restore starts a first member of a new cluster; pass --initial-cluster-state new and "
+        "an empty directory, or leave --restore out to join a cluster that runs");
+  }
   if (settings.options.join) {
     return invalid(
         "--restore starts a first member of a new cluster; a member that joins receives its data "

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "nodes/etcd/node.h"
+#include "tests/nodes/etcd/maintained_store.h"
 #include "tests/nodes_replica/cluster.h"
 
 namespace plumbline::etcd {
@@ -53,6 +54,19 @@ TEST(EtcdFullDisk, StopsWritesUntilItHasSpace) {
   const int before = stored;
   put_until_it_fails(50);
   EXPECT_EQ(stored, before + 50);
+}
+
+TEST(EtcdFullDisk, IsListedAsAnAlarmAndAllowsASnapshot) {
+  MaintainedStore store({}, {}, 1);
+  store.fill(3, 10'000);
+  store.cluster.simulation.set_disk_faults(store.server, {.full = true});
+  int puts = 0;
+  while (store.put("k", noise(100'000, puts)).ok()) ASSERT_LT(++puts, 1000);
+  EXPECT_EQ(store.alarms(), (std::set<Alarm>{{pb::NOSPACE, 1}}));
+  EXPECT_GT(store.save().size(), 30'000U);
+  store.cluster.simulation.set_disk_faults(store.server, {});
+  store.cluster.simulation.run_for(seconds(5));
+  EXPECT_TRUE(store.alarms().empty());
 }
 
 }  // namespace

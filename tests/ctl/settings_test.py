@@ -59,6 +59,7 @@ class Flags(OneMember):
     def test_settings_without_effect_are_named(self):
         self.node.start("--feature-gates=InitialCorruptCheck=true,LeaseCheckpoint=True",
                         "--watch-progress-notify-interval=5s", "--proxy=off", "--discovery=",
+                        "--experimental-peer-skip-client-san-verification",
                         "--log-format=console", variables={"ETCD_MEMORY_MLOCK": "true"})
         self.node.await_line("without effect", "--memory-mlock", "LeaseCheckpoint")
         self.node.await_line("all members have the same state")
@@ -69,6 +70,7 @@ class Flags(OneMember):
                 ("host-whitelist", "a", "web pages"), ("peer-client-cert-file", "c", "one certif"),
                 ("tls-min-version", "1.3", "TLS1.3"), ("config-file", "absent", "cannot be read"),
                 ("config-file", ".", "cannot be read"), ("corrupt-check-time", "5", "no time"),
+                ("peer-skip-client-san-verification", "false", "--peer-cert-allowed-hostname"),
                 ("experimental-corrupt-check-time", "5", "no time"),
                 ("feature-gates", "InitialCorruptChek=true", "did you mean"),
                 ("feature-gates", "InitialCorruptCheck", "NAME=true")):

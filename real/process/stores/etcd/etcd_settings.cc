@@ -113,8 +113,7 @@ const SettingGroup kGroups[] = {
       {"LeaseCheckpoint", kGate},
       {"experimental-enable-lease-checkpoint-persist", kSwitch},
       {"LeaseCheckpointPersist", kGate},
-      {"FastLeaseKeepAlive", kGate},
-      {"peer-skip-client-san-verification", kSwitch, kWasExperimental}}},
+      {"FastLeaseKeepAlive", kGate}}},
     {kIgnored,
      "plumbd manages connections and requests in its own way",
      {{"initial-election-tick-advance", kSwitch},
@@ -187,6 +186,10 @@ const SettingGroup kGroups[] = {
      "a member has one certificate for its peers; let that of --peer-cert-file allow client "
      "authentication too",
      {{"peer-client-cert-file"}, {"peer-client-key-file"}}},
+    {kRefused,
+     "plumbd does not compare a peer's certificate with its address; restrict peers with "
+     "--peer-cert-allowed-hostname",
+     {{"peer-skip-client-san-verification", kSwitch, kWasExperimental, "true"}}},
 };
 
 std::vector<EtcdSetting> flatten() {

@@ -45,7 +45,10 @@ void RaftInvariants::first_commit(const Mirror& mirror, const raft::Raft& core, 
   if (!may_decide(configuration, holders)) {
     holders.clear();
     for (const Mirror& other : mirrors_) {
-      if (has_synced(other, index, entry)) holders.push_back(other.replica);
+      // An acknowledgment can arrive after damage has taken the synced entry. While its sender is
+      // in doubt about that entry, this is the same as damage after the commit.
+      if (has_synced(other, index, entry) || other.knows_it_has_lost(index, entry))
+        holders.push_back(other.replica);
     }
     // An acknowledgment can arrive after its sender has lost its disk. That replica never votes
     // again, so each later majority includes another holder.

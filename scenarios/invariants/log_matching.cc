@@ -71,6 +71,8 @@ void RaftInvariants::check_restart(Mirror& mirror, const replica::Group& member)
         harm == Harm::kOften || (harm == Harm::kOnce && (said || i > mirror.durable_before));
     if (excused) {
       mirror.lost_up_to = std::max(mirror.lost_up_to, mirror.durable);
+      for (; said && i <= mirror.durable; i = i.next())
+        mirror.known_lost[i] = mirror.log[i.value - 1];
       return;
     }
     return fail(raft::invariant::kDurability,

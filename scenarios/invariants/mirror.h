@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -62,6 +63,7 @@ struct Mirror {
   // Entries up to here were synced, and after a restart on a damaged disk some of them were gone.
   // Zero again when the log has come back to there.
   LogIndex lost_up_to;
+  std::map<LogIndex, LoggedEntry> known_lost;  // those of them that it has reported as lost
   std::uint64_t cursor = 0;  // counts events, and so chooses the position that is compared again
   LogIndex snapshot;         // the last one whose configuration was checked
   std::vector<std::pair<ReplicaId, LogIndex>> matches;  // of its followers, while it leads
@@ -91,6 +93,9 @@ struct Mirror {
 
   bool holds(LogIndex index, const LoggedEntry& entry) const {
     return index.value <= log.size() && log[index.value - 1] == entry;
+  }
+  bool knows_it_has_lost(LogIndex index, const LoggedEntry& entry) const {
+    return known_lost.contains(index) && known_lost.at(index) == entry;
   }
   bool holds_durably(LogIndex index, const LoggedEntry& entry) const {
     return index <= durable && holds(index, entry);

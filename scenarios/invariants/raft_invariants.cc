@@ -131,6 +131,7 @@ void RaftInvariants::after_event(NodeId node) {
     mirror->durable = core.durable_index();
   }
   if (mirror->durable >= mirror->lost_up_to && !core.hard_state().doubt) mirror->lost_up_to = {};
+  if (!core.hard_state().doubt) mirror->known_lost.clear();
   if (!core.volatile_state().durability.of_hard_state()) mirror->promised = core.hard_state();
   observe_leadership(*mirror, core);
   observe_commit(*mirror, core);

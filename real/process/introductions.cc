@@ -32,7 +32,7 @@ void Introductions::learn(NodeId from, BytesView payload) {
   const bool has_tls = text.starts_with(kTlsScheme);
   const auto address = real::parse_address(text.substr(has_tls ? kTlsScheme.size() : 0));
   if (address) known_[from] = {*address, has_tls, !message.has_stamp()};
-  // A node of 0.2.0 answers no ping, so its own introductions must do.
+  // A node of 0.2.0 answers no ping, so its introductions count as answers.
   if (message.has_pong() || !message.has_stamp()) unanswered_.erase(from);
   if (message.has_pong() && meters_ != nullptr && message.pong() >= 0)
     meters_->count_ping(from, clock_->now() - Instant{message.pong()});

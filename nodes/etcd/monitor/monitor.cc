@@ -87,7 +87,7 @@ void Monitor::report(MetricsText& text) const {
   text.gauge("etcd_server_version", "The version of etcd whose API this member has.")
       .add(1, "server_version=\"" + options_.maintenance.etcd_version + '"');
   const std::string version = options_.maintenance.cluster_version();
-  text.gauge("etcd_cluster_version", "The same without its last number.")
+  text.gauge("etcd_cluster_version", "The major and minor version of etcd's API.")
       .add(1, service::label("cluster_version", version.substr(0, version.rfind('.'))));
   const std::string id = hex16(group_.options().self.value);
   text.gauge("etcd_server_id", "The id of this member, in hexadecimal.")
@@ -128,7 +128,7 @@ void Monitor::report_space(MetricsText& text) const {
        {"etcd_mvcc_db_total_size_in_bytes", "etcd_debugging_mvcc_db_total_size_in_bytes"}) {
     text.gauge(name, "The size of the records in RocksDB.").add(sizes.all);
   }
-  text.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "The same without erased records.")
+  text.gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "The size without erased records.")
       .add(sizes.in_use);
   if (sizes.limit == 0) return;
   text.gauge("etcd_server_quota_backend_bytes", "The size at which writes stop.").add(sizes.limit);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <charconv>
 #include <fstream>
 #include <set>
@@ -33,12 +34,27 @@ constexpr std::array<Column, 8> kColumns = {{
     {"ops", nullptr},
 }};
 
-std::vector<std::string_view> cells_of(std::string_view line) {
+// Without the blanks and the quotes that a spreadsheet puts around it.
+std::string text_of_cell(std::string_view cell) {
+  cell.remove_prefix(std::min(cell.find_first_not_of(' '), cell.size()));
+  cell = cell.substr(0, cell.find_last_not_of(' ') + 1);
+  if (cell.size() < 2 || cell.front() != '"' || cell.back() != '"') return std::string(cell);
+  std::string text;
+  for (std::size_t i = 1; i + 1 < cell.size(); i += cell.substr(i, 2) == R"("")" ? 2 : 1)
+    text += cell[i];
+  return text;
+}
+
+void make_lower_case(std::string& text) {
+  for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+}
+
+std::vector<std::string> cells_of(std::string_view line) {
   if (line.ends_with('\r')) line.remove_suffix(1);
-  std::vector<std::string_view> cells;
+  std::vector<std::string> cells;
   for (;;) {
     const auto tab = line.find('\t');
-    cells.push_back(line.substr(0, tab));
+    cells.push_back(text_of_cell(line.substr(0, tab)));
     if (tab == std::string_view::npos) return cells;
     line.remove_prefix(tab + 1);
   }
@@ -59,7 +75,7 @@ class ManifestReader {
       auto any = next();
       if (!any) return any.problem();
       if (!any.value()) return rows;
-      if (lines_.text().empty()) continue;
+      if (lines_.text().find_first_not_of(" \t\r") == std::string_view::npos) continue;
       auto row = read_row();
       if (!row) return row.problem();
       rows.push_back(std::move(row.value()));
@@ -89,14 +105,15 @@ class ManifestReader {
   }
 
   Status read_names() {
-    const auto names = cells_of(lines_.text());
+    auto names = cells_of(lines_.text());
+    for (std::string& name : names) make_lower_case(name);
     columns_ = names.size();
     for (std::size_t i = 0; i < kColumns.size(); ++i) {
       const auto at = std::find(names.begin(), names.end(), kColumns[i].name);
-      if (at == names.end()) {
+      if (at == names.end() && (kColumns[i].name == "file" || kColumns[i].name == "expect")) {
         return malformed("column '" + std::string(kColumns[i].name) + "' is missing");
       }
-      if (std::find(at + 1, names.end(), kColumns[i].name) != names.end()) {
+      if (std::count(names.begin(), names.end(), kColumns[i].name) > 1) {
         return malformed("column '" + std::string(kColumns[i].name) + "' occurs twice");
       }
       position_[i] = static_cast<std::size_t>(at - names.begin());
@@ -113,6 +130,7 @@ class ManifestReader {
     ManifestRow row;
     row.line = lines_.number();
     for (std::size_t i = 0; i < kColumns.size(); ++i) {
+      if (position_[i] == columns_) continue;  // the table lacks this column
       const std::string_view cell = cells[position_[i]];
       if (kColumns[i].text != nullptr) {
         row.*kColumns[i].text = cell;
@@ -120,6 +138,7 @@ class ManifestReader {
         return done.problem();
       }
     }
+    make_lower_case(row.expect);
     if (auto fault = fault_of_row(row); !fault.empty()) return malformed(fault);
     return row;
   }

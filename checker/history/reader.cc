@@ -238,7 +238,11 @@ class Reader {
                                           ", but the file has " +
                                           std::to_string(events_.operations()));
     }
-    if (lines_.next() != Lines::Next::kEnd) return malformed("data after the trailer");
+    for (Lines::Next next = lines_.next(); next != Lines::Next::kEnd; next = lines_.next()) {
+      if (next != Lines::Next::kLine ||
+          lines_.text().find_first_not_of(" \t\r") != std::string::npos)
+        return malformed("data after the trailer");
+    }
     return true;
   }
 

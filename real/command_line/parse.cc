@@ -1,9 +1,11 @@
 #include "real/command_line/parse.h"
 
+#include <cstdlib>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
+#include "nodes/base/typed_text.h"
 
 namespace plumbline {
 namespace {
@@ -20,9 +22,21 @@ void find_overridden(CLI::App& app, const std::string& flag, Variables& found) {
   for (CLI::App* const command : app.get_subcommands({})) find_overridden(*command, flag, found);
 }
 
+// A file of variables may have been saved with CR LF.
+void trim_variables(CLI::App& app) {
+  for (const CLI::Option* const option : app.get_options()) {
+    const std::string name = option->get_envname();
+    const char* const value = name.empty() ? nullptr : std::getenv(name.c_str());
+    if (value != nullptr && std::string_view(value).ends_with('\r'))
+      ::setenv(name.c_str(), std::string(trimmed(value)).c_str(), /*replace=*/1);
+  }
+  for (CLI::App* const command : app.get_subcommands({})) trim_variables(*command);
+}
+
 }  // namespace
 
 std::optional<CLI::ParseError> parse_arguments(CLI::App& app, int argc, const char* const* argv) {
+  trim_variables(app);
   Variables overridden;
   for (int i = 1; i < argc && std::string_view(argv[i]) != "--"; ++i) {
     const std::string word = argv[i];

@@ -1,10 +1,11 @@
-#include <fstream>
 #include <iterator>
 #include <optional>
 #include <sstream>
 
+#include "nodes/base/lower_case.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/world/address.h"
+#include "real/asio/typed_file.h"
 #include "real/embed/options.h"
 
 namespace plumbline::embed {
@@ -15,7 +16,7 @@ std::optional<Member> parse_member(const std::vector<std::string>& words) {
   if (sign == std::string::npos || words.size() > 3) return std::nullopt;
   const auto node = parse_number<std::uint32_t>(words[0].substr(0, sign));
   const auto weight = parse_number<std::uint32_t>(words.size() > 2 ? words[2] : "1");
-  const std::string address = words[0].substr(sign + 1);
+  const std::string address = lower_case(words[0].substr(sign + 1));
   if (!node || !weight || !parse_address(address)) return std::nullopt;
   return Member{*node, words.size() > 1 ? words[1] : "n" + std::to_string(*node), address, *weight};
 }
@@ -23,15 +24,11 @@ std::optional<Member> parse_member(const std::vector<std::string>& words) {
 }  // namespace
 
 Result<std::vector<Member>> read_members(const std::string& path) {
-  std::ifstream file(path);
+  const auto lines = real::read_typed_file(path);
+  if (!lines) return lines.error();
   std::vector<Member> members;
-  std::string line;
-  for (int number = 1; std::getline(file, line); ++number) {
-    if (line.starts_with("\xff\xfe") || line.starts_with("\xfe\xff")) {
-      return Error{Errc::kInvalid, path + " is UTF-16; save it as UTF-8"};
-    }
-    if (line.starts_with("\xef\xbb\xbf")) line.erase(0, 3);
-    std::istringstream text(line.substr(0, line.find('#')));
+  for (std::size_t number = 1; number <= lines->size(); ++number) {
+    std::istringstream text(setting_in((*lines)[number - 1]));
     const std::vector<std::string> words(std::istream_iterator<std::string>(text), {});
     if (words.empty()) continue;
     const std::optional<Member> member = parse_member(words);
@@ -41,7 +38,6 @@ Result<std::vector<Member>> read_members(const std::string& path) {
     }
     members.push_back(*member);
   }
-  if (!file.eof()) return Error{Errc::kInvalid, path + " cannot be read; correct the path"};
   return members;
 }
 

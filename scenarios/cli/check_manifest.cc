@@ -8,10 +8,12 @@
 #include <array>
 #include <cstdio>
 #include <filesystem>
+#include <sstream>
 
 #include "checker/check.h"
 #include "checker/formats/load.h"
 #include "checker/formats/manifest.h"
+#include "real/asio/typed_file.h"
 #include "scenarios/cli/terminal.h"
 
 namespace plumbline::cli {
@@ -32,6 +34,16 @@ struct RowCost {
   double seconds = 0;  // Of the processor.
   double megabytes = 0;
 };
+
+checker::Result<std::vector<checker::ManifestRow>> read_typed_manifest(const std::string& path) {
+  const auto lines = real::read_typed_file(path);
+  if (!lines)
+    return checker::Problem{checker::Problem::Kind::kIo, path, 0,
+                            lines.error().detail.substr(path.size() + 1)};
+  std::stringstream text;
+  for (const std::string& line : *lines) text << line << '\n';
+  return checker::read_manifest(text, path);
+}
 
 RowResult judge(const checker::ManifestRow& row, const std::string& path,
                 std::uint64_t step_budget) {
@@ -117,7 +129,7 @@ Exit exit_of(checker::Verdict verdict) {
 }
 
 Exit check_manifest(const std::string& path, std::uint64_t step_budget) {
-  const auto rows = checker::read_manifest_file(path);
+  const auto rows = read_typed_manifest(path);
   if (!rows) {
     complain(rows.problem().text());
     return Exit::kUsage;

@@ -10,6 +10,7 @@
 #include "nodes/base/hex.h"
 #include "nodes/base/percent.h"
 #include "nodes/base/quote_json.h"
+#include "nodes/base/typed_text.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace plumbline;
@@ -24,5 +25,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check(encode_percent, decode_percent);
   PLUMB_ASSERT(quote_json(text) == json(text).dump(-1, ' ', false, json::error_handler_t::replace),
                "the library quotes this text differently");
+  if (const auto lines = split_typed_lines(text)) {
+    for (const std::string& line : *lines) {
+      PLUMB_ASSERT(line.find_first_of("\r\n") == line.npos);
+      PLUMB_ASSERT(setting_in(setting_in(line)) == setting_in(line));
+    }
+  }
   return 0;
 }

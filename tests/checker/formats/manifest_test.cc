@@ -42,7 +42,7 @@ TEST(Manifest, EveryWayToBeWrong) {
   const std::string row = "a\tedn\tm\t\t\tl\tvalid\t1\tme\n";
   const std::vector<std::pair<std::string, std::string>> cases = {
       {"", "M: the manifest is empty"},
-      {"file\tformat\tmodel\n", "M:1: column 'params' is missing"},
+      {"file\tformat\tmodel\n", "M:1: column 'expect' is missing"},
       {"file\t" + kNames, "M:1: column 'file' occurs twice"},
       {kNames + row + "b\tedn\n", "M:3: 2 columns, but the first line has 9"},
       {kNames + row + "b\tedn\tm\t\t\tl\tvalid\t1\tme\tmore\n",

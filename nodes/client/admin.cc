@@ -81,6 +81,7 @@ AdminOutcome Admin::change_members(Yield& yield, const MemberChanges& changes, I
     added.set_node(change.node.value);
     added.set_replaces(change.replaces.value);
     added.set_at_once(change.at_once);
+    added.set_address(change.address);
   }
   return ask_leader(yield, std::move(asked), deadline);
 }

@@ -25,6 +25,7 @@ struct MemberChange {
   NodeId node;         // of the replica that is added
   ReplicaId replaces;  // kAddVoter: this member is removed when the new one becomes a voter
   bool at_once = false;
+  std::string address = {};  // where other nodes reach `node`; the log keeps it
 };
 
 // All changes take effect in one step, or none does.

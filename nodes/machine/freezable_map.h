@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "nodes/base/assert.h"
+#include "nodes/machine/frozen_map.h"
 
 namespace plumbline::machine {
 
@@ -34,47 +35,26 @@ class FreezableMap {
   // REQUIRES: not frozen.
   void freeze() {
     PLUMB_ASSERT(!frozen_);
-    frozen_ = true;
+    frozen_.emplace();
   }
-  void thaw() {
-    frozen_ = false;
-    read_to_.reset();
-    kept_.clear();
-  }
+  void thaw() { frozen_.reset(); }
   // Shows the next pair of the frozen state to `visit`, in the order of keys; false when all were
   // shown. REQUIRES: frozen.
   template <class Visit>
   bool visit_next(const Visit& visit) {
     PLUMB_ASSERT(frozen_);
-    for (;;) {
-      const auto live = read_to_ ? now_.upper_bound(*read_to_) : now_.begin();
-      if (kept_.empty() && live == now_.end()) return false;
-      if (kept_.empty() || (live != now_.end() && live->first < kept_.begin()->first)) {
-        read_to_ = live->first;
-        visit(live->first, live->second);
-        return true;
-      }
-      const auto then = kept_.extract(kept_.begin());
-      read_to_ = then.key();
-      if (!then.mapped()) continue;  // the key came later
-      visit(then.key(), *then.mapped());
-      return true;
-    }
+    return frozen_->visit_next(now_, visit);
   }
   // Old versions that are held for the frozen state.
-  std::size_t kept() const { return kept_.size(); }
+  std::size_t kept() const { return frozen_ ? frozen_->kept() : 0; }
 
  private:
   void keep(const Key& key) {
-    if (!frozen_ || (read_to_ && !(*read_to_ < key)) || kept_.count(key) != 0) return;
-    const auto found = now_.find(key);
-    kept_.emplace(key, found == now_.end() ? std::nullopt : std::optional<Value>(found->second));
+    if (frozen_) frozen_->keep(now_, key);
   }
 
   Map now_;
-  bool frozen_ = false;
-  std::optional<Key> read_to_;                // keys up to here were shown
-  std::map<Key, std::optional<Value>> kept_;  // what changed keys behind it held; none: nothing
+  std::optional<FrozenMap<Key, Value>> frozen_;
 };
 
 }  // namespace plumbline::machine

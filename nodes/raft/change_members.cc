@@ -53,7 +53,8 @@ const trace::Kind& kind_of(Refusal refusal) {
 
 std::optional<Configuration> requested(const Raft& leader, const ChangeMembers& request) {
   const Configuration& from = leader.configuration();
-  const bool records = request.protocol != 0 || !request.starts.empty();
+  const bool records =
+      request.protocol != 0 || !request.starts.empty() || !request.addresses.empty();
   std::optional<Configuration> to =
       records && request.changes.empty() ? from : change(from, request.changes);
   if (!to) return to;
@@ -63,6 +64,10 @@ std::optional<Configuration> requested(const Raft& leader, const ChangeMembers& 
     for (const Seat& started : request.starts) {
       if (started.id == seat.id) seat.start = started.start;
     }
+    const auto address = request.addresses.find(seat.node);
+    if (address == request.addresses.end() || to->protocol == kFirstProtocol) continue;
+    if (address->second.size() > kAddressBytesMax) return std::nullopt;
+    to->addresses[seat.node] = address->second;
   }
   return to;
 }

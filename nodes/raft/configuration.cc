@@ -10,6 +10,8 @@ constexpr unsigned char kVersion = 2;
 // After the first protocol these follow: its number, members_since (eight bytes), and for each seat
 // its start (number, token).
 constexpr unsigned char kVersionWithStarts = 3;
+// Then a list of addresses (node, length in one byte, text), if there is one.
+constexpr unsigned char kVersionWithAddresses = 4;
 
 class Writer {
  public:
@@ -24,6 +26,14 @@ class Writer {
   void voters(const Voters& voters) {
     byte(voters.size());
     for (const ReplicaId voter : voters) id(voter);
+  }
+  void addresses(const Addresses& addresses) {
+    byte(addresses.size());
+    for (const auto& [node, address] : addresses) {
+      id(node);
+      byte(address.size());
+      bytes_ += address;
+    }
   }
   Blob blob() const { return Blob(bytes_); }
 
@@ -64,6 +74,15 @@ class PayloadReader {
     ReplicaId previous;
     for (unsigned char left = byte(); ok_ && left > 0; --left) voters.push_back(next_of(previous));
   }
+  void addresses(Addresses& addresses) {
+    for (unsigned char left = byte(); ok_ && left > 0; --left) {
+      const auto node = id<NodeId>();
+      ok_ = ok_ && (addresses.empty() || addresses.rbegin()->first < node);
+      std::string& address = addresses[node] = std::string(byte(), '\0');
+      for (char& c : address) c = static_cast<char>(byte());
+    }
+    ok_ = ok_ && !addresses.empty();
+  }
   bool ended_well() const { return ok_ && at_ == bytes_.size(); }
   bool ok() const { return ok_; }
 
@@ -78,7 +97,8 @@ class PayloadReader {
 Blob encode(const Configuration& configuration) {
   Writer out;
   const bool has_starts = configuration.protocol > kFirstProtocol;
-  out.byte(has_starts ? kVersionWithStarts : kVersion);
+  const bool has_addresses = has_starts && !configuration.addresses.empty();
+  out.byte(has_addresses ? kVersionWithAddresses : has_starts ? kVersionWithStarts : kVersion);
   out.id(configuration.next_id);
   out.voters(configuration.voters);
   out.voters(configuration.outgoing);
@@ -101,13 +121,14 @@ Blob encode(const Configuration& configuration) {
     out.number(seat.start.number);
     out.number(seat.start.token);
   }
+  if (has_addresses) out.addresses(configuration.addresses);
   return out.blob();
 }
 
 std::optional<Configuration> decode_configuration(BytesView payload) {
   PayloadReader in(payload);
   const unsigned char version = in.byte();
-  if (version != kVersion && version != kVersionWithStarts) return std::nullopt;
+  if (version < kVersion || version > kVersionWithAddresses) return std::nullopt;
   Configuration configuration;
   configuration.next_id = in.id<ReplicaId>();
   in.voters(configuration.voters);
@@ -123,7 +144,7 @@ std::optional<Configuration> decode_configuration(BytesView payload) {
     const ReplicaId id = in.next_of(previous);
     configuration.seats.push_back({id, in.id<NodeId>()});
   }
-  if (version == kVersionWithStarts) {
+  if (version >= kVersionWithStarts) {
     configuration.protocol = in.id<std::uint32_t>();
     if (configuration.protocol <= kFirstProtocol) return std::nullopt;
     configuration.members_since = in.id<LogIndex>();
@@ -132,6 +153,7 @@ std::optional<Configuration> decode_configuration(BytesView payload) {
       seat.start = {in.id<std::uint32_t>(), in.id<std::uint32_t>()};
     }
   }
+  if (version == kVersionWithAddresses) in.addresses(configuration.addresses);
   if (!in.ended_well() || configuration.voters.empty()) return std::nullopt;
   return configuration;
 }

@@ -41,6 +41,9 @@ void keep_seats(Configuration& configuration) {
     if (is_member(configuration, seat.id)) kept.push_back(seat);
   }
   configuration.seats = kept;
+  std::erase_if(configuration.addresses, [&kept](const auto& address) {
+    return std::ranges::count(kept, address.first, &Seat::node) == 0;
+  });
 }
 
 bool add(Configuration& to, const MemberChange& change) {

@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <string>
 #include <variant>
 
 #include "nodes/base/bytes.h"
@@ -71,6 +73,10 @@ struct Seat {
   friend bool operator==(const Seat&, const Seat&) = default;
 };
 
+// Where other nodes reach a node, as host:port. The core only stores them.
+using Addresses = std::map<NodeId, std::string>;
+inline constexpr std::size_t kAddressBytesMax = 255;
+
 // Who belongs to a group. Each list is sorted by id, without duplicates.
 struct Configuration {
   Voters voters;
@@ -83,9 +89,11 @@ struct Configuration {
   ReplicaId next_id = {};
   // Grows when all members have announced a later one, and never goes back.
   std::uint32_t protocol = kFirstProtocol;
-  // If this configuration only records a protocol or starts: the entry that last changed the
-  // members.
+  // If this configuration only records a protocol, starts or addresses: the entry that last changed
+  // the members.
   LogIndex members_since = {};
+  // Of some of the nodes that have seats. Empty under the first protocol.
+  Addresses addresses = {};
 
   bool joint() const { return !outgoing.empty(); }
   friend bool operator==(const Configuration&, const Configuration&) = default;
@@ -292,9 +300,11 @@ struct ChangeMembers {
   // When set: only while this is the configuration in force, so that what was decided by looking at
   // one is never done to another, however late it arrives.
   LogIndex if_configuration = {};
-  // Facts to record in the configuration, also without changes: a later protocol, and later starts.
+  // Facts to record in the configuration, also without changes: a later protocol, later starts, and
+  // addresses.
   std::uint32_t protocol = 0;
   InlineVector<Seat, 2> starts = {};
+  Addresses addresses = {};
 };
 // Hands leadership over (thesis 3.10), to the voter that holds most when `to` is zero.
 struct TransferLeadership {

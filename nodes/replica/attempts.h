@@ -47,4 +47,13 @@ Reply try_until(Yield& yield, World& world, Instant limit, const Attempt& attemp
   }
 }
 
+// True when the Group has applied all commands that were answered before the call.
+bool catch_up(Yield& yield, World& world, auto& group, Instant deadline) {
+  const auto attempt = [&] {
+    return wait_for(yield, world, deadline,
+                    [&](Done done) { group.catch_up(/*from_here=*/false, std::move(done)); });
+  };
+  return try_until(yield, world, deadline, attempt).how == Ended::kDone;
+}
+
 }  // namespace plumbline::replica

@@ -83,8 +83,18 @@ std::optional<raft::ChangeMembers> from_wire(const wire::ChangeMembers& request)
                               .node = NodeId(change.node()),
                               .replaces = ReplicaId(change.replaces()),
                               .at_once = change.at_once()});
+    if (!change.address().empty()) result.addresses[NodeId(change.node())] = change.address();
   }
   return result;
+}
+
+// A node that has joined finds the others only through its log. So the entry that adds it also has
+// the addresses of the first members, which until then were only in their flags.
+void add_known_addresses(raft::ChangeMembers& change, const ReplicaOptions& options) {
+  if (change.addresses.empty() || !options.nodes) return;
+  for (const auto& [node, known] : options.nodes()) {
+    if (!known.for_nodes.empty()) change.addresses.emplace(node, known.for_nodes);
+  }
 }
 
 bool is_about_members(const wire::ClientRequest& request) {
@@ -265,11 +275,12 @@ void ClientPort::execute(const std::shared_ptr<Connection>& client, Group* group
     client->reply(to_wire(id, *group, std::move(reply)));
   };
   if (request.has_change()) {
-    const auto change = from_wire(request.change());
+    auto change = from_wire(request.change());
     if (!change) {
       return refuse("invalid membership change; send 1 to " + std::to_string(kChangesMax) +
                     " changes, each of a known kind and with the number of a replica");
     }
+    add_known_addresses(*change, group->options());
     if (const auto* const guard = dynamic_cast<const MemberGuard*>(&group->state()))
       return guard->change_members(*change, done);
     return group->change_members(*change, done);

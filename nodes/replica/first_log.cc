@@ -6,8 +6,10 @@
 
 #include "nodes/fiber/fiber.h"
 #include "nodes/log/log.h"
+#include "nodes/log/snapshot_store.h"
 #include "nodes/replica/recovery.h"
 #include "nodes/replica/replica.h"
+#include "nodes/replica/snapshot_meta.h"
 
 namespace plumbline::replica {
 namespace {
@@ -72,6 +74,22 @@ Status move_unfinished_log(Yield& yield, Disk& disk) {
   return done ? remove_unfinished_log(yield, disk) : done;
 }
 
+log::SnapshotStore snapshots_of(World& world, const ReplicaOptions& options) {
+  return {world.disk, world.trace, Group::snapshot_directory(options.group), options.log.identity};
+}
+
+Status write_first_snapshot(Yield& yield, log::SnapshotStore snapshots,
+                            const log::SnapshotHeader& header, machine::Snapshot& state) {
+  const auto file = snapshots.create(yield, header);
+  if (!file) return file.error();
+  while ((*file)->bytes() < header.bytes) {
+    const Result<Bytes> chunk = state.read(yield, (*file)->bytes(), log::kSnapshotChunkBytes);
+    if (!chunk) return chunk.error();
+    if (Status written = (*file)->append(yield, *chunk); !written) return written;
+  }
+  return (*file)->finish(yield);
+}
+
 }  // namespace
 
 Status check_has_no_log(Disk& disk) {
@@ -88,6 +106,32 @@ Status write_first_log(World& world, const ReplicaOptions& options, const FirstL
   Status done = remove_unfinished_log(yield, world.disk);
   if (done) done = write_unfinished_log(yield, world, options, first);
   return done ? move_unfinished_log(yield, world.disk) : done;
+}
+
+// A folder of snapshots without a log stops a node: see check_log_exists().
+Result<raft::GroupIdentity> begin_restore(World& world, const ReplicaOptions& options) {
+  Yield& yield = Yield::never();
+  if (const Status is_new = check_has_no_log(world.disk); !is_new) return is_new.error();
+  if (world.disk.list(yield, Group::snapshot_directory(options.group))) {
+    return Error{
+        Errc::kInvalid,
+        "the data directory has files of another store, or of an interrupted restore; name "
+        "an empty one with --data"};
+  }
+  if (const Status made = snapshots_of(world, options).open(yield); !made) return made.error();
+  return raft::GroupIdentity(world.random.bits(Key("restore.identity")) | 1);
+}
+
+Status end_restore(World& world, const ReplicaOptions& options, const FirstLog& first,
+                   machine::Snapshot& state) {
+  ReplicaOptions alone = options;
+  alone.members = {{options.self, world.self}};
+  const log::SnapshotHeader header{
+      .id = {first.applied, Term(1)},
+      .meta = encode(StoredMeta{configuration_of(alone.members), first.applied}),
+      .bytes = state.bytes()};
+  Status written = write_first_snapshot(Yield::never(), snapshots_of(world, alone), header, state);
+  return written ? write_first_log(world, alone, first) : written;
 }
 
 }  // namespace plumbline::replica

@@ -27,4 +27,13 @@ struct FirstLog {
 // be repeated.
 Status write_first_log(World& world, const ReplicaOptions& options, const FirstLog& first);
 
+// For a store whose first group keeps its state in memory. From begin_restore() until
+// end_restore() has succeeded, no node starts on the disk. Returns a new identity. Errors: as of
+// check_has_no_log().
+Result<raft::GroupIdentity> begin_restore(World& world, const ReplicaOptions& options);
+// Writes `state` as the snapshot at `first.applied`, and the log of a new store that has only this
+// member. REQUIRES: the machine has the digest 0 when it has loaded `state`.
+Status end_restore(World& world, const ReplicaOptions& options, const FirstLog& first,
+                   machine::Snapshot& state);
+
 }  // namespace plumbline::replica

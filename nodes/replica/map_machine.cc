@@ -57,7 +57,17 @@ Result<Answer> MapMachine::apply(Yield& /*yield*/, LogIndex index, BytesView byt
   const std::optional<Command> command = decode_command(bytes);
   if (!command)
     return Error{Errc::kInvalid, "unknown command; start the version of the program that wrote it"};
+  for (const std::weak_ptr<Frozen>& one : frozen_) {
+    if (const auto reader = one.lock()) reader->keep(map_.values(), command->key);
+  }
   return map_.apply(index, *command);
+}
+
+std::shared_ptr<MapMachine::Frozen> MapMachine::freeze() {
+  std::erase_if(frozen_, [](const auto& one) { return one.expired(); });
+  auto reader = std::make_shared<Frozen>();
+  frozen_.push_back(reader);
+  return reader;
 }
 
 void MapMachine::read(BytesView request, Answered done) {

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "nodes/machine/machine.h"
 #include "nodes/replica/state_machine.h"
@@ -22,6 +23,9 @@ bool map_command_frees_space(BytesView command);
 class MapMachine final : public machine::Machine {
  public:
   const StateMachine& map() const { return map_; }
+  // The values as they are now, for as long as the result lives. Snapshots go on meanwhile.
+  using Frozen = machine::FrozenMap<Bytes, Bytes>;
+  std::shared_ptr<Frozen> freeze();
 
   Status load(Yield& yield, LogIndex index, machine::Snapshot& from) override;
   std::optional<std::string> refusal(BytesView command) const override {
@@ -36,6 +40,7 @@ class MapMachine final : public machine::Machine {
 
  private:
   StateMachine map_;
+  std::vector<std::weak_ptr<Frozen>> frozen_;
 };
 
 std::unique_ptr<machine::Machine> make_map();

@@ -77,6 +77,7 @@ void Group::describe(wire::Status& status) const {
   status.set_store(options_.store);
   status.set_latest_protocol(options_.protocol);
   status.set_protocol(protocol());
+  status.set_cluster(options_.log.identity.cluster);
   if (is_returning_) {
     status.set_role("returning");
     status.set_waits_for("for a leader to make it a new replica, because its data is lost");

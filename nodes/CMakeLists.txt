@@ -1,7 +1,7 @@
 foreach(module
     base base/json trace world fiber
     raft raft/witness log machine storage replica client
-    service/access service/directory service/forward service/front service/lease
+    service/access service/backup service/directory service/forward service/front service/lease
       service/raft_front service/salvage service/watch
     map
     etcd etcd/gateway etcd/locks etcd/mvcc

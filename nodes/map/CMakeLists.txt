@@ -1,1 +1,1 @@
-plumbline_room(nodes_map DEPS nodes_replica nodes_raft_front)
+plumbline_room(nodes_map DEPS nodes_backup nodes_replica nodes_raft_front)

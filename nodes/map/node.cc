@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "nodes/map/backup.h"
 #include "nodes/replica/store.h"
 #include "nodes/service/raft_front/raft_front.h"
 
@@ -28,6 +29,8 @@ class NodeStore final : public replica::Store {
   void attach(replica::Replica& node) override {
     if (!front_options_) return;
     front_.emplace(world_, *node.group(options_.group), *front_options_).attach(node);
+    // A program's own check of rights sees only frames, and this route would bypass it.
+    if (!options_.authorize) add_backup_route(front_->http(), world_, *node.group(options_.group));
   }
   void serve_http(replica::HttpClient client) override { client.hand_to(*front_); }
 

@@ -85,6 +85,7 @@ http1::Response Front::answer(const http1::Request& request, std::string_view ro
 
 std::optional<http1::Response> Front::refuse_origin(const http1::Request& request) const {
   if (!options_.origins || is_probe(request.path)) return std::nullopt;
+  if (exempt_path_ && request.path.starts_with(*exempt_path_)) return std::nullopt;
   const std::optional<std::string> why = access::check_origin(*options_.origins, request.headers);
   if (!why) return std::nullopt;
   if (options_.refuse) return options_.refuse(403, *why);
@@ -137,6 +138,8 @@ std::optional<Bytes> Front::read_first_bytes(Yield& yield, Stream& stream) {
     if (!got || *got == 0) return std::nullopt;
     received.append(chunk.data(), *got);
   }
+  // A client that has sent a frame of a Raft store would wait for an answer until its timeout.
+  if (received.find('\0') != Bytes::npos) return std::nullopt;
   return received;
 }
 

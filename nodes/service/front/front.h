@@ -61,6 +61,8 @@ class Front {
   Port& add_port() { return ports_.emplace_back(world_, options_); }
   Probes& probes() { return probes_; }
   Traffic& traffic() { return traffic_; }
+  // The routes whose paths begin with this check Origin and Host themselves.
+  void exempt_from_origins(std::string path) { exempt_path_ = std::move(path); }
   void add_metrics(Report report) { reports_.push_back(std::move(report)); }
   // Adds the probes, /version and /metrics to a server that is not one of a port.
   void add_routes(http1::Server& http);
@@ -96,6 +98,7 @@ class Front {
   Traffic traffic_;
   std::vector<Report> reports_;
   std::list<Port> ports_;
+  std::optional<std::string> exempt_path_;
   bool is_stopping_ = false;
 };
 

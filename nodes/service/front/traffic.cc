@@ -99,6 +99,22 @@ std::uint64_t Traffic::running() const {
   return count;
 }
 
+Traffic::Sum Traffic::sum(bool (*is_chosen)(std::string_view)) const {
+  Sum sum;
+  for (const auto& [name, counted] : protocols_) {
+    for (const auto& [method, requests] : counted.methods) {
+      if (!is_chosen(method)) continue;
+      sum.times.count += requests.times.count;
+      sum.times.sum = sum.times.sum + requests.times.sum;
+      for (std::size_t i = 0; i < Histogram::kBounds; ++i)
+        sum.times.buckets[i] += requests.times.buckets[i];
+      for (const auto& [code, count] : requests.ended)
+        sum.errors += counted.protocol->is_error(code) ? count : 0;
+    }
+  }
+  return sum;
+}
+
 void Traffic::report(MetricsText& text) const {
   text.gauge("plumbline_client_connections", "Open connections of clients.")
       .add(connections_->open);

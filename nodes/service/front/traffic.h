@@ -72,6 +72,12 @@ class Traffic {
   const Methods& grpc_methods() const { return protocols_.at(kGrpc.name).methods; }
   // Requests that have not ended.
   std::uint64_t running() const;
+  struct Sum {
+    Histogram times;
+    std::uint64_t errors = 0;
+  };
+  // Of the requests that have ended, for the chosen methods and routes.
+  Sum sum(bool (*is_chosen)(std::string_view method)) const;
   void report(MetricsText& text) const;
 
  private:

@@ -1,0 +1,96 @@
+#include "nodes/map/backup.h"
+
+#include <algorithm>
+
+#include "nodes/base/little_endian.h"
+#include "nodes/base/marks.h"
+#include "nodes/machine/memory_capture.h"
+#include "nodes/replica/attempts.h"
+#include "nodes/replica/first_log.h"
+#include "nodes/service/backup/downloads.h"
+
+namespace plumbline::map {
+namespace {
+
+constexpr const char* kStore = "map";
+constexpr Duration kLeaderWait = seconds(2);
+constexpr std::size_t kPageBytes = 64 << 10;
+constexpr std::uint64_t kSavedIndexMax = std::uint64_t{1} << 62;
+
+struct FrozenPages {
+  Result<bool> operator()(Yield& /*yield*/, const backup::TakeRecord& add) {
+    Status added = head.empty() ? Status() : add("", std::exchange(head, {}));
+    bool has_more = true;
+    const std::size_t most = marks::unusual("map.short_backup_page") ? 1 : kPageBytes;
+    for (std::size_t bytes = 0; added && has_more && bytes < most;) {
+      has_more = frozen->visit_next(state->map().values(), [&](BytesView key, BytesView value) {
+        bytes += key.size() + value.size();
+        added = add(key, value);
+      });
+    }
+    if (!added) return added.error();
+    return has_more;
+  }
+
+  std::shared_ptr<replica::MapMachine> state;
+  std::shared_ptr<replica::MapMachine::Frozen> frozen;
+  Bytes head = {};
+};
+
+Result<backup::Downloads::AddPage> begin_backup(Yield& yield, World& world, replica::Group& group) {
+  // Without a leader, this member cannot know whether it has all acknowledged writes.
+  if (!replica::catch_up(yield, world, group, world.clock.now() + kLeaderWait))
+    return Error{Errc::kRefused, "this member reaches no leader; ask another one"};
+  const auto state = std::dynamic_pointer_cast<replica::MapMachine>(group.machine());
+  if (!state) return Error{Errc::kUnsupported, "this program has a state machine without backups"};
+  FrozenPages pages{state, state->freeze()};
+  append_number(pages.head, group.applied().value);
+  return backup::Downloads::AddPage(std::move(pages));
+}
+
+class RestoredState final : public machine::MemoryState {
+ public:
+  // The former store may have gone on after the backup. Its clients keep revisions, and sessions
+  // that are named by an index. No store writes a million entries a second, so both begin at the
+  // microseconds since 1970.
+  explicit RestoredState(WallTime now) {
+    revision_ = Revision(static_cast<std::uint64_t>(std::max<std::int64_t>(now.ns / 1000, 1)));
+  }
+
+  Status take(BytesView key, BytesView value) {
+    if (!key.empty()) {
+      store(Bytes(key), Bytes(value));
+      return {};
+    }
+    if (value.size() != sizeof(std::uint64_t) ||
+        number_at<std::uint64_t>(value, 0) > kSavedIndexMax)
+      return backup::unknown_records();
+    revision_ = std::max(revision_, Revision(number_at<std::uint64_t>(value, 0)));
+    return {};
+  }
+};
+
+}  // namespace
+
+void add_backup_route(http1::Server& server, World& world, replica::Group& group) {
+  const auto downloads = std::make_shared<backup::Downloads>(world, kStore, group.options().notice);
+  server.add("GET", backup::kPath, [&, downloads](Yield& yield, const http1::Request&) {
+    return downloads->answer([&] { return begin_backup(yield, world, group); });
+  });
+}
+
+Result<Revision> restore_store(World& world, const replica::ReplicaOptions& options,
+                               machine::Snapshot& file) {
+  RestoredState state(world.clock.wall());
+  const auto read =
+      backup::read(Yield::never(), file, kStore, std::bind_front(&RestoredState::take, &state));
+  if (!read) return read.error();
+  const Result<raft::GroupIdentity> identity = replica::begin_restore(world, options);
+  if (!identity) return identity.error();
+  const replica::FirstLog first{LogIndex(state.revision().value), *identity};
+  const Status done = replica::end_restore(world, options, first, *machine::capture_of(state));
+  if (!done) return done.error();
+  return state.revision();
+}
+
+}  // namespace plumbline::map

@@ -1,0 +1,1 @@
+plumbline_room(nodes_backup DEPS nodes_base nodes_fiber nodes_machine network_http1)

@@ -1,0 +1,1 @@
+plumbline_tests(test_nodes_backup DEPS nodes_backup)

@@ -22,6 +22,7 @@ inline constexpr const char* kCopiesBegin = "c";
 inline constexpr const char* kCopiesEnd = "d";
 inline constexpr const char* kHintsBegin = "h";
 inline constexpr const char* kHintsEnd = "i";
+inline constexpr const char* kRestoredRow = "r";  // see backup.h
 inline constexpr const char* kStateRow = "s";
 inline constexpr const char* kWritesRow = "w";  // hash_ring::Moment::writes, in decimal digits
 

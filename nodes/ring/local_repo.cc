@@ -6,6 +6,7 @@
 #include "nodes/base/hash.h"
 #include "nodes/base/marks.h"
 #include "nodes/base/parse_number.h"
+#include "nodes/ring/backup.h"
 #include "nodes/ring/codec.h"
 
 namespace plumbline::ring {
@@ -64,6 +65,9 @@ Status LocalKVRepo::open(Yield& yield) {
     if (opened.error().code == Errc::kInvalid) return opened;
     fail(yield, opened.error());
   }
+  if (options_.backup) {
+    if (Status restored = restore_rows(yield, storage_, options_); !restored) return restored;
+  }
   writes_ = parse_number<std::uint64_t>(read(yield, kWritesRow).value_or("")).value_or(0);
   if (const std::optional<Bytes> stored = read(yield, kStateRow)) {
     std::optional<State> state = decode_state(*stored);
@@ -78,6 +82,10 @@ Status LocalKVRepo::open(Yield& yield) {
                                        "; start it with the same settings"};
     }
     install(std::move(*state));
+  } else {
+    const Result<std::uint64_t> ring = restored_ring_in(read(yield, kRestoredRow));
+    if (!ring) return ring.error();
+    restored_ring_ = *ring;
   }
   world_.tasks.spawn("ring.write", [this](Yield& own) { run(own); });
   world_.tasks.spawn("ring.count", [this](Yield& own) { count_rows(own); });

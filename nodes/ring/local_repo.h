@@ -62,6 +62,8 @@ class LocalKVRepo {
   // The witness outlives all updates.
   void store_seen_from(const hash_ring::Witness& witness) { witness_ = &witness; }
   std::uint64_t token() const { return token_; }
+  // The ring that restored rows belong to, if the node has started on them without a state.
+  std::uint64_t restored_ring() const { return restored_ring_; }
   std::uint64_t writes() const { return writes_; }
   hash_ring::Moment moment() const { return state_.past.now(writes_); }
   // False while the data may be an old copy. The node then gives no copies to any node.
@@ -121,6 +123,7 @@ class LocalKVRepo {
   Storage& storage_;
   const std::uint64_t token_;  // of this start
   std::uint64_t writes_ = 0;
+  std::uint64_t restored_ring_ = 0;
   const hash_ring::Witness* witness_ = nullptr;
   bool is_trusted_ = true;
   bool halts_on_damage_ = false;

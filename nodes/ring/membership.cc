@@ -55,7 +55,10 @@ Status Membership::start(Yield& yield) {
     return {};
   }
   const Record fixed = founding_record(options_);
-  if (local_.stamp() == 0) adopt(yield, {fixed});
+  // Restored rows must not mix with those of the former ring, which may have the same members.
+  const std::uint64_t restored = local_.restored_ring();
+  if (local_.stamp() == 0)
+    adopt(yield, {restored != 0 ? with_new_protocol(fixed, restored) : fixed});
   if (local_.record().ring == fixed.ring) {
     // Fixed members have no discovery that could choose between two records, so one node decides.
     if (fixed.members.front().node == world_.self) {
@@ -162,9 +165,10 @@ Status Membership::fetch(Yield& yield) {
   }
   if (found->epoch == 0) {
     Record first = founding_record(options_);
-    first.ring = new_disk_;
+    first.ring = local_.restored_ring() != 0 ? local_.restored_ring() : new_disk_;
     return propose(yield, first);
   }
+  if (Status own = check_restored_for(*found); !own) return own;
   if (found->settings != settings_of(options_)) {
     return Error{Errc::kInvalid, "the ring has " + describe(found->settings) +
                                      ", but this node has " + describe(settings_of(options_)) +
@@ -178,6 +182,14 @@ Status Membership::fetch(Yield& yield) {
   }
   adopt(yield, {*found});
   return {};
+}
+
+// In another ring, the restored rows would bring deleted keys back.
+Status Membership::check_restored_for(const Record& found) const {
+  if (local_.restored_ring() == 0 || local_.restored_ring() == found.ring) return {};
+  return Error{Errc::kInvalid,
+               "a backup begins a new ring, but the discovery has one already; start the node "
+               "without --restore, and with another --service or an empty discovery"};
 }
 
 Status Membership::propose(Yield& yield, const Record& next) {
@@ -240,6 +252,32 @@ Status Membership::remove(Yield& yield, NodeId node, std::optional<std::uint64_t
   }
 }
 
+Result<NodeId> Membership::reserve(Yield& yield, const std::string& address) {
+  if (discovery_ == nullptr) {
+    return Error{Errc::kInvalid, "the members of this ring are fixed; changes need a discovery"};
+  }
+  if (local_.stamp() == 0) return Error{Errc::kRefused, "this node does not know the ring yet"};
+  for (;;) {
+    if (Status fetched = fetch(yield); !fetched)
+      return Error{Errc::kRefused, fetched.error().detail};
+    Record next = local_.record();
+    std::set<NodeId> used = next.nodes();
+    for (const auto& [disk, node] : local_.state().view.disks) used.insert(node);
+    for (const auto& [node, addresses] : next.addresses) {
+      if (addresses.peers == address) return node;
+      used.insert(node);
+    }
+    NodeId number(1);
+    while (used.contains(number)) number = number.next();
+    // The discovery accepts one record for each epoch, so two nodes never get the same number.
+    ++next.epoch;
+    next.addresses[number].peers = address;
+    const Status stored = propose(yield, next);
+    if (stored) return number;
+    if (stored.error().code != Errc::kExists) return stored.error();
+  }
+}
+
 // ---- other nodes ----
 
 void Membership::receive_view(NodeId from, Message message) {
@@ -282,6 +320,8 @@ void Membership::adopt(Yield& yield, const View& view) {
     if (own.disks.empty()) {
       own.disks[new_disk_] = world_.self;
       state.past.disk = new_disk_;
+      // The ring of this backup may have run for long. Then the rows are an old copy.
+      if (local_.restored_ring() != 0) state.old_floor = 0;
     }
     // The union of the disks and the later record do not depend on the order in which views arrive.
     // So all nodes reach the same view, and the same stamp.

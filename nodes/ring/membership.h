@@ -33,11 +33,15 @@ class Membership {
   // Begins the change in which a member leaves; if `epoch` is given, only from that epoch. Errors:
   // kNotFound, kInvalid, and those of Discovery::propose(); each detail is a line for the operator.
   Status remove(Yield& yield, NodeId node, std::optional<std::uint64_t> epoch);
+  // The number for a node with this address for peers: the one that the record has for it, or a
+  // new one. The node joins by itself when it runs. Errors: as of remove().
+  Result<NodeId> reserve(Yield& yield, const std::string& address);
 
  private:
   void register_node(Yield& yield);
   void follow_discovery(Yield& yield);
   Status fetch(Yield& yield);
+  Status check_restored_for(const hash_ring::Record& found) const;
   Status propose(Yield& yield, const hash_ring::Record& next);
   Result<std::optional<hash_ring::Record>> next_record();
   void raise_fixed_protocol(Yield& yield);

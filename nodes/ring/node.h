@@ -13,6 +13,7 @@
 #include "nodes/ring/processor.h"
 #include "nodes/ring/remote_repo.h"
 #include "nodes/ring/repair.h"
+#include "nodes/ring/scanner.h"
 #include "nodes/world/world.h"
 
 namespace plumbline::ring {
@@ -26,6 +27,7 @@ class Node final : public plumbline::Node {
       World& world, Options options, Parts parts, std::function<void()> ready = [] {});
 
   Processor& processor() { return processor_; }
+  Scanner& scanner() { return scanner_; }
   LocalKVRepo& local() { return local_; }
   const LocalKVRepo& local() const { return local_; }
   const RemoteKVRepo& remote() const { return remote_; }
@@ -54,6 +56,7 @@ class Node final : public plumbline::Node {
   Repair repair_;
   Hints hints_;
   Processor processor_;
+  Scanner scanner_{world_, options_, local_, remote_, repair_, processor_};
   Membership membership_;
   Peers peers_;
   std::uint64_t announced_epoch_ = 0;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "nodes/base/result.h"
+#include "nodes/machine/machine.h"
 #include "nodes/ring/hash_ring/record.h"
 #include "nodes/ring/quorum/merger.h"
 #include "nodes/world/notice.h"
@@ -50,6 +51,8 @@ struct Options {
   std::uint32_t protocol = hash_ring::kProtocol;
   // Of the copies that wait for the disk. Further ones are refused, and their senders ask again.
   std::size_t waiting_bytes_max = 64u << 20;
+  // For the first start of each founder of a new ring. May be null.
+  std::shared_ptr<machine::Snapshot> backup = nullptr;
 };
 
 // A line for the operator when no node can have these options.

@@ -57,8 +57,13 @@ void RemoteKVRepo::add_or_update(Call& call, NodeId node, Entry entry, quorum::O
 }
 
 std::optional<Message> RemoteKVRepo::ask(Yield& yield, NodeId node, const Message& request) {
+  return ask(yield, node, request, options_.timeout);
+}
+
+std::optional<Message> RemoteKVRepo::ask(Yield& yield, NodeId node, const Message& request,
+                                         Duration timeout) {
   const std::uint64_t stamp = local_.stamp();
-  const Instant end = world_.clock.now() + options_.timeout;
+  const Instant end = world_.clock.now() + timeout;
   std::optional<Message> answer;
   fiber::Event answered;
   Call call(*this, [&](NodeId /*from*/, Message message) {

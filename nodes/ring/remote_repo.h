@@ -50,6 +50,7 @@ class RemoteKVRepo {
   void add_or_update(Call& call, NodeId node, Entry entry, quorum::Origin origin);
   // Repeats the request until it is answered. Nothing after the timeout, or under another view.
   std::optional<Message> ask(Yield& yield, NodeId node, const Message& request);
+  std::optional<Message> ask(Yield& yield, NodeId node, const Message& request, Duration timeout);
   const Counts& metrics() const { return counts_; }
 
   // A message without a stamp gets the present one.

@@ -93,6 +93,10 @@ Status Client::Parts::run() {
     address = real::text_of(real::local_address(listener));
   };
   setup->http.report_process = [this](service::MetricsText& text) { meters->report(text); };
+  setup->http.extend = [this](service::Front& front, ring::Node& own) {
+    if (options.extend && meters) options.extend(front, own, *meters);
+  };
+  setup->ring.backup = options.backup;
   take_signals();
   Result<tls::NodeTls> opened = tls::NodeTls::open(
       options.tls, setup->discovery_has_tls || setup->carrier_has_tls, options.notice);
@@ -100,6 +104,7 @@ Status Client::Parts::run() {
   tls = std::move(*opened);
   for (int count = 0;; ++count) {
     Status ended = run_once();
+    setup->ring.backup.reset();
     if (!std::exchange(restarts, false) || stops || count == kRestartsMax) return ended;
     setup->ring.notice({.text = "starts again: " + std::exchange(halted, std::nullopt)->detail});
   }

@@ -8,11 +8,19 @@
 #include <vector>
 
 #include "nodes/base/result.h"
+#include "nodes/machine/machine.h"
 #include "nodes/ring/hash_ring/hash_ring.h"
 #include "nodes/ring/parts.h"
 #include "nodes/ring/quorum/merger.h"
 #include "nodes/world/notice.h"
 #include "real/tls/options.h"
+
+namespace plumbline::service {
+class Front;
+}
+namespace plumbline::real {
+class Meters;
+}
 
 namespace plumbline::embed {
 
@@ -107,6 +115,10 @@ struct Options {
   std::optional<std::uint64_t> memory_mib_max = {};
   // On loopback, the node refuses other names in the header Host than those of these URLs.
   std::vector<std::string> origins = {};
+  // A file of `plumbctl backup`, for the first start of each first member of a new ring.
+  std::shared_ptr<machine::Snapshot> backup = nullptr;
+  // Adds routes to the default controller, at each start of the node. May be absent.
+  std::function<void(service::Front&, ring::Node&, real::Meters&)> extend = {};
 };
 
 }  // namespace plumbline::embed

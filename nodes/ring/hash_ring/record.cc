@@ -87,10 +87,14 @@ Record with_next_step(Record record) {
     record.step = Step::kSwitched;
     return record;
   }
+  const std::set<NodeId> before = record.nodes();
   record.members = record.next;
   aim_at_wanted(record);
   const std::set<NodeId> nodes = record.nodes();
-  std::erase_if(record.addresses, [&](const auto& one) { return !nodes.contains(one.first); });
+  // An address without a member reserves the number of a node that is about to join.
+  std::erase_if(record.addresses, [&](const auto& one) {
+    return before.contains(one.first) && !nodes.contains(one.first);
+  });
   return record;
 }
 

@@ -48,9 +48,13 @@ std::optional<std::string> parameter_of(const http1::Request& request, BytesView
 std::optional<http1::Response> check_access(const http1::Request& request,
                                             const std::string& api_key) {
   if (const auto why = access::check_origin({}, request.headers)) return refuse(403, *why);
-  if (api_key.empty()) return std::nullopt;
-  if (are_equal_secrets(header_of(request, "x-api-key"), api_key)) return std::nullopt;
-  return refuse(403, "the header X-Api-Key is missing or wrong");
+  if (has_api_key(request, api_key)) return std::nullopt;
+  return refuse(403, "the header X-Api-Key is missing or wrong; for plumbctl, set PLUMBCTL_TOKEN");
+}
+
+bool has_api_key(const http1::Request& request, const std::string& api_key) {
+  return api_key.empty() || are_equal_secrets(header_of(request, "x-api-key"), api_key) ||
+         are_equal_secrets(header_of(request, "authorization"), "Bearer " + api_key);
 }
 
 }  // namespace plumbline::ring

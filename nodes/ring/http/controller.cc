@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "network/http1/server.h"
+#include "nodes/ring/backup.h"
 #include "nodes/ring/http/answers.h"
 #include "nodes/ring/http/http.h"
 #include "nodes/ring/http/monitoring.h"
@@ -36,8 +37,10 @@ class HttpController final : public Controller {
     if (!listener) return listener.error();
     node_ = &node;
     add_routes();
+    add_backup_route();
     add_monitoring(front_, world_, node);
     if (options_.report_process) front_.add_metrics(options_.report_process);
+    if (options_.extend) options_.extend(front_, node);
     options_.listening(**listener);
     front_.serve_at(std::move(*listener),
                     std::make_shared<Clients>(Clients::Limits{.connections = options_.clients_max},
@@ -80,6 +83,14 @@ class HttpController final : public Controller {
       return http1::Response();
     });
     http_.refuse_others_with(501);
+  }
+
+  void add_backup_route() {
+    const auto all = std::make_shared<backup::Downloads>(world_, "ring", node_->options().notice);
+    http_.add("GET", backup::kPath, [this, all](Yield& yield, const http1::Request& request) {
+      if (auto refusal = check_access(request, options_.api_key)) return *refusal;
+      return all->answer([&] { return begin_backup(yield, world_, *node_); });
+    });
   }
 
   http1::Response run(Yield& yield, Route route, const http1::Request& request) {

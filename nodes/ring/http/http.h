@@ -10,6 +10,10 @@
 #include "nodes/service/front/metrics_text.h"
 #include "nodes/world/world.h"
 
+namespace plumbline::service {
+class Front;
+}
+
 // The parts of a node that speak HTTP. docs/stores/ring.md has the routes.
 namespace plumbline::ring {
 
@@ -22,6 +26,8 @@ struct HttpOptions {
   // Adds to /metrics what only the environment knows. May be absent.
   std::function<void(service::MetricsText&)> report_process = {};
   std::vector<std::string> origins = {};  // see access::OriginPolicy
+  // Adds further routes, before the first client is served. May be absent.
+  std::function<void(service::Front&, Node&)> extend = {};
 };
 
 // R-ring-16

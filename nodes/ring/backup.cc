@@ -1,0 +1,121 @@
+#include "nodes/ring/backup.h"
+
+#include <algorithm>
+
+#include "nodes/base/hash.h"
+#include "nodes/base/hex.h"
+#include "nodes/base/little_endian.h"
+#include "nodes/ring/codec.h"
+#include "nodes/ring/node.h"
+
+namespace plumbline::ring {
+namespace {
+
+constexpr const char* kStoreName = "ring";
+constexpr std::size_t kTimeBytes = sizeof(std::int64_t);
+constexpr std::size_t kRestoredAtOnceBytes = 512 << 10;
+constexpr Duration kFirstPageWithin = seconds(2);
+
+struct ScannedPages {
+  Result<bool> operator()(Yield& yield, const backup::TakeRecord& add) {
+    Status added =
+        std::exchange(has_begun, true) ? Status() : add("", node.options().merger->name());
+    for (std::size_t i = 0; added && i < page.pairs.size(); ++i) {
+      const quorum::Copy& copy = page.pairs[i].copy;
+      Bytes value;
+      append_number(value, copy.version.time);
+      added = add(page.pairs[i].key, value + copy.value.value_or(""));
+    }
+    if (!added) return added.error();
+    if (!page.next) return false;
+    auto next = node.scanner().scan(yield, *page.next, world.clock.now() + node.options().timeout);
+    if (!next) return next.error();
+    page = std::move(*next);
+    return true;
+  }
+
+  World& world;
+  Node& node;
+  Scanned page;
+  bool has_begun = false;
+};
+
+Status check_record(const Options& options, BytesView key, BytesView value) {
+  if (!key.empty())
+    return key.size() <= kKeyBytesMax && value.size() >= kTimeBytes ? Status()
+                                                                    : backup::unknown_records();
+  if (value == options.merger->name()) return {};
+  return Error{Errc::kInvalid, "the backup is of a ring with the merger " + Bytes(value) +
+                                   "; start the node with the same --merger"};
+}
+
+Status check_may_restore(Yield& yield, Storage& storage, const Options& options) {
+  if (find_member(founding_record(options).members, options.self.node) == nullptr) {
+    return Error{Errc::kInvalid,
+                 "only the first members of a new ring restore a backup; leave out --restore"};
+  }
+  const Result<Page> rows = storage.scan(yield, kCopiesBegin, "\xff", 1);
+  if (!rows) return rows.error();
+  if (rows->rows.empty() && storage.abandoned().empty()) return {};
+  return Error{Errc::kInvalid,
+               "the data directory has a store already; name a new one with --data, or start "
+               "without --restore"};
+}
+
+Status write_share(Yield& yield, Storage& storage, const Options& options) {
+  const hash_ring::Layout layout(founding_record(options), options.hash);
+  std::vector<Row> rows;
+  std::size_t bytes = 0;
+  const auto take = [&](BytesView key, BytesView value) -> Status {
+    if (Status valid = check_record(options, key, value); !valid || key.empty()) return valid;
+    const hash_ring::Position position = options.hash(key);
+    if (!layout.plan_of(position).has(options.self.node)) return {};
+    const quorum::Version version{.time = number_at<std::int64_t>(value, 0), .node = NodeId(1)};
+    const Entry entry{Bytes(key), {version, Bytes(value.substr(kTimeBytes))}};
+    rows.push_back({row_of(position, key), encode(entry)});
+    bytes += rows.back().name.size() + key.size() + value.size();
+    if (bytes < kRestoredAtOnceBytes) return {};
+    bytes = 0;
+    return storage.write(yield, std::exchange(rows, {}));
+  };
+  if (const auto read = backup::read(yield, *options.backup, kStoreName, take); !read)
+    return read.error();
+  return rows.empty() ? Status() : storage.write(yield, rows);
+}
+
+}  // namespace
+
+Result<backup::Downloads::AddPage> begin_backup(Yield& yield, World& world, Node& node) {
+  Result<Scanned> first = node.scanner().scan(yield, "", world.clock.now() + kFirstPageWithin);
+  if (!first) return first.error();
+  return backup::Downloads::AddPage(ScannedPages{world, node, std::move(*first)});
+}
+
+Status restore_rows(Yield& yield, Storage& storage, const Options& options) {
+  if (Status allowed = check_may_restore(yield, storage, options); !allowed) return allowed;
+  const auto checksum = backup::read(yield, *options.backup, kStoreName,
+                                     std::bind_front(check_record, std::cref(options)));
+  if (!checksum) return checksum.error();
+  // While this row is empty, no node starts on the rows, which may be only some of the keys.
+  Status done = storage.write(yield, {{kRestoredRow, ""}});
+  if (done) done = write_share(yield, storage, options);
+  const std::uint64_t ring = combine(mix(*checksum), options.backup->bytes()) | 1;
+  if (done) done = storage.write(yield, {{kRestoredRow, hex16(ring)}});
+  if (!done) return done;
+  options.notice({Notice::Level::kInfo, "has restored the backup"});
+  if (options.founders.size() > options.copies) {
+    options.notice({.text = "has restored only its share of the keys; start each of the " +
+                            std::to_string(options.founders.size()) +
+                            " first members with the same file, otherwise keys are missing"});
+  }
+  return {};
+}
+
+Result<std::uint64_t> restored_ring_in(const std::optional<Bytes>& row) {
+  if (!row) return std::uint64_t{0};
+  if (const auto ring = parse_hex16(*row)) return *ring;
+  return Error{Errc::kInvalid,
+               "a restore was interrupted in this data directory; repeat it on an empty one"};
+}
+
+}  // namespace plumbline::ring

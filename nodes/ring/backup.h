@@ -1,0 +1,23 @@
+#pragma once
+
+#include "nodes/ring/options.h"
+#include "nodes/ring/storage.h"
+#include "nodes/service/backup/downloads.h"
+
+namespace plumbline::ring {
+
+class Node;
+
+// A backup with every write that was acknowledged before this call. Errors: see Scanner.
+Result<backup::Downloads::AddPage> begin_backup(Yield& yield, World& world, Node& node);
+
+// Fills an open and empty storage with this node's share of `options.backup`. The founders then
+// begin a new ring from these rows. Errors: kInvalid, with a line for the operator; those of the
+// storage.
+Status restore_rows(Yield& yield, Storage& storage, const Options& options);
+
+// The number of the ring that a restore begins, from the value of kRestoredRow. It is equal on all
+// nodes that have restored one file, and 0 without a restore. Errors: kInvalid.
+Result<std::uint64_t> restored_ring_in(const std::optional<Bytes>& row);
+
+}  // namespace plumbline::ring

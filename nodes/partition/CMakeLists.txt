@@ -1,1 +1,2 @@
-plumbline_room(nodes_partition DEPS nodes_partition_host nodes_partition_client nodes_raft_front)
+plumbline_room(nodes_partition
+  DEPS nodes_backup nodes_partition_host nodes_partition_client nodes_raft_front)

@@ -61,6 +61,13 @@ mkv::Partition Directory::describe(const mkv::Shape& shape) const {
   return partition;
 }
 
+std::vector<mkv::Partition> Directory::describe_all() const {
+  std::vector<mkv::Partition> all;
+  if (context_.registry().placements().empty()) return all;
+  for (Bytes key; all.empty() || !key.empty(); key = all.back().end()) all.push_back(describe(key));
+  return all;
+}
+
 void Directory::add_replicas(mkv::Partition& partition) const {
   const GroupId group(partition.group());
   const replica::Group* const own = context_.node.group(group);

@@ -23,6 +23,8 @@ class Directory {
   // REQUIRES: the key has a group.
   mkv::Partition describe(BytesView key) const;
   mkv::Partition describe(const mkv::Shape& shape) const;
+  // In the order of their keys, with the vacant ranges. Empty before the store is created.
+  std::vector<mkv::Partition> describe_all() const;
   // Zero if this node has no replica, or that knows no leader.
   NodeId leader_of(GroupId group) const;
   // Empty if they are not known.

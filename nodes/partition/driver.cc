@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/lower_case.h"
 #include "nodes/base/marks.h"
 #include "nodes/partition/placement/step_run.h"
 
@@ -27,6 +28,15 @@ constexpr Duration kMoveTimeMax = seconds(3600);
 // In units of the patience.
 constexpr int kMergePatience = 2;
 constexpr int kMovePatience = 10;
+
+std::string describe_ending(const mkv::Step& step, const mkv::Ending& ending) {
+  std::string text = ending.kind() == mkv::Ending::DONE ? "has completed" : "has given up";
+  text += " the step " + lower_case(mkv::Step::Kind_Name(step.kind())) + " of " +
+          placement::name_of(step.shape());
+  if (step.remove().node() != 0) text += " from node " + std::to_string(step.remove().node());
+  if (step.add().node() != 0) text += " to node " + std::to_string(step.add().node());
+  return text;
+}
 
 }  // namespace
 
@@ -90,6 +100,7 @@ void Driver::carry_out(Yield& yield, const mkv::Step& step) {
     pause = is_waiting ? std::min(pause * 2, kStepPauseMax) : kStepPause;
   }
   if (run.ending()->kind() == mkv::Ending::GIVEN_UP) context_.world.trace.reached(kGivenUp);
+  context_.inform(describe_ending(step, *run.ending()));
   mkv::Command command;
   command.set_kind(mkv::Command::END_STEP);
   *command.mutable_ending() = *run.ending();

@@ -7,6 +7,8 @@
 #include <optional>
 #include <utility>
 
+#include "nodes/partition/backup.h"
+#include "nodes/partition/census.h"
 #include "nodes/partition/clock_watch.h"
 #include "nodes/partition/departures.h"
 #include "nodes/partition/driver.h"
@@ -17,6 +19,7 @@
 #include "nodes/partition/host/registry_machine.h"
 #include "nodes/partition/keeper.h"
 #include "nodes/partition/monitoring.h"
+#include "nodes/partition/pins.h"
 #include "nodes/partition/service.h"
 #include "nodes/partition/steps.h"
 #include "nodes/partition/transactions.h"
@@ -48,6 +51,7 @@ struct Components {
     context.parts = std::make_shared<Parts>(world, node, own.make_store(world),
                                             Parts::Ports{own.functions, own.on_apply, on_change});
     add_monitoring(front, context, directory, router);
+    add_backup_route(front.http(), context, directory, router);
     front.attach(node);
   }
 
@@ -66,6 +70,11 @@ struct Components {
       case mkv::Call::BINLOG: return reads.read(yield, group, call, deadline);
       case mkv::Call::EXPORT: return exporter.begin(yield, group, call.path(), deadline);
       case mkv::Call::EXPORT_OWN: return exporter.begin_own(yield, group, call.path(), deadline);
+      case mkv::Call::PIN:
+      case mkv::Call::READ_PIN:
+      case mkv::Call::KEEP_PINS:
+      case mkv::Call::DROP_PINS: return pins.answer(yield, group, call, deadline);
+      case mkv::Call::SURVEY: return census.answer(yield);
       case mkv::Call::STANDING: return survivors.answer_survey(call);
       case mkv::Call::CONTINUE: return survivors.continue_with_loss(yield, group, deadline);
       default: return answer_step(yield, context, writer, call, deadline);
@@ -87,6 +96,8 @@ struct Components {
   Reads reads{context, writer};
   Transactions transactions{context, directory, router, writer, reads};
   Exporter exporter{context, reads};
+  Pins pins{context, writer, reads};
+  CensusTaker census{context, directory, router};
   Keeper keeper{context, directory};
   Driver driver{context, router};
   Survivors survivors{context, router};
@@ -210,5 +221,9 @@ Node::~Node() = default;
 const placement::Registry& Node::registry() const { return own_store().all->context.registry(); }
 
 const Parts& Node::parts() const { return own_store().parts(); }
+
+Router& Node::router() { return own_store().all->router; }
+
+Census Node::take_census(Yield& yield) { return own_store().all->census.take(yield); }
 
 }  // namespace plumbline::partition

@@ -6,7 +6,9 @@
 
 namespace plumbline::partition {
 
+struct Census;
 class NodeStore;
+class Router;
 
 // A node of a store whose keys are divided into partitions. Its first group is the registry; the
 // groups of partitions begin and end while it runs. It serves keys at its client address, and the
@@ -19,6 +21,9 @@ class Node final : public replica::StoreNode<NodeStore> {
 
   const placement::Registry& registry() const;
   const Parts& parts() const;
+  // For further routes of this node.
+  Router& router();
+  Census take_census(Yield& yield);
 };
 
 }  // namespace plumbline::partition

@@ -84,7 +84,7 @@ bool meets_lock(const mkv::Ledger& ledger, const mkv::Call& call) {
 }  // namespace
 
 std::optional<Reading> Reads::settle(Yield& yield, GroupId group, Instant deadline,
-                                     const MustWait& must_wait) {
+                                     const MustWait& must_wait, bool may_be_vacant) {
   // Without step 1, a leader that was deposed and has not noticed it would answer with old rows.
   if (!context_.catch_up(yield, group, deadline)) return std::nullopt;
   marks::may_stall(yield, "partition.read_confirmed");
@@ -92,6 +92,8 @@ std::optional<Reading> Reads::settle(Yield& yield, GroupId group, Instant deadli
   // A frozen source must not answer: on another node, the target of the merge may have absorbed its
   // keys and accepted writes to them.
   const auto is_gone = [&] {
+    if (may_be_vacant && part != nullptr)
+      return part->has_ended() || part->shape().frozen_for() != 0;
     return part == nullptr || part->has_ended() || !placement::is_serving(part->shape());
   };
   const auto is_settled = [&] {

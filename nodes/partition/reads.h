@@ -26,7 +26,7 @@ class Reads {
   // A state that has all acknowledged writes, and whose locks are not in the way. Nothing if the
   // replica does not serve, or that takes too long.
   std::optional<Reading> settle(Yield& yield, GroupId group, Instant deadline,
-                                const MustWait& must_wait);
+                                const MustWait& must_wait, bool may_be_vacant = false);
 
   // A call of the kind SCAN or BINLOG, or a REQUEST that only reads.
   mkv::Reply read(Yield& yield, GroupId group, const mkv::Call& call, Instant deadline);

@@ -68,6 +68,7 @@ std::optional<mkv::Reply> Writer::Place::refusal() const {
 }
 
 mkv::Reply Writer::write(Yield& yield, GroupId group, mkv::Command command, Instant deadline) {
+  if (auto refusal = wait_out_pause(yield, command, deadline)) return *refusal;
   const Place place(*this, group);
   Queue& queue = place.queue_;
   if (!context_.parts->leads(group) || queue.hand_overs > 0)
@@ -114,6 +115,24 @@ mkv::Reply Writer::write(Yield& yield, GroupId group, mkv::Command command, Inst
   --queue.writes;
   // A command that was applied, but is not as safe as promised, has neither succeeded nor failed.
   return is_safe ? reply : make_reply(mkv::Reply::UNKNOWN);
+}
+
+void Writer::pause(const std::string& name, Instant end) { pauses_[name] = end; }
+
+bool Writer::is_paused() {
+  std::erase_if(pauses_, [&](const auto& one) { return one.second <= context_.world.clock.now(); });
+  return !pauses_.empty();
+}
+
+std::optional<mkv::Reply> Writer::wait_out_pause(Yield& yield, const mkv::Command& command,
+                                                 Instant deadline) {
+  // A vote must not wait, because the backup waits for the transaction's locks in other groups.
+  if (command.kind() == mkv::Command::PREPARE && is_paused()) return make_reply(mkv::TRY_AGAIN);
+  for (Duration pause = kPollEvery; command.kind() == mkv::Command::TXN && is_paused();
+       pause = pause + kPollEvery) {
+    if (!context_.pause(yield, pause, deadline)) return make_reply(mkv::Reply::ELSEWHERE);
+  }
+  return std::nullopt;
 }
 
 Status Writer::run_stages(Yield& yield, const mkv::Shape& shape, mkv::Command& command) const {

@@ -38,6 +38,8 @@ class Writer {
   };
 
   mkv::Reply write(Yield& yield, GroupId group, mkv::Command command, Instant deadline);
+  // Holds up new writes of clients to all groups until `end`, which a later call may move.
+  void pause(const std::string& name, Instant end);
   // Waits for open writes first, because their outcome would otherwise be unknown.
   void hand_over(Yield& yield, GroupId group, Instant deadline);
   // The group has applied writes that no client may see before they are durable.
@@ -67,12 +69,16 @@ class Writer {
   void drain(Yield& yield, GroupId group, Queue& queue);
   void apply_unlogged(Yield& yield, GroupId group, Queue& queue);
   void back_up_soon();
+  bool is_paused();
+  std::optional<mkv::Reply> wait_out_pause(Yield& yield, const mkv::Command& command,
+                                           Instant deadline);
   bool wait_for_votes(Yield& yield, GroupId group, LogIndex index, Instant deadline) const;
   void announce_commit(GroupId group) const;
 
   Context& context_;
   std::map<GroupId, Queue> queues_;
   bool backup_is_due_ = false;
+  std::map<std::string, Instant> pauses_;
 };
 
 }  // namespace plumbline::partition

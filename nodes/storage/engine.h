@@ -50,6 +50,9 @@ class Snapshot : public Reader {
   // This snapshot must not block the event loop, and a read needed bytes that are not in memory, or
   // takes long. Then status() is an error as well; read again on a worker.
   virtual bool missed() const = 0;
+  // About the space that the keys from `from` on and before `to` take. It reads no records from the
+  // disk, and counts replaced ones too.
+  virtual std::uint64_t estimate_bytes(BytesView /*from*/, BytesView /*to*/) const { return 0; }
 };
 
 enum class ReadFrom {

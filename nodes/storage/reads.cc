@@ -99,6 +99,22 @@ class RocksSnapshot final : public Snapshot {
 
   void spare_cache() { reads_->options.fill_cache = false; }
 
+  std::uint64_t estimate_bytes(BytesView from, BytesView to) const override {
+    const Database& database = *reads_->database;
+    const rocksdb::Range range({from.data(), from.size()}, {to.data(), to.size()});
+    std::uint64_t bytes = 0;
+    reads_->note(
+        database.run([&] { return database.rocks->GetApproximateSizes(&range, 1, &bytes); }));
+    const Layers::View& layers = reads_->layers;
+    for (std::size_t i = 0; i < layers.size(); ++i) {
+      Layer::Place at(*(*layers.list)[i], layers.last_of(i));
+      for (at.seek(from); at.valid() && at.key() < to; at.next()) {
+        if (at.write() != nullptr) bytes += Layer::bytes_of(at.key(), at.write()->value);
+      }
+    }
+    return bytes;
+  }
+
   std::optional<Bytes> get(BytesView key) const override { return reads_->value_of(key); }
   std::unique_ptr<Cursor> cursor() const override { return cursor_before({}); }
   std::unique_ptr<Cursor> cursor_in_group() const override {

@@ -7,7 +7,6 @@
 namespace plumbline::partition {
 namespace {
 
-constexpr std::uint32_t kRegistryVersion = 1;
 constexpr std::uint64_t kFieldHeadBytes = 4;  // of a placement in a snapshot, at most
 constexpr const char* kNoRegistryCommand =
     "no command of the registry, or one of another version; keys belong to the service "

@@ -13,6 +13,8 @@
 
 namespace plumbline::partition {
 
+inline constexpr std::uint32_t kRegistryVersion = 1;
+
 // The registry behind the log of its group. Answers and reads are as in machine.h.
 class RegistryMachine final : public machine::Machine, public replica::MemberGuard {
  public:

@@ -70,8 +70,10 @@ Result<Stage> make_stage(std::string_view text, const StageKinds& kinds) {
   std::vector<std::string> names(kFixedStages.begin(), kFixedStages.end());
   for (const auto& [known, make] : kinds) names.push_back(known);
   const std::string nearest = nearest_name(name, names);
-  return refusal("unknown stage" +
-                 (nearest.empty() ? "" : "; did you mean " + quote(nearest) + "?"));
+  if (!nearest.empty()) return refusal("unknown stage; did you mean " + quote(nearest) + "?");
+  std::string all;
+  for (const std::string& known : names) all += (all.empty() ? "" : ", ") + known;
+  return refusal("unknown stage; the stages are " + all);
 }
 
 Status check_fixed(std::string_view text, const mkv::Shape& shape) {

@@ -79,6 +79,10 @@ class CachedStore final : public StateStore {
           fast_(view_of(store.world_, *store.cache_)),
           slow_(store.durable_->view()) {}
 
+    std::uint64_t estimate_bytes(Yield& yield, BytesView from, BytesView to) override {
+      return slow_->estimate_bytes(yield, from, to);
+    }
+
     Result<std::optional<Bytes>> get(Yield& yield, BytesView key) override {
       if (auto cached = fast_->get(yield, key); cached && cached->has_value()) {
         store_.world_.trace.reached(kCacheHit);

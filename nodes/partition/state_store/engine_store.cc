@@ -45,6 +45,12 @@ class EngineView final : public View {
     return page;
   }
 
+  std::uint64_t estimate_bytes(Yield& yield, BytesView from, BytesView to) override {
+    std::uint64_t bytes = 0;
+    workers_.run(yield, [&] { bytes = disk_->estimate_bytes(from, to); });
+    return bytes;
+  }
+
  private:
   Workers& workers_;
   std::unique_ptr<storage::Snapshot> memory_;

@@ -28,6 +28,15 @@ class View {
   virtual Result<std::optional<Bytes>> get(Yield& yield, BytesView key) = 0;
   // The first records from `from` on and before `to`, at most `count`. Empty: there are none.
   virtual Result<Page> scan(Yield& yield, BytesView from, BytesView to, std::size_t count) = 0;
+  // About the space that these records take, for operators. The default reads all of them.
+  virtual std::uint64_t estimate_bytes(Yield& yield, BytesView from, BytesView to) {
+    std::uint64_t bytes = 0;
+    for (Result<Page> page = scan(yield, from, to, SIZE_MAX); page && !page->empty();
+         page = scan(yield, page->back().first + '\0', to, SIZE_MAX)) {
+      for (const auto& [key, value] : *page) bytes += key.size() + value.size();
+    }
+    return bytes;
+  }
 };
 
 // An ordered map of bytes that holds all partitions of a node (R-mkv-24). A crash may take back

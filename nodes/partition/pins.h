@@ -1,0 +1,38 @@
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "nodes/partition/reads.h"
+
+namespace plumbline::partition {
+
+// The states that this node keeps readable for backups. backup.cc has the protocol.
+class Pins {
+ public:
+  // A backup that sends no call for this long is given up.
+  static constexpr Duration kKeptFor = seconds(120);
+
+  Pins(Context& context, Writer& writer, Reads& reads)
+      : context_(context), writer_(writer), reads_(reads) {}
+
+  // A call of the kind PIN, READ_PIN, KEEP_PINS or DROP_PINS.
+  mkv::Reply answer(Yield& yield, GroupId group, const mkv::Call& call, Instant deadline);
+
+ private:
+  struct Backup {
+    std::map<GroupId, Reading> groups;
+    Instant end;
+  };
+
+  mkv::Reply pin(Yield& yield, GroupId group, const std::string& name, Instant deadline);
+  mkv::Reply read(Yield& yield, const Reading& at, const Bytes& from);
+  void drop_when_due(const std::string& name);
+
+  Context& context_;
+  Writer& writer_;
+  Reads& reads_;
+  std::map<std::string, Backup> backups_;
+};
+
+}  // namespace plumbline::partition

@@ -58,7 +58,7 @@ Dkv::Dkv(World& world, replica::Group& group, Executor& executor, http2::Server&
   rest_.add("POST", "/v0/kv", [this](Yield& yield, const http1::Request& request) {
     return answer(yield, request, put_from_json(request.body), &Dkv::put);
   });
-  rest_.add("GET", "/v0/kv/key/*", [this](Yield& yield, const http1::Request& request) {
+  rest_.add("GET", "/v0/kv/key/**", [this](Yield& yield, const http1::Request& request) {
     std::optional<v0::GetRequest> message;
     if (std::optional<Bytes> key = decode_base64(request.arguments[0])) {
       message.emplace().set_key(std::move(*key));

@@ -33,9 +33,7 @@ class DownloadClient final : public BackupLoop {
   }
 
   void back_up(Yield& yield, const Server& server, const std::string& name) override {
-    const http1::Request get = as_administrator(context_.scenario, {"GET", "/v1/backup"});
-    const http1::Reply reply = http1::ask(yield, context_.world, server.address, get, deadline());
-    if (reply.status == 200) keep(yield, name, reply.body);
+    download(yield, server, name, as_administrator(context_.scenario, {}).headers);
   }
 
   HttpStore store_{context_};

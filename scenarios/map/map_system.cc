@@ -11,6 +11,7 @@
 #include "nodes/base/hex.h"
 #include "nodes/map/node.h"
 #include "nodes/service/raft_front/origin_policy.h"
+#include "scenarios/map/backup_workload.h"
 #include "scenarios/map/salvage_trial.h"
 #include "scenarios/map/workloads.h"
 #include "scenarios/raft/monitor_workload.h"
@@ -40,7 +41,8 @@ std::unique_ptr<replica::Replica> make_map_member(const Scenario& scenario, Worl
   std::vector groups(count_map_groups(scenario), options);
   for (std::uint32_t i = 1; i < groups.size(); ++i) groups[i].group = GroupId(i + 1);
   std::optional<service::FrontOptions> front;
-  if (std::ranges::count(scenario.workloads, kMonitorWorkload, &WorkloadSpec::kind) != 0) {
+  for (const WorkloadSpec& workload : scenario.workloads) {
+    if (workload.kind != kMonitorWorkload && workload.kind != kBackupWorkload) continue;
     front = {.origins = service::policy_without_pages(options, {})};
   }
   return std::make_unique<map::Node>(world, groups, std::move(front));
@@ -65,7 +67,7 @@ std::vector<MemoryPart> memory_of_map(const Node& node) {
 }
 
 // Salvages copies of its disks at drawn times.
-class MapCluster final : public RaftCluster {
+class MapCluster : public RaftCluster {
  public:
   MapCluster(const System& system, const Scenario& scenario, sim::Options options)
       : RaftCluster(system, scenario, std::move(options),
@@ -98,7 +100,8 @@ class MapCluster final : public RaftCluster {
 System map_system() {
   System map = replica_system("map", {});
   map.make_cluster = [](const System& self, const Scenario& scenario, sim::Options options) {
-    return std::make_unique<MapCluster>(self, scenario, std::move(options));
+    return std::make_unique<WithBackups<MapCluster, check_map_backups>>(self, scenario,
+                                                                        std::move(options));
   };
   map.memory = memory_of_map;
   map.workloads = {
@@ -112,6 +115,7 @@ System map_system() {
        "has its own keys, and judges each reply",
        make_own_keys_client},
       operator_workload(),
+      map_backup_workload(),
       monitor_workload(),
   };
   map.options = {

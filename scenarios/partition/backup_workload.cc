@@ -7,6 +7,8 @@
 
 #include "nodes/fiber/fiber.h"
 #include "nodes/partition/client/backup.h"
+#include "nodes/partition/node.h"
+#include "nodes/partition/restore.h"
 #include "nodes/storage/states.h"
 #include "scenarios/partition/workloads.h"
 
@@ -21,9 +23,11 @@ class PartitionBackupClient final : public BackupLoop {
  private:
   checker::Outcome write(Yield& yield, const std::string& key) override {
     mkv::UpsertRequest request;
-    mkv::Item& item = *request.add_items();
-    item.set_key(key);
-    item.set_value(key);
+    for (const std::string& name : {key, kSiblingPrefix + key}) {
+      mkv::Item& item = *request.add_items();
+      item.set_key(name);
+      item.set_value(key);
+    }
     const partition::Outcome outcome = store_.upsert(yield, request, deadline());
     const bool is_done = outcome.fate == partition::Outcome::Fate::kAnswered &&
                          outcome.response.status() == mkv::SUCCESS;
@@ -31,6 +35,7 @@ class PartitionBackupClient final : public BackupLoop {
   }
 
   void back_up(Yield& yield, const Server& server, const std::string& name) override {
+    if (backups_++ % 2 == 0) return download(yield, server, name);
     partition::Client node(context_.world, {.servers = {server.address}});
     const Instant limit = deadline();
     for (const mkv::Partition& one : node.list(yield, limit)) {
@@ -42,6 +47,7 @@ class PartitionBackupClient final : public BackupLoop {
   }
 
   partition::Client store_;
+  std::uint64_t backups_ = 0;
 };
 
 // The rows that `plumbctl` would write into a store. REQUIRES: the audit has found the snapshot
@@ -58,12 +64,57 @@ BackedUp read_export(Disk& disk, const std::string& name) {
   return found;
 }
 
+std::optional<BackedUp> scan_restored(Yield& yield, World& world, const Address& server) {
+  partition::Client store(world, {.servers = {server}});
+  const Instant deadline = world.clock.now() + seconds(10);
+  BackedUp found;
+  mkv::ScanRequest request;
+  request.set_max_count(1000);
+  do {
+    const partition::Outcome page = store.scan(yield, request, deadline);
+    if (page.response.status() != mkv::SUCCESS) return std::nullopt;
+    for (const mkv::Row& row : page.response.rows()) found.values[row.key()] = row.value();
+    request.set_start(page.response.next());
+  } while (!request.start().empty());
+  return found;
+}
+
+// A removed range keeps its values, but only a backup shows them.
+std::optional<BackedUp> read_restored(Yield& yield, World& world, const Address& server) {
+  constexpr std::size_t kRowHeadBytes = 16;
+  partition::Client store(world, {.servers = {server}});
+  const Instant deadline = world.clock.now() + seconds(10);
+  const std::size_t ranges = store.list_ranges(yield, deadline).size();
+  auto found = store.list(yield, deadline).size() == ranges
+                   ? scan_restored(yield, world, server)
+                   : read_archive(yield, world, server, "partition", kRowHeadBytes);
+  if (found) found->has_siblings = true;
+  return found;
+}
+
+std::optional<Violation> check_whole_backups(SimCluster& cluster) {
+  partition::Options store;
+  if (cluster.scenario().option("store") == 0) store.make_store = state_store::make_memory_store;
+  const auto restore = [&](World& world, const replica::ReplicaOptions& options,
+                           machine::Snapshot& file) -> Result<Revision> {
+    if (const auto keys = partition::restore_store(world, options, store, file); !keys)
+      return keys.error();
+    return Revision();
+  };
+  const auto make_node = [&](World& world, replica::ReplicaOptions options) {
+    options.nodes = [] { return std::map<NodeId, replica::NodeAddresses>(); };
+    return std::make_unique<partition::Node>(world, std::move(options), store);
+  };
+  return check_downloads(cluster, {1, restore, make_node, read_restored});
+}
+
 }  // namespace
 
 Workload partition_backup_workload() {
-  return {kBackupWorkload,
-          "writes new keys, and asks any node for snapshots, which the simulator reads",
-          [](ClientContext context) { return std::make_unique<PartitionBackupClient>(context); }};
+  return {
+      kBackupWorkload,
+      "writes new keys, and asks any node for snapshots and backups, which the simulator checks",
+      [](ClientContext context) { return std::make_unique<PartitionBackupClient>(context); }};
 }
 
 std::optional<Violation> check_partition_backups(SimCluster& cluster) {
@@ -75,7 +126,7 @@ std::optional<Violation> check_partition_backups(SimCluster& cluster) {
       if (auto lacking = check_backup(cluster, name, read_export(*disk, name))) return lacking;
     }
   }
-  return std::nullopt;
+  return check_whole_backups(cluster);
 }
 
 }  // namespace plumbline::scenarios

@@ -5,10 +5,12 @@
 #include <utility>
 #include <vector>
 
+#include "network/http1/client.h"
 #include "nodes/base/hex.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/fiber/fiber.h"
 #include "nodes/replica/replica.h"
+#include "nodes/service/backup/downloads.h"
 #include "scenarios/raft/replica_of.h"
 #include "sim/world.h"
 
@@ -25,24 +27,6 @@ Violation violation_in(SimCluster& cluster, const char* property, std::string se
           .sentence = std::move(sentence),
           .at = cluster.now(),
           .event = cluster.simulation().events()};
-}
-
-std::map<std::string, Bytes> downloads_of(SimCluster& cluster) {
-  Yield& yield = Yield::never();
-  std::map<std::string, Bytes> files;
-  for (const ClientSlot& client : cluster.clients()) {
-    if (client.spec.kind != kBackupWorkload) continue;
-    const auto disk =
-        cluster.simulation().current_image(NodeId(SimCluster::kFirstClient + client.id - 1));
-    const auto names = disk->list(yield, "");
-    for (const std::string& name : *names) {
-      if (name == kUnfinishedDownload) continue;
-      const auto file = disk->open(yield, name, OpenMode::kRead);
-      Bytes& bytes = files[name] = Bytes(*(*file)->size(yield), '\0');
-      PLUMB_ASSERT((*file)->read(yield, 0, bytes));
-    }
-  }
-  return files;
 }
 
 struct RestoredStore {
@@ -78,6 +62,7 @@ RestoredStore restore_cluster(const Restoring& restoring, const Bytes& file, std
     world.tasks.spawn("read", [&](Yield& yield) {
       world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
       store.served = restoring.read_all(yield, world, options.client_address);
+      if (store.served) store.served->is_of_one_instant = true;
       has_asked = true;
     });
     return std::make_unique<Node>();
@@ -88,6 +73,37 @@ RestoredStore restore_cluster(const Restoring& restoring, const Bytes& file, std
     store.identity = replica_of(simulation, NodeId(members))->group(options.group)->identity();
   }
   return store;
+}
+
+bool is_write_of_new_key(const checker::Operation& write) {
+  return write.function == checker::Function::kWrite &&
+         write.arguments[0] == checker::Value(std::string(write.key));
+}
+
+// A backup of one instant was taken after the call of each write that it has.
+std::int64_t earliest_instant(SimCluster& cluster, const std::string& name, const BackedUp& found) {
+  std::int64_t earliest = parse_number<std::int64_t>(name.substr(0, name.find('-'))).value_or(0);
+  for (const checker::Operation& write : cluster.recorder().history().operations) {
+    if (found.is_of_one_instant && is_write_of_new_key(write) &&
+        found.values.contains(std::string(write.key)))
+      earliest = std::max(earliest, write.invoked_at);
+  }
+  return earliest;
+}
+
+// Empty if the backup is right about this write.
+std::string fault_about(const checker::Operation& write, const BackedUp& found,
+                        std::int64_t earliest) {
+  const std::string key(write.key);
+  const bool has_key = found.values.contains(key) && found.values.at(key) == key;
+  if (found.has_siblings && has_key != found.values.contains(kSiblingPrefix + key))
+    return "has half of the transaction of the key " + key;
+  const bool is_due = write.outcome == checker::Outcome::kOk && write.returned_at < earliest;
+  if (!is_due || key < found.start || (!found.end.empty() && key >= found.end)) return "";
+  const std::string when = seconds_text(TrueTime{write.returned_at});
+  if (!has_key) return "lacks the key " + key + ", which was acknowledged at " + when;
+  if (!found.values.contains(kDeletedPrefix + key)) return "";
+  return "has the key " + (kDeletedPrefix + key) + ", which was deleted before " + when;
 }
 
 }  // namespace
@@ -128,21 +144,56 @@ void BackupLoop::keep(Yield& yield, const std::string& name, BytesView file) {
   PLUMB_ASSERT(is_kept, "the disks of clients have no faults");
 }
 
+void BackupLoop::download(Yield& yield, const Server& server, const std::string& name,
+                          http1::Headers headers) {
+  const http1::Request get{.method = "GET", .path = backup::kPath, .headers = std::move(headers)};
+  const http1::Reply reply = http1::ask(yield, context_.world, server.address, get, deadline());
+  if (reply.status == 200) keep(yield, name, reply.body);
+}
+
+std::map<std::string, Bytes> downloads_of(SimCluster& cluster) {
+  Yield& yield = Yield::never();
+  std::map<std::string, Bytes> files;
+  for (const ClientSlot& client : cluster.clients()) {
+    if (client.spec.kind != kBackupWorkload) continue;
+    const auto disk =
+        cluster.simulation().current_image(NodeId(SimCluster::kFirstClient + client.id - 1));
+    const auto names = disk->list(yield, "");
+    for (const std::string& name : *names) {
+      if (name == kUnfinishedDownload) continue;
+      const auto file = disk->open(yield, name, OpenMode::kRead);
+      Bytes& bytes = files[name] = Bytes(*(*file)->size(yield), '\0');
+      PLUMB_ASSERT((*file)->read(yield, 0, bytes));
+    }
+  }
+  return files;
+}
+
+Violation refuse_backup(SimCluster& cluster, const std::string& name, const std::string& problem) {
+  return violation_in(cluster, "backup", "the backup " + name + " cannot be restored: " + problem);
+}
+
+std::optional<BackedUp> read_archive(Yield& yield, World& world, const Address& server,
+                                     const std::string& store, std::size_t head_bytes) {
+  const http1::Reply reply =
+      http1::ask(yield, world, server, {"GET", backup::kPath}, world.clock.now() + seconds(10));
+  BackedUp found;
+  backup::Parser parser(store, [&](BytesView key, BytesView value) {
+    if (!key.empty()) found.values.emplace(key, value.substr(head_bytes));
+    return Status();
+  });
+  return parser.feed(reply.body) && parser.finish() ? std::optional(found) : std::nullopt;
+}
+
 std::optional<Violation> check_backup(SimCluster& cluster, const std::string& name,
                                       const BackedUp& found) {
   cluster.simulation().trace().reached(kBackupChecked);
-  const std::int64_t began = parse_number<std::int64_t>(name.substr(0, name.find('-'))).value_or(0);
+  const std::int64_t earliest = earliest_instant(cluster, name, found);
   for (const checker::Operation& write : cluster.recorder().history().operations) {
-    const std::string key(write.key);
-    const bool is_due = write.function == checker::Function::kWrite &&
-                        write.arguments[0] == checker::Value(key) &&
-                        write.outcome == checker::Outcome::kOk && write.returned_at < began;
-    if (!is_due || key < found.start || (!found.end.empty() && key >= found.end)) continue;
-    if (found.values.contains(key) && found.values.at(key) == key) continue;
+    const std::string fault = is_write_of_new_key(write) ? fault_about(write, found, earliest) : "";
+    if (fault.empty()) continue;
     return violation_in(cluster, "backup",
-                        "the backup that began at " + seconds_text(TrueTime{began}) +
-                            " lacks the key " + key + ", which was acknowledged at " +
-                            seconds_text(TrueTime{write.returned_at}));
+                        "a backup of " + seconds_text(TrueTime{earliest}) + " or later " + fault);
   }
   return std::nullopt;
 }
@@ -157,10 +208,7 @@ std::optional<Violation> check_downloads(SimCluster& cluster, const Restoring& r
           cluster.random().bits(Key("backup.restore").with(identities.size()));
       const RestoredStore store =
           restore_cluster(restoring, file, is_first ? restoring.members : 1, seed);
-      if (!store.served) {
-        return violation_in(cluster, "backup",
-                            "the backup " + name + " cannot be restored: " + store.problem);
-      }
+      if (!store.served) return refuse_backup(cluster, name, store.problem);
       if (auto lacking = check_backup(cluster, name, *store.served)) return lacking;
       if (identities.insert(store.identity).second) continue;
       return violation_in(cluster, "restored-identity",

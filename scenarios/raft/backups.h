@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "network/http1/message.h"
 #include "scenarios/raft/replica_system.h"
 #include "scenarios/run/sim_cluster.h"
 #include "scenarios/workload/client_loop.h"
@@ -14,6 +15,10 @@
 namespace plumbline::scenarios {
 
 inline constexpr const char* kBackupWorkload = "backups";
+// Beside a key, a client may write one with this prefix in the same transaction, or write and
+// delete one before it.
+inline constexpr const char* kSiblingPrefix = "!with-";
+inline constexpr const char* kDeletedPrefix = "!deleted-";
 
 // Writes new keys, each with its name as its value, and asks any member for a backup in between.
 class BackupLoop : public ClientLoop {
@@ -27,6 +32,9 @@ class BackupLoop : public ClientLoop {
 
   // Keeps a complete download on the disk of this client.
   void keep(Yield& yield, const std::string& name, BytesView file);
+  // The same for the answer to GET /v1/backup.
+  void download(Yield& yield, const Server& server, const std::string& name,
+                http1::Headers headers = {});
   Instant deadline() const;
 
  private:
@@ -41,9 +49,19 @@ struct BackedUp {
   std::map<std::string, std::string> values;
   std::string start = {};
   std::string end = {};
+  bool is_of_one_instant = false;
+  bool has_siblings = false;
 };
 std::optional<Violation> check_backup(SimCluster& cluster, const std::string& name,
                                       const BackedUp& found);
+
+// By name.
+std::map<std::string, Bytes> downloads_of(SimCluster& cluster);
+Violation refuse_backup(SimCluster& cluster, const std::string& name, const std::string& problem);
+// Reads a restored store through a backup of its own. Each value follows `head_bytes` of its
+// record.
+std::optional<BackedUp> read_archive(Yield& yield, World& world, const Address& server,
+                                     const std::string& store, std::size_t head_bytes);
 
 // How a kind of store starts from a backup.
 struct Restoring {

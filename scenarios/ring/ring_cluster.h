@@ -15,7 +15,7 @@ namespace plumbline::scenarios {
 // A simulated ring with its discovery, its spares, and the invariant "same-owners": nodes of one
 // epoch have the same record, and name the owners that the definition of the ring gives.
 // Another one is "healthy-member-stays": a node stays whole unless something happens to its disk.
-class RingCluster final : public SimCluster {
+class RingCluster : public SimCluster {
  public:
   RingCluster(const System& system, const Scenario& scenario, sim::Options options);
 

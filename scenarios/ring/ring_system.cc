@@ -11,6 +11,7 @@
 #include "nodes/world/address.h"
 #include "nodes/world/log.h"
 #include "scenarios/raft/monitor_workload.h"
+#include "scenarios/ring/backup_workload.h"
 #include "scenarios/ring/node_status.h"
 #include "scenarios/ring/ring_audit.h"
 #include "scenarios/ring/ring_cluster.h"
@@ -217,13 +218,15 @@ System ring_system() {
        make_copies_client},
       {"unauthorised", "calls the routes and methods of the discovery without its key",
        make_unauthorised_discovery_client},
+      ring_backup_workload(),
       monitor_workload()};
   ring.options = options_of_ring();
   ring.keep_contract = keep_ring_contract;
   ring.program = {
       .name = "plumbd", .arguments = plumbd_ring_arguments, .make_observer = make_ring_operator};
   ring.make_cluster = [](const System& self, const Scenario& scenario, sim::Options options) {
-    return std::make_unique<RingCluster>(self, scenario, std::move(options));
+    return std::make_unique<WithBackups<RingCluster, check_ring_backups>>(self, scenario,
+                                                                          std::move(options));
   };
   return ring;
 }

@@ -4,6 +4,7 @@
 #include "nodes/etcd/response.h"
 #include "real/browse/level.h"
 #include "real/browse/mvcc_view.h"
+#include "real/browse/plain_store.h"
 #include "real/browse/stores.h"
 
 namespace plumbline::browse {
@@ -11,8 +12,6 @@ namespace {
 
 namespace pb = etcdserverpb;
 
-// Clients give up after 5 s.
-constexpr Duration kLeaderWait = seconds(4);
 constexpr int kRankedChanges = 2000;
 // A request of etcd has 1.5 MiB, and a conditional put has its key twice.
 constexpr std::size_t kPutBytesMax = (3 << 19) - 64;
@@ -24,15 +23,9 @@ Bytes certified_in(const Bytes& caller) {
   return caller.starts_with(kCertified) ? caller.substr(1) : Bytes();
 }
 
-Refusal no_leader() {
-  return {503, "this member reaches no leader; ask another one, or repeat the request"};
-}
-
 Refusal refusal_of(const http2::GrpcStatus& status) {
   const auto is = [&](replica::Ended how) { return status == etcd::failure_of({.how = how}); };
-  if (etcd::is_timeout(status)) {
-    return {504, "the outcome is unknown: a write may have taken effect, or may yet"};
-  }
+  if (etcd::is_timeout(status)) return unknown_outcome();
   if (is(replica::Ended::kNoSpace)) return {507, "the disk of the server is full"};
   if (status.code == http2::GrpcCode::kPermissionDenied) return {403, status.message};
   const bool passes =
@@ -147,7 +140,7 @@ class EtcdStore final : public Store {
   }
 
  private:
-  Instant deadline() const { return clock_.now() + kLeaderWait; }
+  Instant deadline() const { return clock_.now() + kStoreWait; }
 
   etcd::Guard& guard() const { return service_.guard(); }
   etcd::Guard::Identity identify(const Bytes& caller) const {

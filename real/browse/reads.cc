@@ -30,13 +30,6 @@ Object describe(const Version& version, bool with_value) {
   return object.number("size", version.value->size());
 }
 
-// memmem() takes linear time, whatever a client searches for.
-bool contains(const Bytes& text, const Bytes& lower_case_part) {
-  const Bytes lower = lower_case(text);
-  return ::memmem(lower.data(), lower.size(), lower_case_part.data(), lower_case_part.size()) !=
-         nullptr;
-}
-
 Bytes describe_top(const Call& call, const std::vector<controller::HotKeys::Count>& ranking) {
   List list;
   int shown = 0;
@@ -58,6 +51,20 @@ bool wait_for_revision(Call& call, Revision revision, Instant end) {
 }
 
 }  // namespace
+
+// memmem() takes linear time, whatever a client searches for.
+bool contains(const Bytes& text, const Bytes& lower_case_part) {
+  const Bytes lower = lower_case(text);
+  return ::memmem(lower.data(), lower.size(), lower_case_part.data(), lower_case_part.size()) !=
+         nullptr;
+}
+
+Answer describe(const Bytes& key, const Found& found) {
+  if (found.refusal) return *found.refusal;
+  Object answer = describe(found.version.value_or(Version{.key = key}), true);
+  if (found.time_left) answer.number("leftMs", found.time_left->ns / milliseconds(1).ns);
+  return answer;
+}
 
 // A page ends at a namespace that the caller may read, so that `next` reveals no other name.
 Answer list_namespaces(Call& call) {
@@ -154,13 +161,7 @@ Answer search_keys(Call& call) {
 
 Answer read_entry(Call& call) {
   const Version absent{.key = call.key};
-  if (!call.revision) {
-    const Found found = call.store.find(call.yield, call.access, call.key);
-    if (found.refusal) return *found.refusal;
-    Object answer = describe(found.version.value_or(absent), true);
-    if (found.time_left) answer.number("leftMs", found.time_left->ns / milliseconds(1).ns);
-    return answer;
-  }
+  if (!call.revision) return describe(call.key, call.store.find(call.yield, call.access, call.key));
   return call.read([&](const View& view) -> Answer {
     const Revision at = *call.revision;
     const auto version = at <= view.revision() ? view.version_at(call.key, at) : std::nullopt;

@@ -45,4 +45,10 @@ Answer compare_writes(Call& call);
 Answer write_keys(Call& call);
 Answer delete_prefix(Call& call);
 
+// Parts of these that plain_store.h uses too.
+bool contains(const Bytes& text, const Bytes& lower_case_part);
+const char* effect_of(const Write& write, const std::optional<Version>& old);
+Answer describe(const Bytes& key, const Found& found);
+Answer describe(const Written& written);
+
 }  // namespace plumbline::browse

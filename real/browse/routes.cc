@@ -46,14 +46,17 @@ Answer run_route(const Route& route, Yield& yield, World& world, Store& store,
   if (const auto refusal = store.admit(yield, access)) return *refusal;
   Call call{std::move(*arguments), yield, world, store, std::move(access)};
   if (route.needs == Needs::kWrite) return route.run(call);
-  Room room;
-  Answer answer = read_in_room(
-      yield, world, room, [&] { return route.run(call); }, size_of);
-  if (auto* const object = std::get_if<Object>(&answer)) object->room = std::move(room);
-  return answer;
+  return answer_in_room(yield, world, [&] { return route.run(call); });
 }
 
 }  // namespace
+
+Answer answer_in_room(Yield& yield, World& world, const std::function<Answer()>& read) {
+  Room room;
+  Answer answer = read_in_room(yield, world, room, read, size_of);
+  if (auto* const object = std::get_if<Object>(&answer)) object->room = std::move(room);
+  return answer;
+}
 
 void add_route(const Mount& mount, const char* name,
                std::function<Answer(Yield&, const http1::Request&)> run) {

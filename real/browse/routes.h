@@ -18,6 +18,9 @@ struct Mount {
   std::optional<Refusal> refusal_of_changes;
 };
 
+// Counts the answer against the memory budget. `read` runs again if it had to wait for room.
+Answer answer_in_room(Yield& yield, World& world, const std::function<Answer()>& read);
+
 // Serves a POST with JSON.
 void add_route(const Mount& mount, const char* name,
                std::function<Answer(Yield&, const http1::Request&)> run);

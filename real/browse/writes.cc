@@ -9,13 +9,6 @@ namespace {
 constexpr std::size_t kReplacedBytesMax = 16 << 20;
 constexpr std::size_t kDeletedKeyBytesMax = 256 << 10;
 
-const char* effect_of(const Write& write, const std::optional<Version>& old) {
-  if (!old) return write.value ? "add" : "leave";
-  const bool is_same =
-      old->value == write.value && old->type == write.type && old->ttl == write.ttl;
-  return is_same ? "leave" : "change";
-}
-
 // One step of deleting a prefix.
 struct Deletion {
   std::vector<Write> writes;
@@ -46,6 +39,20 @@ Deletion plan_deletion(const View& view, const Arguments& asked) {
 
 }  // namespace
 
+const char* effect_of(const Write& write, const std::optional<Version>& old) {
+  if (!old) return write.value ? "add" : "leave";
+  const bool is_same =
+      old->value == write.value && old->type == write.type && old->ttl == write.ttl;
+  return is_same ? "leave" : "change";
+}
+
+Answer describe(const Written& written) {
+  if (!written.refusal)
+    return Object().flag("saved", true).number("revision", written.revision.value);
+  if (written.refusal->status != kConditionFailed) return *written.refusal;
+  return Object().flag("saved", false);
+}
+
 // Answers for as many of the writes as one request can then carry out.
 Answer compare_writes(Call& call) {
   for (std::size_t i = 0; i < call.writes.size(); ++i) {
@@ -72,11 +79,7 @@ Answer write_keys(Call& call) {
   for (Write& write : call.writes) {
     if (const auto refusal = call.store.prepare(write)) return *refusal;
   }
-  const Written written = call.store.write(call.yield, call.access, call.writes);
-  if (!written.refusal)
-    return Object().flag("saved", true).number("revision", written.revision.value);
-  if (written.refusal->status != kConditionFailed) return *written.refusal;
-  return Object().flag("saved", false);
+  return describe(call.store.write(call.yield, call.access, call.writes));
 }
 
 // Keys that were written after the revision stay, because the user has not counted them.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "nodes/service/raft_front/raft_front.h"
+#include "real/browse/plain_stores.h"
 #include "real/browse/routes.h"
 #include "real/browse/stores.h"
 #include "real/console/routes.h"
@@ -13,9 +14,9 @@ namespace {
 template <class StoreNode>
 std::unique_ptr<StoreNode> with_routes(World& world, std::unique_ptr<StoreNode> node,
                                        const Options& options) {
-  const std::shared_ptr<browse::Store> store = browse::store_of(world, *node);
-  browse::add_routes(browse::mount_for_plumbctl(node->http()), world, store);
-  if (options.mode != Mode::kOff) add_console(node->http(), world, *node, store, options);
+  Site site = site_of(world, *node);
+  site.store = browse::store_of(world, *node);
+  serve_site(node->http(), world, site, options);
   return node;
 }
 
@@ -42,7 +43,9 @@ std::unique_ptr<map::Node> make_map(World& world, std::vector<replica::ReplicaOp
   const access::OriginPolicy origins{access::Pages::kOwn, groups.front().client_address.host,
                                      options.origins};
   auto node = std::make_unique<map::Node>(world, groups, service::FrontOptions{.origins = origins});
-  if (has_console) add_console(service::front_of(*node)->http(), world, *node, nullptr, options);
+  Site site = site_of(world, *node);
+  site.plain_store = browse::store_of_map(world, *node->group(node->options().group));
+  serve_site(service::front_of(*node)->http(), world, site, options);
   return node;
 }
 

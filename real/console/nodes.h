@@ -16,7 +16,6 @@ std::unique_ptr<controller::Node> make_controller(World& world, replica::Replica
                                                   const Options& options);
 std::unique_ptr<etcd::Node> make_mvcc(World& world, replica::ReplicaOptions replica,
                                       const etcd::Options& store, const Options& options);
-// The console shows only the cluster.
 std::unique_ptr<map::Node> make_map(World& world, std::vector<replica::ReplicaOptions> groups,
                                     const Options& options);
 

@@ -7,6 +7,7 @@
 #include "nodes/controller/origin.h"
 #include "real/browse/routes.h"
 #include "real/console/cluster.h"
+#include "real/console/logbook.h"
 
 namespace plumbline::console {
 namespace {
@@ -14,7 +15,6 @@ namespace {
 using browse::Answer;
 using browse::Refusal;
 
-constexpr const char* kPagePath = "/kv-store";
 constexpr const char* kPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
     " base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
@@ -38,6 +38,9 @@ void add_files(http1::Server& server, std::span<const PageFile> files) {
     server.add("GET", std::string(kPagePath) + "/" + file.name, send);
     if (*file.name == '\0') server.add("GET", kPagePath, send);
   }
+  server.add("GET", "/", [](Yield&, const http1::Request&) {
+    return http1::Response{.status = 302, .headers = {{"location", kPagePath}}};
+  });
 }
 
 browse::Mount mount_for_page(http1::Server& server, const Address& address,
@@ -53,31 +56,77 @@ browse::Mount mount_for_page(http1::Server& server, const Address& address,
   return mount;
 }
 
+void add_key_routes(const browse::Mount& mount, World& world, const Site& site) {
+  if (site.store) browse::add_routes(mount, world, site.store);
+  if (site.plain_store) browse::add_routes(mount, world, site.plain_store);
+}
+
+std::optional<Refusal> admit(const Site& site, Yield& yield, const http1::Request& request) {
+  if (site.store)
+    return site.store->admit(yield, {site.store->caller_of(request), browse::Needs::kToken});
+  return site.plain_store ? site.plain_store->admit(request) : std::nullopt;
+}
+
+browse::Object info_of(const Site& site, const Options& options) {
+  const auto& plain = site.plain_store;
+  return browse::Object()
+      .text("store", site.kind)
+      .flag("keys", site.store || plain)
+      .flag("namespaces", site.store && site.store->has_namespaces())
+      .flag("history", site.store != nullptr)
+      .flag("ttl", !plain || plain->traits().has_ttl)
+      .flag("revisions", !plain || plain->traits().has_revisions)
+      .flag("readOnly", options.mode == Mode::kReadOnly);
+}
+
+std::shared_ptr<Logbook> logbook_of(const Options& options) {
+  return options.logbook ? options.logbook : std::make_shared<Logbook>();
+}
+
+void add_page(http1::Server& server, World& world, const Site& site, const Options& options) {
+  add_files(server, options.files);
+  const browse::Mount mount = mount_for_page(server, site.address, options);
+  add_key_routes(mount, world, site);
+  const browse::Object info = info_of(site, options);
+  add_route(mount, "info", [site, info](Yield& yield, const http1::Request& request) -> Answer {
+    return browse::Object(info).flag("admitted", !admit(site, yield, request));
+  });
+  const auto add_view = [&](const char* name, const std::function<browse::Object(Yield&)>& view) {
+    add_route(mount, name, [site, view](Yield& yield, const http1::Request& request) {
+      const std::optional<Refusal> refusal = admit(site, yield, request);
+      return refusal ? Answer(*refusal) : Answer(view(yield));
+    });
+  };
+  add_view("cluster", site.describe_cluster);
+  add_view("overview", std::bind_front(&Logbook::describe_all, logbook_of(options)));
+}
+
 }  // namespace
+
+Site site_of(World& world, const replica::Replica& node) {
+  return {.kind = node.options().store,
+          .address = node.options().client_address,
+          .describe_cluster =
+              std::bind_front(&Cluster::describe, std::make_shared<Cluster>(world, node))};
+}
+
+void serve_site(http1::Server& server, World& world, const Site& site, const Options& options) {
+  const browse::Mount mount = browse::mount_for_plumbctl(server);
+  add_key_routes(mount, world, site);
+  // It shows no more than /metrics, and needs the same rights.
+  add_route(
+      mount, "nodes", [site, logbook = logbook_of(options)](Yield&, const http1::Request& request) {
+        const auto refusal = site.plain_store ? site.plain_store->admit(request) : std::nullopt;
+        return refusal ? Answer(*refusal) : Answer(logbook->describe_nodes());
+      });
+  if (options.mode != Mode::kOff) add_page(server, world, site, options);
+}
 
 void add_console(http1::Server& server, World& world, const replica::Replica& node,
                  const std::shared_ptr<browse::Store>& store, const Options& options) {
-  add_files(server, options.files);
-  const browse::Mount mount = mount_for_page(server, node.options().client_address, options);
-  if (store) browse::add_routes(mount, world, store);
-
-  const auto admit = [store](Yield& yield, const http1::Request& request) {
-    return store ? store->admit(yield, {store->caller_of(request), browse::Needs::kToken})
-                 : std::nullopt;
-  };
-  const browse::Object info = browse::Object()
-                                  .text("store", node.options().store)
-                                  .flag("keys", store != nullptr)
-                                  .flag("namespaces", store && store->has_namespaces())
-                                  .flag("readOnly", options.mode == Mode::kReadOnly);
-  add_route(mount, "info", [admit, info](Yield& yield, const http1::Request& request) -> Answer {
-    return browse::Object(info).flag("admitted", !admit(yield, request));
-  });
-  const auto cluster = std::make_shared<Cluster>(world, node);
-  add_route(mount, "cluster", [admit, cluster](Yield& yield, const http1::Request& request) {
-    const std::optional<Refusal> refusal = admit(yield, request);
-    return refusal ? Answer(*refusal) : Answer(cluster->describe(yield));
-  });
+  Site site = site_of(world, node);
+  site.store = store;
+  add_page(server, world, site, options);
 }
 
 }  // namespace plumbline::console

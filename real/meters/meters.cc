@@ -14,6 +14,22 @@ namespace plumbline::real {
 namespace {
 
 const auto kProcessStart = std::chrono::system_clock::now().time_since_epoch();
+const auto kSteadyStart = std::chrono::steady_clock::now();
+
+// No message of Protobuf begins with it, so a node of an earlier release ignores news.
+constexpr char kNewsMark = '\1';
+
+struct Memory {
+  std::uint64_t address_space = 0;
+  std::uint64_t resident = 0;
+};
+
+std::optional<Memory> read_memory() {
+  Memory pages;
+  if (!(std::ifstream("/proc/self/statm") >> pages.address_space >> pages.resident)) return {};
+  const auto page_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+  return Memory{pages.address_space * page_bytes, pages.resident * page_bytes};
+}
 
 Duration duration_of(const timeval& time) {
   return seconds(time.tv_sec) + microseconds(time.tv_usec);
@@ -41,12 +57,9 @@ void report_process(service::MetricsText& text) {
       .add(duration_of(usage.ru_utime) + duration_of(usage.ru_stime));
   text.gauge("process_start_time_seconds", "When the process has started, since 1970.")
       .add(nanoseconds(std::chrono::nanoseconds(kProcessStart).count()));
-  std::uint64_t all_pages = 0;
-  std::uint64_t resident_pages = 0;
-  if (std::ifstream("/proc/self/statm") >> all_pages >> resident_pages) {
-    const auto page_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-    text.gauge("process_virtual_memory_bytes", "Address space.").add(all_pages * page_bytes);
-    text.gauge("process_resident_memory_bytes", "Memory in use.").add(resident_pages * page_bytes);
+  if (const std::optional<Memory> memory = read_memory()) {
+    text.gauge("process_virtual_memory_bytes", "Address space.").add(memory->address_space);
+    text.gauge("process_resident_memory_bytes", "Memory in use.").add(memory->resident);
   }
   rlimit descriptors{};
   ::getrlimit(RLIMIT_NOFILE, &descriptors);
@@ -129,9 +142,24 @@ void Meters::send(NodeId to, MessageLabel label, Bytes payload) {
 void Meters::set_receiver(Receiver receiver) {
   transport_.set_receiver(
       [this, next = std::move(receiver)](NodeId from, BytesView payload) mutable {
+        if (payload.starts_with(kNewsMark)) return take_news_(from, payload.substr(1));
         peers_[from].received_bytes += payload.size();
         if (next) next(from, payload);
       });
+}
+
+void Meters::send_news(NodeId to, BytesView news) {
+  transport_.send(to, {.kind = "news"}, kNewsMark + Bytes(news));
+}
+
+Meters::Usage Meters::usage() const {
+  std::error_code failed;
+  const std::filesystem::space_info space = std::filesystem::space(directory_, failed);
+  const std::chrono::nanoseconds uptime = std::chrono::steady_clock::now() - kSteadyStart;
+  return {.uptime = nanoseconds(uptime.count()),
+          .memory_bytes = read_memory().value_or(Memory()).resident,
+          .disk_bytes = failed ? 0 : space.capacity,
+          .free_disk_bytes = failed ? 0 : space.available};
 }
 
 void Meters::count_ping(NodeId peer, std::optional<Duration> round_trip) {

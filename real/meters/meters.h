@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -41,6 +42,19 @@ class Meters : private Disk, private Transport {
   const std::map<NodeId, Peer>& peers() const { return peers_; }
   // Without a time, the ping has failed.
   void count_ping(NodeId peer, std::optional<Duration> round_trip);
+
+  struct Usage {
+    Duration uptime;
+    std::uint64_t memory_bytes = 0;
+    std::uint64_t disk_bytes = 0;
+    std::uint64_t free_disk_bytes = 0;
+  };
+  Usage usage() const;
+
+  // Messages between the processes, which their nodes never see.
+  using TakeNews = std::function<void(NodeId from, BytesView news)>;
+  void send_news(NodeId to, BytesView news);
+  void on_news(TakeNews take) { take_news_ = std::move(take); }
 
  private:
   // An engine uses its files on workers.
@@ -88,6 +102,7 @@ class Meters : private Disk, private Transport {
   SharedFiles engine_;
   SharedFiles others_;
   std::map<NodeId, Peer> peers_;
+  TakeNews take_news_ = [](NodeId, BytesView) {};
 };
 
 }  // namespace plumbline::real

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { Browser } from "../reports/pages/browser.mjs";
 import { PACKAGES, killAll } from "./server.mjs";
-import { visitCluster, visitKeys } from "./views.mjs";
+import { visitCluster, visitKeys, visitPartitions, visitRing } from "./views.mjs";
 
 const AXE = readFileSync(`${PACKAGES}/axe-core/axe.min.js`, "utf8");
 const findings = [];
@@ -40,6 +40,8 @@ const browser = new Browser("chromium");
 try {
   await visitKeys(browser, check);
   await visitCluster(browser, check);
+  await visitRing(browser, check);
+  await visitPartitions(browser, check);
 } finally {
   await browser.close();
   await killAll();

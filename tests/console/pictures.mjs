@@ -4,14 +4,14 @@ import { Browser } from "../reports/pages/browser.mjs";
 import { keyOf, startLarge } from "./large.mjs";
 import { Page } from "./page.mjs";
 import { killAll } from "./server.mjs";
-import { visitCluster, visitKeys } from "./views.mjs";
+import { visitCluster, visitKeys, visitPartitions, visitRing } from "./views.mjs";
 
 const folder = process.argv[3];
 const size = Number(process.argv[4] ?? 1_000_000);
 
 async function save(name, page) {
   await page.run(() => document.activeElement.blur());
-  for (const width of [390, 1280]) {
+  for (const width of [375, 1280]) {
     await page.tab.size(width, 800);
     for (const scheme of ["dark", "light"]) {
       await page.tab.media({ "prefers-color-scheme": scheme });
@@ -26,6 +26,8 @@ const browser = new Browser("chromium");
 try {
   await visitKeys(browser, save);
   await visitCluster(browser, save);
+  await visitRing(browser, save);
+  await visitPartitions(browser, save);
   const page = await Page.open(browser, await startLarge("mvcc", size));
   await page.click(keyOf(size / 10, size).replace(/\/.*/, "/"));
   await page.sees("user-");

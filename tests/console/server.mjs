@@ -129,18 +129,30 @@ export async function startMembers(
   count,
   { flags = [], tokens = false, program = join(BUILD, "bin/plumbd") } = {},
 ) {
-  const command = [program, ...(kind === "controller" ? [kind] : ["replica", `--store=${kind}`]), ...flags];
+  const command = [program, ...(["map", "mvcc"].includes(kind) ? ["replica", `--store=${kind}`] : [kind]), ...flags];
   if (tokens) {
     writeFileSync(join(FOLDER, "secret"), ADMIN);
     command.push("--admin-token-file=secret");
   }
   for (let node = 1; node <= count; node++) command.push(`--peer=${node}=127.0.0.1:${await freePort()}`);
   const servers = [];
-  for (let node = 1; node <= count; node++)
-    servers.push(new Server(kind, await freePort(), [...command, `--node=${node}`]));
+  for (let node = 1; node <= count; node++) {
+    const control = kind === "partition" ? [`--listen-control=127.0.0.1:${await freePort()}`] : [];
+    servers.push(new Server(kind, await freePort(), [...command, ...control, `--node=${node}`]));
+  }
   await Promise.all(servers.map((server) => server.start()));
   return servers;
 }
+
+export async function joinRing(member) {
+  const flags = [`--join-to=${member.origin}`, `--listen-peers=127.0.0.1:${await freePort()}`];
+  const server = new Server("ring", await freePort(), [member.command[0], "ring", ...flags]);
+  await server.start();
+  return server;
+}
+
+export const plumbctl = (server, ...words) =>
+  execFileSync(join(BUILD, "bin/plumbctl"), [...words, `--servers=${server.origin}`, "--timeout=60"]);
 
 /** Adds node 2 to a map with one member. */
 export async function startLearner(leader) {

@@ -1,6 +1,6 @@
 // Leads a browser through each view, for the checks of accessibility and for the pictures.
 import { Page } from "./page.mjs";
-import { ADMIN, killAll, start, startMembers, utf8 } from "./server.mjs";
+import { ADMIN, joinRing, killAll, plumbctl, start, startMembers, utf8 } from "./server.mjs";
 
 const KEY = "database/primary";
 const settings = (pool, host = "db1.internal") => JSON.stringify({ host, port: 5432, pool, tls: true }, null, 2);
@@ -87,9 +87,9 @@ export async function visitKeys(browser, look) {
 /** The same for three members of a map, of which one after the other stops. */
 export async function visitCluster(browser, look) {
   const servers = await startMembers("map", 3);
-  const page = await Page.open(browser, servers[0]);
+  const page = await Page.open(browser, servers[0], "#/cluster");
   await page.sees("3 of 3");
-  await page.lists("nav a", ["Cluster"]);
+  await page.lists("nav a", ["Keys", "Cluster"]);
   await servers[2].kill();
   await page.sees("s ago");
   await page.lists(".member .good, .member .bad", ["leader", "no answer"]);
@@ -97,6 +97,56 @@ export async function visitCluster(browser, look) {
   await servers[1].kill();
   await page.sees("There is no majority.");
   await look("no-majority", page);
+  await page.close();
+  await killAll();
+}
+
+const namesOf = (prefix, count) => Array.from({ length: count }, (_, n) => `${prefix}${n}`);
+
+/** A ring of four, whose change of members cannot end because two nodes are down. */
+export async function visitRing(browser, look) {
+  const discovery = await start("discovery");
+  const flags = [`--discovery=${new URL(discovery.origin).host}`, "--points=8"];
+  const servers = await startMembers("ring", 3, { flags });
+  servers.push(await joinRing(servers[0]));
+  const page = await Page.open(browser, servers[0], "#/cluster");
+  await page.lists(".member .badge, .ring text", ["stable", "member", "member", "member", "member"]);
+  await page.wait(async () => {
+    await servers[1].putAll(namesOf("user/", 250));
+    return (await page.texts(".graph .line-accent .u-value")).every((text) => parseFloat(text) > 0);
+  }, "the requests to another node in the graphs");
+  await page.sees("has epoch");
+  await look("ring", page);
+  await page.go("key", "user/7");
+  await page.sees("Next keys");
+  await page.settles();
+  await look("ring-keys", page);
+  await Promise.all([servers[2].kill(), servers[3].kill()]);
+  await page.sees("This node is not ready.");
+  await page.click("Show the cluster");
+  plumbctl(servers[0], "members", "remove", "4");
+  await page.sees("Step 1 of 2");
+  await page.sees("→ 100");
+  await page.lists(".member .badge", ["member", "member", "no answer", "no answer"]);
+  await look("ring-change", page);
+  await page.close();
+  await killAll();
+}
+
+/** Three partitions, of which one has no replica on the node of the page. */
+export async function visitPartitions(browser, look) {
+  const servers = await startMembers("partition", 3, { flags: ["--split-at=orders/", "--split-at=users/"] });
+  await servers[0].putAll([...namesOf("orders/", 600), ...namesOf("users/", 200)]);
+  plumbctl(servers[0], "partition", "move", "2", "--nodes=2,3");
+  const page = await Page.open(browser, servers[0], "#/cluster");
+  await page.sees("the step move of partition 2");
+  await page.wait(async () => (await page.texts(".cell.good")).length === 3, "three leaders");
+  await page.wait(async () => /KiB/.test(await page.texts(".ranges > :nth-child(2) .size")), "a size");
+  await look("partitions", page);
+  await servers[2].kill();
+  await page.sees("Unavailable: 1 partition. A replica is missing in 2 partitions.");
+  await page.lists(".ranges .badge.bad", ["unavailable"]);
+  await look("partitions-missing", page);
   await page.close();
   await killAll();
 }

@@ -25,7 +25,7 @@ const { outputFiles } = createRequire(resolve("package.json"))("esbuild").buildS
   outdir: "out",
   write: false,
   banner: {
-    js: ["preact", "@preact/signals"]
+    js: ["preact", "@preact/signals", "uplot"]
       .map((name) => `/* ${name}\n${readFileSync(`node_modules/${name}/LICENSE`)}*/`)
       .join("\n"),
   },

@@ -8,6 +8,11 @@ export interface Info {
   store: string;
   keys: boolean;
   namespaces: boolean;
+  /** Without it, the store has no tree, no counts and no live changes either. */
+  history: boolean;
+  ttl: boolean;
+  /** Otherwise the revision of a key is only a hash of its value. */
+  revisions: boolean;
   readOnly: boolean;
   admitted: boolean;
 }
@@ -72,13 +77,71 @@ export interface Member {
   snapshotTotal?: number;
   silentMs?: number;
 }
+export interface Partition {
+  id: number;
+  start: Bytes;
+  end: Bytes;
+  policy: string;
+  change: string;
+  bytes?: number;
+  replicas: { node: number; state: "leader" | "follower" | "no answer" | "lost" }[];
+}
+export interface RingMember {
+  node: number;
+  weight: number;
+  state: "member" | "joining" | "leaving";
+  reachable: boolean;
+  whole: boolean;
+}
+export interface Ring {
+  status: { epoch: number; step: "stable" | "copying" | "switched"; copies: number; members: RingMember[] };
+  arcs: { owners: number[]; moves: boolean }[];
+  /** In millionths of all keys. */
+  shares: { node: number; now: number; later: number }[];
+}
+/** A ring has no `members`, leader, term or revision. */
+export interface ClusterState {
+  self: number;
+  leader: number;
+  term: number;
+  revision: number;
+  members: Member[];
+  partitions?: Partition[];
+  ring?: Ring;
+}
+export interface Vitals {
+  node: number;
+  version: string;
+  address?: string;
+  uptimeMs: number;
+  memoryBytes: number;
+  diskBytes: number;
+  freeBytes: number;
+  ageMs: number;
+  pairs?: number;
+}
+/** Of ten seconds. */
+export interface Slot {
+  ageMs: number;
+  requests: number;
+  errors: number;
+  p50Us?: number;
+  p99Us?: number;
+}
+export interface Overview {
+  nodes: Vitals[];
+  problem?: string;
+  traffic: Slot[];
+  events: { ageMs: number; node: number; warning: boolean; message: string }[];
+}
 export type Change = Version & KeyName;
 export type Ranked = KeyName & { count: number };
 export type Effect = "add" | "change" | "leave";
 
 interface Reads {
   info: Info;
-  cluster: { self: number; leader: number; term: number; revision: number; members: Member[] };
+  cluster: ClusterState;
+  overview: Overview;
   namespaces: { items: Space[]; next?: Bytes };
   children: Children;
   list: { items: Version[]; revision: number; next?: Bytes };
@@ -87,7 +150,7 @@ interface Reads {
   history: { items: Version[]; next?: number };
   changes: { items: Change[]; reset: boolean; more: boolean; revision: number; skip: number; rights: string };
   ranking: { mostRead?: Ranked[]; mostWritten: Ranked[] };
-  compare: { items: { effect: Effect; revision: number }[] } | { invalid: number; message: string };
+  compare: { items: { effect: Effect; revision?: number }[] } | { invalid: number; message: string };
 }
 interface Changes {
   write: { saved: boolean; revision: number };
@@ -109,9 +172,10 @@ export const token = remembered("token", "", "sessionStorage");
 export const info = signal<Info>();
 
 const TIMEOUT_MS = 20_000;
-const BASE64 = new Set(["key", "value", "name", "prefix", "separator", "text", "after", "next"]);
-const converting = (convert: (text: string) => string) => (name: string, value: unknown) =>
-  BASE64.has(name) && typeof value === "string" ? convert(value) : value;
+const BASE64 = ["key", "value", "name", "prefix", "separator", "text", "after", "next"];
+const BASE64_OF_CLUSTER = ["start", "end"];
+const converting = (names: string[], convert: (text: string) => string) => (name: string, value: unknown) =>
+  names.includes(name) && typeof value === "string" ? convert(value) : value;
 
 async function post(name: string, body: object, ifSilent: Problem["kind"], stop?: AbortSignal) {
   let status: number;
@@ -121,12 +185,12 @@ async function post(name: string, body: object, ifSilent: Problem["kind"], stop?
     const response = await fetch(`/kv-store/api/${name}`, {
       method: "POST",
       headers: token.peek() ? { authorization: `Bearer ${token.peek()}` } : {},
-      body: JSON.stringify(body, converting(btoa)),
+      body: JSON.stringify(body, converting(BASE64, btoa)),
       signal: AbortSignal.any([AbortSignal.timeout(TIMEOUT_MS), ...(stop ? [stop] : [])]),
     });
     [status, text] = [response.status, await response.text()];
     isRefusal = status < 500 || status === 507 || response.headers.get("plum-executed") === "no";
-    if (status === 200) return JSON.parse(text, converting(atob));
+    if (status === 200) return JSON.parse(text, converting(name === "cluster" ? BASE64_OF_CLUSTER : BASE64, atob));
   } catch {
     stop?.throwIfAborted();
     throw new Problem(ifSilent);
@@ -158,6 +222,7 @@ export async function change<Name extends keyof Changes>(
 }
 
 export async function readSpaces(): Promise<Space[]> {
+  if (!info.value!.history) return [{ namespace: "", keys: 0, storedBytes: 0, writable: true }];
   const spaces: Space[] = [];
   for (let after: Bytes | undefined = ""; after !== undefined;) {
     const page: Reads["namespaces"] = await read("namespaces", { after });

@@ -42,12 +42,22 @@ const INVISIBLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u;
 const PART_OF_TEXT = /[\n\t\u200c\u200d]/;
 const REST_OF_ESCAPE = /^[\dA-F]{2}\xe2\x80\xba/;
 
+const AFTER_EMOJI = /(\xf0\x9f..|\xef\xb8\x8f)$/s;
+const BEFORE_EMOJI = /^(\xf0\x9f|\xe2[\x98-\x9e])/;
+
+/** In a name, any other joiner could make two names look alike. */
+const joinsEmoji = (bytes: Bytes, at: number) =>
+  bytes.startsWith("\xe2\x80\x8d", at) &&
+  AFTER_EMOJI.test(bytes.slice(Math.max(0, at - 4), at)) &&
+  BEFORE_EMOJI.test(bytes.slice(at + 3, at + 5));
+
 /** Writes a byte that is invisible, changes the writing direction or is not UTF-8 as ‹0A›. */
 export function toText(bytes: Bytes, hasLines = false): string {
   return bytes.replace(NOT_PLAIN, (found, at) => {
     const character = fromUtf8(found);
     if (character !== undefined) {
-      const isVisible = !INVISIBLE.test(character) || (hasLines && PART_OF_TEXT.test(character));
+      const isVisible =
+        !INVISIBLE.test(character) || (hasLines && PART_OF_TEXT.test(character)) || joinsEmoji(bytes, at);
       const beginsEscape = character === "‹" && REST_OF_ESCAPE.test(bytes.slice(at + 3, at + 8));
       if (isVisible && !beginsEscape) return character;
     }

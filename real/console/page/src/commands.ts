@@ -1,5 +1,5 @@
 // Actions as commands for a POSIX shell.
-import type { Write } from "./api";
+import type { Info, Write } from "./api";
 import { type Bytes, fromUtf8, toHex, toText } from "./bytes";
 
 // Longer values go through standard input, because Linux limits an argument to 128 KiB.
@@ -10,12 +10,11 @@ export const quote = (word: string) => (/^[\w./:@-]+$/.test(word) ? word : `'${w
 const isPlain = (bytes: Bytes) =>
   bytes.length <= ARGUMENT_BYTES_MAX && !bytes.includes("\t") && toText(bytes, true) === fromUtf8(bytes);
 
-/** With a URL, plumbctl uses only HTTP, which a proxy passes on. It takes URLs for commands in a namespace. */
-function serverFlags(namespace: string): string {
+/** With a URL, plumbctl uses only HTTP, which a proxy passes on. */
+function serverFlags(): string {
   const hasTls = location.protocol === "https:";
   const address = `${location.hostname}:${location.port || (hasTls ? 443 : 80)}`;
-  if (hasTls && namespace) return `--servers ${quote(`https://${address}`)}`;
-  return `--servers ${quote(address)}${hasTls ? " --tls" : ""}`;
+  return `--servers ${quote(hasTls ? `https://${address}` : address)}`;
 }
 
 /** `words` are the command and its options. */
@@ -27,7 +26,7 @@ export function toCommand(words: string, namespace: string, key?: Bytes, value?:
   return (
     pipe +
     [
-      `plumbctl ${words} ${serverFlags(namespace)}`,
+      `plumbctl ${words} ${serverFlags()}`,
       namespace && `-n ${quote(namespace)}`,
       isHex && "--hex",
       texts.some((text) => text.startsWith("-")) && "--",
@@ -38,13 +37,17 @@ export function toCommand(words: string, namespace: string, key?: Bytes, value?:
   );
 }
 
-export function commandFor(namespace: string, { key, value, type, ttl, keepTtl, ifRevision }: Write): string {
+export function commandFor(
+  { revisions }: Info,
+  namespace: string,
+  { key, value, type, ttl, keepTtl, ifRevision }: Write,
+): string {
   const words = [
     value === undefined ? "delete" : "put",
     type && `--type ${type}`,
     ttl && `--ttl ${ttl}`,
     keepTtl && "--keep-ttl",
-    `--if-revision ${ifRevision}`,
+    revisions && `--if-revision ${ifRevision}`,
   ];
   return toCommand(words.filter(Boolean).join(" "), namespace, key, value);
 }

@@ -78,11 +78,11 @@ async function follow(stop: AbortSignal) {
   }
 }
 
-const isVisible = signal(!document.hidden);
+export const isVisible = signal(!document.hidden);
 document.addEventListener("visibilitychange", () => (isVisible.value = !document.hidden));
 
 // A browser has six connections to one host, so a hidden tab holds none.
-const shouldFollow = computed(() => isVisible.value && info.value?.admitted && info.value.keys);
+const shouldFollow = computed(() => isVisible.value && info.value?.admitted && info.value.history);
 effect(() => {
   const stop = new AbortController();
   if (shouldFollow.value) void follow(stop.signal);

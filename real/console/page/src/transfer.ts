@@ -59,10 +59,23 @@ function parseLine(line: string, number: number): Write {
   return { key, value, type: object.type, ttl: object.ttl };
 }
 
+/** A controller lists a namespace as one array, with the values of the type bytes in Base64. */
+function splitLines(text: string): string[] {
+  try {
+    return JSON.parse(text).map(({ namespace, updatedAt, revision, value, ...rest }: Record<string, string>) =>
+      JSON.stringify(
+        namespace && rest.type === "bytes" ? { ...rest, value_hex: toHex(atob(value)) } : { ...rest, value },
+      ),
+    );
+  } catch {
+    return text.split(/\r\n?|\n/);
+  }
+}
+
 function parseLines(text: string) {
   const writes: Write[] = [];
   const numbers = new Map<Bytes, number>();
-  text.split("\n").forEach((line, index) => {
+  splitLines(text).forEach((line, index) => {
     if (!line.trim()) return;
     const write = parseLine(line.trim(), index + 1);
     if (numbers.has(write.key))

@@ -1,8 +1,9 @@
 import { useEffect, useState } from "preact/hooks";
-import { type Problem, info, read, token } from "../api";
+import { type Info, type Problem, info, read, token } from "../api";
+import { cluster, overview, warnings } from "../health";
 import { lateProblem, useAction } from "../hooks";
 import { hasStarted, outage, paused, rights, togglePause } from "../live";
-import { linkTo, route } from "../route";
+import { type View, linkTo, route } from "../route";
 import { hasShortcuts, language, theme } from "../settings";
 import { t } from "../texts";
 import { Changes } from "./changes";
@@ -124,6 +125,26 @@ const Outage = ({ problem }: { problem?: Problem }) =>
     <Failure problem={problem} />
   );
 
+const WARNINGS_SHOWN = 4;
+
+function Warning({ hasLink }: { hasLink: boolean }) {
+  const problem = overview.value.data?.problem;
+  if (!problem && !warnings.value.length) return null;
+  return (
+    <Alert
+      title={t(problem ? "This node is not ready." : "The store needs attention.")}
+      tone={problem ? "bad" : "warn"}
+    >
+      {warnings.value.slice(0, WARNINGS_SHOWN).join(" ")}
+      {warnings.value.length > WARNINGS_SHOWN && " …"}{" "}
+      {hasLink && <a href={linkTo("cluster")}>{t("Show the cluster")}</a>}
+      {problem && <p lang="en">{problem}</p>}
+    </Alert>
+  );
+}
+
+const isOffered = (view: View, { keys, history }: Info) => view === "cluster" || (view === "keys" ? keys : history);
+
 const LateFailure = ({ onClose }: { onClose: () => void }) => (
   <Dialog title={t("Your earlier action")} onClose={onClose}>
     <Failure problem={lateProblem.value} />
@@ -138,7 +159,7 @@ export function App() {
   const start = useAction();
   const connect = () => start.run(async () => (info.value = await read("info")));
   useEffect(() => void connect(), []);
-  const sections = info.value?.admitted ? SECTIONS.filter(({ view }) => info.value!.keys || view === "cluster") : [];
+  const sections = info.value?.admitted ? SECTIONS.filter(({ view }) => isOffered(view, info.value!)) : [];
   const section = sections.find(({ view }) => view === route.value.view) ?? sections.at(0);
   const title = section ? `${t(section.title)} · Plumbline` : "Plumbline";
   useEffect(() => void (document.title = title), [title]);
@@ -181,8 +202,9 @@ export function App() {
           </div>
         )}
         {info.value && !section && <SignIn />}
-        {needsStore && <Outage problem={outage.value} />}
-        {needsStore && !hasStarted.value ? (
+        {section && <Warning hasLink={section.view !== "cluster"} />}
+        {needsStore && <Outage problem={info.value!.history ? outage.value : cluster.value.problem} />}
+        {needsStore && info.value!.history && !hasStarted.value ? (
           <>
             <h1>{t(section.title)}</h1>
             <ReadState />

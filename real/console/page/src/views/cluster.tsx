@@ -1,10 +1,16 @@
-import { type Member, info, read } from "../api";
+import { useState } from "preact/hooks";
+import { type ClusterState, type Member, type Overview, info } from "../api";
+import { toShortText, toUtf8 } from "../bytes";
 import { toCommand } from "../commands";
-import { useRead } from "../hooks";
-import { formatDuration, formatSize, t } from "../texts";
+import { cluster, overview } from "../health";
+import { formatDuration, formatSize, formatTime, t } from "../texts";
+import { Graphs } from "./graphs";
+import { MemberCard } from "./member_card";
+import { PartitionMap } from "./partitions";
 import { Alert, Command, Facts, Failure, ReadState } from "./parts";
+import { RingTiles, RingView } from "./ring";
 
-const READ_EVERY_MS = 1000;
+const EVENTS_AT_FIRST = 10;
 const RECENT_MS = 1000;
 
 function describeWait({ role, lag, pace, silentMs = Infinity, snapshotSent = 0, snapshotTotal = 0, waitsFor }: Member) {
@@ -21,78 +27,46 @@ function describeWait({ role, lag, pace, silentMs = Infinity, snapshotSent = 0, 
   );
 }
 
-function MemberCard({ member, isSelf }: { member: Member; isSelf: boolean }) {
+function RaftMember({ member }: { member: Member }) {
   const { role, disk, silentMs } = member;
   const wait = describeWait(member);
   return (
-    <section class="card field member">
-      <div class="actions spread">
-        <h2>{t("Node {0}", `${member.node}`)}</h2>
-        <span class={`badge ${!role ? "bad" : role === "leader" ? "good" : role === "follower" ? "" : "warn"}`}>
-          {t(role ?? "no answer")}
-        </span>
-      </div>
-      <p class="muted">
-        {member.address || "–"}
-        {isSelf && ` · ${t("serves this page")}`}
-      </p>
-      <Facts
-        look="pairs"
-        facts={[
-          ["Replica", `${member.replica} · ${t(member.kind)}`],
-          ["Term", member.term ?? "–"],
-          ["Log index", member.logIndex ?? "–"],
-          ["Applied index", member.applied ?? "–"],
-          ["Lag in entries", member.lag ?? "–"],
-          ["Disk", disk ? <span class={disk === "ok" ? "" : "badge bad"}>{t(disk)}</span> : "–"],
-          ["Log size", role ? formatSize(member.logBytes!) : "–"],
-          [
-            "Last contact",
-            silentMs === undefined
-              ? "–"
-              : silentMs < RECENT_MS
-                ? t("just now")
-                : t("{0} ago", formatDuration(silentMs)),
-          ],
-        ]}
-      />
+    <MemberCard
+      node={member.node}
+      address={member.address}
+      state={role ?? "no answer"}
+      tone={!role ? "bad" : role === "leader" ? "good" : role === "follower" ? "" : "warn"}
+      facts={[
+        ["Replica", `${member.replica} · ${t(member.kind)}`],
+        ["Term", member.term ?? "–"],
+        ["Log index", member.logIndex ?? "–"],
+        ["Applied index", member.applied ?? "–"],
+        ["Lag in entries", member.lag ?? "–"],
+        ["Disk", disk ? <span class={disk === "ok" ? "" : "badge bad"}>{t(disk)}</span> : "–"],
+        ["Log size", role ? formatSize(member.logBytes!) : "–"],
+        [
+          "Last contact",
+          silentMs === undefined ? "–" : silentMs < RECENT_MS ? t("just now") : t("{0} ago", formatDuration(silentMs)),
+        ],
+      ]}
+    >
       {member.damage && (
         <p class="alert bad" lang="en">
           {member.damage}
         </p>
       )}
       {wait && <p class="alert warn">{wait}</p>}
-    </section>
+    </MemberCard>
   );
 }
 
-export function Cluster() {
-  const { data, problem } = useRead(
-    () => read("cluster"),
-    () => false,
-    READ_EVERY_MS,
-  );
-  const heading = (
-    <div class="heading">
-      <h1 tabIndex={-1}>{t("Cluster")}</h1>
-      <p class="muted">{t("Kind of store: {0}", info.value!.store)}</p>
-    </div>
-  );
-  // An old state would look healthy.
-  if (problem || !data)
-    return (
-      <>
-        {heading}
-        {problem ? <Failure problem={problem} /> : <ReadState />}
-      </>
-    );
+function RaftTiles({ data }: { data: ClusterState }) {
   const voters = data.members.filter((member) => member.kind === "voter");
   const answering = voters.filter((member) => member.role).length;
   const needed = Math.floor(voters.length / 2) + 1;
   return (
     <>
-      {heading}
-      {!data.leader && (
+      {!data.leader && !data.partitions && (
         <Alert title={t(answering < needed ? "There is no majority." : "There is no leader.")}>
           {t(
             "Keys cannot be read or written until {0} of {1} voter{s} reach each other. This view shows what each member reports by itself.",
@@ -104,18 +78,73 @@ export function Cluster() {
       <Facts
         look="tiles"
         facts={[
-          ["Leader", data.leader ? t("Node {0}", `${data.leader}`) : t("None")],
+          [
+            data.partitions ? "Leader of the registry" : "Leader",
+            data.leader ? t("Node {0}", `${data.leader}`) : t("None"),
+          ],
           ["Voters that answer", t("{0} of {1}", answering, voters.length)],
           ["Term", data.term],
-          ["Revision", data.revision],
+          ["Revision", !data.partitions && data.revision],
         ]}
       />
-      <div class="columns wide">
-        {data.members.map((member) => (
-          <MemberCard key={member.replica} member={member} isSelf={member.node === data.self} />
+    </>
+  );
+}
+
+function Events({ events }: Pick<Overview, "events">) {
+  const [showsAll, showAll] = useState(false);
+  const shown = events.toReversed().slice(0, showsAll ? undefined : EVENTS_AT_FIRST);
+  return (
+    <section class="card field">
+      <h2>{t("Recent events")}</h2>
+      <ul class="lines events">
+        {shown.map(({ ageMs, node, warning, message }) => (
+          <li>
+            <span class="muted">{formatTime((Date.now() - ageMs) / 1000)}</span>
+            <span class="grow" lang="en">
+              Node {node} {toShortText(toUtf8(message), 500)}
+            </span>
+            {warning && <span class="badge warn">{t("warning")}</span>}
+          </li>
         ))}
-      </div>
+      </ul>
+      {shown.length < events.length && <button onClick={() => showAll(true)}>{t("Show more")}</button>}
+    </section>
+  );
+}
+
+function Contents({ data }: { data: ClusterState }) {
+  const { ring, partitions, members } = data;
+  const past = overview.value.data;
+  return (
+    <>
+      {ring && <RingTiles ring={ring} />}
+      {members.length > 0 && <RaftTiles data={data} />}
+      {past ? <Graphs slots={past.traffic} /> : <ReadState {...overview.value} />}
+      {ring && <RingView ring={ring} />}
+      {partitions && <PartitionMap partitions={partitions} members={members.map(({ node }) => node)} />}
+      {members.length > 0 && (
+        <div class="columns wide">
+          {members.map((member) => (
+            <RaftMember key={member.replica} member={member} />
+          ))}
+        </div>
+      )}
+      {past && <Events events={past.events} />}
       <Command make={() => toCommand("status", "")} />
+    </>
+  );
+}
+
+export function Cluster() {
+  const { data, problem } = cluster.value;
+  return (
+    <>
+      <div class="heading">
+        <h1 tabIndex={-1}>{t("Cluster")}</h1>
+        <p class="muted">{t("Kind of store: {0}", info.value!.store)}</p>
+      </div>
+      {data ? <Contents data={data} /> : problem ? <Failure problem={problem} /> : <ReadState />}
     </>
   );
 }

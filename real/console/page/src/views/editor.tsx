@@ -44,7 +44,7 @@ function Conflict({ draft, theirs, onReplace }: { draft: Draft; theirs: Version;
           <h3>{t("Their change")}</h3>
           {!theirs.deleted && (
             <p class="muted">
-              {t("Revision {0}", `${theirs.revision}`)}
+              {info.value!.revisions && t("Revision {0}", `${theirs.revision}`)}
               {theirs.time && ` · ${formatTime(theirs.time)}`}
               {(theirs.leftMs ?? base.leftMs) !== undefined && ` · ${t("Expires")}: ${expiry}`}
             </p>
@@ -59,7 +59,13 @@ function Conflict({ draft, theirs, onReplace }: { draft: Draft; theirs: Version;
       </div>
       {theirs.value && <WholeValue key={theirs.revision} title={t("Their whole value")} value={theirs.value} />}
       {base.value !== undefined && (
-        <WholeValue title={t("Both began with revision {0}", `${base.revision}`)} value={base.value} />
+        <WholeValue
+          title={t(
+            info.value!.revisions ? "Both began with revision {0}" : "Both began with this value",
+            `${base.revision}`,
+          )}
+          value={base.value}
+        />
       )}
       <div>
         <button type="button" class="danger" onClick={onReplace}>
@@ -130,7 +136,7 @@ export function Editor({
         });
       if (!left.aborted) go(target);
       refresh();
-      notify(t("Saved as revision {0}.", `${revision}`));
+      notify(t(info.value!.revisions ? "Saved as revision {0}." : "Saved.", `${revision}`));
     });
 
   return (
@@ -194,16 +200,18 @@ export function Editor({
             options={Object.fromEntries(Object.keys(TYPES).map((type) => [type, type]))}
           />
         )}
-        <Select
-          label="Expires"
-          value={draft.expiry}
-          set={(expiry) => set({ expiry })}
-          options={{
-            never: t("Never"),
-            ...(base.leftMs !== undefined && { keep: t("As before") }),
-            after: t("After a time"),
-          }}
-        />
+        {info.value!.ttl && (
+          <Select
+            label="Expires"
+            value={draft.expiry}
+            set={(expiry) => set({ expiry })}
+            options={{
+              never: t("Never"),
+              ...(base.leftMs !== undefined && { keep: t("As before") }),
+              after: t("After a time"),
+            }}
+          />
+        )}
         {draft.expiry === "after" && (
           <Input
             label="TTL in seconds"
@@ -236,7 +244,7 @@ export function Editor({
           </button>
         )}
       </div>
-      {isValid && <Command make={() => commandFor(namespace, toWrite(draft))} />}
+      {isValid && <Command make={() => commandFor(info.value!, namespace, toWrite(draft))} />}
     </form>
   );
 }

@@ -1,6 +1,6 @@
 // One key.
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { type KeyName, Problem, type Version, type Write, change, read } from "../api";
+import { type KeyName, Problem, type Version, type Write, change, info, read } from "../api";
 import { commandFor, toCommand } from "../commands";
 import { drafts, setDraft, toDraft } from "../drafts";
 import { useAction, useRead } from "../hooks";
@@ -42,7 +42,9 @@ function DeleteKey({ namespace, write, onClose }: { namespace: string; write: Wr
       <p>
         <Name bytes={write.key} />
       </p>
-      <p class="muted">{t("You can restore it as long as the history has it.")}</p>
+      <p class="muted">
+        {t(info.value!.history ? "You can restore it as long as the history has it." : "This cannot be undone.")}
+      </p>
       <Failure problem={action.problem} />
       <div class="actions">
         <button onClick={onClose}>{t("Cancel")}</button>
@@ -50,7 +52,7 @@ function DeleteKey({ namespace, write, onClose }: { namespace: string; write: Wr
           {t("Delete")}
         </button>
       </div>
-      <Command make={() => commandFor(namespace, write)} />
+      <Command make={() => commandFor(info.value!, namespace, write)} />
     </Dialog>
   );
 }
@@ -67,7 +69,7 @@ function Present({ namespace, entry, canWrite }: { namespace: string; entry: Rea
         facts={[
           ["Type", entry.type],
           ["Size", formatSize(value.length)],
-          ["Revision", revision],
+          ["Revision", info.value!.revisions && revision],
           ["Changed", entry.time && formatTime(entry.time)],
           ["Expires", leftMs === undefined ? t("Never") : <Countdown end={entry.readAt + leftMs} />],
         ]}
@@ -106,7 +108,7 @@ export function Entry({ name, canWrite, showsHistory }: { name: KeyName; canWrit
     if (!entry.deleted) return <Present namespace={namespace} entry={entry} canWrite={canWrite} />;
     return (
       <Empty title={t("This key has no value")}>
-        {t("Its history may have earlier versions.")}
+        {info.value!.history && t("Its history may have earlier versions.")}
         {canWrite && (
           <a class="button" href={linkTo("new", namespace, key)}>
             {t("Create it")}
@@ -120,14 +122,16 @@ export function Entry({ name, canWrite, showsHistory }: { name: KeyName; canWrit
       <Title namespace={namespace}>
         <Name bytes={key} most={4096} />
       </Title>
-      <nav class="tabs" aria-label={t("Key")}>
-        <a href={link} aria-current={!showsHistory && "page"}>
-          {t("Current value")}
-        </a>
-        <a href={linkTo("history", namespace, key)} aria-current={showsHistory && "page"}>
-          {t("History")}
-        </a>
-      </nav>
+      {info.value!.history && (
+        <nav class="tabs" aria-label={t("Key")}>
+          <a href={link} aria-current={!showsHistory && "page"}>
+            {t("Current value")}
+          </a>
+          <a href={linkTo("history", namespace, key)} aria-current={showsHistory && "page"}>
+            {t("History")}
+          </a>
+        </nav>
+      )}
       <ReadState {...state} />
       {state.data && drawContent(state.data)}
     </>

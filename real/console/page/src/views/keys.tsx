@@ -13,6 +13,7 @@ import { Entry } from "./entry";
 import { FolderView } from "./folder";
 import { Icon } from "./icon";
 import { Import } from "./import";
+import { KeyList } from "./key_list";
 import { Checkbox, Empty, Input, ReadState, Switch, Title, submitting } from "./parts";
 import { type Query, Search } from "./search";
 import { TreeView } from "./tree_view";
@@ -53,7 +54,7 @@ function Browser({ spaces }: { spaces: Space[] }) {
             }}
           />
         </form>
-        {!query && (
+        {!query && info.value!.history && (
           <div class="actions spread">
             <Switch
               label="Arrangement"
@@ -69,6 +70,8 @@ function Browser({ spaces }: { spaces: Space[] }) {
       </div>
       {query ? (
         <Search key={query} query={query} spaces={spaces} onClose={() => type("")} />
+      ) : !info.value!.history ? (
+        <KeyList />
       ) : spaces.length ? (
         <TreeView key={between} spaces={spaces} separator={between} />
       ) : (
@@ -80,12 +83,19 @@ function Browser({ spaces }: { spaces: Space[] }) {
 
 function Detail({ spaces }: { spaces: Space[] }) {
   const { view, namespace, name } = route.value;
-  const { readOnly, namespaces } = info.value!;
+  const { readOnly, namespaces, history } = info.value!;
   const canWrite = !readOnly && spaces.find((space) => space.namespace === namespace)?.writable !== false;
   const link = linkTo(view === "history" ? "key" : view, namespace, name);
   if (view === "key" || view === "history")
-    return <Entry key={link} name={{ namespace, key: name }} canWrite={canWrite} showsHistory={view === "history"} />;
-  if (view === "folder" || (view === "keys" && !namespaces && spaces.length))
+    return (
+      <Entry
+        key={link}
+        name={{ namespace, key: name }}
+        canWrite={canWrite}
+        showsHistory={history && view === "history"}
+      />
+    );
+  if (history && (view === "folder" || (view === "keys" && !namespaces && spaces.length)))
     return <FolderView key={link} folder={{ namespace, prefix: name }} canWrite={canWrite} />;
   if (view === "import" && !readOnly) return <Import key={link} first={namespace} />;
   if (view === "new" && !readOnly) {
@@ -116,7 +126,7 @@ export function Keys() {
     <>
       <div class="heading">
         <h1 tabIndex={-1}>{t("Keys")}</h1>
-        {spaces && (
+        {spaces && info.value!.history && (
           <p class="muted">
             {info.value!.namespaces && `${t("{0} namespace{s}", spaces.length)} · `}
             {t(

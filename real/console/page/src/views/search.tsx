@@ -1,9 +1,10 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { type KeyName, type Space, read } from "../api";
-import type { Bytes } from "../bytes";
+import { type KeyName, type Space, info, read } from "../api";
+import { type Bytes, toUtf8 } from "../bytes";
 import { useAction } from "../hooks";
+import { linkTo } from "../route";
 import { t } from "../texts";
-import { Failure, KeyLink } from "./parts";
+import { Failure, KeyLink, Name } from "./parts";
 
 export interface Query {
   text: Bytes;
@@ -26,6 +27,8 @@ export function Search({ query, spaces, onClose }: { query: Query; spaces: Space
   const isFull = state.matches.length >= MATCHES_SHOWN;
   const isComplete = state.space === all.length;
   const total = Math.max(state.searched, isComplete ? 0 : all.reduce((sum, space) => sum + space.keys, 0));
+  const hasTotal = isComplete || info.value!.history;
+  const named = all.filter(({ namespace }) => toUtf8(namespace).toLowerCase().includes(query.text.toLowerCase()));
 
   const proceed = () =>
     action.run(async (stop) => {
@@ -49,10 +52,13 @@ export function Search({ query, spaces, onClose }: { query: Query; spaces: Space
     <>
       <div class="tools">
         <p role="status" aria-busy={!!action.isBusy}>
-          <strong>{t("{0} found", state.found)}</strong>
-          <span class="muted"> · {t("searched {0} of {1} key{s}", state.searched, total)}</span>
+          <strong>{t("{0} found", state.found + named.length)}</strong>
+          <span class="muted">
+            {" "}
+            · {t(hasTotal ? "searched {0} of {1} key{s}" : "searched {0} key{s}", state.searched, total)}
+          </span>
         </p>
-        <progress aria-label={t("Progress")} max={total} value={state.searched} />
+        {hasTotal && <progress aria-label={t("Progress")} max={total} value={state.searched} />}
         <div class="actions">
           {!isComplete && (
             <button onClick={action.isBusy ? action.stop : proceed}>
@@ -64,6 +70,14 @@ export function Search({ query, spaces, onClose }: { query: Query; spaces: Space
         <Failure problem={action.problem} />
       </div>
       <ul class="lines matches">
+        {named.slice(0, MATCHES_SHOWN).map(({ namespace }) => (
+          <li>
+            <a class="grow" href={linkTo("folder", namespace)}>
+              <Name bytes={toUtf8(namespace)} />
+            </a>
+            <span class="badge">{t("Namespace")}</span>
+          </li>
+        ))}
         {state.matches.map((match) => (
           <li>
             <KeyLink to={match} />

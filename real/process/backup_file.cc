@@ -8,6 +8,7 @@
 #include <cstring>
 #include <utility>
 
+#include "nodes/service/backup/archive.h"
 #include "real/asio/posix_file.h"
 #include "real/process/node_flags.h"
 
@@ -46,6 +47,36 @@ Result<std::shared_ptr<machine::Snapshot>> open_backup(const std::string& path,
   }
   return std::shared_ptr<machine::Snapshot>(
       std::make_shared<BackupFile>(std::move(file), status.st_size));
+}
+
+Result<ReplicaSettings> with_backup_for_one(Result<ReplicaSettings> settings,
+                                            const std::optional<std::string>& path) {
+  if (!settings || !path) return settings;
+  if (settings->options.join || settings->joining) {
+    return invalid(
+        "--restore starts a store of one member; a node with --join or --join-to receives its data "
+        "from that member, so start it without --restore");
+  }
+  if (const auto& members = settings->options.members; members.size() > 1) {
+    // All nodes must name the same one. Otherwise each would restore a store of its own.
+    const std::string first =
+        std::to_string(std::ranges::min(members, {}, &replica::Member::node).node.value);
+    return invalid("--restore starts a store of one member; restore only on node " + first +
+                   ", with --members " + first +
+                   ". Start each other node with --join-to and without --restore");
+  }
+  const auto backup = open_backup(*path, "the backup");
+  if (!backup) return backup.error();
+  settings->backup = *backup;
+  return settings;
+}
+
+std::string store_of_backup(const std::string& path) {
+  constexpr std::size_t kBeginningBytes = 256;
+  const auto file = open_backup(path, "the backup");
+  const Result<Bytes> beginning =
+      file ? (*file)->read(Yield::never(), 0, kBeginningBytes) : file.error();
+  return beginning ? backup::store_of(*beginning) : "";
 }
 
 }  // namespace plumbline::process

@@ -4,11 +4,19 @@
 #include <string>
 
 #include "nodes/machine/machine.h"
+#include "real/process/stores/settings.h"
 
 namespace plumbline::process {
 
 // The file of --restore. `source` is what makes such a file. Errors: kInvalid, with one line for
 // the operator.
 Result<std::shared_ptr<machine::Snapshot>> open_backup(const std::string& path, const char* source);
+
+// For --restore of a store that begins with one member. Errors: the same; that of `settings`.
+Result<ReplicaSettings> with_backup_for_one(Result<ReplicaSettings> settings,
+                                            const std::optional<std::string>& path);
+
+// The kind of store that the file names in its first line. Empty: it names none.
+std::string store_of_backup(const std::string& path);
 
 }  // namespace plumbline::process

@@ -22,41 +22,56 @@ Result<std::string> parse_origin(const std::string& text) {
 
 }  // namespace
 
-void add_flags(CLI::App& command, ConsoleFlags& flags) {
-  const auto add = adder(command);
-  add("--console", flags.mode, "the web console, at /kv-store on the address for clients")
+void add_mode_flag(CLI::App& command, ConsoleFlags& flags) {
+  adder(command)("--console", flags.mode,
+                 "the web console, at /kv-store on the address for clients")
       ->check(CLI::IsMember({"off", "read-only", "on"}))
       ->capture_default_str();
-  add("--allow-origin", flags.origins,
+}
+
+void add_flags(CLI::App& command, ConsoleFlags& flags) {
+  add_mode_flag(command, flags);
+  adder(command)(
+      "--allow-origin", flags.origins,
       "https://HOST[:PORT],...: websites whose pages may use the store, besides those on loopback")
       ->delimiter(',');
 }
 
 void add_host_flag(CLI::App& command, std::vector<std::string>& origins) {
-  adder(command)("--allow-origin", origins,
-                 "https://HOST[:PORT],...: other names of a node on loopback, such as a proxy's")
+  adder(command)(
+      "--allow-origin", origins,
+      "https://HOST[:PORT],...: other names of the node and its console, such as a proxy's")
       ->delimiter(',')
       ->check([](const std::string& text) {
         return parse_origin(text) ? "" : text + " is no origin; write it as https://HOST[:PORT]";
       });
 }
 
-Result<ReplicaSettings> with_console(Result<ReplicaSettings> settings, const ConsoleFlags& flags) {
-  if (!settings) return settings;
+Result<console::Options> understand(const ConsoleFlags& flags) {
+  console::Options options;
   for (const std::string& text : flags.origins) {
     const auto origin = parse_origin(text);
     if (!origin) return origin.error();
-    settings->origins().push_back(*origin);
+    options.origins.push_back(*origin);
   }
-  settings->console.origins = settings->origins();  // a map needs them without a console too
-  settings->mvcc.origins = settings->origins();
-  if (flags.mode == "off") return settings;
+  if (flags.mode == "off") return options;
   if (flags.files.empty()) {
     return invalid("--console " + flags.mode +
                    ": this program has no console; build it with -DPLUMBLINE_CONSOLE=ON");
   }
-  settings->console = {flags.mode == "on" ? console::Mode::kOn : console::Mode::kReadOnly,
-                       flags.files, settings->origins()};
+  options.mode = flags.mode == "on" ? console::Mode::kOn : console::Mode::kReadOnly;
+  options.files = flags.files;
+  return options;
+}
+
+Result<ReplicaSettings> with_console(Result<ReplicaSettings> settings, const ConsoleFlags& flags) {
+  if (!settings) return settings;
+  const Result<console::Options> options = understand(flags);
+  if (!options) return options.error();
+  std::vector<std::string>& origins = settings->origins();
+  origins.insert(origins.end(), options->origins.begin(), options->origins.end());
+  settings->console = *options;
+  settings->console.origins = settings->mvcc.origins = origins;
   return settings;
 }
 

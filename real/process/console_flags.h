@@ -17,8 +17,11 @@ struct ConsoleFlags {
 };
 
 void add_flags(CLI::App& command, ConsoleFlags& flags);
-// For stores that serve no pages.
+// These two are for stores whose own routes serve no pages.
+void add_mode_flag(CLI::App& command, ConsoleFlags& flags);
 void add_host_flag(CLI::App& command, std::vector<std::string>& origins);
+// Errors: kInvalid, with one line for the operator.
+Result<console::Options> understand(const ConsoleFlags& flags);
 // Errors: that of `settings`; kInvalid, with one line for the operator.
 Result<ReplicaSettings> with_console(Result<ReplicaSettings> settings, const ConsoleFlags& flags);
 

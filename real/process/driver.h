@@ -40,7 +40,9 @@ class Driver {
 
   // Adds to /metrics, after the process has reported these meters.
   virtual void report(const real::Meters& /*meters*/, service::MetricsText& /*text*/) {}
-  // The process has read this address from --peers-file again.
+  // The driver keeps the book of peers up to date, so the process only adds missing ones.
+  virtual bool finds_peers() const { return false; }
+  // The process has learned this address, or has read it from --peers-file again.
   virtual void peer_listed(NodeId /*node*/, const Address& /*address*/) {}
   // The driver may end the process with a line of its own.
   virtual void before_halt(const std::string& /*reason*/) {}

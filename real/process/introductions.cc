@@ -32,6 +32,10 @@ void Introductions::learn(NodeId from, BytesView payload) {
   const bool has_tls = text.starts_with(kTlsScheme);
   const auto address = real::parse_address(text.substr(has_tls ? kTlsScheme.size() : 0));
   if (address) known_[from] = {*address, has_tls, !message.has_stamp()};
+  if (finder_ != nullptr) {
+    finder_->receive({from, ReplicaId(message.replica()),
+                      raft::GroupIdentity(message.group_identity()), message.peer_address()});
+  }
   // A node of 0.2.0 answers no ping, so its introductions count as answers.
   if (message.has_pong() || !message.has_stamp()) unanswered_.erase(from);
   if (message.has_pong() && meters_ != nullptr && message.pong() >= 0)
@@ -57,6 +61,12 @@ void Introductions::send_own(NodeId peer, wire::PeerMessage message) {
   const Known& own = known_.at(self_);
   message.set_client_address(Bytes(own.has_tls ? kTlsScheme : "") + real::text_of(own.address));
   message.mutable_stamp();  // its presence distinguishes this node from one of 0.2.0
+  if (finder_ != nullptr) {
+    const PeerFinder::Announcement announced = finder_->own();
+    message.set_replica(announced.replica.value);
+    message.set_group_identity(announced.identity.value);
+    message.set_peer_address(announced.address);
+  }
   inner_.send(peer, {.kind = "introduction"}, message.SerializeAsString());
 }
 

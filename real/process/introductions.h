@@ -8,6 +8,7 @@
 #include "nodes/world/streams.h"
 #include "nodes/world/transport.h"
 #include "real/meters/meters.h"
+#include "real/process/peer_finder.h"
 
 namespace plumbline::process {
 
@@ -33,6 +34,8 @@ class Introductions : public Transport {
     clock_ = &clock;
     meters_ = &meters;
   }
+  // From now on the messages carry its announcements too. It outlives this.
+  void announce_for(PeerFinder& finder) { finder_ = &finder; }
   // REQUIRES: set_own() was called.
   void send_to(NodeId peer);
   // Empty when the node has not sent it yet. `host`: where other nodes reach it; this replaces an
@@ -58,6 +61,7 @@ class Introductions : public Transport {
   std::map<NodeId, Known> known_;
   const Clock* clock_ = nullptr;
   real::Meters* meters_ = nullptr;
+  PeerFinder* finder_ = nullptr;
   std::map<NodeId, int> unanswered_;  // pings in a row
 };
 

@@ -5,14 +5,15 @@
 #include <charconv>
 #include <cstdint>
 #include <cstring>
-#include <fstream>
 
 #include "nodes/service/access/rights.h"
 #include "real/asio/address.h"
+#include "real/asio/typed_file.h"
 #include "real/command_line/refusal.h"
 #include "real/process/log_line.h"
 
 #ifdef PLUMBLINE_PLANTS
+#include "nodes/base/lower_case.h"
 #include "plumbline_plants.h"
 #endif
 
@@ -43,7 +44,7 @@ Result<std::pair<NodeId, Address>> parse_peer(const std::string& text) {
   if (equals == std::string::npos || parsed.ptr != end || number == 0 || number == UINT32_MAX) {
     return invalid("write it as N=host:port, with N from 1 to 4294967294");
   }
-  const Result<Address> address = real::parse_address(std::string_view(text).substr(equals + 1));
+  const Result<Address> address = real::parse_address(lower_case(text.substr(equals + 1)));
   if (!address) return address.error();
   return std::pair(NodeId(number), *address);
 }
@@ -110,20 +111,18 @@ void warn_of_unknown_variables(const CLI::App& app, const char* prefix) {
   for (const std::string& line : unknown_variables(app, prefix)) log_line("warning", line);
 }
 
+Result<std::string> read_secret(const std::string& flag, const std::string& path) {
+  const auto lines = real::read_typed_file(path);
+  if (!lines) return invalid(flag + " " + lines.error().detail);
+  std::string text;
+  for (const std::string& line : *lines) text += line + "\n";
+  return std::string(trimmed(text));
+}
+
 Result<std::string> read_token(const std::string& path) {
-  const std::string flag = "--admin-token-file " + path;
-  std::ifstream file(path, std::ios::binary);
-  std::string text(4096, '\0');  // longer than any secret
-  file.read(text.data(), std::ssize(text));
-  if (!file && !file.eof()) return invalid(flag + " cannot be read: " + std::strerror(errno));
-  text.resize(static_cast<std::size_t>(file.gcount()));
-  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) {
-    return invalid(flag + " is UTF-16; save it as UTF-8");
-  }
-  if (text.starts_with("\xef\xbb\xbf")) text.erase(0, 3);
-  text.erase(text.find_last_not_of(" \t\r\n") + 1);
-  text.erase(0, text.find_first_not_of(" \t\r\n"));
-  if (const auto problem = access::problem_of_secret(text)) return invalid(flag + ": " + *problem);
+  Result<std::string> text = read_secret("--admin-token-file", path);
+  const auto problem = text ? access::problem_of_secret(*text) : std::nullopt;
+  if (problem) return invalid("--admin-token-file " + path + ": " + *problem);
   return text;
 }
 

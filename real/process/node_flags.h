@@ -35,6 +35,8 @@ Result<Address> parse_listen(const char* flag, const std::string& text, bool ins
 void warn_of_hidden_names(const std::map<NodeId, Address>& book, NodeId self,
                           const std::vector<Address>& addresses);
 void warn_of_unknown_variables(const CLI::App& app, const char* prefix);
+// The text of the file of this flag, without the blanks around it.
+Result<std::string> read_secret(const std::string& flag, const std::string& path);
 // The secret in the file of --admin-token-file.
 Result<std::string> read_token(const std::string& path);
 Status select_plant(const std::string& id);
@@ -46,6 +48,19 @@ inline auto adder(CLI::App& command) {
     for (char& c : variable) c = c == '-' ? '_' : static_cast<char>(std::toupper(c));
     return command.add_option(name, value, what)->envname(variable);
   };
+}
+
+// An empty name, as from a variable that a script has not set, must not count as no flag.
+inline CLI::Option* add_file_flag(CLI::App& command, const char* name,
+                                  std::optional<std::string>& path, const char* what) {
+  return adder(command)(name, path, what)->type_name("FILE")->check([](const std::string& text) {
+    return text.empty() ? "a file without a name cannot be read" : "";
+  });
+}
+
+inline void add_restore_flag(CLI::App& command, std::optional<std::string>& path) {
+  add_file_flag(command, "--restore", path,
+                "start a new store with this file of `plumbctl backup`; only for its first start");
 }
 
 inline constexpr char kMemoryFlag[] = "--memory-mib-max";

@@ -1,10 +1,11 @@
 #include "real/process/replica_flags.h"
 
 #include <algorithm>
-#include <fstream>
 #include <map>
 
 #include "real/asio/address.h"
+#include "real/asio/typed_file.h"
+#include "real/process/node_defaults.h"
 #include "real/process/node_flags.h"
 #include "real/process/stores/table.h"
 #include "real/process/tls_flags.h"
@@ -24,17 +25,7 @@ Status add_listed(std::map<NodeId, Address>& book, const std::string& peers_file
   return {};
 }
 
-// Without its comment and the blanks around it.
-std::string words_of(const std::string& line) {
-  constexpr const char* kBlanks = " \t\r";
-  const std::string text = line.substr(0, line.find('#'));
-  const std::size_t first = text.find_first_not_of(kBlanks);
-  if (first == std::string::npos) return {};
-  return text.substr(first, text.find_last_not_of(kBlanks) - first + 1);
-}
-
 Status check_numbers(const ReplicaFlags& flags) {
-  if (flags.node == 0) return invalid("--node 0: nodes are numbered from 1");
   if (flags.heartbeat_ms >= flags.election_timeout_ms) {
     return invalid("--heartbeat-ms " + std::to_string(flags.heartbeat_ms) +
                    " is not less than --election-timeout-ms " +
@@ -86,7 +77,7 @@ Status check_membership(const ReplicaFlags& flags, const std::vector<replica::Me
       return invalid("--join needs --replica, the number that was added for this node");
     return {};
   }
-  if (!is_member) {
+  if (!is_member && flags.join_to.empty()) {
     return invalid(node + " is not in --members; pass --join if it was added to the store later");
   }
   if (flags.replica != 0 && flags.replica != flags.node) {
@@ -231,15 +222,22 @@ void add_window_flags(CLI::App& command, ReplicaFlags& flags) {
 
 void add_flags(CLI::App& command, ReplicaFlags& flags) {
   const auto add = adder(command);
-  add("--node", flags.node, "number of this node, from 1")->required();
-  add("--data", flags.data, "data directory of this node; created if missing")->required();
+  add("--node", flags.node, "number of this node (default: that of its data, or the next free one)")
+      ->check(CLI::Validator(check_node_number, ""))
+      ->each([&flags](const std::string&) { flags.has_default_node = false; });
+  add("--data", flags.data,
+      "data directory of this node; created if missing (default: plumbd-STORE)");
+  add_join_flag(command, flags.join_to);
+  add_file_flag(
+      command, "--join-token-file", flags.join_token_file,
+      "has the token for --join-to (default: the secret that this node has as administrator)");
   add("--cluster-id", flags.cluster, "number of the cluster; nodes of other clusters are refused")
       ->capture_default_str();
   add_store_flag(command, flags.store);
   add("--peer", flags.peers,
       "N=host:port,...: where nodes reach node N; all of them are first members, unless --members"
       " is given")
-      ->required()
+      ->each([&flags](const std::string&) { flags.has_default_peers = false; })
       ->delimiter(',');
   add("--peers-file", flags.peers_file,
       "file with lines N=host:port and comments after #; it overrides --peer, and SIGHUP makes the"
@@ -256,8 +254,9 @@ void add_flags(CLI::App& command, ReplicaFlags& flags) {
   add("--replica", flags.replica,
       "with --join: the number that `plumbctl members add` gave to this member");
   add("--listen-peers", flags.listen_peers,
-      "host:port where this node listens for other nodes (default: its --peer)");
-  add("--listen", flags.listen, "host:port where this node listens for clients")->required();
+      "host:port where this node listens for other nodes (default: its --peer, or any port on "
+      "loopback)");
+  add("--listen", flags.listen, "host:port where this node listens for clients");
   const CLI::Range positive(1, 1 << 30);
   add("--election-timeout-ms", flags.election_timeout_ms,
       "time without a leader after which a node starts an election")
@@ -296,16 +295,15 @@ void add_flags_of_kind(CLI::App& command, ReplicaFlags& flags, const char* store
   flags.store = store;
   add_flags(command, flags);
   command.remove_option(command.get_option("--store"));
-  const auto make_optional = [&](const char* name) {
-    command.get_option(name)->required(false)->capture_default_str();
-  };
-  if (flags.node != 0) make_optional("--node");
-  if (!flags.data.empty()) make_optional("--data");
-  if (!flags.listen.empty()) make_optional("--listen");
-  if (!flags.peers.empty()) make_optional("--peer");
+  command.get_option("--listen")->capture_default_str();
+  flags.has_default_node = flags.node != 0;
+  flags.has_default_peers = !flags.peers.empty();
 }
 
-Result<ReplicaSettings> understand(const ReplicaFlags& flags) {
+Result<ReplicaSettings> understand(const ReplicaFlags& given) {
+  ReplicaFlags flags = given;
+  const Result<std::optional<Joining>> joining = add_defaults(flags);
+  if (!joining) return joining.error();
   if (Status good = check_numbers(flags); !good) return good.error();
   const auto peers = parse_peers(flags.peers, NodeId(flags.node));
   if (!peers) return peers.error();
@@ -331,22 +329,20 @@ Result<ReplicaSettings> understand(const ReplicaFlags& flags) {
                          .options = to_options(flags, *members, *listen),
                          .tls = flags.tls,
                          .insecure = flags.insecure,
-                         .memory_mib_max = flags.memory_mib_max};
+                         .memory_mib_max = flags.memory_mib_max,
+                         .joining = *joining};
 }
 
 Result<std::map<NodeId, Address>> read_peers(const std::string& path) {
-  std::ifstream file(path);
+  const auto lines = real::read_typed_file(path);
+  if (!lines) return invalid("--peers-file " + lines.error().detail);
   std::map<NodeId, Address> peers;
-  std::string line;
-  for (int number = 1; std::getline(file, line); ++number) {
-    const std::string text = words_of(line);
+  for (std::size_t number = 1; number <= lines->size(); ++number) {
+    const std::string text = setting_in((*lines)[number - 1]);
     if (text.empty()) continue;
     const Status added = add_peer(peers, text, path + ":" + std::to_string(number));
     if (!added) return added.error();
   }
-  // Whoever reaches the end has read all of it.
-  if (!file.eof())
-    return invalid("--peers-file " + path + " cannot be read; create it, or correct the path");
   return peers;
 }
 

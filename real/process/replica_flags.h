@@ -56,18 +56,23 @@ struct ReplicaFlags {
   std::string plant;
   tls::Options tls;
   std::optional<std::uint64_t> memory_mib_max = {};
+  std::vector<std::string> join_to = {};
+  std::optional<std::string> join_token_file = {};
+  // The command of a store has set these fields, and the operator has not.
+  bool has_default_node = false;
+  bool has_default_peers = false;
 
   // With TLS, guard_public_addresses() decides later.
   bool may_be_public() const { return insecure || tls.listens_with_tls(); }
 };
 
 void add_flags(CLI::App& command, ReplicaFlags& flags);
-// The same for the command of one kind of store, which has no --store. A required flag becomes
-// optional if `flags` has a value for it.
+// The same for the command of one kind of store, which has no --store. The values in `flags` are
+// its defaults.
 void add_flags_of_kind(CLI::App& command, ReplicaFlags& flags, const char* store);
 
 // Errors: kInvalid, with one line for the operator.
-Result<ReplicaSettings> understand(const ReplicaFlags& flags);
+Result<ReplicaSettings> understand(const ReplicaFlags& given);
 // A file of lines N=host:port, with comments behind #. Errors: the same.
 Result<std::map<NodeId, Address>> read_peers(const std::string& path);
 

@@ -15,6 +15,7 @@
 #include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
 #include "real/asio/loop.h"
+#include "real/console/logbook.h"
 #include "real/process/descriptors.h"
 #include "real/process/introductions.h"
 #include "real/process/log_line.h"
@@ -64,8 +65,11 @@ class ReplicaProcess {
   std::vector<std::string> own_hosts() const;
   void read_files_again();
   void read_peers_again();
-  std::map<NodeId, replica::NodeAddresses> nodes() const;
+  std::map<NodeId, replica::NodeAddresses> nodes();
   void introduce();
+  void check_joined_store();
+  void notify(const Notice& notice) const;
+  void start_logbook();
 
   const StoreKind& kind_;
   const ReplicaSettings& settings_;
@@ -78,6 +82,7 @@ class ReplicaProcess {
   // Before the world, whose node uses them to its end.
   std::unique_ptr<NotingStreams> streams_;
   std::unique_ptr<Driver> driver_;
+  std::unique_ptr<PeerFinder> finder_;
   std::unique_ptr<Introductions> introductions_;
   std::unique_ptr<TlsRoutes> routes_;
   std::optional<World> node_world_;
@@ -117,9 +122,9 @@ Status ReplicaProcess::open() {
     if (replica_ != nullptr) driver_->before_halt(reason);
     leave(Exit::kHalted, "node " + std::to_string(self.value) + " halts: " + reason);
   };
-  options.notice = [self](const Notice& notice) { log_notice(self, notice); };
-  options.on_restart = [this, self](const std::string& reason) {
-    tell(self, "starts again: " + reason, Notice::Level::kWarning);
+  options.notice = [this](const Notice& notice) { notify(notice); };
+  options.on_restart = [this](const std::string& reason) {
+    notify({.text = "starts again: " + reason});
     starts_again_ = true;
     loop_.stop();
   };
@@ -129,6 +134,7 @@ Status ReplicaProcess::open() {
   auto world = real::AsioWorld::open(loop_, std::move(options), trace);
   if (!world) return world.error();
   world_ = std::move(*world);
+  if (book_[self].port == 0) book_[self].port = world_->transport_address().port;
   if (settings_.memory_mib_max) world_->world().memory->set_limit(*settings_.memory_mib_max << 20);
   driver_ = kind_.make_driver({settings_, loop_, *world_, book_});
   return driver_->open();
@@ -168,7 +174,7 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
   options.join = options.join || options.self != directory_->replica();
   options.self = directory_->replica();
   options.clients_max = std::min(options.clients_max, descriptors_for_clients());
-  options.notice = [self = world.self](const Notice& notice) { log_notice(self, notice); };
+  options.notice = [this](const Notice& notice) { notify(notice); };
   options.nodes = [this] { return nodes(); };
   meters_.emplace(*node_world_, settings_.data);
   introductions_->measure(world.clock, *meters_);
@@ -180,6 +186,9 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
     });
   }
   replica_ = made.get();
+  finder_ = std::make_unique<PeerFinder>(Host{settings_, loop_, *world_, book_}, *driver_,
+                                         *made->group(made->options().group));
+  introductions_->announce_for(*finder_);
   return made;
 }
 
@@ -189,10 +198,11 @@ void ReplicaProcess::listening(const Result<Address>& where) {
   if (addresses_.size() <= settings_.options.other_client_addresses.size()) return;
   if (const Status ready = driver_->before_ready(); !ready)
     leave(exit_of(ready.error()), line_of(ready.error()));
+  check_joined_store();
   std::string text;
   for (const Address& one : addresses_) text += (text.empty() ? "" : " and ") + text_of(one);
   announce_ready(world_->world().self, text);
-  tell(world_->world().self, "runs version " PLUMBLINE_VERSION);
+  notify({Notice::Level::kInfo, "runs version " PLUMBLINE_VERSION});
   if (!directory_->warning().empty()) {
     tell(world_->world().self, directory_->warning(), Notice::Level::kWarning);
   }
@@ -204,6 +214,34 @@ void ReplicaProcess::listening(const Result<Address>& where) {
   introductions_->set_own(addresses_.front(), settings_.tls.clients.has_certificate());
   introduce();
   driver_->after_ready();
+  start_logbook();
+}
+
+void ReplicaProcess::notify(const Notice& notice) const {
+  log_notice(settings_.options.log.identity.node, notice);
+  settings_.console.logbook->note(notice);
+}
+
+void ReplicaProcess::start_logbook() {
+  service::Front* const front = service::front_of(*replica_);
+  if (front == nullptr || !meters_) return;
+  const auto members = [this] {
+    std::set<NodeId> all;
+    for (const raft::Seat& seat : replica_->core()->configuration().seats) all.insert(seat.node);
+    return all;
+  };
+  settings_.console.logbook->start({*meters_, *front, members});
+}
+
+// The directory may have a store that the node began alone, before it was given --join-to.
+void ReplicaProcess::check_joined_store() {
+  const std::uint64_t wanted = settings_.joining ? settings_.joining->identity : 0;
+  const std::uint64_t own = finder_->own().identity.value;
+  if (wanted == 0 || own == 0 || wanted == own ||
+      replica_->core()->configuration().seats.size() > 1)
+    return;
+  leave(Exit::kUsage, "data directory " + settings_.data +
+                          " has another store than that of --join-to; name an empty directory");
 }
 
 void ReplicaProcess::wind_down(int signal) {
@@ -229,12 +267,14 @@ void ReplicaProcess::read_peers_again() {
   for (const auto& [node, address] : *peers) {
     world_->set_peer(node, address);
     book_[node] = address;
+    finder_->pin(node);
     driver_->peer_listed(node, address);
   }
   tell(self, "has read " + settings_.peers_file + " again");
 }
 
-std::map<NodeId, replica::NodeAddresses> ReplicaProcess::nodes() const {
+std::map<NodeId, replica::NodeAddresses> ReplicaProcess::nodes() {
+  if (finder_) finder_->follow_log();
   std::map<NodeId, replica::NodeAddresses> nodes;
   for (const auto& [node, address] : book_) {
     nodes[node] = {real::text_of(address), introductions_->client_address_of(node, address.host)};
@@ -244,6 +284,7 @@ std::map<NodeId, replica::NodeAddresses> ReplicaProcess::nodes() const {
 
 // A message may be lost, and a peer may start later.
 void ReplicaProcess::introduce() {
+  finder_->tick();
   for (const auto& [node, address] : book_) introductions_->send_to(node);
   loop_.after(kIntroduceEvery, [this] { introduce(); });
 }
@@ -281,6 +322,8 @@ Exit run_replica(ReplicaSettings settings) {
   if (const Status safe = guard_public_addresses(settings); !safe) {
     return refuse_to_start(safe.error());
   }
+  if (const Status joined = join_group(settings); !joined) return refuse_to_start(joined.error());
+  settings.console.logbook = std::make_shared<console::Logbook>();
   if (kind.complete != nullptr) {
     const Status completed = kind.complete(settings, tls->encryption().peers);
     if (!completed) return refuse_to_start(completed.error());

@@ -23,12 +23,15 @@ struct StoreKind {
   // When plumbd is started under the name `alias`, it calls `run_alias` and reads no flags.
   const char* alias = nullptr;
   Exit (*run_alias)(int argc) = nullptr;
+  const char* default_listen = "127.0.0.1:8001";
 
   // --- A member of a Raft group, in the order of run_replica() ---
   bool calls_servers = false;  // other than its peers, with TLS
   // For a public address with TLS whose clients need no certificate: turns the store's own
   // protection on, or returns what the operator must do instead.
   std::optional<std::string> (*protect_clients)(ReplicaSettings&) = nullptr;
+  // What a change of the members needs, if each node has it.
+  std::string (*admin_secret)(const ReplicaSettings&) = nullptr;
   // Completes the settings before the data directory is opened. The ciphers are those for peers.
   Status (*complete)(ReplicaSettings&, const std::shared_ptr<real::Ciphers>&) = nullptr;
   std::unique_ptr<Driver> (*make_driver)(const Host&) = nullptr;

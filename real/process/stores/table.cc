@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "real/process/console_flags.h"
+#include "real/process/help_groups.h"
 #include "real/process/log_line.h"
 #include "real/process/node_flags.h"
 #include "real/process/replica_process.h"
@@ -97,15 +98,18 @@ void add_store_commands(CommandLine& line) {
   for (const StoreKind* const kind : kStoreKinds) {
     if (kind->add_command != nullptr) kind->add_command(line);
   }
+  for (CLI::App* const command : line.app.get_subcommands([](CLI::App*) { return true; }))
+    arrange_help(*command);
 }
 
 std::vector<std::pair<std::string, std::string>> first_commands() {
-  return {
-      {"plumbd controller",
-       "serves typed values by HTTP on 127.0.0.1:8080, with a console at /kv-store"},
-      {"plumbd replica --name one --data-dir one.etcd", "serves etcd's clients on 127.0.0.1:2379"},
-      {"plumbd replica --node 1 --data n1 --listen 127.0.0.1:8001 --peer 1=127.0.0.1:7001",
-       "begins a replicated map for plumbctl, to which more nodes can be added"}};
+  return {{"plumbd controller",
+           "serves typed values by HTTP on 127.0.0.1:8080, with a console at /kv-store"},
+          {"plumbd replica --store mvcc", "serves etcd's clients on 127.0.0.1:2379"},
+          {"plumbd replica", "begins a replicated map for plumbctl on 127.0.0.1:8001"},
+          {"plumbd replica --join-to 127.0.0.1:8001 --data n2 --listen 127.0.0.1:8002 "
+           "--listen-peers 127.0.0.1:7002",
+           "adds a second node to that map"}};
 }
 
 }  // namespace plumbline::process

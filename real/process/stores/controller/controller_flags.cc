@@ -7,40 +7,6 @@
 #include "real/process/stores/table.h"
 
 namespace plumbline::process {
-namespace {
-
-Status add_backup(ReplicaSettings& settings, const std::string& path) {
-  if (settings.options.join) {
-    return invalid(
-        "--restore starts a store of one member; a node with --join receives its data from that "
-        "member, so start it without --restore");
-  }
-  if (settings.options.members.size() > 1) {
-    // All nodes must name the same one. Otherwise each would restore a store of its own.
-    const auto& members = settings.options.members;
-    const auto lowest =
-        std::ranges::min_element(members, {}, [](const auto& one) { return one.node.value; });
-    const std::string first = std::to_string(lowest->node.value);
-    return invalid("--restore starts a store of one member; restore only on node " + first +
-                   ", with --members " + first +
-                   ". Add each other node with `plumbctl members add`, "
-                   "and start it with --join and without --restore");
-  }
-  const auto backup = open_backup(path, "GET /v1/backup");
-  if (!backup) return backup.error();
-  settings.backup = *backup;
-  return {};
-}
-
-// An empty name, as from a variable that a script has not set, must not count as no flag.
-void add_file_flag(CLI::App& command, const char* name, std::optional<std::string>& path,
-                   const char* what) {
-  adder(command)(name, path, what)->type_name("FILE")->check([](const std::string& text) {
-    return text.empty() ? "a file without a name cannot be read" : "";
-  });
-}
-
-}  // namespace
 
 void add_token_flag(CLI::App& command, std::optional<std::string>& path) {
   add_file_flag(command, "--admin-token-file", path,
@@ -70,12 +36,11 @@ void add_flags(CLI::App& command, ControllerFlags& flags) {
   add("--history-mib", flags.history_mib, "maximum size of these versions")
       ->check(CLI::Range(0, 1 << 30))
       ->capture_default_str();
-  add_file_flag(command, "--restore", flags.restore,
-                "start a new store with this file from GET /v1/backup; only for its first start");
+  add_restore_flag(command, flags.restore);
   ReplicaFlags& replica = flags.replica;
   replica.node = 1;
   replica.data = "plumbd-controller";
-  replica.listen = "127.0.0.1:8080";
+  replica.listen = kControllerKind.default_listen;
   replica.peers = {"1=127.0.0.1:0"};
   add_flags_of_kind(command, replica, kControllerKind.name);
 }
@@ -85,8 +50,7 @@ Result<ReplicaSettings> understand(const ControllerFlags& flags) {
   if (!settings) return settings;
   settings->controller.history_age = seconds(flags.history_seconds);
   settings->controller.history_bytes = flags.history_mib << 20;
-  const Status added = flags.restore ? add_backup(*settings, *flags.restore) : Status();
-  return added ? settings : added.error();
+  return with_backup_for_one(std::move(settings), flags.restore);
 }
 
 }  // namespace plumbline::process

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/base/typed_text.h"
 #include "real/asio/address.h"
 #include "real/command_line/parse.h"
 #include "real/process/log_flags.h"
@@ -29,7 +30,7 @@ Error bad_variable(std::string line) { return {Errc::kInvalid, std::move(line)};
 
 Result<std::string> read(const std::string& name, const std::string& example) {
   const char* const value = std::getenv(name.c_str());
-  if (value != nullptr && *value != '\0') return std::string(value);
+  if (value != nullptr && !trimmed(value).empty()) return std::string(trimmed(value));
   return bad_variable(name + " is not set; for example " + name + "=" + example);
 }
 

@@ -8,6 +8,7 @@
 
 #include "nodes/service/directory/layout.h"
 #include "real/asio/directory_view.h"
+#include "real/process/backup_file.h"
 #include "real/process/log_flags.h"
 #include "real/process/log_line.h"
 #include "real/process/node_flags.h"
@@ -21,7 +22,6 @@
 namespace plumbline::process {
 namespace {
 
-constexpr std::array kRequiredWithNumbers = {"--node", "--data", "--peer", "--listen"};
 // A member has either numbers, by the first of these, or a name, by the second.
 constexpr std::array kFlagsOfNumbers = {"--node",       "--peer",         "--listen",
                                         "--members",    "--listen-peers", "--join",
@@ -184,9 +184,6 @@ Result<ReplicaSettings> understand_numbered(const CLI::App& command, const Repli
     return invalid(std::string(named) + " cannot be used with " + numbered +
                    "; describe the members either by the flags of etcd or by those of plumbd");
   }
-  for (const char* name : kRequiredWithNumbers) {
-    if (command.count(name) == 0) return invalid(std::string(name) + " is required");
-  }
   if (const Status own = check_is_not_of_etcd(flags.data); !own) return own.error();
   Result<ReplicaSettings> settings = understand(flags);
   if (!settings) return settings;
@@ -221,10 +218,19 @@ bool common_flag_chooses_mvcc(const CLI::App& command, const ReplicaFlags& flags
   return true;
 }
 
+// Without a number or an address, an MVCC store has the defaults of etcd.
+bool store_or_backup_chooses_mvcc(const CLI::App& command, const ReplicaFlags& flags) {
+  if (command.count("--store") != 0) {
+    return &kind_named(flags.store) == &kMvccKind &&
+           (command.count("--restore") != 0 || first_given(command, kFlagsOfNumbers) == nullptr);
+  }
+  return command.count("--restore") != 0 &&
+         store_of_backup(command.get_option("--restore")->results().back()).empty();
+}
+
 }  // namespace
 
 void add_flags(CLI::App& command, EtcdFlags& flags) {
-  for (const char* name : kRequiredWithNumbers) command.get_option(name)->required(false);
   add_etcd_member_flags(command, flags);
   add_etcd_limit_flags(command, flags);
   add_log_flags(command);
@@ -253,7 +259,8 @@ bool has_etcd_option(const CLI::App& command) {
 
 Result<ReplicaSettings> understand(const CLI::App& command, ReplicaFlags flags,
                                    const EtcdFlags& etcd) {
-  const bool is_etcd = has_etcd_option(command) || common_flag_chooses_mvcc(command, flags);
+  const bool is_etcd = has_etcd_option(command) || store_or_backup_chooses_mvcc(command, flags) ||
+                       common_flag_chooses_mvcc(command, flags);
   if (is_etcd && command.count("--store") != 0 && &kind_named(flags.store) != &kMvccKind) {
     return invalid("--store " + flags.store + " cannot be used with the flags of etcd or its " +
                    "variables ETCD_...; remove them, or pass --store mvcc");

@@ -12,6 +12,7 @@
 #include "nodes/log/owner.h"
 #include "nodes/raft/membership.h"
 #include "real/asio/directory_view.h"
+#include "real/process/node_defaults.h"
 #include "real/process/node_flags.h"
 #include "real/process/stores/etcd/membership_file.h"
 #include "real/process/stores/etcd/named_member.h"
@@ -117,7 +118,7 @@ Result<std::vector<membership::Seat>> parse_initial_cluster(const std::string& l
 }
 
 // Of a member whose data directory is empty.
-Result<Naming> name_new_member(const EtcdFlags& etcd) {
+Result<Naming> name_new_member(const EtcdFlags& etcd, bool joins) {
   const bool is_advertised = !etcd.initial_advertise_peer_urls.empty();
   const auto own =
       parse_given_urls("--initial-advertise-peer-urls",
@@ -146,9 +147,9 @@ Result<Naming> name_new_member(const EtcdFlags& etcd) {
                    ", but --initial-cluster has " + etcd.name + "=" + self->peer_urls(0) +
                    "; correct one of them");
   }
-  if (etcd.initial_cluster_state == "new") {
+  if (etcd.initial_cluster_state == "new" && !joins) {
     naming.membership = found_cluster(etcd.name, *seats, etcd.initial_cluster_token);
-  } else if (naming.other_urls.empty()) {
+  } else if (naming.other_urls.empty() && !joins) {
     return invalid(
         "--initial-cluster-state existing needs the other members in --initial-cluster; use the "
         "variables that `etcdctl member add` has printed");
@@ -177,8 +178,8 @@ Status check_restart(const CLI::App& command, const EtcdFlags& etcd, const std::
 // that was added takes them from its data, and learns the other addresses from its log and its
 // peers.
 Result<Naming> name_again(const EtcdFlags& etcd, const std::string& data,
-                          const directory::Owner& owner) {
-  Result<Naming> naming = name_new_member(etcd);
+                          const directory::Owner& owner, bool joins) {
+  Result<Naming> naming = name_new_member(etcd, joins);
   if (!naming) return naming;
   membership::Membership& own = naming->membership;
   if (own.number() == 0) {
@@ -200,11 +201,13 @@ Result<Naming> name_member(const CLI::App& command, const EtcdFlags& etcd,
     return Naming{.membership = *stored, .other_urls = {}};
   }
   if (const Status own = check_is_not_of_etcd(data); !own) return own.error();
+  const bool joins = command.count("--join-to") != 0;
   const auto view = real::DirectoryView::open(data, log::read_owner);
-  if (!view && view.error().code == Errc::kNotFound) return name_new_member(etcd);
+  if (!view && view.error().code == Errc::kNotFound) return name_new_member(etcd, joins);
   const auto found = view ? directory::read_contents(view->place()) : view.error();
   if (!found) return found.error();
-  return found->has_data ? name_again(etcd, data, found->owner()) : name_new_member(etcd);
+  return found->has_data ? name_again(etcd, data, found->owner(), joins)
+                         : name_new_member(etcd, joins);
 }
 
 // The transport has one address. It is the one that other machines reach, at the advertised port.
@@ -218,6 +221,12 @@ const etcd::Url& choose_peer_url(const std::vector<etcd::Url>& urls, const EtcdF
   };
   return *std::max_element(urls.begin(), urls.end(),
                            [&](const auto& a, const auto& b) { return rank(a) < rank(b); });
+}
+
+Address advertised_address(const etcd::Url& listens, const EtcdFlags& etcd) {
+  const std::vector<std::string> advertised = split_at_commas(etcd.initial_advertise_peer_urls);
+  const auto first = advertised.empty() ? std::nullopt : etcd::parse_url(advertised.front());
+  return first ? first->address : reachable_address(listens.address);
 }
 
 // A listener on 0.0.0.0 also takes its port on all addresses of IPv6.
@@ -301,12 +310,17 @@ Result<ReplicaSettings> understand_named(const CLI::App& command, ReplicaFlags f
 
   // As the only member of a store, until it takes its seat.
   flags.node = 1;
-  flags.peers = {"1=" + text_of(peer.address)};
+  flags.peers = {"1=" + text_of(advertised_address(peer, etcd))};
+  flags.listen_peers = text_of(peer.address);
   const etcd::Url& first = clients->urls.front();
   flags.listen = is_on_network(first) ? text_of(first.address) : "127.0.0.1:0";
   Result<ReplicaSettings> settings = understand(flags);
   if (!settings) return settings;
   if (naming->membership.number() != 0) take_seat(naming->membership, *settings);
+  if (std::optional<Joining>& joining = settings->joining) {
+    joining->node = {};
+    joining->has_data = naming->membership.number() != 0;
+  }
   settings->naming = std::move(*naming);
   settings->options.client_address = first.address;
   settings->options.name = etcd.name;

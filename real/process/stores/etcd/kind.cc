@@ -74,6 +74,7 @@ const StoreKind kMvccKind{
     .store_flag_help = "mvcc for etcd's clients",
     .alias = "dkv",
     .run_alias = run_dkv,
+    .default_listen = "127.0.0.1:2379",
     .protect_clients = require_accounts,
     .complete = await_seat,
     .make_driver = make_driver<MvccDriver>,

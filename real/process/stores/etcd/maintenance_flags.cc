@@ -93,7 +93,7 @@ Status set_snapshot(const std::string& path, ReplicaSettings& settings) {
         "--restore starts a first member of a new cluster; pass --initial-cluster-state new and "
         "an empty directory, or leave --restore out to join a cluster that runs");
   }
-  if (settings.options.join) {
+  if (settings.options.join || settings.joining) {
     return invalid(
         "--restore starts a first member of a new cluster; a member that joins receives its data "
         "from the leader, so leave the flag out");
@@ -106,14 +106,7 @@ Status set_snapshot(const std::string& path, ReplicaSettings& settings) {
 }
 
 void add_restore_flags(CLI::App& command, MaintenanceFlags& flags) {
-  adder(command)("--restore", flags.restore,
-                 "start a new cluster with this file of `etcdctl snapshot save`; only for the "
-                 "first start of each member")
-      ->type_name("FILE")
-      ->check([](const std::string& text) {
-        return text.empty() ? "a file without a name cannot be read" : "";
-      })
-      ->group(kEtcdOptions);
+  add_restore_flag(command, flags.restore);
   adder(command)(
       "--bump-revision", flags.bump_revision,
       "what the restore adds to the revision (default: 0 for a snapshot of etcd; for one "
@@ -178,6 +171,8 @@ Result<ReplicaSettings> with_maintenance(Result<ReplicaSettings> settings,
   if (flags.memory_mib_max != 0) settings->memory_mib_max = flags.memory_mib_max;
   if (done && settings->store == kMvccKind.name)
     done = set_memory(settings->memory_mib_max.value_or(0), *settings);
+  if (done && settings->store != kMvccKind.name)
+    return with_backup_for_one(std::move(settings), flags.restore);
   if (done && flags.restore) done = set_snapshot(*flags.restore, *settings);
   return done ? settings : done.error();
 }

@@ -9,18 +9,19 @@
 #include "nodes/base/little_endian.h"
 #include "real/asio/posix_error.h"
 #include "real/asio/posix_file.h"
+#include "real/process/replace_file.h"
 
 namespace plumbline::process {
 namespace {
 
-constexpr char kMembershipFile[] = "/MEMBERS";
+constexpr char kMembershipFile[] = "MEMBERS";
 constexpr std::uint32_t kMembershipVersion = 1;
 constexpr std::size_t kMembershipBytesMax = 2 << 20;  // 255 members with 16 URLs each need less
 
 }  // namespace
 
 Result<membership::Membership> read_membership(const std::string& directory) {
-  const std::string name = directory + kMembershipFile;
+  const std::string name = directory + "/" + kMembershipFile;
   const int number = ::open(name.c_str(), O_RDONLY | O_CLOEXEC);
   if (number < 0 && (errno == ENOENT || errno == ENOTDIR)) return Errc::kNotFound;
   if (number < 0) return real::disk_error("open " + name, errno);
@@ -43,22 +44,10 @@ Result<membership::Membership> read_membership(const std::string& directory) {
 }
 
 Status write_membership(const std::string& directory, membership::Membership membership) {
-  const std::string name = directory + kMembershipFile;
-  const std::string aside = name + ".new";
   membership.set_version(kMembershipVersion);
   Bytes bytes = membership.SerializeAsString();
   append_number(bytes, crc32c(bytes));
-  const int number =
-      ::open(aside.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0640);
-  if (number < 0) return real::disk_error("open " + aside, errno);
-  const real::Descriptor file(number, aside);
-  Status written = real::write_at(file, 0, bytes);
-  if (written) written = real::sync_data(file);
-  if (!written) return written;
-  if (std::rename(aside.c_str(), name.c_str()) != 0) {
-    return real::disk_error("rename " + aside, errno);
-  }
-  return real::sync_path(directory);
+  return replace_file(directory, kMembershipFile, bytes);
 }
 
 }  // namespace plumbline::process

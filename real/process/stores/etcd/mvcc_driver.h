@@ -27,6 +27,7 @@ class MvccDriver final : public Driver {
   void report(const real::Meters& meters, service::MetricsText& text) override;
   void peer_listed(NodeId node, const Address& address) override { rosters_->pin(node, address); }
   void before_halt(const std::string& reason) override;
+  bool finds_peers() const override { return settings().naming.has_value(); }
 
  private:
   void update_rosters();

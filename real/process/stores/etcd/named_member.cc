@@ -119,6 +119,22 @@ Result<membership::Membership> listen_for_seat(const ReplicaSettings& settings,
                /*by_system=*/true};
 }
 
+// The names of the others arrive with the first roster.
+membership::Membership seat_after_join(const ReplicaSettings& settings,
+                                       membership::Membership own) {
+  const std::string scheme = settings.tls.peers.has_certificate() ? "https://" : "http://";
+  own.set_number(settings.options.log.identity.node.value);
+  own.set_cluster(settings.cluster);
+  for (const auto& [node, address] : settings.book) {
+    membership::Seat& seat = *own.mutable_roster()->add_seats();
+    seat.set_replica(node.value);
+    seat.set_node(node.value);
+    seat.add_peer_urls(scheme + text_of(address));
+    if (node.value == own.number()) seat.set_name(own.name());
+  }
+  return own;
+}
+
 }  // namespace
 
 membership::Membership found_cluster(const std::string& name, std::vector<membership::Seat> seats,
@@ -175,7 +191,9 @@ void take_seat(const membership::Membership& membership, ReplicaSettings& settin
 Status await_seat(ReplicaSettings& settings, const std::shared_ptr<real::Ciphers>& ciphers) {
   if (!settings.naming || settings.naming->membership.number() != 0) return {};
   Naming& naming = *settings.naming;
-  const Result<membership::Membership> found = listen_for_seat(settings, naming, ciphers);
+  const Result<membership::Membership> found = settings.joining
+                                                   ? seat_after_join(settings, naming.membership)
+                                                   : listen_for_seat(settings, naming, ciphers);
   if (!found) return found.error();
   for (const membership::Seat& seat : found->roster().seats()) {
     if (seat.node() == found->number() && seat.has_started() && !settings.options.heals) {

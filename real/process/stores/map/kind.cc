@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/map/backup.h"
 #include "real/console/nodes.h"
 
 namespace plumbline::process {
@@ -19,12 +20,19 @@ struct MapDriver final : Driver {
   }
 };
 
+Result<std::string> restore_map(World& world, const ReplicaSettings& settings) {
+  const auto revision = map::restore_store(world, settings.options, *settings.backup);
+  if (!revision) return revision.error();
+  return "as revision " + std::to_string(revision->value);
+}
+
 }  // namespace
 
 const StoreKind kMapKind{
     .name = "map",
     .store_flag_help = "map",
     .make_driver = make_driver<MapDriver>,
+    .restore = restore_map,
 };
 
 }  // namespace plumbline::process

@@ -4,6 +4,7 @@
 
 #include "nodes/partition/placement/policy.h"
 #include "nodes/partition/placement/registry.h"
+#include "real/process/backup_file.h"
 #include "real/process/console_flags.h"
 #include "real/process/descriptors.h"
 #include "real/process/node_flags.h"
@@ -64,6 +65,7 @@ void add_flags(CLI::App& command, PartitionFlags& flags) {
   };
   partition::Options& options = flags.options;
   add_host_flag(command, options.origins);
+  add_restore_flag(command, flags.restore);
   add("--listen-control", flags.listen_control, "host:port where this node listens for operators");
   adder(command)("--admin-token-file", flags.admin_token_file,
                  "has the secret for changes of partitions and members, the same for all nodes");
@@ -108,7 +110,7 @@ Result<ReplicaSettings> understand(const PartitionFlags& flags) {
   settings->options.other_client_addresses.push_back(*control);
   settings->options.entry_bytes_max = flags.entry_mib_max << 20;
   settings->partition = *options;
-  return settings;
+  return with_backup_for_one(std::move(settings), flags.restore);
 }
 
 }  // namespace plumbline::process

@@ -18,6 +18,7 @@ struct PartitionFlags {
   std::uint64_t cache_mib = 0;
   std::uint64_t entry_mib_max = 128;
   partition::Options options;  // those that need no translation
+  std::optional<std::string> restore = {};
 };
 
 void add_flags(CLI::App& command, PartitionFlags& flags);

@@ -18,7 +18,13 @@ namespace {
 constexpr std::size_t kRingPageBytes = 1 << 20;
 
 void add_ring_command(CommandLine& line) {
-  line.add<RingFlags>("ring", "Run a node of a hash ring, which has no leader", run_ring);
+  const auto console = std::make_shared<ConsoleFlags>(ConsoleFlags{line.console_files});
+  const auto run = [console](RingFlags flags) {
+    flags.console = *console;
+    return run_ring(flags);
+  };
+  add_mode_flag(line.add<RingFlags>("ring", "Run a node of a hash ring, which has no leader", run),
+                *console);
 }
 
 Status read_ring(Yield& yield, World& world, salvage::Report& report) {
@@ -92,6 +98,7 @@ const StoreKind kDiscoveryKind{
     .name = "discovery",
     .add_command = add_discovery_command,
     .calls_servers = true,
+    .admin_secret = [](const ReplicaSettings& all) { return all.discovery_api_key; },
     .make_driver = make_driver<DiscoveryDriver>,
 };
 

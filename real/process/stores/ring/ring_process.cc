@@ -7,12 +7,17 @@
 #include <optional>
 
 #include "real/asio/address.h"
+#include "real/console/logbook.h"
+#include "real/console/ring.h"
 #include "real/embed/client.h"
+#include "real/process/backup_file.h"
 #include "real/process/console_flags.h"
 #include "real/process/descriptors.h"
 #include "real/process/log_line.h"
+#include "real/process/node_defaults.h"
 #include "real/process/node_flags.h"
 #include "real/process/signals.h"
+#include "real/process/stores/ring/ring_joining.h"
 #include "real/process/supervisor.h"
 #include "real/process/tls_flags.h"
 #include "real/process/trace_log.h"
@@ -22,6 +27,33 @@ namespace {
 
 // Each client takes memory, however many descriptors the system allows.
 constexpr std::uint64_t kRingClientsMax = 10'000;
+
+constexpr const char* kDefaultRingPeer = "127.0.0.1:7100";
+
+// Errors: a line for the operator.
+Status complete_ring_flags(RingFlags& flags) {
+  embed::Options& options = flags.options;
+  if (!flags.peers.empty() || !flags.members_file.empty())
+    return refuse_missing({{"--node", options.node == 0}, {"--data", options.data.empty()}});
+  if (options.data.empty()) options.data = "plumbd-ring";
+  if (options.listen_peers.empty()) options.listen_peers = kDefaultRingPeer;
+  const auto listens = parse_listen("--listen-peers", options.listen_peers,
+                                    flags.insecure || options.tls.peers.requires_certificates());
+  if (!listens) return listens.error();
+  const Address own = reachable_address(*listens);
+  if (Status joined = join_ring(flags, own); !joined) return joined;
+  // At a discovery that has a ring, a second node 1 would take the place of the first.
+  const bool has_discovery = !options.discovery.empty();
+  if (options.node == 0 && has_discovery) {
+    return invalid(
+        "--discovery needs --node: 1 for the first node of a ring; start the others "
+        "with --join-to");
+  }
+  if (options.node > 1 && !has_discovery) return refuse_missing({{"--peer", true}});
+  options.node = std::max(options.node, 1U);
+  flags.peers = {std::to_string(options.node) + "=" + text_of(own)};
+  return {};
+}
 
 Result<std::vector<embed::Member>> ring_members(const RingFlags& flags) {
   if (!flags.members_file.empty()) return embed::read_members(flags.members_file);
@@ -37,7 +69,10 @@ Result<std::vector<embed::Member>> ring_members(const RingFlags& flags) {
 }
 
 // Errors: kInvalid, with one line for the operator.
-Result<embed::Options> understand_ring(const RingFlags& flags) {
+Result<embed::Options> understand_ring(RingFlags& flags) {
+  if (const Status completed = complete_ring_flags(flags); !completed) return completed.error();
+  if (flags.weight != 1 && flags.options.discovery.empty())
+    return invalid("--weight requires --discovery");
   embed::Options options = flags.options;
   const NodeId self(options.node);
   const auto members = ring_members(flags);
@@ -65,7 +100,35 @@ Result<embed::Options> understand_ring(const RingFlags& flags) {
   options.tombstone_ttl = milliseconds(flags.tombstone_ttl_ms);
   options.stop_signals = {SIGTERM, SIGINT};
   if (options.tls.has_files()) options.reload_signals = {SIGHUP};
+  if (!flags.restore) return options;
+  const auto backup = open_backup(*flags.restore, "the backup");
+  if (!backup) return backup.error();
+  options.backup = *backup;
   return options;
+}
+
+// Adds the console, the requests of plumbctl and the route for --join-to. `flags` outlive the node.
+Status add_operator_routes(embed::Options& options, RingFlags& flags) {
+  flags.console.origins = options.origins;
+  Result<console::Options> page = understand(flags.console);
+  if (!page) return page.error();
+  const auto logbook = page->logbook = std::make_shared<console::Logbook>();
+  const NodeId self(options.node);
+  options.notice = [self, logbook](const Notice& notice) {
+    log_notice(self, notice);
+    logbook->note(notice);
+  };
+  options.ready = [self, notice = options.notice](const std::string& address) {
+    announce_ready(self, address);
+    notice({Notice::Level::kInfo, "runs version " PLUMBLINE_VERSION});
+  };
+  options.extend = [&flags, page = *page](service::Front& front, ring::Node& node,
+                                          real::Meters& meters) {
+    console::serve_ring(
+        {front, node, meters, *parse_address(flags.options.listen), flags.options.api_key}, page);
+    add_join_route(front.http(), node, flags);
+  };
+  return {};
 }
 
 void add_ring_member_flags(CLI::App& command, RingFlags& flags) {
@@ -86,7 +149,6 @@ void add_ring_member_flags(CLI::App& command, RingFlags& flags) {
   add("--members", options.founders, "nodes with which a new ring begins (default: all peers)")
       ->delimiter(',');
   add("--weight", flags.weight, "this node's share of the keys; another weight moves keys")
-      ->needs("--discovery")
       ->excludes("--members-file")
       ->capture_default_str();
   add("--replaces", options.replaces, "a member that leaves when this node joins");
@@ -113,14 +175,19 @@ void add_ring_setting_flags(CLI::App& command, RingFlags& flags) {
 
 void add_flags(CLI::App& command, RingFlags& flags) {
   const auto add = adder(command);
-  add("--node", flags.options.node, "number of this node, from 1")->required();
-  add("--data", flags.options.data, "data directory of this node; created if missing")->required();
+  add("--node", flags.options.node, "number of this node, from 1")
+      ->check(CLI::Validator(check_node_number, ""));
+  add("--data", flags.options.data,
+      "data directory of this node; created if missing (default: plumbd-ring)");
   add("--cluster-id", flags.options.cluster,
       "number of the cluster; nodes of other clusters are refused")
       ->capture_default_str();
   add_ring_member_flags(command, flags);
+  add_restore_flag(command, flags.restore);
+  add_join_flag(command, flags.join_to);
+  command.get_option("--join-to")->excludes("--node", "--peer", "--members-file", "--restore");
   add("--listen-peers", flags.options.listen_peers,
-      "host:port where this node listens for other nodes (default: its --peer)");
+      "host:port where this node listens for other nodes (default: its --peer, or 127.0.0.1:7100)");
   add("--listen", flags.options.listen, "host:port where this node listens for clients")
       ->capture_default_str();
   add("--api-key", flags.options.api_key,
@@ -138,22 +205,18 @@ void add_flags(CLI::App& command, RingFlags& flags) {
       "switch a plant on, a bug compiled in on purpose (plants build only)");
 }
 
-Exit run_ring(const RingFlags& flags) {
+Exit run_ring(const RingFlags& given) {
+  RingFlags flags = given;
   auto options = understand_ring(flags);
-  if (!options) {
-    log_refusal(options.error().detail);
-    return exit_of(options.error());
+  if (const Status good = options ? add_operator_routes(*options, flags) : options.error(); !good) {
+    log_refusal(good.error().detail);
+    return exit_of(good.error());
   }
   TraceLog trace;
   if (flags.trace) options->trace = &trace;
   const NodeId self(flags.options.node);
   options->clients_max = std::min(kRingClientsMax, descriptors_for_clients());
   options->open_tables_max = descriptors_for_tables(options->clients_max);
-  options->ready = [self](const std::string& address) {
-    announce_ready(self, address);
-    log_notice(self, {Notice::Level::kInfo, "runs version " PLUMBLINE_VERSION});
-  };
-  options->notice = [self](const Notice& notice) { log_notice(self, notice); };
   options->stopping = [self](int signal) { begin_to_stop(self, signal); };
   ::signal(SIGPIPE, SIG_IGN);
   // Until the node takes the signal. It reads its files after that.

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "real/embed/options.h"
+#include "real/process/console_flags.h"
 #include "real/process/exit_code.h"
 
 namespace plumbline::process {
@@ -22,11 +23,14 @@ struct RingFlags {
   bool insecure = false;
   bool trace = false;
   std::string plant;
+  std::vector<std::string> join_to = {};
+  std::optional<std::string> restore = {};
+  ConsoleFlags console = {};
 };
 
 void add_flags(CLI::App& command, RingFlags& flags);
 
 // A node of a hash ring as this process, until a signal ends it.
-Exit run_ring(const RingFlags& flags);
+Exit run_ring(const RingFlags& given);
 
 }  // namespace plumbline::process

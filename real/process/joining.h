@@ -1,0 +1,48 @@
+#pragma once
+
+#include <functional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "nodes/world/world.h"
+#include "real/tls/options.h"
+
+// --join-to. Errors are a line for the operator.
+namespace plumbline::process {
+
+// Where a running store serves clients.
+struct Contacts {
+  std::vector<Address> servers;
+  bool has_tls = false;
+};
+// A server without a scheme has TLS if this node has it for its clients.
+Result<Contacts> parse_contacts(const std::vector<std::string>& texts, const tls::Options& own);
+
+// Refuses an address for peers that the store could not use.
+Status check_own_address(const Address& own, const Contacts& contacts);
+
+// Runs `attempt` as a client, before the node has a world. After kRefused it is repeated, for up to
+// `patience`. First it checks that the node can listen at `listens`, because a member that never
+// starts would have to be removed by hand.
+Status ask_store(const Contacts& contacts, const tls::Options& own,
+                 const std::vector<Address>& listens, Duration patience,
+                 const std::function<Status(Yield&, World&)>& attempt);
+inline constexpr Duration kJoinPatience = seconds(30);
+
+struct Joining {
+  Contacts contacts;
+  NodeId node;            // zero: any number
+  bool has_data = false;  // the node has started before
+  std::string token = {};
+  // Set by join_group().
+  std::uint64_t identity = 0;     // of the store; zero: not known
+  std::set<NodeId> learned = {};  // their addresses in the book are not from the operator
+};
+
+struct ReplicaSettings;
+// Adds the node to the Raft group, and completes its settings. A node whose address the group has
+// already takes that place. Without --join-to, it does nothing.
+Status join_group(ReplicaSettings& settings);
+
+}  // namespace plumbline::process

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <optional>
+
+#include "network/http1/server.h"
+#include "real/process/stores/ring/ring_process.h"
+
+// `plumbd ring --join-to`. A member reserves a number for the new node, and sends it the settings
+// of the ring. The node keeps these in the file JOINED of its data directory, and joins through the
+// discovery.
+namespace plumbline::process {
+
+// POST /members. REQUIRES: all arguments live as long as the node.
+void add_join_route(http1::Server& server, ring::Node& node, const RingFlags& flags);
+
+// Sets what the ring has decided, if the node joins or has joined this way. `own` is its address
+// for peers. Errors: a line for the operator.
+Status join_ring(RingFlags& flags, const Address& own);
+
+}  // namespace plumbline::process

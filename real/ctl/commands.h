@@ -21,7 +21,6 @@ struct CommonFlags {
   TlsFlags tls;
   bool hex = false;
   std::optional<std::string> space;  // a namespace
-  bool tries_all_defaults = false;   // the default servers include those of the table of stores
 };
 
 void add_common_flags(CLI::App& command, CommonFlags& flags);

@@ -3,7 +3,9 @@
 #include <sstream>
 
 #include "nodes/base/parse_number.h"
+#include "nodes/base/typed_text.h"
 #include "real/asio/address.h"
+#include "real/asio/server_name.h"
 #include "real/ctl/commands.h"
 #include "real/ctl/sign_in.h"
 #include "real/ctl/stores/table.h"
@@ -16,57 +18,60 @@ constexpr const char* kVariable = "PLUMBCTL_SERVERS";
 // Those of `./dev cluster`.
 constexpr const char* kDefaultServers = "127.0.0.1:8001,127.0.0.1:8002,127.0.0.1:8003";
 
-constexpr std::string_view kHttp = "http://";
-constexpr std::string_view kHttps = "https://";
-
 struct Servers {
   std::vector<Address> addresses;
-  std::string_view scheme;  // empty unless they are URLs
+  std::string scheme;  // empty unless they are URLs
+  // If the user has named none: the addresses of each store that may run here.
+  std::vector<std::vector<Address>> choices;
 };
-
-std::string_view scheme_of(const std::string& server) {
-  if (server.starts_with(kHttps)) return kHttps;
-  return server.starts_with(kHttp) ? kHttp : std::string_view();
-}
 
 Result<Servers> parse_servers(const std::string& text, const std::string& source) {
   Servers servers;
   std::istringstream list(text);
   for (std::string one; std::getline(list, one, ',');) {
-    const std::string_view scheme = scheme_of(one);
-    if (!servers.addresses.empty() && scheme != servers.scheme) {
-      return Error{Errc::kInvalid, source + ": write " +
-                                       std::string(std::max(scheme, servers.scheme)) +
-                                       " before all servers or before none"};
+    const Result<real::ServerName> server = real::parse_server(one);
+    if (!server) return Error{Errc::kInvalid, source + ": " + server.error().detail};
+    if (!servers.addresses.empty() && server->scheme != servers.scheme) {
+      return Error{Errc::kInvalid, source + ": write " + std::max(server->scheme, servers.scheme) +
+                                       ":// before all servers or before none"};
     }
-    servers.scheme = scheme;
-    one.erase(0, scheme.size());
-    const Result<Address> address = real::parse_address(one);
-    if (!address || address->port == 0) {
-      return Error{Errc::kInvalid, source + ": \"" + one + "\" is not HOST:PORT"};
-    }
-    servers.addresses.push_back(*address);
+    servers.scheme = server->scheme;
+    servers.addresses.push_back(server->address);
   }
   if (!servers.addresses.empty()) return servers;
   return Error{Errc::kInvalid, source + ": no server; write HOST:PORT,..."};
+}
+
+// Earlier releases looked only for `./dev cluster` and a controller, so these two come first.
+Servers default_servers(bool has_namespace) {
+  Servers servers = *parse_servers(kDefaultServers, "default");
+  auto& choices = servers.choices = {servers.addresses};
+  for (const StoreKind& kind : store_kinds()) {
+    if (kind.default_servers == nullptr) continue;
+    const std::vector<Address> own = parse_servers(kind.default_servers, "default")->addresses;
+    servers.addresses.insert(servers.addresses.end(), own.begin(), own.end());
+    choices.insert(kind.has_namespaces ? choices.begin() + (has_namespace ? 0 : 1) : choices.end(),
+                   own);
+  }
+  return servers;
 }
 
 Result<Servers> servers_of(const CommonFlags& flags) {
   if (!flags.servers.empty()) return parse_servers(flags.servers, "--servers");
   const char* const variable = std::getenv(kVariable);
   if (variable != nullptr) return parse_servers(variable, kVariable);
-  std::string defaults = kDefaultServers;
-  for (const StoreKind& kind : store_kinds()) {
-    if (flags.tries_all_defaults && kind.default_server != nullptr)
-      defaults += std::string(",") + kind.default_server;
-  }
-  return parse_servers(defaults, "default");
+  return default_servers(flags.space.has_value());
+}
+
+// With CLI11's variables, that of a command would override a flag before the command.
+std::string user_of(const CommonFlags& flags) {
+  const char* const variable = std::getenv("PLUMBCTL_USER");
+  return flags.user.empty() && variable != nullptr ? variable : flags.user;
 }
 
 Result<std::string> token_of_variable() {
   const char* const variable = std::getenv(kTokenVariable);
-  std::string token = variable == nullptr ? "" : variable;
-  token.erase(token.find_last_not_of(" \t\r\n") + 1);
+  std::string token(trimmed(variable == nullptr ? "" : variable));
   if (std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; })) return token;
   return Error{Errc::kInvalid,
                kTokenVariable + std::string(" has other characters than visible ASCII")};
@@ -75,10 +80,10 @@ Result<std::string> token_of_variable() {
 }  // namespace
 
 void add_common_flags(CLI::App& command, CommonFlags& flags) {
-  command.add_option(
-      "--servers", flags.servers,
-      std::string(kServersHelp) + " (default: " + kVariable + ", or those of ./dev cluster)");
-  command.add_option("--user", flags.user, kUserHelp)->envname("PLUMBCTL_USER");
+  command.add_option("--servers", flags.servers,
+                     std::string(kServersHelp) + " (default: " + kVariable +
+                         ", or a store on a default port of this machine)");
+  command.add_option("--user", flags.user, kUserHelp + std::string(" (PLUMBCTL_USER)"));
   command.add_option("--timeout", flags.timeout_seconds, "seconds until the command gives up")
       ->check(CLI::Range(0.001, 86400.0))
       ->capture_default_str();
@@ -112,7 +117,7 @@ void add_token_command(CLI::App& app, CommonFlags& flags, Report& report) {
   add_common_flags(*command, flags);
   command->callback([&flags, &report] {
     report = with_session(flags, [&flags](Session& session) -> Report {
-      if (flags.user.empty()) return {Outcome::kUsage, "name the user with --user"};
+      if (user_of(flags).empty()) return {Outcome::kUsage, "name the user with --user"};
       if (session.token().empty())
         return {Outcome::kRefused, "the accounts of this store are not enabled"};
       return {.text = session.token() + "\n", .fields = {{"token", session.token()}}};
@@ -126,13 +131,13 @@ Report with_session(const CommonFlags& flags, UniqueFunction<Report(Session&)> c
   auto token = token_of_variable();
   if (!token) return {Outcome::kUsage, token.error().detail};
   // The time of the command begins after the password is typed.
-  const auto user =
-      flags.user.empty() ? Result<Credentials>(Credentials()) : credentials_of(flags.user);
+  const std::string name = user_of(flags);
+  const auto user = name.empty() ? Result<Credentials>(Credentials()) : credentials_of(name);
   if (!user) return {Outcome::kUsage, user.error().detail};
   const TlsFlags tls = with_variables(flags.tls);
   std::string tls_problem;
   Result<std::shared_ptr<real::Ciphers>> ciphers = std::shared_ptr<real::Ciphers>();
-  if (servers->scheme.empty() ? asks_for_tls(tls) : servers->scheme == kHttps) {
+  if (servers->scheme.empty() ? asks_for_tls(tls) : servers->scheme == "https") {
     ciphers = make_ciphers(tls, [&](const Notice& notice) {
       if (notice.level != Notice::Level::kInfo) tls_problem = notice.text;
     });
@@ -142,8 +147,9 @@ Report with_session(const CommonFlags& flags, UniqueFunction<Report(Session&)> c
                   microseconds(static_cast<std::int64_t>(flags.timeout_seconds * 1e6)),
                   !servers->scheme.empty(), std::move(*ciphers));
   session.set_token(std::move(*token));
+  session.choose_servers(servers->choices);
   Report report = reported([&] {
-    if (!flags.user.empty()) sign_in(session, *user);
+    if (!name.empty()) sign_in(session, *user);
     return command(session);
   });
   // Clients know only that a connection has broken.

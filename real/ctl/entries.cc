@@ -3,6 +3,9 @@
 #include <utility>
 
 #include "nodes/base/base64.h"
+#include "real/ctl/progress.h"
+#include "real/ctl/stores/table.h"
+#include "real/ctl/stores/wording.h"
 
 namespace plumbline::ctl::entries {
 
@@ -39,9 +42,10 @@ Answer write(Remote& remote, const Bytes& key, const std::optional<Bytes>& value
   const Json answer =
       remote.change("write", {{"writes", Json::array({to_json(key, value, options)})}});
   if (answer.at("saved") == true) return {.revision = answer.at("revision").get<std::uint64_t>()};
-  return {Outcome::kRefused, "the key does not have revision " +
-                                 std::to_string(options.if_revision.value_or(0)) +
-                                 "; `plumbctl history` shows what has changed"};
+  return {Outcome::kRefused,
+          "the key does not have revision " + std::to_string(options.if_revision.value_or(0)) +
+              (remote.kind().has_history ? "; `plumbctl history` shows what has changed"
+                                         : "; read it again")};
 }
 
 class EntryKeys final : public Keys {
@@ -79,6 +83,8 @@ class EntryKeys final : public Keys {
 
 std::unique_ptr<Keys> keys(Remote& remote, const Options& options,
                            std::optional<std::int64_t> revision) {
+  if (options.if_revision && !remote.kind().has_revisions)
+    throw Failure{Outcome::kRefused, kNoRevisions};
   return std::make_unique<EntryKeys>(remote, options, revision);
 }
 
@@ -93,14 +99,18 @@ Answer restore(Remote& remote, const Bytes& key, std::int64_t revision, Options 
 
 Report remove_prefix(Remote& remote, const Bytes& prefix) {
   Json arguments = {{"prefix", encode_base64(prefix)}};
-  const Json now = remote.read("changes", arguments);
-  arguments["revision"] = now.at("revision");
+  if (remote.kind().has_history) {
+    const Json now = remote.read("changes", arguments);
+    arguments["revision"] = now.at("revision");
+  }
+  Progress progress;
   std::uint64_t deleted = 0;
   try {
     for (Json step = {{"next", ""}}; step.contains("next");) {
       arguments["after"] = step["next"];
       step = remote.change("delete-prefix", arguments);
       deleted += step.at("deleted").get<std::uint64_t>();
+      progress.show("deleted " + std::to_string(deleted) + " keys");
     }
   } catch (const Failure& failure) {
     throw after_changes(failure, deleted);

@@ -11,8 +11,8 @@
 #include <span>
 
 #include "real/ctl/import_file.h"
+#include "real/ctl/progress.h"
 #include "real/ctl/stores/table.h"
-#include "real/ctl/stores/wording.h"
 #include "real/ctl/text.h"
 
 namespace plumbline::ctl {
@@ -47,7 +47,10 @@ Remote::Json batch_of(std::span<const ImportLine> lines) {
 // The server checks all lines before the first one is written.
 ImportPlan plan_import(Remote& remote, std::vector<ImportLine> lines) {
   ImportPlan plan;
+  Progress progress;
   for (std::size_t next = 0; next < lines.size();) {
+    progress.show("checked " + std::to_string(next) + " of " + std::to_string(lines.size()) +
+                  " keys");
     const Remote::Json answer = remote.read("compare", batch_of(std::span(lines).subspan(next)));
     if (answer.contains("invalid")) {
       const std::size_t number = lines.at(next + answer["invalid"].get<std::size_t>()).number;
@@ -58,7 +61,8 @@ ImportPlan plan_import(Remote& remote, std::vector<ImportLine> lines) {
     std::vector<ImportLine> batch;
     for (const Remote::Json& item : answer.at("items")) {
       ImportLine& line = lines.at(next++);
-      line.options.if_revision = item.at("revision").get<std::int64_t>();
+      if (item.contains("revision"))
+        line.options.if_revision = item.at("revision").get<std::int64_t>();
       ++plan.effects[item.at("effect").get<std::string>()];
       if (item["effect"] != "leave") batch.push_back(std::move(line));
     }
@@ -69,12 +73,15 @@ ImportPlan plan_import(Remote& remote, std::vector<ImportLine> lines) {
 
 void carry_out(Remote& remote, const ImportPlan& plan) {
   std::uint64_t written = 0;
+  const std::string all = std::to_string(plan.effects.at("add") + plan.effects.at("change"));
+  Progress progress;
   try {
     for (const std::vector<ImportLine>& batch : plan.batches) {
       if (remote.change("write", batch_of(batch)).at("saved") != true) {
         throw Failure{Outcome::kRefused, "another client has changed a key during the import"};
       }
       written += batch.size();
+      progress.show("imported " + std::to_string(written) + " of " + all + " keys");
     }
   } catch (const Failure& failure) {
     throw after_changes(failure, written);
@@ -133,18 +140,16 @@ class NewFile {
 };
 
 Report run_backup(Remote& remote, const FileFlags& asked) {
-  if (remote.kind().backup == nullptr) return {Outcome::kRefused, kNoBackup};
-  if (asked.path == "-") {
-    remote.kind().backup(remote, print_now);
-    return {.is_printed = true};
-  }
-  NewFile file(asked.path);
+  const auto file = asked.path == "-" ? nullptr : std::make_unique<NewFile>(asked.path);
   std::uint64_t bytes = 0;
+  Progress progress(/*prints_lines=*/!file);
   remote.kind().backup(remote, [&](BytesView piece) {
-    file.append(piece);
+    file ? file->append(piece) : print_now(piece);
     bytes += piece.size();
+    progress.show("saved " + size_text(bytes));
   });
-  file.finish();
+  if (!file) return {.is_printed = true};
+  file->finish();
   return {.text = "saved " + std::to_string(bytes) + " bytes\n", .fields = {{"bytes", bytes}}};
 }
 
@@ -165,7 +170,8 @@ void add_file_commands(CLI::App& app, CommonFlags& flags, Report& report) {
                                 "JSON lines; - reads standard input", run_import);
   add_namespace_flag(*imports, flags);
   imports->add_flag("--dry-run", asked->is_dry_run, "only count new, changed and unchanged keys");
-  add("backup", kBackupHelp, "the file to write; - is standard output", run_backup);
+  add("backup", "Save the whole store, for plumbd --restore",
+      "the file to write; - is standard output", run_backup);
 }
 
 }  // namespace plumbline::ctl

@@ -7,7 +7,9 @@
 #include <map>
 #include <set>
 
+#include "nodes/base/base64.h"
 #include "nodes/base/json/json.h"
+#include "nodes/base/typed_text.h"
 #include "real/ctl/text.h"
 
 namespace plumbline::ctl {
@@ -29,10 +31,8 @@ Bytes bytes_of_line(const nlohmann::json& object, const std::string& name, std::
   return *bytes;
 }
 
-ImportLine parse_line(const std::string& text, std::size_t number) {
+ImportLine parse_line(const nlohmann::json& object, std::size_t number) {
   static const std::set<std::string> kStrings{"key", "key_hex", "value", "value_hex", "type"};
-  // Unlike ordered_json, this type copies no member, so deep nesting cannot exhaust the stack.
-  const auto object = parse_json_text(text);
   if (!object.is_object()) {
     refuse_line(number, R"(expected one JSON object in UTF-8, as {"key": "a", "value": "1"})");
   }
@@ -54,27 +54,58 @@ ImportLine parse_line(const std::string& text, std::size_t number) {
   return line;
 }
 
-}  // namespace
-
-std::vector<ImportLine> read_import_file(const std::string& path) {
+std::string read_whole(const std::string& path) {
   std::ifstream file;
   if (path != "-") file.open(path, std::ios::binary);
   std::istream& input = path == "-" ? std::cin : file;
-  std::vector<ImportLine> lines;
-  std::map<Bytes, std::size_t> numbers;  // of the line of each key
   std::string text;
-  for (std::size_t number = 1; std::getline(input, text); ++number) {
-    if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) {
-      refuse_line(number, "the file is UTF-16; save it as UTF-8");
+  for (std::string line; std::getline(input, line);) text.append(line).push_back('\n');
+  if (input.eof()) return text;
+  throw Failure{Outcome::kUsage, path + " cannot be read: " + std::strerror(errno)};
+}
+
+// The list that a controller sends for a namespace. Its elements count as lines.
+std::vector<ImportLine> parse_array(nlohmann::json& array) {
+  std::vector<ImportLine> lines;
+  for (nlohmann::json& entry : array) {
+    const bool is_listed = entry.is_object() && entry.erase("namespace") != 0;
+    for (const char* const name : {"updatedAt", "revision"}) {
+      if (is_listed) entry.erase(name);
     }
-    if (text.starts_with("\xef\xbb\xbf")) text.erase(0, 3);
-    if (text.find_first_not_of(" \t\r") == text.npos) continue;
-    lines.push_back(parse_line(text, number));
-    const auto [first, is_new] = numbers.emplace(lines.back().key, number);
-    if (!is_new) refuse_line(number, "line " + std::to_string(first->second) + " has the same key");
+    ImportLine& line = lines.emplace_back(parse_line(entry, lines.size() + 1));
+    if (!is_listed || line.options.type != "bytes") continue;
+    const std::optional<Bytes> decoded = decode_base64(line.value);
+    if (!decoded)
+      refuse_line(line.number, "a controller lists a value of the type bytes in Base64");
+    line.value = *decoded;
   }
-  if (!input.eof())
-    throw Failure{Outcome::kUsage, path + " cannot be read: " + std::strerror(errno)};
+  return lines;
+}
+
+// Unlike ordered_json, this type of JSON copies no member, so deep nesting cannot exhaust the
+// stack.
+std::vector<ImportLine> parse_lines(const std::string& text) {
+  if (nlohmann::json whole = parse_json_text(text); whole.is_array()) return parse_array(whole);
+  const auto typed = split_typed_lines(text);
+  if (!typed) refuse_line(1, "the file " + typed.error().detail);
+  std::vector<ImportLine> lines;
+  for (std::size_t number = 1; number <= typed->size(); ++number) {
+    const BytesView line = trimmed((*typed)[number - 1]);
+    if (!line.empty()) lines.push_back(parse_line(parse_json_text(line), number));
+  }
+  return lines;
+}
+
+}  // namespace
+
+std::vector<ImportLine> read_import_file(const std::string& path) {
+  std::vector<ImportLine> lines = parse_lines(read_whole(path));
+  std::map<BytesView, std::size_t> numbers;  // of the line of each key
+  for (const ImportLine& line : lines) {
+    const auto [first, is_new] = numbers.emplace(line.key, line.number);
+    if (!is_new)
+      refuse_line(line.number, "line " + std::to_string(first->second) + " has the same key");
+  }
   return lines;
 }
 

@@ -85,8 +85,13 @@ Answer ask_keys(const KeyCall& call, Need need, const std::function<Answer(Keys&
     });
   }
   return answer_from(with_session, call, [&](Session& session) {
-    const Store store = find_store(session, need);
-    return ask(*store.kind->keys(store));
+    const Store store = find_store_for_http(session, need, /*has_namespace=*/false);
+    if (!store.servers.empty() || !store.kind->has_group) return ask(*store.kind->keys(store));
+    // A URL of a Raft store. Only the stores with a history are made for proxies of HTTP.
+    if (asked.stale || !store.kind->has_history)
+      return ask(*store.kind->keys(find_store(session, need)));
+    Remote remote(store, call.flags);
+    return ask(*entries::keys(remote, {}, std::nullopt));
   });
 }
 
@@ -206,6 +211,7 @@ void add_key_commands(CLI::App& app, CommonFlags& flags, Report& report) {
       ->excludes("-n", "--revision");
 
   CLI::App& put = add("put", "Store a value", run_put);
+  put.alias("set");
   add_value_flags(put, *asked);
   put.add_flag("--keep-ttl", asked->entry.keeps_ttl, "the key expires when it would have")
       ->needs(add_condition(put, *asked))

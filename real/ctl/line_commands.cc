@@ -5,6 +5,7 @@
 
 #include "nodes/base/base64.h"
 #include "nodes/base/json/json.h"
+#include "real/ctl/progress.h"
 #include "real/ctl/remote.h"
 #include "real/ctl/stores/table.h"
 #include "real/ctl/stores/wording.h"
@@ -88,8 +89,11 @@ class Lines {
 // `cursor` is the argument that takes the member "next". All pages show the first one's revision.
 Report print_pages(Remote& remote, Lines lines, const char* request, Remote::Json arguments,
                    const char* cursor) {
-  for (;;) {
+  Progress progress(/*prints_lines=*/true);
+  for (std::size_t count = 0;;) {
+    progress.show(std::to_string(count) + " lines");
     const Remote::Json page = remote.read(request, arguments);
+    count += page.at("items").size();
     if (!lines.print(page) || !page.contains("next")) return {.is_printed = true};
     if (page.contains("revision")) arguments["revision"] = page["revision"];
     arguments[cursor] = page["next"];

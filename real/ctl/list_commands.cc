@@ -6,6 +6,8 @@
 #include "real/ctl/members.h"
 #include "real/ctl/stores/table.h"
 #include "real/ctl/table.h"
+#include "real/ctl/text.h"
+#include "real/ctl/vitals.h"
 
 namespace plumbline::ctl {
 namespace {
@@ -15,11 +17,6 @@ using Json = nlohmann::ordered_json;
 std::string disk_of(const wire::Status& status) {
   if (status.doubt_until() != 0) return "damaged";
   return status.disk_full() ? "full" : "ok";
-}
-
-std::string mib(std::uint64_t bytes) {
-  const std::uint64_t tenths = (bytes * 10 + (1U << 19)) >> 20;
-  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " MiB";
 }
 
 std::string or_dash(std::uint64_t number) { return number == 0 ? "-" : std::to_string(number); }
@@ -67,20 +64,36 @@ std::vector<std::string> status_row(const Member& member) {
   std::vector<std::string> row{std::to_string(member.node.value),
                                std::to_string(member.replica.value)};
   if (!member.status) {
-    row.insert(row.end(), {"no answer", "-", "-", lag, "-", "-", "-", "-"});
+    row.insert(row.end(), {"no answer", "-", "-", lag, "-", "-", "-"});
     return row;
   }
   const wire::Status& status = *member.status;
   row.insert(row.end(), {status.role(), std::to_string(status.term()), or_dash(status.leader()),
-                         lag, disk_of(status), mib(status.log_bytes()), member.server,
-                         std::to_string(version_of(status))});
+                         lag, disk_of(status), size_text(status.log_bytes()), member.server});
   return row;
+}
+
+// A node has two members while one replaces the other.
+bool has_answered(const Cluster& cluster, NodeId node) {
+  return std::ranges::any_of(cluster.members,
+                             [node](const Member& one) { return one.node == node && one.status; });
+}
+
+// A leader that has just lost its majority still reports that it leads. Its probe reads from one.
+std::optional<std::string> why_down(const Store& store, const Cluster& cluster) {
+  if (!cluster.leader) return why_no_leader(store.servers);
+  for (const Member& member : cluster.members) {
+    if (member.node == cluster.leader && member.status)
+      return ask_readiness(store.session, {*real::parse_address(member.server)});
+  }
+  return std::nullopt;
 }
 
 // What the table has no column for.
 std::string remarks(const Cluster& cluster) {
   std::string text;
   for (const Member& member : cluster.members) {
+    if (!has_answered(cluster, member.node)) text += advice_for_silent(member.node.value);
     if (!member.status) continue;
     const std::string node = "node " + std::to_string(member.node.value);
     const std::uint64_t identity = member.status->group_identity();
@@ -95,8 +108,7 @@ std::string remarks(const Cluster& cluster) {
     }
     if (leads(*member.status) && protocol_of(*member.status) < version_of(*member.status)) {
       text += "the store uses protocol " + std::to_string(protocol_of(*member.status)) +
-              " until every member has run with version " +
-              std::to_string(version_of(*member.status)) + "\n";
+              " until every member has run with the newest version\n";
     }
   }
   for (const ServerStatus& server : cluster.silent) {
@@ -117,13 +129,16 @@ Report group_status(const Store& store) {
   const Cluster cluster = group_of(store);
   Report report;
   std::vector<std::vector<std::string>> rows{
-      {"node", "replica", "role", "term", "leader", "lag", "disk", "log", "server", "version"}};
+      {"node", "replica", "role", "term", "leader", "lag", "disk", "log", "server"}};
+  rows[0].insert(rows[0].end(), Vitals::kColumns.begin(), Vitals::kColumns.end());
+  const Vitals vitals(store.session, addresses_of(store));
   Json members = Json::array();
   for (const Member& member : cluster.members) {
     rows.push_back(status_row(member));
     members.push_back(status_json(member, cluster));
+    vitals.show(member.status ? member.node.value : 0, rows.back(), members.back());
   }
-  report.text = table(rows) + remarks(cluster);
+  report.text = table(rows) + vitals.remarks() + remarks(cluster);
   report.fields["leader"] = cluster.leader.value;
   report.fields["members"] = std::move(members);
   Json silent = Json::array();
@@ -131,7 +146,7 @@ Report group_status(const Store& store) {
     silent.push_back({{"server", real::text_of(server.address)}, {"problem", problem_of(server)}});
   }
   report.fields["unreachable"] = std::move(silent);
-  return report;
+  return unless_down(std::move(report), why_down(store, cluster));
 }
 
 Report list_group(const Store& store) {
@@ -150,8 +165,8 @@ Report list_group(const Store& store) {
 }
 
 void add_status_command(CLI::App& app, CommonFlags& flags, Report& report) {
-  CLI::App* const status =
-      app.add_subcommand("status", "Show role, term, leader, lag and disk of every member");
+  CLI::App* const status = app.add_subcommand(
+      "status", "Show each member, and what is wrong; fails if the store cannot serve");
   add_common_flags(*status, flags);
   status->callback([&flags, &report] { report = with_session(flags, run_status); });
 }

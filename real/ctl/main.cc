@@ -6,6 +6,7 @@
 #include "real/command_line/refusal.h"
 #include "real/ctl/commands.h"
 #include "real/ctl/stores/table.h"
+#include "real/ctl/stores/wording.h"
 
 namespace {
 
@@ -27,7 +28,9 @@ plumbline::Manual manual() {
       {{"plumbctl status --servers 127.0.0.1:8001",
         "shows the members of the store at this address"},
        {"plumbctl put color blue", "stores a value; PLUMBCTL_SERVERS can name the servers"},
-       {"plumbctl get color", "reads it"}},
+       {"plumbctl get color", "reads it"},
+       {"PLUMBCTL_TOKEN=SECRET plumbctl backup saved",
+        "saves any store; the variable has its token or API key, if it has one"}},
       {{exit_code(Outcome::kDone), "done"},
        {exit_code(Outcome::kRefused),
         "the key is absent, or the store refused; nothing was changed"},
@@ -44,6 +47,7 @@ int main(int argc, char** argv) {
   app.require_subcommand(1);
   app.set_version_flag("--version", "plumbctl " PLUMBLINE_VERSION);
   app.footer(
+      kSecretHelp + std::string("\n") +
       "Exit codes: 0 done; 1 absent or refused; 2 wrong usage; 3 no server could do it in time;\n"
       "4 the answer was lost: the change may have taken effect, or may yet.");
   CommonFlags flags;

@@ -87,7 +87,8 @@ std::string program_of(const std::string& store) {
 std::string start_command(const Cluster& cluster, const NewMember& added) {
   std::string peers;
   for (const auto& [peer, address] : cluster.addresses) {
-    if (peer != added.node) peers += std::to_string(peer.value) + "=" + address + ",";
+    const bool is_member = std::ranges::count(cluster.members, peer, &Member::node) != 0;
+    if (is_member && peer != added.node) peers += std::to_string(peer.value) + "=" + address + ",";
   }
   return program_of(cluster.store) + " --node " + std::to_string(added.node.value) +
          " --join --replica " + std::to_string(cluster.next_replica.value) +
@@ -97,7 +98,9 @@ std::string start_command(const Cluster& cluster, const NewMember& added) {
 // What the operator has to do now.
 std::string next_steps(const Cluster& cluster, const NewMember& added) {
   std::string text;
-  if (address_of(cluster, added.node) != added.address) {
+  // The flags and files of a member override the log.
+  const bool is_logged = cluster.logs_addresses && !cluster.addresses.contains(added.node);
+  if (!is_logged && address_of(cluster, added.node) != added.address) {
     text += "Add this line to the peers file of every other member, and send each a SIGHUP:\n  " +
             peers_line(added) + "\n";
   }
@@ -109,6 +112,7 @@ Report add_member(Session& session, const Cluster& cluster, const NewMember& add
                   client::MemberChange change, const std::string& when_it_votes) {
   change.replica = cluster.next_replica;
   change.node = added.node;
+  change.address = added.address;
   Report report = change_members(session, cluster, change);
   if (report.outcome != Outcome::kDone) return report;
   report.fields = {{"node", change.node.value}, {"replica", change.replica.value}};

@@ -43,6 +43,7 @@ Cluster cluster_of(const std::vector<ServerStatus>& servers, const wire::Status&
   cluster.leader = NodeId(leads(best) ? best.node() : 0);
   cluster.identity = best.group_identity();
   cluster.store = kind_name(best);
+  cluster.logs_addresses = best.protocol() >= 2;
   cluster.configuration = LogIndex(best.members().index());
   cluster.next_replica = ReplicaId(best.members().next_id());
   for (const wire::NodeAddresses& node : best.nodes()) {
@@ -101,20 +102,14 @@ Report changed(const client::AdminOutcome& outcome) {
   return {Outcome::kUnreachable, "no server that leads answered in time"};
 }
 
-std::string secret_for(const Session& session, const StoreKind& kind) {
-  const char* const own =
-      kind.secret_variable == nullptr ? nullptr : std::getenv(kind.secret_variable);
-  return own == nullptr ? session.token() : own;
-}
-
 // Runs `call` with a client of the leader.
 Report ask_leader(Session& session, const Cluster& seen,
                   UniqueFunction<client::AdminOutcome(client::Admin&, Yield&)> call) {
   return session.call([&](Yield& yield) {
     client::Options options;
+    options.token = session.token();
     for (const Member& member : seen.members) {
       if (!member.status) continue;
-      options.token = secret_for(session, kind_of(*member.status));
       const auto address = real::parse_address(member.server);
       const client::Server server{member.node, *address};
       // The leader first, because a client begins with the first.

@@ -28,6 +28,7 @@ struct Cluster {
   NodeId leader;                // zero when none of the servers leads
   std::uint64_t identity = 0;   // of the group; zero: not known yet
   std::string store;            // the name of its kind
+  bool logs_addresses = false;  // otherwise the members need a peers file
   LogIndex configuration;
   ReplicaId next_replica;                   // the number for the next member
   std::map<NodeId, std::string> addresses;  // where nodes reach each other

@@ -22,17 +22,18 @@ namespace {
 constexpr Duration kPauseBetweenMembers = milliseconds(50);
 constexpr http1::SizeLimits kAnswerSize{.body_bytes = 16 << 20};
 
-const StoreKind* browsable_kind(std::string_view name) {
-  const StoreKind& kind = kind_named(name);
-  if (!kind.has_browse) throw Failure{Outcome::kRefused, kNoBrowse + std::string(name)};
-  return &kind;
-}
+// A store may read all of its data before it sends the first byte of a backup.
+constexpr Duration kDownloadWait = seconds(300);
 
 Failure failure_of(const http1::Reply& reply, bool changes) {
   std::string why = printable(reply.body.substr(0, reply.body.find_last_not_of('\n') + 1));
   // A proxy sends a whole page.
   if (why.empty() || reply.header("content-type").starts_with("text/html"))
     why = "the server has answered with HTTP status " + std::to_string(reply.status);
+  if (reply.status == 404 || reply.status == 501) {
+    return {Outcome::kRefused, "the server does not have this request (" + why +
+                                   "); correct --servers, or upgrade plumbd"};
+  }
   if (changes && http1::leaves_doubt(reply)) {
     const bool is_lost = reply.status == 0 || reply.status == 504;
     return {Outcome::kUnknown, is_lost ? kAnswerLost : why + kMayHaveEffect};
@@ -46,32 +47,15 @@ Failure failure_of(const http1::Reply& reply, bool changes) {
 
 }  // namespace
 
-Remote::Remote(Session& session, const CommonFlags& flags)
-    : session_(session), flags_(flags), timeout_(session.deadline() - now()) {
+Remote::Remote(const Store& store, const CommonFlags& flags)
+    : session_(store.session),
+      flags_(flags),
+      timeout_(session_.next_deadline() - now()),
+      kind_(store.kind),
+      members_(addresses_of(store)) {
   if (flags.space && !is_utf8(*flags.space)) throw Failure{Outcome::kUsage, "-n is not UTF-8"};
-  if (session.has_urls()) {
-    kind_ = browsable_kind(kind_at_urls(flags.space.has_value()).name);
-    members_ = session.servers();
-  } else {
-    find_members();
-  }
-}
-
-void Remote::find_members() {
-  const Store store = find_store(session_, Need::kLeader);
-  std::vector<ServerStatus> servers = store.servers;
-  std::erase_if(servers, [](const ServerStatus& server) { return !server.status; });
-  // The default list may lead to two stores.
-  const auto named = std::ranges::find_if(servers, [&](const ServerStatus& server) {
-    return flags_.space && kind_of(*server.status).has_namespaces;
-  });
-  const wire::Status& first = *(named == servers.end() ? servers.front() : *named).status;
-  kind_ = browsable_kind(kind_name(first));
-  require_leader(store);
-  for (const ServerStatus& server : servers) {
-    if (server.status->group_identity() == first.group_identity())
-      members_.push_back(server.address);
-  }
+  if (!kind_->has_keys) throw Failure{Outcome::kRefused, kNoKeys + std::string(kind_->name)};
+  if (kind_->has_one_leader && !store.servers.empty()) require_leader(store);
 }
 
 http1::Request Remote::request_for(const std::string& name, Json arguments) const {
@@ -84,9 +68,7 @@ http1::Request Remote::request_for(const std::string& name, Json arguments) cons
 }
 
 http1::Reply Remote::send(http1::Request request, Call call, Duration wait) {
-  if (!session_.token().empty()) {
-    request.headers.emplace_back("authorization", "Bearer " + session_.token());
-  }
+  session_.add_token(request);
   const Instant end = now() + timeout_ + wait;
   const bool changes = call == Call::kChange;
   // A change needs time for its answer. A read leaves time for a second member.
@@ -102,10 +84,10 @@ http1::Reply Remote::send(http1::Request request, Call call, Duration wait) {
     retry.run(yield, session_.world(), [&](Instant) -> Retry::Attempt {
       const Instant limit = std::exchange(next_limit, end);
       if (!client_) client_.emplace(session_.world(), members_[member_], kAnswerSize);
-      reply = call == Call::kDownload ? client_->begin(yield, request, limit)
+      reply = call == Call::kDownload ? client_->begin(yield, request, limit + kDownloadWait)
                                       : client_->call(yield, request, limit);
       if (reply.status == 200) return {Retry::kAnswered};
-      if (call == Call::kDownload) reply.body = client_->read_decoded(yield, limit);
+      if (call == Call::kDownload) reply.body = client_->read_decoded(yield, now() + timeout_);
       client_.reset();
       const Outcome outcome = failure_of(reply, changes).outcome;
       if (outcome == Outcome::kRefused) return {Retry::kRefused};
@@ -130,12 +112,14 @@ http1::Reply Remote::post(const std::string& path, const Json& body) {
   return send({.method = "POST", .path = path, .body = dump_json(body)}, Call::kChange);
 }
 
-void Remote::download_backup(const std::string& path, const TakeBytes& take) {
-  const http1::Reply reply = send({.method = "GET", .path = path}, Call::kDownload);
+void Remote::download(const http1::Request& request, const TakeBytes& take) {
+  const http1::Reply reply = send(request, Call::kDownload);
   const auto length = parse_number<std::uint64_t>(reply.header("content-length"));
   for (std::uint64_t taken = 0; taken != length;) {
     Bytes piece;
-    session_.run([&](Yield& yield) { piece = client_->read_decoded(yield, now() + timeout_); });
+    session_.run(
+        [&](Yield& yield) { piece = client_->read_decoded(yield, now() + kDownloadWait); });
+    if (piece.empty() && !length) return;
     if (piece.empty()) {
       throw Failure{Outcome::kUnreachable,
                     "the backup has ended after " + std::to_string(taken) + " bytes; repeat it"};
@@ -146,15 +130,9 @@ void Remote::download_backup(const std::string& path, const TakeBytes& take) {
 }
 
 Report with_remote(const CommonFlags& flags, const std::function<Report(Remote&)>& command) {
-  CommonFlags widened = flags;
-  widened.tries_all_defaults = true;
-  return with_session(widened, [&](Session& session) -> Report {
-    try {
-      Remote remote(session, flags);
-      return command(remote);
-    } catch (const nlohmann::json::exception& error) {
-      return {Outcome::kUnknown, "the server's answer cannot be read: " + printable(error.what())};
-    }
+  return with_session(flags, [&](Session& session) {
+    Remote remote(find_store_for_http(session, Need::kLeader, flags.space.has_value()), flags);
+    return command(remote);
   });
 }
 

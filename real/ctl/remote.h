@@ -18,7 +18,7 @@ class Remote {
   using Json = nlohmann::ordered_json;
   using TakeBytes = std::function<void(BytesView)>;
 
-  Remote(Session& session, const CommonFlags& flags);
+  Remote(const Store& store, const CommonFlags& flags);
 
   // Is repeated at the other members until one answers. `wait`: the server may hold it so long.
   Json read(const std::string& name, Json arguments, Duration wait = {});
@@ -29,12 +29,13 @@ class Remote {
   const std::optional<std::string>& space() const { return flags_.space; }
   // These two use routes of the store's own. A post is repeated as a change is.
   http1::Reply post(const std::string& path, const Json& body);
-  void download_backup(const std::string& path, const TakeBytes& take);
+  // Passes the body on as it arrives. If the server names no length, the caller must check that it
+  // is complete.
+  void download(const http1::Request& request, const TakeBytes& take);
 
  private:
   enum class Call { kRead, kChange, kDownload };
 
-  void find_members();
   http1::Request request_for(const std::string& name, Json arguments) const;
   http1::Reply send(http1::Request request, Call call, Duration wait = {});
   Instant now() const { return session_.world().clock.now(); }

@@ -41,8 +41,10 @@ int print(const Report& report, bool json) {
     const bool escape = report.is_value && ::isatty(STDOUT_FILENO) != 0;
     return write_out(escape ? text_for_terminal(report.text) : report.text, report.outcome);
   }
+  const int code = report.details.empty() ? exit_code(report.outcome)
+                                          : write_out(report.details, report.outcome);
   std::fprintf(stderr, "plumbctl: %s\n", report.text.c_str());
-  return exit_code(report.outcome);
+  return code;
 }
 
 }  // namespace plumbline::ctl

@@ -5,6 +5,7 @@
 
 #include "nodes/base/bytes.h"
 #include "real/ctl/outcome.h"
+#include "real/ctl/text.h"
 
 namespace plumbline::ctl {
 
@@ -20,6 +21,8 @@ struct Report {
   bool is_value = false;
   // The command has printed all of its output itself.
   bool is_printed = false;
+  // Unless done: what goes to standard output all the same, as text.
+  std::string details = {};
 };
 
 // Returns the report of `command`, or that of the Failure that it throws.
@@ -28,6 +31,8 @@ Report reported(const auto& command) {
     return command();
   } catch (const Failure& failure) {
     return {failure.outcome, failure.message};
+  } catch (const nlohmann::json::exception& error) {
+    return {Outcome::kUnknown, "the server's answer cannot be read: " + printable(error.what())};
   }
 }
 

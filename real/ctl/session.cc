@@ -74,20 +74,68 @@ bool Session::pause(Duration length) {
   return true;
 }
 
+void Session::add_token(http1::Request& request) const {
+  if (token_.empty()) return;
+  request.headers.emplace_back("authorization", "Bearer " + token_);
+  request.headers.emplace_back("x-api-key", token_);  // a ring of 0.2.0 knows only this one
+}
+
+std::vector<http1::Reply> Session::call_each(const std::vector<Address>& servers,
+                                             http1::Request request, Duration patience) {
+  add_token(request);
+  const Instant end = world().clock.now() + std::min(patience, timeout_);
+  std::vector<http1::Reply> replies(servers.size());
+  std::size_t open = servers.size();
+  for (std::size_t i = 0; i < servers.size(); ++i) {
+    world().tasks.spawn("call", [&, i](Yield& yield) {
+      replies[i] = http1::ask(yield, world(), servers[i], request, end);
+      --open;
+    });
+  }
+  while (!loop_.run_until([&open] { return open == 0; }, timeout_)) {
+  }
+  return replies;
+}
+
+// They are on loopback, so each connection is accepted or refused at once.
+void Session::choose_servers(const std::vector<std::vector<Address>>& lists) {
+  run([&](Yield& yield) {
+    const auto accepts = [&](const Address& server) {
+      return world_->world().streams.connect(yield, server).ok();
+    };
+    const auto found = std::ranges::find_if(
+        lists, [&](const auto& list) { return std::ranges::any_of(list, accepts); });
+    if (found != lists.end()) servers_ = *found;
+  });
+}
+
+// A store without a Raft group closes a connection that begins with a frame.
+ServerStatus Session::ask_one(Yield& yield, const Address& address, bool uses_frames) {
+  ServerStatus found{address, Error{Errc::kRefused, "no answer"}};
+  if (uses_frames) {
+    const client::Server server{NodeId(), address};
+    found.status =
+        client::Admin(world(), {.servers = {server}}).ask_status(yield, server, deadline_);
+    if (found.status || world().clock.now() >= deadline_) return found;
+  }
+  found.version = http1::ask(yield, world(), address, {"GET", "/version"}, deadline_);
+  return found;
+}
+
+std::vector<ServerStatus> Session::ask_versions(Yield& yield, Duration patience) {
+  return ask(yield, servers_, patience, /*uses_frames=*/false);
+}
+
 std::vector<ServerStatus> Session::ask(Yield& yield, const std::vector<Address>& addresses,
-                                       Duration patience) {
+                                       Duration patience, bool uses_frames) {
   const auto answers = std::make_shared<Answers>();
   for (const Address& address : addresses) {
     const std::size_t which = answers->servers.size();
     answers->servers.push_back({address, Error{Errc::kRefused, "no answer"}});
     ++answers->open;
-    world().tasks.spawn("status", [this, answers, which, address](Yield& own) {
-      const client::Server server{NodeId(), address};
-      client::Options options;
-      options.servers = {server};
-      auto status = client::Admin(world(), options).ask_status(own, server, deadline_);
-      answers->any = answers->any || status.ok();
-      answers->servers[which].status = std::move(status);
+    world().tasks.spawn("status", [this, answers, which, address, uses_frames](Yield& own) {
+      const ServerStatus& server = answers->servers[which] = ask_one(own, address, uses_frames);
+      answers->any = answers->any || server.status || server.version.status != 0;
       --answers->open;
       answers->changed.set();
     });

@@ -5,6 +5,7 @@
 #include <type_traits>
 #include <vector>
 
+#include "network/http1/client.h"
 #include "network/wire/messages.pb.h"
 #include "nodes/client/kv_client.h"
 #include "nodes/trace/trace.h"
@@ -19,6 +20,7 @@ inline constexpr const char* kTokenVariable = "PLUMBCTL_TOKEN";
 struct ServerStatus {
   Address address;
   Result<wire::Status> status;
+  http1::Reply version = {};  // without a status: its answer to GET /version
 };
 
 // The servers that one command may use, and the time that it has for all that it does.
@@ -51,6 +53,16 @@ class Session {
   // For a command that gives each of its requests the whole time.
   Instant next_deadline() { return world().clock.now() + timeout_; }
 
+  // Sends the request with the token to all of these servers at once. Each has `patience`.
+  std::vector<http1::Reply> call_each(const std::vector<Address>& servers, http1::Request request,
+                                      Duration patience);
+  void add_token(http1::Request& request) const;
+  // Keeps the first of these lists in which a server accepts a connection. If none does, the
+  // servers stay as they are.
+  void choose_servers(const std::vector<std::vector<Address>>& lists);
+
+  // Asks the servers of the list only by HTTP, which also passes a proxy.
+  std::vector<ServerStatus> ask_versions(Yield& yield, Duration patience);
   // Asks all servers of the list for their status, and then those that they know and the list
   // lacks. Servers that are silent for `patience` after the first answer count as not reachable, so
   // that a dead machine does not delay every command for long.
@@ -60,7 +72,8 @@ class Session {
 
  private:
   std::vector<ServerStatus> ask(Yield& yield, const std::vector<Address>& addresses,
-                                Duration patience);
+                                Duration patience, bool uses_frames = true);
+  ServerStatus ask_one(Yield& yield, const Address& address, bool uses_frames);
 
   real::EventLoop loop_;
   trace::NullSink silent_;

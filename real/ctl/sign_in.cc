@@ -27,10 +27,8 @@ Result<Credentials> credentials_of(const std::string& user) {
 }
 
 void sign_in(Session& session, const Credentials& user) {
-  // The leader determines the kind, also if the servers were given as URLs.
-  Store store{session, nullptr, Need::kLeader, ask_servers(session, Need::kLeader)};
-  require_leader(store);
-  store.kind = &kind_of(*std::ranges::find_if(store.servers, is_leader)->status);
+  const Store store = find_store_for_http(session, Need::kLeader, /*has_namespace=*/false);
+  if (!store.servers.empty()) require_leader(store);
   if (store.kind->sign_in == nullptr) throw Failure{Outcome::kUsage, kNoUsers};
   if (const auto token = store.kind->sign_in(store, user)) session.set_token(*token);
 }

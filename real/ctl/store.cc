@@ -1,28 +1,86 @@
 #include "real/ctl/store.h"
 
 #include <algorithm>
+#include <cstdlib>
 
+#include "nodes/base/typed_text.h"
+#include "real/asio/address.h"
 #include "real/ctl/stores/table.h"
 
 namespace plumbline::ctl {
 
-std::vector<ServerStatus> ask_servers(Session& session, Need need, Duration patience) {
-  std::vector<ServerStatus> servers = session.call([&](Yield& yield) {
-    return need == Need::kLeader ? session.wait_for_leader(yield, patience)
-                                 : session.ask_all(yield, patience);
-  });
-  if (!reachable(servers).empty()) return servers;
-  throw Failure{Outcome::kUnreachable, "no server can be reached: " + why_unreachable(servers)};
+namespace {
+
+Store with_secret(Store store) {
+  const char* const name = store.kind->secret_variable;
+  if (const char* const secret = name == nullptr ? nullptr : std::getenv(name))
+    store.session.set_token(std::string(trimmed(secret)));
+  return store;
 }
 
-Store find_store(Session& session, Need need, Duration patience) {
-  if (session.has_urls()) return {session, &kind_at_urls(/*has_namespaces=*/false), need, {}};
-  Store store{session, &store_kinds().back(), need, ask_servers(session, need, patience)};
+const StoreKind* kind_by_http(const std::vector<ServerStatus>& servers) {
+  for (const ServerStatus& server : servers) {
+    if (const StoreKind* const kind = kind_in_version(server.version)) return kind;
+  }
+  return nullptr;
+}
+
+// Null if no server speaks HTTP.
+const StoreKind* kind_at_urls(Session& session, bool has_namespace) {
+  const auto servers =
+      session.call([&](Yield& yield) { return session.ask_versions(yield, kPatience); });
+  if (const StoreKind* const kind = kind_by_http(servers)) return kind;
+  const auto has_answered = [](const ServerStatus& server) { return server.version.status != 0; };
+  return std::ranges::any_of(servers, has_answered) ? &kind_without_version(has_namespace)
+                                                    : nullptr;
+}
+
+Store ask_servers(Session& session, Need need, Duration patience) {
+  Store store{session, &store_kinds().back(), need, session.call([&](Yield& yield) {
+                return need == Need::kLeader ? session.wait_for_leader(yield, patience)
+                                             : session.ask_all(yield, patience);
+              })};
   // If the list mixes kinds, the earliest row counts.
   for (const ServerStatus& server : store.servers) {
     if (server.status) store.kind = std::min(store.kind, &kind_of(*server.status));
   }
-  return store;
+  if (!reachable(store.servers).empty()) return with_secret(store);
+  const StoreKind* const kind = kind_by_http(store.servers);
+  if (kind == nullptr)
+    throw Failure{Outcome::kUnreachable,
+                  "no server can be reached: " + why_unreachable(store.servers)};
+  if (!kind->has_group) return with_secret({session, kind, need, {}});
+  throw Failure{Outcome::kUnreachable,
+                "only HTTP reaches this store, as through a proxy; name a member itself, or write "
+                "http:// before the proxy for commands about keys"};
+}
+
+}  // namespace
+
+Store find_store(Session& session, Need need, Duration patience) {
+  const StoreKind* const kind = session.has_urls() ? kind_at_urls(session, false) : nullptr;
+  if (kind != nullptr && !kind->has_group) return with_secret({session, kind, need, {}});
+  return ask_servers(session, need, patience);
+}
+
+Store find_store_for_http(Session& session, Need need, bool has_namespace) {
+  const StoreKind* const kind = session.has_urls() ? kind_at_urls(session, has_namespace) : nullptr;
+  return kind != nullptr ? with_secret({session, kind, need, {}})
+                         : ask_servers(session, need, kPatience);
+}
+
+std::vector<Address> addresses_of(const Store& store) {
+  if (store.servers.empty()) return store.session.servers();
+  std::vector<ServerStatus> servers = store.servers;
+  std::erase_if(
+      servers, [&](const auto& one) { return !one.status || &kind_of(*one.status) != store.kind; });
+  std::ranges::stable_partition(servers, is_leader);
+  std::vector<Address> addresses;
+  for (const ServerStatus& server : servers) {
+    if (server.status->group_identity() == servers.front().status->group_identity())
+      addresses.push_back(server.address);
+  }
+  return addresses;
 }
 
 void require_leader(const Store& store) {

@@ -19,13 +19,17 @@ struct Store {
   Session& session;
   const StoreKind* kind;
   Need need;
-  std::vector<ServerStatus> servers;  // empty if they were given as URLs
+  std::vector<ServerStatus> servers;  // empty if they were asked only by HTTP
 };
 
-// Both throw Failure if no server answers. A store that has no leader in time is still returned.
-std::vector<ServerStatus> ask_servers(Session& session, Need need, Duration patience = kPatience);
+// Asks the servers what they are. Throws Failure if none answers. A store that has no leader in
+// time is still returned.
 Store find_store(Session& session, Need need, Duration patience = kPatience);
-
+// The same for a command that HTTP can carry. If the servers are given as URLs, they may be
+// proxies, so no other server is looked for.
+Store find_store_for_http(Session& session, Need need, bool has_namespace);
+// The servers that have answered, the leader first; all of the list if `servers` is empty.
+std::vector<Address> addresses_of(const Store& store);
 // Throws Failure if no server leads. Sent at the end of its time, a change would have no known
 // outcome.
 void require_leader(const Store& store);

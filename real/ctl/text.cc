@@ -54,6 +54,13 @@ std::string as_column(BytesView bytes) {
   return printable(escaped);
 }
 
+std::string size_text(std::uint64_t bytes) {
+  const int shift = bytes >> 30 == 0 ? 20 : 30;
+  const std::uint64_t tenths = (bytes * 10 + (1U << (shift - 1))) >> shift;
+  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) +
+         (shift == 20 ? " MiB" : " GiB");
+}
+
 void add_bytes(nlohmann::ordered_json& object, const std::string& name, BytesView bytes, bool hex) {
   if (hex || !is_utf8(bytes)) {
     object[name + "_hex"] = to_hex(bytes);

@@ -23,6 +23,9 @@ std::string printable(BytesView bytes);
 // The same for a part of a line: line ends, tabs and backslashes are escaped too.
 std::string as_column(BytesView bytes);
 
+// As "1.5 MiB" or "20.0 GiB".
+std::string size_text(std::uint64_t bytes);
+
 // Adds `name` with the bytes as text, or `name`_hex when `hex` is set or they are not UTF-8.
 void add_bytes(nlohmann::ordered_json& object, const std::string& name, BytesView bytes, bool hex);
 

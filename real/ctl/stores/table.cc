@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <iterator>
 
+#include "nodes/base/json/json.h"
 #include "real/ctl/stores/controller/controller.h"
 #include "real/ctl/stores/etcd/accounts.h"
+#include "real/ctl/stores/etcd/snapshot.h"
 #include "real/ctl/stores/partition/partitions.h"
 #include "real/ctl/stores/ring/ring.h"
+#include "real/ctl/stores/ring/ring_status.h"
 
 namespace plumbline::ctl {
 namespace {
@@ -14,29 +17,44 @@ namespace {
 constexpr StoreKind kStoreKinds[] = {
     {.name = "partition",
      .program = "plumbd partition",
+     .default_servers = "127.0.0.1:6011",
+     .has_one_leader = false,
+     .has_revisions = true,
      .keys = partitioned_keys,
      .status = partitioned_status,
      .add_commands = add_partition_commands},
     {.name = "controller",
      .program = "plumbd controller",
-     .default_server = "127.0.0.1:8080",
-     .has_urls = true,
-     .has_browse = true,
+     .default_servers = "127.0.0.1:8080",
+     .has_history = true,
+     .has_revisions = true,
      .has_namespaces = true,
      .keys = controller::refuse_plain_keys,
      .increment = controller::increment,
      .backup = controller::backup},
-    {.name = "mvcc", .has_browse = true, .keys = replica_keys_in_session, .sign_in = etcd::sign_in},
+    {.name = "mvcc",
+     .default_servers = "127.0.0.1:2379",
+     .has_history = true,
+     .has_revisions = true,
+     .keys = replica_keys_in_session,
+     .backup = etcd::download_snapshot,
+     .sign_in = etcd::sign_in},
     {.name = "map", .program = "plumbd replica"},
     {.name = "ring",
-     .has_urls = true,
+     .default_servers = "127.0.0.1:7000",
+     .has_group = false,
+     .has_one_leader = false,
+     .secret_variable = "PLUMBCTL_API_KEY",
      .keys = ring::keys,
      .status = ring::status,
      .list_members = ring::list_members,
      .remove_member = ring::remove_member,
      .group = ring::refuse_group},
-    {.name = "discovery", .program = "plumbd discovery", .secret_variable = "PLUMBCTL_API_KEY"},
-    {.name = "any other"},
+    {.name = "discovery",
+     .program = "plumbd discovery",
+     .has_keys = false,
+     .secret_variable = "PLUMBCTL_API_KEY"},
+    {.name = "any other", .has_keys = false},
 };
 
 }  // namespace
@@ -53,10 +71,15 @@ std::string kind_name(const wire::Status& status) {
   return status.store().empty() ? "map" : status.store();
 }
 
-const StoreKind& kind_at_urls(bool has_namespaces) {
-  return *std::ranges::find_if(kStoreKinds, [&](const StoreKind& kind) {
-    return kind.has_urls && kind.has_namespaces == has_namespaces;
-  });
+const StoreKind* kind_in_version(const http1::Reply& reply) {
+  nlohmann::json version = parse_json_text(reply.body);
+  if (reply.status != 200 || !version.is_object()) return nullptr;
+  if (version["store"].is_string()) return &kind_named(version["store"].get<std::string>());
+  return version.contains("etcdserver") ? &kind_named("mvcc") : nullptr;
+}
+
+const StoreKind& kind_without_version(bool has_namespace) {
+  return kind_named(has_namespace ? "controller" : "ring");
 }
 
 }  // namespace plumbline::ctl

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "real/ctl/archive.h"
 #include "real/ctl/commands.h"
 #include "real/ctl/keys.h"
 #include "real/ctl/members.h"
@@ -19,17 +20,20 @@ namespace plumbline::ctl {
 // serves `KvClient`. A null function is a feature that the store lacks. Functions may throw
 // Failure.
 struct StoreKind {
-  std::string_view name;                 // as the status of its servers reports it
-  const char* program = nullptr;         // starts a node; by default, plumbd replica --store NAME
-  const char* default_server = nullptr;  // commands of `Remote` also look for the store here
-  bool has_urls = false;                 // its servers may be given as http[s]://HOST:PORT
-  bool has_browse = false;               // it serves `Remote`: list, watch, history, export, import
+  std::string_view name;                  // as the status of its servers reports it
+  const char* program = nullptr;          // starts a node; by default, plumbd replica --store NAME
+  const char* default_servers = nullptr;  // where a store without flags listens
+  bool has_group = true;                  // its members are a Raft group, and serve frames
+  bool has_one_leader = true;             // no key is served without that group's leader
+  bool has_keys = true;                   // it serves `Remote`
+  bool has_history = false;
+  bool has_revisions = false;  // of single keys
   bool has_namespaces = false;
-  const char* secret_variable = nullptr;  // if set, it replaces the token for changes of members
+  const char* secret_variable = nullptr;  // an older name; if it is set, it replaces the token
 
   std::unique_ptr<Keys> (*keys)(const Store&) = replica_keys;
   Answer (*increment)(Remote&, const Bytes& key, std::int64_t delta) = nullptr;
-  void (*backup)(Remote&, const Remote::TakeBytes&) = nullptr;
+  void (*backup)(Remote&, const Remote::TakeBytes&) = download_archive;
   // Returns the user's token; nothing if the store's accounts are not enabled.
   std::optional<std::string> (*sign_in)(const Store&, const Credentials&) = nullptr;
 
@@ -50,7 +54,9 @@ std::string kind_name(const wire::Status& status);
 inline const StoreKind& kind_of(const wire::Status& status) {
   return kind_named(kind_name(status));
 }
-// Servers that are given as URLs may be behind a proxy, so they are not asked for a status.
-const StoreKind& kind_at_urls(bool has_namespaces);
+// From the answer to GET /version. Null if it names none.
+const StoreKind* kind_in_version(const http1::Reply& reply);
+// For URLs at which that path is missing: a store of 0.2.0, or a proxy that passes only some paths.
+const StoreKind& kind_without_version(bool has_namespace);
 
 }  // namespace plumbline::ctl

@@ -21,7 +21,7 @@ Answer increment(Remote& remote, const Bytes& key, std::int64_t delta) {
 }
 
 void backup(Remote& remote, const Remote::TakeBytes& take) {
-  remote.download_backup("/v1/backup", take);
+  remote.download({"GET", "/v1/backup"}, take);
 }
 
 }  // namespace plumbline::ctl::controller

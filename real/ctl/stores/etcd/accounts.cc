@@ -13,11 +13,9 @@ std::optional<std::string> sign_in(const Store& store, const Credentials& user) 
   const http1::Request request{
       .method = "POST", .path = "/v3/auth/authenticate", .body = dump_json(body)};
   Session& session = store.session;
-  for (const ServerStatus& server : store.servers) {
-    if (!is_leader(server)) continue;
+  for (const Address& server : addresses_of(store)) {
     const http1::Reply reply = session.call([&](Yield& yield) {
-      return http1::Client(session.world(), server.address)
-          .call(yield, request, session.deadline());
+      return http1::Client(session.world(), server).call(yield, request, session.deadline());
     });
     nlohmann::json answer = parse_json_text(reply.body);
     if (!answer.is_object() || reply.status >= 500) continue;

@@ -8,6 +8,7 @@
 #include "nodes/partition/placement/policy.h"
 #include "nodes/partition/placement/range.h"
 #include "real/ctl/commands.h"
+#include "real/ctl/members.h"
 #include "real/ctl/stores/partition/partition_files.h"
 #include "real/ctl/stores/partition/partitions.h"
 
@@ -70,14 +71,18 @@ Report call_control(Session& session, const char* method,
   });
 }
 
+std::vector<mkv::Partition> ranges_in(const mkv::Partitions& found) {
+  std::vector<mkv::Partition> all(found.partitions().begin(), found.partitions().end());
+  all.insert(all.end(), found.vacant().begin(), found.vacant().end());
+  return all;
+}
+
 Report change_partitions(Session& session, const char* method,
                          const google::protobuf::MessageLite& request) {
-  return call_control<mkv::Partitions>(
-      session, method, request, [](const mkv::Partitions& found, Report& report) {
-        std::vector<mkv::Partition> all(found.partitions().begin(), found.partitions().end());
-        all.insert(all.end(), found.vacant().begin(), found.vacant().end());
-        show_partitions(all, report);
-      });
+  return call_control<mkv::Partitions>(session, method, request,
+                                       [](const mkv::Partitions& found, Report& report) {
+                                         show_partitions(ranges_in(found), report);
+                                       });
 }
 
 // The text is "node N", `before`, the position, and `after`.
@@ -178,7 +183,12 @@ Report snapshot_partition(Session& session, const PartitionWords& words) {
 }
 
 Report list_registry(Session& session, const PartitionWords& /*words*/) {
-  return change_partitions(session, "ListPart", mkv::ListPartRequest());
+  std::vector<mkv::Partition> all;
+  Report listed = call_control<mkv::Partitions>(
+      session, "ListPart", mkv::ListPartRequest(),
+      [&all](const mkv::Partitions& found, Report&) { all = ranges_in(found); });
+  if (listed.outcome != Outcome::kDone) return listed;
+  return describe_partitions(look(session, Need::kAnyServer), std::move(all));
 }
 
 Report restore_partition(Session& session, const PartitionWords& words) {

@@ -91,6 +91,63 @@ std::set<NodeId> emptied_nodes(const Cluster& cluster) {
   return nodes;
 }
 
+// A node knows only the leaders of its own replicas, so each node is asked.
+void find_leaders(const Store& store, std::vector<mkv::Partition>& partitions) {
+  std::map<std::uint32_t, mkv::Partition> led;  // by group
+  for (const client::Server& server : reachable(store.servers)) {
+    World& world = store.session.world();
+    partition::Client node(world, {.servers = {server.address}});
+    const Instant end = world.clock.now() + kListPatience * 2;
+    for (const mkv::Partition& one :
+         store.session.call([&](Yield& yield) { return node.list_ranges(yield, end); })) {
+      if (one.leader() == server.node.value && one.term() > led[one.group()].term())
+        led[one.group()] = one;
+    }
+  }
+  for (mkv::Partition& one : partitions) {
+    one.set_leader(led[one.group()].leader());
+    one.set_term(std::max(one.term(), led[one.group()].term()));
+  }
+}
+
+// Empty if the partition is as safe as its nodes allow.
+std::string describe_risk(const mkv::Partition& one, const std::vector<client::Server>& running) {
+  std::string silent;
+  int answering = 0;
+  for (const mkv::Node& node : one.nodes()) {
+    const bool runs =
+        std::ranges::count(running, NodeId(node.number()), &client::Server::node) != 0;
+    answering += runs ? 1 : 0;
+    if (!runs) silent += (silent.empty() ? "" : ",") + std::to_string(node.number());
+  }
+  if (2 * answering <= one.nodes_size()) return "unavailable; start node " + silent;
+  if (!silent.empty()) return "the replica on node " + silent + " does not answer";
+  const bool may_grow = one.policy() == mkv::RAFT || one.policy() == mkv::TWO_PHASE;
+  if (!may_grow || one.nodes_size() > 1 || running.size() < 3) return "";
+  return "only one copy; add more with `plumbctl partition move ID --nodes A,B,C`";
+}
+
+// One line for each kind of risk, because a store may have thousands of partitions.
+void show_risks(const Store& store, const std::vector<mkv::Partition>& partitions, Report& report) {
+  constexpr std::size_t kNamedMax = 10;
+  const std::vector<client::Server> running = reachable(store.servers);
+  std::map<std::string, std::vector<std::uint64_t>> risks;
+  for (const mkv::Partition& one : partitions) {
+    if (one.id() != 0 && !one.nodes().empty())
+      risks[describe_risk(one, running)].push_back(one.id());
+  }
+  risks.erase("");
+  for (const auto& [risk, ids] : risks) {
+    report.text += ids.size() == 1 ? "partition " : "partitions ";
+    for (std::size_t i = 0; i < std::min(ids.size(), kNamedMax); ++i)
+      report.text += (i == 0 ? "" : ",") + std::to_string(ids[i]);
+    if (ids.size() > kNamedMax)
+      report.text += " and " + std::to_string(ids.size() - kNamedMax) + " more";
+    report.text += ": " + risk + "\n";
+    report.fields["risks"].push_back({{"problem", risk}, {"ids", ids}});
+  }
+}
+
 class PartitionedKeys final : public Keys {
  public:
   PartitionedKeys(const Store& store, Duration patience)
@@ -187,6 +244,14 @@ void show_partitions(const std::vector<mkv::Partition>& partitions, Report& repo
   show_missing(partitions, report);
 }
 
+Report describe_partitions(const Store& store, std::vector<mkv::Partition> partitions) {
+  Report report;
+  find_leaders(store, partitions);
+  show_partitions(partitions, report);
+  show_risks(store, partitions, report);
+  return report;
+}
+
 Report partitioned_status(const Store& store) {
   Session& session = store.session;
   partition::Client client(session.world(), partition_options(store.servers, kRequestPatience));
@@ -201,8 +266,9 @@ Report partitioned_status(const Store& store) {
     }
   }
   Report report = group_status(store);
-  report.text += "\n";
-  show_partitions(partitions, report);
+  const Report ranges = describe_partitions(store, std::move(partitions));
+  (report.outcome == Outcome::kDone ? report.text : report.details) += "\n" + ranges.text;
+  report.fields.update(ranges.fields);
   return report;
 }
 

@@ -24,4 +24,7 @@ Report with_partitions(Session& session,
 // Adds a table of the partitions to the report, and a line for each range that misses replicas.
 void show_partitions(const std::vector<mkv::Partition>& partitions, Report& report);
 
+// The same with the leaders that the nodes themselves report, and with what is at risk.
+Report describe_partitions(const Store& store, std::vector<mkv::Partition> partitions);
+
 }  // namespace plumbline::ctl

@@ -22,14 +22,12 @@ namespace {
 using Fate = http1::Reply::Fate;
 using Json = nlohmann::ordered_json;
 
-constexpr const char* kApiKey = "PLUMBCTL_API_KEY";
 // For an answer to a read, before the next server is asked.
 constexpr Duration kReadPatience = seconds(1);
 
 http1::Reply ask_server(Yield& yield, Session& session, const Address& server,
                         http1::Request request, Instant limit) {
-  const char* const api_key = std::getenv(kApiKey);
-  if (api_key != nullptr) request.headers.emplace_back("X-Api-Key", api_key);
+  session.add_token(request);
   return http1::ask(yield, session.world(), server, request, std::min(limit, session.deadline()));
 }
 
@@ -57,14 +55,6 @@ http1::Reply ask_one(Session& session, const http1::Request& request) {
   return reply;
 }
 
-std::string message_in(const http1::Reply& reply) {
-  const Json object = parse_json_text<Json>(reply.body);
-  if (object.is_object() && object.contains("message") && object["message"].is_string()) {
-    return object["message"];
-  }
-  return "a server has answered with HTTP status " + std::to_string(reply.status);
-}
-
 Answer answer_to(const http1::Request& request, const http1::Reply& reply) {
   const bool reads = request.method == "GET";
   if (reply.fate == Fate::kNotSent) return {Outcome::kUnreachable, "no server can be reached"};
@@ -72,9 +62,12 @@ Answer answer_to(const http1::Request& request, const http1::Reply& reply) {
     if (reads) return {Outcome::kUnreachable, "no server answered in time"};
     return {Outcome::kUnknown, kAnswerLost};
   }
-  // Other stores answer the paths of a ring with 404 too, but not in JSON.
-  if (reply.status == 404 && !reply.body.starts_with('{'))
-    return {Outcome::kRefused, "this server is no node of a ring; name it as HOST:PORT"};
+  // Any server answers an unknown path with 404, so only the ring's own words make a key absent.
+  const std::string message = message_in(reply);
+  if (reply.status == 404 && message != "the key has no value" &&
+      !message.ends_with("is no member"))
+    return {Outcome::kRefused,
+            "this server is no store of Plumbline, or one of 0.2.0; name it as HOST:PORT"};
   if (http1::leaves_doubt(reply)) {
     if (reads) return {Outcome::kUnreachable, message_in(reply)};
     return {Outcome::kUnknown, message_in(reply) + (reply.status == 504 ? "" : kMayHaveEffect)};
@@ -92,34 +85,6 @@ Answer ask(Session& session, const http1::Request& request) {
 }
 
 std::string path_of(const Bytes& key) { return "/kv/" + http1::encode_percent(key); }
-
-std::string text_in(const Json& object, const char* name) {
-  if (!object.is_object() || !object.contains(name)) return "-";
-  return object[name].is_string() ? object[name].get<std::string>() : dump_json(object[name]);
-}
-
-// A node of protocol 1 reports neither a protocol nor `whole`.
-std::string describe_protocol(const Json& status) {
-  if (!status.contains("protocol")) return "1";
-  const std::string own = text_in(status, "protocol");
-  const std::string ring = text_in(status, "ring_protocol");
-  return own == ring ? own : own + " (ring: " + ring + ")";
-}
-
-bool is_whole(const Json& status) {
-  return text_in(status, "whole") == "true" || text_in(status, "disk") == "ok";
-}
-
-std::string describe_ignored(const Json& status) {
-  std::string lines;
-  if (!status.contains("members")) return lines;
-  for (const Json& member : status["members"]) {
-    if (text_in(member, "ignored") != "true") continue;
-    lines += "node " + text_in(status, "node") + " ignores node " + text_in(member, "node") +
-             "; its log has the reason\n";
-  }
-  return lines;
-}
 
 class RingKeys final : public Keys {
  public:
@@ -148,7 +113,7 @@ class RingKeys final : public Keys {
     return ask(session_, {.method = "DELETE", .path = path_of(key)});
   }
   Answer compare_and_swap(const Bytes&, const std::optional<Bytes>&, const Bytes&) override {
-    return {Outcome::kUsage, "a hash ring cannot compare and swap"};
+    return {Outcome::kUsage, "a hash ring cannot compare and swap; the four other stores can"};
   }
 
  private:
@@ -157,46 +122,20 @@ class RingKeys final : public Keys {
 
 }  // namespace
 
-std::unique_ptr<Keys> keys(const Store& store) { return std::make_unique<RingKeys>(store.session); }
-
-Report status(const Store& store) {
-  Session& session = store.session;
-  std::vector<std::vector<std::string>> rows{{"node", "epoch", "step", "disk", "pairs", "members",
-                                              "copies", "quorums", "protocol", "whole", "server"}};
-  std::string problems;
-  Json servers = Json::array();
-  session.run([&](Yield& yield) {
-    for (const Address& server : session.servers()) {
-      const std::string address = real::text_of(server);
-      const http1::Reply reply =
-          ask_server(yield, session, server, {.method = "GET", .path = "/status"},
-                     session.world().clock.now() + kReadPatience);
-      const bool answered = reply.fate == Fate::kAnswered;
-      if (!answered || reply.status != 200) {
-        const std::string problem = answered ? message_in(reply) : "no answer";
-        problems += address + ": " + problem + "\n";
-        servers.push_back({{"server", address}, {"problem", problem}});
-        continue;
-      }
-      Json object = parse_json_text<Json>(reply.body);
-      const std::size_t members = object.is_object() ? object["members"].size() : 0;
-      rows.push_back({text_in(object, "node"), text_in(object, "epoch"), text_in(object, "step"),
-                      text_in(object, "disk"),
-                      text_in(object, "counting") == "true" ? "counting" : text_in(object, "pairs"),
-                      std::to_string(members), text_in(object, "copies"),
-                      text_in(object, "read_quorum") + " to read, " +
-                          text_in(object, "write_quorum") + " to write",
-                      describe_protocol(object), is_whole(object) ? "yes" : "no", address});
-      problems += describe_ignored(object);
-      servers.push_back({{"server", address}, {"status", std::move(object)}});
-    }
-  });
-  const bool any = rows.size() > 1;
-  Report report{any ? Outcome::kDone : Outcome::kUnreachable,
-                any ? table(rows) + problems : "no server can be reached"};
-  report.fields["servers"] = std::move(servers);
-  return report;
+std::string message_in(const http1::Reply& reply) {
+  const Json object = parse_json_text<Json>(reply.body);
+  if (object.is_object() && object.contains("message") && object["message"].is_string()) {
+    return object["message"];
+  }
+  return "a server has answered with HTTP status " + std::to_string(reply.status);
 }
+
+std::string text_in(const Json& object, const char* name) {
+  if (!object.is_object() || !object.contains(name)) return "-";
+  return object[name].is_string() ? object[name].get<std::string>() : dump_json(object[name]);
+}
+
+std::unique_ptr<Keys> keys(const Store& store) { return std::make_unique<RingKeys>(store.session); }
 
 Report list_members(const Store& store) {
   const http1::Request request{.method = "GET", .path = "/status"};
@@ -227,7 +166,7 @@ Report remove_member(const Store& store, const MemberName& asked) {
 
 Cluster refuse_group(const Store& /*store*/) {
   throw Failure{Outcome::kUsage,
-                "a hash ring has no leader, and a node joins it by `plumbd ring --discovery`"};
+                "a hash ring has no leader, and a node joins it by `plumbd ring --join-to`"};
 }
 
 }  // namespace plumbline::ctl::ring

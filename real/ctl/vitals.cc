@@ -1,0 +1,104 @@
+#include "real/ctl/vitals.h"
+
+#include "nodes/base/json/json.h"
+#include "nodes/base/typed_text.h"
+#include "real/asio/address.h"
+#include "real/ctl/text.h"
+
+namespace plumbline::ctl {
+namespace {
+
+constexpr Duration kVitalsPatience = seconds(1);
+constexpr Duration kProbePatience = seconds(10);
+constexpr std::uint64_t kLowDiskPercent = 5;
+
+std::uint64_t number_in(const nlohmann::json& node, const char* name) {
+  return node.at(name).get<std::uint64_t>();
+}
+
+// The first line of the form "[-]NAME failed: REASON".
+std::string reason_in(const std::string& checks) {
+  constexpr std::string_view kFailed = " failed: ";
+  const std::size_t found = checks.find(kFailed);
+  const std::size_t begin = found == checks.npos ? 0 : found + kFailed.size();
+  return printable(trimmed(checks.substr(begin, checks.find('\n', begin) - begin)));
+}
+
+}  // namespace
+
+Vitals::Vitals(Session& session, const std::vector<Address>& servers) {
+  const http1::Request request{.method = "POST", .path = "/plumbctl/v1/nodes", .body = "{}"};
+  for (const http1::Reply& reply : session.call_each(servers, request, kVitalsPatience)) {
+    nlohmann::json answer = parse_json_text(reply.body);
+    if (reply.status != 200 || !answer.is_object()) continue;
+    for (const nlohmann::json& node : answer["nodes"]) {
+      nlohmann::json& known = nodes_[node.at("node").get<std::uint32_t>()];
+      if (known.is_null() || number_in(node, "ageMs") < number_in(known, "ageMs")) known = node;
+    }
+  }
+}
+
+void Vitals::show(std::uint32_t node, std::vector<std::string>& row,
+                  nlohmann::ordered_json& json) const {
+  const auto found = nodes_.find(node);
+  if (found == nodes_.end()) return row.resize(row.size() + kColumns.size(), "-");
+  const nlohmann::json& own = found->second;
+  const std::string version = own.value("version", "");
+  row.insert(row.end(), {as_column(version), size_text(number_in(own, "freeBytes")),
+                         size_text(number_in(own, "memoryBytes"))});
+  json["release"] = version;
+  json["uptime_seconds"] = number_in(own, "uptimeMs") / 1000;
+  json["disk_bytes"] = number_in(own, "diskBytes");
+  json["free_disk_bytes"] = number_in(own, "freeBytes");
+  json["memory_bytes"] = number_in(own, "memoryBytes");
+}
+
+std::string Vitals::remarks() const {
+  constexpr std::uint64_t kPlentyBytes = std::uint64_t{1} << 30;
+  std::string text;
+  for (const auto& [node, own] : nodes_) {
+    const std::uint64_t left = number_in(own, "freeBytes");
+    if (left >= std::min(kPlentyBytes, number_in(own, "diskBytes") / 100 * kLowDiskPercent))
+      continue;
+    text += "node " + std::to_string(node) + " has only " + size_text(left) +
+            " left on its disk; delete keys, or give it more space\n";
+  }
+  return text;
+}
+
+std::map<std::uint32_t, Address> Vitals::addresses() const {
+  std::map<std::uint32_t, Address> all;
+  for (const auto& [node, own] : nodes_) {
+    if (const auto address = real::parse_address(own.value("address", ""))) all[node] = *address;
+  }
+  return all;
+}
+
+std::optional<std::string> ask_readiness(Session& session, const std::vector<Address>& servers) {
+  std::optional<std::string> reason;
+  const Instant end =
+      std::min(session.next_deadline(), session.world().clock.now() + kProbePatience);
+  for (const http1::Reply& reply : session.call_each(servers, {"GET", "/readyz"}, kProbePatience)) {
+    if (reply.status == 200) return std::nullopt;
+    if (reply.status == 503) reason = reason_in(reply.body);
+  }
+  // A server of 0.2.0 has no probe, and answers or closes at once.
+  if (!reason && session.world().clock.now() >= end)
+    return "its probe of readiness has not ended in time";
+  return reason;
+}
+
+Report unless_down(Report report, const std::optional<std::string>& reason) {
+  if (!reason) return report;
+  report.outcome = Outcome::kUnreachable;
+  report.details = std::exchange(report.text, "the store cannot serve: " + *reason);
+  return report;
+}
+
+std::string advice_for_silent(std::uint32_t node) {
+  const std::string number = std::to_string(node);
+  return "node " + number + " does not answer; start it, or run `plumbctl members remove " +
+         number + "` if it is gone for good\n";
+}
+
+}  // namespace plumbline::ctl

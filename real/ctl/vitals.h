@@ -1,0 +1,42 @@
+#pragma once
+
+#include <array>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "real/ctl/report.h"
+#include "real/ctl/session.h"
+
+// What `plumbctl status` shows in the same way for all stores.
+namespace plumbline::ctl {
+
+// Version, free disk and memory of the nodes, as far as the servers know them.
+class Vitals {
+ public:
+  static constexpr std::array kColumns = {"version", "free", "memory"};
+
+  Vitals(Session& session, const std::vector<Address>& servers);
+
+  // Appends the cells of kColumns to the row, and the same figures to the JSON.
+  void show(std::uint32_t node, std::vector<std::string>& row, nlohmann::ordered_json& json) const;
+  // A line for each disk that is nearly full.
+  std::string remarks() const;
+  // Where the nodes serve clients, if they have reported it.
+  std::map<std::uint32_t, Address> addresses() const;
+
+ private:
+  std::map<std::uint32_t, nlohmann::json> nodes_;
+};
+
+// Why the servers are not ready. Nothing if one of them is, or if none has a probe.
+std::optional<std::string> ask_readiness(Session& session, const std::vector<Address>& servers);
+
+// Gives the report the outcome of a store that cannot serve, if there is a reason. Its text stays
+// on standard output.
+Report unless_down(Report report, const std::optional<std::string>& reason);
+
+std::string advice_for_silent(std::uint32_t node);
+
+}  // namespace plumbline::ctl

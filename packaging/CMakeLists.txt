@@ -33,7 +33,8 @@ install_program(plumbctl plumbd)
 file(CREATE_LINK plumbd ${CMAKE_CURRENT_BINARY_DIR}/dkv SYMBOLIC)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/dkv DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT plumbd)
 install(FILES systemd/example.env DESTINATION ${CMAKE_INSTALL_DATADIR}/plumbd COMPONENT plumbd)
-install(DIRECTORY monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/plumbd COMPONENT plumbd)
+install(DIRECTORY kubernetes monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/plumbd
+  COMPONENT plumbd)
 # The unit names the program by its path, which is known only now.
 install(CODE "
   set(bindir \"${CMAKE_INSTALL_BINDIR}\")

@@ -8,7 +8,8 @@ import unittest
 
 import certificates
 import etcd
-from support import NODES, Server, main, open_http, until
+import yaml
+from support import NODES, ROOT, Server, main, open_http, until
 from support.place import CONTROL
 
 TOKEN = "secret"
@@ -84,6 +85,19 @@ class Kubernetes(unittest.TestCase):
 
     def create(self, group, count):
         return [self.api.call("POST", MAPS, map_of(f"{n:03}", group)) for n in range(count)]
+
+    def test_our_manifest_is_valid_under_the_strictest_pod_security(self):
+        labels = {"pod-security.kubernetes.io/warn": "restricted"}
+        self.api.call("POST", "/api/v1/namespaces", {"metadata": {"name": "ours", "labels": labels}})
+        for one in yaml.safe_load_all((ROOT / "packaging/kubernetes/plumbd.yaml").read_bytes()):
+            group = "api/v1" if one["apiVersion"] == "v1" else f"apis/{one['apiVersion']}"
+            plural = one["kind"].lower().replace("policy", "policie") + "s"
+            path = f"/{group}/namespaces/ours/{plural}?fieldValidation=Strict"
+            misspelt = one | {"spec": one["spec"] | {"replica": 3}}
+            self.assertEqual(self.api.status("POST", path, misspelt), 400)
+            with self.api.request("POST", path, one) as response:
+                self.assertEqual((response.status, response.headers["Warning"]), (201, None),
+                                 response.read())
 
     def test_an_update_of_an_old_version_is_refused(self):
         first, = self.create("update", 1)

@@ -1,0 +1,135 @@
+# An MVCC store of three members. docs/operating/kubernetes.md explains how to use and change it.
+apiVersion: v1
+kind: Service
+metadata:
+  name: plumbd-peers
+spec:
+  clusterIP: None
+  # A member is ready only with a majority, so the members must find each other before that.
+  publishNotReadyAddresses: true
+  selector: {app: plumbd}
+  ports:
+    - {name: peers, port: 2380}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: plumbd
+spec:
+  selector: {app: plumbd}
+  ports:
+    - {name: clients, port: 2379}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: plumbd
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app: plumbd}
+---
+# The members run without TLS, so this policy is their only protection.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: plumbd
+spec:
+  podSelector:
+    matchLabels: {app: plumbd}
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: {app: plumbd}
+    - from:
+        - podSelector:
+            matchLabels: {plumbd-client: "true"}
+      ports:
+        - port: clients
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: plumbd
+spec:
+  serviceName: plumbd-peers
+  replicas: 3
+  # The first pod cannot become ready before the second runs.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {app: plumbd}
+  template:
+    metadata:
+      labels: {app: plumbd}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        fsGroup: 10001
+        seccompProfile: {type: RuntimeDefault}
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {app: plumbd}
+      containers:
+        - name: plumbd
+          image: plumbd:0.3.0  # built from packaging/Containerfile
+          env:
+            - name: POD
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            - {name: HOST, value: 0.0.0.0}
+            - {name: PLUMBLINE_DATA, value: /data/node}
+          # The first three pods name each other. So one that starts on an empty volume learns from
+          # the others that it has lost its data, and never begins a store of its own.
+          command:
+            - sh
+            - -ec
+            - |
+              node=`expr "${POD##*-}" + 1`
+              members="--peer=$node=$POD.plumbd-peers:2380 --join-to=plumbd:2379"
+              if [ "$node" -le 3 ]; then
+                members="--peer=1=plumbd-0.plumbd-peers:2380
+                  --peer=2=plumbd-1.plumbd-peers:2380
+                  --peer=3=plumbd-2.plumbd-peers:2380"
+              fi
+              exec plumbd replica --store=mvcc --node="$node" $members --insecure \
+                --listen="$HOST:2379" --listen-peers="$HOST:2380" --memory-mib-max=512
+          ports:
+            - {name: clients, containerPort: 2379}
+            - {name: peers, containerPort: 2380}
+          startupProbe:
+            httpGet: {path: /livez, port: clients}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 120
+          livenessProbe:
+            httpGet: {path: /livez, port: clients}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: clients}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            requests: {cpu: 500m, memory: 1Gi}
+            limits: {memory: 1Gi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - {name: data, mountPath: /data}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 10Gi}

@@ -3,9 +3,10 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 # ctl_test(name script [arguments...]) adds the test ctl_NAME.
 function(ctl_test name script)
   set(python ${Python3_EXECUTABLE})
-  # These need packages of Debian's own Python: gRPC, Protobuf and a client of etcd.
+  # These need packages of Debian's own Python: gRPC, Protobuf, YAML and a client of etcd.
   if(script MATCHES
-      "^(answers|messages|partitions|partition_mistakes|etcd3|large_commands|tls_limits)$")
+      "^(answers|messages|partitions|partition_mistakes|etcd3|large_commands|tls_limits)$"
+      OR script STREQUAL stateful_set)
     set(python /usr/bin/python3)
   endif()
   add_test(NAME ctl_${name}
@@ -19,7 +20,7 @@ function(ctl_release_test name)
   plumbline_release_only(ctl_${name})
 endfunction()
 
-foreach(script ctl controller etcdctl gateway partitions support tls)
+foreach(script ctl controller day etcdctl gateway partitions support tls)
   ctl_test(${script} ${script})
 endforeach()
 ctl_test(ring ring $<TARGET_FILE:ring>)
@@ -27,6 +28,9 @@ ctl_test(discovery discovery $<TARGET_FILE:ring-monkey>)
 
 foreach(script accounts clients dkv etcd3 full_volume healing history identity long_commands
     maintenance members messages missing_files open_tables pages stores tls_limits)
+  ctl_release_test(${script} ${script})
+endforeach()
+foreach(script defaults joining stateful_set typed_files)
   ctl_release_test(${script} ${script})
 endforeach()
 ctl_release_test(move move)

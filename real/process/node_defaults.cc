@@ -31,7 +31,9 @@ bool is_one_of_several(const ReplicaFlags& flags) {
   if (!flags.join_to.empty()) return false;
   if (flags.join || flags.peers.size() > 1 || !flags.members.empty()) return true;
   if (!flags.peers.empty()) return flags.node == 0;
-  return (flags.node > 1 || !flags.peers_file.empty()) && !owner_of_directory(flags.data);
+  // A node that is given a number has probably lost its --peer, and must not begin a store alone.
+  if (flags.node > (flags.has_default_peers ? 1U : 0U)) return true;
+  return !flags.peers_file.empty() && !owner_of_directory(flags.data);
 }
 
 }  // namespace

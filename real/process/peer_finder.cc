@@ -1,6 +1,8 @@
 #include "real/process/peer_finder.h"
 
+#include "nodes/raft/membership.h"
 #include "nodes/world/address.h"
+#include "real/process/log_line.h"
 
 namespace plumbline::process {
 
@@ -42,10 +44,21 @@ void PeerFinder::follow_log() {
 void PeerFinder::tick() {
   receive(own());
   move_peers();
+  warn_of_missing_addresses();
   if (group_.core() == nullptr || !group_.core()->may_change_members() || group_.disk_is_full())
     return;
   const raft::ChangeMembers record{.changes = {}, .addresses = addresses_.to_record(members())};
   if (!record.addresses.empty()) group_.record(record);
+}
+
+void PeerFinder::warn_of_missing_addresses() {
+  if (driver_.finds_peers() || !raft::is_member(members(), group_.options().self)) return;
+  for (const raft::Seat& seat : members().seats) {
+    if (host_.book.contains(seat.node) || !missed_.insert(seat.node).second) continue;
+    log_notice(host_.machine.world().self,
+               {.text = "has no address for node " + std::to_string(seat.node.value) +
+                        "; name it in --peer or in the peers file"});
+  }
 }
 
 void PeerFinder::move_peers() {

@@ -28,6 +28,7 @@ class PeerFinder {
  private:
   const raft::Configuration& members() const;
   void move_peers();
+  void warn_of_missing_addresses();
 
   const Host host_;
   Driver& driver_;
@@ -36,6 +37,7 @@ class PeerFinder {
   replica::AddressBook addresses_;
   std::set<NodeId> pinned_;
   std::set<NodeId> found_;  // this has put them into the book
+  std::set<NodeId> missed_;
   LogIndex followed_;
 };
 

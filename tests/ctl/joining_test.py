@@ -81,6 +81,15 @@ class Joining(unittest.TestCase):
             self.assertIn(reason, store.plumbd(*words, join, text=True).stderr)
         self.assertEqual(len(store.json("members")[1]["members"]), 1)
 
+    def test_a_first_member_without_its_list_names_what_it_lacks(self):
+        store = self.enterContext(Store("map"))
+        for n in (1, 2):
+            store.launch(n, f"--node={n}", f"--peer=1={store.peer(1)},2={store.peer(2)}")
+        store.await_members(2).nodes[1].stop()
+        self.assertIn("--peer is required", store.launch(2, "--node=2").await_exit(2))
+        store.launch(2)
+        until(lambda: "has no address for node 1; name it in --peer" in store.nodes[2].log())
+
     def test_a_ring_with_fixed_members_names_what_it_lacks(self):
         store = self.enterContext(Store("ring"))
         store.launch(1).await_ready()

@@ -103,13 +103,12 @@ void add_store_commands(CommandLine& line) {
 }
 
 std::vector<std::pair<std::string, std::string>> first_commands() {
-  return {{"plumbd controller",
-           "serves typed values by HTTP on 127.0.0.1:8080, with a console at /kv-store"},
-          {"plumbd replica --store mvcc", "serves etcd's clients on 127.0.0.1:2379"},
-          {"plumbd replica", "begins a replicated map for plumbctl on 127.0.0.1:8001"},
-          {"plumbd replica --join-to 127.0.0.1:8001 --data n2 --listen 127.0.0.1:8002 "
-           "--listen-peers 127.0.0.1:7002",
-           "adds a second node to that map"}};
+  return {
+      {"plumbd controller",
+       "serves typed values by HTTP on 127.0.0.1:8080, with a console at /kv-store"},
+      {"plumbd replica --store mvcc", "serves etcd's clients on 127.0.0.1:2379"},
+      {"plumbd replica",
+       "begins a replicated map for plumbctl on 127.0.0.1:8001; more nodes come with --join-to"}};
 }
 
 }  // namespace plumbline::process

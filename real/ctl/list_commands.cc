@@ -118,9 +118,15 @@ std::string remarks(const Cluster& cluster) {
   return text;
 }
 
+// An election is no outage, so a store that cannot serve gets time for one.
 Report run_status(Session& session) {
-  const Store store = look(session, Need::kAnyServer);
-  return store.kind->status(store);
+  Clock& clock = session.world().clock;
+  const Instant end = clock.now() + std::min(seconds(2), (session.deadline() - clock.now()) / 2);
+  for (;; session.pause(kPatience)) {
+    const Store store = look(session, Need::kAnyServer);
+    Report report = store.kind->status(store);
+    if (report.outcome == Outcome::kDone || clock.now() + kPatience >= end) return report;
+  }
 }
 
 }  // namespace

@@ -74,7 +74,7 @@ std::vector<Address> addresses_of(const Store& store) {
   std::vector<ServerStatus> servers = store.servers;
   std::erase_if(
       servers, [&](const auto& one) { return !one.status || &kind_of(*one.status) != store.kind; });
-  std::ranges::stable_partition(servers, is_leader);
+  std::stable_partition(servers.begin(), servers.end(), is_leader);
   std::vector<Address> addresses;
   for (const ServerStatus& server : servers) {
     if (server.status->group_identity() == servers.front().status->group_identity())

@@ -78,6 +78,7 @@ class OperatorClient : public ClientLoop {
     }
     if (found.newest.replica < ReplicaId(members.next_id())) return std::nullopt;
     Change change = found.newest;
+    if (one_in(2, "operator.names_address")) change.address = name_of(change.node) + ":7001";
     if (one_in(4, "operator.adds_learner")) return change;
     change.kind = Change::Kind::kAddVoter;
     change.at_once = one_in(2, "operator.at_once");

@@ -12,7 +12,7 @@ const size = Number(process.argv[4] ?? 1_000_000);
 async function save(name, page) {
   await page.run(() => document.activeElement.blur());
   for (const width of [375, 1280]) {
-    await page.tab.size(width, 800);
+    await page.tab.size(width, width < 800 ? 1400 : 800);
     for (const scheme of ["dark", "light"]) {
       await page.tab.media({ "prefers-color-scheme": scheme });
       await page.settles();

@@ -94,9 +94,9 @@ test("a level shows names before counts, and is exact again after each change, i
 test("a command names the port and the scheme of the page", () => {
   for (const [page, namespace, flags] of [
     ["http://kv.example", "", "kv.example:80"],
-    ["https://kv.example", "", "kv.example:443 --tls"],
+    ["https://kv.example", "", "https://kv.example:443"],
     ["https://kv.example", "app", "https://kv.example:443 -n app"],
-    ["https://[::1]:8080", "", "'[::1]:8080' --tls"],
+    ["https://[::1]:8080", "", "'https://[::1]:8080'"],
   ]) {
     globalThis.location = new URL(page);
     assert.equal(toCommand("get", namespace, "k"), `plumbctl get --servers ${flags} k`);

@@ -88,7 +88,8 @@ class Kubernetes(unittest.TestCase):
 
     def test_our_manifest_is_valid_under_the_strictest_pod_security(self):
         labels = {"pod-security.kubernetes.io/warn": "restricted"}
-        self.api.call("POST", "/api/v1/namespaces", {"metadata": {"name": "ours", "labels": labels}})
+        self.api.call("POST", "/api/v1/namespaces",
+                      {"metadata": {"name": "ours", "labels": labels}})
         for one in yaml.safe_load_all((ROOT / "packaging/kubernetes/plumbd.yaml").read_bytes()):
             group = "api/v1" if one["apiVersion"] == "v1" else f"apis/{one['apiVersion']}"
             plural = one["kind"].lower().replace("policy", "policie") + "s"

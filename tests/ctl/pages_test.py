@@ -62,6 +62,8 @@ class Page(Place):
         """7001 and 8001 are those of `./dev cluster`, and 8080 is the default of the controller."""
         clients = self.base
         command = command.replace("plumbd controller", "plumbd controller --listen 127.0.0.1:8080")
+        if "--listen" not in command:
+            command = command.replace("plumbd replica", "plumbd replica --listen 127.0.0.1:8001")
         command = command.replace(":8080", ":8001")
         return re.sub(r"\b([78])00(\d)\b",
                       lambda port: str(clients - 1000 * (port[1] == "7") + int(port[2])), command)

@@ -143,7 +143,7 @@ class WaysOut(OnNodes):
         self.store.empty(1)
         self.store[1].launch()
         self.wait_for_log("no copy is left of partition 1")
-        [reset] = self.advice(self.ctl("status"))
+        [reset] = self.advice(self.status())
         self.assertIn("loses all values of partition 1", self.refusal(*reset))
         self.ctl(*reset, "--accept-loss")
         self.ctl("partition", "restore", snapshot)

@@ -5,6 +5,7 @@ import contextlib
 import http.client
 import itertools
 import json
+import re
 import shutil
 
 from ring_nodes import Processes
@@ -46,7 +47,8 @@ class Ring(Processes):
         (self.store.path / old).rename(self.store.path / new)
 
     def wait_until_whole(self, node):
-        self.until(lambda: self.store[node].ctl("status").stdout.split()[-3:-1] == [b"2", b"yes"])
+        row = re.compile(rb"^%d .* 2 +yes " % node, re.M)
+        self.until(lambda: row.search(self.store[node].ctl("status").stdout))
 
 
 class EachRing:

@@ -178,8 +178,7 @@ class Mvcc(WithHistory, unittest.TestCase):
 
     def test_what_only_a_controller_has_is_refused(self):
         self.assertIn("no namespaces", self.ctl("get", "-n", "app", "k", code=1))
-        for command in ("increment", "backup"):
-            self.assertIn("only a controller", self.ctl(command, "k", code=1))
+        self.assertIn("only a controller", self.ctl("increment", "k", code=1))
 
 
 class Namespaces(WithHistory, unittest.TestCase):

@@ -269,8 +269,8 @@ class Clients(tls_nodes.Nodes):
                      "ETCD_TRUSTED_CA_FILE": self.ca.cert, "ETCD_PEER_AUTO_TLS": "false"}
         self.start("map", variables=variables)  # without --store
         self.insist(*self.plumbctl(1, *self.trust(), "put", "a", "b"))
-        listed = self.store.run(*self.plumbctl(1, *self.trust(), "list"), text=True)
-        self.assertIn("this one is of the kind map", listed.stderr)
+        refused = self.store.run(*self.plumbctl(1, *self.trust(), "history", "a"), text=True)
+        self.assertIn("kind map", refused.stderr)
         self.assertTrue(is_closed(self.connect_with_tls(self.ca.client_context())))
 
 

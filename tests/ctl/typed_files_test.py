@@ -55,7 +55,8 @@ class TypedFiles(unittest.TestCase):
                               {"Authorization": f"Bearer {SECRET}"})[1].decode()
             for lines in (["", exported.strip()], ["[", listed.strip()[1:]]):
                 for _ in self.each(store, "keys", lines,
-                                   lambda: store.ctl("import", "-n", "a", "keys", text=True).stderr):
+                                   lambda: store.ctl("import", "-n", "a", "keys",
+                                                     text=True).stderr):
                     store.do("delete", "a")
                     store.do("import", "keys")
                     self.assertEqual(store.do("export"), exported)

@@ -241,10 +241,11 @@ class Partitions(EachProcess, unittest.TestCase):
         await_status(self.node.address, "/readyz", 503, "answers for partition 2\n")
         await_status(self.node.address, "/readyz?exclude=partitions", 200)
 
-    def test_an_unknown_path_is_no_absent_key(self):
+    def test_a_url_does_not_make_a_key_absent(self):
         self.start()
-        until(lambda: b"no node of a ring" in
-              self.nodes.ctl("get", "k", f"--servers=http://{self.node.address}").stderr)
+        self.node.insist("put", "k", "v")
+        until(lambda: self.nodes.ctl("get", "k", f"--servers=http://{self.node.address}").stdout
+              == b"v")
 
 
 class Ring(EachProcess, unittest.TestCase):

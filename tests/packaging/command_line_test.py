@@ -23,7 +23,7 @@ class CommandLine(installed.Case):
         own, _, below = text.partition("\nSubcommands:\n")
         options = [name for names in re.findall(r"^  (-\S+)", own, re.M)
                    for name in re.findall(r"--?\w[\w-]*", re.sub(r"\{.*?\}", "", names))]
-        subcommands = re.findall(r"^  (\w\S*)", below, re.M)
+        subcommands = re.findall(r"^  (\w[\w-]*)", below, re.M)
         yield path, options, subcommands
         for name in subcommands:
             yield from self.commands(*path, name)

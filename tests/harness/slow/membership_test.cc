@@ -151,7 +151,8 @@ TEST_F(MembershipTest, AnEmptyNodeJoinsBySnapshotAndALeaderThatEndsHandsOver) {
 
 TEST_F(MembershipTest, ANodeJoinsWhoseAddressNobodyKnewAtTheStart) {
   const std::string peers = directory_.path() + "/peers";
-  std::ofstream(peers) << "# those to come\n";
+  // The file overrides the address that the node announces.
+  std::ofstream(peers) << "# a mistake\n4=127.0.0.1:9\n";
   for (std::uint32_t i = 1; i <= kMembers; ++i) {
     start(NodeId(i), {"--peers-file", peers}, /*last_known=*/NodeId(kMembers));
   }

@@ -120,9 +120,9 @@ function Contents({ data }: { data: ClusterState }) {
     <>
       {ring && <RingTiles ring={ring} />}
       {members.length > 0 && <RaftTiles data={data} />}
-      {past ? <Graphs slots={past.traffic} /> : <ReadState {...overview.value} />}
       {ring && <RingView ring={ring} />}
       {partitions && <PartitionMap partitions={partitions} members={members.map(({ node }) => node)} />}
+      {past ? <Graphs slots={past.traffic} /> : <ReadState {...overview.value} />}
       {members.length > 0 && (
         <div class="columns wide">
           {members.map((member) => (

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "nodes/client/admin.h"
+#include "scenarios/cluster/cluster.h"
 #include "scenarios/workload/client_loop.h"
 
 namespace plumbline::scenarios {

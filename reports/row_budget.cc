@@ -29,4 +29,15 @@ RowChoice choose_rows(const std::vector<RowPlace>& places, const RowBudget& budg
   return choice;
 }
 
+std::int64_t distance_from(TimeWindow window, std::int64_t from, std::int64_t to) {
+  if (to < window.from_ns) return window.from_ns - to;
+  return from > window.to_ns ? from - window.to_ns : 0;
+}
+
+std::size_t cells_bytes(const std::vector<std::string>& cells) {
+  std::size_t bytes = 6;
+  for (const std::string& html : cells) bytes += html.size() + 14;
+  return bytes;
+}
+
 }  // namespace plumbline::reports

@@ -3,7 +3,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <vector>
+#include "reports/trace_reader.h"
 
 namespace plumbline::reports {
 
@@ -27,5 +29,10 @@ struct RowChoice {
 
 RowChoice choose_rows(const std::vector<RowPlace>& places, const RowBudget& budget,
                       const std::function<std::size_t(std::size_t)>& bytes_of);
+
+// 0 if the span overlaps the window.
+std::int64_t distance_from(TimeWindow window, std::int64_t from, std::int64_t to);
+// The size of a row with these cells.
+std::size_t cells_bytes(const std::vector<std::string>& cells);
 
 }  // namespace plumbline::reports

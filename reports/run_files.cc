@@ -7,6 +7,7 @@
 #include "checker/history/reader.h"
 #include "checker/verdict/verdict_json.h"
 #include "reports/json_fields.h"
+#include "reports/log_section.h"
 #include "reports/proof.h"
 #include "reports/text.h"
 
@@ -208,6 +209,7 @@ checker::Result<RunFiles> load_run_files(const std::string& directory) {
   read_history(directory + "/history.jsonl", run);
   read_trace(directory + "/trace.bin", run);
   read_why(directory + "/why.json", run);
+  run.logs = read_log_lines(directory + "/nodes/lines.tsv");
   drop_strange_witnesses(run);
   end_open_faults(run);
   return run;

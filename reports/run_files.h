@@ -27,6 +27,13 @@ struct FaultPeriod {
   std::int64_t end_ns = 0;
 };
 
+// A line that a real process has written.
+struct LogLine {
+  std::int64_t time_ns = 0;
+  std::string process;
+  std::string text;
+};
+
 // Everything that a run directory tells of one run. What could not be read is empty and noted.
 struct RunFiles {
   std::string scenario;
@@ -51,6 +58,7 @@ struct RunFiles {
   std::vector<std::string> notes;
   std::optional<Why> why;
   std::optional<Death> death;
+  std::vector<LogLine> logs;
 
   // Whether processes ran, and not the simulator. Such a run has no trace.
   bool is_real() const { return trace_hash == "0000000000000000" && trace.records.empty(); }

@@ -13,6 +13,7 @@
 #include "reports/diagram/facts.h"
 #include "reports/diagram/page_files.h"
 #include "reports/diagram/section.h"
+#include "reports/log_section.h"
 #include "reports/operation_table.h"
 #include "reports/order_figure.h"
 #include "reports/page.h"
@@ -122,17 +123,6 @@ std::string fault_section(const RunFiles& run) {
                markup(fault.amount), active ? "yes" : "no"});
   }
   return folded_section("faults", "Faults", std::move(table).finish());
-}
-
-std::int64_t distance_from(TimeWindow window, std::int64_t from, std::int64_t to) {
-  if (to < window.from_ns) return window.from_ns - to;
-  return from > window.to_ns ? from - window.to_ns : 0;
-}
-
-std::size_t cells_bytes(const std::vector<std::string>& cells) {
-  std::size_t bytes = 6;
-  for (const std::string& html : cells) bytes += html.size() + 14;
-  return bytes;
 }
 
 std::string cut_text(std::string_view what, std::size_t shown, std::size_t all, bool whole_window,
@@ -264,7 +254,8 @@ std::string run_page(const RunFiles& run, const PageOptions& options) {
   // After a crash, the reader needs the stack first.
   body += (run.death ? proof + story + figure : story + figure + proof) + details;
   const std::string operations = operation_section(run, budget_left(options, used, 40));
-  const std::string trace = trace_section(run, budget_left(options, used + operations.size(), 100));
+  const RowBudget rest = budget_left(options, used + operations.size(), 100);
+  const std::string trace = run.is_real() ? log_section(run, rest) : trace_section(run, rest);
   const std::string title =
       fmt::format("{} {} {} {}", look_of(run.verdict).word, run.property, run.scenario, run.seed);
   return whole_page(title, body + trace + operations + last, diagram_style(), diagram_script());

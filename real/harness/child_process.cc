@@ -1,11 +1,13 @@
 #include "real/harness/child_process.h"
 
 #include <fcntl.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <string_view>
@@ -21,14 +23,20 @@ struct Prepared {
   std::vector<char*> arguments;
   std::vector<char*> environment;
   int output = -1;
-  int report = -1;  // errno of a failed exec goes there
-  pid_t parent = 0;
+  int report = -1;   // errno of a failed exec goes there
+  pid_t parent = 0;  // as the child sees it
+  int namespaces = -1;
+  int channel = -1;
 };
 
-std::vector<char*> own_environment() {
+std::vector<char*> environment_with(const std::vector<std::string>& added) {
   std::vector<char*> kept;
+  for (const std::string& variable : added) kept.push_back(const_cast<char*>(variable.c_str()));
   for (char** variable = environ; *variable != nullptr; ++variable) {
-    if (!std::string_view(*variable).starts_with("PLUMBLINE_")) kept.push_back(*variable);
+    const std::string_view name(*variable, std::string_view(*variable).find('=') + 1);
+    const auto overrides = [name](const std::string& one) { return one.starts_with(name); };
+    if (!name.starts_with("PLUMBLINE_") && std::ranges::none_of(added, overrides))
+      kept.push_back(*variable);
   }
   kept.push_back(nullptr);
   return kept;
@@ -48,7 +56,10 @@ void report_and_leave(const Prepared& prepared) {
   sigset_t none;
   ::sigemptyset(&none);
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
-  ::dup2(prepared.output, STDOUT_FILENO);
+  if (prepared.namespaces >= 0 && ::setns(prepared.namespaces, CLONE_NEWNET | CLONE_NEWIPC) != 0)
+    report_and_leave(prepared);
+  if (prepared.channel >= 0) ::dup2(prepared.channel, STDIN_FILENO);
+  ::dup2(prepared.channel >= 0 ? prepared.channel : prepared.output, STDOUT_FILENO);
   ::dup2(prepared.output, STDERR_FILENO);
   const int report = ::dup2(prepared.report, 3);
   ::fcntl(report, F_SETFD, FD_CLOEXEC);
@@ -58,6 +69,16 @@ void report_and_leave(const Prepared& prepared) {
   failed.report = report;
   report_and_leave(failed);
   ::_exit(127);
+}
+
+// A process cannot enter a PID namespace, but only be born in it.
+pid_t fork_into(int namespaces) {
+  if (namespaces < 0) return ::fork();
+  const int own = ::open("/proc/self/ns/pid", O_RDONLY | O_CLOEXEC);
+  const pid_t id = own >= 0 && ::setns(namespaces, CLONE_NEWPID) == 0 ? ::fork() : -1;
+  if (id != 0) ::setns(own, CLONE_NEWPID);
+  ::close(own);
+  return id;
 }
 
 Error failure(const std::string& what, int number) {
@@ -86,7 +107,9 @@ Result<std::unique_ptr<ChildProcess>> ChildProcess::start(const ChildOptions& op
     prepared.arguments.push_back(const_cast<char*>(argument.c_str()));
   }
   prepared.arguments.push_back(nullptr);
-  prepared.environment = own_environment();
+  prepared.environment = environment_with(options.environment);
+  prepared.namespaces = options.namespaces;
+  prepared.channel = options.channel;
   const int output =
       ::open(options.output.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
   if (output < 0) return failure("cannot write " + options.output, errno);
@@ -94,8 +117,8 @@ Result<std::unique_ptr<ChildProcess>> ChildProcess::start(const ChildOptions& op
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return failure("cannot open a pipe", errno);
   prepared.report = raised(ends[1]);
-  prepared.parent = ::getpid();
-  const pid_t id = ::fork();
+  prepared.parent = options.namespaces < 0 ? ::getpid() : 0;
+  const pid_t id = fork_into(options.namespaces);
   if (id == 0) become(prepared, options.program.c_str());
   const int fork_failed = errno;
   ::close(prepared.output);

@@ -22,7 +22,10 @@ struct ProcessEnd {
 struct ChildOptions {
   std::string program;
   std::vector<std::string> arguments;
-  std::string output;  // a file that what it prints is appended to
+  std::string output;                         // a file that what it prints is appended to
+  std::vector<std::string> environment = {};  // NAME=VALUE, which override ours
+  int namespaces = -1;                        // Namespaces::descriptor(); none: ours
+  int channel = -1;  // becomes its standard input and output; errors still go to `output`
 };
 
 // A process of ours that cannot outlive us: it dies with its maker, however that dies, and with

@@ -5,7 +5,6 @@
 #include <string_view>
 
 namespace plumbline::harness {
-namespace {
 
 std::string quote_for_shell(const std::string& word) {
   const auto is_plain = [](unsigned char c) {
@@ -17,8 +16,6 @@ std::string quote_for_shell(const std::string& word) {
   for (const char c : word) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
   return quoted + "'";
 }
-
-}  // namespace
 
 Result<std::string> fill_in(const std::string& command,
                             const std::map<std::string, std::string>& values) {

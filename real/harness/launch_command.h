@@ -7,6 +7,8 @@
 
 namespace plumbline::harness {
 
+std::string quote_for_shell(const std::string& word);
+
 // Replaces each {placeholder} of a shell command by its value, quoted for the shell where needed.
 // ${variable} stays. Errors: kInvalid, for a placeholder that has no value.
 Result<std::string> fill_in(const std::string& command,

@@ -1,6 +1,7 @@
 #include "real/harness/process_cluster.h"
 
 #include <signal.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -44,23 +45,31 @@ ProcessCluster::ProcessCluster(real::EventLoop& loop, const Scenario& scenario,
       timetable_(loop),
       recorder_([this] { return timetable_.now(); }) {}
 
-ProcessCluster::~ProcessCluster() {
+ProcessCluster::~ProcessCluster() { end_processes(); }
+
+void ProcessCluster::end_processes() {
   observer_.reset();
   client_nodes_.clear();
   // All at once, so that none sees the others go one by one.
   for (const auto& [node, process] : processes_) process->kill();
+  processes_.clear();
 }
 
 Result<std::unique_ptr<ProcessCluster>> ProcessCluster::open(real::EventLoop& loop,
                                                              const Scenario& scenario,
                                                              ProcessClusterOptions options) {
-  std::unique_ptr<ProcessCluster> cluster(new ProcessCluster(loop, scenario, std::move(options)));
+  return prepare(
+      std::unique_ptr<ProcessCluster>(new ProcessCluster(loop, scenario, std::move(options))));
+}
+
+Result<std::unique_ptr<ProcessCluster>> ProcessCluster::prepare(
+    std::unique_ptr<ProcessCluster> cluster) {
   const Status readable = cluster->random_.set_overrides(cluster->options_.overrides);
   if (!readable) return readable.error();
   if (const Status added = cluster->add_nodes(); !added) return added.error();
   if (const Status opened = cluster->open_links(); !opened) return opened.error();
   if (const Status told = cluster->set_arguments(); !told) return told.error();
-  cluster->slots_ = scenarios::client_slots(scenario);
+  cluster->slots_ = scenarios::client_slots(cluster->scenario_);
   return cluster;
 }
 
@@ -75,6 +84,8 @@ Status ProcessCluster::add_nodes() {
   if (!servers_.empty()) return {};
   std::string program = options_.program.empty() ? this_program() : options_.program;
   if (is_launched()) program = "/bin/sh";
+  if (!options_.former_program.empty() && ::access(program.c_str(), X_OK) != 0)
+    return Error{Errc::kInvalid, "cannot upgrade to " + program + ", which is no program"};
   // The members of Raft groups and of a user's system do not change here.
   const bool is_fixed = options_.system->has_raft_settings || options_.system->members.list;
   const std::int64_t spares = is_fixed ? 0 : scenario_.cluster.spares.low;
@@ -85,11 +96,14 @@ Status ProcessCluster::add_nodes() {
       return Error{Errc::kInvalid,
                    directory_of(name) + " already exists; each run needs a new directory"};
     }
-    processes_[node] =
-        std::make_unique<StoreProcess>(StoreProcess::Options{.node = node,
-                                                             .program = program,
-                                                             .log = directory_of(name + ".log"),
-                                                             .may_die_of_sigterm = is_launched()});
+    StoreProcess::Options process{.node = node,
+                                  .program = program,
+                                  .log = directory_of(name + ".log"),
+                                  .may_die_of_sigterm = is_foreign()};
+    if (!options_.former_program.empty() && i <= scenario_.cluster.nodes.low)
+      process.program = options_.former_program;
+    if (const Status placed = place(process); !placed) return placed;
+    processes_[node] = std::make_unique<StoreProcess>(std::move(process));
     nodes_.push_back(node);
     servers_.push_back({node, processes_[node]->clients_address()});
   }
@@ -128,18 +142,21 @@ Status ProcessCluster::open_gates() {
 // The shell becomes the server, which so receives the signals.
 Status ProcessCluster::launch_commands() {
   const auto url = [](const Address& address) { return "http://" + text_of(address); };
+  const auto advertised = [&](NodeId node) {
+    return url(gates_.empty() ? process(node).peers_address() : gates_.at(node)->address());
+  };
   std::string all;
-  for (const auto& [node, gate] : gates_) {
-    all += (all.empty() ? "" : ",") + scenarios::name_of(node) + "=" + url(gate->address());
+  for (const NodeId node : nodes_) {
+    all += (all.empty() ? "" : ",") + scenarios::name_of(node) + "=" + advertised(node);
   }
-  for (const auto& [node, gate] : gates_) {
+  for (const NodeId node : nodes_) {
     const std::string name = scenarios::name_of(node);
     const Result<std::string> command =
         fill_in(options_.launch, {{"name", name},
-                                  {"data", directory_of(name)},
+                                  {"data", data_of(node)},
                                   {"client_url", url(process(node).clients_address())},
                                   {"listen_peer_url", url(process(node).peers_address())},
-                                  {"advertise_peer_url", url(gate->address())},
+                                  {"advertise_peer_url", advertised(node)},
                                   {"initial_cluster", all}});
     if (!command) return command.error();
     std::string line = "exec " + *command;
@@ -164,7 +181,7 @@ Status ProcessCluster::set_arguments() {
         .scenario = scenario_,
         .servers = servers_,
         .node = node,
-        .data = directory_of(scenarios::name_of(node)),
+        .data = data_of(node),
         .peers = process(node).peers_address(),
         .book = {},
         .cluster = new_cluster_number(options_.directory),
@@ -172,7 +189,9 @@ Status ProcessCluster::set_arguments() {
         .trace = options_.trace,
     };
     for (const NodeId peer : nodes_) {
-      if (peer != node) context.book[peer] = links_.at({node, peer})->address();
+      if (peer == node) continue;
+      context.book[peer] =
+          links_.empty() ? process(peer).peers_address() : links_.at({node, peer})->address();
     }
     process(node).set_arguments(program ? program->arguments(context)
                                         : node_arguments(context, file));
@@ -186,13 +205,14 @@ Status ProcessCluster::start_nodes(Duration limit) {
   for (const NodeId node : first) {
     if (const Status started = process(node).start(); !started) return started;
   }
-  if (const Status observed = is_launched() ? observe() : Status(); !observed) return observed;
+  if (const Status observed = is_foreign() ? observe() : Status(); !observed) return observed;
   const TrueTime until = now() + limit;
   for (;;) {
     if (const auto death = unexpected_death()) return Error{Errc::kInvalid, death->sentence};
-    if (all_are_ready(first)) return is_launched() ? Status() : observe();
+    if (all_are_ready(first)) return is_foreign() ? Status() : observe();
     if (now() >= until) {
-      return Error{Errc::kIo, "not all processes were ready within " +
+      const std::string ready = is_foreign() ? "were ready" : "printed \"ready: \"";
+      return Error{Errc::kIo, "not all processes " + ready + " within " +
                                   std::to_string(limit.ns / 1'000'000'000) +
                                   " s; their logs are in " + options_.directory};
     }
@@ -202,7 +222,7 @@ Status ProcessCluster::start_nodes(Duration limit) {
 
 // What a foreign server prints is not known, so it is asked.
 bool ProcessCluster::all_are_ready(const std::vector<NodeId>& nodes) {
-  if (is_launched()) return has_recovered();
+  if (is_foreign()) return has_recovered();
   return std::all_of(nodes.begin(), nodes.end(),
                      [this](NodeId node) { return process(node).is_ready(); });
 }
@@ -230,7 +250,7 @@ std::optional<NodeId> ProcessCluster::leader() const {
   std::optional<NodeId> leader;
   std::optional<std::uint64_t> latest;
   for (const NodeId node : nodes_) {
-    const auto term = read_leader_term(directory_of(scenarios::name_of(node)));
+    const auto term = read_leader_term(data_of(node));
     if (term <= latest || !is_up(node)) continue;
     leader = node;
     latest = term;
@@ -379,7 +399,7 @@ bool ProcessCluster::is_up(NodeId node) const { return processes_.at(node)->is_u
 void ProcessCluster::wipe(NodeId node) {
   process(node).await_end();
   std::error_code failed;
-  std::filesystem::remove_all(directory_of(scenarios::name_of(node)), failed);
+  std::filesystem::remove_all(data_of(node), failed);
   PLUMB_ASSERT(!failed, failed.message());
   if (group_ != nullptr) group_->note_wiped(node);
 }
@@ -418,6 +438,8 @@ void ProcessCluster::restart_client(std::uint32_t client) {
 
 void ProcessCluster::fault_started(const Fault& fault) {
   periods_.push_back({.fault = fault, .started = now(), .ended = TrueTime::never()});
+  if (fault.id >= options_.first_upgrade)
+    process(NodeId(fault.nodes.front())).set_program(options_.program);
 }
 
 void ProcessCluster::fault_ended(const Fault& fault, bool struck) {

@@ -38,6 +38,14 @@ struct ProcessClusterOptions {
   // A shell command that starts one server of etcd's API, in place of `program`. Its placeholders
   // are those of launch_commands(). REQUIRES: the system has an observer.
   std::string launch;
+  // The program is not ours, so only the observer knows when it is ready. `launch` implies this.
+  bool is_foreign = false;
+  bool on_hosts = false;    // for RealRun: see hosts/host_cluster.h
+  bool keeps_data = false;  // of hosts: their data is copied to `directory` at the end
+  // If it is set, the nodes begin with this program. A fault whose id is at least `first_upgrade`
+  // gives its nodes `program`. RealRun adds those faults.
+  std::string former_program = {};
+  std::uint32_t first_upgrade = UINT32_MAX;
 };
 
 // False if no cluster of the system's processes can make this kind. For the leader and the members,
@@ -48,8 +56,7 @@ bool may_make(const scenarios::System& system, FaultKind kind);
 // system, on loopback, and the clients of its workloads as nodes of this process.
 //
 // A kill is SIGKILL, terminate SIGTERM, a pause SIGSTOP; each direction between two nodes goes
-// through a proxy of ours. What no process can be made to suffer from outside (failing disks, other
-// clocks, lost power, single messages lost) can() denies.
+// through a proxy of ours. Faults of disks, clocks and single packets need a HostCluster.
 //
 //   <directory>/n1/       data of node 1          <directory>/n1.log   what its processes said
 //   <directory>/c1/       files of client 1
@@ -66,7 +73,11 @@ class ProcessCluster : public scenarios::Cluster {
 
   // Starts all processes, waits until each serves clients, and begins to observe them. Errors:
   // kInvalid with what a process said before it ended, kIo when one is not ready in `limit`.
-  Status start_nodes(Duration limit);
+  virtual Status start_nodes(Duration limit);
+  // After the run. Errors: kIo if a fault could not be made, so that a verdict would be wrong.
+  virtual Status finish() { return {}; }
+  // Whether the node has halted over damage that no start repairs.
+  virtual bool is_lost(NodeId /*node*/) const { return false; }
   void start_clients();
   // Clients finish the operation they are at, and take their last reads.
   void let_clients_finish();
@@ -116,10 +127,24 @@ class ProcessCluster : public scenarios::Cluster {
   void spare(NodeId, const Key&) override {}
   bool was_damaged(const Key&) const override { return false; }
   void wipe(NodeId node) override;
+  bool has_halted(NodeId node) const override { return processes_.at(node)->has_halted(); }
   scenarios::Group* group() override { return group_; }
   void restart_client(std::uint32_t client) override;
   void fault_started(const Fault& fault) override;
   void fault_ended(const Fault& fault, bool struck) override;
+
+ protected:
+  ProcessCluster(real::EventLoop& loop, const scenarios::Scenario& scenario,
+                 ProcessClusterOptions options);
+  static Result<std::unique_ptr<ProcessCluster>> prepare(std::unique_ptr<ProcessCluster> cluster);
+  virtual Status place(StoreProcess::Options& /*process*/) { return {}; }
+  // Without proxies, the nodes call each other directly.
+  virtual Status open_links();
+  virtual std::string data_of(NodeId node) const { return directory_of(scenarios::name_of(node)); }
+  void end_processes();
+  const scenarios::Scenario& scenario() const { return scenario_; }
+  const ProcessClusterOptions& options() const { return options_; }
+  bool are_faults_over() const { return faults_over_; }
 
  private:
   using Link = std::pair<NodeId, NodeId>;
@@ -129,14 +154,12 @@ class ProcessCluster : public scenarios::Cluster {
     std::unique_ptr<real::AsioWorld> world;
   };
 
-  ProcessCluster(real::EventLoop& loop, const scenarios::Scenario& scenario,
-                 ProcessClusterOptions options);
   Status add_nodes();
-  Status open_links();
   Status set_arguments();
   Status open_gates();
   Status launch_commands();
   bool is_launched() const { return !options_.launch.empty(); }
+  bool is_foreign() const { return is_launched() || options_.is_foreign; }
   bool all_are_ready(const std::vector<NodeId>& nodes);
   // Null when the system has none.
   const scenarios::Observer* observer() const;

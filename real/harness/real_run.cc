@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "checker/check.h"
+#include "real/harness/hosts/host_cluster.h"
+#include "real/harness/server/client_protocol.h"
 #include "scenarios/run/check_options.h"
 #include "scenarios/run/first_writes.h"
 
@@ -15,7 +17,7 @@ using scenarios::Scenario;
 
 namespace {
 
-constexpr Duration kStartLimit = seconds(20);
+constexpr Duration kStartLimit = seconds(60);
 constexpr Duration kWatchEvery = milliseconds(50);
 constexpr std::int64_t kWatchesPerTick = 20;
 // In safety mode clients are told so long before the end that their last reads should begin.
@@ -31,11 +33,35 @@ void take(RunResult& result, RunVerdict verdict, const std::string& property,
 }  // namespace
 
 RealRun::RealRun(const Scenario& scenario, ProcessClusterOptions options)
-    : scenario_(scenario), options_(std::move(options)) {}
+    : scenario_(scenario), options_(std::move(options)), logs_(options_.directory) {
+  if (!options_.former_program.empty()) add_upgrades();
+}
+
+Duration RealRun::time_for_faults() const {
+  const Duration quiet =
+      scenario_.mode == Mode::kLiveness ? milliseconds(scenario_.quiet_ms) : kLastReads;
+  return std::max(Duration{}, milliseconds(scenario_.duration_ms) - quiet);
+}
+
+// An upgrade is an orderly restart, so the nemesis fits it in with the other faults of that node.
+void RealRun::add_upgrades() {
+  std::uint32_t id = 0;
+  for (const Fault& fault : scenario_.faults) id = std::max(id, fault.id);
+  options_.first_upgrade = id + 1;
+  const Duration step = time_for_faults() / (scenario_.cluster.nodes.low + 1);
+  for (std::uint32_t node = 1; node <= scenario_.cluster.nodes.low; ++node) {
+    scenario_.faults.push_back({.id = id + node,
+                                .kind = FaultKind::kTerminate,
+                                .at = step * node,
+                                .duration = std::min(seconds(2), step / 2),
+                                .nodes = {node}});
+  }
+}
 
 Status RealRun::run(UniqueFunction<bool()> interrupted,
                     UniqueFunction<void(const RealProgress&)> tick) {
-  auto cluster = ProcessCluster::open(loop_, scenario_, options_);
+  const auto open = options_.on_hosts ? HostCluster::open : ProcessCluster::open;
+  auto cluster = open(loop_, scenario_, options_);
   if (!cluster) return cluster.error();
   cluster_ = std::move(*cluster);
   if (const Status started = cluster_->start_nodes(kStartLimit); !started) return started;
@@ -45,25 +71,27 @@ Status RealRun::run(UniqueFunction<bool()> interrupted,
   cluster_->start_clients();
   const TrueTime start = cluster_->now();
   const Duration whole = milliseconds(scenario_.duration_ms);
-  const Duration quiet =
-      scenario_.mode == Mode::kLiveness ? milliseconds(scenario_.quiet_ms) : kLastReads;
-  cluster_->at(start + std::max(Duration{}, whole - quiet), [this] { end_of_faults(); });
+  cluster_->at(start + time_for_faults(), [this] { end_of_faults(); });
   watch();
   loop_.run_until(
       [&] {
         interrupted_ = interrupted();
-        return interrupted_ || death_ || finished();
+        return interrupted_ || death_ || mistake_of_client(cluster_->recorder()) || finished();
       },
       whole);
   finished_in_time_ = finished();
   ended_ = cluster_->now();
   nodes_at_end_ = cluster_->describe_nodes();
   cluster_->recorder().run_ended();
-  return {};
+  logs_.follow(ended_);
+  if (const auto mistake = mistake_of_client(cluster_->recorder()))
+    return Error{Errc::kInvalid, *mistake};
+  return cluster_->finish();
 }
 
 void RealRun::watch() {
   death_ = cluster_->unexpected_death();
+  logs_.follow(cluster_->now());
   if (const std::optional<NodeId> leader = cluster_->leader()) {
     leader_changes_ += leader_ && leader_ != leader ? 1 : 0;
     leader_ = leader;
@@ -89,7 +117,10 @@ void RealRun::end_of_faults() {
 bool RealRun::finished() const {
   if (!in_peace_ || !cluster_->all_clients_done()) return false;
   if (scenario_.mode == Mode::kSafety) return true;
-  const auto outside = nemesis_->outside();
+  std::set<NodeId> outside = nemesis_->outside();
+  for (const NodeId node : cluster_->nodes()) {
+    if (cluster_->is_lost(node)) outside.insert(node);
+  }
   if (outside.empty()) return cluster_->has_recovered();
   // An observer would wait for the nodes on which a fault stays.
   return std::ranges::none_of(cluster_->nodes(), [&](NodeId node) {

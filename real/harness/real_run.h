@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "real/harness/log_tail.h"
 #include "real/harness/process_cluster.h"
 #include "scenarios/nemesis/nemesis.h"
 #include "scenarios/run/run_result.h"
@@ -21,7 +22,7 @@ struct RealProgress {
 //
 // In liveness mode everything is healed `quiet_ms` before the end; until the end the clients must
 // finish and all nodes come to the same state. A node that ends by itself is a failure in either
-// mode: nothing that we do to it from outside is a reason to.
+// mode: only a full, damaged or wrong disk is a reason to.
 class RealRun {
  public:
   // REQUIRES: check_scenario() found nothing wrong; the scenario is drawn.
@@ -39,6 +40,8 @@ class RealRun {
   }
 
  private:
+  Duration time_for_faults() const;
+  void add_upgrades();
   void watch();
   void end_of_faults();
   bool finished() const;
@@ -48,6 +51,7 @@ class RealRun {
 
   scenarios::Scenario scenario_;
   ProcessClusterOptions options_;
+  LogTail logs_;
   real::EventLoop loop_;
   std::unique_ptr<ProcessCluster> cluster_;
   std::unique_ptr<scenarios::Nemesis> nemesis_;

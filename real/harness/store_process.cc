@@ -12,6 +12,9 @@
 namespace plumbline::harness {
 namespace {
 
+constexpr std::uint16_t kPeersPortOfHost = 7001;
+constexpr std::uint16_t kClientsPortOfHost = 8001;
+
 std::string text_from(const std::string& path, std::uint64_t offset) {
   std::ifstream file(path, std::ios::binary);
   file.seekg(static_cast<std::streamoff>(offset));
@@ -26,28 +29,49 @@ std::string last_line(std::string text) {
 
 }  // namespace
 
+Address StoreProcess::peers_address() const {
+  return options_.host.empty() ? peers_port_.address() : Address{options_.host, kPeersPortOfHost};
+}
+
+Address StoreProcess::clients_address() const {
+  return options_.host.empty() ? clients_port_.address()
+                               : Address{options_.host, kClientsPortOfHost};
+}
+
+void StoreProcess::allow_halt(bool is_allowed) {
+  notice_end();
+  may_halt_ = is_allowed;
+}
+
 Status StoreProcess::start() {
   if (is_up()) return {};
   child_.reset();
   std::error_code missing;
   const auto size = std::filesystem::file_size(options_.log, missing);
   log_begins_at_ = missing ? 0 : size;
-  auto child = ChildProcess::start(
-      {.program = options_.program, .arguments = arguments_, .output = options_.log});
+  auto child = ChildProcess::start({.program = options_.program,
+                                    .arguments = arguments_,
+                                    .output = options_.log,
+                                    .environment = options_.environment,
+                                    .namespaces = options_.namespaces});
   if (!child) return child.error();
   child_ = std::move(*child);
   ending_ = Ending::kNotExpected;
+  has_halted_ = false;
   return {};
 }
 
 void StoreProcess::kill() {
-  if (!is_up()) return;
+  notice_end();
+  if (!child_ || ending_ == Ending::kKilled) return;
   ending_ = Ending::kKilled;
   child_->signal(SIGKILL);
 }
 
 void StoreProcess::terminate() {
   if (!is_up()) return;
+  // A process that is still starting may have no handler for the signal yet.
+  if (!options_.may_die_of_sigterm && !is_ready()) return kill();
   ending_ = Ending::kAsked;
   child_->signal(SIGTERM);
 }
@@ -76,6 +100,8 @@ void StoreProcess::notice_end() {
   const std::optional<ProcessEnd> end = child_->ended();
   if (!end) return;
   const bool asked = std::exchange(ending_, Ending::kKilled) == Ending::kAsked;
+  has_halted_ = may_halt_ && !end->by_signal && !asked;
+  if (may_halt_ && !end->by_signal) return;
   if (!asked) return note_death("by itself", *end);
   if (options_.may_die_of_sigterm && end->by_signal && end->code == SIGTERM) return;
   if (end->by_signal || end->code != 0) note_death("when asked to", *end);

@@ -18,16 +18,21 @@ class StoreProcess {
   struct Options {
     NodeId node;
     std::string program;
-    std::string log;  // of all its processes, one after the other
+    std::string log;                  // of all its processes, one after the other
     bool may_die_of_sigterm = false;  // as etcd does after an orderly end
+    std::string host = {};            // its own IP address; empty: free ports of loopback
+    int namespaces = -1;
+    std::vector<std::string> environment = {};
   };
 
   explicit StoreProcess(Options options) : options_(std::move(options)) {}
 
   NodeId node() const { return options_.node; }
   const std::string& log() const { return options_.log; }
-  Address peers_address() const { return peers_port_.address(); }
-  Address clients_address() const { return clients_port_.address(); }
+  Address peers_address() const;
+  Address clients_address() const;
+  // For its next start.
+  void set_program(std::string program) { options_.program = std::move(program); }
   void set_arguments(std::vector<std::string> arguments) { arguments_ = std::move(arguments); }
 
   // Nothing when it is up. Errors: kNotFound, kIo.
@@ -49,6 +54,9 @@ class StoreProcess {
   // A process that nobody had killed ended, or not in good order when it was asked to: how, and its
   // last words. The first one counts.
   const std::optional<std::string>& died_by_itself();
+  // While this is allowed, an exit is a halt and no death. An end by a signal is always a death.
+  void allow_halt(bool is_allowed);
+  bool has_halted() { return !is_up() && has_halted_; }
   bool died_by_signal() const { return died_by_signal_; }
   pid_t process() const { return child_ ? child_->id() : 0; }
 
@@ -67,6 +75,8 @@ class StoreProcess {
   std::uint64_t log_begins_at_ = 0;  // of the process that runs now
   std::optional<std::string> died_;
   bool died_by_signal_ = false;
+  bool may_halt_ = false;
+  bool has_halted_ = false;
 };
 
 }  // namespace plumbline::harness

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "nodes/base/hex.h"
+#include "nodes/base/host.h"
 #include "nodes/partition/placement/policy.h"
 #include "nodes/replica/hosted_groups.h"
 #include "nodes/world/address.h"
@@ -19,13 +20,16 @@ namespace plumbline::scenarios {
 namespace {
 
 // The control service has the port of the data service, which is free, on another loopback address.
+// On a host of its own, all ports are free.
 void add_partition_flags(const ProcessContext& process, std::vector<std::string>& arguments) {
   const Scenario& scenario = process.scenario;
   const auto add = [&](const char* name, const std::string& value) {
     arguments.insert(arguments.end(), {name, value});
   };
   arguments.front() = "partition";
-  add("--listen-control", text_of({"127.0.0.2", address_of(process.node, process.servers).port}));
+  const Address& own = address_of(process.node, process.servers);
+  add("--listen-control",
+      is_loopback_host(own.host) ? text_of({"127.0.0.2", own.port}) : own.host + ":6001");
   for (const Bytes& key : first_splits(scenario)) add("--split-at", key);
   for (const std::string& stage : stages_of(scenario)) add("--stage", stage);
   add("--policy", placement::guarantee_of(policy_of(scenario)).name);

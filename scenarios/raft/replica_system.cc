@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "nodes/base/host.h"
 #include "nodes/world/address.h"
 #include "scenarios/raft/raft_cluster.h"
 #include "scenarios/raft/replica_observer.h"
@@ -54,6 +55,7 @@ std::vector<std::string> plumbd_arguments(const ProcessContext& process) {
   // Bounded by what the scenario says, like the logs in the simulator.
   number("--log-mib-max", 0);
   number("--catch-up-mib", 0);
+  if (!is_loopback_host(process.peers.host)) arguments.emplace_back("--insecure");
   if (process.trace) arguments.push_back("--trace");
   if (!process.plant.empty()) add("--plant", process.plant);
   return arguments;

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/base/host.h"
 #include "nodes/ring/discovery/node.h"
 #include "nodes/ring/http/http.h"
 #include "nodes/ring/node.h"
@@ -108,6 +109,7 @@ std::vector<std::string> plumbd_ring_arguments(const ProcessContext& process) {
     if (peer.node.value <= scenario.cluster.nodes.low) add("--members", number);
   }
   if (!process.plant.empty()) add("--plant", process.plant);
+  if (!is_loopback_host(process.peers.host)) arguments.emplace_back("--insecure");
   if (process.trace) arguments.emplace_back("--trace");
   add(is_discovery ? "--api-key" : "--discovery-api-key", kDiscoveryKey);
   if (is_discovery) return arguments;

@@ -1,0 +1,96 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "real/harness/hosts/host_clock.h"
+#include "real/harness/hosts/loop_disk.h"
+#include "real/harness/hosts/namespaces.h"
+#include "real/harness/hosts/network_scripts.h"
+#include "real/harness/process_cluster.h"
+
+namespace plumbline::harness {
+
+// A cluster in which each node has a host: its own processes, network, disk and clock. So faults
+// need no help from the server.
+//
+// The calling thread moves into new namespaces for network and mounts, and stays there.
+class HostCluster final : public ProcessCluster {
+ public:
+  // REQUIRES: check_hosts(). Otherwise as ProcessCluster::open().
+  static Result<std::unique_ptr<ProcessCluster>> open(real::EventLoop& loop,
+                                                      const scenarios::Scenario& scenario,
+                                                      ProcessClusterOptions options);
+  ~HostCluster() override;
+
+  Status start_nodes(Duration limit) override;
+  Status finish() override;
+  bool is_lost(NodeId node) const override { return hosts_.at(node).has_rot && has_halted(node); }
+
+  bool can(FaultKind kind) const override;
+  void start(NodeId node) override;
+  void kill(NodeId node) override;
+  void power_loss(NodeId node) override;
+  void pause(NodeId node) override;
+  void resume(NodeId node) override;
+  void set_link(NodeId from, NodeId to, const scenarios::LinkFault& fault) override;
+  void reset_connections(NodeId node) override;
+  void set_clock_drift(NodeId node, std::int64_t ppm) override;
+  void step_wall_clock(NodeId node, Duration by) override;
+  void freeze_wall_clock(NodeId node, bool frozen) override;
+  void set_disk_fault(NodeId node, const scenarios::DiskFault& fault) override;
+  bool rot(NodeId node, scenarios::Structure where, const Key& which) override;
+  void wipe(NodeId node) override;
+
+  bool copy_disk(const Fault& fault, NodeId node) override;
+  bool may_make_mistake(const Fault& fault, NodeId node) const override;
+  void make_mistake(const Fault& fault, NodeId node) override;
+  void end_mistake(NodeId node, bool undo) override;
+
+ private:
+  struct Host {
+    std::unique_ptr<LoopDisk> disk;
+    std::unique_ptr<HostClock> clock;
+    std::unique_ptr<Namespaces> namespaces;
+    LinkFaults incoming = {};
+    LinkFaults outgoing = {};
+    TrueTime resets_until = {};
+    // The scripts that are in force.
+    std::string filter = filter_script({}, false);
+    std::string delays = delay_script({});
+    // Reasons for which the node may stop itself.
+    TrueTime full_until = {};
+    bool has_rot = false;
+    bool has_mistake = false;
+  };
+
+  HostCluster(real::EventLoop& loop, const scenarios::Scenario& scenario,
+              ProcessClusterOptions options)
+      : ProcessCluster(loop, scenario, std::move(options)) {}
+
+  Status place(StoreProcess::Options& process) override;
+  Status open_links() override { return {}; }
+  std::string data_of(NodeId node) const override;
+
+  bool has_clock_faults() const;
+  void find_clock_readers();
+  Status run_sibling(Duration limit);
+  void run_for(Duration time);
+  // Leaves the host without processes, and with a disk that works.
+  void clear_host(NodeId node);
+  void apply_links();
+  void allow_halts(NodeId node);
+  void watch_calm();
+  void check(const Status& done);
+
+  std::map<NodeId, Host> hosts_;
+  bool are_clocks_read_ = false;
+  // When the nodes were first seen recovered after the last fault, and the last start.
+  std::optional<TrueTime> calm_since_;
+  TrueTime last_start_;
+  std::uint64_t mistakes_ = 0;
+  Status failure_;  // the first fault that this machine could not make
+};
+
+}  // namespace plumbline::harness

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <filesystem>
+#include <memory>
+#include <string>
+
+#include "real/harness/hosts/handle.h"
+
+namespace plumbline::harness {
+
+// An ext4 on a loop device. Its image has no name, and the kernel frees the device with its last
+// user. So both end with the harness. Errors: kIo.
+class LoopDisk {
+ public:
+  // The sparse image takes space in `folder`. REQUIRES: this thread has a mount namespace of its
+  // own.
+  static Result<std::unique_ptr<LoopDisk>> open(const std::string& folder,
+                                                std::filesystem::path mount_point);
+  ~LoopDisk();
+  LoopDisk(const LoopDisk&) = delete;
+  LoopDisk& operator=(const LoopDisk&) = delete;
+
+  // Drops all that is not synced. The disk fails every call until power_on().
+  Status lose_power();
+  bool has_power() const { return has_power_; }
+  // REQUIRES: no process has a file open.
+  Status power_on();
+  // Takes all free space, or returns it.
+  Status set_full(bool is_full);
+
+ private:
+  explicit LoopDisk(std::filesystem::path mount_point) : mount_point_(std::move(mount_point)) {}
+  Status attach(int image);
+  Status mount();
+
+  const std::filesystem::path mount_point_;
+  std::string device_;
+  Handle attached_{-1};
+  bool has_power_ = true;
+  bool is_full_ = false;
+};
+
+}  // namespace plumbline::harness

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <fstream>
+#include <map>
+#include <string>
+
+#include "nodes/base/time.h"
+
+namespace plumbline::harness {
+
+// Copies the new lines of each NAME.log in a folder to its file lines.tsv (reports/FORMAT.md). They
+// get the time of the run, because a node's own clock and format cannot be relied on.
+class LogTail {
+ public:
+  explicit LogTail(std::string folder) : folder_(std::move(folder)) {}
+  void follow(TrueTime now);
+
+ private:
+  const std::string folder_;
+  std::map<std::string, std::uintmax_t> copied_;  // bytes, by name
+};
+
+}  // namespace plumbline::harness

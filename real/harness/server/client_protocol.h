@@ -1,0 +1,21 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "nodes/base/result.h"
+#include "scenarios/client/recorder.h"
+
+// The lines between the harness and a client of `--server`. Their members are those of a history.
+namespace plumbline::harness {
+
+std::string request_line(const checker::Operation& call);
+// Returns the call with its outcome, results and note. Errors: kInvalid.
+Result<checker::Operation> parse_answer(const checker::Operation& call, std::string_view line);
+
+// A client that breaks the protocol ends the run without a verdict about the server.
+void blame_client(scenarios::Recorder& recorder, std::string sentence);
+std::optional<std::string> mistake_of_client(const scenarios::Recorder& recorder);
+
+}  // namespace plumbline::harness

@@ -1,6 +1,5 @@
 // plumbline real: the scenarios that the simulator runs, on processes of this machine.
 
-#include <fmt/format.h>
 #include <sys/random.h>
 
 #include <algorithm>
@@ -11,17 +10,18 @@
 #include <set>
 
 #include "nodes/world/address.h"
-#include "real/harness/node_process.h"
 #include "real/harness/real_run.h"
-#include "reports/first_writes.h"
+#include "reports/suite_formats.h"
 #include "reports/terminal.h"
 #include "reports/text.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/possible_faults.h"
+#include "scenarios/cli/real_setup.h"
+#include "scenarios/cli/real_text.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
-#include "scenarios/run/first_writes.h"
 #include "scenarios/run/run_directory.h"
+#include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/seeds.h"
 
@@ -40,9 +40,8 @@ struct RealArguments {
   std::string seed;
   std::int64_t duration = 0;
   std::string out = "out/real";
-  std::string plumbd;
+  RealSetup setup;
   std::vector<std::string> target;
-  std::string launch;
   bool no_faults = false;
   bool skip_impossible = false;
   std::string plant;
@@ -56,6 +55,7 @@ struct RealArguments {
 struct FaultDemands {
   std::set<FaultKind> skipped;   // named by the scenario, and left out
   std::set<FaultKind> required;  // the run does not pass if one of them proves impossible
+  bool on_hosts = false;
 };
 using RealRequests = std::vector<std::pair<RunRequest, FaultDemands>>;
 
@@ -66,12 +66,13 @@ void apply_demands(const FaultDemands& demands, RunResult& result) {
     result.verdict = RunVerdict::kIndeterminate;
     result.property = "vacuous";
     result.sentence = "this cluster cannot make " + scenarios::names_of(impossible);
+    const auto is_of_clock = [](FaultKind kind) {
+      return family_of(kind) == scenarios::FaultFamily::kClock;
+    };
+    if (std::ranges::any_of(impossible, is_of_clock))
+      result.sentence += "; its servers do not read their clocks through a shared libc";
   }
   impossible.insert(impossible.end(), demands.skipped.begin(), demands.skipped.end());
-}
-
-std::string beside_us(const std::string& program) {
-  return (fs::path(harness::this_program()).parent_path() / program).string();
 }
 
 Result<std::uint64_t> seed_of(const RealArguments& arguments) {
@@ -125,98 +126,6 @@ Exit exit_of(RunVerdict verdict) {
   return Exit::kInfrastructure;
 }
 
-std::string operations_table(const RunResult& result) {
-  scenarios::Outcomes all;
-  std::string text =
-      fmt::format("{:<20} {:>8} {:>8} {:>8}\n", "operation", "ok", "fail", "unknown");
-  const auto row = [&](const std::string& name, const scenarios::Outcomes& outcomes) {
-    text += fmt::format("{:<20} {:>8} {:>8} {:>8}\n", name, outcomes.ok, outcomes.fail,
-                        outcomes.unknown);
-  };
-  for (const auto& [function, outcomes] : result.functions) {
-    row(function, outcomes);
-    all.ok += outcomes.ok;
-    all.fail += outcomes.fail;
-    all.unknown += outcomes.unknown;
-  }
-  row("all", all);
-  return text;
-}
-
-std::string faults_table(const RunResult& result) {
-  std::string text = fmt::format("{:<20} {:>8} {:>8}\n", "fault", "drawn", "struck");
-  for (const auto& [kind, tally] : result.faults) {
-    const bool impossible =
-        std::find(result.faults_impossible.begin(), result.faults_impossible.end(), kind) !=
-        result.faults_impossible.end();
-    text += fmt::format("{:<20} {:>8} {:>8}{}\n", scenarios::name_of(kind), tally.drawn,
-                        tally.struck, impossible ? "  not possible with processes" : "");
-  }
-  return text;
-}
-
-// How long clients waited for a write: from each fault's start, from its end, and at the longest
-// while it was in force.
-std::string waits_table(const RunResult& result) {
-  const auto ms = [](std::vector<Duration> waits) {
-    std::vector<double> values;
-    for (const Duration wait : waits) values.push_back(static_cast<double>(wait.ns) / 1e6);
-    return reports::spread_of(std::move(values));
-  };
-  std::string text;
-  const auto row = [&](const std::string& kind, const char* what, const reports::Spread& spread) {
-    if (spread.count == 0) return;
-    text += fmt::format("{:<20} {:<24} {:>6} {:>10.1f} {:>10.1f} {:>10.1f}\n", kind, what,
-                        spread.count, spread.median, spread.p95, spread.max);
-  };
-  const auto silences = scenarios::longest_silences(result.fault_periods, result.history);
-  for (const auto& [kind, waits] : result.first_writes) {
-    row(kind, "first write from start", ms(waits.after_start));
-    row(kind, "first write from end", ms(waits.after_end));
-    const auto silence = silences.find(kind);
-    if (silence != silences.end()) row(kind, "longest silence", ms(silence->second));
-  }
-  if (text.empty()) return text;
-  return fmt::format("{:<20} {:<24} {:>6} {:>10} {:>10} {:>10}\n", "fault", "clients waited for",
-                     "times", "median ms", "p95 ms", "max ms") +
-         text + "\n";
-}
-
-std::string pace_text(const RunResult& result, std::optional<std::uint64_t> leader_changes) {
-  std::uint64_t done = 0;
-  for (const auto& [function, outcomes] : result.functions) done += outcomes.ok;
-  const double seconds = static_cast<double>(std::max<std::int64_t>(result.ended.ns, 1)) / 1e9;
-  std::string text =
-      fmt::format("{:.0f} successful operations per second", static_cast<double>(done) / seconds);
-  if (leader_changes) text += fmt::format(", {} changes of the leader", *leader_changes);
-  return text;
-}
-
-std::string checked_text(const RunResult& result) {
-  const checker::CheckResult& checked = result.checked;
-  std::set<std::string> checks;
-  for (const checker::Report& report : checked.reports) checks.insert(report.property);
-  // With other semantics, such as those of caches, only some operations are linearizable.
-  const std::string& semantics = result.history.meta.semantics;
-  if (checks.contains("linearizability") &&
-      (semantics.empty() || semantics.ends_with("register"))) {
-    return fmt::format("all {} operations are linearizable", checked.operations);
-  }
-  return fmt::format("{} operations were checked for {}", checked.operations,
-                     fmt::join(checks, ", "));
-}
-
-std::string verdict_text(const RunResult& result) {
-  if (result.verdict == RunVerdict::kPass) {
-    const std::string untested = scenarios::names_of(result.faults_impossible);
-    return "pass: " + checked_text(result) +
-           (untested.empty() ? ""
-                             : "; not tested, because not possible with processes: " + untested);
-  }
-  return std::string(scenarios::name_of(result.verdict)) + " (" + result.property +
-         "): " + result.sentence;
-}
-
 // One scenario, from drawing it to its files.
 class RealJob {
  public:
@@ -225,47 +134,43 @@ class RealJob {
       : program_(program),
         arguments_(arguments),
         targets_(std::move(targets)),
-        request_(std::move(request)) {
+        request_(std::move(request)),
+        setup_(arguments.setup),
+        system_(*request_.system) {
     run_ = "runs/" + scenarios::run_name(request_);
     directory_ = fs::path(arguments_.out) / run_;
   }
 
-  Exit run(const FaultDemands& demands);
+  // Appends its line of results.jsonl to `results`.
+  Exit run(const FaultDemands& demands, std::string& results);
 
  private:
-  harness::ProcessClusterOptions cluster_options() const;
+  harness::ProcessClusterOptions cluster_options();
   Status clear_directory() const;
   Status save(const RunResult& result) const;
   void print(const RunResult& result, std::optional<std::uint64_t> leader_changes) const;
   scenarios::ResultLine line_of(const RunResult& result) const {
     return {request_, result, arguments_.plant, run_, replay()};
   }
-  // What happened on real machines does not happen again, but it can be judged again.
-  std::string replay() const {
-    return program_.systems.program() + " check " + (directory_ / "history.jsonl").string();
-  }
+  std::string replay() const { return setup_.check_command(program_.systems, directory_); }
 
   const Program& program_;
   const RealArguments& arguments_;
   std::vector<Address> targets_;
   RunRequest request_;
+  RealSetup setup_;
+  scenarios::System system_;
   std::string run_;
   fs::path directory_;
 };
 
-harness::ProcessClusterOptions RealJob::cluster_options() const {
-  harness::ProcessClusterOptions options;
-  options.system = request_.system;
-  options.program = arguments_.plumbd;
-  if (options.program.empty() && request_.system->program) {
-    options.program = beside_us(request_.system->program->name);
-  }
-  options.directory = (directory_ / "nodes").string();
+harness::ProcessClusterOptions RealJob::cluster_options() {
+  harness::ProcessClusterOptions options = setup_.cluster_options(system_, directory_);
   options.plant = arguments_.plant;
   options.trace = arguments_.trace;
   options.seed = request_.seed;
   options.targets = targets_;
-  options.launch = arguments_.launch;
+  options.keeps_data = arguments_.keep_data;
   return options;
 }
 
@@ -283,6 +188,7 @@ Status RealJob::save(const RunResult& result) const {
   file.replay = replay();
   const Status written = scenarios::write_run_directory(directory_.string(), file, result, nullptr);
   if (!written) return written;
+  if (const Status saved = setup_.save(directory_); !saved) return saved;
   std::ofstream results(fs::path(arguments_.out) / "results.jsonl", std::ios::app);
   results << scenarios::to_json(line_of(result)) << std::endl;
   if (!results) return Error{Errc::kIo, "cannot write " + arguments_.out + "/results.jsonl"};
@@ -299,22 +205,21 @@ void RealJob::print(const RunResult& result, std::optional<std::uint64_t> leader
     std::printf("%s\n", scenarios::to_json(line_of(result)).c_str());
     return;
   }
-  std::printf("%s\n%s\n%s", operations_table(result).c_str(), faults_table(result).c_str(),
-              waits_table(result).c_str());
-  std::printf("%s\nrun: %s\n", pace_text(result, leader_changes).c_str(), directory_.c_str());
+  std::printf("%s\nrun: %s\n", real_tables(result, leader_changes).c_str(), directory_.c_str());
   const bool good = result.verdict == RunVerdict::kPass;
   if (!good) std::printf("check again: %s\n", replay().c_str());
   const std::string page = write_run_page(directory_.string());
   if (!page.empty()) std::printf("report: %s\n", page.c_str());
-  std::printf("%s\n", verdict_text(result).c_str());
+  std::printf("%s\n", real_verdict(result).c_str());
 }
 
-Exit RealJob::run(const FaultDemands& demands) {
+Exit RealJob::run(const FaultDemands& demands, std::string& results) {
+  setup_.on_hosts = demands.on_hosts;
   const Scenario& scenario = request_.scenario;
   if (arguments_.format != "json") {
-    const std::string where = targets_.empty()
-                                  ? reports::counted(scenario.cluster.nodes.low, "process")
-                                  : "against " + arguments_.target.front();
+    const std::string nodes =
+        reports::counted(scenario.cluster.nodes.low, setup_.on_hosts ? "host" : "process");
+    const std::string where = targets_.empty() ? nodes : "against " + arguments_.target.front();
     const std::int64_t seconds =
         arguments_.duration != 0 ? arguments_.duration : scenario.duration_ms / 1000;
     std::printf("%s, seed %s: %s for %lld s\n\n", scenario.name.c_str(),
@@ -343,6 +248,7 @@ Exit RealJob::run(const FaultDemands& demands) {
   }
   RunResult result = run.judge();
   apply_demands(demands, result);
+  results += scenarios::to_json(line_of(result)) + "\n";
   if (const Status saved = save(result); !saved) {
     complain(saved.error().message());
     return worst(Exit::kInfrastructure, exit_of(result.verdict));
@@ -352,14 +258,28 @@ Exit RealJob::run(const FaultDemands& demands) {
   return interrupted() && exit != Exit::kViolation ? Exit::kInterrupted : exit;
 }
 
+Status check_setup(const RealSetup& setup, const scenarios::System& system,
+                   const Scenario& scenario) {
+  if (!setup.launch.empty() && !system.speaks_etcd) {
+    return Error{Errc::kInvalid, "--launch starts servers of etcd's API, but " + scenario.name +
+                                     " is no scenario of the system mvcc; others need --server"};
+  }
+  if (setup.server_file && scenario.workloads.size() > 1) {
+    return Error{Errc::kInvalid, scenario.name +
+                                     " has several workloads, but --server takes one;"
+                                     " give each a scenario of its own"};
+  }
+  return {};
+}
+
 Result<RealRequests> requests_of(const Program& program, const RealArguments& arguments) {
   auto suite = load_suite(program, arguments.scenarios, "smoke");
   if (!suite) return suite.error();
   const Result<std::uint64_t> seed = seed_of(arguments);
   if (!seed) return seed.error();
   // The built-in scenario of an own system also serves `sim`, which has more kinds of faults.
-  const bool may_skip =
-      arguments.skip_impossible || (arguments.scenarios.empty() && program.suites.empty());
+  const bool is_built_in = arguments.scenarios.empty() && program.suites.empty();
+  const bool may_skip = arguments.skip_impossible || is_built_in;
   RealRequests requests;
   for (Scenario& scenario : *suite) {
     if (arguments.no_faults) {
@@ -373,20 +293,25 @@ Result<RealRequests> requests_of(const Program& program, const RealArguments& ar
     }
     if (const Status good = stretch(scenario, arguments.duration); !good) return good.error();
     const scenarios::System& system = program.systems.of(scenario);
-    if (!arguments.launch.empty() && !system.speaks_etcd) {
-      return Error{Errc::kInvalid, "--launch starts servers of etcd's API, but " + scenario.name +
-                                       " is no scenario of the system mvcc"};
-    }
+    RealSetup setup = arguments.setup;
+    if (const Status fits = check_setup(setup, system, scenario); !fits) return fits.error();
+    setup.on_hosts = setup.on_hosts || (!is_built_in && chooses_hosts(scenario));
     const std::set<FaultKind> required = may_skip ? std::set<FaultKind>() : named_kinds(scenario);
-    const auto skipped = fit_faults_to_processes(system, scenario, may_skip);
+    const auto skipped = fit_faults_to_processes(system, scenario, may_skip, setup);
     if (!skipped) return skipped.error();
     requests.emplace_back(scenarios::draw_request(program.systems, scenario, *seed),
-                          FaultDemands{*skipped, required});
+                          FaultDemands{*skipped, required, setup.on_hosts});
   }
   return requests;
 }
 
-Exit run_real(const Program& program, const RealArguments& arguments) {
+Exit run_real(const Program& own, RealArguments arguments) {
+  const Result<scenarios::Systems> systems = arguments.setup.open(own.systems);
+  if (!systems) {
+    complain(systems.error().detail);
+    return Exit::kUsage;
+  }
+  const Program program{*systems, arguments.setup.server_file ? "" : own.suites, own.exit, {}};
   const auto requests = requests_of(program, arguments);
   if (!requests) {
     complain(requests.error().detail);
@@ -403,11 +328,30 @@ Exit run_real(const Program& program, const RealArguments& arguments) {
   }
   catch_interrupts();
   Exit exit = Exit::kPassed;
+  std::string results;
   for (const auto& [request, demands] : *requests) {
-    exit = worst(exit, RealJob(program, arguments, *targets, request).run(demands));
+    exit = worst(exit, RealJob(program, arguments, *targets, request).run(demands, results));
     if (interrupted() || exit == Exit::kUsage) break;
   }
-  return exit;
+  if (results.empty()) return exit;
+  const Status written = replace_file(fs::path(arguments.out) / "junit.xml",
+                                      reports::suite_junit(reports::summarize(results)));
+  if (!written) complain(written.error().detail);
+  return written ? exit : worst(exit, Exit::kInfrastructure);
+}
+
+void add_server_options(CLI::App& command, RealSetup& setup) {
+  command
+      .add_option("--server", setup.server,
+                  "script with the functions start, ready and client of any server; needs root")
+      ->excludes("--launch", "--target", "--plumbd", "--plant", "--trace");
+  command.add_option("--level", setup.level, "guarantee to check (default: the strictest)")
+      ->needs("--server");
+  command
+      .add_option("--upgrade-from", setup.upgrade_from,
+                  "folder with the plumbd of an earlier release; the nodes begin with it, and "
+                  "are upgraded one at a time")
+      ->excludes("--server", "--launch", "--target", "--plant");
 }
 
 }  // namespace
@@ -428,7 +372,7 @@ void add_real(CLI::App& app, Program& program) {
       ->check(CLI::Range(1, 86'400));
   command->add_option("--out", arguments->out, "output directory")->capture_default_str();
   if (program.systems.first().program) {
-    command->add_option("--plumbd", arguments->plumbd,
+    command->add_option("--plumbd", arguments->setup.plumbd,
                         "path of the program plumbd (default: beside this program)");
     command
         ->add_option("--target", arguments->target,
@@ -439,14 +383,15 @@ void add_real(CLI::App& app, Program& program) {
                         "switch on this plant in the nodes (needs the plants build of plumbd)");
     command->add_flag("--trace", arguments->trace, "write the trace of each node to its log");
     command
-        ->add_option("--launch", arguments->launch,
+        ->add_option("--launch", arguments->setup.launch,
                      "shell command that starts one server of etcd's API, with {name}, {data}, "
                      "{client_url}, {listen_peer_url}, {advertise_peer_url} and {initial_cluster}")
         ->excludes("--target", "--plumbd", "--plant", "--trace");
+    add_server_options(*command, arguments->setup);
   }
   command->add_flag("--no-faults", arguments->no_faults, "leave out the faults of the scenarios");
   command->add_flag("--skip-impossible-faults", arguments->skip_impossible,
-                    "leave out the faults that processes cannot have, such as power-loss");
+                    "leave out the faults that processes cannot have, such as disk-slow");
   command->add_option("--format", arguments->format, "text or json")
       ->check(CLI::IsMember({"text", "json"}));
   command->add_flag("--keep-data", arguments->keep_data, "keep the data directories of the nodes");

@@ -6,6 +6,8 @@
 
 #include "reports/text.h"
 #include "scenarios/cli/commands.h"
+#include "scenarios/cli/real_setup.h"
+#include "scenarios/cli/real_shrink.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
 #include "scenarios/explore/processors.h"
@@ -63,6 +65,13 @@ std::string record_shrunk_run(const Program& program, const scenarios::RunFile& 
 }
 
 Exit run_shrink(const Program& program, const ShrinkArguments& arguments) {
+  const fs::path given(arguments.run);
+  const fs::path folder = fs::is_directory(given) ? given : given.parent_path();
+  const std::string out = arguments.out.empty() ? (folder / "shrunk.json").string() : arguments.out;
+  if (RealSetup::is_saved_in(folder)) {
+    return shrink_real_run(program, {folder.empty() ? "." : folder, out, arguments.time_budget,
+                                     arguments.format == "json"});
+  }
   Result<scenarios::RunFile> file = load_run_with_plant(program, arguments.run);
   if (!file) {
     complain(file.error().detail);
@@ -83,9 +92,6 @@ Exit run_shrink(const Program& program, const ShrinkArguments& arguments) {
     complain("this run passes with this build, so there is nothing to shrink");
     return Exit::kNothingRan;
   }
-  const fs::path given(arguments.run);
-  const fs::path folder = fs::is_directory(given) ? given : given.parent_path();
-  const std::string out = arguments.out.empty() ? (folder / "shrunk.json").string() : arguments.out;
   end.smallest.replay = program.systems.program() + " replay " + out;
   if (const Status saved = scenarios::save_run(end.smallest, out); !saved) {
     complain(saved.error().message());

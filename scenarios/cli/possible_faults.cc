@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "real/harness/hosts/abilities.h"
 #include "real/harness/process_cluster.h"
 #include "scenarios/explore/seed_job.h"
 #include "scenarios/explore/swarm.h"
@@ -42,7 +43,32 @@ Status check_aims(const Scenario& scenario, bool knows_leader) {
   return refuse_faults(scenario, "without a known leader", aimed, "remove their at_leader");
 }
 
+bool is_possible_with(const RealSetup& setup, const scenarios::System& system, FaultKind kind) {
+  if (setup.server_file && kind == FaultKind::kLeaderHunt) return setup.server_file->knows_leader();
+  if (setup.server_file && family_of(kind) == scenarios::FaultFamily::kMembership) return false;
+  return setup.on_hosts ? harness::may_make_on_hosts(system, kind)
+                        : harness::may_make(system, kind);
+}
+
+// What another machine or user would change about the skipped kinds.
+std::string lack_of_machine(const RealSetup& setup, const scenarios::System& system,
+                            const std::set<FaultKind>& skipped) {
+  const auto is_delay = [&](FaultKind kind) {
+    return harness::may_make(system, kind) && !harness::may_make_on_hosts(system, kind);
+  };
+  if (setup.on_hosts && std::ranges::any_of(skipped, is_delay))
+    return "delays between hosts need netem, which this kernel lacks; ";
+  const Status able =
+      std::ranges::any_of(skipped, harness::needs_hosts) ? harness::check_hosts() : Status();
+  return able ? "" : "each node would get a host, but " + able.error().detail + "; ";
+}
+
 }  // namespace
+
+bool chooses_hosts(const Scenario& scenario) {
+  return std::ranges::any_of(named_kinds(scenario), harness::needs_hosts) &&
+         harness::check_hosts().ok();
+}
 
 std::set<FaultKind> named_kinds(const Scenario& scenario) {
   std::set<FaultKind> kinds;
@@ -74,8 +100,9 @@ Status check_simulated_faults(const scenarios::Systems& systems, const Scenario&
 }
 
 Result<std::set<FaultKind>> fit_faults_to_processes(const scenarios::System& system,
-                                                    Scenario& scenario, bool may_skip) {
-  const auto is_possible = [&](FaultKind kind) { return harness::may_make(system, kind); };
+                                                    Scenario& scenario, bool may_skip,
+                                                    const RealSetup& setup) {
+  const auto is_possible = [&](FaultKind kind) { return is_possible_with(setup, system, kind); };
   const std::string who = "with processes";
   std::set<FaultKind> skipped = named_kinds(scenario);
   std::erase_if(skipped, is_possible);
@@ -98,10 +125,14 @@ Result<std::set<FaultKind>> fit_faults_to_processes(const scenarios::System& sys
     if (kinds.empty()) scenario.swarm.reset();
   }
   if (!skipped.empty() && named_kinds(scenario).empty()) {
-    return refuse_faults(scenario, who, skipped, "test them with sim, or pass --no-faults");
+    return refuse_faults(
+        scenario, who, skipped,
+        lack_of_machine(setup, system, skipped) + "test them with sim, or pass --no-faults");
   }
   if (!skipped.empty() && !may_skip) {
-    return refuse_faults(scenario, who, skipped, "remove them, or pass --skip-impossible-faults");
+    return refuse_faults(
+        scenario, who, skipped,
+        lack_of_machine(setup, system, skipped) + "remove them, or pass --skip-impossible-faults");
   }
   Status good = check_cluster_size(scenario);
   if (good) good = check_aims(scenario, is_possible(FaultKind::kLeaderHunt));

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "nodes/base/result.h"
+#include "scenarios/cli/real_setup.h"
 #include "scenarios/system/systems.h"
 
 namespace plumbline::cli {
@@ -16,10 +17,14 @@ std::set<scenarios::FaultKind> named_kinds(const scenarios::Scenario& scenario);
 Status check_simulated_faults(const scenarios::Systems& systems,
                               const scenarios::Scenario& scenario);
 
+// Whether the scenario names a fault that needs hosts, and this machine can have them.
+bool chooses_hosts(const scenarios::Scenario& scenario);
+
 // Removes the faults that processes cannot have. Returns the kinds of those that the scenario
 // names, which are an error unless `may_skip` is set and another fault remains.
 Result<std::set<scenarios::FaultKind>> fit_faults_to_processes(const scenarios::System& system,
                                                                scenarios::Scenario& scenario,
-                                                               bool may_skip);
+                                                               bool may_skip,
+                                                               const RealSetup& setup = {});
 
 }  // namespace plumbline::cli

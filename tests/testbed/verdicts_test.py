@@ -41,19 +41,21 @@ class ImpossibleFaults(Case):
             with self.subTest(named):
                 self.assertIn(named + ";", self.register("sim", "--seeds", 2, code=2, **changes))
 
-    def test_real_refuses_power_loss(self):
+    def test_real_refuses_a_slow_disk(self):
         scenario = json.loads((SUITES / "real/mvcc.json").read_text(encoding="utf-8"))
-        self.write("s.json", json.dumps({**scenario, "faults": [fault("power-loss")]}))
+        slow = fault("disk-slow", amount=200)
+        self.write("s.json", json.dumps({**scenario, "faults": [slow]}))
         for flags in ([], ["--skip-impossible-faults"]):
-            self.assertIn("with processes: power-loss;",
+            self.assertIn("with processes: disk-slow;",
                           self.plumbline("real", "s.json", "--duration", 2, *flags, code=2))
 
     def test_real_skips_them_only_on_request(self):
-        changes = {"faults": [fault("loss", amount=1000), fault("partition", id=2)],
+        changes = {"faults": [fault("duplicate", amount=1000), fault("partition", id=2)],
                    "duration_ms": 302_000, "quiet_ms": 300_000}
-        self.assertIn("processes: loss;", self.register("real", "--seed", 1, code=2, **changes))
+        self.assertIn("processes: duplicate;",
+                      self.register("real", "--seed", 1, code=2, **changes))
         told = self.register("real", "--seed", 1, "--skip-impossible-faults", code=0, **changes)
-        self.assertRegex(told, r"pass: .*; not tested, .*: loss\n")
+        self.assertRegex(told, r"pass: .*; not tested, .*: duplicate\n")
 
     def test_no_shipped_scenario_is_refused(self):
         suites = sorted(path for path in SUITES.iterdir() if path.is_dir())

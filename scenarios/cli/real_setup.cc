@@ -1,0 +1,94 @@
+#include "scenarios/cli/real_setup.h"
+
+#include <filesystem>
+
+#include "nodes/base/json/json.h"
+#include "real/harness/hosts/abilities.h"
+#include "real/harness/node_process.h"
+#include "real/harness/server/server_system.h"
+#include "reports/json_fields.h"
+#include "scenarios/cli/suite_files.h"
+
+namespace plumbline::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+fs::path setup_file(const std::string& run) { return fs::path(run) / "real.json"; }
+
+void visit_setup(auto& setup, const auto& visit) {
+  visit("plumbd", setup.plumbd);
+  visit("launch", setup.launch);
+  visit("server", setup.server);
+  visit("level", setup.level);
+  visit("upgrade_from", setup.upgrade_from);
+  visit("on_hosts", setup.on_hosts);
+}
+
+}  // namespace
+
+bool RealSetup::is_saved_in(const std::string& run) {
+  std::error_code unknown;
+  // A simulated run of the same name may have replaced the real one.
+  return fs::exists(setup_file(run), unknown) && !fs::exists(fs::path(run) / "trace.bin", unknown);
+}
+
+Result<RealSetup> RealSetup::load(const std::string& run) {
+  try {
+    const auto json = parse_json_or_throw(reports::file_content(setup_file(run)).value_or(""));
+    RealSetup setup;
+    visit_setup(setup, [&](const char* name, auto& value) { json.at(name).get_to(value); });
+    return setup;
+  } catch (const nlohmann::json::exception& wrong) {
+    return Error{Errc::kInvalid, setup_file(run).string() + " is damaged: " + wrong.what()};
+  }
+}
+
+Status RealSetup::save(const std::string& run) const {
+  nlohmann::json json;
+  visit_setup(*this, [&](const char* name, const auto& value) { json[name] = value; });
+  return replace_file(setup_file(run), dump_json_lossy(json) + "\n");
+}
+
+Result<scenarios::Systems> RealSetup::open(const scenarios::Systems& own) {
+  on_hosts = on_hosts || !server.empty();
+  if (const Status able = on_hosts ? harness::check_hosts() : Status(); !able)
+    return Error{Errc::kInvalid, "each node gets a host, but " + able.error().detail};
+  checker::CheckOptions check;
+  check.level = level;
+  if (const checker::Status known = checker::check_names(check); !known)
+    return Error{Errc::kInvalid, "--level: " + known.problem().reason};
+  if (server.empty()) return own;
+  const auto file = harness::ServerFile::read(server);
+  if (!file) return Error{Errc::kInvalid, "--server " + file.error().detail};
+  server_file = *file;
+  return scenarios::Systems(own.program(), {harness::server_system(*file, "")});
+}
+
+harness::ProcessClusterOptions RealSetup::cluster_options(scenarios::System& system,
+                                                          const std::string& run) const {
+  harness::ProcessClusterOptions options;
+  options.directory = (fs::path(run) / "nodes").string();
+  if (server_file) {
+    system = harness::server_system(*server_file, options.directory);
+    system.check.level = level;
+  }
+  options.system = &system;
+  options.launch = launch;
+  options.is_foreign = server_file.has_value();
+  options.on_hosts = on_hosts;
+  if (!system.program) return options;
+  const std::string& name = system.program->name;
+  const fs::path beside_us = fs::path(harness::this_program()).parent_path() / name;
+  options.program = plumbd.empty() ? beside_us.string() : plumbd;
+  if (!upgrade_from.empty()) options.former_program = (fs::path(upgrade_from) / name).string();
+  return options;
+}
+
+std::string RealSetup::check_command(const scenarios::Systems& systems,
+                                     const std::string& run) const {
+  return systems.program() + " check " + (fs::path(run) / "history.jsonl").string() +
+         (level.empty() ? "" : " --level " + level);
+}
+
+}  // namespace plumbline::cli

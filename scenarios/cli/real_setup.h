@@ -1,0 +1,36 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "real/harness/process_cluster.h"
+#include "real/harness/server/server_file.h"
+#include "scenarios/system/systems.h"
+
+namespace plumbline::cli {
+
+// What runs as the nodes of a real run. The run's directory keeps it, so that `shrink` can repeat
+// the run. Errors: kInvalid, kIo.
+struct RealSetup {
+  std::string plumbd;
+  std::string launch;
+  std::string server;
+  std::string level;
+  std::string upgrade_from;
+  bool on_hosts = false;
+  std::optional<harness::ServerFile> server_file;  // set by open()
+
+  static bool is_saved_in(const std::string& run);
+  static Result<RealSetup> load(const std::string& run);
+  Status save(const std::string& run) const;
+
+  // Checks the settings, and returns the systems that scenarios can name.
+  Result<scenarios::Systems> open(const scenarios::Systems& own);
+  // For a run in the directory `run`. It completes `system`, which must outlive that run.
+  harness::ProcessClusterOptions cluster_options(scenarios::System& system,
+                                                 const std::string& run) const;
+  // What happened on real machines does not happen again, but it can be judged again.
+  std::string check_command(const scenarios::Systems& systems, const std::string& run) const;
+};
+
+}  // namespace plumbline::cli

@@ -1,0 +1,118 @@
+#include "scenarios/cli/real_text.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "reports/first_writes.h"
+#include "scenarios/run/first_writes.h"
+#include "scenarios/spec/fault_kinds.h"
+
+namespace plumbline::cli {
+namespace {
+
+using scenarios::RunResult;
+using scenarios::RunVerdict;
+
+std::string operations_table(const RunResult& result) {
+  scenarios::Outcomes all;
+  std::string text =
+      fmt::format("{:<20} {:>8} {:>8} {:>8}\n", "operation", "ok", "fail", "unknown");
+  const auto row = [&](const std::string& name, const scenarios::Outcomes& outcomes) {
+    text += fmt::format("{:<20} {:>8} {:>8} {:>8}\n", name, outcomes.ok, outcomes.fail,
+                        outcomes.unknown);
+  };
+  for (const auto& [function, outcomes] : result.functions) {
+    row(function, outcomes);
+    all.ok += outcomes.ok;
+    all.fail += outcomes.fail;
+    all.unknown += outcomes.unknown;
+  }
+  row("all", all);
+  return text;
+}
+
+std::string faults_table(const RunResult& result) {
+  std::string text = fmt::format("{:<20} {:>8} {:>8}\n", "fault", "drawn", "struck");
+  for (const auto& [kind, tally] : result.faults) {
+    const bool impossible =
+        std::find(result.faults_impossible.begin(), result.faults_impossible.end(), kind) !=
+        result.faults_impossible.end();
+    text += fmt::format("{:<20} {:>8} {:>8}{}\n", scenarios::name_of(kind), tally.drawn,
+                        tally.struck, impossible ? "  not possible with processes" : "");
+  }
+  return text;
+}
+
+// How long clients waited for a write: from each fault's start, from its end, and at the longest
+// while it was in force.
+std::string waits_table(const RunResult& result) {
+  const auto ms = [](const std::vector<Duration>& waits) {
+    std::vector<double> values;
+    values.reserve(waits.size());
+    for (const Duration wait : waits) values.push_back(static_cast<double>(wait.ns) / 1e6);
+    return reports::spread_of(std::move(values));
+  };
+  std::string text;
+  const auto row = [&](const std::string& kind, const char* what, const reports::Spread& spread) {
+    if (spread.count == 0) return;
+    text += fmt::format("{:<20} {:<24} {:>6} {:>10.1f} {:>10.1f} {:>10.1f}\n", kind, what,
+                        spread.count, spread.median, spread.p95, spread.max);
+  };
+  const auto silences = scenarios::longest_silences(result.fault_periods, result.history);
+  for (const auto& [kind, waits] : result.first_writes) {
+    row(kind, "first write from start", ms(waits.after_start));
+    row(kind, "first write from end", ms(waits.after_end));
+    const auto silence = silences.find(kind);
+    if (silence != silences.end()) row(kind, "longest silence", ms(silence->second));
+  }
+  if (text.empty()) return text;
+  return fmt::format("{:<20} {:<24} {:>6} {:>10} {:>10} {:>10}\n", "fault", "clients waited for",
+                     "times", "median ms", "p95 ms", "max ms") +
+         text + "\n";
+}
+
+std::string pace_text(const RunResult& result, std::optional<std::uint64_t> leader_changes) {
+  std::uint64_t done = 0;
+  for (const auto& [function, outcomes] : result.functions) done += outcomes.ok;
+  const double seconds = static_cast<double>(std::max<std::int64_t>(result.ended.ns, 1)) / 1e9;
+  std::string text =
+      fmt::format("{:.0f} successful operations per second", static_cast<double>(done) / seconds);
+  if (leader_changes) text += fmt::format(", {} changes of the leader", *leader_changes);
+  return text;
+}
+
+std::string checked_text(const RunResult& result) {
+  const checker::CheckResult& checked = result.checked;
+  std::set<std::string> checks;
+  for (const checker::Report& report : checked.reports) checks.insert(report.property);
+  // With other semantics, such as those of caches, only some operations are linearizable.
+  const std::string& semantics = result.history.meta.semantics;
+  if (checks.contains("linearizability") &&
+      (semantics.empty() || semantics.ends_with("register"))) {
+    return fmt::format("all {} operations are linearizable", checked.operations);
+  }
+  return fmt::format("{} operations were checked for {}", checked.operations,
+                     fmt::join(checks, ", "));
+}
+
+}  // namespace
+
+std::string real_tables(const RunResult& result, std::optional<std::uint64_t> leader_changes) {
+  return operations_table(result) + "\n" + faults_table(result) + "\n" + waits_table(result) +
+         pace_text(result, leader_changes);
+}
+
+std::string real_verdict(const RunResult& result) {
+  if (result.verdict == RunVerdict::kPass) {
+    const std::string untested = scenarios::names_of(result.faults_impossible);
+    return "pass: " + checked_text(result) +
+           (untested.empty() ? ""
+                             : "; not tested, because not possible with processes: " + untested);
+  }
+  return std::string(scenarios::name_of(result.verdict)) + " (" + result.property +
+         "): " + result.sentence;
+}
+
+}  // namespace plumbline::cli

@@ -25,6 +25,7 @@ install(DIRECTORY ../scenarios/suites ../scenarios/regressions DESTINATION ${dat
 install(FILES ../scenarios/scenario.schema.json DESTINATION ${data}/scenarios COMPONENT plumbline)
 install(FILES ../examples/lock-service/main.cc ../examples/lock-service/corrected.json
   DESTINATION ${data}/examples/lock-service COMPONENT plumbline)
+install(DIRECTORY ../examples/servers DESTINATION ${data}/examples COMPONENT plumbline)
 install(DIRECTORY ci jobs project DESTINATION ${data}/packaging USE_SOURCE_PERMISSIONS
   COMPONENT plumbline)
 

@@ -1,0 +1,119 @@
+"""What a server on a host notices of faults, and what hosts leave: hosts_test.py PROGRAMS."""
+
+import contextlib
+import pathlib
+import re
+
+from real_runs import (PASSED, SERVERS, USAGE, VIOLATION, Case, fault, main_with_hosts, workload,
+                       write_scenario)
+from support import until
+
+# A register that nobody writes, beside a node that reports what it notices.
+PROBE = """start() { exec /usr/bin/python3 -u "$HERE/probe.py"; }
+ready() { [ -e "$HERE/ready-$NODE" ]; }
+client() { while read line; do echo '{"type": "ok", "results": [null]}'; done; }
+"""
+PROBE_HEAD = """import os, socket, threading, time
+def rounds():
+    yield
+    open(f"{os.environ['HERE']}/ready-{os.environ['NODE']}", "w").close()
+    while not threading.Event().wait(0.02):
+        yield
+"""
+
+
+class Faults(Case):
+    def notice(self, program, seconds, faults, nodes=1, code=PASSED):
+        (self.place.path / "probe.sh").write_text(PROBE, "ascii")
+        (self.place.path / "probe.py").write_text(PROBE_HEAD + program, "ascii")
+        reads = workload("register", 1, read_ppm=1_000_000, cas_ppm=0)
+        self.real("--server=probe.sh", write_scenario(
+            self.place, seconds, faults, cluster={"nodes": nodes}, workloads=[reads]), code=code)
+        return self.read("nodes/n1.log")
+
+    def test_clocks_step_drift_and_freeze(self):
+        clocks = "time.CLOCK_MONOTONIC_RAW, time.CLOCK_MONOTONIC, time.CLOCK_REALTIME"
+        log = self.notice(f"for _ in rounds(): print(*map(time.clock_gettime, [{clocks}]))", 6,
+                          [fault("clock-step", 0, 0, amount=-86_000_000),
+                           fault("clock-drift", 0, 5, amount=-500_000),
+                           fault("clock-freeze", 1, 3)])
+        true, steady, wall = zip(*(map(float, line.split()) for line in log.split("\n")[:-1]))
+        self.assertEqual(steady, tuple(sorted(steady)))
+        self.assertGreater((true[-1] - true[0]) - (steady[-1] - steady[0]), 1)
+        self.assertGreater(wall[0] - wall[-1], 85_000)
+        self.assertLess(len(set(wall)), len(wall))
+
+    def test_a_node_may_halt_on_a_full_disk_and_starts_again(self):
+        log = self.notice("print('starts')\nfile = open('file', 'ab', 0)\n"
+                          "for _ in rounds(): file.write(bytes(65536))", 6,
+                          [fault("disk-full", 0, 3)])
+        self.assertRegex(log, "(?s)No space left on device.*starts")
+
+    def test_a_node_that_ends_for_no_such_reason_fails_the_run(self):
+        self.notice("first = time.clock_gettime(0)\n"
+                    "for _ in rounds(): assert time.clock_gettime(0) >= first", 60,
+                    [fault("clock-step", 0, 0, amount=-1_000_000)], code=VIOLATION)
+
+    def test_a_bit_flips(self):
+        log = self.notice("open('file', 'wb', 0).write(b'\\xff' * 100)\nfor _ in rounds():\n"
+                          "  print(int.from_bytes(open('file', 'rb').read()).bit_count())", 3,
+                          [fault("bit-rot", 0, 0, amount=1)])
+        self.assertIn("799\n", log)
+
+    def test_packets_of_any_protocol_are_lost(self):
+        log = self.notice("""udp = socket.socket(type=socket.SOCK_DGRAM)
+udp.bind(("", 9))
+for n, _ in enumerate(rounds()):
+    while n and os.environ["NODE"] == "1":
+        print(udp.recv(20).decode())
+    udp.sendto(b"%d" % n, (os.environ["HOSTS"].split()[0], 9))
+""", 4, [fault("loss", 0, 3, amount=500_000)], nodes=2)
+        received = set(map(int, log.split()))
+        self.assertGreater(len({n + 1 for n in received} - received), 3)
+
+
+def texts_of(pattern):
+    for path in pathlib.Path("/").glob(pattern):
+        with contextlib.suppress(OSError):
+            yield path.read_text("utf-8", "replace")
+
+
+class Machine(Case):
+    def test_nothing_is_left_after_kill_9(self):
+        """A mount in any namespace would keep its loop device."""
+        mark = str(self.place.path)
+
+        def leftovers():
+            return [sum(mark in text for text in texts_of(pattern))
+                    for pattern in ("sys/block/loop*/loop/backing_file", "proc/[0-9]*/cmdline")]
+
+        def namespaces():
+            listed = self.place.run("lsns", "-no", "NS,COMMAND", text=True).stdout
+            return dict(line.split(maxsplit=1) for line in listed.splitlines() if " " in line)
+
+        scenario = write_scenario(self.place, 1000, [], cluster={"nodes": 1},
+                                  workloads=[workload("bank")])
+        harness = self.place.spawn(self.place.programs / "plumbline", "real", scenario,
+                                   f"--server={SERVERS / 'postgres.sh'}", f"--out={mark}/out")
+        until(lambda: self.read("nodes/lines.tsv"))
+        ours = {number for number, command in namespaces().items() if mark in command}
+        self.assertGreaterEqual(len(ours), 5)
+        self.assertEqual(leftovers()[0], 1)
+        self.assertNotIn("plumbline-hosts", "".join(texts_of("proc/self/mounts")))
+        self.assertFalse(re.search(r"\bn1:", "".join(texts_of("proc/net/dev"))))
+        harness.kill()
+        harness.communicate()
+        until(lambda: leftovers() == [0, 0] and not ours & namespaces().keys(), leftovers)
+
+    def test_without_root_the_refusal_has_the_reason(self):
+        scenario = write_scenario(self.place, 2, [fault("power-loss", 1)],
+                                  workloads=[workload("register")])
+        for flags in ([], [f"--server={SERVERS / 'redis.sh'}"]):
+            refused = self.place.run("unshare", "--user", self.place.programs / "plumbline", "real",
+                                     scenario, *flags, text=True)
+            self.assertEqual(refused.returncode, USAGE)
+            self.assertIn("hosts need root", refused.stderr)
+
+
+if __name__ == "__main__":
+    main_with_hosts("programs")

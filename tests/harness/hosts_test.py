@@ -1,8 +1,9 @@
 """What a server on a host notices of faults, and what hosts leave: hosts_test.py PROGRAMS."""
 
 import contextlib
+import glob
+import os
 import pathlib
-import re
 
 from real_runs import (PASSED, SERVERS, USAGE, VIOLATION, Case, fault, main_with_hosts, workload,
                        write_scenario)
@@ -72,38 +73,39 @@ for n, _ in enumerate(rounds()):
         self.assertGreater(len({n + 1 for n in received} - received), 3)
 
 
-def texts_of(pattern):
-    for path in pathlib.Path("/").glob(pattern):
+def read_each(pattern, read=lambda path: pathlib.Path(path).read_text("utf-8", "replace")):
+    found = {}
+    for path in glob.glob(pattern):
         with contextlib.suppress(OSError):
-            yield path.read_text("utf-8", "replace")
+            found[path] = read(path)
+    return found
 
 
 class Machine(Case):
     def test_nothing_is_left_after_kill_9(self):
-        """A mount in any namespace would keep its loop device."""
+        """A namespace ends with its last process, and a mount would keep its loop device."""
         mark = str(self.place.path)
 
-        def leftovers():
-            return [sum(mark in text for text in texts_of(pattern))
-                    for pattern in ("sys/block/loop*/loop/backing_file", "proc/[0-9]*/cmdline")]
+        def count_devices():
+            return str(read_each("/sys/block/loop*/loop/backing_file")).count(mark)
 
-        def namespaces():
-            listed = self.place.run("lsns", "-no", "NS,COMMAND", text=True).stdout
-            return dict(line.split(maxsplit=1) for line in listed.splitlines() if " " in line)
+        def processes():
+            return set(read_each("/proc/[0-9]*/ns/mnt", os.readlink).items())
 
         scenario = write_scenario(self.place, 1000, [], cluster={"nodes": 1},
                                   workloads=[workload("bank")])
         harness = self.place.spawn(self.place.programs / "plumbline", "real", scenario,
                                    f"--server={SERVERS / 'postgres.sh'}", f"--out={mark}/out")
         until(lambda: self.read("nodes/lines.tsv"))
-        ours = {number for number, command in namespaces().items() if mark in command}
-        self.assertGreaterEqual(len(ours), 5)
-        self.assertEqual(leftovers()[0], 1)
-        self.assertNotIn("plumbline-hosts", "".join(texts_of("proc/self/mounts")))
-        self.assertFalse(re.search(r"\bn1:", "".join(texts_of("proc/net/dev"))))
+        mounts = os.readlink(f"/proc/{harness.pid}/ns/mnt")
+        ours = {one for one in processes() if one[1] == mounts}
+        self.assertGreater(len(ours), 5)
+        self.assertEqual(count_devices(), 1)
+        self.assertNotIn("plumbline-hosts", str(read_each("/proc/self/mounts")))
+        self.assertNotIn(" n1:", str(read_each("/proc/net/dev")))
         harness.kill()
         harness.communicate()
-        until(lambda: leftovers() == [0, 0] and not ours & namespaces().keys(), leftovers)
+        until(lambda: count_devices() == 0 and not ours & processes())
 
     def test_without_root_the_refusal_has_the_reason(self):
         scenario = write_scenario(self.place, 2, [fault("power-loss", 1)],

@@ -229,14 +229,19 @@ Result<std::optional<Record>> Membership::next_record() {
   return repair_.is_step_done() ? std::optional(with_next_step(record)) : std::nullopt;
 }
 
-Status Membership::remove(Yield& yield, NodeId node, std::optional<std::uint64_t> epoch) {
+Status Membership::fetch_for_change(Yield& yield) {
   if (discovery_ == nullptr) {
     return Error{Errc::kInvalid, "the members of this ring are fixed; changes need a discovery"};
   }
   if (local_.stamp() == 0) return Error{Errc::kRefused, "this node does not know the ring yet"};
+  if (const Status fetched = fetch(yield); !fetched)
+    return Error{Errc::kRefused, fetched.error().detail};
+  return {};
+}
+
+Status Membership::remove(Yield& yield, NodeId node, std::optional<std::uint64_t> epoch) {
   for (;;) {
-    if (Status fetched = fetch(yield); !fetched)
-      return Error{Errc::kRefused, fetched.error().detail};
+    if (const Status fetched = fetch_for_change(yield); !fetched) return fetched.error();
     const Record& record = local_.record();
     if (epoch && *epoch != record.epoch) {
       return Error{Errc::kExists, "the ring has epoch " + std::to_string(record.epoch) + " by now"};
@@ -253,13 +258,8 @@ Status Membership::remove(Yield& yield, NodeId node, std::optional<std::uint64_t
 }
 
 Result<NodeId> Membership::reserve(Yield& yield, const std::string& address) {
-  if (discovery_ == nullptr) {
-    return Error{Errc::kInvalid, "the members of this ring are fixed; changes need a discovery"};
-  }
-  if (local_.stamp() == 0) return Error{Errc::kRefused, "this node does not know the ring yet"};
   for (;;) {
-    if (Status fetched = fetch(yield); !fetched)
-      return Error{Errc::kRefused, fetched.error().detail};
+    if (const Status fetched = fetch_for_change(yield); !fetched) return fetched.error();
     Record next = local_.record();
     std::set<NodeId> used = next.nodes();
     for (const auto& [disk, node] : local_.state().view.disks) used.insert(node);

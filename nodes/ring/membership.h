@@ -41,6 +41,7 @@ class Membership {
   void register_node(Yield& yield);
   void follow_discovery(Yield& yield);
   Status fetch(Yield& yield);
+  Status fetch_for_change(Yield& yield);
   Status check_restored_for(const hash_ring::Record& found) const;
   Status propose(Yield& yield, const hash_ring::Record& next);
   Result<std::optional<hash_ring::Record>> next_record();

@@ -198,7 +198,9 @@ TEST(HistoryProblems, Envelope) {
             "h.jsonl:1: truncated: the line has no end (0 operations, 0 of them open)");
   EXPECT_EQ(problem_of(kHeader),
             "h.jsonl:1: truncated: the trailer is missing (0 operations, 0 of them open)");
-  EXPECT_EQ(problem_of(sealed(kHeader, 0) + "\n"), "h.jsonl:3: data after the trailer");
+  EXPECT_EQ(problem_of(sealed(kHeader, 0) + "{}\n"), "h.jsonl:3: data after the trailer");
+  EXPECT_EQ(problem_of(sealed(kHeader, 0) + "\n{}\n"), "h.jsonl:4: data after the trailer");
+  EXPECT_EQ(problem_of(sealed(kHeader, 0) + "\n \r\n"), "no problem");
   EXPECT_EQ(problem_of(sealed(kHeader, 0)), "no problem");
 }
 

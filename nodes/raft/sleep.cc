@@ -49,6 +49,8 @@ void Raft::offer_sleep(Step& s, const Sleep& sleep) {
     s.offers_sleep = true;
     return lead_on(s);
   }
+  // A group that soon sleeps again never checks its quorum, and would never learn who is silent.
+  for (Progress& peer : as_leader()->peers) peer.silent = !peer.asleep;
   volatile_.asleep = true;
   s.sink.reached(kGroupSleeps);
   s.sink.emit(kSleeps, last_index().value, term().value);

@@ -39,6 +39,17 @@ TEST_F(Partitions, AnyReplicaOfTwoPhaseReadsAndCanBePromoted) {
   EXPECT_EQ(get("a"), "next");
 }
 
+TEST_F(Partitions, TwoPhaseGoesOnWithoutAReplicaThatFailedDuringSleep) {
+  options_.policy = mkv::TWO_PHASE;
+  start();
+  put({{"a", "1"}});
+  wait(seconds(2));
+  const auto known = ask<mkv::Partitions>(NodeId(1), "DataPlane/Locate", mkv::GetRequest());
+  cluster_.simulation.power_loss(NodeId(known.partitions(0).leader() == 3 ? 2 : 3));
+  wait(seconds(3));
+  put({{"a", "2"}});
+}
+
 // R-mkv-23
 TEST_F(Partitions, ThePolicyDiskLosesNothingWithoutALog) {
   options_.policy = mkv::DISK;

@@ -210,8 +210,10 @@ void SimRun::node_halted(NodeId node, const std::string& reason) {
   if (cluster_.may_halt(node, reason)) {
     // An error of an earlier fault may show only when the node has work again. Whoever supervises
     // it starts it then, and this time nothing may be wrong.
-    const bool only_errors = cluster_.disk_was_tormented(node) && !cluster_.disk_was_damaged(node);
-    if (!in_peace_ || !only_errors || !restarted_in_peace_.insert(node).second) return;
+    const bool names_error = reason.find(Error{Errc::kIo, ""}.message()) != std::string::npos;
+    const bool is_for_error =
+        cluster_.disk_was_tormented(node) && (names_error || !cluster_.disk_was_damaged(node));
+    if (!in_peace_ || !is_for_error || !restarted_in_peace_.insert(node).second) return;
     cluster_.simulation().schedule(cluster_.now() + kSupervisorWaits,
                                    [this, node] { cluster_.start(node); });
     return;

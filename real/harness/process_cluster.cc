@@ -359,6 +359,7 @@ bool may_make(const scenarios::System& system, FaultKind kind) {
     // A kill from outside strikes anywhere; nobody can say that it was in a disk call.
     case FaultKind::kKillInDiskCall:
     case FaultKind::kPowerLoss:
+    case FaultKind::kZoneOutage:
     case FaultKind::kPowerLossAll:
     case FaultKind::kSlowProcessor:
     case FaultKind::kClockDrift:

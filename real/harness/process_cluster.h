@@ -106,6 +106,7 @@ class ProcessCluster : public scenarios::Cluster {
   }
   KeyedRandom& random() override { return random_; }
   const std::vector<NodeId>& nodes() const override { return nodes_; }
+  std::int64_t zone_of(NodeId node) const override { return scenario_.cluster.zone_of(node.value); }
   bool is_up(NodeId node) const override;
   std::optional<NodeId> leader() const override;
   void start(NodeId node) override;

@@ -60,6 +60,7 @@ class Cluster {
 
   virtual const std::vector<NodeId>& nodes() const = 0;
   virtual bool is_up(NodeId node) const = 0;
+  virtual std::int64_t zone_of(NodeId node) const { return node.value; }
   // Who leads the nodes, as far as can be seen; of several the one of the latest term. Nobody leads
   // in a system without a leader.
   virtual std::optional<NodeId> leader() const { return std::nullopt; }

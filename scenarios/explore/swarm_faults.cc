@@ -77,6 +77,7 @@ Bands bands_of(FaultKind kind) {
     case FaultKind::kTerminate:
     case FaultKind::kKillInDiskCall:
     case FaultKind::kPowerLoss:
+    case FaultKind::kZoneOutage:
     case FaultKind::kPause:
     case FaultKind::kClockFreeze:
     case FaultKind::kWipe:
@@ -372,6 +373,7 @@ class FaultDraw {
     if (may_cost_the_node(shape.kind)) {
       return {doomed_[random_.below(key("targets"), doomed_.size())]};
     }
+    if (shape.kind == FaultKind::kZoneOutage) return draw_zone();
     // What is damaged is not seen before it is read, which is when the node starts again.
     const bool restarts = shape.kind == FaultKind::kKill || shape.kind == FaultKind::kPowerLoss ||
                           shape.kind == FaultKind::kKillInDiskCall;
@@ -396,6 +398,13 @@ class FaultDraw {
     }
     return {};
   }
+  std::vector<std::uint32_t> draw_zone() {
+    std::vector<std::uint32_t> nodes = shuffled(key("targets"), nodes_);
+    const std::int64_t zone = scenario_.cluster.zone_of(nodes.front());
+    std::erase_if(nodes, [&](std::uint32_t one) { return scenario_.cluster.zone_of(one) != zone; });
+    return nodes;
+  }
+
   bool may_damage() const {
     if (doomed_.empty()) return false;
     return !damages_.empty() ||

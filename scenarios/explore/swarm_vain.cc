@@ -22,6 +22,7 @@ bool takes_down(FaultKind kind) {
     case FaultKind::kTerminate:
     case FaultKind::kKillInDiskCall:
     case FaultKind::kPowerLoss:
+    case FaultKind::kZoneOutage:
     case FaultKind::kKillAll:
     case FaultKind::kPowerLossAll:
     case FaultKind::kStaleRead:

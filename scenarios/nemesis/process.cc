@@ -1,3 +1,4 @@
+#include <set>
 #include "scenarios/nemesis/registry.h"
 
 namespace plumbline::scenarios {
@@ -26,6 +27,18 @@ bool start_death_of_all(Torment& torment, const Fault& fault) {
       if (torment.is_active(id)) torment.release(id, node);
     });
     back = back - milliseconds(fault.amount);
+  }
+  return struck;
+}
+
+bool start_zone_outage(Torment& torment, const Fault& fault) {
+  const Cluster& cluster = torment.cluster();
+  std::set<std::int64_t> zones;
+  for (const NodeId node : torment.targets(fault)) zones.insert(cluster.zone_of(node));
+  bool struck = false;
+  for (const NodeId node : cluster.nodes()) {
+    if (zones.contains(cluster.zone_of(node)))
+      struck |= torment.take_down(fault.id, node, Death::kPowerLoss);
   }
   return struck;
 }
@@ -61,6 +74,7 @@ constexpr NemesisEntry kProcessNemeses[] = {
     {FaultKind::kPowerLoss, start_death<Death::kPowerLoss>},
     {FaultKind::kKillAll, start_death_of_all<Death::kKill>},
     {FaultKind::kPowerLossAll, start_death_of_all<Death::kPowerLoss>},
+    {FaultKind::kZoneOutage, start_zone_outage},
     {FaultKind::kPause, start_pause},
     {FaultKind::kSlowProcessor, start_slow_processor, any_target_up},
 };

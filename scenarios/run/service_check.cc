@@ -16,6 +16,7 @@ bool only_takes_nodes_out(const FaultPeriod& period) {
     case FaultKind::kTerminate:
     case FaultKind::kKillInDiskCall:
     case FaultKind::kPowerLoss:
+    case FaultKind::kZoneOutage:
     case FaultKind::kPause:
     case FaultKind::kPartition:
     case FaultKind::kPartialPartition:

@@ -114,6 +114,7 @@ class SimCluster : public Cluster {
   void unplan_fault(std::uint32_t fault) override { simulation_.cancel(planned_faults_.at(fault)); }
   KeyedRandom& random() override { return simulation_.random(); }
   const std::vector<NodeId>& nodes() const override { return nodes_; }
+  std::int64_t zone_of(NodeId node) const override { return scenario_.cluster.zone_of(node.value); }
   bool is_up(NodeId node) const override {
     return simulation_.is_up(node) && ending_.count(node) == 0;
   }

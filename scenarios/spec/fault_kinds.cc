@@ -147,6 +147,8 @@ constexpr FaultShape kShapes[] = {
      "A few messages and calls of the nodes arrive much later, such as after an election."},
     {kLateDuplicate, "late-duplicate", kMom, Targets::kAny, kSpan, 1, 1'000, kPerKind,
      "A few messages of the nodes arrive again much later, such as after an election."},
+    {kZoneOutage, "zone-outage", kProc, kNodes, kSpan, 0, 0, "",
+     "All machines in the zones of the nodes lose power, and start again at the end."},
 };
 
 constexpr bool in_order() {
@@ -156,7 +158,7 @@ constexpr bool in_order() {
   return true;
 }
 static_assert(in_order(), "shape_of() indexes by kind");
-static_assert(std::size(kShapes) == static_cast<std::size_t>(kLateDuplicate) + 1);
+static_assert(std::size(kShapes) == static_cast<std::size_t>(kZoneOutage) + 1);
 
 }  // namespace
 
@@ -188,8 +190,8 @@ const FaultShape& shape_of(FaultKind kind) {
 }
 
 bool is_drawn_unnamed(FaultKind kind) {
-  return kind != kDiskLies && kind != kTerminate && family_of(kind) != kOpr &&
-         family_of(kind) != kMom;
+  return kind != kDiskLies && kind != kTerminate && kind != kZoneOutage &&
+         family_of(kind) != kOpr && family_of(kind) != kMom;
 }
 
 bool may_be_aimed(FaultKind kind) {
@@ -216,7 +218,8 @@ bool may_insist(FaultKind kind) {
 
 bool needs_a_node_up(FaultKind kind) {
   const FaultShape& shape = shape_of(kind);
-  if (kind == kPowerLoss || may_cost_the_node(kind) || shape.family == kOpr) return false;
+  if (kind == kPowerLoss || kind == kZoneOutage || may_cost_the_node(kind) || shape.family == kOpr)
+    return false;
   if (kind == kResetConnections || kind == kKillAll) return true;
   return shape.targets == Targets::kNodes && shape.family != FaultFamily::kNetwork;
 }

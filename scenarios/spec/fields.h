@@ -70,6 +70,9 @@ void limit_fields(V& v, ClusterSpec& s) {
 template <class V>
 void fields(V& v, ClusterSpec& s) {
   v("nodes", s.nodes, {.doc = "Store nodes.", .low = 1, .high = 9});
+  v("zones", s.zones,
+    {.doc = "Zones for the fault zone-outage, which the nodes take in turn; 0: each has its own.",
+     .high = 255});
   v("spares", s.spares,
     {.doc = "Further nodes. They become members only when a fault adds them.", .high = 4});
   timing_fields(v, s);

@@ -89,6 +89,8 @@ enum class FaultKind {
   kUnusualPath,
   kLateMessage,
   kLateDuplicate,
+  // process; it comes last, because the numbers of kinds are in keys of decisions
+  kZoneOutage,
 };
 
 enum class FaultFamily {
@@ -236,6 +238,12 @@ struct ClusterSpec {
   Range trailing_kib = 8'192;
   Range window_chunks = 4;
   Range snapshot_give_up_ms = 5'000;
+  Range zones = 0;  // 0: each node is a zone of its own
+
+  // Nodes take the zones in turn. Both count from 1. REQUIRES: the scenario is drawn.
+  std::int64_t zone_of(std::uint32_t node) const {
+    return zones.low == 0 ? node : (node - 1) % zones.low + 1;
+  }
 
   friend bool operator==(const ClusterSpec&, const ClusterSpec&) = default;
 };

@@ -102,6 +102,7 @@ class FakeCluster : public Cluster, public Group {
   }
   KeyedRandom& random() override { return random_; }
   const std::vector<NodeId>& nodes() const override { return ids_; }
+  std::int64_t zone_of(NodeId node) const override { return node.value % 3; }
   bool is_up(NodeId id) const override { return state_.at(id).up; }
   std::optional<NodeId> leader() const override { return leader_; }
   void start(NodeId id) override {

@@ -133,6 +133,13 @@ TEST_F(NemesisTest, PartitionCutsBothWaysBetweenTheSideAndTheRest) {
   EXPECT_EQ(cluster_.blocked(), "13 14 15 23 24 25 31 32 41 42 51 52");
 }
 
+TEST_F(NemesisTest, AZoneOutageTakesDownAllNodesOfTheZone) {
+  arm({fault(1, FaultKind::kZoneOutage, 1, 9, {2})});
+  run_until_ms(5);
+  for (const NodeId node : cluster_.nodes())
+    EXPECT_EQ(cluster_.is_up(node), node != NodeId(2) && node != NodeId(5));
+}
+
 TEST_F(NemesisTest, AnAimedFaultStrikesWhoeverLeadsThen) {
   std::vector<Fault> faults = {fault(1, FaultKind::kPartition, 1, 9, {1}),
                                fault(2, FaultKind::kPartition, 11, 19, {1}),

@@ -38,9 +38,9 @@ Status check_hosts() {
 bool needs_hosts(FaultKind kind) {
   using scenarios::FaultFamily;
   return kind == FaultKind::kLoss || kind == FaultKind::kPowerLoss ||
-         kind == FaultKind::kPowerLossAll || kind == FaultKind::kDiskFull ||
-         kind == FaultKind::kBitRot || family_of(kind) == FaultFamily::kClock ||
-         family_of(kind) == FaultFamily::kOperator;
+         kind == FaultKind::kPowerLossAll || kind == FaultKind::kZoneOutage ||
+         kind == FaultKind::kDiskFull || kind == FaultKind::kBitRot ||
+         family_of(kind) == FaultFamily::kClock || family_of(kind) == FaultFamily::kOperator;
 }
 
 bool may_make_on_hosts(const scenarios::System& system, FaultKind kind) {

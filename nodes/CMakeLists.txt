@@ -7,7 +7,7 @@ foreach(module
     etcd etcd/gateway etcd/locks etcd/mvcc
     controller controller/cache controller/cache_client controller/namespaces
     partition partition/client partition/host partition/pipeline partition/placement
-      partition/state_store partition/two_phase
+      partition/planner partition/state_store partition/two_phase
     ring ring/discovery ring/hash_ring ring/http ring/quorum)
   add_subdirectory(${module})
 endforeach()

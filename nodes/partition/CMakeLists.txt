@@ -1,2 +1,2 @@
 plumbline_room(nodes_partition
-  DEPS nodes_backup nodes_partition_host nodes_partition_client nodes_raft_front)
+  DEPS nodes_backup nodes_partition_host nodes_partition_client nodes_planner nodes_raft_front)

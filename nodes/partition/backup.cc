@@ -100,7 +100,7 @@ class WholeBackup {
     // A late PIN of an earlier round may have replaced the pin.
     if (page.fate() != mkv::Reply::DONE || !has_same_state(page, pin))
       return Error{Errc::kRefused, "node " + std::to_string(call.node()) + " has failed meanwhile"};
-    Status added = from_.empty() ? add("", pin.state().SerializeAsString()) : Status();
+    Status added = from_.empty() ? add("", encode_range(pin.state())) : Status();
     const auto& rows = page.response().rows();
     for (int i = 0; added && i < rows.size(); ++i) {
       if (!pipeline::has_expired(rows[i], pin.state().timestamp()))
@@ -109,6 +109,13 @@ class WholeBackup {
     from_ = rows.empty() ? Bytes() : placement::key_after(rows.rbegin()->key());
     if (rows.empty()) ++range_;
     return added;
+  }
+
+  Bytes encode_range(mkv::GroupState state) const {
+    const placement::Registry& registry = context_.registry();
+    state.set_keeps_range(registry.state().planner() == mkv::OFF ||
+                          registry.find(state.shape().start())->pin() != mkv::FREE);
+    return state.SerializeAsString();
   }
 
   // It does not wait, because a node that is down has no pins.

@@ -90,6 +90,7 @@ void ClockWatch::take_sample(Yield& yield, const mkv::Replica& member, std::uint
   const Instant deadline = context_.after(context_.options.patience);
   const mkv::Reply reply = router_.send(yield, ping_of(member), deadline);
   if (round != round_) return;
+  if (reply.time() != 0) context_.other_zones[member.node()] = reply.zone();
   if (reply.fate() == mkv::Reply::DONE || reply.fate() == mkv::Reply::EXHAUSTED)
     answered_.emplace(member.node());
   // If this process was paused, the answer may be of any age.

@@ -20,6 +20,8 @@ mkv::Job founding_job(const Options& options) {
   job.mutable_shape()->set_policy(options.policy);
   for (const std::string& stage : options.stages) job.mutable_shape()->add_stages(stage);
   for (const Bytes& key : options.split_at) job.add_keys(key);
+  if (options.has_planner) job.set_action(mkv::SteerRequest::RESUME);
+  if (!options.split_at.empty()) job.set_pin(mkv::CUT);
   return job;
 }
 
@@ -118,14 +120,22 @@ placement::Members Context::committed_members() const {
   return all;
 }
 
-void Context::choose_replicas(mkv::Job& job) const {
-  placement::Load counts = placement::load_of(registry());
-  std::map<std::pair<std::size_t, NodeId>, mkv::Replica> by_count;
-  for (const auto& [id, member] : members()) by_count[{counts[id.value], id}] = member;
+placement::Load Context::load() const {
+  placement::Load all = placement::load_of(registry());
+  all.zones = other_zones;
+  all.zones[world.self.value] = options.zone;
+  return all;
+}
+
+void Context::choose_replicas(mkv::Job& job, const placement::Load& all) const {
+  const auto rank = [&](const auto& one) { return all.rank(one.second, job.replicas()); };
   const std::size_t wanted =
       placement::guarantee_of(job.shape().policy()).replicated ? options.replicas : 1;
-  for (const auto& [count, member] : by_count) {
-    if (static_cast<std::size_t>(job.replicas_size()) < wanted) *job.add_replicas() = member;
+  for (auto left = members();
+       !left.empty() && static_cast<std::size_t>(job.replicas_size()) < wanted;) {
+    const auto best = std::ranges::min_element(left, {}, rank);
+    *job.add_replicas() = best->second;
+    left.erase(best);
   }
 }
 

@@ -32,6 +32,7 @@ struct Context {
   Signal registry_changed = {};
   std::map<std::tuple<std::uint64_t, int, int>, std::shared_ptr<fiber::Event>> saves = {};
   std::map<NodeId, ClockSample> other_clocks = {};
+  std::map<std::uint32_t, std::string> other_zones = {};  // by node
 
   // This node's copy, which may lag.
   const placement::Registry& registry() const;
@@ -58,8 +59,10 @@ struct Context {
   // A member that is about to be replaced is left out.
   std::map<NodeId, mkv::Replica> members() const;
   placement::Members committed_members() const;
-  // Adds those of the nodes with the fewest replicas.
-  void choose_replicas(mkv::Job& job) const;
+  placement::Load load() const;
+  // Adds those of the best nodes.
+  void choose_replicas(mkv::Job& job, const placement::Load& all) const;
+  void choose_replicas(mkv::Job& job) const { choose_replicas(job, load()); }
 };
 
 }  // namespace plumbline::partition

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/partition/departures.h"
 #include "nodes/partition/service.h"
 #include "nodes/partition/survivors.h"
 
@@ -24,8 +25,9 @@ constexpr std::array<GrpcCode, mkv::Ending::Kind_ARRAYSIZE> kCodeOfEnding{
     GrpcCode::kOk,       GrpcCode::kAborted,       GrpcCode::kInvalidArgument,
     GrpcCode::kNotFound, GrpcCode::kAlreadyExists, GrpcCode::kResourceExhausted};
 
-mkv::Job make_job(mkv::Job::Kind kind, std::uint64_t id) {
+mkv::Job make_job(mkv::Job::Kind kind, std::uint64_t id, mkv::Pin pin = mkv::FREE) {
   mkv::Job job;
+  job.set_pin(pin);
   job.set_kind(kind);
   job.mutable_shape()->set_id(id);
   return job;
@@ -46,20 +48,23 @@ class ControlService final : public Service {
     add("Snapshot", &ControlService::snapshot);
     add("Drain", &ControlService::drain);
     add("Reset", &ControlService::reset);
+    add("Plan", &ControlService::plan);
+    add("Steer", &ControlService::steer);
   }
 
  private:
   Answer add_partition(Yield& yield, mkv::AddPartitionRequest& request, Instant deadline) {
     if (!mkv::Policy_IsValid(request.policy()))
       return invalid("unknown policy " + std::to_string(request.policy()));
-    mkv::Job job = make_job(mkv::Job::ADD, request.id());
+    mkv::Job job =
+        make_job(mkv::Job::ADD, request.id(), request.nodes().empty() ? mkv::CUT : mkv::PLACED);
     mkv::Shape& shape = *job.mutable_shape();
     placement::set_range(shape, range_of(request));
     shape.set_policy(request.policy());
     *shape.mutable_stages() = request.stages();
     if (const auto stages = pipeline::make_stages(shape, context_.options.stage_kinds); !stages)
       return invalid(stages.error().detail);
-    if (request.nodes().empty()) context_.choose_replicas(job);
+    if (request.nodes().empty()) context_.choose_replicas(job, load_without(find_silent(yield)));
     return run(yield, std::move(job), deadline, {request.nodes().begin(), request.nodes().end()});
   }
 
@@ -89,7 +94,7 @@ class ControlService final : public Service {
                   " is missing most of its replicas; wait until they are rebuilt, or move it to "
                   "the nodes that are left"};
     }
-    mkv::Job job = make_job(mkv::Job::SPLIT, request.id());
+    mkv::Job job = make_job(mkv::Job::SPLIT, request.id(), mkv::CUT);
     *job.mutable_keys() = request.keys();
     return run(yield, std::move(job), deadline);
   }
@@ -99,7 +104,7 @@ class ControlService final : public Service {
   }
 
   Answer move(Yield& yield, mkv::MoveRequest& request, Instant deadline) {
-    return run(yield, make_job(mkv::Job::MOVE, request.id()), deadline,
+    return run(yield, make_job(mkv::Job::MOVE, request.id(), mkv::PLACED), deadline,
                {request.nodes().begin(), request.nodes().end()});
   }
 
@@ -185,11 +190,31 @@ class ControlService final : public Service {
                    placement::argument_for(shape.id(), shape.group()) + " --node " + node + "`");
   }
 
+  // Members that cannot take a replica now.
+  std::set<std::uint32_t> find_silent(Yield& yield) {
+    std::vector<mkv::Call> pings;
+    for (const auto& [node, member] : context_.members()) pings.push_back(ping_of(member));
+    const std::vector<mkv::Reply> replies = router_.send_all(yield, pings);
+    std::set<std::uint32_t> silent;
+    for (std::size_t i = 0; i < pings.size(); ++i) {
+      if (replies[i].fate() != mkv::Reply::DONE)
+        silent.insert(pings[i].command().step().add().member());
+    }
+    return silent;
+  }
+
+  // A dead node soon has the fewest replicas, and would otherwise be the first choice.
+  placement::Load load_without(std::set<std::uint32_t> silent) const {
+    placement::Load load = context_.load();
+    load.silent = std::move(silent);
+    return load;
+  }
+
   void choose_running(Yield& yield, mkv::Job& job, std::size_t wanted) {
+    const std::set<std::uint32_t> silent = find_silent(yield);
     for (const auto& [node, member] : context_.members()) {
       if (static_cast<std::size_t>(job.replicas_size()) == wanted) return;
-      if (router_.send_all(yield, {ping_of(member)}).front().fate() == mkv::Reply::DONE)
-        *job.add_replicas() = member;
+      if (!silent.contains(member.member())) *job.add_replicas() = member;
     }
   }
 
@@ -198,28 +223,71 @@ class ControlService final : public Service {
     if (!catch_up(yield, deadline)) return failure_of(make_reply(mkv::Reply::ELSEWHERE));
     if (!context_.members().contains(NodeId(request.node())) && groups_of(request.node()).empty())
       return no_member(request.node());
+    const std::set<std::uint32_t> silent = find_silent(yield);
     for (auto groups = groups_of(request.node()); !groups.empty();
          groups = groups_of(request.node())) {
-      auto unlogged = groups;
-      std::erase_if(unlogged, [](const mkv::Placement* one) {
-        return !placement::is_unlogged(one->shape());
-      });
-      if (!unlogged.empty()) {
-        return invalid(placement::names_of(unlogged) +
-                       " cannot move without a log; first run `plumbctl partition remove`, which "
-                       "keeps the values, and `add` with other --nodes");
-      }
+      if (auto problem = problem_of_unlogged(groups)) return invalid(*problem);
       const mkv::Placement& next = *groups.front();
       if (next.shape().id() == 0 && !context_.has_protocol_2()) return needs_upgrade();
       const placement::Members members = context_.committed_members();
-      mkv::Job job = placement::plan_drain(next, request.node(), members,
-                                           placement::load_of(context_.registry()));
+      mkv::Job job = placement::plan_drain(next, request.node(), members, load_without(silent));
       if (members.count_lost(job.replicas()) == job.replicas_size())
         return invalid("no other node can take " + placement::name_of(next.shape()) +
                        "; add one with `plumbctl members add`, and wait until it votes");
+      if (auto failure = keep_planner_away(yield, request.node(), deadline)) return *failure;
       if (Answer moved = run(yield, std::move(job), deadline); !moved.status.ok()) return moved;
     }
+    if (auto failure = keep_planner_away(yield, request.node(), deadline)) return *failure;
     return describe(yield, {});
+  }
+
+  std::optional<Answer> keep_planner_away(Yield& yield, std::uint32_t node, Instant deadline) {
+    const auto members = context_.members();
+    if (context_.registry().state().planner() == mkv::OFF || !context_.has_protocol_2() ||
+        !members.contains(NodeId(node)) ||
+        context_.registry().is_draining(members.at(NodeId(node)).member()))
+      return std::nullopt;
+    mkv::Job job = make_job(mkv::Job::STEER, 0);
+    job.set_action(mkv::SteerRequest::DRAIN);
+    Answer marked = run(yield, std::move(job), deadline, {node});
+    return marked.status.ok() ? std::nullopt : std::optional(std::move(marked));
+  }
+
+  std::optional<Answer> refuse_without_planner(Yield& yield, Instant deadline) const {
+    if (!catch_up(yield, deadline)) return failure_of(make_reply(mkv::Reply::ELSEWHERE));
+    if (context_.has_protocol_2()) return std::nullopt;
+    return Answer(GrpcCode::kFailedPrecondition,
+                  "the planner begins when all members have run 0.3.0; start or upgrade them");
+  }
+
+  Answer plan(Yield& yield, mkv::PlanRequest& /*request*/, Instant deadline) {
+    if (auto refusal = refuse_without_planner(yield, deadline)) return *refusal;
+    mkv::Call call;
+    call.set_kind(mkv::Call::PLAN);
+    call.set_group(kRegistryGroup.value);
+    const mkv::Reply reply = router_.send(yield, call, soon(deadline));
+    return reply.fate() == mkv::Reply::DONE ? Answer(reply.plan()) : failure_of(reply);
+  }
+
+  Answer steer(Yield& yield, mkv::SteerRequest& request, Instant deadline) {
+    using Steer = mkv::SteerRequest;
+    const Steer::Action action = request.action();
+    const bool has_id = action == Steer::PIN || action == Steer::UNPIN;
+    const bool has_node = action == Steer::DRAIN || action == Steer::CANCEL_DRAIN;
+    if (action == Steer::NOTHING || !Steer::Action_IsValid(action))
+      return invalid("unknown action " + std::to_string(action));
+    if (has_id != (request.id() != 0) || has_node != (request.node() != 0))
+      return invalid("give an id only to pin or unpin, and a node only for a drain; both need it");
+    if (auto refusal = refuse_without_planner(yield, deadline)) return *refusal;
+    if (action == Steer::DRAIN && context_.members().contains(NodeId(request.node()))) {
+      if (auto problem = problem_of_drain(context_, NodeId(request.node())))
+        return invalid(*problem);
+    }
+    mkv::Job job =
+        make_job(mkv::Job::STEER, request.id(), action == Steer::PIN ? mkv::PLACED : mkv::FREE);
+    job.set_action(action);
+    return run(yield, std::move(job), deadline,
+               std::vector<std::uint32_t>(has_node ? 1 : 0, request.node()));
   }
 
   std::vector<const mkv::Placement*> groups_of(std::uint32_t node) const {
@@ -285,7 +353,9 @@ class ControlService final : public Service {
 
   // A job cannot end without the majority of its group, and would be in the way of a promotion.
   std::optional<mkv::Shape> find_leaderless(Yield& yield, const mkv::Job& job, Instant deadline) {
-    if (job.kind() == mkv::Job::PROMOTE || job.kind() == mkv::Job::RESET) return std::nullopt;
+    if (job.kind() == mkv::Job::PROMOTE || job.kind() == mkv::Job::RESET ||
+        job.kind() == mkv::Job::STEER)
+      return std::nullopt;
     const placement::Registry& registry = context_.registry();
     std::vector<const mkv::Placement*> groups;
     if (job.kind() == mkv::Job::ADD || (job.kind() == mkv::Job::REMOVE && job.shape().id() == 0)) {
@@ -327,6 +397,10 @@ class ControlService final : public Service {
                                                  " has no majority; start its nodes, or promote a "
                                                  "replica, or reset it if none is left"};
     }
+    // A member of an earlier release would not record the pin.
+    if (!context_.has_protocol_2() && context_.registry().state().planner() == mkv::OFF)
+      job.clear_pin();
+    const bool is_about_store = job.kind() == mkv::Job::STEER && job.shape().id() == 0;
     mkv::Command command;
     command.set_kind(mkv::Command::BEGIN_JOB);
     *command.mutable_job() = std::move(job);
@@ -344,6 +418,7 @@ class ControlService final : public Service {
     }
     if (ending.kind() != mkv::Ending::DONE)
       return {kCodeOfEnding.at(ending.kind()), ending.detail()};
+    if (is_about_store) return mkv::Partitions();
     return ending.has_promoted() ? Answer(ending.promoted())
                                  : describe(yield, range_of(ending.shape()));
   }

@@ -94,4 +94,31 @@ std::optional<mkv::Reply> refuse_job(const Context& context, const mkv::Job& job
   return std::nullopt;
 }
 
+std::optional<std::string> problem_of_unlogged(std::vector<const mkv::Placement*> groups) {
+  std::erase_if(groups,
+                [](const mkv::Placement* one) { return !placement::is_unlogged(one->shape()); });
+  if (groups.empty()) return std::nullopt;
+  return placement::names_of(groups) +
+         " cannot move without a log; first run `plumbctl partition remove`, which keeps the "
+         "values, and `add` with other --nodes";
+}
+
+std::optional<std::string> problem_of_drain(const Context& context, NodeId node) {
+  const std::string by_hand = "`plumbctl partition drain " + std::to_string(node.value) + "`";
+  if (context.registry().state().planner() != mkv::ON)
+    return "the planner is not on; run `plumbctl partition resume`, or use " + by_hand;
+  auto others = context.members();
+  auto groups = placement::groups_on(context.registry(), others.at(node).member());
+  if (auto problem = problem_of_unlogged(groups)) return problem;
+  std::erase_if(others, [&](const auto& one) {
+    return one.first == node || context.registry().is_draining(one.second.member());
+  });
+  std::erase_if(groups, [&](const mkv::Placement* one) {
+    return static_cast<std::size_t>(one->replicas_size()) <= others.size();
+  });
+  if (groups.empty()) return std::nullopt;
+  return "too few nodes would be left for the replicas of " + placement::names_of(groups) +
+         "; add a node, or give up a copy with " + by_hand;
+}
+
 }  // namespace plumbline::partition

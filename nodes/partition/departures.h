@@ -16,4 +16,9 @@ void change_members(Yield& yield, Context& context, Router& router, const Writer
 // The refusal of a job that would add a replica on a member that leaves.
 std::optional<mkv::Reply> refuse_job(const Context& context, const mkv::Job& job);
 
+// Why one of the groups cannot leave its node.
+std::optional<std::string> problem_of_unlogged(std::vector<const mkv::Placement*> groups);
+// Why the planner could not empty the node. REQUIRES: it is a member.
+std::optional<std::string> problem_of_drain(const Context& context, NodeId node);
+
 }  // namespace plumbline::partition

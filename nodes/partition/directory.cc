@@ -85,6 +85,7 @@ void Directory::add_replicas(mkv::Partition& partition) const {
   const mkv::Placement* const listed = context_.registry().find(group);
   if (listed == nullptr) return;
   partition.clear_missing();
+  partition.set_pin(listed->pin());
   const placement::Members members = context_.committed_members();
   for (const mkv::Replica& replica : listed->replicas()) {
     if (members.is_missing(replica)) partition.add_missing(replica.node());

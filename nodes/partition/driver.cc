@@ -74,19 +74,38 @@ void Driver::found_store(Yield& yield) {
     context_.world.tasks.halt("cannot create the store: " + reply.ending().detail());
 }
 
+// The link to a group's leader may be cut for good. So after a call without an answer, the next
+// round goes by way of the next member.
+std::vector<mkv::Reply> Driver::send(Yield& yield, std::vector<mkv::Call> calls, NodeId& via) {
+  for (mkv::Call& call : calls) {
+    // The group's leader cannot decide this, because its copy of the registry may lag.
+    call.mutable_command()->set_links_binlogs(context_.has_protocol_2());
+    if (call.node() == 0) call.set_via(via.value);
+  }
+  std::vector<mkv::Reply> replies = router_.send_all(yield, calls);
+  const mkv::Reply::Fate fate = replies.front().fate();
+  if (calls.front().node() == 0 && fate != mkv::Reply::DONE && fate != mkv::Reply::EXHAUSTED) {
+    const auto members = context_.members();
+    const auto next = members.upper_bound(via);
+    via = (next == members.end() ? members.begin() : next)->first;
+  }
+  return replies;
+}
+
 void Driver::carry_out(Yield& yield, const mkv::Step& step) {
   const bool merges = step.kind() == mkv::Step::MERGE;
   const Duration patience = context_.options.patience * (merges ? kMergePatience : kMovePatience);
   const Instant latest = context_.after(merges ? kMergeTimeMax : kMoveTimeMax);
   Instant give_up_at = context_.after(patience);
   placement::StepRun run(step);
+  NodeId via = context_.world.self;
   for (Duration pause = kStepPause; !run.ending();) {
     if (!context_.parts->leads(kRegistryGroup) ||
         context_.registry().find_step(step.number()) == nullptr)
       return;
     marks::may_stall(yield, "partition.step_round");
     const auto phase = run.phase();
-    if (run.take(router_.send_all(yield, run.calls())))
+    if (run.take(send(yield, run.calls(), via)))
       give_up_at = std::min(latest, context_.after(patience));
     // A timeout does not end the step, which may have taken effect. It only makes the run ask the
     // group to call a merge or a move off, and the group's log decides.

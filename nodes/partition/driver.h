@@ -16,6 +16,7 @@ class Driver {
 
  private:
   void found_store(Yield& yield);
+  std::vector<mkv::Reply> send(Yield& yield, std::vector<mkv::Call> calls, NodeId& via);
   void carry_out(Yield& yield, const mkv::Step& step);
 
   Context& context_;

@@ -39,7 +39,7 @@ void Healer::find_damaged() {
   for (const mkv::Job& job : registry.state().jobs()) {
     if (members.is_lost(job.step().add())) damaged_.emplace(job.step().shape().group());
   }
-  if (!damaged_.empty()) load_ = placement::load_of(registry);
+  if (!damaged_.empty()) load_ = context_.load();
 }
 
 void Healer::report() {
@@ -100,7 +100,7 @@ void Healer::rebuild(Yield& yield, GroupId group) {
   // The registry may have changed during the pings.
   job = plan(group, context_.committed_members());
   if (!job) return;
-  ++load_[job->replicas().rbegin()->node()];
+  ++load_.replicas[job->replicas().rbegin()->node()];
   context_.world.trace.reached(kRebuilds);
   mkv::Call call;
   call.set_group(kRegistryGroup.value);

@@ -20,7 +20,9 @@
 #include "nodes/partition/keeper.h"
 #include "nodes/partition/monitoring.h"
 #include "nodes/partition/pins.h"
+#include "nodes/partition/planner_loop.h"
 #include "nodes/partition/service.h"
+#include "nodes/partition/sizes.h"
 #include "nodes/partition/steps.h"
 #include "nodes/partition/transactions.h"
 #include "nodes/replica/store.h"
@@ -75,6 +77,8 @@ struct Components {
       case mkv::Call::KEEP_PINS:
       case mkv::Call::DROP_PINS: return pins.answer(yield, group, call, deadline);
       case mkv::Call::SURVEY: return census.answer(yield);
+      case mkv::Call::REPORT: return sizes.report(call);
+      case mkv::Call::PLAN: return planner.answer(yield, deadline);
       case mkv::Call::STANDING: return survivors.answer_survey(call);
       case mkv::Call::CONTINUE: return survivors.continue_with_loss(yield, group, deadline);
       default: return answer_step(yield, context, writer, call, deadline);
@@ -103,6 +107,8 @@ struct Components {
   Survivors survivors{context, router};
   Healer healer{context, router, survivors};
   ClockWatch clocks{context, router};
+  Sizes sizes{context};
+  PlannerLoop planner{context, router};
   std::unique_ptr<Service> data = make_data_service(context, directory, router, front.grpc());
   std::unique_ptr<Service> control =
       make_control_service(context, directory, router, control_port.grpc);
@@ -187,6 +193,7 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
     tasks.spawn("driver", [this](Yield& yield) { all->driver.run(yield); });
     tasks.spawn("healer", [this](Yield& yield) { all->healer.run(yield); });
     tasks.spawn("clocks", [this](Yield& yield) { all->clocks.run(yield); });
+    tasks.spawn("planner", [this](Yield& yield) { all->planner.run(yield); });
   }
 
   void changed(replica::Group& group) override { all->keeper.note_changed(group); }

@@ -1,12 +1,14 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "network/http2/rate_limit.h"
 #include "nodes/partition/host/parts.h"
 #include "nodes/partition/pipeline/stages.h"
+#include "nodes/partition/planner/limits.h"
 #include "nodes/partition/state_store/stores.h"
 
 namespace plumbline::partition {
@@ -42,6 +44,15 @@ struct Options {
   std::vector<std::string> origins = {};
   // The node forwards requests for this long after its replica has moved away.
   Duration proxy_time = seconds(60);
+
+  // Whether a new store begins with its planner on.
+  bool has_planner = true;
+  // Those of the registry's leader count, as does its number of `replicas`.
+  planner::Limits planner = {};
+  // Nodes that may fail together have the same zone. Empty: this node shares none.
+  std::string zone = {};
+  // Of the node's disk. Without it, the planner learns only that a disk is full.
+  std::function<std::uint64_t()> free_bytes = {};
 };
 
 // The job that creates the store, without its replicas.

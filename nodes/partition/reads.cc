@@ -14,6 +14,7 @@
 #include "nodes/base/marks.h"
 #include "nodes/fiber/read_in_room.h"
 #include "nodes/partition/host/reader.h"
+#include "nodes/partition/pipeline/lineage.h"
 #include "nodes/partition/pipeline/timestamps.h"
 #include "nodes/partition/two_phase/coordinator.h"
 #include "nodes/partition/two_phase/ledger.h"
@@ -50,24 +51,41 @@ Result<mkv::Reply> scan(Yield& yield, const Reading& at, const mkv::ScanRequest&
   return reply;
 }
 
+// Also returns a record that has it as its own binlog.
+std::optional<std::pair<mkv::BinlogInfo, mkv::Record>> find_binlog(
+    const mkv::Record& record, const mkv::BinlogRequest& request) {
+  const mkv::GroupState& state = record.state();
+  mkv::Record stored;
+  stored.set_binlog(record.binlog());
+  if (state.shape().id() == request.partition())
+    return std::pair(pipeline::describe_binlog(state), stored);
+  for (int i = state.merged_size() - 1; request.accepts_merged() && i >= 0; --i) {
+    if (state.merged(i).info().last().partition() != request.partition()) continue;
+    stored.set_binlog(record.merged(i).number());
+    return std::pair(state.merged(i).info(), stored);
+  }
+  return std::nullopt;
+}
+
 Result<mkv::Reply> read_binlog(Yield& yield, const Reading& at, const mkv::BinlogRequest& request) {
-  const mkv::GroupState& state = at.record->state();
-  if (state.shape().id() != request.partition()) return make_reply(mkv::NOT_FOUND);
+  const auto found = find_binlog(*at.record, request);
+  if (!found) return make_reply(mkv::NOT_FOUND);
+  const auto& [log, stored] = *found;
   const std::string name = "partition " + std::to_string(request.partition());
-  if (pipeline::binlog_length(state.shape()) == 0)
+  if (pipeline::binlog_length(at.record->state().shape()) == 0)
     return make_reply(mkv::Reply::INVALID, name + " was added without the stage binlog");
-  const std::uint64_t from = request.position() == 0 ? state.dropped() + 1 : request.position();
-  if (from <= state.dropped() || from > state.position() + 1) {
-    return make_reply(mkv::Reply::INVALID, "the binlog of " + name + " can be read from position " +
-                                               std::to_string(state.dropped() + 1) + " to " +
-                                               std::to_string(state.position() + 1) +
-                                               ", not from " + std::to_string(from) +
-                                               "; begin again with a snapshot");
+  const std::uint64_t from = request.position() == 0 ? log.dropped() + 1 : request.position();
+  const std::uint64_t last = log.last().position();
+  if (from <= log.dropped() || from > last + 1) {
+    return make_reply(mkv::Reply::INVALID,
+                      "the binlog of " + name + " can be read from position " +
+                          std::to_string(log.dropped() + 1) + " to " + std::to_string(last + 1) +
+                          ", not from " + std::to_string(from) + "; begin again with a snapshot");
   }
   mkv::Reply reply = make_reply(mkv::SUCCESS);
-  reply.mutable_response()->set_position(state.position());
-  if (const Status read =
-          read_changes(yield, *at.view, *at.record, from, *reply.mutable_response());
+  reply.mutable_response()->set_position(last);
+  if (request.accepts_merged()) *reply.mutable_response()->mutable_binlog() = log;
+  if (const Status read = read_changes(yield, *at.view, stored, from, *reply.mutable_response());
       !read)
     return read.error();
   return reply;

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "nodes/partition/host/registry_machine.h"
+#include "nodes/partition/pipeline/lineage.h"
 #include "nodes/replica/first_log.h"
 #include "nodes/service/backup/archive.h"
 
@@ -20,6 +21,7 @@ class Restorer {
            raft::GroupIdentity identity = {})
       : world_(world), member_(member), options_(options), storage_(storage), identity_(identity) {
     registry_.set_version(kRegistryVersion);
+    registry_.set_planner(options.has_planner ? mkv::ON : mkv::OFF);
   }
 
   Status read(machine::Snapshot& file) {
@@ -48,11 +50,14 @@ class Restorer {
     if (!is_next) return backup::unknown_records();
     if (const auto stages = pipeline::make_stages(state.shape(), options_.stage_kinds); !stages)
       return stages.error();
-    state.set_dropped(state.position());  // a backup has no binlog
     state.set_identity(identity_.value);
+    pipeline::renew_binlog(state, state.shape().version());  // a backup has no binlog
+    state.clear_merged();
+    const mkv::Pin pin = state.keeps_range() ? mkv::CUT : mkv::FREE;
+    state.clear_keeps_range();
     record_ = {};
     *record_.mutable_state() = std::move(state);
-    *record_.add_founders() = place_range();
+    *record_.add_founders() = place_range(pin);
     if (storage_ == nullptr) return {};
     record_.set_version(kRecordVersion);
     record_.set_applied(replica::kBirthIndex.value);
@@ -62,13 +67,14 @@ class Restorer {
     return {};
   }
 
-  const mkv::Replica& place_range() {
+  const mkv::Replica& place_range(mkv::Pin pin) {
     registry_.set_last_number(std::max(registry_.last_number(), shape().version()));
     registry_.set_last_group(std::max(registry_.last_group(), shape().group()));
     registry_.set_last_id(std::max(registry_.last_id(), shape().id()));
     registry_.set_last_replica(registry_.last_replica() + 1);
     mkv::Placement& placed = *registry_.add_placements();
     *placed.mutable_shape() = shape();
+    placed.set_pin(pin);
     mkv::Replica& own = *placed.add_replicas();
     own.set_node(world_.self.value);
     own.set_member(member_.value);

@@ -31,6 +31,7 @@ bool has_no_effect(const mkv::Call& call) {
       return call.command().kind() == mkv::Command::TXN && pipeline::only_reads(call.command());
     case mkv::Call::SCAN:
     case mkv::Call::BINLOG:
+    case mkv::Call::PLAN:
     case mkv::Call::PING: return true;
     default: return false;
   }
@@ -110,6 +111,8 @@ bool Router::is_hopeless(const mkv::Call& call, const mkv::Reply& reply) const {
 
 mkv::Reply Router::send(Yield& yield, const mkv::Call& call, Instant deadline) {
   if (call.node() != 0) return ask(yield, NodeId(call.node()), call, deadline);
+  if (call.via() != 0 && call.via() != context_.world.self.value)
+    return ask(yield, NodeId(call.via()), call, deadline);
   NodeId node = directory_.leader_of(group_of(call));
   if (const auto known = leaders_.find(group_of(call)); !node && known != leaders_.end())
     node = known->second;
@@ -220,9 +223,11 @@ http2::GrpcStatus Router::answer(Yield& yield, http2::ServerCall& call) {
     return {http2::GrpcCode::kInvalidArgument, "the request is no message of its method"};
   const std::string* const meant = http2::find(call.metadata(), kReceiverField);
   const bool is_meant = meant != nullptr && *meant == name_of(context_.world.self);
-  const mkv::Reply reply = is_meant
-                               ? try_here(yield, request, limit_of(context_, call, kDataTimeMax))
-                               : make_reply(mkv::Reply::ELSEWHERE);
+  const bool passes_on = request.via() == context_.world.self.value;
+  const Instant deadline = limit_of(context_, call, kDataTimeMax);
+  const mkv::Reply reply = !is_meant   ? make_reply(mkv::Reply::ELSEWHERE)
+                           : passes_on ? send(yield, request, deadline)
+                                       : try_here(yield, request, deadline);
   call.write(yield, reply.SerializeAsString());
   return {};
 }

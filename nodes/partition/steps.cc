@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "nodes/partition/host/batch.h"
+#include "nodes/partition/pipeline/lineage.h"
 #include "nodes/raft/membership.h"
 
 namespace plumbline::partition {
@@ -66,6 +67,10 @@ mkv::Reply advance_move(Yield& yield, Context& context, Writer& writer, const mk
   if (added && !is_learning && added < members.next_id)
     return end_move_without_new(yield, context, step, removed && !replaced, deadline);
   if (!added && members.voters.size() == 1) return given_up("all other replicas are lost");
+  mkv::Reply waits = in_progress();
+  for (const raft::Progress& peer : core.leading()->peers) {
+    if (peer.id == added) waits.set_is_stalled(peer.silent);
+  }
   const bool cancels = call.kind() == mkv::Call::CANCEL_MOVE;
   raft::ChangeMembers change;
   if (!cancels && removed == core.self() && core.others_can_lead(/*with_own_vote=*/true)) {
@@ -78,6 +83,28 @@ mkv::Reply advance_move(Yield& yield, Context& context, Writer& writer, const mk
   }
   if (!change.changes.empty()) context.world.trace.reached(kMoveChanges);
   if (!change.changes.empty()) group.change_members(change, [](const replica::Reply&) {});
+  return waits;
+}
+
+// Writes wait until the successor has the whole log, so one that lags is passed over.
+mkv::Reply transfer(Yield& yield, const Context& context, Writer& writer, const mkv::Call& call,
+                    Instant deadline) {
+  const GroupId id(call.group());
+  if (!context.parts->leads(id)) return make_reply(mkv::Reply::ELSEWHERE);
+  const LogIndex committed = context.node.group(id)->core()->commit();
+  // This wakes a sleeping group, and shows which followers answer.
+  if (!context.catch_up(yield, id, deadline) ||
+      !context.pause(yield, context.node.options().raft.heartbeat_interval, deadline) ||
+      !context.parts->leads(id))
+    return make_reply(mkv::Reply::ELSEWHERE);
+  const raft::Raft& core = *context.node.group(id)->core();
+  for (const raft::Progress& peer : core.leading()->peers) {
+    if (raft::node_of(core.configuration(), peer.id).value != call.successor() || peer.silent ||
+        peer.match < committed)
+      continue;
+    writer.hand_over(yield, id, deadline, peer.id);
+    return make_reply(mkv::Reply::DONE);
+  }
   return in_progress();
 }
 
@@ -136,6 +163,7 @@ void begin_empty(Context& context, const mkv::Step& step) {
   mkv::Record record;
   placement::reshape(*record.mutable_state()->mutable_shape(), mkv::Command::OPEN, step);
   record.mutable_state()->set_identity(context.node.group(kRegistryGroup)->identity().value);
+  pipeline::renew_binlog(*record.mutable_state(), step.number());
   *record.add_founders() = step.add();
   set_extent(record, context.parts->storage().make_number());
   context.parts->begin(std::move(record), /*campaigns=*/true);
@@ -183,8 +211,10 @@ mkv::Reply answer_step(Yield& yield, Context& context, Writer& writer, const mkv
           step.add().member() == context.node.options().self.value && !context.node.is_full();
       mkv::Reply reply = can_receive ? make_reply(mkv::Reply::DONE) : in_progress();
       reply.set_time(context.own_time());
+      reply.set_zone(context.options.zone);
       return reply;
     }
+    case mkv::Call::TRANSFER: return transfer(yield, context, writer, call, deadline);
     case mkv::Call::IS_READY:
     case mkv::Call::IS_FROZEN: return check_merge(yield, context, call, deadline);
     case mkv::Call::MAY_PROMOTE: return check_promotion(yield, context, step.shape(), deadline);

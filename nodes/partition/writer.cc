@@ -261,13 +261,13 @@ void Writer::announce_commit(GroupId group) const {
   }
 }
 
-void Writer::hand_over(Yield& yield, GroupId group, Instant deadline) {
+void Writer::hand_over(Yield& yield, GroupId group, Instant deadline, ReplicaId to) {
   const Place place(*this, group);
   ++place.queue_.hand_overs;
   while (place.queue_.writes > 0 && context_.pause(yield, kPollEvery * 2, deadline)) {
   }
   if (context_.parts->leads(group))
-    context_.node.group(group)->transfer_leadership(ReplicaId(), [](const replica::Reply&) {});
+    context_.node.group(group)->transfer_leadership(to, [](const replica::Reply&) {});
   --place.queue_.hand_overs;
 }
 

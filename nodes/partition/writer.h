@@ -41,7 +41,7 @@ class Writer {
   // Holds up new writes of clients to all groups until `end`, which a later call may move.
   void pause(const std::string& name, Instant end);
   // Waits for open writes first, because their outcome would otherwise be unknown.
-  void hand_over(Yield& yield, GroupId group, Instant deadline);
+  void hand_over(Yield& yield, GroupId group, Instant deadline, ReplicaId to = {});
   // The group has applied writes that no client may see before they are durable.
   bool is_saving(GroupId group) const;
   // A command may be on its way to the group's log.

@@ -187,6 +187,8 @@ class PartitionAdmin final : public DrawingLoop {
     mkv::AddPartitionRequest add = draw_add(gap);
     if (resets || (context_.faults_over && may_lose_a_node(scenario_))) {
       add.clear_nodes();
+      // During a move, the list also has the new node, which may be the lost one.
+      if (!resets && !gap.change().empty()) gap.clear_nodes();
       for (const mkv::Node& node : gap.nodes()) add.add_nodes(node.number());
     }
     call(yield, add);

@@ -83,6 +83,7 @@ void PartitionAudit::applied(LogIndex index, const mkv::GroupState& state,
       check_decision(id, id == command.txn().id() ? effects.reply.response().etag() : 0, shape);
   }
   check_order(seen, command);
+  binlogs_.apply(state, command, effects);
   if (has_logs_ && !violation_) model_.apply(index, state, command, effects);
 }
 
@@ -186,7 +187,7 @@ bool PartitionAudit::is_exact(const partition::Manifest& manifest, const std::st
     return shape->id() == manifest.partition && shape->start() == manifest.start &&
            shape->end() == manifest.end &&
            encodes(lines, model_.rows().stored(*shape, manifest.timestamp)) &&
-           continues(manifest, model_.find_group(shape->group()));
+           continues(manifest, model_.find_group(*shape));
   });
 }
 

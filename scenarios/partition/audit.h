@@ -11,6 +11,7 @@
 #include "nodes/partition/pipeline/apply.h"
 #include "nodes/partition/placement/registry.h"
 #include "nodes/world/disk.h"
+#include "scenarios/partition/binlog_judge.h"
 #include "scenarios/partition/control_judge.h"
 #include "scenarios/partition/data_judge.h"
 #include "scenarios/run/violation.h"
@@ -37,6 +38,7 @@ class PartitionAudit {
   void fail(const char* property, std::string sentence);
 
   reference::ControlJudge& control() { return control_; }
+  const reference::BinlogJudge& binlogs() const { return binlogs_; }
   // Both are null without logs.
   reference::DataJudge* data() { return has_logs_ ? &data_ : nullptr; }
   const reference::LogModel* model() const { return has_logs_ ? &model_ : nullptr; }
@@ -74,6 +76,7 @@ class PartitionAudit {
   reference::LogModel model_{fail_, [this](const auto& done) { data_.note_execution(done); }};
   reference::DataJudge data_{fail_, model_};
   reference::ControlJudge control_{fail_};
+  reference::BinlogJudge binlogs_{fail_};
 };
 
 }  // namespace plumbline::scenarios

@@ -76,11 +76,14 @@ void keep_partition_contract(Scenario& scenario) {
       if (fault.kind == FaultKind::kDiskFull) fault.amount = 0;
     }
   }
-  if (!first || changes_a_member(*first)) return;
-  scenario.options["replicas"] = std::max<std::int64_t>(3, scenario.option("replicas"));
+  const bool loses_a_node = first && !changes_a_member(*first);
+  if (loses_a_node)
+    scenario.options["replicas"] = std::max<std::int64_t>(3, scenario.option("replicas"));
   // An upgrade costs the vote of a founder without entries (docs/operating/upgrading.md). With
-  // the lost node, that could be a majority.
-  scenario.options["upgrade"] = 0;
+  // a lost node or disk, that could be a majority.
+  if (loses_a_node ||
+      std::ranges::count(scenario.faults, FaultKind::kWipeAndRejoin, &Fault::kind) != 0)
+    scenario.options["upgrade"] = 0;
 }
 
 }  // namespace plumbline::scenarios

@@ -46,9 +46,11 @@ const Frame& LogModel::frame_of(const Bytes& key, Tick tick) const {
   });
 }
 
-const Frame* LogModel::find_group(std::uint32_t group) const {
-  const auto found = groups_.find(group);
-  return found == groups_.end() ? nullptr : &found->second;
+const Frame* LogModel::find_group(const mkv::Shape& shape) const {
+  const auto found = std::find_if(frames_.rbegin(), frames_.rend(), [&](const Frame& frame) {
+    return frame.shape->group() == shape.group() && frame.shape->version() <= shape.version();
+  });
+  return found == frames_.rend() ? nullptr : &*found;
 }
 
 void LogModel::expect_promotion(const mkv::Step& step) {
@@ -254,6 +256,8 @@ void LogModel::reshape(Entry& entry) {
     group.round = std::max(group.round, source.round);
   }
   if (kind == mkv::Command::CLOSE) group.dropped = group.position;
+  if (kind == mkv::Command::OPEN && entry.command.links_binlogs())
+    group = {.shape = group.shape, .timestamp = group.timestamp, .round = group.round};
   if (!step.purge()) return;
   rows_.purge(tick_, entry.state);
   for (auto& [id, txn] : open_) {

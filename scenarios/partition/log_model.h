@@ -33,7 +33,7 @@ struct Frame {
   std::uint64_t round = 0;
   std::uint64_t position = 0;
   std::uint64_t dropped = 0;
-  // By position. All frames of the group share them.
+  // By position. All frames of a partition share them.
   std::shared_ptr<std::map<std::uint64_t, mkv::Change>> changes =
       std::make_shared<std::map<std::uint64_t, mkv::Change>>();
 };
@@ -55,8 +55,8 @@ class LogModel {
   const RowHistory& rows() const { return rows_; }
   // Of the group that had the key then.
   const Frame& frame_of(const Bytes& key, Tick tick) const;
-  // Null before the group's first entry.
-  const Frame* find_group(std::uint32_t group) const;
+  // The last frame up to the shape's version. Null before the group's first change.
+  const Frame* find_group(const mkv::Shape& shape) const;
   // All that any group has had.
   const std::vector<std::shared_ptr<const mkv::Shape>>& shapes() const { return shapes_; }
   bool has_promotions() const { return !promotions_.empty(); }

@@ -23,6 +23,7 @@ constexpr storage::EngineOptions kSmallEngine{
     .flush_bytes = 32 << 10, .cache_bytes = 64 << 10, .table_bytes = 32 << 10};
 constexpr Duration kSlowStageMax = milliseconds(30);
 constexpr Duration kPatience = milliseconds(400);
+constexpr Duration kPlannerSampleEvery = milliseconds(50);
 
 std::unique_ptr<state_store::StateStore> make_store(World& world, const Scenario& scenario) {
   const std::int64_t kind = scenario.option("store");
@@ -165,6 +166,9 @@ std::unique_ptr<replica::Replica> PartitionCluster::make(World& world,
   options.proxy_time = milliseconds(scenario().option("proxy_ms"));
   replica.entry_bytes_max = std::uint64_t{1} << scenario().option("entry_bits");
   options.token = token_of(scenario());
+  options.has_planner = scenario().option("planner") != 0;
+  options.planner = planner_limits(scenario());
+  options.zone = zone_name(scenario(), world.self);
   options.stage_kinds[kSlowStage] = [this, &world](std::string_view) {
     return Result<pipeline::Stage>(make_slow_stage(world));
   };
@@ -299,10 +303,12 @@ void PartitionCluster::after_event(NodeId node) {
     registry_checked_ = own->applied();
     audit_.check_registry(own->registry());
     check_departures(*own);
+    planner_.check_jobs(own->registry(), now());
     check_resets(own->registry());
     follow_promotions(own->registry());
   }
   follow_in_sync_sets(*own);
+  if (now() >= next_sample_ && own->registry().state().planner() != mkv::OFF) sample_for_planner();
   take_violation();
 }
 
@@ -329,11 +335,12 @@ std::optional<Violation> PartitionCluster::violation() const {
 }
 
 bool PartitionCluster::has_recovered(const std::set<NodeId>& outside) const {
-  return unfinished(outside).empty() && RaftCluster::has_recovered(outside);
+  return unplanned(outside).empty() && unfinished(outside).empty() &&
+         RaftCluster::has_recovered(outside);
 }
 
 std::string PartitionCluster::not_recovered(const std::set<NodeId>& outside) const {
-  return unfinished(outside) + RaftCluster::not_recovered(outside);
+  return unfinished(outside) + unplanned(outside) + RaftCluster::not_recovered(outside);
 }
 
 std::string PartitionCluster::unfinished(const std::set<NodeId>& outside) const {
@@ -370,6 +377,30 @@ std::string PartitionCluster::unfinished(const std::set<NodeId>& outside) const 
     }
   }
   return {};
+}
+
+void PartitionCluster::sample_for_planner() {
+  next_sample_ = now() + kPlannerSampleEvery;
+  PlannerAudit::Sample sample{now()};
+  for (const NodeId node : nodes()) {
+    const partition::Node* const own = node_on(node);
+    if (!is_up(node)) sample.down.insert(node.value);
+    if (own == nullptr || !is_member(node)) continue;
+    sample.members[node.value] = own->options().self.value;
+    for (const GroupId group : own->hosted()->running())
+      sample.terms += own->group(group)->core()->term().value;
+  }
+  planner_.take(std::move(sample));
+}
+
+// A node whose fault stays while it runs may come and go, and then the planner need not rest.
+std::string PartitionCluster::unplanned(const std::set<NodeId>& outside) const {
+  const partition::Node* const own = leader() ? node_on(*leader()) : nullptr;
+  if (own == nullptr || own->registry().state().planner() != mkv::ON ||
+      own->group(placement::kRegistryGroup)->protocol() == raft::kFirstProtocol ||
+      std::ranges::any_of(outside, [this](NodeId node) { return is_up(node); }))
+    return {};
+  return planner_.unfinished(own->registry());
 }
 
 std::string PartitionCluster::operator_token() const { return token_of(scenario()); }

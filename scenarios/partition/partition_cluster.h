@@ -9,6 +9,7 @@
 
 #include "nodes/partition/node.h"
 #include "scenarios/partition/audit.h"
+#include "scenarios/partition/planner_audit.h"
 #include "scenarios/partition/watched_store.h"
 #include "scenarios/raft/raft_cluster.h"
 
@@ -53,9 +54,13 @@ class PartitionCluster : public RaftCluster {
   // Null while it is down.
   const partition::Node* node_on(NodeId node) const;
   std::string unfinished(const std::set<NodeId>& outside) const;
+  void sample_for_planner();
+  std::string unplanned(const std::set<NodeId>& outside) const;
   void take_violation();
 
   PartitionAudit audit_;
+  PlannerAudit planner_{scenario(), audit_};
+  TrueTime next_sample_;
   LogIndex registry_checked_;
   NodeId to_drain_;
   std::map<NodeId, std::uint64_t> registry_digests_;

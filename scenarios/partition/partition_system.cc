@@ -36,6 +36,7 @@ void add_partition_flags(const ProcessContext& process, std::vector<std::string>
   add("--replicas", std::to_string(scenario.option("replicas")));
   add("--queue-max", std::to_string(scenario.option("queue")));
   add("--data-rate", std::to_string(scenario.option("data_rate")));
+  if (scenario.cluster.zones.low != 0) add("--zone", zone_name(scenario, process.node));
   if (scenario.option("store") == 0) add("--state-store", "memory");
   if (scenario.option("store") == 2) add("--cache-mib", "16");
   if (scenario.option("gateway") != 0) arguments.emplace_back("--gateway");
@@ -84,6 +85,11 @@ std::vector<Option> partition_options() {
       {"patience_ms", "in the simulator, the timeout of a call between nodes", 400, {50, 5000}},
       {"proxy_ms", "in the simulator, how long a node forwards after a move", 60'000, {1, 60'000}},
       {"control_rate", "in the simulator, control calls a second", 20, {1, 1'000'000}},
+      {"planner", "in the simulator, 1: the store begins with its planner on", 0},
+      {"partition_bytes", "in the simulator, the size that the planner keeps", 8192, {64, 1 << 30}},
+      {"move_kib", "in the simulator, KiB a second for a node's moves", 1024, {1, 1'000'000}},
+      {"rebuild_ms", "in the simulator, the silence before a rebuild", 1000, {1, 600'000}},
+      {"settle_ms", "in the simulator, the idle time before a merge", 500, {1, 600'000}},
       {"promotions", "1: partition-admin promotes replicas; needs 2 replicas", 0},
       {"resets",
        "1: the only replica of a partition without a log may be lost, and partition-admin resets "
@@ -132,6 +138,11 @@ System partition_system() {
        "each form of each control call; a model judges the answers in the simulator",
        make_partition_admin},
       {"partition-exports", "asks for snapshots of partitions", make_partition_exporter},
+      {"partition-steerer", "pauses the planner, pins partitions, and drains nodes",
+       make_partition_steerer},
+      {"partition-follower",
+       "in the simulator, follows the binlogs of ranges of keys, which must have no gap",
+       make_partition_follower},
       partition_backup_workload(),
       monitor_workload(),
       {"unauthorised", "calls each method of the control service without its token",

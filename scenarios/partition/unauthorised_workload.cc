@@ -15,7 +15,7 @@ class UnauthorisedControlClient final : public UnauthorisedLoop {
   explicit UnauthorisedControlClient(ClientContext context)
       : UnauthorisedLoop(context), connections_(context.world) {
     for (const std::string name : {"ListPart", "AddPartition", "RmPart", "Split", "Merge", "Move",
-                                   "Promote", "Snapshot", "Drain", "Reset"}) {
+                                   "Promote", "Snapshot", "Drain", "Reset", "Plan", "Steer"}) {
       add(&control_, "/mkv.ControlPlane/" + name);
     }
     add(&server().address, "/mkv.Peer/Call");

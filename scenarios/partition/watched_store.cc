@@ -47,16 +47,31 @@ bool has_model_rows(const StoreMirror& mirror, const mkv::Record& record) {
   return is_equal && count == expected.size();
 }
 
-bool has_model_binlog(const StoreMirror& mirror, const mkv::Record& record) {
-  const reference::Frame* const group = mirror.model->find_group(record.state().shape().group());
-  std::uint64_t position = record.state().dropped();
+bool has_model_binlog(const StoreMirror& mirror, std::uint64_t number, const mkv::Shape& shape,
+                      std::uint64_t position, std::uint64_t last) {
+  const reference::Frame* const group = mirror.model->find_group(shape);
   bool is_equal = true;
-  for_each_in(mirror, partition::span_of(record.binlog()), [&](const Bytes&, const Bytes& value) {
+  for_each_in(mirror, partition::span_of(number), [&](const Bytes&, const Bytes& value) {
     ++position;
     is_equal &= group != nullptr && group->changes->contains(position) &&
                 group->changes->at(position).SerializeAsString() == value;
   });
-  return is_equal && position == record.state().position();
+  return is_equal && position == last;
+}
+
+bool has_model_binlogs(const StoreMirror& mirror, const mkv::Record& record) {
+  const mkv::GroupState& state = record.state();
+  bool is_equal =
+      record.merged_size() == state.merged_size() &&
+      has_model_binlog(mirror, record.binlog(), state.shape(), state.dropped(), state.position());
+  for (int i = 0; is_equal && i < state.merged_size(); ++i) {
+    const mkv::BinlogInfo& log = state.merged(i).info();
+    mkv::Shape source = state.shape();
+    source.set_group(state.merged(i).group());
+    is_equal = has_model_binlog(mirror, record.merged(i).number(), source, log.dropped(),
+                                log.last().position());
+  }
+  return is_equal;
 }
 
 class ShortPages final : public state_store::View {
@@ -146,9 +161,10 @@ void StoreMirror::check() const {
   for (const mkv::Record& record : records_in(*this)) {
     for (const mkv::Extent& extent : record.extents()) used.push_back(partition::span_of(extent));
     used.push_back(partition::span_of(record.binlog()));
+    for (const auto& merged : record.merged()) used.push_back(partition::span_of(merged.number()));
     if (model == nullptr || record.ended() != 0) continue;
     const bool has_rows = has_model_rows(*this, record);
-    if (has_rows && has_model_binlog(*this, record)) continue;
+    if (has_rows && has_model_binlogs(*this, record)) continue;
     fail(kStoredRows, "has " + std::string(has_rows ? "a wrong binlog" : "wrong rows") + " of " +
                           reference::group_name(record.state().shape()) + " after entry " +
                           std::to_string(record.applied()));

@@ -43,5 +43,7 @@ std::unique_ptr<Node> make_partition_admin(ClientContext context);
 std::unique_ptr<Node> make_partition_operator(ClientContext context);
 std::unique_ptr<Node> make_partition_exporter(ClientContext context);
 std::unique_ptr<Node> make_partition_flood(ClientContext context);
+std::unique_ptr<Node> make_partition_steerer(ClientContext context);
+std::unique_ptr<Node> make_partition_follower(ClientContext context);
 
 }  // namespace plumbline::scenarios

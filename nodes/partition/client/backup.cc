@@ -15,6 +15,7 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 constexpr std::uint64_t kManifestFormat = 1;
+constexpr const char* kNoBinlogLine = "it is no complete line of plumbctl binlog in UTF-8";
 
 void put_bytes(Json& object, const std::string& name, const Bytes& bytes) {
   const bool is_text = is_utf8(bytes);
@@ -91,6 +92,11 @@ std::string to_line(std::uint64_t partition, const mkv::Change& change) {
   return dump_json(object) + "\n";
 }
 
+std::string to_line(const mkv::BinlogCursor& cursor) {
+  const Bytes bytes = cursor.SerializeAsString();
+  return dump_json(Json{{"cursor", encode_base64(bytes)}, {"crc32c", crc32c(bytes)}}) + "\n";
+}
+
 Result<Manifest> parse_manifest(std::string_view line) {
   const Json object = parse_json_text<Json>(line);
   if (number_in(object, "format") != kManifestFormat)
@@ -112,9 +118,11 @@ Result<mkv::Row> parse_row(std::string_view line) { return row_in(parse_json_tex
 Result<mkv::Change> continue_with(Manifest& reached, std::string_view line) {
   const auto invalid = [](std::string why) { return Error{Errc::kInvalid, std::move(why)}; };
   const Json object = parse_json_text<Json>(line);
+  if (object.contains("cursor"))
+    return invalid("it follows a range of keys; a restore needs the output of plumbctl binlog ID");
   const std::uint64_t position = number_in(object, "position");
   if (position == 0 || !object.contains("rows") || !object["rows"].is_array())
-    return invalid("it is no complete line of plumbctl binlog in UTF-8");
+    return invalid(kNoBinlogLine);
   if (const std::uint64_t own = number_in(object, "partition"); own != reached.partition) {
     return invalid("it belongs to partition " + std::to_string(own) +
                    ", and the snapshot to partition " + std::to_string(reached.partition));
@@ -139,6 +147,23 @@ Result<mkv::Change> continue_with(Manifest& reached, std::string_view line) {
   }
   reached.position = position;
   return change;
+}
+
+Status resume_after(std::optional<BinlogFollower>& follower, std::string_view line) {
+  const Json object = parse_json_text<Json>(line);
+  if (const std::optional<Bytes> text = bytes_in(object, "cursor")) {
+    const Bytes bytes = decode_base64(*text).value_or("");
+    mkv::BinlogCursor cursor;
+    if (!cursor.ParseFromString(bytes) || !is_valid(cursor) ||
+        crc32c(bytes) != number_in(object, "crc32c"))
+      return Error{Errc::kInvalid, "its cursor is damaged; remove the line"};
+    follower.emplace(cursor);
+    return {};
+  }
+  const std::uint64_t position = number_in(object, "position");
+  if (position == 0) return Error{Errc::kInvalid, kNoBinlogLine};
+  if (follower) follower->skip(number_in(object, "partition"), position);
+  return {};
 }
 
 }  // namespace plumbline::partition

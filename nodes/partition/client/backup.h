@@ -1,12 +1,14 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "network/partition/messages.pb.h"
 #include "nodes/base/bytes.h"
 #include "nodes/base/result.h"
+#include "nodes/partition/client/binlog_follower.h"
 
 namespace plumbline::partition {
 
@@ -30,6 +32,7 @@ struct Manifest {
 std::string to_line(const Manifest& manifest);
 std::string to_line(const mkv::Row& row);
 std::string to_line(std::uint64_t partition, const mkv::Change& change);
+std::string to_line(const mkv::BinlogCursor& cursor);
 
 // Errors: kInvalid; kCorrupt if the manifest's own checksum differs.
 Result<Manifest> parse_manifest(std::string_view line);
@@ -38,5 +41,9 @@ Result<mkv::Row> parse_row(std::string_view line);
 // Moves `reached` over the next line of a binlog. Returns the change, or an empty one if `reached`
 // has it already. Errors: kInvalid, also after a gap or a merge, and for another partition.
 Result<mkv::Change> continue_with(Manifest& reached, std::string_view line);
+
+// Takes the next line of what a follower has printed, so that `follower` continues after it. The
+// first cursor creates the follower. Errors: kInvalid.
+Status resume_after(std::optional<BinlogFollower>& follower, std::string_view line);
 
 }  // namespace plumbline::partition

@@ -6,11 +6,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <utility>
 
 #include "nodes/base/hash.h"
 #include "nodes/base/marks.h"
 #include "nodes/partition/host/reader.h"
+#include "nodes/partition/pipeline/lineage.h"
 #include "nodes/partition/pipeline/stages.h"
 #include "nodes/partition/placement/shape.h"
 
@@ -66,6 +68,7 @@ Batch::Batch(Yield& yield, Parts& parts, std::shared_ptr<Part> part)
   part_->changed.wait(yield, parts_.world(), Instant::never(), [this] { return !part_->busy; });
   part_->busy = true;
   record_ = *part_->record;
+  written_ = part_->written;
 }
 
 Result<mkv::Reply> Batch::apply(Yield& yield, LogIndex index, const mkv::Command& command) {
@@ -100,7 +103,11 @@ Result<mkv::Reply> Batch::apply(Yield& yield, LogIndex index, const mkv::Command
   note_progress(parts_.world().trace, command, effects);
 
   if (effects.change) write(*effects.change);
-  if (!effects.reshaped) return std::move(effects.reply);
+  if (!effects.reshaped) {
+    if (record_.merged_size() != state.merged_size()) deal_merged_binlogs(children_.size());
+    return std::move(effects.reply);
+  }
+  const std::size_t first_child = children_.size();
   trace::Sink& trace = parts_.world().trace;
   trace.emit(kReshaped, state.shape().group(), command.step().number(), command.kind(),
              index.value);
@@ -110,15 +117,35 @@ Result<mkv::Reply> Batch::apply(Yield& yield, LogIndex index, const mkv::Command
     trace.reached(kMerged);
     if (!source->state().ledger().prepared().empty()) trace.reached(kLocksMoved);
     add_extents(record_, *source->record, {});
+    record_.mutable_merged()->MergeFrom(source->record->merged());
+    add_merged_binlog(record_, source->shape().group(), source->record->binlog());
     absorbed_.emplace_back(source->shape().group());
   }
+  deal_merged_binlogs(first_child);
   return std::move(effects.reply);
+}
+
+// Each goes to the record whose state lists it. The others become garbage.
+void Batch::deal_merged_binlogs(std::size_t first_child) {
+  std::map<std::uint32_t, std::uint64_t> numbers;  // by group
+  for (const mkv::Record::Binlog& one : record_.merged()) numbers[one.group()] = one.number();
+  const auto deal = [&numbers](mkv::Record& to) {
+    to.clear_merged();
+    for (const mkv::MergedBinlog& one : to.state().merged()) {
+      add_merged_binlog(to, one.group(), numbers.at(one.group()));
+      numbers.erase(one.group());
+    }
+  };
+  deal(record_);
+  for (std::size_t i = first_child; i < children_.size(); ++i) deal(children_[i].record);
+  for (const auto& [group, number] : numbers) dropped_.push_back(span_of(number));
 }
 
 void Batch::write(const mkv::Change& change) {
   for (const mkv::Row& row : change.rows()) {
     writes_[row_key(record_, row.key())] =
         row.absent() ? std::nullopt : std::optional(encode_row(row));
+    written_.add(row);
   }
   mkv::GroupState& state = *record_.mutable_state();
   const std::uint64_t length = pipeline::binlog_length(state.shape());
@@ -157,7 +184,8 @@ void Batch::promote(const mkv::Step& step) {
   absorbed_.emplace_back(step.shape().group());
   mkv::Record& next = children_.emplace_back(Child{record_, true}).record;
   placement::reshape(*next.mutable_state()->mutable_shape(), mkv::Command::OPEN, step);
-  next.mutable_state()->set_dropped(next.state().position());
+  pipeline::renew_binlog(*next.mutable_state(), step.number());
+  dropped_.push_back(span_of(record_.binlog()));
   next.clear_founders();
   *next.add_founders() = step.add();
 }
@@ -186,6 +214,7 @@ Status Batch::sweep(Yield& yield) {
     // try_emplace() keeps a new value that this batch has written to the key.
     if (pipeline::has_expired(row, record_.state().timestamp())) {
       writes_.try_emplace(row_key(record_, row.key()));
+      written_.add(row);
       parts_.world().trace.reached(kSwept);
     }
   }
@@ -210,6 +239,7 @@ Status Batch::commit(Yield& yield) {
   }
   marks::may_stall(yield, "partition.batch_staged");
   if (Status committed = parts_.storage().commit(yield); !committed) return committed;
+  part_->written = written_;
   part_->busy = false;
   part_->changed.notify();
   return {};

@@ -34,6 +34,7 @@ class Batch {
     bool campaigns = false;
   };
 
+  void deal_merged_binlogs(std::size_t first_child);
   void write(const mkv::Change& change);
   void split(const mkv::Command& command, std::vector<mkv::GroupState> children);
   void close(const mkv::Step& step);
@@ -43,6 +44,7 @@ class Batch {
   Parts& parts_;
   std::shared_ptr<Part> part_;
   mkv::Record record_;
+  Amount written_;  // for the part, when views have the rows
   state_store::Writes writes_;
   std::vector<Child> children_;
   std::vector<GroupId> absorbed_;

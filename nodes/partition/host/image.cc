@@ -15,7 +15,17 @@ namespace {
 constexpr char kStateTag = 's';
 constexpr char kRowTag = 'r';
 constexpr char kChangeTag = 'b';
+constexpr int kFirstMergedTag = 128;
 constexpr std::size_t kShortPieceBytes = 100;
+
+// Which of the numbers of an image the record belongs to.
+std::optional<std::uint64_t> slot_of(BytesView key, const mkv::GroupState& state) {
+  if (key.starts_with(kRowTag)) return 0;
+  if (key.starts_with(kChangeTag)) return 1;
+  const int merged = key.empty() ? -1 : static_cast<unsigned char>(key[0]) - kFirstMergedTag;
+  if (merged < 0 || merged >= state.merged_size()) return std::nullopt;
+  return 2 + merged;
+}
 
 Bytes encode_page(char tag, const state_store::Page& page) {
   Bytes bytes;
@@ -82,6 +92,11 @@ Result<std::shared_ptr<machine::Capture>> capture_image(
   }
   if (const Status added = image->add(yield, kChangeTag, span_of(record.binlog())); !added)
     return added.error();
+  for (int i = 0; i < record.merged_size(); ++i) {
+    const Status added = image->add(yield, static_cast<char>(kFirstMergedTag + i),
+                                    span_of(record.merged(i).number()));
+    if (!added) return added.error();
+  }
   return std::shared_ptr<machine::Capture>(image);
 }
 
@@ -99,10 +114,10 @@ Result<mkv::Record> load_image(Yield& yield, Storage& storage, machine::Snapshot
     offset += piece->size();
     state_store::Writes writes;
     for (auto& [key, value] : state_store::take_records(pending += *piece)) {
-      if (key.starts_with(kRowTag) || key.starts_with(kChangeTag)) {
-        writes[stored_key(number + (key[0] == kChangeTag ? 1 : 0), BytesView(key).substr(1))] =
-            std::move(value);
-      } else if (!key.starts_with(kStateTag) || !record.mutable_state()->ParseFromString(value)) {
+      if (const auto slot = slot_of(key, record.state())) {
+        writes[stored_key(number + *slot, BytesView(key).substr(1))] = std::move(value);
+      } else if (!key.starts_with(kStateTag) || !record.mutable_state()->ParseFromString(value) ||
+                 record.state().merged_size() > pipeline::kMergedBinlogsMax) {
         return foreign;
       }
     }
@@ -113,6 +128,8 @@ Result<mkv::Record> load_image(Yield& yield, Storage& storage, machine::Snapshot
   if (!pending.empty() || !record.has_state()) return foreign;
   set_extent(record, number);
   record.set_binlog(number + 1);
+  for (const mkv::MergedBinlog& one : record.state().merged())
+    add_merged_binlog(record, one.group(), number + 2 + record.merged_size());
   return record;
 }
 

@@ -87,4 +87,10 @@ void set_extent(mkv::Record& record, std::uint64_t number) {
   placement::set_range(extent, placement::range_of(record.state().shape()));
 }
 
+void add_merged_binlog(mkv::Record& record, std::uint32_t group, std::uint64_t number) {
+  mkv::Record::Binlog& added = *record.add_merged();
+  added.set_group(group);
+  added.set_number(number);
+}
+
 }  // namespace plumbline::partition

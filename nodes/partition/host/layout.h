@@ -40,5 +40,6 @@ mkv::Row decode_row(BytesView key, BytesView stored, bool with_value = true);
 void add_extents(mkv::Record& to, const mkv::Record& from, placement::Range range);
 // All rows of the record's range are stored under this number.
 void set_extent(mkv::Record& record, std::uint64_t number);
+void add_merged_binlog(mkv::Record& record, std::uint32_t group, std::uint64_t number);
 
 }  // namespace plumbline::partition

@@ -32,9 +32,9 @@ class PartMachine final : public machine::Machine {
     Storage& storage = parts_->storage();
     // The snapshot is loaded under new numbers, beside the present rows. A crash before end_batch()
     // leaves the former state whole, and the loaded part as garbage.
-    const std::uint64_t rows = storage.make_number();
-    const std::uint64_t binlog = storage.make_number();
-    loaded_ = std::make_unique<Loaded>(Loaded{{span_of(rows).from, span_of(binlog).to}, {}});
+    const std::uint64_t rows = storage.make_number(kImageNumbers);
+    loaded_ = std::make_unique<Loaded>(
+        Loaded{{span_of(rows).from, span_of(rows + kImageNumbers).from}, {}});
     storage.drop_at_restart(loaded_->span);
     Result<mkv::Record> image = load_image(yield, storage, from, rows);
     if (!image) return image.error();

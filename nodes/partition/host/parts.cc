@@ -120,8 +120,12 @@ void Parts::end(GroupId group, ReplicaId up_to) {
   if (const std::shared_ptr<Part> part = find(group)) {
     mkv::Record record = *part->record;
     record.set_ended(up_to.value);
-    // The rows of a dissolved group belong to its successor now, and must not become garbage.
-    if (up_to == replica::kAllReplicas) record.clear_extents();
+    // The data of a dissolved group belongs to its successor now, and must not become garbage.
+    if (up_to == replica::kAllReplicas) {
+      record.clear_extents();
+      record.clear_binlog();
+      record.clear_merged();
+    }
     update(*part, std::move(record));
     part->changed.notify();
   }
@@ -139,6 +143,7 @@ void Parts::erase_ended(GroupId group) {
 void Parts::drop_data(const mkv::Record& record) {
   for (const mkv::Extent& extent : record.extents()) storage_.drop(span_of(extent));
   if (record.binlog() != 0) storage_.drop(span_of(record.binlog()));
+  for (const mkv::Record::Binlog& one : record.merged()) storage_.drop(span_of(one.number()));
 }
 
 }  // namespace plumbline::partition

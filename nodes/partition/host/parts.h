@@ -14,6 +14,17 @@
 
 namespace plumbline::partition {
 
+// A number of rows, and the size of their keys and values.
+struct Amount {
+  void add(const mkv::Row& row) {
+    ++rows;
+    bytes += row.key().size() + row.value().size();
+  }
+
+  std::uint64_t rows = 0;
+  std::uint64_t bytes = 0;
+};
+
 // This node's replica of a group, as the state store has it.
 struct Part {
   const mkv::GroupState& state() const { return record->state(); }
@@ -27,6 +38,7 @@ struct Part {
   // For the removal of expired rows.
   Bytes swept_to;
   std::size_t unswept_writes = 0;
+  Amount written = {};  // or removed, since the node has started
 };
 
 // Called for each command that a replica applies, with its state after it. The index is zero for a
@@ -66,7 +78,7 @@ class Parts {
   std::shared_ptr<Part> replace(mkv::Record record);
   // Ends the running replica, if there is one. Its rows stay until erase_ended().
   void end(GroupId group);
-  // The same for good, when another group has taken over the rows.
+  // The same for good, when another group has taken over the rows and binlogs.
   void dissolve(GroupId group);
   void erase_ended(GroupId group);
 

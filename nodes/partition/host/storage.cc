@@ -62,9 +62,9 @@ Status Storage::flush(Yield& yield) {
   return committed ? store_->flush(yield) : committed;
 }
 
-std::uint64_t Storage::make_number() {
-  staged_[kLastNumberKey] = hex16(++last_number_);
-  return last_number_;
+std::uint64_t Storage::make_number(std::uint64_t count) {
+  staged_[kLastNumberKey] = hex16(last_number_ += count);
+  return last_number_ - count + 1;
 }
 
 void Storage::drop_at_restart(const Span& span) { staged_[kGarbageSpace + span.from] = span.to; }

@@ -28,8 +28,8 @@ class Storage {
   void free_space(const std::function<bool()>& is_wanted) { store_->free_space(is_wanted); }
   std::uint64_t flush_bytes() const { return store_->flush_bytes(); }
 
-  // One under which nothing is stored.
-  std::uint64_t make_number();
+  // The first of `count` consecutive ones under which nothing is stored.
+  std::uint64_t make_number(std::uint64_t count = 1);
   // Erases the keys in the background, also after a restart.
   void drop(Span span);
   // Until keep(), a restart drops the keys.

@@ -9,6 +9,8 @@
 #include <string>
 #include <utility>
 
+#include "nodes/partition/pipeline/lineage.h"
+#include "nodes/partition/pipeline/stages.h"
 #include "nodes/partition/pipeline/timestamps.h"
 #include "nodes/partition/placement/policy.h"
 #include "nodes/partition/placement/shape.h"
@@ -34,6 +36,7 @@ std::uint64_t follow_clock(mkv::GroupState& state, const mkv::Command& command) 
 
 mkv::Change make_change(mkv::GroupState& state, std::vector<mkv::Row> rows) {
   state.set_position(state.position() + 1);
+  age_merged_binlogs(state);
   mkv::Change change;
   change.set_position(state.position());
   change.set_timestamp(state.timestamp());
@@ -146,6 +149,12 @@ Effects apply_step(mkv::GroupState& state, const mkv::Command& command,
   if (command.step().purge()) {
     for (mkv::Transaction& txn : *state.mutable_ledger()->mutable_prepared()) txn.clear_writes();
   }
+  if (command.kind() == mkv::Command::CLOSE) state.clear_merged();
+  // Splits and merges of the vacant group have used positions.
+  if (command.kind() == mkv::Command::OPEN && command.links_binlogs()) {
+    state.clear_position();
+    renew_binlog(state, command.step().number());
+  }
   if (command.kind() == mkv::Command::SPLIT) {
     effects.children = split(state, command.step());
   } else if (command.kind() == mkv::Command::ABSORB) {
@@ -156,6 +165,10 @@ Effects apply_step(mkv::GroupState& state, const mkv::Command& command,
   stamp(state, follow_clock(state, command));
   effects.change = make_change(state, {});
   effects.change->set_end(state.shape().end());
+  if (command.links_binlogs() && state.shape().id() != 0 && binlog_length(state.shape()) != 0) {
+    *effects.change->mutable_turn() =
+        effects.children.empty() ? link_merge(state, *source) : link_split(state, effects.children);
+  }
   return effects;
 }
 

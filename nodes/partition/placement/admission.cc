@@ -16,6 +16,8 @@ namespace {
 constexpr std::uint64_t kChosenIdMax = UINT32_MAX;
 constexpr int kSplitKeysMax = 10'000;
 constexpr int kJobsMax = 64;
+// In numbers of jobs and steps. The registry keeps the endings of more jobs than that.
+constexpr std::uint64_t kPlanAgeMax = 128;
 
 mkv::Ending refuse(mkv::Ending::Kind kind, std::string detail) {
   mkv::Ending ending;
@@ -61,11 +63,8 @@ std::optional<std::string> problem_of_keys(const mkv::Job& job) {
 std::optional<mkv::Ending> check_merge(const mkv::Placement& target, const mkv::Placement& source) {
   const mkv::Shape& left = target.shape();
   const mkv::Shape& right = source.shape();
-  const bool are_alike =
-      left.policy() == right.policy() && std::equal(left.stages().begin(), left.stages().end(),
-                                                    right.stages().begin(), right.stages().end());
   const std::string both = title(left) + " and " + title(right);
-  if (!are_alike) return invalid(both + " differ in policy or stages");
+  if (!are_alike(left, right)) return invalid(both + " differ in policy or stages");
   if (is_unlogged(left) && first_not_in(target.replicas(), source.replicas()) != nullptr) {
     return invalid(both + " are on different nodes, and their policy allows no move");
   }
@@ -114,8 +113,11 @@ mkv::Ending Registry::begin(mkv::Job job) {
   const auto is_in_the_way = [&](const mkv::Job& other) {
     return range_of(other).overlaps(range_of(job));
   };
-  if (state_.jobs_size() >= kJobsMax ||
-      std::any_of(state_.jobs().begin(), state_.jobs().end(), is_in_the_way)) {
+  const bool must_wait = state_.jobs_size() >= kJobsMax ||
+                         std::any_of(state_.jobs().begin(), state_.jobs().end(), is_in_the_way);
+  // Steering has no steps, but a pin needs a range that stays.
+  const bool passes = job.kind() == mkv::Job::STEER && job.shape().id() == 0;
+  if ((must_wait && !passes) || is_outdated(job)) {
     return refuse(mkv::Ending::BUSY, "another change is in progress; try again when it has ended");
   }
   if (Refusal refusal = check(job)) return *refusal;
@@ -126,9 +128,20 @@ mkv::Ending Registry::begin(mkv::Job job) {
   job.set_number(state_.last_number());
   mkv::Ending begun;
   begun.set_number(job.number());
+  steer(job);
   *state_.add_jobs() = std::move(job);
   advance(state_.jobs_size() - 1, begun);
   return begun;
+}
+
+// The planner has chosen the job for groups that another job has changed since.
+bool Registry::is_outdated(const mkv::Job& job) const {
+  const auto is_later = [&](const mkv::Ending& other) {
+    return other.number() > job.planned_at() && range_of(other.shape()).overlaps(range_of(job));
+  };
+  return job.planned_at() != 0 &&
+         (state_.last_number() > job.planned_at() + kPlanAgeMax ||
+          std::any_of(state_.endings().begin(), state_.endings().end(), is_later));
 }
 
 void Registry::found(const mkv::Job& job) {
@@ -155,7 +168,8 @@ void Registry::end_job_that_needs(GroupId group) {
 // Fills in the keys that the job is about, and the range of the groups that have them.
 Registry::Refusal Registry::find_range(mkv::Job& job) const {
   mkv::Shape& wanted = *job.mutable_shape();
-  const bool has_range = adds(job) || (job.kind() == mkv::Job::REMOVE && wanted.id() == 0);
+  const bool may_lack_id = job.kind() == mkv::Job::REMOVE || job.kind() == mkv::Job::STEER;
+  const bool has_range = adds(job) || (may_lack_id && wanted.id() == 0);
   if (!has_range) {
     const mkv::Placement* const named = find_named(wanted.id(), GroupId(wanted.group()));
     if (named == nullptr) return refuse(mkv::Ending::NO_PARTITION, "there is no " + title(wanted));
@@ -184,6 +198,7 @@ Registry::Refusal Registry::check(const mkv::Job& job) const {
   switch (job.kind()) {
     case mkv::Job::REMOVE: return check_remove(job);
     case mkv::Job::RESET:
+    case mkv::Job::STEER:
     case mkv::Job::SPLIT: return std::nullopt;
     case mkv::Job::MERGE: return check_merge(first, *find(shape.end()));
     case mkv::Job::MOVE:

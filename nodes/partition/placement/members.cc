@@ -14,22 +14,6 @@ mkv::Replica replica_on(const Members& members, std::uint32_t member) {
   return replica;
 }
 
-// On the node with the fewest replicas, of those that the group does not list.
-std::optional<mkv::Replica> find_spare(const mkv::Placement& group, const Members& members,
-                                       const Load& load) {
-  const auto count = [&](const mkv::Replica& on) {
-    return load.contains(on.node()) ? load.at(on.node()) : 0;
-  };
-  std::optional<mkv::Replica> best;
-  for (const std::uint32_t member : members.staying) {
-    const mkv::Replica spare = replica_on(members, member);
-    const auto is_there = [&](const mkv::Replica& one) { return one.node() == spare.node(); };
-    if (std::any_of(group.replicas().begin(), group.replicas().end(), is_there)) continue;
-    if (!best || count(spare) < count(*best)) best = spare;
-  }
-  return best;
-}
-
 mkv::Job exchange_replica(const mkv::Placement& group, std::uint32_t node,
                           const std::optional<mkv::Replica>& next) {
   mkv::Job job = job_about(mkv::Job::MOVE, group.shape());
@@ -38,6 +22,20 @@ mkv::Job exchange_replica(const mkv::Placement& group, std::uint32_t node,
   }
   if (next) *job.add_replicas() = *next;
   return job;
+}
+
+// In place of the replica on `node`, on the best node of those that the group does not list.
+std::optional<mkv::Replica> find_spare(const mkv::Placement& group, std::uint32_t node,
+                                       const Members& members, const Load& load) {
+  const Replicas others = exchange_replica(group, node, std::nullopt).replicas();
+  std::optional<mkv::Replica> best;
+  for (const std::uint32_t member : members.staying) {
+    const mkv::Replica spare = replica_on(members, member);
+    const auto is_there = [&](const mkv::Replica& one) { return one.node() == spare.node(); };
+    if (std::any_of(group.replicas().begin(), group.replicas().end(), is_there)) continue;
+    if (!best || load.rank(spare, others) < load.rank(*best, others)) best = spare;
+  }
+  return best;
 }
 
 }  // namespace
@@ -59,11 +57,24 @@ int Members::count_lost(const Replicas& replicas) const {
                                         [this](const mkv::Replica& one) { return is_lost(one); }));
 }
 
+Load::Rank Load::rank(const mkv::Replica& on, const Replicas& others) const {
+  const auto zone_of = [this](const mkv::Replica& one) {
+    return zones.contains(one.node()) ? BytesView(zones.at(one.node())) : BytesView();
+  };
+  const auto shares_zone = [&](const mkv::Replica& other) {
+    return !zone_of(on).empty() && zone_of(other) == zone_of(on);
+  };
+  return {silent.contains(on.member()), draining.contains(on.member()),
+          std::count_if(others.begin(), others.end(), shares_zone),
+          replicas.contains(on.node()) ? replicas.at(on.node()) : 0};
+}
+
 Load load_of(const Registry& registry) {
-  Load load;
+  const auto& draining = registry.state().draining();
+  Load load{.draining = {draining.begin(), draining.end()}};
   for (const auto& [start, one] : registry.placements()) {
     for (const mkv::Replica& replica : one.replicas())
-      load[replica.node()] += one.shape().id() == 0 ? 0 : 1;
+      load.replicas[replica.node()] += one.shape().id() == 0 ? 0 : 1;
   }
   return load;
 }
@@ -89,13 +100,13 @@ std::optional<mkv::Job> plan_rebuild(const mkv::Placement& group, const Members&
     if (std::none_of(members.nodes.begin(), members.nodes.end(), is_its_node)) homeless = &replica;
   }
   if (homeless == nullptr) return std::nullopt;
-  const std::optional<mkv::Replica> spare = find_spare(group, members, load);
+  const std::optional<mkv::Replica> spare = find_spare(group, homeless->node(), members, load);
   return spare ? std::optional(exchange_replica(group, homeless->node(), spare)) : std::nullopt;
 }
 
 mkv::Job plan_drain(const mkv::Placement& group, std::uint32_t node, const Members& members,
                     const Load& load) {
-  return exchange_replica(group, node, find_spare(group, members, load));
+  return exchange_replica(group, node, find_spare(group, node, members, load));
 }
 
 std::vector<const mkv::Placement*> groups_on(const Registry& registry, std::uint32_t member) {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "nodes/partition/placement/registry.h"
@@ -26,8 +27,18 @@ struct Members {
   std::uint32_t next = 0;                        // members from this one on are not known yet
 };
 
-// The number of replicas of each node.
-using Load = std::map<std::uint32_t, std::size_t>;
+// What speaks against a new replica on each node.
+struct Load {
+  // The least is the best: a node that answers and is not drained, in a zone that few of `others`
+  // are in, and with few replicas.
+  using Rank = std::tuple<bool, bool, std::size_t, std::size_t>;
+  Rank rank(const mkv::Replica& on, const Replicas& others) const;
+
+  std::map<std::uint32_t, std::size_t> replicas = {};  // by node, as are the zones
+  std::map<std::uint32_t, std::string> zones = {};
+  std::set<std::uint32_t> draining = {};  // members, as are the silent ones
+  std::set<std::uint32_t> silent = {};
+};
 Load load_of(const Registry& registry);
 
 // A job about this group, which may be vacant.

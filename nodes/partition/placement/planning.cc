@@ -17,6 +17,7 @@ std::optional<mkv::Step> Registry::plan(const mkv::Job& job) {
   const mkv::Placement& first = *find(wanted.start());
   const bool is_untouched = first.shape().version() < job.number();
   switch (job.kind()) {
+    case mkv::Job::STEER: return std::nullopt;
     case mkv::Job::REMOVE: {
       const bool has_closed = job.step().kind() == mkv::Step::CLOSE;
       const Bytes& next = has_closed ? job.step().shape().end() : wanted.start();

@@ -14,6 +14,7 @@ namespace plumbline::placement {
 namespace {
 
 constexpr int kEndingsKept = 256;
+constexpr int kLeftNodesKept = 8;
 
 }  // namespace
 
@@ -39,10 +40,8 @@ const mkv::Placement* Registry::find(GroupId group) const {
 }
 
 const mkv::Placement* Registry::find_partition(std::uint64_t id) const {
-  for (const auto& [start, one] : placements_) {
-    if (id != 0 && one.shape().id() == id) return &one;
-  }
-  return nullptr;
+  const auto group = groups_.find(id);
+  return group == groups_.end() ? nullptr : find(group->second);
 }
 
 const mkv::Placement* Registry::find_named(std::uint64_t id, GroupId group) const {
@@ -112,6 +111,11 @@ void Registry::end_step(const mkv::Ending& ending) {
     // Two drivers may report the same step. The second report matches no job, and has no effect.
     if (step.number() != ending.number()) continue;
     record(step, ending.kind() == mkv::Ending::DONE);
+    if (state_.jobs(job).planned_at() != 0 && step.has_remove()) {
+      auto& left = *placements_.at(step.shape().start()).mutable_left_nodes();
+      if (left.size() == kLeftNodesKept) left.erase(left.begin());
+      left.Add(step.remove().node());
+    }
     return advance(job, ending);
   }
 }
@@ -123,6 +127,7 @@ void Registry::advance(int job, mkv::Ending last) {
     *own.mutable_step() = std::move(*step);
     return;
   }
+  if (last.kind() == mkv::Ending::DONE) pin_result(own);
   last.set_number(own.number());
   *last.mutable_shape() = own.shape();
   *state_.add_endings() = std::move(last);
@@ -141,6 +146,7 @@ void Registry::record(const mkv::Step& step, bool done) {
         mkv::Placement child = own;
         *child.mutable_shape() = std::move(child_shape);
         child.set_parent(shape.group());
+        if (child.pin() == mkv::CUT) child.clear_pin();
         insert(std::move(child));
       }
       break;
@@ -149,6 +155,7 @@ void Registry::record(const mkv::Step& step, bool done) {
       reshape(shape, done ? mkv::Command::ABSORB : mkv::Command::REFUSE, step);
       mkv::Placement source = extract(step.others(0).start());
       reshape(*source.mutable_shape(), mkv::Command::THAW, step);
+      if (done) own.set_pin(std::max(own.pin(), source.pin()));
       if (!done) insert(std::move(source));
       break;
     }
@@ -173,6 +180,8 @@ void Registry::record(const mkv::Step& step, bool done) {
 
 void Registry::insert(mkv::Placement placement) {
   const Bytes& start = starts_[GroupId(placement.shape().group())] = placement.shape().start();
+  if (placement.shape().id() != 0)
+    groups_[placement.shape().id()] = GroupId(placement.shape().group());
   placements_[start] = std::move(placement);
 }
 
@@ -180,6 +189,7 @@ mkv::Placement Registry::extract(const Bytes& start) {
   mkv::Placement placement = std::move(placements_.at(start));
   placements_.erase(start);
   starts_.erase(GroupId(placement.shape().group()));
+  groups_.erase(placement.shape().id());
   return placement;
 }
 

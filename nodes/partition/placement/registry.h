@@ -41,6 +41,8 @@ class Registry {
 
   const Placements& placements() const { return placements_; }
   const mkv::RegistryState& state() const { return state_; }
+  bool has(GroupId group) const { return starts_.contains(group); }
+  bool is_draining(std::uint32_t member) const;
   // Each returns null if there is none.
   const mkv::Placement* find(BytesView key) const;
   const mkv::Placement* find(GroupId group) const;
@@ -62,11 +64,17 @@ class Registry {
 
   // admission.cc
   Refusal find_range(mkv::Job& job) const;
+  bool is_outdated(const mkv::Job& job) const;
   Refusal check(const mkv::Job& job) const;
   Refusal check_add(const mkv::Job& job) const;
   Refusal check_remove(const mkv::Job& job) const;
   void found(const mkv::Job& job);
   void end_job_that_needs(GroupId group);
+
+  // steering.cc: what operators tell the planner.
+  void steer(const mkv::Job& job);
+  void pin_result(const mkv::Job& job);
+  void end_drain(std::uint32_t member);
 
   // planning.cc. Nothing: the job is complete.
   std::optional<mkv::Step> plan(const mkv::Job& job);
@@ -86,6 +94,7 @@ class Registry {
   mkv::RegistryState state_;  // without the placements
   Placements placements_;
   std::map<GroupId, Bytes> starts_;
+  std::map<std::uint64_t, GroupId> groups_;  // by partition
 };
 
 // The first of `replicas` whose disk has none of `others`; null if there is none.

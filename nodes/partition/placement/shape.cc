@@ -1,5 +1,6 @@
 #include "nodes/partition/placement/shape.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -11,6 +12,11 @@ bool is_serving(const mkv::Shape& shape) { return shape.id() != 0 && shape.froze
 
 bool is_unlogged(const mkv::Shape& shape) {
   return shape.id() != 0 && !guarantee_of(shape.policy()).replicated;
+}
+
+bool are_alike(const mkv::Shape& one, const mkv::Shape& other) {
+  return one.policy() == other.policy() && std::equal(one.stages().begin(), one.stages().end(),
+                                                      other.stages().begin(), other.stages().end());
 }
 
 bool reshape(mkv::Shape& shape, mkv::Command::Kind kind, const mkv::Step& step) {

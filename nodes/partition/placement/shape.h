@@ -12,6 +12,8 @@ namespace plumbline::placement {
 bool is_serving(const mkv::Shape& shape);
 // Writes of clients do not go through the log.
 bool is_unlogged(const mkv::Shape& shape);
+// They have the same policy and stages.
+bool are_alike(const mkv::Shape& one, const mkv::Shape& other);
 
 // Applies a command that carries out a step. Returns false if it is late or repeated: of ABSORB and
 // REFUSE only the first counts, and no FREEZE counts after its THAW.

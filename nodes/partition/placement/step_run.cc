@@ -76,7 +76,7 @@ bool StepRun::take(const std::vector<mkv::Reply>& replies) {
   if (step_.kind() == mkv::Step::MERGE) return take_merge(replies);
   const mkv::Reply& first = replies.front();
   // A new replica may need long for its snapshot, so it is enough that its node answers.
-  if (!is_done(first)) return is_done(replies.back());
+  if (!is_done(first)) return is_done(replies.back()) && !first.is_stalled();
   end(first.ending().kind(), first.ending().detail());
   if (first.has_position()) *ending_->mutable_promoted() = first.position();
   return true;

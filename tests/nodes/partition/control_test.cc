@@ -157,6 +157,47 @@ TEST_F(Partitions, ASnapshotAppearsLaterWithTheStateOfItsCall) {
             GrpcCode::kInvalidArgument);
 }
 
+TEST_F(Partitions, ANewPartitionAvoidsANodeThatIsDown) {
+  start();
+  cluster_.simulation.power_loss(NodeId(4));
+  wait(seconds(2));
+  ASSERT_EQ(control("RmPart", about<mkv::RmPartRequest>(2)), GrpcCode::kOk);
+  EXPECT_EQ(add(5, {"m", ""}), GrpcCode::kOk);
+}
+
+class PartitionsWithACutLink : public Partitions {
+ protected:
+  // Only the first of the other nodes has partition 1.
+  void SetUp() override {
+    start();
+    driver_ = cluster_.elect();
+    others_ = cluster_.nodes;
+    std::erase(others_, driver_);
+    ASSERT_EQ(move(1, {others_[0].value}), GrpcCode::kOk);
+  }
+
+  GrpcCode change_with_cut(NodeId cut_off, const std::string& method, const Message& request) {
+    cluster_.simulation.set_link(others_[0], cut_off, {.blocked = true});
+    cluster_.simulation.set_link(cut_off, others_[0], {.blocked = true});
+    return end_call(begin_call(others_[2], "ControlPlane/" + method, request)).status.code;
+  }
+
+  NodeId driver_;
+  std::vector<NodeId> others_;
+};
+
+TEST_F(PartitionsWithACutLink, AStepReachesItsLeaderThroughAThirdNode) {
+  auto request = about<mkv::SplitRequest>(1);
+  request.add_keys("c");
+  EXPECT_EQ(change_with_cut(driver_, "Split", request), GrpcCode::kOk);
+}
+
+TEST_F(PartitionsWithACutLink, AMoveIsGivenUpIfItsLeaderCannotReachTheNewNode) {
+  auto request = about<mkv::MoveRequest>(1);
+  request.add_nodes(others_[1].value);
+  EXPECT_EQ(change_with_cut(others_[1], "Move", request), GrpcCode::kAborted);
+}
+
 }  // namespace
 
 }  // namespace plumbline::partition

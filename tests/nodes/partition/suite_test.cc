@@ -18,7 +18,8 @@ TEST(PartitionSuite, ClientsSeeOneOrderOfAllChanges) {
        {"data/partition-batches", "lifecycle/partition-changes", "txn/partition-append",
         "txn/partition-bank", "policies/partition-cache", "snapshot/partition-exports",
         "snapshot/partition-binlog", "data/partition-flood", "lifecycle/partition-outage",
-        "lifecycle/partition-promotions", "mistakes/partition-resets"}) {
+        "lifecycle/partition-promotions", "mistakes/partition-resets", "planner/planner-zones",
+        "planner/planner-merges", "planner/planner-everything"}) {
     Result<Scenario> scenario =
         load_scenario("../../../scenarios/suites/partition-" + name + ".json");
     ASSERT_TRUE(scenario.ok()) << scenario.error().detail;

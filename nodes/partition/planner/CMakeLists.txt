@@ -1,0 +1,1 @@
+plumbline_room(nodes_planner DEPS nodes_placement)

@@ -188,4 +188,9 @@ void Meters::report(service::MetricsText& text) const {
   for (const auto& [labels, files] : all) text.add(files.written_bytes, labels);
 }
 
+std::uint64_t free_bytes_of(const std::string& directory) {
+  std::error_code failed;
+  return std::filesystem::space(directory, failed).available;
+}
+
 }  // namespace plumbline::real

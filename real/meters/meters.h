@@ -14,6 +14,9 @@
 
 namespace plumbline::real {
 
+// Of the volume that has the directory. The greatest number if it is not known.
+std::uint64_t free_bytes_of(const std::string& directory);
+
 // Measures what a node does with its disk and its peers, and what its process uses.
 class Meters : private Disk, private Transport {
  public:

@@ -38,6 +38,12 @@ class PeerRoutes final : public NodeStreams {
   std::function<bool()> all_take_calls_;
 };
 
+ServerOptions with_free_bytes(ServerOptions options) {
+  if (!options.store.free_bytes)
+    options.store.free_bytes = [data = options.data] { return real::free_bytes_of(data); };
+  return options;
+}
+
 Status check_addresses(const ServerOptions& options) {
   if (options.nodes.contains(0)) return Error{Errc::kInvalid, "nodes are numbered from 1"};
   const auto own = options.nodes.find(options.node);
@@ -97,7 +103,7 @@ real::AsioWorldOptions world_options(const ServerOptions& options,
 
 }  // namespace
 
-Server::Server(ServerOptions options) : options_(std::move(options)) {}
+Server::Server(ServerOptions options) : options_(with_free_bytes(std::move(options))) {}
 
 Status Server::run() {
   if (options_.data.empty()) return Error{Errc::kInvalid, "the node needs a data directory"};

@@ -18,10 +18,22 @@ constexpr std::array kMemberFlags = {
     "--join", "--replica", "--replaces",   "--service", "--weight",       "--join-token-file"};
 constexpr std::array kAccessFlags = {"--admin-token-file", "--api-key", "--discovery-api-key",
                                      "--listen-control",   "--console", "--allow-origin"};
-constexpr std::array kStoreFlags = {
-    "--copies",          "--read-quorum", "--write-quorum",  "--merger",  "--split-at",
-    "--stage",           "--policy",      "--replicas",      "--gateway", "--state-store",
-    "--history-seconds", "--history-mib", "--memory-mib-max"};
+constexpr std::array kStoreFlags = {"--copies",
+                                    "--read-quorum",
+                                    "--write-quorum",
+                                    "--merger",
+                                    "--split-at",
+                                    "--stage",
+                                    "--policy",
+                                    "--replicas",
+                                    "--gateway",
+                                    "--state-store",
+                                    "--history-seconds",
+                                    "--history-mib",
+                                    "--memory-mib-max",
+                                    "--zone",
+                                    "--partition-mib-max",
+                                    "--rebuild-after-seconds"};
 
 const char* group_of(const CLI::Option& option) {
   const auto is_in = [&](const auto& names) {

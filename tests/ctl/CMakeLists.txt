@@ -66,6 +66,7 @@ endif()
 
 add_library(clock_ahead MODULE clock_ahead.cc)
 target_link_libraries(clock_ahead PRIVATE ${CMAKE_DL_LIBS})
+ctl_release_test(planner planner)
 foreach(part Disks WaysOut Clocks)
   string(TOLOWER partition_${part} name)
   ctl_release_test(${name} partition_mistakes $<TARGET_FILE:clock_ahead> ${part})

@@ -17,7 +17,7 @@ class Day(unittest.TestCase):
         for kind, other in itertools.pairwise([*STORES, "map"]):
             with self.subTest(kind), Store(kind) as store:
                 store.found(*FIRST_FLAGS.get(kind, [])).do("put", "first", "alone")
-                store.grow(2, 3).spread_partitions()
+                store.grow(2, 3).await_three_copies()
                 self.use_each_form_of_address(store)
                 self.load_and_list(store)
                 due = self.back_up_under_load(store)
@@ -85,7 +85,7 @@ class Day(unittest.TestCase):
         self.assertIn("has a store", store.launch_first("--restore=saved").await_exit(2))
         self.assertFalse(store.launch_first("--restore=cut", *new_ring, data="r1").comes_up())
         store.found("--restore=saved", *new_ring, data="r1")
-        store.grow(2, 3, prefix="r").spread_partitions()
+        store.grow(2, 3, prefix="r").await_three_copies()
         # The nodes that have joined must have all keys too.
         store.nodes[1].kill()
         store.environment["PLUMBCTL_SERVERS"] = store.address(2)

@@ -75,11 +75,12 @@ class Store(Place):
             node.log() for node in self.nodes.values()))
         return self
 
-    def spread_partitions(self):
+    def await_three_copies(self):
+        """The planner of partitions adds them."""
         if self.kind != "partition":
             return
-        for one in self.json("status")[1]["partitions"]:
-            insist(self.ctl, "partition", "move", one["id"], "--nodes=1,2,3", PATIENT_CTL)
+        until(lambda: {(len(one["nodes"]), one["change"])
+                       for one in self.json("status")[1].get("partitions", [])} == {(3, "")})
 
     def do(self, *words, **options):
         """Returns the output of a command about keys."""

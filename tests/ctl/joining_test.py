@@ -17,7 +17,7 @@ class Joining(unittest.TestCase):
     def test_nodes_find_each_other_after_restarts_and_a_lost_disk(self):
         for kind in STORES:
             with self.subTest(kind), self.found(kind) as store:
-                store.grow(2).grow(3).spread_partitions()
+                store.grow(2).grow(3).await_three_copies()
                 for n in (1, 2, 3):
                     store.nodes[n].stop()
                 # Node 1 stays down, so --join-to leads nowhere.

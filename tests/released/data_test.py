@@ -62,6 +62,21 @@ class Data(unittest.TestCase):
                     self.assertEqual(until(nodes.replicas),
                                      {1: 1, 2: 2, 3: 4 if kind in WITH_JOINED_MEMBER else 3})
 
+    def test_the_planner_of_partitions_is_off_until_it_is_turned_on(self):
+        with unpacked("partition") as nodes:
+            def count():
+                return len(until(lambda: nodes.json("partition", "list")[1].get("partitions")))
+
+            nodes.environment["PLUMBLINE_SETTLE_SECONDS"] = "1"
+            nodes.launch()
+            before = count()
+            until(lambda: b"small and idle" in nodes.ctl("partition", "plan").stdout)
+            self.assertIn(b"the planner is off", insist(nodes.ctl, "partition", "plan").stdout)
+            self.assertEqual(count(), before)
+            insist(nodes.ctl, "partition", "resume")
+            until(lambda: count() < before)
+            self.check_values(nodes, "values.json")
+
     def test_backups_are_restored_with_all_values_and_deletes(self):
         for kind in ("mvcc", "controller"):
             with self.subTest(kind), unpacked(kind) as nodes:

@@ -9,8 +9,10 @@
 #include "nodes/partition/placement/range.h"
 #include "real/ctl/commands.h"
 #include "real/ctl/members.h"
+#include "real/ctl/stores/partition/binlog_command.h"
 #include "real/ctl/stores/partition/partition_files.h"
 #include "real/ctl/stores/partition/partitions.h"
+#include "real/ctl/stores/partition/planner_commands.h"
 
 namespace plumbline::ctl {
 namespace {
@@ -35,26 +37,12 @@ struct PartitionWords {
   std::optional<std::string> binlog;
   std::uint64_t from = 0;
   bool follow = false;
+  std::optional<std::string> resume;
+  bool all = false;
+  bool cancel = false;
 };
 
 using RunOnPartitions = Report (*)(Session&, const PartitionWords&);
-
-Report control_failure(const http2::Reply& reply) {
-  using http2::GrpcCode;
-  const std::string& why = reply.status.message;
-  if (reply.unprocessed)
-    return {Outcome::kUnreachable, "no control service can be reached: " + why};
-  switch (reply.status.code) {
-    case GrpcCode::kUnauthenticated: return {Outcome::kRefused, why + " as PLUMBCTL_TOKEN"};
-    case GrpcCode::kInvalidArgument:
-    case GrpcCode::kNotFound:
-    case GrpcCode::kAlreadyExists:
-    case GrpcCode::kAborted: return {Outcome::kRefused, why};
-    case GrpcCode::kResourceExhausted:
-    case GrpcCode::kFailedPrecondition: return {Outcome::kUnreachable, why};
-    default: return {Outcome::kUnknown, why + "; see plumbctl partition list"};
-  }
-}
 
 template <class Response, class Show>
 Report call_control(Session& session, const char* method,
@@ -196,7 +184,26 @@ Report restore_partition(Session& session, const PartitionWords& words) {
 }
 
 Report show_binlog(Session& session, const PartitionWords& words) {
-  return print_binlog(session, words.id, words.from, words.follow);
+  if (words.id != 0) return print_binlog(session, words.id, words.from, words.follow);
+  return print_range_binlog(session, {words.start.value_or(""), words.end}, words.resume,
+                            words.follow);
+}
+
+Report plan_partitions(Session& session, const PartitionWords& /*words*/) {
+  return show_plan(session);
+}
+
+template <mkv::SteerRequest::Action action>
+Report steer(Session& session, const PartitionWords& words) {
+  if (action == mkv::SteerRequest::UNPIN && words.id == 0 && !words.all)
+    return {Outcome::kUsage, "give the id of a partition, or --all"};
+  mkv::SteerRequest request;
+  request.set_action(words.all      ? mkv::SteerRequest::UNPIN_ALL
+                     : words.cancel ? mkv::SteerRequest::CANCEL_DRAIN
+                                    : action);
+  request.set_id(words.id);
+  request.set_node(words.node);
+  return steer_planner(session, request);
 }
 
 // Adds commands, and the options that several of them have.
@@ -238,6 +245,8 @@ struct PartitionCommands {
         ->allow_extra_args(false);
   }
   void add_all() const;
+  void add_planner(CLI::App& all) const;
+  void add_binlog() const;
 
   CLI::App& app;
   CommonFlags& flags;
@@ -288,11 +297,38 @@ void PartitionCommands::add_all() const {
   command = add(all, "restore", "Write the keys of a snapshot to the store", restore_partition);
   command->add_option("directory", words->path, "of the snapshot")->required();
   command->add_option("--binlog", words->binlog, "a file with the output of plumbctl binlog");
-  command =
-      named(add(app, "binlog", "Print the changes of a partition as JSON lines", show_binlog));
-  command->add_option("--from", words->from, "first position (default: the oldest)")
-      ->check(at_least(0));
+  add_planner(all);
+  add_binlog();
+}
+
+void PartitionCommands::add_planner(CLI::App& all) const {
+  using Steer = mkv::SteerRequest;
+  add(all, "plan", "Show the load of each node, and the planner's next steps", plan_partitions);
+  add(all, "pause", "Let the planner begin no more steps", steer<Steer::PAUSE>);
+  add(all, "resume", "Turn the planner on", steer<Steer::RESUME>);
+  named(add(all, "pin", "Keep the planner from moving or merging a partition", steer<Steer::PIN>,
+            true));
+  CLI::App* command =
+      add(all, "unpin", "Leave a partition to the planner", steer<Steer::UNPIN>, true);
+  command->add_flag("--all", words->all, "instead of an id")->excludes(id(command));
+  command = add(*app.get_subcommand("members"), "drain",
+                "Let the planner of a partitioned store empty a node", steer<Steer::DRAIN>, true);
+  command->add_option("NODE", words->node, "the member's node")->required()->check(at_least(1));
+  command->add_flag("--cancel", words->cancel, "let the node take replicas again");
+}
+
+void PartitionCommands::add_binlog() const {
+  CLI::App* const command =
+      ranged(add(app, "binlog", "Print the changes of a range of keys as JSON lines", show_binlog));
   command->add_flag("--follow", words->follow, "wait for further changes");
+  command->add_option("--resume", words->resume,
+                      "continue after the earlier output in this file, or - for standard input");
+  CLI::Option* const partition = id(command)
+                                     ->description("only the changes of this partition")
+                                     ->excludes("--start", "--end", "--resume");
+  command->add_option("--from", words->from, "its first position (default: the oldest)")
+      ->check(at_least(0))
+      ->needs(partition);
 }
 
 }  // namespace

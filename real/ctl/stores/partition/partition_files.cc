@@ -17,7 +17,6 @@
 namespace plumbline::ctl {
 namespace {
 
-constexpr Duration kBinlogPoll = milliseconds(100);
 // Of one transaction, unless a single row has more.
 constexpr int kRestoredRowsMax = 128;
 constexpr std::size_t kRestoredBytesMax = 512 << 10;
@@ -128,54 +127,7 @@ class RowWriter {
   mkv::TxnRequest batch_;
 };
 
-Report follow_binlog(Session& session, Yield& yield, partition::Client& store,
-                     mkv::BinlogRequest request, bool follow) {
-  for (std::optional<std::uint64_t> last;;) {
-    const partition::Outcome page = store.binlog(yield, request, session.next_deadline());
-    const mkv::Response& response = page.response;
-    const std::string next = std::to_string(request.position());
-    if (response.status() == mkv::NOT_FOUND ||
-        (response.has_partition() && response.partition().id() == 0)) {
-      return {Outcome::kAbsent, "partition " + std::to_string(request.partition()) +
-                                    " was merged or removed; its changes from position " + next +
-                                    " on cannot be read"};
-    }
-    if (page.is_invalid) return {Outcome::kRefused, page.detail};
-    if (response.status() != mkv::SUCCESS)
-      return {Outcome::kUnreachable, page.detail + "; continue with --from " + next};
-    for (const mkv::Change& change : response.changes()) {
-      // A line at a time, so that a kill leaves whole lines in a pipe.
-      std::fputs(partition::to_line(request.partition(), change).c_str(), stdout);
-      if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)
-        return {Outcome::kUsage,
-                std::string("cannot write to standard output: ") + std::strerror(errno)};
-    }
-    request.set_position((response.changes().empty() ? response.position()
-                                                     : response.changes().rbegin()->position()) +
-                         1);
-    if (!last) last = response.position();
-    if (!follow && request.position() > *last) return {.is_printed = true};
-    if (request.position() > response.position())
-      session.world().tasks.sleep_until(yield, session.world().clock.now() + kBinlogPoll);
-  }
-}
-
 }  // namespace
-
-Report print_binlog(Session& session, std::uint64_t id, std::uint64_t from, bool follow) {
-  return with_partitions(session, [&](Yield& yield, partition::Client& store) -> Report {
-    for (const mkv::Partition& one : store.list(yield, session.deadline())) {
-      if (one.id() != id) continue;
-      mkv::BinlogRequest request;
-      request.set_key(one.start());
-      request.set_partition(id);
-      request.set_position(from);
-      return follow_binlog(session, yield, store, std::move(request), follow);
-    }
-    return {Outcome::kAbsent,
-            "there is no partition " + std::to_string(id) + "; plumbctl status lists them"};
-  });
-}
 
 Report restore_snapshot(Session& session, const std::string& directory,
                         const std::optional<std::string>& binlog) {

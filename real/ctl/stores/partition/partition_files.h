@@ -9,11 +9,8 @@
 
 namespace plumbline::ctl {
 
-// In both, the time limit of the session counts for each request.
-
-// Prints the changes from a position on; zero: from the oldest that is kept.
-Report print_binlog(Session& session, std::uint64_t id, std::uint64_t from, bool follow);
 // Checks the files, and then writes their rows, which get new etags. Other keys stay.
+// The time limit of the session counts for each request.
 Report restore_snapshot(Session& session, const std::string& directory,
                         const std::optional<std::string>& binlog);
 

@@ -124,7 +124,8 @@ std::string describe_risk(const mkv::Partition& one, const std::vector<client::S
   if (!silent.empty()) return "the replica on node " + silent + " does not answer";
   const bool may_grow = one.policy() == mkv::RAFT || one.policy() == mkv::TWO_PHASE;
   if (!may_grow || one.nodes_size() > 1 || running.size() < 3) return "";
-  return "only one copy; add more with `plumbctl partition move ID --nodes A,B,C`";
+  return "only one copy; unless the planner adds more, run `plumbctl partition move ID --nodes "
+         "A,B,C`";
 }
 
 // One line for each kind of risk, because a store may have thousands of partitions.
@@ -200,6 +201,24 @@ std::unique_ptr<Keys> partitioned_keys(const Store& store) {
       store, store.need == Need::kLeader ? store.session.deadline() - Instant() : kPatience);
 }
 
+Report control_failure(const http2::Reply& reply) {
+  using http2::GrpcCode;
+  const std::string& why = reply.status.message;
+  if (reply.unprocessed)
+    return {Outcome::kUnreachable, "no control service can be reached: " + why};
+  switch (reply.status.code) {
+    case GrpcCode::kUnauthenticated: return {Outcome::kRefused, why + " as PLUMBCTL_TOKEN"};
+    case GrpcCode::kUnimplemented: return {Outcome::kRefused, why + "; upgrade all nodes"};
+    case GrpcCode::kInvalidArgument:
+    case GrpcCode::kNotFound:
+    case GrpcCode::kAlreadyExists:
+    case GrpcCode::kAborted: return {Outcome::kRefused, why};
+    case GrpcCode::kResourceExhausted:
+    case GrpcCode::kFailedPrecondition: return {Outcome::kUnreachable, why};
+    default: return {Outcome::kUnknown, why + "; see plumbctl partition list"};
+  }
+}
+
 Report with_partitions(Session& session,
                        const std::function<Report(Yield&, partition::Client&)>& command) {
   const Store store = find_store(session, Need::kAnyServer, kListPatience);
@@ -214,12 +233,13 @@ Report with_partitions(Session& session,
 void show_partitions(const std::vector<mkv::Partition>& partitions, Report& report) {
   const auto cell = [](const std::string& text) { return text.empty() ? "-" : printable(text); };
   std::vector<std::vector<std::string>> rows{
-      {"partition", "start", "end", "policy", "nodes", "leader", "change"}};
+      {"partition", "start", "end", "policy", "nodes", "leader", "change", "pin"}};
   report.fields["partitions"] = nlohmann::ordered_json::array();
   for (const mkv::Partition& one : partitions) {
     if (one.id() == 0) continue;
     const char* const policy =
         mkv::Policy_IsValid(one.policy()) ? placement::guarantee_of(one.policy()).name : "unknown";
+    const char* const pin = one.pin() == mkv::FREE ? "" : one.pin() == mkv::CUT ? "cut" : "placed";
     std::vector<std::uint32_t> nodes;
     std::string nodes_text;
     for (const mkv::Node& node : one.nodes()) {
@@ -228,7 +248,7 @@ void show_partitions(const std::vector<mkv::Partition>& partitions, Report& repo
     }
     rows.push_back({std::to_string(one.id()), cell(one.start()), cell(one.end()), policy,
                     cell(nodes_text), one.leader() == 0 ? "-" : std::to_string(one.leader()),
-                    cell(one.change())});
+                    cell(one.change()), cell(pin)});
     nlohmann::ordered_json fields{{"id", one.id()}};
     add_bytes(fields, "start", one.start(), false);
     add_bytes(fields, "end", one.end(), false);
@@ -237,7 +257,8 @@ void show_partitions(const std::vector<mkv::Partition>& partitions, Report& repo
                    {"nodes", nodes},
                    {"leader", one.leader()},
                    {"term", one.term()},
-                   {"change", one.change()}});
+                   {"change", one.change()},
+                   {"pin", pin}});
     report.fields["partitions"].push_back(std::move(fields));
   }
   report.text += table(rows);

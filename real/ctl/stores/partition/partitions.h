@@ -21,6 +21,8 @@ void add_partition_commands(CLI::App& app, CommonFlags& flags, Report& report);
 Report with_partitions(Session& session,
                        const std::function<Report(Yield&, partition::Client&)>& command);
 
+// For a call of the control service that has not succeeded.
+Report control_failure(const http2::Reply& reply);
 // Adds a table of the partitions to the report, and a line for each range that misses replicas.
 void show_partitions(const std::vector<mkv::Partition>& partitions, Report& report);
 

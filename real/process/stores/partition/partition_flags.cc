@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
+#include "nodes/base/lower_case.h"
+#include "nodes/base/typed_text.h"
 #include "nodes/partition/placement/policy.h"
 #include "nodes/partition/placement/registry.h"
+#include "real/meters/meters.h"
 #include "real/process/backup_file.h"
 #include "real/process/console_flags.h"
 #include "real/process/descriptors.h"
@@ -27,6 +30,32 @@ Status check_first_partitions(const partition::Options& options) {
   return stages ? Status() : Error{Errc::kInvalid, "--" + stages.error().detail};
 }
 
+// Nodes whose names differ only in case or in spaces around them mean the same zone.
+Result<std::string> parse_zone(const std::string& typed) {
+  constexpr std::size_t kZoneBytesMax = 63;
+  const std::string zone = lower_case(std::string(trimmed(typed)));
+  if (zone.size() <= kZoneBytesMax &&
+      zone.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_./") == std::string::npos)
+    return zone;
+  return Error{Errc::kInvalid, "--zone: " + placement::quote(typed) + " is no name; use up to " +
+                                   std::to_string(kZoneBytesMax) + " of a-z, 0-9 and - _ . /"};
+}
+
+void add_planner_flags(CLI::App& command, PartitionFlags& flags) {
+  const auto add = [&](const char* name, auto& value, const char* help) {
+    adder(command)(name, value, help)->capture_default_str()->check(CLI::Range(1, 1'000'000));
+  };
+  adder(command)("--zone", flags.options.zone,
+                 "the same for nodes that may fail together; replicas avoid sharing one");
+  add("--partition-mib-max", flags.partition_mib_max, "a partition is split to stay below this");
+  add("--rebuild-after-seconds", flags.rebuild_after_seconds,
+      "the replicas of a node that is silent for this long are rebuilt on others");
+  add("--move-mib-per-second", flags.move_mib_per_second,
+      "that the planner lets a node send or receive, on average");
+  add("--settle-seconds", flags.settle_seconds,
+      "without writes before a merge, and without moves before a replica may move back");
+}
+
 Result<partition::Options> partition_options(const PartitionFlags& flags) {
   partition::Options options = flags.options;
   const auto policy = placement::parse_policy(flags.policy);
@@ -38,6 +67,13 @@ Result<partition::Options> partition_options(const PartitionFlags& flags) {
     if (!token) return token.error();
     options.token = *token;
   }
+  const auto zone = parse_zone(options.zone);
+  if (!zone) return zone.error();
+  options.zone = *zone;
+  options.planner = {.partition_bytes_max = flags.partition_mib_max << 20,
+                     .move_bytes_per_second = flags.move_mib_per_second << 20,
+                     .rebuild_after = seconds(flags.rebuild_after_seconds),
+                     .settle_time = seconds(flags.settle_seconds)};
   options.data_rate.burst = options.data_rate.per_second;
   options.patience =
       std::max(options.patience, milliseconds(flags.replica.election_timeout_ms) * 4);
@@ -80,8 +116,9 @@ void add_flags(CLI::App& command, PartitionFlags& flags) {
           "for a new store: a stage of its partitions, such as binlog; repeat it in their order")
       ->allow_extra_args(false);
   add("--policy", flags.policy, "for a new store: raft, two-phase, disk or memory");
-  add("--replicas", options.replicas, "of a new partition whose nodes are not named")
+  add("--replicas", options.replicas, "of each partition whose nodes are not named")
       ->check(CLI::Range(1, placement::kReplicasMax));
+  add_planner_flags(command, flags);
   command.add_flag("--gateway", options.gateway,
                    "forward requests for keys that another node serves");
   add("--state-store", flags.state_store, "where the keys are; a data directory keeps its kind")
@@ -110,6 +147,7 @@ Result<ReplicaSettings> understand(const PartitionFlags& flags) {
   settings->options.other_client_addresses.push_back(*control);
   settings->options.entry_bytes_max = flags.entry_mib_max << 20;
   settings->partition = *options;
+  settings->partition.free_bytes = [data = settings->data] { return real::free_bytes_of(data); };
   return with_backup_for_one(std::move(settings), flags.restore);
 }
 

@@ -19,6 +19,10 @@ struct PartitionFlags {
   std::uint64_t entry_mib_max = 128;
   partition::Options options;  // those that need no translation
   std::optional<std::string> restore = {};
+  std::uint64_t partition_mib_max = planner::Limits().partition_bytes_max >> 20;
+  std::int64_t move_mib_per_second = planner::Limits().move_bytes_per_second >> 20;
+  std::int64_t rebuild_after_seconds = planner::Limits().rebuild_after.ns / seconds(1).ns;
+  std::int64_t settle_seconds = planner::Limits().settle_time.ns / seconds(1).ns;
 };
 
 void add_flags(CLI::App& command, PartitionFlags& flags);

@@ -17,6 +17,7 @@ target_link_libraries(futures_bench PRIVATE scenarios_explore scenarios_map scen
 target_compile_definitions(futures_bench PRIVATE SUITES="${plumbline_SOURCE_DIR}/scenarios/suites")
 set_target_properties(futures_bench PROPERTIES ENABLE_EXPORTS ON)
 target_link_libraries(http2_bench PRIVATE network_http2)
+target_link_libraries(planner_bench PRIVATE nodes_planner)
 add_library(bench_load STATIC load.cc store_servers.cc)
 target_link_libraries(bench_load PUBLIC plumbline_flags network_http2 real_harness real_tls)
 target_compile_definitions(bench_load PUBLIC PLUMBD="$<TARGET_FILE:plumbd>")

@@ -9,7 +9,8 @@ namespace {
 constexpr Duration kOperationMax = seconds(10);
 
 std::vector<std::string> split_flags(std::uint64_t partitions) {
-  std::vector<std::string> flags;
+  // The benchmark splits a large partition itself.
+  std::vector<std::string> flags{"--partition-mib-max=100000"};
   for (std::uint64_t i = 1; i < partitions; ++i)
     flags.push_back("--split-at=" + key_of(i * kKeys / partitions));
   return flags;

@@ -64,8 +64,14 @@ mkv::Reply advance_move(Yield& yield, Context& context, Writer& writer, const mk
   const bool is_learning = raft::is_member(members, added);
   // A group that has gone on without its lost replicas has fewer members than the registry lists.
   const ReplicaId replaced = raft::is_member(members, removed) ? removed : ReplicaId();
-  if (added && !is_learning && added < members.next_id)
-    return end_move_without_new(yield, context, step, removed && !replaced, deadline);
+  if (added && !is_learning && added < members.next_id) {
+    mkv::Reply ended = end_move_without_new(yield, context, step, removed && !replaced, deadline);
+    // Only this leader's link to the new node may be cut, so another one makes the next attempt.
+    if (ended.has_ending() && context.parts->leads(id) &&
+        context.node.group(id)->core()->others_can_lead(/*with_own_vote=*/true))
+      writer.hand_over(yield, id, deadline);
+    return ended;
+  }
   if (!added && members.voters.size() == 1) return given_up("all other replicas are lost");
   mkv::Reply waits = in_progress();
   for (const raft::Progress& peer : core.leading()->peers) {

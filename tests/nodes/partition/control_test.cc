@@ -169,6 +169,7 @@ class PartitionsWithACutLink : public Partitions {
  protected:
   // Only the first of the other nodes has partition 1.
   void SetUp() override {
+    options_.has_planner = false;
     start();
     driver_ = cluster_.elect();
     others_ = cluster_.nodes;
@@ -196,6 +197,14 @@ TEST_F(PartitionsWithACutLink, AMoveIsGivenUpIfItsLeaderCannotReachTheNewNode) {
   auto request = about<mkv::MoveRequest>(1);
   request.add_nodes(others_[1].value);
   EXPECT_EQ(change_with_cut(others_[1], "Move", request), GrpcCode::kAborted);
+}
+
+TEST_F(PartitionsWithACutLink, AnotherLeaderMakesTheNextAttemptOfAMove) {
+  ASSERT_EQ(move(1, {others_[0].value, others_[2].value}), GrpcCode::kOk);
+  auto request = about<mkv::MoveRequest>(1);
+  for (const NodeId node : others_) request.add_nodes(node.value);
+  EXPECT_EQ(change_with_cut(others_[1], "Move", request), GrpcCode::kAborted);
+  EXPECT_EQ(change_with_cut(others_[1], "Move", request), GrpcCode::kOk);
 }
 
 }  // namespace

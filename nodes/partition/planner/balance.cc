@@ -1,5 +1,5 @@
 // Evens out bytes and leaders. A step takes less from one node to another than they differ by. So
-// each step lowers the sum of the squares of the loads, and the planner comes to rest.
+// each step lowers the sum of the squares of the loads, and the steps end.
 
 #include <set>
 

@@ -31,6 +31,13 @@ class Service {
 
   virtual ~Service() = default;
 
+  static Answer invalid(std::string why) {
+    return {http2::GrpcCode::kInvalidArgument, std::move(why)};
+  }
+  static Answer no_room();
+  // For a reply that is not DONE.
+  static Answer failure_of(const mkv::Reply& reply);
+
  protected:
   Service(Context& context, Directory& directory, Router& router, http2::Server& server,
           Rules rules)
@@ -43,20 +50,19 @@ class Service {
 
   template <class Self, class Request>
   void add(const char* method, Answer (Self::*run)(Yield&, Request&, Instant deadline)) {
-    add(method, [this, run](Yield& yield, const Bytes& message, Instant deadline) {
+    add(method, static_cast<Self&>(*this), run);
+  }
+  // `part` must live as long as the service.
+  template <class Part, class Request>
+  void add(const char* method, Part& part,
+           Answer (Part::*run)(Yield&, Request&, Instant deadline)) {
+    add(method, [&part, run](Yield& yield, const Bytes& message, Instant deadline) {
       Request request;
       if (!request.ParseFromString(message))
         return invalid("the request is no message of its method");
-      return (static_cast<Self*>(this)->*run)(yield, request, deadline);
+      return (part.*run)(yield, request, deadline);
     });
   }
-
-  static Answer invalid(std::string why) {
-    return {http2::GrpcCode::kInvalidArgument, std::move(why)};
-  }
-  static Answer no_room();
-  // For a reply that is not DONE.
-  static Answer failure_of(const mkv::Reply& reply);
 
   Context& context_;
   Directory& directory_;

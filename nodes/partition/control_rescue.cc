@@ -1,0 +1,97 @@
+#include "nodes/partition/control_rescue.h"
+
+#include <set>
+#include <string>
+#include <utility>
+
+#include "nodes/partition/survivors.h"
+
+namespace plumbline::partition {
+namespace {
+
+using http2::GrpcCode;
+
+Service::Answer needs_other_nodes(const mkv::Shape& shape) {
+  return {GrpcCode::kFailedPrecondition,
+          placement::name_of(shape) + (shape.id() == 0 ? "" : ", which has an unfinished change,") +
+              " needs its other nodes; start them, with empty directories if their data is lost, "
+              "and try again"};
+}
+
+Service::Answer has_replica(const mkv::Shape& shape, const std::string& node) {
+  return Service::invalid("node " + node + " has a replica of " + placement::name_of(shape) +
+                          "; if that has no leader, run `plumbctl partition promote " +
+                          placement::argument_for(shape.id(), shape.group()) + " --node " + node +
+                          "`");
+}
+
+}  // namespace
+
+// The node is asked first, because a promotion that has begun cannot be given up.
+Service::Answer ControlRescue::promote(Yield& yield, mkv::PromoteRequest& request,
+                                       Instant deadline) {
+  if (!context_.members().contains(NodeId(request.node()))) return no_member(request.node());
+  mkv::Call call;
+  call.set_node(request.node());
+  if (auto missing = jobs_.address(yield, call, request.id(), deadline, request.group()))
+    return *missing;
+  const mkv::Shape shape = call.command().step().shape();
+  if (jobs_.has_leader(yield, shape))
+    return Service::invalid(placement::name_of(shape) + " has a leader; move it instead");
+  // If the other replicas are known to be lost, the group goes on. Otherwise they may return, and
+  // a new group takes over, which they cannot disturb.
+  if (context_.has_protocol_2()) {
+    call.set_kind(mkv::Call::CONTINUE);
+    const mkv::Reply continued = router_.send(yield, call, jobs_.soon(deadline));
+    if (continued.fate() != mkv::Reply::DONE) return Service::failure_of(continued);
+    if (continued.has_position()) return continued.position();
+  }
+  if (shape.id() == 0 || context_.registry().find_job(shape.start()) != nullptr)
+    return needs_other_nodes(shape);
+  call.set_kind(mkv::Call::MAY_PROMOTE);
+  const mkv::Reply reply = router_.send(yield, call, jobs_.soon(deadline));
+  if (reply.fate() != mkv::Reply::DONE)
+    return Service::failure_of(
+        reply.fate() == mkv::Reply::INVALID ? reply : make_reply(mkv::Reply::ELSEWHERE));
+  mkv::Job job = make_job(mkv::Job::PROMOTE, request.id());
+  job.mutable_shape()->set_version(shape.version());
+  return jobs_.run(yield, std::move(job), deadline, {request.node()});
+}
+
+Service::Answer ControlRescue::reset(Yield& yield, mkv::ResetRequest& request, Instant deadline) {
+  mkv::Call call;
+  if (auto missing = jobs_.address(yield, call, request.id(), deadline, request.group()))
+    return *missing;
+  if (!context_.has_protocol_2()) return needs_upgrade();
+  const mkv::Shape& shape = call.command().step().shape();
+  const std::string name = placement::name_of(shape);
+  const std::vector<mkv::Call> calls = survey_of(context_, GroupId(shape.group()));
+  const std::vector<mkv::Reply> replies = router_.send_all(yield, calls);
+  std::string silent;
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    const std::string node = std::to_string(calls[i].node());
+    if (replies[i].standing().has_range()) return has_replica(shape, node);
+    if (replies[i].fate() != mkv::Reply::DONE)
+      silent += "; node " + node + " does not answer, and may still have them";
+  }
+  // A replica that returns could have applied half of the unfinished step.
+  if (!silent.empty() && context_.registry().find_job(shape.start()) != nullptr)
+    return needs_other_nodes(shape);
+  if (!request.accept_loss())
+    return Service::invalid("a reset loses all values of " + name +
+                            ", also an old copy that a node has set aside" + silent +
+                            "; to accept that, add --accept-loss");
+  mkv::Job job = placement::job_about(mkv::Job::RESET, shape);
+  choose_running(yield, job, placement::is_unlogged(shape) ? 1 : context_.options.replicas);
+  return jobs_.run(yield, std::move(job), deadline);
+}
+
+void ControlRescue::choose_running(Yield& yield, mkv::Job& job, std::size_t wanted) {
+  const std::set<std::uint32_t> silent = jobs_.find_silent(yield);
+  for (const auto& [node, member] : context_.members()) {
+    if (static_cast<std::size_t>(job.replicas_size()) == wanted) return;
+    if (!silent.contains(member.member())) *job.add_replicas() = member;
+  }
+}
+
+}  // namespace plumbline::partition

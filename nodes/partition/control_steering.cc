@@ -1,0 +1,101 @@
+#include "nodes/partition/control_steering.h"
+
+#include <set>
+#include <string>
+#include <utility>
+
+#include "nodes/partition/departures.h"
+
+namespace plumbline::partition {
+
+using http2::GrpcCode;
+
+// The node may be no member any more: then its missing replicas leave the lists.
+Service::Answer ControlSteering::drain(Yield& yield, mkv::DrainRequest& request, Instant deadline) {
+  if (!jobs_.catch_up(yield, deadline))
+    return Service::failure_of(make_reply(mkv::Reply::ELSEWHERE));
+  if (!context_.members().contains(NodeId(request.node())) && groups_of(request.node()).empty())
+    return no_member(request.node());
+  const std::set<std::uint32_t> silent = jobs_.find_silent(yield);
+  for (auto groups = groups_of(request.node()); !groups.empty();
+       groups = groups_of(request.node())) {
+    if (auto problem = problem_of_unlogged(groups)) return Service::invalid(*problem);
+    const mkv::Placement& next = *groups.front();
+    if (next.shape().id() == 0 && !context_.has_protocol_2()) return needs_upgrade();
+    const placement::Members members = context_.committed_members();
+    mkv::Job job = placement::plan_drain(next, request.node(), members, jobs_.load_without(silent));
+    if (members.count_lost(job.replicas()) == job.replicas_size())
+      return Service::invalid("no other node can take " + placement::name_of(next.shape()) +
+                              "; add one with `plumbctl members add`, and wait until it votes");
+    if (auto failure = keep_planner_away(yield, request.node(), deadline)) return *failure;
+    if (Answer moved = jobs_.run(yield, std::move(job), deadline); !moved.status.ok()) return moved;
+  }
+  if (auto failure = keep_planner_away(yield, request.node(), deadline)) return *failure;
+  return jobs_.describe(yield, {});
+}
+
+Service::Answer ControlSteering::plan(Yield& yield, mkv::PlanRequest& /*request*/,
+                                      Instant deadline) {
+  if (auto refusal = refuse_without_planner(yield, deadline)) return *refusal;
+  mkv::Call call;
+  call.set_kind(mkv::Call::PLAN);
+  call.set_group(kRegistryGroup.value);
+  const mkv::Reply reply = router_.send(yield, call, jobs_.soon(deadline));
+  return reply.fate() == mkv::Reply::DONE ? Answer(reply.plan()) : Service::failure_of(reply);
+}
+
+Service::Answer ControlSteering::steer(Yield& yield, mkv::SteerRequest& request, Instant deadline) {
+  using Steer = mkv::SteerRequest;
+  const Steer::Action action = request.action();
+  const bool has_id = action == Steer::PIN || action == Steer::UNPIN;
+  const bool has_node = action == Steer::DRAIN || action == Steer::CANCEL_DRAIN;
+  if (action == Steer::NOTHING || !Steer::Action_IsValid(action))
+    return Service::invalid("unknown action " + std::to_string(action));
+  if (has_id != (request.id() != 0) || has_node != (request.node() != 0))
+    return Service::invalid(
+        "give an id only to pin or unpin, and a node only for a drain; both need it");
+  if (auto refusal = refuse_without_planner(yield, deadline)) return *refusal;
+  if (action == Steer::DRAIN && context_.members().contains(NodeId(request.node()))) {
+    if (auto problem = problem_of_drain(context_, NodeId(request.node())))
+      return Service::invalid(*problem);
+  }
+  mkv::Job job =
+      make_job(mkv::Job::STEER, request.id(), action == Steer::PIN ? mkv::PLACED : mkv::FREE);
+  job.set_action(action);
+  return jobs_.run(yield, std::move(job), deadline,
+                   std::vector<std::uint32_t>(has_node ? 1 : 0, request.node()));
+}
+
+std::optional<Service::Answer> ControlSteering::keep_planner_away(Yield& yield, std::uint32_t node,
+                                                                  Instant deadline) {
+  const auto members = context_.members();
+  if (context_.registry().state().planner() == mkv::OFF || !context_.has_protocol_2() ||
+      !members.contains(NodeId(node)) ||
+      context_.registry().is_draining(members.at(NodeId(node)).member()))
+    return std::nullopt;
+  mkv::Job job = make_job(mkv::Job::STEER, 0);
+  job.set_action(mkv::SteerRequest::DRAIN);
+  Answer marked = jobs_.run(yield, std::move(job), deadline, {node});
+  return marked.status.ok() ? std::nullopt : std::optional(std::move(marked));
+}
+
+std::optional<Service::Answer> ControlSteering::refuse_without_planner(Yield& yield,
+                                                                       Instant deadline) const {
+  if (!jobs_.catch_up(yield, deadline))
+    return Service::failure_of(make_reply(mkv::Reply::ELSEWHERE));
+  if (context_.has_protocol_2()) return std::nullopt;
+  return Answer(GrpcCode::kFailedPrecondition,
+                "the planner begins when all members have run 0.3.0; start or upgrade them");
+}
+
+std::vector<const mkv::Placement*> ControlSteering::groups_of(std::uint32_t node) const {
+  std::vector<const mkv::Placement*> groups;
+  for (const auto& [start, one] : context_.registry().placements()) {
+    for (const mkv::Replica& replica : one.replicas()) {
+      if (replica.node() == node) groups.push_back(&one);
+    }
+  }
+  return groups;
+}
+
+}  // namespace plumbline::partition

@@ -43,12 +43,22 @@ void Evidence::take_response(const KvRequest& request, const KvResponse& respons
 }
 
 void Evidence::show(const KeyValue& kv, std::uint32_t index, bool whole) {
+  if (trust_ != Trust::kAnswers) take_life(kv);
   if (!whole || !std::binary_search(gaps_.begin(), gaps_.end(), kv.mod_revision)) return;
   facts_.push_back({kv.mod_revision, kv, index});
 }
 
 void Evidence::saw(const KeyValue& kv, std::int64_t at) {
   if (kv.mod_revision < at) seen_[kv.key].push_back({at, kv.mod_revision});
+}
+
+void Evidence::take_life(const KeyValue& kv) {
+  const auto gap = std::lower_bound(gaps_.begin(), gaps_.end(), kv.create_revision);
+  if (gap == gaps_.end() || *gap > kv.mod_revision) return;
+  if (!lives_.try_emplace({kv.key, kv.mod_revision}, Life{kv.create_revision, kv.version}).second)
+    return;
+  written_at_[kv.create_revision].insert(kv.key);
+  written_at_[kv.mod_revision].insert(kv.key);
 }
 
 void Evidence::take_state(const FinalState& state) {
@@ -105,6 +115,26 @@ bool Evidence::has_fact(std::string_view key, std::int64_t revision) const {
     if (fact->kv.key == key) return true;
   }
   return false;
+}
+
+// Between its creation and a change that was seen, a key is only put, and its version grows.
+bool Evidence::fits_life(const Event& change) const {
+  const auto next = lives_.lower_bound({change.kv.key, change.revision()});
+  if (next == lives_.end()) return true;
+  const auto& [key, last_change] = next->first;
+  const Life& life = next->second;
+  if (key != change.kv.key || life.created > change.revision()) return true;
+  if (change.is_delete() || change.kv.create_revision != life.created) return false;
+  return last_change == change.revision() || change.kv.version < life.version;
+}
+
+bool Evidence::fits_lives(std::int64_t revision, const std::vector<Event>& changes) const {
+  const auto is_changed = [&](std::string_view key) {
+    return std::ranges::any_of(changes, [&](const Event& change) { return change.kv.key == key; });
+  };
+  const auto written = written_at_.find(revision);
+  return (written == written_at_.end() || std::ranges::all_of(written->second, is_changed)) &&
+         std::ranges::all_of(changes, [&](const Event& change) { return fits_life(change); });
 }
 
 bool Evidence::forbids(const Event& change) const {

@@ -2,7 +2,9 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "checker/mvcc/journal.h"
@@ -34,12 +36,20 @@ class Evidence {
   // Whether somebody saw that the change did not happen: he saw the key later as of earlier, or
   // watched it and was told of other changes only.
   bool forbids(const Event& change) const;
+  // Whether the changes of a revision fit the revisions of creation and the versions that were seen
+  // later. Always true with kAnswers: that search tells the failure, and must reach a wrong version
+  // to name it.
+  bool fits_lives(std::int64_t revision, const std::vector<Event>& changes) const;
   bool believes_states() const { return trust_ != Trust::kAnswers; }
 
  private:
   struct Seen {
     std::int64_t at = 0;   // The revision whose state was seen ...
     std::int64_t mod = 0;  // ... and the least last change of the key seen at or after it.
+  };
+  struct Life {
+    std::int64_t created = 0;
+    std::int64_t version = 0;
   };
   struct Watched {
     const Watch* watch = nullptr;
@@ -50,6 +60,8 @@ class Evidence {
                      std::uint32_t index);
   void show(const KeyValue& kv, std::uint32_t index, bool whole);
   void saw(const KeyValue& kv, std::int64_t at);
+  void take_life(const KeyValue& kv);
+  bool fits_life(const Event& change) const;
   void take_watch(const Watch& watch);
   void take_state(const FinalState& state);
   bool has_fact(std::string_view key, std::int64_t revision) const;
@@ -59,6 +71,8 @@ class Evidence {
   Trust trust_;
   std::vector<Fact> facts_;
   std::map<std::string_view, std::vector<Seen>> seen_;
+  std::map<std::pair<std::string_view, std::int64_t>, Life> lives_;  // by key and last change
+  std::map<std::int64_t, std::set<std::string_view>> written_at_;
   std::vector<Watched> watched_;
 };
 

@@ -170,10 +170,13 @@ class Run {
 
   bool execute(const Answer& answer) {
     const Operation& op = journal_.operation(answer.index);
-    const KvResponse expected = model_.apply(parse_request(op.arguments[0]));
-    const std::string wrong = difference(expected, parse_response(op.results[0]));
-    if (!wrong.empty()) return differs(answer, wrong);
-    return true;
+    return matches(answer, model_.apply(parse_request(op.arguments[0])));
+  }
+
+  bool matches(const Answer& answer, const KvResponse& expected) {
+    const KvResponse answered = parse_response(journal_.operation(answer.index).results[0]);
+    if (expected == answered) return true;
+    return is_furthest() && differs(answer, difference(expected, answered));
   }
 
   // Compares what was answered at `revision` with what the model says now.
@@ -190,8 +193,7 @@ class Run {
         return differs(*answer,
                        "an answer that changed nothing, although the request must make a revision");
       }
-      const std::string wrong = difference(expected, parse_response(op.results[0]));
-      if (!wrong.empty()) return differs(*answer, wrong);
+      if (!matches(*answer, expected)) return false;
     }
     return !evidence_.believes_states() || states_agree(revision);
   }
@@ -205,7 +207,8 @@ class Run {
     for (; state != journal_.states().end() && state->revision == revision; ++state) {
       if (state->hashed || content_of(*state) == model_.state_at({kZero, kZero}, revision))
         continue;
-      return fail("divergence", {state->index},
+      return is_furthest() &&
+             fail("divergence", {state->index},
                   who(journal_, state->index) + " does not show the state that the changes up to " +
                       at_revision(revision) + " give");
     }
@@ -215,7 +218,8 @@ class Run {
   bool gone(const Answer& answer, const Operation& op) {
     const std::int64_t lease = op.arguments[0].number();
     if (model_.attached(lease) == 0) return true;
-    return fail("lease-keys-left", {answer.index},
+    return is_furthest() &&
+           fail("lease-keys-left", {answer.index},
                 who(journal_, answer.index) + " was answered at " + at_revision(answer.revision) +
                     ", where " + std::to_string(model_.attached(lease)) + " of the keys of lease " +
                     std::to_string(lease) + " still existed");
@@ -374,7 +378,7 @@ class Run {
 
   bool agrees(std::int64_t revision) const {
     const auto events = changes_at(revision);
-    return has_shown(revision) &&
+    return has_shown(revision) && evidence_.fits_lives(revision, events) &&
            std::none_of(events.begin(), events.end(),
                         [&](const Event& event) { return evidence_.forbids(event); });
   }
@@ -401,14 +405,19 @@ class Run {
 
   // --- Failures: the one that lies furthest is told ---
 
+  // A sentence costs as much as many steps, so none is written for a failure that is not told.
+  bool is_furthest() const {
+    return failure_.verdict != Verdict::kInvalid || model_.revision() > failed_at_;
+  }
+
   bool fail(std::string_view topic, std::vector<std::uint32_t> witness, std::string sentence) {
-    if (failure_.verdict == Verdict::kInvalid && model_.revision() <= failed_at_) return false;
     failed_at_ = model_.revision();
     failure_ = finding(journal_, kMvccReplay, topic, std::move(witness), std::move(sentence));
     return false;
   }
 
   bool differs(const Answer& answer, const std::string& wrong) {
+    if (!is_furthest()) return false;
     std::vector<std::uint32_t> witness = {answer.index};
     add_last_change(answer, witness);
     std::string sentence = who(journal_, answer.index) + " at " + at_revision(answer.revision) +
@@ -447,6 +456,7 @@ class Run {
   }
 
   bool unexplained(std::int64_t revision) {
+    if (!is_furthest()) return false;
     const auto fact = evidence_.begin(revision);
     if (fact != evidence_.end() && fact->revision == revision) {
       const std::string what = fact->kv.version == 0
@@ -555,6 +565,7 @@ Replayed replay(const Journal& journal, const MvccOptions& options) {
   Report failure;
   using Trust = Evidence::Trust;
   for (const Trust trust : {Trust::kSilence, Trust::kEvents, Trust::kAnswers}) {
+    if (trust == Trust::kEvents && journal.watches().empty()) continue;  // the same search again
     const Evidence evidence(journal, gaps, trust);
     for (const bool early : {false, true}) {
       Run run(journal, options, evidence, leases, early, kAnyDelay, steps);
@@ -575,7 +586,7 @@ Replayed replay(const Journal& journal, const MvccOptions& options) {
       }
       spent = spent || verdict == Verdict::kUnknown;
       failure = run.failure();
-      if (gaps.empty()) break;
+      if (gaps.empty() || leases.all().empty()) break;
     }
     if (gaps.empty()) break;
   }

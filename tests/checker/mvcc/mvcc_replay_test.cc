@@ -146,6 +146,23 @@ TEST(MvccReplay, AWrongChoiceIsNotFollowedByAllThatWasLostLongAgo) {
   EXPECT_GT(report.steps, 1000U) << "the search among all changes was meant to spend the budget";
 }
 
+// As after a long stall. All values are overwritten, so only the revisions of creation tell the
+// order.
+TEST(MvccReplay, RevisionsOfCreationOrderALongRowOfUnknownChanges) {
+  constexpr int kKeys = 20;
+  const auto key = [](int i) { return "k" + std::to_string(i); };
+  StoreBuilder store;
+  for (int i = 0; i < kKeys; ++i) store.request(100 + i, put(key(i), i), i).unknown(50);
+  for (int i = 0; i < kKeys; ++i) {
+    const int revision = 2 + kKeys + i;
+    store.put_ok(1, key(i), 99, 100 * revision, revision);
+    store.range_ok(1, key(i), {list_of({key(i), 99, 2 + i, revision, 2, 0})}, 100 * revision + 50,
+                   revision);
+  }
+  const Report report = report_of(store.history(), "mvcc-replay", {.step_budget = 1000});
+  EXPECT_EQ(report.verdict, Verdict::kValid) << report.sentence;
+}
+
 // Only the final state shows that the delete came last, and many choices lie in between.
 TEST(MvccReplay, ASpentBudgetDoesNotAccuseTheFinalState) {
   StoreBuilder store;

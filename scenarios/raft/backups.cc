@@ -1,5 +1,6 @@
 #include "scenarios/raft/backups.h"
 
+#include <algorithm>
 #include <memory>
 #include <set>
 #include <utility>
@@ -33,11 +34,27 @@ struct RestoredStore {
   std::optional<BackedUp> served;
   std::string problem = "its members do not answer";
   raft::GroupIdentity identity;
+  bool took_damaged = false;
 };
+
+// As after a copy that broke off, or on a bad medium. Heads and ends of files have the most rules.
+Bytes damaged_copy(World& world, Bytes file) {
+  constexpr std::size_t kEdgeBytes = 32;
+  const auto below = [&](const char* purpose, std::size_t limit) {
+    return world.random.below(Key(purpose).with(world.self.value), limit);
+  };
+  const bool is_at_edge = below("backup.damage_edge", 2) == 0;
+  std::size_t at =
+      below("backup.damage_at", is_at_edge ? std::min(kEdgeBytes, file.size()) : file.size());
+  if (below("backup.damage_end", 3) == 0) at = file.size() - 1 - at;
+  if (below("backup.damage_cut", 3) == 0) return file.substr(0, at);
+  file[at] = static_cast<char>(file[at] ^ (1 << below("backup.damage_bit", 8)));
+  return file;
+}
 
 // All of these clusters have the same options and addresses.
 RestoredStore restore_cluster(const Restoring& restoring, const Bytes& file, std::uint32_t members,
-                              std::uint64_t seed) {
+                              std::uint64_t seed, bool tries_damaged) {
   RestoredStore store;
   bool has_asked = false;
   replica::ReplicaOptions options;
@@ -52,12 +69,24 @@ RestoredStore restore_cluster(const Restoring& restoring, const Bytes& file, std
     options.log.identity.node = member.node;
     simulation.add_node(
         member.node, name_of(member.node), [&, options](World& world) -> std::unique_ptr<Node> {
+          if (tries_damaged) {
+            const auto damaged = machine::copied(damaged_copy(world, file));
+            if (restoring.restore(world, options, *damaged)) store.took_damaged = true;
+            return std::make_unique<Node>();
+          }
           const auto restored = restoring.restore(world, options, *machine::copied(file));
           if (restored) return restoring.make_member(world, options);
           store.problem = restored.error().message();
           return std::make_unique<Node>();
         });
   }
+  for (const replica::Member& member : options.members) {
+    if (!tries_damaged) break;
+    simulation.start(member.node);
+    simulation.kill(member.node);
+  }
+  if (store.took_damaged) return store;
+  tries_damaged = false;
   simulation.add_node(NodeId(SimCluster::kFirstClient), "reader", [&](World& world) {
     world.tasks.spawn("read", [&](Yield& yield) {
       world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
@@ -206,8 +235,11 @@ std::optional<Violation> check_downloads(SimCluster& cluster, const Restoring& r
     for (int copies = is_first ? 2 : 1; copies > 0; --copies) {
       const std::uint64_t seed =
           cluster.random().bits(Key("backup.restore").with(identities.size()));
-      const RestoredStore store =
-          restore_cluster(restoring, file, is_first ? restoring.members : 1, seed);
+      const RestoredStore store = restore_cluster(restoring, file, is_first ? restoring.members : 1,
+                                                  seed, identities.size() % 2 == 1);
+      if (store.took_damaged)
+        return violation_in(cluster, "backup",
+                            "a damaged copy of the backup " + name + " was restored");
       if (!store.served) return refuse_backup(cluster, name, store.problem);
       if (auto lacking = check_backup(cluster, name, *store.served)) return lacking;
       if (identities.insert(store.identity).second) continue;

@@ -73,7 +73,8 @@ struct Restoring {
   std::function<std::optional<BackedUp>(Yield&, World&, const Address&)> read_all;
 };
 // Restores each file that clients have kept into a new simulated cluster, and checks what that
-// serves. One file is restored twice. No two of these clusters may have the same identity.
+// serves. One file is restored twice. No two of these clusters may have the same identity. Every
+// second cluster first gets a damaged copy. It must refuse that, and still take the good one.
 std::optional<Violation> check_downloads(SimCluster& cluster, const Restoring& restoring);
 
 // A cluster of the class `Base` whose backups are checked at the end of the run.

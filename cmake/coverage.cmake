@@ -13,6 +13,8 @@ foreach(target IN LISTS of_nodes of_network)
     target_compile_options(${target} PRIVATE -fprofile-instr-generate -fcoverage-mapping
       "SHELL:-mllvm -runtime-counter-relocation")
     target_link_options(${target} INTERFACE -fprofile-instr-generate)
+    # The linker keeps the first copy of an inline function. It must be one that counts.
+    target_sources(plumbline PRIVATE $<TARGET_OBJECTS:${target}>)
     # ccache would change the paths by which the report finds the sources.
     set_target_properties(${target} PROPERTIES CXX_COMPILER_LAUNCHER "")
   endif()

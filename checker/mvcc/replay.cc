@@ -2,19 +2,20 @@
 
 #include <algorithm>
 #include <array>
+#include <concepts>
 #include <limits>
 #include <map>
 #include <utility>
 
 #include "checker/mvcc/evidence.h"
 #include "checker/mvcc/lease_times.h"
+#include "checker/mvcc/mismatch.h"
 #include "checker/mvcc/report.h"
 #include "checker/mvcc/unused_list.h"
 
 namespace plumbline::checker::mvcc {
 namespace {
 
-constexpr std::string_view kMvccReplay = "mvcc-replay";
 // What one way through the history takes when nothing is taken back, besides the budget.
 constexpr std::uint64_t kStepsPerAnswer = 4;
 
@@ -176,7 +177,8 @@ class Run {
   bool matches(const Answer& answer, const KvResponse& expected) {
     const KvResponse answered = parse_response(journal_.operation(answer.index).results[0]);
     if (expected == answered) return true;
-    return is_furthest() && differs(answer, difference(expected, answered));
+    return fail(
+        [&] { return wrong_answer(journal_, model_, answer, difference(expected, answered)); });
   }
 
   // Compares what was answered at `revision` with what the model says now.
@@ -190,8 +192,11 @@ class Run {
       const KvResponse expected = model_.apply(parse_request(op.arguments[0]));
       if (model_.revision() != revision) {
         model_.undo_to(revision);
-        return differs(*answer,
-                       "an answer that changed nothing, although the request must make a revision");
+        return fail([&] {
+          return wrong_answer(
+              journal_, model_, *answer,
+              "an answer that changed nothing, although the request must make a revision");
+        });
       }
       if (!matches(*answer, expected)) return false;
     }
@@ -207,22 +212,14 @@ class Run {
     for (; state != journal_.states().end() && state->revision == revision; ++state) {
       if (state->hashed || content_of(*state) == model_.state_at({kZero, kZero}, revision))
         continue;
-      return is_furthest() &&
-             fail("divergence", {state->index},
-                  who(journal_, state->index) + " does not show the state that the changes up to " +
-                      at_revision(revision) + " give");
+      return fail([&] { return diverged_state(journal_, *state); });
     }
     return true;
   }
 
   bool gone(const Answer& answer, const Operation& op) {
-    const std::int64_t lease = op.arguments[0].number();
-    if (model_.attached(lease) == 0) return true;
-    return is_furthest() &&
-           fail("lease-keys-left", {answer.index},
-                who(journal_, answer.index) + " was answered at " + at_revision(answer.revision) +
-                    ", where " + std::to_string(model_.attached(lease)) + " of the keys of lease " +
-                    std::to_string(lease) + " still existed");
+    return model_.attached(op.arguments[0].number()) == 0 ||
+           fail([&] { return keys_left(journal_, model_, answer); });
   }
 
   // --- Revisions that nobody claims ---
@@ -285,7 +282,7 @@ class Run {
       if (candidate->unknown()) use(*candidate);
       return true;
     }
-    return unexplained(choice.revision);
+    return fail([&] { return unexplained_revision(journal_, evidence_, choice.revision); });
   }
 
   bool has_more_to_scan(const Choice& choice) const {
@@ -403,77 +400,13 @@ class Run {
     return model_.events({kZero, kZero}, revision, revision);
   }
 
-  // --- Failures: the one that lies furthest is told ---
-
-  // A sentence costs as much as many steps, so none is written for a failure that is not told.
-  bool is_furthest() const {
-    return failure_.verdict != Verdict::kInvalid || model_.revision() > failed_at_;
-  }
-
-  bool fail(std::string_view topic, std::vector<std::uint32_t> witness, std::string sentence) {
+  // Of all failures, the one that lies furthest is told. A sentence costs as much as many steps,
+  // so `tell` runs only for a failure that is the furthest so far.
+  bool fail(const std::invocable auto& tell) {
+    if (failure_.verdict == Verdict::kInvalid && model_.revision() <= failed_at_) return false;
     failed_at_ = model_.revision();
-    failure_ = finding(journal_, kMvccReplay, topic, std::move(witness), std::move(sentence));
+    failure_ = tell();
     return false;
-  }
-
-  bool differs(const Answer& answer, const std::string& wrong) {
-    if (!is_furthest()) return false;
-    std::vector<std::uint32_t> witness = {answer.index};
-    add_last_change(answer, witness);
-    std::string sentence = who(journal_, answer.index) + " at " + at_revision(answer.revision) +
-                           " was answered with " + wrong;
-    if (witness.size() > 1) {
-      sentence += "; the last change of its keys before that was " + who(journal_, witness.back());
-    }
-    return fail("wrong-answer", std::move(witness), std::move(sentence));
-  }
-
-  // The answered change that last touched a key of the request before the answer.
-  void add_last_change(const Answer& answer, std::vector<std::uint32_t>& witness) const {
-    constexpr std::int64_t kFarBack = 10'000;
-    const KvRequest request = parse_request(journal_.operation(answer.index).arguments[0]);
-    const bool itself = answer.kind == Answer::Kind::kChange;
-    for (std::int64_t r = answer.revision - (itself ? 1 : 0);
-         r > std::max<std::int64_t>(answer.revision - kFarBack, options_.first_revision); --r) {
-      const auto owner = answers_at(r);
-      if (!at(owner, r) || owner->kind != Answer::Kind::kChange) continue;
-      if (!touches(request, r)) continue;
-      witness.push_back(owner->index);
-      return;
-    }
-  }
-
-  bool touches(const KvRequest& request, std::int64_t revision) const {
-    bool found = false;
-    const auto look = [&](const Interval& keys) {
-      found = found || !model_.events(keys, revision, revision).empty();
-    };
-    for_each_request(request, [&](const KvRequest& inner) {
-      if (inner.kind != RequestKind::kTxn) look(inner.keys);
-      for (const Compare& compare : inner.compares) look(compare.keys);
-    });
-    return found;
-  }
-
-  bool unexplained(std::int64_t revision) {
-    if (!is_furthest()) return false;
-    const auto fact = evidence_.begin(revision);
-    if (fact != evidence_.end() && fact->revision == revision) {
-      const std::string what = fact->kv.version == 0
-                                   ? "the delete of " + to_text(Value(fact->kv.key))
-                                   : text_of(fact->kv);
-      return fail("never-written", {fact->shown_by},
-                  who(journal_, fact->shown_by) + " shows " + what +
-                      (fact->kv.version == 0 ? " at " + at_revision(revision) : "") +
-                      ", which neither an operation nor the end of a lease explains");
-    }
-    std::vector<std::uint32_t> witness;
-    if (journal_.known_by(revision) != kNever) witness.push_back(journal_.first_to_know(revision));
-    return fail(
-        "unexplained-revision", std::move(witness),
-        at_revision(revision) +
-            " was made by no operation: no answer has it, and neither an operation of unknown "
-            "outcome nor the end of a lease explains it");
   }
 
   const Journal& journal_;

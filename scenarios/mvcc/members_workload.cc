@@ -5,6 +5,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "network/etcd/admin.pb.h"
@@ -24,6 +25,9 @@ const trace::Probe kMemberRemoved{"members.removed", trace::Probe::Need::kOption
 const trace::Probe kMemberPromoted{"members.promoted", trace::Probe::Need::kOptional};
 const trace::Probe kMemberUpdated{"members.updated", trace::Probe::Need::kOptional};
 const trace::Probe kLeaderMoved{"members.leader_moved", trace::Probe::Need::kOptional};
+
+constexpr std::uint64_t kSharedPorts = 4;  // few, so that members often ask for the same URL
+constexpr Duration kUpdateAgainAfter = milliseconds(100);
 
 // A simulated node needs no address for its peers. It is the first URL that makes a node a member
 // only once, so an update changes the second.
@@ -45,15 +49,29 @@ class MembersClient : public ClientLoop {
     const std::vector<pb::Member> members = list(yield);
     if (members.empty() || context_.faults_over) return;
     const pb::Member& member = members[draw("members.member", members.size())];
-    // Only the simulator starts and stops the nodes of such changes.
-    const bool has_spares =
-        static_cast<std::int64_t>(context_.servers.size()) > context_.scenario.cluster.nodes.low;
-    const std::uint64_t kind = has_spares ? draw("members.kind", 8) : 0;
+    const std::uint64_t kind = has_spares() ? draw("members.kind", 8) : 0;
     if (kind == 0) return move_leader(yield, member.id());
-    if (kind == 1) return update(yield, member);
+    if (kind == 1) return void(update(yield, member, 1 + draw("members.port", kSharedPorts)));
     if (kind <= 4) return add(yield, kind == 4);
     if (member.islearner() && kind != 5) return promote(yield, member.id());
     if (members.size() > 3 || draw("members.last", 3) == 0) remove(yield, member.id());
+  }
+
+  // No fault may block changes for good. A client that never ends fails the run.
+  void end(Yield& yield) override {
+    if (!has_spares()) return;
+    for (std::uint64_t n = 0;; ++n) {
+      const std::vector<pb::Member> members = list(yield);
+      // An attempt of unknown outcome may have taken its URL.
+      const std::uint64_t port = (n + 1) * 100 + context_.slot.id;
+      if (!members.empty() && update(yield, members[n % members.size()], port)) return;
+      context_.world.tasks.sleep_until(yield, context_.world.clock.now() + kUpdateAgainAfter);
+    }
+  }
+
+  // Only the simulator starts and stops the nodes of changes of members.
+  bool has_spares() const {
+    return std::cmp_greater(context_.servers.size(), context_.scenario.cluster.nodes.low);
   }
 
   std::vector<pb::Member> list(Yield& yield) {
@@ -139,20 +157,21 @@ class MembersClient : public ClientLoop {
     context_.world.trace.reached(kMemberPromoted);
   }
 
-  void update(Yield& yield, const pb::Member& member) {
-    if (member.peerurls().empty()) return;
+  bool update(Yield& yield, const pb::Member& member, std::uint64_t port) {
+    if (member.peerurls().empty()) return false;
     pb::MemberUpdateRequest request;
     request.set_id(member.id());
     request.add_peerurls(member.peerurls(0));
-    request.add_peerurls(peer_url_of(NodeId(1), 1 + draw("members.port", 4)));
+    request.add_peerurls(peer_url_of(NodeId(1), port));
     const auto response = call<pb::MemberUpdateResponse>(yield, "Cluster/MemberUpdate", request);
-    if (!response) return;
+    if (!response) return false;
     for (const pb::Member& now : response->members()) {
       if (now.id() != member.id()) continue;
       PLUMB_ASSERT(member.name().empty() || !now.name().empty(), "an update has removed a name");
       PLUMB_ASSERT(now.peerurls_size() == 2, "an update has not replaced the peer URLs");
     }
     context_.world.trace.reached(kMemberUpdated);
+    return true;
   }
 
   // All but the leader refuse it.

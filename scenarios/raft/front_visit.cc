@@ -59,6 +59,16 @@ std::uint64_t sum_of(const FrontVisit::Metrics& metrics, std::string_view prefix
   return sum;
 }
 
+// The sample that must equal this one, if this is the count of a histogram of times.
+std::optional<std::string> last_bucket_of(const std::string& sample) {
+  constexpr std::string_view kCount = "_count";
+  const std::string name = sample.substr(0, sample.find('{'));
+  if (!name.ends_with("_seconds_count")) return std::nullopt;
+  std::string labels = name == sample ? "{" : sample.substr(name.size());
+  if (labels.ends_with('}')) labels.back() = ',';
+  return name.substr(0, name.size() - kCount.size()) + "_bucket" + labels + R"(le="+Inf"})";
+}
+
 }  // namespace
 
 FrontVisit::FrontVisit(const ClientContext& context, const Server& server)
@@ -143,6 +153,12 @@ FrontVisit::Metrics FrontVisit::scrape(Yield& yield) {
       expect(false, "reports a sample twice, or below the bucket before it: " + line);
     }
     bucket = has_part(line, "_bucket{") && !has_part(line, "+Inf") ? *value : 0;
+  }
+  for (const auto& [sample, count] : metrics) {
+    const std::optional<std::string> last = last_bucket_of(sample);
+    if (!last) continue;
+    expect(metrics.contains(*last) && metrics.at(*last) == count,
+           "reports " + sample + " without an equal " + *last);
   }
   const std::uint64_t ended = sum_of(metrics, "plumbline_requests_total{");
   expect(ended == sum_of(metrics, "plumbline_request_duration_seconds_count{") &&

@@ -26,8 +26,8 @@ const trace::Probe kBehindHoleDropped{"log.records_behind_hole_dropped",
                                       trace::Probe::Need::kOptional};
 const trace::Probe kCacheDistrusted{"log.unproven_tail_rewritten", trace::Probe::Need::kOptional};
 const trace::Probe kRepairedAgain{"log.unfinished_segment_removed", trace::Probe::Need::kOptional};
-const trace::Probe kCorruptionFound{"log.corruption_found", trace::Probe::Need::kOptional};
-const trace::Probe kDamageFound{"log.damage_found", trace::Probe::Need::kOptional};
+const trace::Probe kCorruptionFound{"log.corruption_found", trace::Probe::Need::kAfterDamage};
+const trace::Probe kDamageFound{"log.damage_found", trace::Probe::Need::kAfterDamage};
 // A batch whose end is known and whose records are not: torn, as far as anyone can tell.
 const trace::Probe kClaimedLost{"log.claimed_batch_torn", trace::Probe::Need::kOptional};
 const trace::Probe kBelieved{"log.hard_state_from_claim", trace::Probe::Need::kOptional};

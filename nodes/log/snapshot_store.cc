@@ -19,7 +19,7 @@ constexpr trace::Kind kFinished{"snapshot.durable",
 constexpr trace::Kind kRemoved{"snapshot.removed",
                                "removes {a} snapshots that are older than the one at entry {b}"};
 const trace::Probe kResumed{"snapshot.resumed", trace::Probe::Need::kOptional};
-const trace::Probe kBad{"snapshot.bad", trace::Probe::Need::kOptional};
+const trace::Probe kBad{"snapshot.bad", trace::Probe::Need::kAfterDamage};
 
 // Where a thing lies and whose it is are part of its checksum.
 std::uint32_t place_of(const Identity& identity, const SnapshotHeader& header, std::uint64_t number,

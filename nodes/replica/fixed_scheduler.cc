@@ -9,6 +9,11 @@
 #include "nodes/replica/lost_files.h"
 
 namespace plumbline::replica {
+namespace {
+
+const trace::Probe kStateDamaged{"replica.state_damaged", trace::Probe::Need::kAfterDamage};
+
+}  // namespace
 
 void FixedScheduler::start_applying() {
   world_.tasks.spawn("apply", [this](Yield& yield) { apply_loop(yield); });
@@ -88,6 +93,7 @@ bool FixedScheduler::is_over_limit() const {
 void FixedScheduler::give_up_machine(const char* what, const Error& error,
                                      const raft::Configuration& members) {
   if (group_.snapshots().is_discarded()) return;
+  if (error.code == Errc::kCorrupt) world_.trace.reached(kStateDamaged);
   const std::string reason = what + error.message();
   const raft::Voters voters = raft::voters_of(members);
   const bool others = std::any_of(voters.begin(), voters.end(), [this](ReplicaId voter) {

@@ -15,7 +15,7 @@ constexpr trace::Kind kRecovered{
     "replica.recovered", "recovers in term {a}: {b} log entries after entry {d}, commit index {c}"};
 constexpr trace::Kind kInDoubt{"replica.in_doubt",
                                "has lost synced log entries; its log may have reached entry {a}"};
-const trace::Probe kDoubts{"replica.recovered_in_doubt", trace::Probe::Need::kOptional};
+const trace::Probe kDoubts{"replica.recovered_in_doubt", trace::Probe::Need::kAfterDamage};
 const trace::Probe kRestarted{"replica.log_restarted_behind_snapshot",
                               trace::Probe::Need::kOptional};
 

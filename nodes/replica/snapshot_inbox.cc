@@ -17,6 +17,8 @@ constexpr trace::Kind kRefused{"replica.snapshot_refused",
                                "cannot store the snapshot at entry {a} (error code {b})"};
 const trace::Probe kPartialFound{"replica.snapshot_partial_found", trace::Probe::Need::kOptional};
 const trace::Probe kOtherRefused{"replica.snapshot_other_refused", trace::Probe::Need::kOptional};
+const trace::Probe kCameUnusable{"replica.snapshot_came_unusable",
+                                 trace::Probe::Need::kAfterDamage};
 
 constexpr std::size_t kQueueMax = 16;
 
@@ -152,8 +154,9 @@ void SnapshotInbox::give_up(const SnapshotChunk& chunk, const Error& error) {
   forget();
   answer(chunk, SnapshotVerdict::kRefused);
   if (error.code == Errc::kNoSpace) ports_.no_space();
-  const bool passes = error.code == Errc::kNoSpace || error.code == Errc::kInvalid ||
-                      error.code == Errc::kNotFound || error.code == Errc::kCorrupt;
+  const bool is_unusable = error.code == Errc::kInvalid || error.code == Errc::kCorrupt;
+  if (is_unusable) world_.trace.reached(kCameUnusable);
+  const bool passes = is_unusable || error.code == Errc::kNoSpace || error.code == Errc::kNotFound;
   if (!passes) ports_.failed(error);
 }
 

@@ -22,7 +22,7 @@ const trace::Probe kOvertakenByLeaders{"replica.snapshot_overtaken_by_leaders",
                                        trace::Probe::Need::kOptional};
 const trace::Probe kChangedMeanwhile{"replica.applied_while_snapshot_written",
                                      trace::Probe::Need::kOptional};
-const trace::Probe kSpoilt{"replica.snapshot_written_unreadable", trace::Probe::Need::kOptional};
+const trace::Probe kSpoilt{"replica.snapshot_written_unreadable", trace::Probe::Need::kAfterDamage};
 constexpr Duration kLookAtInboxEvery = milliseconds(5);
 // After one that could not be written, for lack of space or because the disk damaged it.
 constexpr Duration kTryAgainAfter = seconds(1);

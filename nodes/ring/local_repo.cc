@@ -16,7 +16,7 @@ constexpr trace::Kind kNewState{"ring.state", "has epoch {a}, {b} disks, fence {
 const trace::Probe kFenced{"ring.late_write_refused", trace::Probe::Need::kOptional};
 const trace::Probe kTombstoneRemoved{"ring.tombstone_removed", trace::Probe::Need::kOptional};
 const trace::Probe kCopyHandedOver{"ring.copy_handed_over", trace::Probe::Need::kOptional};
-const trace::Probe kAbandoned{"ring.disk_abandoned", trace::Probe::Need::kOptional};
+const trace::Probe kAbandoned{"ring.disk_abandoned", trace::Probe::Need::kAfterDamage};
 const trace::Probe kFenceRaised{"ring.fence_raised", trace::Probe::Need::kOptional};
 const trace::Probe kSwitchStored{"ring.switch_stored", trace::Probe::Need::kOptional};
 const trace::Probe kEmptyDisk{"ring.refill_begins", trace::Probe::Need::kOptional};

@@ -21,7 +21,7 @@ namespace {
 using Verdict = hash_ring::Witness::Verdict;
 
 const trace::Probe kStrangerIgnored{"ring.stranger_ignored", trace::Probe::Need::kOptional};
-const trace::Probe kOldCopyNoticed{"ring.old_copy_noticed", trace::Probe::Need::kOptional};
+const trace::Probe kOldCopyNoticed{"ring.old_copy_noticed", trace::Probe::Need::kAfterDamage};
 
 constexpr int kIntervalsForAnswers = 2;
 constexpr const char* kUseOwnDirectory =

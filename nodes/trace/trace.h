@@ -29,7 +29,9 @@ struct Kind {
 //   const trace::Probe kAppendWhileCandidate{"raft.append_while_candidate"};
 class Probe {
  public:
-  enum class Need { kRequired, kOptional };
+  // kAfterDamage: the node has found its data, or data from another node, damaged. A run that
+  // reaches such a probe fails, unless a fault has harmed a disk before.
+  enum class Need { kRequired, kOptional, kAfterDamage };
   explicit Probe(const char* name, Need need = Need::kRequired);
 
   const char* name() const { return name_; }

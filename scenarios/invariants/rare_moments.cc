@@ -30,7 +30,7 @@ bool RaftInvariants::has_reached_rare_probe() {
   bool rare = false;
   for (std::size_t i = 0; i < counts.size(); ++i) {
     if (counts[i] == seen[i]) continue;
-    rare |= trace::Probe::all()[i]->need() == trace::Probe::Need::kOptional &&
+    rare |= trace::Probe::all()[i]->need() != trace::Probe::Need::kRequired &&
             reaches_power_of_eight(seen[i], counts[i]);
     seen[i] = counts[i];
   }

@@ -82,6 +82,7 @@ void SimRun::decide(RunResult& result) const {
   if (reload_ && reload_->violation()) {
     return take(result, RunVerdict::kViolation, *reload_->violation());
   }
+  if (damage_.violation()) return take(result, RunVerdict::kViolation, *damage_.violation());
   if (unjustified_halt_) return take(result, RunVerdict::kLiveness, *unjustified_halt_);
   if (const auto what = stuck()) {
     return take(result, RunVerdict::kLiveness,

@@ -107,6 +107,7 @@ SimRun::SimRun(const RunRequest& request)
   if (ServiceCheck::applies_to(scenario_)) service_ = std::make_shared<ServiceCheck>(cluster_);
   simulation.set_after_event([this, details, checks = request.check_invariants](NodeId node) {
     if (details != nullptr) record_node_state(cluster_, node);
+    if (checks) damage_.after_event(node);
     if (is_reloading()) return;
     if (service_) service_->after_event();
     if (!checks) return;

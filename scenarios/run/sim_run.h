@@ -10,6 +10,7 @@
 
 #include "nodes/base/keyed_random.h"
 #include "scenarios/nemesis/nemesis.h"
+#include "scenarios/run/damage_check.h"
 #include "scenarios/run/run_result.h"
 #include "scenarios/run/sim_cluster.h"
 #include "scenarios/spec/run_file.h"
@@ -105,6 +106,7 @@ class SimRun {
   std::optional<Violation> late_recovery_;
   TrueTime steady_until_;  // until when terms must stand still
   std::optional<Violation> unsteady_term_;
+  DamageCheck damage_{cluster_};
   // Null unless the scenario asks for them.
   std::shared_ptr<ReloadCheck> reload_;
   std::shared_ptr<ServiceCheck> service_;

@@ -9,7 +9,7 @@
 namespace plumbline::namespaces {
 namespace {
 
-const trace::Probe kDiscarded{"controller.database_discarded", trace::Probe::Need::kOptional};
+const trace::Probe kDiscarded{"controller.database_discarded", trace::Probe::Need::kAfterDamage};
 const trace::Probe kLoaded{"controller.database_loaded", trace::Probe::Need::kOptional};
 
 // A longer command is decoded only on a worker.

@@ -47,7 +47,12 @@ void begin_behind(RecoveredGroup& group, const raft::SnapshotMeta& meta) {
 }
 
 // What passes its checksums and cannot be understood was not damaged, but written like that.
-Error meaningless(const Error& error) { return {Errc::kInvalid, error.detail}; }
+// But a machine also writes files while it loads, and their errors say nothing of the snapshot.
+Error failure_to_load(const Error& error) {
+  if (error.code == Errc::kNoSpace || error.code == Errc::kIo || error.code == Errc::kCrashed)
+    return error;
+  return {Errc::kInvalid, error.detail};
+}
 
 }  // namespace
 
@@ -193,7 +198,7 @@ Result<std::shared_ptr<machine::Machine>> load_machine(Yield& yield, log::Snapsh
   std::shared_ptr<machine::Machine> machine = make();
   const Status loaded = machine->load(yield, id.index, state);
   if (state.failed()) return *state.failed();
-  if (!loaded) return meaningless(loaded.error());
+  if (!loaded) return failure_to_load(loaded.error());
   if (const Status end = state.check_end(yield); !end) return end.error();
   if (machine->digest() != meta->digest) {
     return Error{Errc::kInvalid, name + " has digest " + hex16(meta->digest) +

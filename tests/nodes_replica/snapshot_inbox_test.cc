@@ -11,7 +11,9 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/replica/recovery.h"
 #include "tests/nodes_replica/cluster.h"
+#include "tests/nodes_replica/counter.h"
 
 namespace plumbline::replica::test {
 namespace {
@@ -164,6 +166,45 @@ TEST(SnapshotInbox, AnswersAtOnceWhileItMakesTheWholeDurable) {
   };
   Cluster cluster({.nodes = 1});
   cluster.run_client(receive);
+}
+
+class FailsToLoad final : public Counter {
+ public:
+  explicit FailsToLoad(Errc code) : code_(code) {}
+  Status load(Yield& /*yield*/, LogIndex /*index*/, machine::Snapshot& /*from*/) override {
+    return Error{code_, "its own file"};
+  }
+
+ private:
+  Errc code_;
+};
+
+std::string reaction_to_failed_load(Errc code) {
+  Told told;
+  std::string reaction = "refuses";
+  Cluster cluster({.nodes = 1});
+  cluster.run_client([&](Yield& yield, World& world) {
+    log::SnapshotStore store(world.disk, world.trace, "snapshots", {});
+    EXPECT_TRUE(store.open(yield));
+    SnapshotInbox::Ports ports = ports_to(told);
+    ports.load = [&](Yield& loading, log::SnapshotId id) {
+      const auto make = [code] { return std::make_unique<FailsToLoad>(code); };
+      return Status(load_machine(loading, store, id, make).error());
+    };
+    ports.no_space = [&] { reaction = "frees space"; };
+    ports.failed = [&](const Error&) { reaction = "halts"; };
+    SnapshotInbox inbox(world, store, ReplicaId(2), std::move(ports));
+    for (const std::uint64_t offset : {0, 10}) inbox.arrived(half(offset));
+    world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
+  });
+  EXPECT_EQ(told.delivered, 0);
+  return reaction;
+}
+
+TEST(SnapshotInbox, DoesNotBlameTheSnapshotForTheDiskOfItsMachine) {
+  EXPECT_EQ(reaction_to_failed_load(Errc::kNoSpace), "frees space");
+  EXPECT_EQ(reaction_to_failed_load(Errc::kIo), "halts");
+  EXPECT_EQ(reaction_to_failed_load(Errc::kCorrupt), "refuses");
 }
 
 }  // namespace

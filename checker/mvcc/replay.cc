@@ -400,12 +400,12 @@ class Run {
     return model_.events({kZero, kZero}, revision, revision);
   }
 
-  // Of all failures, the one that lies furthest is told. A sentence costs as much as many steps,
-  // so `tell` runs only for a failure that is the furthest so far.
-  bool fail(const std::invocable auto& tell) {
+  // Keeps the failure with the highest revision. Building a report is slow, so `describe` runs only
+  // for a failure that is kept.
+  bool fail(const std::invocable auto& describe) {
     if (failure_.verdict == Verdict::kInvalid && model_.revision() <= failed_at_) return false;
     failed_at_ = model_.revision();
-    failure_ = tell();
+    failure_ = describe();
     return false;
   }
 

@@ -62,7 +62,7 @@ class MembersClient : public ClientLoop {
     if (!has_spares()) return;
     for (std::uint64_t n = 0;; ++n) {
       const std::vector<pb::Member> members = list(yield);
-      // An attempt of unknown outcome may have taken its URL.
+      // Each attempt has a new URL, because an earlier one may have succeeded without an answer.
       const std::uint64_t port = (n + 1) * 100 + context_.slot.id;
       if (!members.empty() && update(yield, members[n % members.size()], port)) return;
       context_.world.tasks.sleep_until(yield, context_.world.clock.now() + kUpdateAgainAfter);

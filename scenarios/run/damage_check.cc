@@ -9,8 +9,8 @@
 namespace plumbline::scenarios {
 namespace {
 
-// Besides those whose damage the simulator counts. Crashes, failed calls and full disks are not
-// among them: a node must keep its files consistent through these.
+// Faults that Simulation::damages() does not list. Crashes, failed calls and full disks do not
+// count: a node must keep its files consistent through them.
 bool loses_synced_data(FaultKind kind) {
   using enum FaultKind;
   return family_of(kind) == FaultFamily::kOperator || kind == kWipe || kind == kWipeAndRejoin ||

@@ -15,7 +15,7 @@ class DamageCheck {
  public:
   explicit DamageCheck(SimCluster& cluster);
 
-  // The run goes on after a violation, because what clients see later would say more.
+  // The run goes on after a violation, because a later failure at a client is the better report.
   void after_event(NodeId node);
   const std::optional<Violation>& violation() const { return violation_; }
 
@@ -23,7 +23,7 @@ class DamageCheck {
   bool any_disk_was_harmed() const;
 
   SimCluster& cluster_;
-  std::vector<std::size_t> probes_;  // indices of those of damage; empty once one was reached
+  std::vector<std::size_t> probes_;  // indices of the kAfterDamage probes, until one is reached
   std::optional<Violation> violation_;
 };
 

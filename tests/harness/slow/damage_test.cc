@@ -59,7 +59,7 @@ TEST_F(DamageTest, IsToldWithItsPlaceAndRepaired) {
   start(three_nodes());
   const NodeId node(3);
   const auto writer = client(900, [&](World& world, Yield& yield) {
-    client::KvClient store(world, {.servers = cluster_->servers()});
+    client::KvClient store(world, with_session(cluster_->servers()));
     for (int i = 10; i < 50; ++i) {
       const Instant limit = world.clock.now() + real::kPatience;
       const client::Outcome put = store.put(yield, "key" + std::to_string(i), "v", limit);

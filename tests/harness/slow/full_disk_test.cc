@@ -72,7 +72,7 @@ class FullDiskTest : public ClusterTest {
   std::vector<client::Outcome> put(int calls, Duration limit) {
     std::vector<client::Outcome> outcomes;
     const auto writer = client(next_client_++, [&](World& world, Yield& yield) {
-      client::KvClient store(world, {.servers = cluster_->servers()});
+      client::KvClient store(world, with_session(cluster_->servers()));
       for (int i = 0; i < calls; ++i) {
         outcomes.push_back(store.put(yield, "key" + std::to_string(i), Bytes(100'000, 'v'),
                                      world.clock.now() + limit));

@@ -16,7 +16,7 @@ class GroupsTest : public ClusterTest {
   void use_both(std::uint32_t id, int times, int expected) {
     const auto node = client(id, [=, this](World& world, Yield& yield) {
       const Instant limit = world.clock.now() + real::kPatience;
-      client::KvClient map(world, {.servers = cluster_->servers(), .name = "map"});
+      client::KvClient map(world, with_session(cluster_->servers()));
       client::KvClient counter(world, {.servers = cluster_->servers(),
                                        .group = GroupId(2),
                                        .session = true,

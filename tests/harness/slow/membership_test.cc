@@ -10,6 +10,7 @@
 #include "real/asio/address.h"
 #include "real/harness/store_process.h"
 #include "tests/harness/replica_flags.h"
+#include "tests/harness/slow/support.h"
 #include "tests/real/support.h"
 
 namespace plumbline::harness {
@@ -66,8 +67,7 @@ class MembershipTest : public ::testing::Test {
     auto world = real::AsioWorld::open(loop_, std::move(options), sink_);
     ASSERT_TRUE(world.ok());
     bool done = false;
-    client::Options store;
-    store.servers = servers_;
+    const client::Options store = with_session(servers_);
     (*world)->world().tasks.spawn("test", [&, &ports = (*world)->world()](Yield& yield) {
       body(ports, yield, store);
       done = true;

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "nodes/client/kv_client.h"
 #include "real/harness/process_cluster.h"
 #include "scenarios/map/map_system.h"
 #include "tests/real/support.h"
@@ -20,6 +21,12 @@ inline scenarios::Scenario three_nodes() {
   scenario.cluster.election_timeout_ms = 300;
   scenario.cluster.heartbeat_ms = 60;
   return scenario;
+}
+
+// For writes that must succeed. Without a session, a slow answer or a change of the leader leaves
+// the outcome of a write unknown.
+inline client::Options with_session(std::vector<client::Server> servers) {
+  return {.servers = std::move(servers), .session = true, .forgets_session = true};
 }
 
 // A cluster of processes without workloads, to be used by nodes of the test.

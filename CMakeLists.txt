@@ -40,6 +40,7 @@ endif()
 
 include(cmake/rooms.cmake)
 include(cmake/moves.cmake)
+include(cmake/tests.cmake)
 # Another project that includes this one (docs/testing/own-system.md) links what is found here.
 set(CMAKE_FIND_PACKAGE_TARGETS_GLOBAL ON)
 find_package(nlohmann_json REQUIRED)

@@ -72,7 +72,7 @@ if(PLUMBLINE_PLANTS)
   include(cmake/weave.cmake)
   target_compile_definitions(plumbline_flags INTERFACE PLUMBLINE_PLANTS=1)
 elseif(PLUMBLINE_MUTANTS)
-  # tests/mutants/draw.py writes these copies. The glob makes CMake notice a new draw.
+  # tools/mutants/draw.py writes these copies. The glob makes CMake notice a new draw.
   set(PLUMBLINE_WOVEN_DIR ${plumbline_BINARY_DIR}/woven)
   file(GLOB_RECURSE mutated CONFIGURE_DEPENDS ${PLUMBLINE_WOVEN_DIR}/*.cc)
 endif()
@@ -126,37 +126,6 @@ function(plumbline_room name)
   else()
     add_library(${name} INTERFACE)
     target_link_libraries(${name} INTERFACE plumbline_flags ${ROOM_DEPS} ${ROOM_LIBS})
-  endif()
-endfunction()
-
-# plumbline_tests(name [DEPS room...] [LIBS target...]): every *_test.cc of the current folder in one program and one ctest.
-# It runs in its own source folder, so that testdata/ is found by a relative path.
-function(plumbline_tests name)
-  cmake_parse_arguments(T "" "" "DEPS;LIBS" ${ARGN})
-  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
-  if(NOT sources)
-    return()
-  endif()
-  add_executable(${name} ${sources})
-  target_link_libraries(${name} PRIVATE plumbline_flags ${T_DEPS} ${T_LIBS} GTest::gtest_main GTest::gmock)
-  # No optimisation, unlike what is tested: that would take a third of the build.
-  target_compile_options(${name} PRIVATE -O0)
-  set_target_properties(${name} PROPERTIES PLUMBLINE_TEST ON)
-  add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  # Seeded runs and fuzzers execute these modules.
-  file(RELATIVE_PATH folder ${plumbline_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})
-  if(folder MATCHES "^(checker|reports|scenarios|scenarios_model|scenarios_run)(/|$)")
-    plumbline_release_only(${name} PROGRAMS ${name})
-  endif()
-endfunction()
-
-# plumbline_release_only(test... [PROGRAMS target...]): other tests execute the same code under the
-# sanitizers. There these tests do not run, and programs of theirs are built only when asked by name.
-function(plumbline_release_only)
-  cmake_parse_arguments(ONLY "" "" "PROGRAMS" ${ARGN})
-  set_property(TEST ${ONLY_UNPARSED_ARGUMENTS} APPEND PROPERTY LABELS release)
-  if(PLUMBLINE_SANITIZE AND ONLY_PROGRAMS)
-    set_target_properties(${ONLY_PROGRAMS} PROPERTIES EXCLUDE_FROM_ALL ON)
   endif()
 endfunction()
 

@@ -1,4 +1,4 @@
-foreach(room spec cluster client workload system nemesis run invariants raft map mvcc
-    controller ring partition explore model cli testbed)
+foreach(room spec cluster client workload system nemesis run invariants stores/raft stores/map
+    stores/etcd stores/controller stores/ring stores/partition explore model cli testbed)
   add_subdirectory(${room})
 endforeach()

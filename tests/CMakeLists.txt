@@ -1,12 +1,26 @@
-file(GLOB rooms CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/*/CMakeLists.txt)
-list(REMOVE_ITEM rooms schedule/CMakeLists.txt)
-foreach(room IN LISTS rooms)
-  get_filename_component(folder ${room} DIRECTORY)
-  if(folder STREQUAL "fuzz" AND NOT PLUMBLINE_FUZZ)
-    continue()
-  endif()
-  if(NOT PLUMBLINE_CHECKER_ONLY OR folder MATCHES "^(checker|fuzz)$")
-    add_subdirectory(${folder})
-  endif()
+# Each folder with a CMakeLists.txt is added, and so is each *_test.py (README.md).
+file(GLOB_RECURSE folders CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */CMakeLists.txt)
+list(TRANSFORM folders REPLACE "/CMakeLists.txt$" "")
+list(REMOVE_ITEM folders schedule)
+if(NOT PLUMBLINE_FUZZ)
+  list(REMOVE_ITEM folders fuzz)
+endif()
+if(PLUMBLINE_CHECKER_ONLY)
+  list(FILTER folders INCLUDE REGEX "^(checker|fuzz)")
+endif()
+foreach(folder IN LISTS folders)
+  add_subdirectory(${folder})
 endforeach()
-add_subdirectory(schedule) # last, because it sets properties of all other tests
+
+if(NOT PLUMBLINE_CHECKER_ONLY)
+  file(GLOB_RECURSE scripts CONFIGURE_DEPENDS RELATIVE ${plumbline_SOURCE_DIR} *_test.py)
+  get_property(added GLOBAL PROPERTY plumbline_test_files)
+  # `./dev test release` makes what these need, and runs them.
+  list(REMOVE_ITEM scripts ${added} tests/packaging/build_test.py tests/packaging/debian_test.py
+    tests/programs/etcd/kubernetes_test.py tests/released/upgrade_test.py)
+  list(TRANSFORM scripts REPLACE "^tests/(.*)_test.py$" "\\1")
+  foreach(script IN LISTS scripts)
+    plumbline_script(${script} PROGRAMS)
+  endforeach()
+endif()
+add_subdirectory(schedule) # last, because it sets properties of all tests

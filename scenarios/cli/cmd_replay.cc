@@ -13,7 +13,7 @@
 #include "scenarios/cli/replay_process.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
-#include "scenarios/explore/diagnosis.h"
+#include "scenarios/explore/crashes/diagnosis.h"
 #include "scenarios/explore/run_outcome.h"
 #include "scenarios/explore/seed_job.h"
 #include "scenarios/spec/seeds.h"

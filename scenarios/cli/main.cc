@@ -3,11 +3,11 @@
 #include <vector>
 
 #include "scenarios/cli/commands.h"
-#include "scenarios/controller/controller_system.h"
-#include "scenarios/map/map_system.h"
-#include "scenarios/mvcc/mvcc_system.h"
-#include "scenarios/partition/partition_system.h"
-#include "scenarios/ring/ring_system.h"
+#include "scenarios/stores/controller/controller_system.h"
+#include "scenarios/stores/map/map_system.h"
+#include "scenarios/stores/etcd/mvcc_system.h"
+#include "scenarios/stores/partition/partition_system.h"
+#include "scenarios/stores/ring/ring_system.h"
 
 int main(int argc, char** argv) {
   using namespace plumbline::cli;

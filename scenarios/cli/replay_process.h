@@ -3,7 +3,7 @@
 #include <functional>
 
 #include "scenarios/cli/exit_code.h"
-#include "scenarios/explore/recording.h"
+#include "scenarios/explore/crashes/recording.h"
 
 namespace plumbline::cli {
 

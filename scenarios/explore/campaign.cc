@@ -5,7 +5,7 @@
 #include "nodes/base/hash.h"
 #include "reports/json_fields.h"
 #include "reports/suite.h"
-#include "scenarios/explore/diagnosis.h"
+#include "scenarios/explore/crashes/diagnosis.h"
 #include "scenarios/explore/guided_search.h"
 #include "scenarios/spec/run_file.h"
 #include "scenarios/spec/scenario_file.h"

@@ -11,7 +11,7 @@
 
 #include <sys/types.h>
 
-#include "scenarios/explore/watchdog.h"
+#include "scenarios/explore/crashes/watchdog.h"
 
 namespace plumbline::scenarios {
 

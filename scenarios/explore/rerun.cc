@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "nodes/base/json/json.h"
-#include "scenarios/explore/diagnosis.h"
+#include "scenarios/explore/crashes/diagnosis.h"
 #include "scenarios/explore/seed_job.h"
 #include "scenarios/spec/run_file.h"
 #include "sim/trace_format.h"

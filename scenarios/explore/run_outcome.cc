@@ -4,7 +4,7 @@
 
 #include "nodes/base/hex.h"
 #include "nodes/base/json/json.h"
-#include "scenarios/explore/diagnosis.h"
+#include "scenarios/explore/crashes/diagnosis.h"
 #include "scenarios/explore/seed_job.h"
 
 namespace plumbline::scenarios {

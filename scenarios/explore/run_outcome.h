@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/explore/crashes/recording.h"
 #include "scenarios/explore/fork_pool.h"
-#include "scenarios/explore/recording.h"
 #include "scenarios/run/sim_run.h"
 #include "scenarios/system/systems.h"
 

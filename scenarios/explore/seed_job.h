@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "scenarios/explore/recording.h"
+#include "scenarios/explore/crashes/recording.h"
 #include "scenarios/run/run_directory.h"
 #include "scenarios/system/systems.h"
 

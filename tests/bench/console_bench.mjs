@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
-import { keyOf, startLarge } from "../console/large.mjs";
-import { Page } from "../console/page.mjs";
-import { below } from "../console/random.mjs";
-import { FOLDER, killAll } from "../console/server.mjs";
+import { keyOf, startLarge } from "../programs/console/large.mjs";
+import { Page } from "../programs/console/page.mjs";
+import { below } from "../programs/console/random.mjs";
+import { FOLDER, killAll } from "../programs/console/server.mjs";
 import { Browser } from "../reports/pages/browser.mjs";
 
 const size = Number(process.argv[3] ?? 1_000_000);

@@ -7,15 +7,15 @@
 #include <set>
 
 #include "nodes/base/hash.h"
-#include "scenarios/controller/controller_system.h"
 #include "scenarios/explore/futures.h"
 #include "scenarios/explore/run_outcome.h"
 #include "scenarios/explore/seed_job.h"
-#include "scenarios/map/map_system.h"
-#include "scenarios/mvcc/mvcc_system.h"
-#include "scenarios/partition/partition_system.h"
-#include "scenarios/ring/ring_system.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/stores/controller/controller_system.h"
+#include "scenarios/stores/etcd/mvcc_system.h"
+#include "scenarios/stores/map/map_system.h"
+#include "scenarios/stores/partition/partition_system.h"
+#include "scenarios/stores/ring/ring_system.h"
 
 namespace plumbline::scenarios {
 namespace {

@@ -12,10 +12,8 @@ import time
 
 import grpc
 
-from support import ROOT, bytes_in, compile_messages, given, in_background, until
-
-sys.path.append(str(ROOT / "tests/ctl"))
-from five_stores import Store  # pylint: disable=wrong-import-position,wrong-import-order
+from support import bytes_in, compile_messages, given, in_background, until
+from support.growing_store import Store
 
 FLAGS = ("--rebuild-after-seconds=10",)
 # By default, gRPC would wait for up to two minutes before it tries a new node again.

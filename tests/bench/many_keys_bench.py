@@ -13,9 +13,8 @@ import sys
 import time
 from concurrent import futures
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "ctl"))
-from five_stores import SECRET, Store
 from support import PATIENT_CTL, ask_http, given, until
+from support.growing_store import SECRET, Store
 
 BUDGET_MIB = 256
 BUDGET = f"--memory-mib-max={BUDGET_MIB}"

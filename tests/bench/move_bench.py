@@ -9,10 +9,7 @@ import time
 
 import grpc
 
-from support import ROOT, compile_messages, given
-
-sys.path.append(str(ROOT / "tests/ctl"))
-import etcd  # pylint: disable=wrong-import-position,wrong-import-order
+from support import compile_messages, etcd, given
 
 FLAGS = (f"--quota-backend-bytes={8 << 30}", "--max-txn-ops=1000")
 

@@ -16,11 +16,11 @@ function(plumbline_fuzzer target)
   target_link_options(${name} PRIVATE -fsanitize=fuzzer)
   set(found ${CMAKE_CURRENT_BINARY_DIR}/${name}_found)
   file(MAKE_DIRECTORY ${found})
-  add_test(NAME ${name}
-    COMMAND ${name} -max_total_time=${PLUMBLINE_FUZZ_SECONDS} -seed=1 -max_len=4096 -timeout=60
-      -rss_limit_mb=2048 -dict=${CMAKE_CURRENT_SOURCE_DIR}/words.dict
-      ${found} ${CMAKE_CURRENT_SOURCE_DIR}/seeds/${target})
-  set_tests_properties(${name} PROPERTIES LABELS fuzz)
+  plumbline_test(${name} seeds/${target} $<TARGET_FILE:${name}>
+    -max_total_time=${PLUMBLINE_FUZZ_SECONDS} -seed=1 -max_len=4096 -timeout=60
+    -rss_limit_mb=2048 -dict=${CMAKE_CURRENT_SOURCE_DIR}/words.dict
+    ${found} ${CMAKE_CURRENT_SOURCE_DIR}/seeds/${target})
+  set_tests_properties(${name} PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 endfunction()
 
 foreach(format native jepsen-edn jepsen-json jepsen-log micro)
@@ -52,7 +52,7 @@ if(TARGET network_http2)
   plumbline_fuzzer(client_answer SOURCES client_answer.cc DEPS real_harness)
   plumbline_fuzzer(identity SOURCES identity.cc DEPS nodes_directory)
   plumbline_fuzzer(rest SOURCES rest.cc DEPS nodes_etcd nodes_gateway)
-  set(support ${CMAKE_SOURCE_DIR}/tests/network_http2)
+  set(support ${CMAKE_SOURCE_DIR}/tests/network/http2)
   plumbline_fuzzer(http2 DEPS network_http2
     SOURCES http2.cc ${support}/pair.cc ${support}/raw_client.cc)
   plumbline_fuzzer(port DEPS nodes_etcd nodes_replica network_http1 network_http2

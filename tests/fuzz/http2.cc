@@ -7,8 +7,8 @@
 #include <cstdlib>
 #include <set>
 
-#include "tests/network_http2/pair.h"
-#include "tests/network_http2/raw_client.h"
+#include "tests/network/http2/pair.h"
+#include "tests/network/http2/raw_client.h"
 
 namespace plumbline::http2::test {
 namespace {

@@ -6,7 +6,7 @@ plumbline_tests(test_nodes_log DEPS nodes_log nodes_fiber scenarios_invariants
 set(both_versions LogCrash.* LogProperty.* LogSingleFault.* ManySegments.* LogCorruption.*Sector*
   LogCorruption.WhatIsCut* LogCorruption.AHarmless* LogCorruption.Both* LogCorruption.Random*)
 list(JOIN both_versions : both_versions)
-add_test(NAME test_nodes_log_version_3 COMMAND test_nodes_log --gtest_filter=${both_versions})
+plumbline_test(test_nodes_log_version_3 . $<TARGET_FILE:test_nodes_log>
+  --gtest_filter=${both_versions})
 set_tests_properties(test_nodes_log_version_3 PROPERTIES
   ENVIRONMENT "PLUMBLINE_LOG_MANY_GROUPS=1;PLUMBLINE_LOG_SEEDS=4000")
-plumbline_release_only(test_nodes_log_version_3)

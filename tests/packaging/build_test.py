@@ -9,7 +9,7 @@ import shutil
 import subprocess
 
 import debian_test
-import installed
+from support import installed
 
 AUTHORITIES = "/etc/ssl/certs/ca-certificates.crt"
 

@@ -3,7 +3,7 @@
 import json
 import re
 
-import installed
+from support import installed
 
 EXIT_CODES = {"plumbline": [0, 1, 2, 3, 4, 5, 6, 130], "plumbd": [0, 1, 2, 3],
               "plumbctl": [0, 1, 2, 3, 4]}

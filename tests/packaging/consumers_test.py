@@ -6,7 +6,7 @@
 import shutil
 import time
 
-import installed
+from support import installed
 import support
 
 WARNINGS = "-DCMAKE_CXX_FLAGS=-Wall -Wextra -Wconversion -Werror"

@@ -16,8 +16,7 @@ import subprocess
 import tempfile
 import time
 
-import installed
-from support import Cluster
+from support import Cluster, installed
 from support.pages import commands_in, missing_line
 
 OWN_SUITE = platform.freedesktop_os_release()["VERSION_CODENAME"]

@@ -6,7 +6,7 @@ import re
 import grpc
 from google.protobuf import descriptor_pb2
 
-import installed
+from support import installed
 import support
 from support.place import CONTROL
 

@@ -6,7 +6,7 @@ import shlex
 import shutil
 import xml.etree.ElementTree
 
-import installed
+from support import installed
 from support.pages import commands_in, missing_line
 
 SEEDS = "200"

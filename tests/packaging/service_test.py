@@ -8,8 +8,7 @@ import signal
 import socket
 import subprocess
 
-import installed
-from support import SECONDS_MAX, Place
+from support import SECONDS_MAX, Place, installed
 
 
 class Service(installed.Case):

@@ -7,8 +7,8 @@ import shutil
 import tarfile
 import unittest
 
-from five_stores import JOINED, Nodes
 from support import RAFT_STORES, STORES, insist, main, until
+from support.released_nodes import JOINED, Nodes
 
 DATA = pathlib.Path(__file__).parent / "testdata"
 ARCHIVES = {"map": "map-1ec4098.tar.gz", "mvcc": "mvcc-1ec4098.tar.gz",

@@ -4,12 +4,10 @@ import configparser
 import pathlib
 import re
 import shutil
-import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parent / "packaging"))
 
-import installed
+from support import installed
 
 RELEASE = configparser.ConfigParser()
 RELEASE.read(HERE / "testdata/interface-1ec4098.ini")

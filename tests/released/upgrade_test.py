@@ -7,8 +7,8 @@ import contextlib
 import os
 import unittest
 
-from five_stores import Nodes
 from support import NODES, RAFT_STORES, STORES, given, insist, main, until
+from support.released_nodes import Nodes
 
 WRITES_PER_STAGE = 30
 

@@ -8,8 +8,8 @@ import pathlib
 import sys
 import tarfile
 
-from five_stores import Nodes
 from support import RAFT_STORES, STORES, insist
+from support.released_nodes import Nodes
 
 KEYS = [f"{'az'[number % 2]}{number}" for number in range(40)]
 

@@ -1,4 +1,4 @@
-#include "scenarios/explore/watchdog.h"
+#include "scenarios/explore/crashes/watchdog.h"
 
 #include <gtest/gtest.h>
 #include <poll.h>

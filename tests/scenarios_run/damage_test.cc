@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "nodes/replica/replica.h"
-#include "scenarios/raft/raft_cluster.h"
-#include "scenarios/raft/replica_of.h"
+#include "scenarios/stores/raft/raft_cluster.h"
+#include "scenarios/stores/raft/replica_of.h"
 #include "tests/scenarios_run/small_run.h"
 
 namespace plumbline::scenarios {

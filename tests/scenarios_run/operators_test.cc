@@ -7,8 +7,8 @@
 #include "nodes/raft/invariant_names.h"
 #include "scenarios/explore/seed_job.h"
 #include "scenarios/invariants/quorum_trial.h"
-#include "scenarios/raft/planned_cost.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/stores/raft/planned_cost.h"
 #include "tests/scenarios_run/small_run.h"
 
 namespace plumbline::scenarios {

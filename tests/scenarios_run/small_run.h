@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "scenarios/map/map_system.h"
+#include "scenarios/stores/map/map_system.h"
 #include "scenarios/run/sim_run.h"
 #include "scenarios/system/systems.h"
 

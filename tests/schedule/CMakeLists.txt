@@ -1,47 +1,89 @@
-# How ctest runs all tests: their time limit, their order, and the label `processes`.
+# When and how each test runs (../README.md). Each list has patterns for whole names of tests.
 
-# The limit only ends a test that hangs.
-set(seconds_max 1200)
+# A test has the label of the first of these tiers that matches.
+set(tiers release tidy first more)
+set(release .*_from_source)
+set(tidy "tidy_(banned_calls|dependencies|requirements|style|wording)" test_plants)
+set(first test_.* unsent_requests nodes_storage_library suite_.* regressions
+  "released(_data|_flags|_manual)?" operating_day)
+set(more .*)
 
-# The tests in and below these folders start servers or browsers, or wait in real time.
-set(with_processes bench console ctl embed embed_partition front grpcio harness packaging real
-  released reports/pages sdk)
-list(JOIN with_processes | with_processes)
+# These run again under the sanitizers for addresses and undefined behaviour. Seeds and fuzzers
+# execute the checkers, the reports and the testbed there.
+set(sanitized test_.* fuzz_.* suite_everything suite_default console_interface controller
+  etcd_etcdctl etcd_gateway front_tls grpcio operating_day partition_partitions plumbctl_ctl
+  released ring ring_discovery sdk tools_support)
+set(sanitized_except "test_(checker|reports).*" "test_scenarios(_defaults|_model|_run)?"
+  test_harness_slow test_nodes_log_version_3 test_plants)
+# These run under ThreadSanitizer.
+set(threads test_real test_embed.* test_nodes_storage operating_day)
+set(fuzz fuzz_.*)
+
+# These start servers or browsers, and wait for most of their time.
+set(processes .*_in_a_browser controller released released_data sdk grpcio ring store_bench
+  "(console|etcd|front|harness|operating|partition|plumbctl|ring)_.*"
+  "test_(bench_load|embed.*|harness.*|real)")
+# A cluster that is starved elects all the time, so these have the machine for themselves.
+set(serial test_harness_slow store_bench)
+# Two installations at a time would write the same files of the build.
+set(installs packaging_.* consumers_.* released_interface etcd_dkv)
 
 # In a new build ctest knows no durations, and a long test that starts last leaves cores idle.
-# Testing/Temporary/CTestCostData.txt has the durations after a run.
-set(longest_first
-  testbed_explorer ctl_full_volume test_nodes_log test_nodes_storage ctl_long_commands
-  test_nodes_controller check_pages_in_a_browser packaging_recipes ctl_missing_files test_nodes_etcd
-  ctl_alerts ctl_move
-  ctl_healing test_nodes_log_version_3 ctl_tls ctl_etcdctl test_scenarios_run ctl_open_tables
-  ctl_accounts test_checker_mvcc released_data consumers_installed console_browser test_nodes_ring
-  ctl_gateway released_interface tidy_banned_calls test_scenarios_model test_reports
-  test_nodes_partition test_checker_guarantees ctl_partitions ctl_npm ctl_identity console_access)
+set(long testbed_explorer)
+
+function(is_in out test)
+  list(JOIN ARGN | pattern)
+  string(REGEX MATCH "^(${pattern}|-)$" found ${test})
+  set(${out} ${found} PARENT_SCOPE)
+endfunction()
+
+function(labels_of out test)
+  foreach(tier IN LISTS tiers)
+    is_in(matches ${test} ${${tier}})
+    if(matches)
+      set(labels ${tier})
+      break()
+    endif()
+  endforeach()
+  foreach(label sanitized threads fuzz processes serial installs long)
+    is_in(matches ${test} ${${label}})
+    is_in(is_excepted ${test} ${${label}_except})
+    if(matches AND NOT is_excepted)
+      list(APPEND labels ${label})
+    endif()
+  endforeach()
+  set(${out} ${labels} PARENT_SCOPE)
+endfunction()
 
 # Before version 3.28, CMake cannot set properties of a test in another folder. ctest can.
 set(script "")
-set(folders ${plumbline_SOURCE_DIR}/tests)
-while(folders)
-  list(POP_FRONT folders folder)
-  get_directory_property(children DIRECTORY ${folder} SUBDIRECTORIES)
-  list(APPEND folders ${children})
-  get_directory_property(tests DIRECTORY ${folder} TESTS)
-  file(RELATIVE_PATH path ${plumbline_SOURCE_DIR}/tests ${folder})
-  foreach(test IN LISTS tests)
-    set(properties "TIMEOUT ${seconds_max}")
-    if(path MATCHES "^(${with_processes})(/|$)")
-      string(APPEND properties " LABELS processes") # ctest keeps the other labels
-    endif()
-    list(FIND longest_first ${test} rank)
-    if(rank GREATER -1)
-      math(EXPR cost "500 - ${rank}")
-      string(APPEND properties " COST ${cost}")
-    endif()
-    if(NOT path STREQUAL "fuzz") # a fuzzer runs for as long as the build asks
-      string(APPEND script "set_tests_properties(${test} PROPERTIES ${properties})\n")
-    endif()
-  endforeach()
-endwhile()
+set(catalog "") # for tools/tiers
+get_property(tests GLOBAL PROPERTY plumbline_tests)
+get_property(files GLOBAL PROPERTY plumbline_test_files)
+foreach(test file IN ZIP_LISTS tests files)
+  labels_of(labels ${test})
+  string(APPEND script "set_tests_properties(${test} PROPERTIES LABELS \"${labels}\""
+    " SKIP_RETURN_CODE 77 ENVIRONMENT_MODIFICATION"
+    " \"PYTHONPATH=set:${plumbline_SOURCE_DIR}:${plumbline_SOURCE_DIR}/tests\"")
+  if(NOT fuzz IN_LIST labels) # a fuzzer runs for as long as the build asks
+    string(APPEND script " TIMEOUT 1200") # this only ends a test that hangs
+  endif()
+  if(NOT processes IN_LIST labels)
+    string(APPEND script " PROCESSORS 3") # of the places for each core in tools/tiers/runner.py
+  endif()
+  if(serial IN_LIST labels)
+    string(APPEND script " RUN_SERIAL ON")
+  endif()
+  if(installs IN_LIST labels)
+    string(APPEND script " RESOURCE_LOCK install")
+  endif()
+  if(long IN_LIST labels)
+    string(APPEND script " COST 500")
+  endif()
+  string(APPEND script ")\n")
+  get_property(targets GLOBAL PROPERTY "targets of ${test}")
+  string(APPEND catalog "${test}\t${file}\t${labels}\t${targets}\n")
+endforeach()
+file(WRITE ${plumbline_BINARY_DIR}/tests.tsv "${catalog}")
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/properties.cmake "${script}")
 set_property(DIRECTORY PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_BINARY_DIR}/properties.cmake)

@@ -15,13 +15,11 @@ STORES = (*RAFT_STORES, "ring")
 NODE_FLAGS = " --node {node} --data {data} --listen {listen} --peer {peers}"
 ETCD_FLAGS = (" --data-dir={data} --listen-client-urls={scheme}://{listen}"
               " --advertise-client-urls={scheme}://{listen} --listen-peer-urls={scheme}://{peer}")
-COMMANDS = {
-    "map": "{plumbd} replica" + NODE_FLAGS,
-    "mvcc": "{plumbd} replica --store mvcc" + NODE_FLAGS,
-    "controller": "{plumbd} controller" + NODE_FLAGS,
+# The words after `plumbd` that choose each store.
+KINDS = {"map": "replica", "mvcc": "replica --store mvcc", "controller": "controller",
+         "partition": "partition", "ring": "ring", "discovery": "discovery"}
+COMMANDS = {kind: "{plumbd} " + words + NODE_FLAGS for kind, words in KINDS.items()} | {
     "partition": "{plumbd} partition --listen-control {control}" + NODE_FLAGS,
-    "ring": "{plumbd} ring" + NODE_FLAGS,
-    "discovery": "{plumbd} discovery" + NODE_FLAGS,
     "controller with defaults": "{plumbd} controller --listen {listen}",
     "dkv": "env DKV_NODE_ID=n{node} DKV_DB_PATH={data} DKV_RPC_PORT={port}"
            " DKV_REST_PORT={rest_port} DKV_CLUSTER={dkv_cluster} ./dkv",
@@ -90,8 +88,8 @@ class Cluster(Place):
     """`cluster[N]` is node N, from 1 to 9. No node runs at first. Each gets `flags`, and the
     addresses of `members`."""
 
-    def __init__(self, kind, *flags, members=NODES, node_type=Node, programs=None):
-        super().__init__(programs)
+    def __init__(self, kind, *flags, members=NODES, node_type=Node, **place):
+        super().__init__(**place)
         self.kind, self.flags, self.members = kind, flags, members
         self.nodes = {number: node_type(self, number) for number in range(1, 10)}
         self.namespace = "app" if kind == "controller" else None

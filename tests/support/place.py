@@ -11,7 +11,7 @@ import subprocess
 import tempfile
 
 from .program import ROOT, given
-from .waiting import SECONDS_MAX
+from .waiting import SECONDS_MAX, until
 
 UNKNOWN = 4  # exit status of plumbctl
 # Node N, from 1 to 9, serves clients on port base + N. Its other ports have these distances.
@@ -30,13 +30,15 @@ def bytes_in(folder):
 
 
 class Place(contextlib.ExitStack):
-    """`programs` is the folder of plumbd and plumbctl. Closing a place kills its processes."""
+    """`programs` is the folder of plumbd and plumbctl. Closing a place kills its processes.
+    With `base`, it waits for those ports, which stored data may name."""
 
-    def __init__(self, programs=None):
+    def __init__(self, programs=None, base=None):
         super().__init__()
         self.programs = pathlib.Path(programs or given.programs).resolve()
         self.path = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory()))
-        self.base = self.reserve_ports()
+        self.base = until(lambda: self.reserve_ports(base or random.randrange(12_000, 21_000, 10)),
+                          lambda: f"ports are in use; asked for {base or 'any'}")
         self.servers = [self.address(node) for node in (1, 2, 3)]
         # The programs would take these as options, or warn about them.
         self.environment = {name: value for name, value in os.environ.items()
@@ -44,18 +46,17 @@ class Place(contextlib.ExitStack):
         self.environment.update(CLUSTER_PORT=str(self.base), no_proxy="*", NO_PROXY="*",
                                 PLUMBCTL_SERVERS=",".join(self.servers))
 
-    def reserve_ports(self):
+    def reserve_ports(self, base):
         """The ports are below those that the kernel assigns. The place listens on those of node 0,
         so that no other test chooses the same ones while a node is down."""
-        while True:
-            base = random.randrange(12_000, 21_000, 10)
-            with contextlib.suppress(OSError), contextlib.ExitStack() as held:
-                for first in (base, base + PEER, base + CONTROL, base + DKV_PEER):
-                    held.enter_context(socket.create_server(("127.0.0.1", first)))
-                    for port in range(first + 1, first + 10):
-                        socket.create_server(("127.0.0.1", port)).close()
-                self.enter_context(held.pop_all())
-                return base
+        with contextlib.suppress(OSError), contextlib.ExitStack() as held:
+            for first in (base, base + PEER, base + CONTROL, base + DKV_PEER):
+                held.enter_context(socket.create_server(("127.0.0.1", first)))
+                for port in range(first + 1, first + 10):
+                    socket.create_server(("127.0.0.1", port)).close()
+            self.enter_context(held.pop_all())
+            return base
+        return None
 
     def address(self, node):
         return f"127.0.0.1:{self.base + node}"

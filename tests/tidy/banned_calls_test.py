@@ -96,7 +96,8 @@ BANS = [
     ban("skip", ("tests",), r"\bGTEST_SKIP\s*\(\s*\)(?!\s*<<)",
         "GTEST_SKIP() << with the reason in words"),
     ban("sleep", ("tests",), r"\bstd::this_thread::sleep_\w+|\b(?:u|nano)?sleep\s*\(",
-        "virtual time, or waiting for what is waited for", ("tests/real", "tests/harness")),
+        "virtual time, or waiting for what is waited for",
+        ("tests/real/*.cc", "tests/real/*.h", "tests/harness")),
     ban("stopwatch", ("tests",),
         r"\b(?:steady_clock|high_resolution_clock|time\.(?:monotonic|perf_counter|time)(?:_ns)?|"
         r"(?:Date|performance)\.now)\b",
@@ -205,9 +206,9 @@ class BadSamples(unittest.TestCase):
     def test_only_benchmarks_measure_real_time(self):
         for name, line in [("x.cc", "using Steady = std::chrono::steady_clock;"),
                            ("x.py", "began = time.monotonic()"), ("x.mjs", "began = Date.now();")]:
-            self.assertEqual(self.names(f"tests/ctl/{name}", line), ["stopwatch"])
+            self.assertEqual(self.names(f"tests/programs/{name}", line), ["stopwatch"])
             self.assertEqual(self.names(f"tests/bench/{name}", line), [])
-        self.assertEqual(self.names("tests/ctl/x.py", "time.sleep(1)"), ["sleep"])
+        self.assertEqual(self.names("tests/programs/x.py", "time.sleep(1)"), ["sleep"])
 
     def test_what_is_good_is_not_refused(self):
         for line in [

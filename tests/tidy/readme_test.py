@@ -5,7 +5,7 @@ and lines of their output. `./dev plumbline` and `./dev sim` become the program 
 few seeds. Each shown line must appear in the output, in this order; numbers may differ, and `...`
 stands for anything. A block marked `sh test plants` needs a program with plants. A block marked
 `sh` only is too slow or changes the machine: it must name commands and options that exist. Blocks
-marked `sh test cluster` are run by tests/ctl.
+marked `sh test cluster` are run by tests/programs.
 
 In the README and under docs/start, some test must run every command.
 """

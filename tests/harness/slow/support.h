@@ -4,7 +4,7 @@
 
 #include "nodes/client/kv_client.h"
 #include "real/harness/process_cluster.h"
-#include "scenarios/map/map_system.h"
+#include "scenarios/stores/map/map_system.h"
 #include "tests/real/support.h"
 
 namespace plumbline::harness {

@@ -2,9 +2,9 @@
 
 #include <string>
 
-#include "scenarios/controller/controller_system.h"
 #include "scenarios/explore/seed_job.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/stores/controller/controller_system.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -20,19 +20,6 @@ RunResult run_first_seed(const std::string& name) {
   run.run();
   return run.judge();
 }
-
-class ControllerSuite : public ::testing::TestWithParam<const char*> {};
-
-// R-plum-32, R-plum-39, R-plum-43, R-plum-48, R-plum-50, R-plum-51, R-plum-52, R-plum-62
-TEST_P(ControllerSuite, IsConsistentWithAllKindsOfFaults) {
-  const RunResult result = run_first_seed(std::string("controller/controller-") + GetParam());
-  EXPECT_EQ(result.verdict, RunVerdict::kPass) << result.property << ": " << result.sentence;
-}
-
-INSTANTIATE_TEST_SUITE_P(, ControllerSuite,
-                         ::testing::Values("values", "batches", "caches", "many-caches",
-                                           "hand-over", "crash", "ttl", "counter", "lock", "rights",
-                                           "races"));
 
 // R-plum-45
 TEST(ControllerControl, ACounterByGetAndPutLosesUpdates) {

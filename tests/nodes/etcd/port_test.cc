@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "nodes/etcd/node.h"
-#include "tests/network_http2/raw_client.h"
+#include "tests/network/http2/raw_client.h"
 #include "tests/nodes_replica/cluster.h"
 
 namespace plumbline::etcd {

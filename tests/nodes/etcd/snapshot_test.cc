@@ -1,4 +1,5 @@
-// The parts of nodes/etcd/snapshot. tests/ctl/move_test.py has real etcd at the other end.
+// The parts of nodes/etcd/snapshot. tests/programs/etcd/move_test.py has real etcd at the other
+// end.
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>

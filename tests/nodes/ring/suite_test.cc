@@ -6,14 +6,12 @@
 #include "scenarios/explore/seed_job.h"
 #include "scenarios/model/engine.h"
 #include "scenarios/model/ring_model.h"
-#include "scenarios/ring/ring_system.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/stores/ring/ring_system.h"
 
 namespace plumbline::scenarios {
 namespace {
-
-constexpr std::uint64_t kSeeds = 2;
 
 RunResult run_seed(const std::string& name, std::uint64_t seed) {
   const Systems systems("plumbline", {ring_system()});
@@ -22,47 +20,6 @@ RunResult run_seed(const std::string& name, std::uint64_t seed) {
   SimRun run(draw_request(systems, scenario, seed));
   run.run();
   return run.judge();
-}
-
-void expect_to_pass(const std::string& name) {
-  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
-    const RunResult result = run_seed(name, seed);
-    EXPECT_EQ(result.verdict, RunVerdict::kPass)
-        << name << " " << seed << ": " << result.property << ": " << result.sentence;
-  }
-}
-
-// R-ring-5, R-ring-13, R-ring-24, R-ring-25
-TEST(RingSuite, FixedMembersAreLinearizableAndConverge) {
-  for (const char* name : {"ring/ring", "ring/ring-counter", "ring/ring-disks"})
-    expect_to_pass(name);
-}
-
-// R-ring-26
-TEST(RingSuite, ClocksMayBeHoursApart) {
-  for (const char* name : {"ring-skew/ring-skew", "ring-skew/ring-skew-five"}) expect_to_pass(name);
-}
-
-// R-ring-15
-TEST(RingSuite, DeletedValuesDoNotReturn) {
-  expect_to_pass("ring-delete/ring-delete-return");
-  expect_to_pass("ring-delete/ring-delete-late");
-}
-
-// R-ring-9, R-ring-20, R-ring-23
-TEST(RingSuite, MembersChangeDuringFaults) {
-  expect_to_pass("ring-membership/ring-changes");
-  expect_to_pass("ring-membership/ring-at-once");
-  expect_to_pass("ring-discovery/ring-discovery");
-}
-
-TEST(RingSuite, MistakesOfAnOperatorLoseNothing) {
-  for (const char* name : {"old-copy", "old-copy-kept", "wrong-disks", "upgrade"})
-    expect_to_pass(std::string("ring-mistakes/ring-") + name);
-}
-
-TEST(RingSuite, AllSettingsAndFaultsTogetherLoseNothing) {
-  expect_to_pass("everything/everything-ring");
 }
 
 TEST(RingSuite, DrawsOfEverythingKeepTheContract) {

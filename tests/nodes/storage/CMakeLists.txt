@@ -4,8 +4,5 @@ if(TARGET test_nodes_storage)
   set_target_properties(test_nodes_storage PROPERTIES ENABLE_EXPORTS ON)
 endif()
 
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-add_test(NAME nodes_storage_library
-  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/library_test.py ${ROCKSDB_LIBRARY}
-    $<TARGET_OBJECTS:sim_rocksdb>)
-plumbline_release_only(nodes_storage_library)
+plumbline_script(library ${ROCKSDB_LIBRARY} $<TARGET_OBJECTS:sim_rocksdb>
+  NAME nodes_storage_library)

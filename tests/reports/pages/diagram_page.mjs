@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { Page } from "../../console/page.mjs";
+import { Page } from "../../programs/console/page.mjs";
 import { Tab } from "./browser.mjs";
 
 /** Runs seed 1 of a scenario of the control suite, after `change` has edited it. Returns the run's directory. */

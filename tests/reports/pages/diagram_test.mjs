@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { CONTROL } from "../../console/page.mjs";
+import { CONTROL } from "../../programs/console/page.mjs";
 import { Browser } from "./browser.mjs";
 import { DiagramPage, failingRun } from "./diagram_page.mjs";
 

@@ -9,7 +9,7 @@
 #include "nodes/map/node.h"
 #include "nodes/partition/node.h"
 #include "nodes/ring/discovery/node.h"
-#include "scenarios/raft/replica_system.h"
+#include "scenarios/stores/raft/replica_system.h"
 #include "tests/nodes_replica/cluster.h"
 
 namespace plumbline::replica::test {

@@ -1,0 +1,103 @@
+#include "scenarios/explore/crashes/watchdog.h"
+
+#include <poll.h>
+#include <signal.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+#include <sstream>
+#include <string>
+#include <utility>
+
+namespace plumbline::scenarios {
+namespace {
+
+constexpr std::int64_t kSanitizerFactor = 10;
+constexpr Duration kLastWordsMax = seconds(10);
+// The kernel may charge a process for the time in which its virtual machine was stopped.
+constexpr Duration kChargedAtOnceMax = milliseconds(200);
+constexpr std::size_t kFewSamples = 20;
+
+Duration shorter_event_limit;
+
+// A job that prints may wait for a pager.
+bool is_output_full() {
+  pollfd output{STDOUT_FILENO, POLLOUT, 0};
+  return ::poll(&output, 1, 0) == 0;
+}
+
+std::optional<ProcessUse> use_of(pid_t process) {
+  std::string line;
+  std::getline(std::ifstream("/proc/" + std::to_string(process) + "/stat"), line);
+  std::istringstream fields(line.substr(line.rfind(')') + 1));
+  char state = 0;
+  fields >> state;
+  for (int field = 4; field < 14; ++field) fields >> line;
+  std::int64_t user = 0;
+  std::int64_t kernel = 0;
+  if (!(fields >> user >> kernel)) return std::nullopt;
+  // Time in the kernel counts less, because it grows when the machine is short of memory.
+  return ProcessUse{seconds(user + kernel / 4) / ::sysconf(_SC_CLK_TCK),
+                    state == 'S' && !is_output_full()};
+}
+
+Duration scaled(Duration limit) { return limit * (runs_under_sanitizer() ? kSanitizerFactor : 1); }
+
+}  // namespace
+
+void EventTimer::add(ProcessUse use) {
+  const std::optional<Duration> before = std::exchange(before_, use.computed);
+  if (!before) return;
+  computed_ = computed_ + std::min(use.computed - *before, kChargedAtOnceMax);
+  if (use.is_asleep && use.computed == *before) slept_ = slept_ + kInterval;
+}
+
+void Watchdog::check(pid_t job, BlackBox& box) {
+  const Duration now = monotonic_time();
+  if (now - checked_at_ < EventTimer::kInterval) return;
+  checked_at_ = now;
+  const sim::Vitals vitals = box.vitals;
+  const std::optional<ProcessUse> use = use_of(job);
+  if (use) whole_job_.add(*use);
+  if (!is_dying_ && box.cause != BlackBox::Cause::kNone) {
+    is_dying_ = true;
+    timer_ = {};
+  }
+  const bool has_moved = std::exchange(beats_, vitals.beats) != vitals.beats;
+  if (!is_dying_ && (has_moved || vitals.timed == 0 || vitals.event_time_max.ns <= 0)) {
+    longest_ = std::max(longest_, std::exchange(timer_, {}).total());
+    return;
+  }
+  if (use) timer_.add(*use);
+  if (is_dying_) {
+    if (timer_.total() >= scaled(kLastWordsMax)) ::kill(job, SIGKILL);
+    return;
+  }
+  const bool is_shorter = shorter_event_limit.ns > 0;
+  Duration limit = scaled(vitals.event_time_max);
+  if (is_shorter) limit = std::min(limit, shorter_event_limit);
+  // The job may have gone on while this process waited for a processor.
+  if (timer_.total() < limit || box.vitals.beats != beats_ || box.vitals.timed == 0) return;
+  const bool is_blocked = timer_.has_mostly_slept();
+  box.at_death = vitals;
+  box.at_death.event_time_max = limit;
+  box.samples_wanted = is_blocked ? 1 : is_shorter ? kFewSamples : BlackBox::kSamplesMax;
+  box.cause = is_blocked ? BlackBox::Cause::kBlocked : BlackBox::Cause::kEndless;
+  ::kill(job, SIGALRM);
+}
+
+ShorterEventLimit::ShorterEventLimit(Duration limit) : before_(shorter_event_limit) {
+  if (limit.ns > 0) shorter_event_limit = limit;
+}
+
+ShorterEventLimit::~ShorterEventLimit() { shorter_event_limit = before_; }
+
+Duration monotonic_time() {
+  timespec now{};
+  ::clock_gettime(CLOCK_MONOTONIC, &now);
+  return seconds(now.tv_sec) + nanoseconds(now.tv_nsec);
+}
+
+}  // namespace plumbline::scenarios

@@ -1,0 +1,115 @@
+#include "scenarios/stores/etcd/compared_cluster.h"
+
+#include <cstring>
+#include <utility>
+
+#include "nodes/etcd/node.h"
+#include "nodes/etcd/state/engine_backend.h"
+#include "nodes/etcd/state/machine.h"
+#include "scenarios/stores/etcd/workloads/snapshots_workload.h"
+#include "scenarios/stores/etcd/workloads/workloads.h"
+#include "scenarios/stores/raft/replica_of.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+constexpr NodeId kForgedNode{1};
+constexpr LeaseId kForgedLease{-1};
+const trace::Probe kForged{"mvcc.state_forged", trace::Probe::Need::kOptional};
+
+// Adds a lease that no command has granted. It does not expire within a run.
+void forge_lease(World& world) {
+  world.workers.run(Yield::never(), [&] {
+    const auto engine = storage::Engine::open(Yield::never(), world, etcd::Node::kDirectory,
+                                              {.group_of = mvcc::group_in});
+    PLUMB_ASSERT(engine, "the option `forgery` needs disks without faults");
+    etcd::EngineBackend records(**engine);
+    (void)mvcc::Store(records).grant(kForgedLease, 1'000'000);
+    PLUMB_ASSERT((*engine)->commit(Yield::never()) && (*engine)->flush(Yield::never()));
+  });
+  world.trace.reached(kForged);
+}
+
+std::uint64_t snapshots_installed(const sim::Simulation& simulation) {
+  for (const trace::Probe* const probe : trace::Probe::all()) {
+    if (std::strcmp(probe->name(), "raft.snapshot_installed") == 0)
+      return simulation.trace().probe_counts().at(probe->index());
+  }
+  return 0;
+}
+
+}  // namespace
+
+etcd::MaintenanceOptions maintenance_of(const Scenario& scenario) {
+  const std::int64_t level = scenario.option("maintenance");
+  return {.compares_at_start = level >= 1, .compare_every = seconds(level >= 2 ? 2 : 0)};
+}
+
+std::unique_ptr<Node> ComparedCluster::make_node(World& world) {
+  const bool is_late = now() >= TrueTime() + milliseconds(scenario().duration_ms / 2);
+  const bool may_forge = scenario().option("forgery") != 0 && scenario().option("engine") != 0;
+  if (may_forge && is_late && world.self == kForgedNode && !is_forged_) {
+    forge_lease(world);
+    is_forged_ = true;
+    snapshots_ = snapshots_installed(simulation());
+  }
+  return RefereedCluster::make_node(world);
+}
+
+void ComparedCluster::after_event(NodeId node) {
+  RefereedCluster::after_event(node);
+  if (!node || node.value > nodes().size() || violation()) return;
+  const replica::Replica* const member = replica_of(simulation(), node);
+  if (member == nullptr) return;
+  if (is_forged_) {
+    const std::uint64_t before = std::exchange(snapshots_, snapshots_installed(simulation()));
+    if (snapshots_ > before) replaced_.insert(node);
+  }
+  retention_.observe(*member->group(member->options().group), now());
+  for (const auto& alarm :
+       etcd::machine_of(*member->group(member->options().group)).alarms().all()) {
+    if (alarm.type != etcdserverpb::CORRUPT || alarm.member >= kInventedMembersFrom) continue;
+    is_found_ = true;
+    if (is_forged_ && (alarm.member == 0 || alarm.member == kForgedNode.value)) continue;
+    if (replaced_.size() > replaced_.count(kForgedNode)) continue;
+    const std::string named = "the alarm CORRUPT names member " + std::to_string(alarm.member);
+    false_alarm_ =
+        Violation{.property = "corruption-alarm",
+                  .sentence = named + ", but " +
+                              (is_forged_ ? "only the state of n1" : "no state") + " was changed",
+                  .at = now(),
+                  .event = simulation().events()};
+    return simulation().abort_run("violation of " + false_alarm_->property);
+  }
+}
+
+void ComparedCluster::at_end() {
+  RaftCluster::at_end();
+  if (!violation()) restore_snapshots(*this);
+}
+
+std::optional<Violation> ComparedCluster::violation() const {
+  return false_alarm_ ? false_alarm_ : RaftCluster::violation();
+}
+
+bool ComparedCluster::misses_forgery() const {
+  if (!is_forged_ || is_found_ || replaced_.contains(kForgedNode)) return false;
+  // The start may have replaced the forged state by a snapshot that the member had received before.
+  const replica::Replica* const member = replica_of(simulation(), kForgedNode);
+  if (member == nullptr) return true;
+  const etcd::Machine& machine = etcd::machine_of(*member->group(member->options().group));
+  return machine.live()->leases.end_of(kForgedLease) != Instant();
+}
+
+bool ComparedCluster::has_recovered(const std::set<NodeId>& outside) const {
+  return !misses_forgery() && !retention_.is_overdue(now()) && RaftCluster::has_recovered(outside);
+}
+
+std::string ComparedCluster::not_recovered(const std::set<NodeId>& outside) const {
+  return (misses_forgery() ? "; the state of n1 was changed, but no member has raised CORRUPT"
+                           : "") +
+         std::string(retention_.is_overdue(now()) ? "; the leader does not compact" : "") +
+         RaftCluster::not_recovered(outside);
+}
+
+}  // namespace plumbline::scenarios

@@ -1,0 +1,47 @@
+#include "scenarios/stores/etcd/settings.h"
+
+namespace plumbline::scenarios {
+
+std::vector<Option> protocol_and_limit_options() {
+  return {
+      {.name = "gateway",
+       .description = "1: about half of the clients use the JSON gateway in place of gRPC",
+       .value = 0},
+      {.name = "limits",
+       .description = "in the simulator, 1: the limits of requests and watches, the cache and the "
+                      "interval of progress reports are small; 2: so is the limit of responses",
+       .value = 0,
+       .allowed = {0, 2}},
+      {.name = "quota_kib",
+       .description = "in the simulator, unless 0: the size at which a member raises NOSPACE. The "
+                      "workload alarms then frees space and clears the alarm",
+       .value = 0,
+       .allowed = {0, 1 << 20}},
+      {.name = "auto_compaction",
+       .description = "in the simulator, 1: the leader keeps two seconds of history; 2: it keeps "
+                      "20 revisions",
+       .value = 0,
+       .allowed = {0, 2}},
+  };
+}
+
+etcd::Options with_drawn_limits(const Scenario& scenario, etcd::Options options) {
+  etcd::MaintenanceOptions& maintenance = options.maintenance;
+  maintenance.quota_bytes = static_cast<std::uint64_t>(scenario.option("quota_kib")) << 10;
+  maintenance.compact_revisions_every = milliseconds(700);
+  if (scenario.option("auto_compaction") == 1) maintenance.history_age = seconds(2);
+  if (scenario.option("auto_compaction") == 2) maintenance.history_revisions = 20;
+
+  if (scenario.option("limits") == 0) return options;
+  options.requests = {.txn_operations = 16, .bytes = 8 << 10};
+  options.watches = {.shared_bytes = 512, .response_bytes = 256, .stream_bytes = 2 << 10};
+  options.progress_interval = milliseconds(250);
+  if (options.engine) options.engine->cache_bytes = 4 << 10;
+
+  if (scenario.option("limits") == 1) return options;
+  maintenance.response_bytes = 8 << 10;
+  options.requests.response_bytes = 4 << 10;
+  return options;
+}
+
+}  // namespace plumbline::scenarios

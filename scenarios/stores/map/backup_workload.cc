@@ -1,0 +1,45 @@
+#include "scenarios/stores/map/backup_workload.h"
+
+#include "nodes/client/kv_client.h"
+#include "nodes/map/backup.h"
+#include "nodes/map/node.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+class MapBackupClient final : public BackupLoop {
+ public:
+  using BackupLoop::BackupLoop;
+
+ private:
+  checker::Outcome write(Yield& yield, const std::string& key) override {
+    const bool is_done = store_.put(yield, key, key, deadline()).fate == client::Fate::kOk;
+    return is_done ? checker::Outcome::kOk : checker::Outcome::kUnknown;
+  }
+
+  void back_up(Yield& yield, const Server& server, const std::string& name) override {
+    download(yield, server, name);
+  }
+
+  client::KvClient store_{context_.world, {.servers = context_.servers}};
+};
+
+}  // namespace
+
+Workload map_backup_workload() {
+  return {kBackupWorkload,
+          "writes new keys, and downloads backups from any member, which the simulator restores",
+          [](ClientContext context) { return std::make_unique<MapBackupClient>(context); }};
+}
+
+std::optional<Violation> check_map_backups(SimCluster& cluster) {
+  const auto make_node = [](World& world, const replica::ReplicaOptions& options) {
+    return std::make_unique<map::Node>(world, std::vector{options}, service::FrontOptions());
+  };
+  const auto read_all = [](Yield& yield, World& world, const Address& server) {
+    return read_archive(yield, world, server, "map", 0);
+  };
+  return check_downloads(cluster, {1, map::restore_store, make_node, read_all});
+}
+
+}  // namespace plumbline::scenarios

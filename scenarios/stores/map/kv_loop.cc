@@ -1,0 +1,22 @@
+#include "scenarios/stores/map/kv_loop.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+client::Options client_options(const ClientContext& context, bool session) {
+  client::Options options;
+  options.servers = context.servers;
+  options.attempt_timeout = milliseconds(context.slot.spec.attempt_ms.low);
+  options.session = session;
+  return options;
+}
+
+}  // namespace
+
+KvLoop::KvLoop(ClientContext context, bool session)
+    : ClientLoop(context, Pace::kAfterAnswer),
+      client_(context.world, client_options(context, session), context.recorder, context.slot.id,
+              milliseconds(context.slot.spec.timeout_ms),
+              static_cast<std::uint64_t>(context.slot.spec.value_bytes.low)) {}
+
+}  // namespace plumbline::scenarios

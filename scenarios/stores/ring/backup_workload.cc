@@ -1,0 +1,106 @@
+#include "scenarios/stores/ring/backup_workload.h"
+
+#include "network/http1/client.h"
+#include "network/http1/path.h"
+#include "nodes/base/base64.h"
+#include "nodes/base/json/json.h"
+#include "nodes/ring/http/http.h"
+#include "nodes/ring/node.h"
+#include "scenarios/stores/ring/node_status.h"
+#include "sim/world.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+class RingBackupClient final : public BackupLoop {
+ public:
+  using BackupLoop::BackupLoop;
+
+ private:
+  checker::Outcome write(Yield& yield, const std::string& key) override {
+    const std::string deleted = kDeletedPrefix + key;
+    const bool is_done = put(yield, deleted) &&
+                         ask(yield, {"DELETE", "/kv/" + http1::encode_percent(deleted)}) &&
+                         put(yield, key);
+    return is_done ? checker::Outcome::kOk : checker::Outcome::kUnknown;
+  }
+
+  void back_up(Yield& yield, const Server& server, const std::string& name) override {
+    download(yield, server, name, ring_headers(context_.scenario));
+  }
+
+  bool put(Yield& yield, const std::string& key) {
+    const nlohmann::json pair{{"key", key}, {"value", encode_base64(key)}};
+    return ask(yield, {.method = "POST", .path = "/kv", .body = dump_json(pair)});
+  }
+
+  bool ask(Yield& yield, http1::Request request) {
+    const std::span<const Server> all = ring_servers(context_.scenario, context_.servers);
+    request.headers = ring_headers(context_.scenario);
+    const Address& server = all[server_ % all.size()].address;
+    const bool is_done =
+        http1::ask(yield, context_.world, server, request, deadline()).status == 200;
+    if (!is_done) ++server_;
+    return is_done;
+  }
+
+  std::size_t server_ = context_.slot.id;
+};
+
+// Returns what a new ring of these founders serves.
+std::optional<BackedUp> restore_ring(const Bytes& file, std::uint32_t founders,
+                                     std::uint64_t seed) {
+  ring::Options options{.points = 2, .backup = machine::copied(file)};
+  for (NodeId node(1); node.value <= founders; node = node.next())
+    options.founders.push_back({node, name_of(node)});
+  std::optional<BackedUp> served;
+  sim::Options settings;
+  settings.seed = seed;
+  sim::Simulation simulation(settings);
+  Address address;
+  for (const hash_ring::Member& member : options.founders) {
+    options.self = member;
+    address = {member.name, SimCluster::kClientPort};
+    simulation.add_node(member.node, member.name, [options, address](World& world) {
+      ring::Parts parts{ring::make_memory_storage(),
+                        std::make_unique<ring::MessageCarrier>(world.transport),
+                        ring::make_http_controller(world, {address}), nullptr};
+      return std::make_unique<ring::Node>(world, options, std::move(parts));
+    });
+  }
+  simulation.add_node(NodeId(SimCluster::kFirstClient), "reader", [&](World& world) {
+    world.tasks.spawn("read", [&](Yield& yield) {
+      while (!served) {
+        world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
+        served = read_archive(yield, world, address, "ring", sizeof(std::int64_t));
+      }
+    });
+    return std::make_unique<Node>();
+  });
+  for (const NodeId node : simulation.nodes()) simulation.start(node);
+  simulation.run_until([&] { return served.has_value(); }, simulation.now() + seconds(30));
+  return served;
+}
+
+}  // namespace
+
+Workload ring_backup_workload() {
+  return {kBackupWorkload,
+          "writes and deletes new keys, and downloads backups, which the simulator restores",
+          [](ClientContext context) { return std::make_unique<RingBackupClient>(context); }};
+}
+
+// One file is restored to more nodes than a key has copies.
+std::optional<Violation> check_ring_backups(SimCluster& cluster) {
+  const std::map<std::string, Bytes> files = downloads_of(cluster);
+  std::uint64_t seed = cluster.random().bits(Key("backup.restore"));
+  for (const auto& [name, file] : files) {
+    const std::uint32_t founders = name == files.rbegin()->first ? 4 : 1;
+    const auto served = restore_ring(file, founders, seed++);
+    if (!served) return refuse_backup(cluster, name, "its nodes do not answer");
+    if (auto wrong = check_backup(cluster, name, *served)) return wrong;
+  }
+  return std::nullopt;
+}
+
+}  // namespace plumbline::scenarios

@@ -1,0 +1,84 @@
+#include "scenarios/stores/ring/judging_client.h"
+
+#include <utility>
+
+#include "network/http1/effect.h"
+#include "nodes/ring/http/answers.h"
+
+namespace plumbline::scenarios {
+
+void OwnValue::note_write(const Value& value, const http1::Reply& reply) {
+  if (reply.status == 200) earlier_.insert(std::exchange(last_, value));
+  if (http1::leaves_doubt(reply)) unknown_.insert(value);
+}
+
+JudgingClient::JudgingClient(ClientContext context, std::span<const Server> servers,
+                             std::string api_key)
+    : ClientLoop(context), servers_(servers), api_key_(std::move(api_key)) {}
+
+void JudgingClient::operate(Yield& yield, std::uint64_t n) {
+  if (servers_.empty()) return;
+  operation_ = n;
+  draws_ = 0;
+  choose_server();
+  act(yield);
+}
+
+std::uint64_t JudgingClient::draw(std::uint64_t bound) {
+  const Key key = key_for("workload.choice", operation_).with(context_.world.incarnation.value);
+  return context_.random.below(key.with(draws_++), bound);
+}
+
+std::string JudgingClient::own_name() const {
+  return "c" + std::to_string(context_.slot.id) + "." +
+         std::to_string(context_.world.incarnation.value);
+}
+
+http1::Reply JudgingClient::expect(Yield& yield, http1::Request request,
+                                   const std::set<int>& statuses) {
+  constexpr std::size_t kShownBytes = 120;
+  if (ring::header_of(request, "x-api-key").empty()) {
+    request.headers.emplace_back("x-api-key", api_key_);
+  }
+  World& world = context_.world;
+  const Instant deadline = world.clock.now() + milliseconds(context_.slot.spec.timeout_ms);
+  http1::Reply reply = http1::ask(yield, world, server().address, request, deadline);
+  last_answer_ = name_of(server().node) + " answers " + request.method + " " +
+                 request.path.substr(0, kShownBytes) + " with " + std::to_string(reply.status) +
+                 " " + dump_json_lossy(nlohmann::json(reply.body.substr(0, kShownBytes)));
+  require(reply.status == 0 || statuses.contains(reply.status),
+          "the status should be " + std::to_string(*statuses.begin()));
+  return reply;
+}
+
+void JudgingClient::expect_forbidden(Yield& yield, http1::Request request) {
+  const http1::Headers wrong = {{"origin", "https://site.example"},
+                                {"x-api-key", api_key_ + "x"},
+                                {"x-api-key", api_key_.substr(0, 1)},
+                                {"x-api-key", std::string(api_key_.size(), 'x')},
+                                {"x-api-key", " "}};
+  request.headers = {wrong[api_key_.empty() ? 0 : draw(wrong.size())]};
+  expect(yield, std::move(request), {403});
+}
+
+void JudgingClient::require(bool holds, const std::string& why) {
+  if (!holds) context_.recorder.object("http-answers", last_answer_ + ": " + why);
+}
+
+void JudgingClient::insist(Yield& yield, const std::string& why,
+                           const std::function<bool()>& attempt) {
+  if (context_.scenario.mode != Mode::kLiveness) return;
+  World& world = context_.world;
+  const TrueTime last = TrueTime{} + milliseconds(context_.scenario.duration_ms) - seconds(3);
+  while (!attempt()) {
+    if (context_.recorder.now() >= last) return require(false, why);
+    world.tasks.sleep_until(yield, world.clock.now() + milliseconds(300));
+  }
+}
+
+nlohmann::json JudgingClient::object_in(const http1::Reply& reply) {
+  nlohmann::json parsed = parse_json_text(reply.body);
+  return parsed.is_object() ? parsed : nlohmann::json::object();
+}
+
+}  // namespace plumbline::scenarios

@@ -1,1 +1,0 @@
-../ctl/certificates.py

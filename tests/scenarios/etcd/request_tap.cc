@@ -1,0 +1,145 @@
+#include "tests/scenarios/etcd/request_tap.h"
+
+#include <map>
+#include <memory>
+#include <typeinfo>
+
+#include "network/http1/server.h"
+#include "network/http2/server.h"
+#include "network/wire/messages.pb.h"
+#include "nodes/etcd/gateway/routes.h"
+#include "tests/scenarios/etcd/route_fields.h"
+
+namespace plumbline::scenarios {
+
+using AddRoute = void(http1::Server*, std::string, const std::string&, http1::Server::Handler);
+using AddMethod = void(http2::Server*, std::string, http2::Server::Method);
+using ReadMessage = std::optional<Bytes>(http2::Call*, Yield&);
+using ParseMessage = bool(google::protobuf::MessageLite*, const void*, int);
+
+AddRoute real_add_route asm("__real_" ADD_ROUTE);
+AddRoute tap_add_route asm("__wrap_" ADD_ROUTE);
+AddMethod real_add_method asm("__real_" ADD_METHOD);
+AddMethod tap_add_method asm("__wrap_" ADD_METHOD);
+ReadMessage real_read_message asm("__real_" READ_MESSAGE);
+ReadMessage tap_read_message asm("__wrap_" READ_MESSAGE);
+ParseMessage real_parse_message asm("__real_" PARSE_MESSAGE);
+ParseMessage tap_parse_message asm("__wrap_" PARSE_MESSAGE);
+
+namespace {
+
+using SharedHandler = std::shared_ptr<http1::Server::Handler>;
+
+constexpr const char* kGatewayRoute = "route POST /v3/**";
+
+struct Tap {
+  ProtoFields fields;
+  RequestParts parts;
+  // What each running call has received. The copies of a call share the string of its method.
+  std::map<const std::string*, Names> calls;
+  std::map<const http1::Server*, std::weak_ptr<http1::Server::Handler>> openapi;
+  bool has_read_openapi = false;
+};
+
+Tap* tap = nullptr;
+
+// A call also counts if its node dies first, because a stream may have no other end.
+class TappedCall {
+ public:
+  explicit TappedCall(const http2::Call& call) : key_(&call.method()) {
+    tap->calls[key_] = {"method " + call.method()};
+  }
+  TappedCall(const TappedCall&) = delete;
+  TappedCall& operator=(const TappedCall&) = delete;
+  ~TappedCall() { tap->parts.sent.merge(tap->calls.extract(key_).mapped()); }
+
+  void forget() { tap->calls[key_].clear(); }
+
+ private:
+  const std::string* key_;
+};
+
+void note_request(Yield& yield, const http1::Server* server, const std::string& route,
+                  const http1::Request& request) {
+  tap->parts.sent.insert(route);
+  if (route == kGatewayRoute) tap->parts.sent.insert("route POST /v3/" + request.arguments.at(0));
+  const SharedHandler describe = tap->openapi[server].lock();
+  if (!describe) return;
+  tap->parts.sent.merge(fields_in_request(route, request));
+  if (std::exchange(tap->has_read_openapi, true)) return;
+  const http1::Response response =
+      (*describe)(yield, {.method = "GET", .headers = request.headers});
+  tap->parts.served.merge(fields_in_openapi(response.body));
+}
+
+}  // namespace
+
+void tap_add_route(http1::Server* server, std::string method, const std::string& path,
+                   http1::Server::Handler run) {
+  if (tap == nullptr) return real_add_route(server, std::move(method), path, std::move(run));
+  // One handler relays all methods of gRPC, and one answers all preflights.
+  const std::string route = "route " + method + " " +
+                            (tap->parts.served.contains("method " + path) ? "(any method of gRPC)"
+                             : method == "OPTIONS"                        ? "(any path)"
+                                                                          : path);
+  if (tap->parts.served.insert(route).second && route == kGatewayRoute) {
+    for (const auto& row : gateway::routes())
+      tap->parts.served.insert("route POST /v3/" + row.first);
+  }
+  const auto handler = std::make_shared<http1::Server::Handler>(std::move(run));
+  if (route == "route GET /openapi.json") tap->openapi[server] = handler;
+  real_add_route(server, std::move(method), path, [=](Yield& yield, const http1::Request& request) {
+    http1::Response response = (*handler)(yield, request);
+    if (response.status != 401 && response.status != 403)
+      note_request(yield, server, route, request);
+    return response;
+  });
+}
+
+void tap_add_method(http2::Server* server, std::string method, http2::Server::Method run) {
+  if (tap == nullptr) return real_add_method(server, std::move(method), std::move(run));
+  tap->parts.served.insert("method " + method);
+  tap->fields.add_declared(tap->fields.request_of(method), tap->parts.served);
+  auto observed = [run = std::move(run)](Yield& yield, http2::ServerCall call) mutable {
+    TappedCall tapped(call);
+    http2::GrpcStatus status = run(yield, call);
+    if (status.code == http2::GrpcCode::kUnauthenticated ||
+        status.code == http2::GrpcCode::kPermissionDenied) {
+      tapped.forget();
+    }
+    return status;
+  };
+  real_add_method(server, std::move(method), std::move(observed));
+}
+
+std::optional<Bytes> tap_read_message(http2::Call* call, Yield& yield) {
+  std::optional<Bytes> message = real_read_message(call, yield);
+  if (tap != nullptr && message && tap->calls.contains(&call->method())) {
+    tap->fields.add_present(tap->fields.request_of(call->method()), *message,
+                            tap->calls[&call->method()]);
+  }
+  return message;
+}
+
+// The frames of the map have no table of methods: they are the alternatives of one message.
+bool tap_parse_message(google::protobuf::MessageLite* message, const void* data, int size) {
+  if (tap != nullptr && typeid(*message) == typeid(wire::ClientRequest)) {
+    const std::string type = "plumbline.wire.ClientRequest";
+    tap->fields.add_declared(type, tap->parts.served);
+    tap->fields.add_present(type, BytesView(static_cast<const char*>(data), size), tap->parts.sent);
+  }
+  return real_parse_message(message, data, size);
+}
+
+RequestParts tap_requests(const std::function<void()>& simulate) {
+  Tap own;
+  tap = &own;
+  simulate();
+  tap = nullptr;
+  for (auto& call : own.calls) own.parts.sent.merge(call.second);
+  std::erase_if(own.parts.sent,
+                [&](const std::string& name) { return !own.parts.served.contains(name); });
+  return own.parts;
+}
+
+}  // namespace plumbline::scenarios

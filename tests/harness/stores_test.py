@@ -80,9 +80,11 @@ class Long(Stores):
 
 class Upgrade(Stores):
     def test_under_load_and_faults(self):
+        with Place() as place:
+            version = place.plumbd("--version", text=True).stdout.split()[-1]
         for logs in self.run_all(60, draw_faults(USUAL, 2, 3, 55),
                                  f"--upgrade-from={os.path.abspath(os.environ['FORMER'])}"):
-            self.assertEqual(["runs version" in log for log in logs], [True] * 3)
+            self.assertEqual([f"runs version {version}" in log for log in logs], [True] * 3)
 
 
 if __name__ == "__main__":

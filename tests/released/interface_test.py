@@ -1,16 +1,14 @@
-"""The headers and targets of release 0.2.0 still work: interface_test.py BUILD [CASE]."""
+"""The headers and targets of 0.2.0 and 0.3.0 still work: interface_test.py BUILD [CASE]."""
 
 import configparser
 import pathlib
 import re
 import shutil
 
-HERE = pathlib.Path(__file__).resolve().parent
-
 from support import installed
 
-RELEASE = configparser.ConfigParser()
-RELEASE.read(HERE / "testdata/interface-1ec4098.ini")
+HERE = pathlib.Path(__file__).resolve().parent
+COMMITS = ("1ec4098", "ce5c361")
 # These need a source file of their own, because checker/subject.h also defines checker::Subject.
 APART = {"checker/explain/glossary.h", "checker/explain/glossary_entries.h"}
 
@@ -37,9 +35,15 @@ int main(int argc, char** argv) {
 """
 
 
+def rows(section):
+    for commit in COMMITS:
+        release = configparser.ConfigParser()
+        release.read(HERE / f"testdata/interface-{commit}.ini")
+        yield from release[section].items()
+
+
 def headers(section):
-    return [f"{folder}/{name}.h" for folder, names in RELEASE[section].items()
-            for name in names.split()]
+    return [f"{folder}/{name}.h" for folder, names in rows(section) for name in names.split()]
 
 
 def includes(paths):
@@ -65,7 +69,8 @@ class Versions(installed.Case):
             # The version file alone decides, so no compiler or library is needed.
             shutil.copy(self.build / folder / f"{name}ConfigVersion.cmake", self.folder)
             (self.folder / f"{name}Config.cmake").touch()
-            for version, code in [("0.1", 0), ("0.2", 0), ("0.3", 0), ("0.99", 1), ("1.0", 1)]:
+            for version, code in [("0.1", 0), ("0.2", 0), ("0.3", 0), ("0.4", 0),
+                                  ("0.99", 1), ("1.0", 1)]:
                 (self.folder / "find.cmake").write_text(
                     f'find_package({name} {version} REQUIRED PATHS "{self.folder}" '
                     "NO_DEFAULT_PATH)", "utf-8")
@@ -74,6 +79,15 @@ class Versions(installed.Case):
 
 
 class Installed(installed.Case):
+    def test_a_header_is_installed_only_if_a_released_or_documented_one_needs_it(self):
+        self.install("libraries")
+        folder = self.prefix / "include/plumbline"
+        page = (installed.ROOT / "docs/stores/public-interface.md").read_text("utf-8")
+        needed = {*headers("installed"), *re.findall(r"`(\w+/[\w/]+\.h)`", page)}
+        for file in folder.rglob("*.h"):
+            needed.update(re.findall(r'^#include "(?!google/)(.+)"', file.read_text("utf-8"), re.M))
+        self.assertEqual({str(file.relative_to(folder)) for file in folder.rglob("*.h")}, needed)
+
     def test_a_program_includes_each_header_and_links_each_target(self):
         self.install("libraries", "plumkv")
         # Otherwise the compiler could find a header in another installation.
@@ -82,8 +96,7 @@ class Installed(installed.Case):
         together = set(headers("installed")) - APART
         (self.folder / "main.cc").write_text(includes(together) + MAIN, "utf-8")
         (self.folder / "apart.cc").write_text(includes(APART), "utf-8")
-        components = "".join(COMPONENT.format(name, RELEASE["targets"][name])
-                             for name in ("checker", "testbed", "embed"))
+        components = "".join(COMPONENT.format(*row) for row in rows("targets"))
         (self.folder / "CMakeLists.txt").write_text(PROJECT.format(components), "utf-8")
         self.call("cmake", "-GNinja", "-B", "build")
         self.call("cmake", "--build", "build")

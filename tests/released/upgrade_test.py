@@ -1,6 +1,6 @@
 """Three nodes are upgraded one at a time under load: upgrade_test.py OLD_BIN NEW_BIN.
 
-Both are folders with plumbd and plumbctl; OLD_BIN has those of release 0.2.0.
+Both are folders with plumbd and plumbctl; OLD_BIN has those of release 0.2.0 or later.
 """
 
 import contextlib
@@ -18,6 +18,11 @@ def await_writes(nodes):
     until(lambda: len(nodes.stored) >= wanted)
 
 
+def protocol_of(nodes):
+    """The latest one of their programs. Release 0.2.0 prints the version 0.1.0."""
+    return 1 if b" 0.1.0" in nodes.plumbd("--version").stdout else 2
+
+
 class Upgrade(unittest.TestCase):
     @contextlib.contextmanager
     def before_last_node(self, kind, joined=False):
@@ -25,6 +30,8 @@ class Upgrade(unittest.TestCase):
         with Nodes(kind, given.old) as nodes:
             nodes.launch()
             nodes.await_all()
+            self.former_protocol = protocol_of(nodes)
+            until(lambda: nodes.protocols() == [self.former_protocol] * len(NODES))
             if joined:
                 nodes.replace_last_node()
             with nodes.load():
@@ -35,7 +42,7 @@ class Upgrade(unittest.TestCase):
                     await_writes(nodes)
                     nodes.launch(node)
                     nodes.await_all()
-                    self.check_first_protocol(nodes)
+                    self.check_former_protocol(nodes)
                 yield nodes
                 until(lambda: nodes.protocols() == [2, 2, 2])
                 await_writes(nodes)
@@ -47,10 +54,10 @@ class Upgrade(unittest.TestCase):
             self.assertEqual(nodes.lost(), [])
             print(f"{kind}: none of {len(nodes.stored)} acknowledged writes is lost", flush=True)
 
-    def check_first_protocol(self, nodes, running=NODES):
+    def check_former_protocol(self, nodes, running=NODES):
         await_writes(nodes)
         self.assertCountEqual(nodes.running(), running)
-        self.assertEqual(set(until(nodes.protocols)), {1})
+        self.assertEqual(set(until(nodes.protocols)), {self.former_protocol})
 
     def test_new_protocol_begins_after_the_last_node(self):
         for kind in STORES:
@@ -58,9 +65,9 @@ class Upgrade(unittest.TestCase):
                 if kind in RAFT_STORES:
                     for leader in (3, 1):  # each release leads the other
                         until(lambda: nodes.ctl("transfer", leader).returncode == 0)
-                        self.check_first_protocol(nodes)
+                        self.check_former_protocol(nodes)
                 nodes[3].stop()
-                self.check_first_protocol(nodes, running=(1, 2))
+                self.check_former_protocol(nodes, running=(1, 2))
                 nodes.launch(3)
                 if kind in RAFT_STORES:
                     self.assertEqual(until(nodes.replicas), {1: 1, 2: 2, 3: 3})
@@ -99,7 +106,7 @@ class Upgrade(unittest.TestCase):
         for kind, joined in [*((kind, False) for kind in RAFT_STORES), ("map", True)]:
             with self.subTest(kind, joined=joined), self.before_last_node(kind, joined) as nodes:
                 nodes.empty(3)
-                self.check_first_protocol(nodes, running=(1, 2))
+                self.check_former_protocol(nodes, running=(1, 2))
                 nodes.launch(3)
                 nodes.await_healing(3, 4 if joined else 3)
 

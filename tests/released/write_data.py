@@ -8,7 +8,10 @@ import pathlib
 import sys
 import tarfile
 
-from support import RAFT_STORES, STORES, insist
+from support import RAFT_STORES, STORES, given, insist
+from support.etcd import Etcd
+from support.etcd_json import Gateway
+from support.growing_store import Store
 from support.released_nodes import Nodes
 
 KEYS = [f"{'az'[number % 2]}{number}" for number in range(40)]
@@ -23,13 +26,7 @@ def change(nodes, values, keys, text):
 
 
 def back_up(nodes, values):
-    if nodes.kind == "controller":
-        nodes.ctl("backup", "backup.db").check_returncode()
-    elif nodes.kind == "mvcc":
-        leader = min(node for node, one in nodes.statuses().items() if one["role"] == "leader")
-        nodes[leader].etcdctl("snapshot", "save", "backup.db").check_returncode()
-    else:
-        return
+    insist(nodes.ctl, "backup", "backup.db")
     (nodes.path / "backup.json").write_text(json.dumps(values), "utf-8")
 
 
@@ -39,7 +36,6 @@ def write_history(nodes):
     nodes.await_all()
     for text in ("first", "second", "third"):
         change(nodes, values, KEYS, text)
-    # In 0.2.0 a replacement costs each partition a copy.
     if nodes.kind in RAFT_STORES and nodes.kind != "partition":
         nodes.replace_last_node()
     change(nodes, values, KEYS[:20], "fourth")
@@ -52,15 +48,47 @@ def write_history(nodes):
     (nodes.path / "values.json").write_text(json.dumps(values), "utf-8")
 
 
+def write_joined(store):
+    """Members that came with --join-to have each other's addresses in their data."""
+    store.found().grow(2, 3).await_three_copies()
+    store.load({key: f"joined {key}" for key in KEYS})
+
+
+def write_named(members):
+    """An MVCC store with the flags of etcd, which has history, a lease and accounts."""
+    members.found()
+    client = Gateway(members[1].address)
+    client.call("lease/grant", ID=7, TTL=1_000_000)
+    client.call("kv/put", key=b"a", value=b"one")
+    client.call("kv/put", key=b"a", value=b"two", lease=7)
+    members.enable_accounts()
+    members.etcdctl("user", "add", "reader:word")
+    members.etcdctl("role", "add", "reads")
+    members.etcdctl("role", "grant-permission", "reads", "read", "a")
+    members.etcdctl("user", "grant-role", "reader", "reads")
+    members.use_servers(1)
+    members.etcdctl("snapshot", "save", "backup.db")
+
+
+def save(place, write, name):
+    with place:
+        write(place)
+        for node in place.nodes.values():
+            node.kill()
+        (place.path / "base.json").write_text(str(place.base), "ascii")
+        target = pathlib.Path(__file__).parent / "testdata" / f"{name}.tar.gz"
+        with tarfile.open(target, "x:gz") as archive:
+            for pattern in ("n?", "plumbd-discovery", "*.json", "backup.db"):
+                for path in sorted(place.path.glob(pattern)):
+                    archive.add(path, path.name)
+
+
 def main(programs, release):
+    given.programs = programs
     for kind in STORES:
-        target = pathlib.Path(__file__).parent / "testdata" / f"{kind}-{release}.tar.gz"
-        with Nodes(kind, programs) as nodes:
-            write_history(nodes)
-            with tarfile.open(target, "x:gz") as archive:
-                for pattern in ("n?", "*.json", "backup.db"):
-                    for path in sorted(nodes.path.glob(pattern)):
-                        archive.add(path, path.name)
+        save(Nodes(kind), write_history, f"{kind}-{release}")
+        save(Store(kind), write_joined, f"{kind}-joined-{release}")
+    save(Etcd("--bcrypt-cost=4"), write_named, f"mvcc-named-{release}")
 
 
 if __name__ == "__main__":

@@ -37,12 +37,15 @@ class Store(Place):
             self.programs / "plumbd", *command, *secret, f"--data={data or f'n{n}'}",
             f"--listen={self.address(n)}", f"--listen-peers={self.peer(n)}", *flags)
 
+    def start_discovery(self):
+        if not self.nodes[DISCOVERY].is_running():
+            self.nodes[DISCOVERY].execute(self.programs / "plumbd", "discovery",
+                                          f"--listen={self.address(DISCOVERY)}").await_ready()
+
     def launch_first(self, *flags, data=None):
         """A ring that is to grow needs a discovery."""
         if self.kind == "ring":
-            if not self.nodes[DISCOVERY].is_running():
-                self.nodes[DISCOVERY].execute(self.programs / "plumbd", "discovery",
-                                              f"--listen={self.address(DISCOVERY)}").await_ready()
+            self.start_discovery()
             flags += ("--node=1", f"--discovery={self.address(DISCOVERY)}")
         return self.launch(1, *flags, data=data)
 

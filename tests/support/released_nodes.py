@@ -10,8 +10,8 @@ JOINED = ("--join", "--replica=4")
 class Nodes(CheckedCluster):
     """Commands and starts use the folder `programs`, which may be changed at any time."""
 
-    def __init__(self, kind, programs=None):
-        super().__init__(kind, *(() if kind == "ring" else SHORT_LOG), programs=programs)
+    def __init__(self, kind, programs=None, base=None):
+        super().__init__(kind, *(() if kind == "ring" else SHORT_LOG), programs=programs, base=base)
 
     def statuses(self):
         """By node, for those that answer `plumbctl status`."""

@@ -157,7 +157,9 @@ def check_dead_files(tree_):
         sources = " ".join(tree_.texts[one] for one in tree_.paths(below=[folder])
                            if "/testdata/" not in one and one.endswith((*tree.CPP, ".py")))
         reads_all = "testdata" in sources and re.search("directory_iterator|SCRIPT_SUITE", sources)
-        if not reads_all and name.rpartition("/")[2].partition(".")[0] not in sources:
+        stem = name.rpartition("/")[2].partition(".")[0]
+        # A test puts the names of a release's files together from its commit.
+        if not reads_all and re.sub(r".*-(?=[0-9a-f]{7}$)", "", stem) not in sources:
             findings.append(f"{path}: no test names it")
     with_cmake = {path.rpartition("/")[0] for path in tree_.paths("CMakeLists.txt")}
     for path in tree_.paths(".cc"):

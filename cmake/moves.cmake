@@ -1,5 +1,4 @@
-# Writes the forwarding headers of moves.txt into the build's folder `generated`. The global
-# property "former paths of HEADER" lists those that must be installed with a header.
+# Writes the forwarding headers of moves.txt into the build's folder `generated`.
 
 function(plumbline_forward former present)
   if(NOT EXISTS ${plumbline_SOURCE_DIR}/${present})
@@ -7,7 +6,6 @@ function(plumbline_forward former present)
   endif()
   file(CONFIGURE OUTPUT ${plumbline_BINARY_DIR}/generated/${former}
     CONTENT "#pragma once\n\n#include \"${present}\"\n")
-  set_property(GLOBAL APPEND PROPERTY "former paths of ${present}" ${former})
 endfunction()
 
 block()

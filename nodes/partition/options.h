@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <functional>
 #include <string>
@@ -10,8 +11,14 @@
 #include "nodes/partition/pipeline/stages.h"
 #include "nodes/partition/planner/limits.h"
 #include "nodes/partition/state_store/stores.h"
+#include "nodes/raft/types.h"
 
 namespace plumbline::partition {
+
+// The timeout of a call between nodes, during which the called group may have to elect a leader.
+inline Duration patience_for(Duration election_timeout) {
+  return std::max(seconds(1), election_timeout * 4);
+}
 
 struct Options {
   // The partitions of a new store. The options of the registry's first leader count.
@@ -30,7 +37,7 @@ struct Options {
   http2::Rate control_rate{.burst = 50, .per_second = 20};
   // For a call to another node. A transaction or a merge that makes no progress is given up after
   // about twice this time, and a move after ten times.
-  Duration patience = seconds(1);
+  Duration patience = patience_for(raft::Options().election_timeout);
 
   // What an application supplies. All nodes need the same functions and stages.
   pipeline::Functions functions = pipeline::standard_functions();

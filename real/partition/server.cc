@@ -7,6 +7,7 @@
 
 #include "nodes/log/owner.h"
 #include "nodes/partition/node.h"
+#include "nodes/replica/defaults.h"
 #include "nodes/service/raft_front/raft_front.h"
 #include "nodes/world/node_streams.h"
 #include "real/asio/address.h"
@@ -65,16 +66,10 @@ Status check_addresses(const ServerOptions& options) {
 
 replica::ReplicaOptions replica_options(const ServerOptions& options, ReplicaId self) {
   const ServerOptions::Member& own = options.nodes.at(options.node);
-  replica::ReplicaOptions result;
+  replica::ReplicaOptions result = replica::store_defaults();
   result.self = self;
   result.join = own.joins_as != 0 || self != ReplicaId(options.node);
-  // Starts are counted in the data directory, so the count cannot show that it was emptied.
-  result.empty_disk_is_new = true;
   result.log.identity = {.cluster = options.cluster, .node = NodeId(options.node)};
-  // These three limits are the defaults of plumbd.
-  result.raft.silence_timeout = milliseconds(raft::kDefaultSilenceTimeoutMs);
-  result.log_bytes_max = 64 << 20;
-  result.raft.catch_up_entries = 64 << 10;
   result.client_address = own.data;
   result.other_client_addresses = {own.control};
   result.notice = options.notice;

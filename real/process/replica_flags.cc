@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "nodes/replica/defaults.h"
 #include "real/asio/address.h"
 #include "real/asio/typed_file.h"
 #include "real/process/node_defaults.h"
@@ -90,19 +91,17 @@ Status check_membership(const ReplicaFlags& flags, const std::vector<replica::Me
 
 Duration silence_timeout(const ReplicaFlags& flags) {
   if (flags.silence_timeout_ms != 0) return milliseconds(flags.silence_timeout_ms);
-  return milliseconds(flags.has_election_timeout ? flags.election_timeout_ms
-                                                 : raft::kDefaultSilenceTimeoutMs);
+  return flags.has_election_timeout ? milliseconds(flags.election_timeout_ms)
+                                    : ReplicaFlags::defaults().raft.silence_timeout;
 }
 
 replica::ReplicaOptions to_options(const ReplicaFlags& flags,
                                    const std::vector<replica::Member>& members,
                                    const Address& listen) {
-  replica::ReplicaOptions options;
+  replica::ReplicaOptions options = ReplicaFlags::defaults();
   options.self = ReplicaId(flags.replica == 0 ? flags.node : flags.replica);
   options.members = members;
   options.join = flags.join;
-  // Its incarnations are counted on the very disk that would have been wiped.
-  options.empty_disk_is_new = true;
   options.client_address = listen;
   options.raft.election_timeout = milliseconds(flags.election_timeout_ms);
   options.raft.silence_timeout = silence_timeout(flags);
@@ -219,6 +218,11 @@ void add_window_flags(CLI::App& command, ReplicaFlags& flags) {
 }
 
 }  // namespace
+
+const replica::ReplicaOptions& ReplicaFlags::defaults() {
+  static const replica::ReplicaOptions kDefaults = replica::store_defaults();
+  return kDefaults;
+}
 
 void add_flags(CLI::App& command, ReplicaFlags& flags) {
   const auto add = adder(command);

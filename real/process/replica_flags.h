@@ -17,6 +17,8 @@ namespace plumbline::process {
 // What `plumbd replica` is told, as text. A flag stands over its environment variable, which stands
 // over the default.
 struct ReplicaFlags {
+  static const replica::ReplicaOptions& defaults();
+
   std::uint32_t node = 0;
   std::string data;
   std::uint64_t cluster = 1;
@@ -28,28 +30,28 @@ struct ReplicaFlags {
   bool join = false;
   std::string listen_peers;
   std::string listen;
-  std::int64_t election_timeout_ms = 150;
+  std::int64_t election_timeout_ms = defaults().raft.election_timeout.ns / milliseconds(1).ns;
   bool has_election_timeout = false;    // the operator has set it
   std::int64_t silence_timeout_ms = 0;  // zero: not set
-  std::int64_t heartbeat_ms = 40;
-  std::uint64_t segment_kib = 1024;
-  std::uint32_t entries_per_append = 64;
-  std::uint32_t inflight_appends = 32;
-  std::uint32_t append_kib = 256;
-  std::uint64_t inflight_kib = 4 * 1024;
-  std::uint64_t uncommitted_kib = 16 * 1024;
-  std::uint32_t apply_batch = 64;
+  std::int64_t heartbeat_ms = defaults().raft.heartbeat_interval.ns / milliseconds(1).ns;
+  std::uint64_t segment_kib = defaults().log.segment_bytes >> 10;
+  std::uint32_t entries_per_append = defaults().raft.entries_per_append_max;
+  std::uint32_t inflight_appends = defaults().raft.inflight_appends_max;
+  std::uint32_t append_kib = defaults().raft.bytes_per_append_max >> 10;
+  std::uint64_t inflight_kib = defaults().raft.inflight_bytes_max >> 10;
+  std::uint64_t uncommitted_kib = defaults().raft.uncommitted_bytes_max >> 10;
+  std::uint32_t apply_batch = defaults().apply_batch;
   std::int64_t apply_pause_us = 0;
-  std::uint64_t snapshot_log_kib = 16 * 1024;
-  std::uint64_t snapshot_log_entries = 1 << 20;
-  std::uint64_t trailing_entries = 1024;
-  std::uint64_t trailing_kib = 8 * 1024;
-  std::uint64_t catch_up_mib = 64;
-  std::uint64_t log_mib_max = 64;
+  std::uint64_t snapshot_log_kib = defaults().snapshot_log_bytes >> 10;
+  std::uint64_t snapshot_log_entries = defaults().snapshot_log_entries;
+  std::uint64_t trailing_entries = defaults().raft.trailing_entries;
+  std::uint64_t trailing_kib = defaults().raft.trailing_bytes_max >> 10;
+  std::uint64_t catch_up_mib = defaults().raft.catch_up_bytes_max >> 20;
+  std::uint64_t log_mib_max = defaults().log_bytes_max >> 20;
   std::uint64_t snapshot_kib_per_second = 0;
-  std::uint64_t session_idle_entries = 1 << 20;
+  std::uint64_t session_idle_entries = defaults().session_idle_entries;
   bool lease_reads = false;
-  std::uint32_t clock_drift_ppm = 10'000;
+  std::uint32_t clock_drift_ppm = defaults().raft.clock_drift_max_ppm;
   bool insecure = false;
   bool allow_local_locks = false;
   bool trace = false;

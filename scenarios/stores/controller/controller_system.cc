@@ -26,25 +26,10 @@ std::int64_t option_or_zero(const Scenario& scenario, const char* name) {
   return scenario.options.contains(name) ? scenario.option(name) : 0;
 }
 
-controller::Options store_options(const Scenario& scenario) {
-  controller::Options options{admin_secret(scenario), {api::kListedOrigin}};
-  const std::int64_t scale = std::int64_t{1} << option_or_zero(scenario, "size_doublings");
-  const auto scaled = [&](std::int64_t bytes) { return static_cast<std::size_t>(bytes * scale); };
-  if (scenario.option("short_history") != 0) options.history_bytes = scaled(2 << 10);
-  if (scenario.option("small_buffers") != 0) {
-    options.shared_event_bytes = scaled(512);
-    options.page_bytes = scaled(256);
-  }
-  if (const auto age = option_or_zero(scenario, "history_ms"))
-    options.history_age = milliseconds(age);
-  if (const auto streams = option_or_zero(scenario, "streams_max"))
-    options.streams_max = static_cast<std::size_t>(streams);
-  return options;
-}
-
 std::unique_ptr<replica::Replica> make_member(const Scenario& scenario, World& world,
                                               replica::ReplicaOptions replica) {
-  return std::make_unique<controller::Node>(world, std::move(replica), store_options(scenario));
+  return std::make_unique<controller::Node>(world, std::move(replica),
+                                            simulated_controller_options(scenario));
 }
 
 class AuditedCluster : public RaftCluster {
@@ -53,7 +38,7 @@ class AuditedCluster : public RaftCluster {
       : RaftCluster(self, drawn, std::move(options),
                     std::bind_front(make_member, std::cref(drawn))) {
     if (std::ranges::count(drawn.workloads, std::string(api::kWorkload), &WorkloadSpec::kind) > 0)
-      audit_.emplace(simulation(), drawn, recorder(), store_options(drawn));
+      audit_.emplace(simulation(), drawn, recorder(), simulated_controller_options(drawn));
   }
 
   void after_event(NodeId node) override {
@@ -112,6 +97,22 @@ std::unique_ptr<Node> make_any_client(ClientContext context) {
 }
 
 }  // namespace
+
+controller::Options simulated_controller_options(const Scenario& scenario) {
+  controller::Options options{admin_secret(scenario), {api::kListedOrigin}};
+  const std::int64_t scale = std::int64_t{1} << option_or_zero(scenario, "size_doublings");
+  const auto scaled = [&](std::int64_t bytes) { return static_cast<std::size_t>(bytes * scale); };
+  if (scenario.option("short_history") != 0) options.history_bytes = scaled(2 << 10);
+  if (scenario.option("small_buffers") != 0) {
+    options.shared_event_bytes = scaled(512);
+    options.page_bytes = scaled(256);
+  }
+  if (const auto age = option_or_zero(scenario, "history_ms"))
+    options.history_age = milliseconds(age);
+  if (const auto streams = option_or_zero(scenario, "streams_max"))
+    options.streams_max = static_cast<std::size_t>(streams);
+  return options;
+}
 
 System controller_system() {
   System controller = replica_system("controller", {}, {"--store", "controller"});

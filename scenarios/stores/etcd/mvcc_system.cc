@@ -20,29 +20,10 @@
 namespace plumbline::scenarios {
 namespace {
 
-// Flushes, compactions and reads from tables occur in short runs too.
-constexpr storage::EngineOptions kSmallEngine{
-    .flush_bytes = 16 << 10, .cache_bytes = 64 << 10, .table_bytes = 8 << 10};
-// Slow watchers need the history, and a response ends before many events are in it.
-constexpr watch::Watches::Options kSmallWatches{.shared_bytes = 8 << 10, .response_bytes = 4 << 10};
-
-// Leases of 4 s get checkpoints, and shorter ones do not.
-constexpr Duration kShortCheckpointInterval = milliseconds(500);
-
 std::unique_ptr<replica::Replica> make_mvcc_member(const Scenario& scenario, World& world,
                                                    replica::ReplicaOptions replica) {
-  etcd::Options options{.engine = kSmallEngine, .watches = kSmallWatches};
-  if (const std::int64_t pause = scenario.option("slices"); pause != 0) {
-    options.slicing = {.records = 32, .pause = milliseconds(pause), .large_commit_bytes = 2 << 10};
-    options.engine->flush_bytes = 4 << 10;  // parts of a command reach the tables
-  }
-  if (scenario.option("engine") == 0) options.engine.reset();
-  options.members = member_options(scenario);
-  options.maintenance = maintenance_of(scenario);
-  options.accounts = simulated_accounts(scenario, world);
-  options.lease_checkpoint_interval = kShortCheckpointInterval;
   return std::make_unique<etcd::Node>(world, std::move(replica),
-                                      with_drawn_limits(scenario, options));
+                                      simulated_mvcc_options(scenario, world));
 }
 
 std::vector<Workload> mvcc_workloads() {
@@ -102,7 +83,8 @@ System mvcc_system() {
   mvcc.workloads = mvcc_workloads();
   mvcc.options = {
       {.name = "engine",
-       .description = "in the simulator, 1: records are in the storage engine; 0: in memory",
+       .description =
+           "in the simulator, 1: records are in the storage engine, as in plumbd; 0: in memory",
        .value = 0},
       {.name = "slices",
        .description = "in the simulator, unless 0: commands of some dozen keys are large, and each "

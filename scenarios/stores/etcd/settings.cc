@@ -1,6 +1,21 @@
 #include "scenarios/stores/etcd/settings.h"
 
+#include "scenarios/stores/etcd/compared_cluster.h"
+#include "scenarios/stores/etcd/workloads/members_workload.h"
+
 namespace plumbline::scenarios {
+namespace {
+
+// Flushes, compactions and reads from tables occur in short runs too.
+constexpr storage::EngineOptions kSmallEngine{
+    .flush_bytes = 16 << 10, .cache_bytes = 64 << 10, .table_bytes = 8 << 10};
+// Slow watchers need the history, and a response ends before many events are in it.
+constexpr watch::Watches::Options kSmallWatches{.shared_bytes = 8 << 10, .response_bytes = 4 << 10};
+
+// Leases of 4 s get checkpoints, and shorter ones do not.
+constexpr Duration kShortCheckpointInterval = milliseconds(500);
+
+}  // namespace
 
 std::vector<Option> protocol_and_limit_options() {
   return {
@@ -42,6 +57,20 @@ etcd::Options with_drawn_limits(const Scenario& scenario, etcd::Options options)
   maintenance.response_bytes = 8 << 10;
   options.requests.response_bytes = 4 << 10;
   return options;
+}
+
+etcd::Options simulated_mvcc_options(const Scenario& scenario, World& world) {
+  etcd::Options options{.engine = kSmallEngine, .watches = kSmallWatches};
+  if (const std::int64_t pause = scenario.option("slices"); pause != 0) {
+    options.slicing = {.records = 32, .pause = milliseconds(pause), .large_commit_bytes = 2 << 10};
+    options.engine->flush_bytes = 4 << 10;  // parts of a command reach the tables
+  }
+  if (scenario.option("engine") == 0) options.engine.reset();
+  options.members = member_options(scenario);
+  options.maintenance = maintenance_of(scenario);
+  options.accounts = simulated_accounts(scenario, world);
+  options.lease_checkpoint_interval = kShortCheckpointInterval;
+  return with_drawn_limits(scenario, options);
 }
 
 }  // namespace plumbline::scenarios

@@ -57,6 +57,31 @@ class Drainer : public Node {
 
 }  // namespace
 
+partition::Options simulated_partition_options(const Scenario& scenario, NodeId node) {
+  partition::Options options;
+  options.split_at = first_splits(scenario);
+  options.policy = policy_of(scenario);
+  options.stages = stages_of(scenario);
+  options.replicas = static_cast<std::size_t>(scenario.option("replicas"));
+  options.gateway = scenario.option("gateway") != 0;
+  options.queue_max = static_cast<std::size_t>(scenario.option("queue"));
+  options.data_rate = {.burst = scenario.option("data_rate"),
+                       .per_second = scenario.option("data_rate")};
+  options.control_rate.per_second = scenario.option("control_rate");
+  options.control_rate.burst = options.control_rate.per_second * 5 / 2;
+  const std::int64_t patience_ms = scenario.option("patience_ms");
+  options.patience =
+      patience_ms != 0
+          ? milliseconds(patience_ms)
+          : partition::patience_for(milliseconds(scenario.cluster.election_timeout_ms.low));
+  options.proxy_time = milliseconds(scenario.option("proxy_ms"));
+  options.token = token_of(scenario);
+  options.has_planner = scenario.option("planner") != 0;
+  options.planner = planner_limits(scenario);
+  options.zone = zone_name(scenario, node);
+  return options;
+}
+
 PartitionCluster::PartitionCluster(const System& system, const Scenario& scenario,
                                    sim::Options options)
     : RaftCluster(system, scenario, std::move(options),
@@ -151,24 +176,8 @@ std::unique_ptr<replica::Replica> PartitionCluster::make(World& world,
   for (const Server& server : servers())
     addresses[server.node].for_clients = text_of(server.address);
   replica.nodes = [addresses] { return addresses; };
-  partition::Options options;
-  options.split_at = first_splits(scenario());
-  options.policy = policy_of(scenario());
-  options.stages = stages_of(scenario());
-  options.replicas = static_cast<std::size_t>(scenario().option("replicas"));
-  options.gateway = scenario().option("gateway") != 0;
-  options.queue_max = static_cast<std::size_t>(scenario().option("queue"));
-  options.data_rate = {.burst = scenario().option("data_rate"),
-                       .per_second = scenario().option("data_rate")};
-  options.control_rate.per_second = scenario().option("control_rate");
-  options.control_rate.burst = options.control_rate.per_second * 5 / 2;
-  options.patience = milliseconds(scenario().option("patience_ms"));
-  options.proxy_time = milliseconds(scenario().option("proxy_ms"));
   replica.entry_bytes_max = std::uint64_t{1} << scenario().option("entry_bits");
-  options.token = token_of(scenario());
-  options.has_planner = scenario().option("planner") != 0;
-  options.planner = planner_limits(scenario());
-  options.zone = zone_name(scenario(), world.self);
+  partition::Options options = simulated_partition_options(scenario(), world.self);
   options.stage_kinds[kSlowStage] = [this, &world](std::string_view) {
     return Result<pipeline::Stage>(make_slow_stage(world));
   };

@@ -73,4 +73,6 @@ class PartitionCluster : public RaftCluster {
   std::optional<Violation> found_;
 };
 
+partition::Options simulated_partition_options(const Scenario& scenario, NodeId node);
+
 }  // namespace plumbline::scenarios

@@ -82,7 +82,11 @@ std::vector<Option> partition_options() {
        "in the simulator, log entries in memory may take 2 to this power bytes",
        27,
        {10, 30}},
-      {"patience_ms", "in the simulator, the timeout of a call between nodes", 400, {50, 5000}},
+      {"patience_ms",
+       "in the simulator, the timeout of a call between nodes; 0: as in plumbd, four election "
+       "timeouts and at least a second",
+       0,
+       {0, 5000}},
       {"proxy_ms", "in the simulator, how long a node forwards after a move", 60'000, {1, 60'000}},
       {"control_rate", "in the simulator, control calls a second", 20, {1, 1'000'000}},
       {"planner", "in the simulator, 1: the store begins with its planner on", 0},

@@ -14,11 +14,13 @@ constexpr int kRoundsOfRest = 12;
 }  // namespace
 
 planner::Limits planner_limits(const Scenario& scenario) {
+  constexpr Duration kUsualRound = milliseconds(200);
+  const std::int64_t patience_ms = scenario.option("patience_ms");
   return {.partition_bytes_max = static_cast<std::uint64_t>(scenario.option("partition_bytes")),
           .move_bytes_per_second = scenario.option("move_kib") << 10,
           .rebuild_after = milliseconds(scenario.option("rebuild_ms")),
           .settle_time = milliseconds(scenario.option("settle_ms")),
-          .round = milliseconds(scenario.option("patience_ms") / 2)};
+          .round = patience_ms / 2 == 0 ? kUsualRound : milliseconds(patience_ms / 2)};
 }
 
 std::string zone_name(const Scenario& scenario, NodeId node) {

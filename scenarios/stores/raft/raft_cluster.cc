@@ -5,6 +5,7 @@
 #include "nodes/fiber/fiber.h"
 #include "nodes/log/snapshot_store.h"
 #include "nodes/raft/describe.h"
+#include "nodes/replica/defaults.h"
 #include "nodes/world/log.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/stores/raft/operator_workload.h"
@@ -24,10 +25,17 @@ constexpr std::uint64_t kClusterIdentity = 0x706c756d62;  // every simulated clu
 constexpr std::uint64_t kFirstBatch = (3 + 2 * 8) * 512;
 constexpr std::int64_t kBoundedLogSegmentsMin = 16;
 
-// Of a node of the first configuration, where a replica's id is its node's number.
-replica::ReplicaOptions replica_options(const Scenario& scenario, NodeId node) {
+bool asks_for_members(const Scenario& scenario) {
+  return std::any_of(scenario.faults.begin(), scenario.faults.end(), [](const Fault& fault) {
+    return family_of(fault.kind) == FaultFamily::kMembership;
+  });
+}
+
+}  // namespace
+
+replica::ReplicaOptions simulated_replica_options(const Scenario& scenario, NodeId node) {
   const ClusterSpec& cluster = scenario.cluster;
-  replica::ReplicaOptions options;
+  replica::ReplicaOptions options = replica::store_defaults();
   for (std::uint32_t i = 1; i <= static_cast<std::uint32_t>(cluster.nodes.low); ++i) {
     options.members.push_back({ReplicaId(i), NodeId(i)});
   }
@@ -59,22 +67,15 @@ replica::ReplicaOptions replica_options(const Scenario& scenario, NodeId node) {
   options.apply_batch = static_cast<std::uint32_t>(cluster.apply_batch.low);
   options.apply_pause = microseconds(cluster.apply_pause_us.low);
   options.open_proposals_max = static_cast<std::uint32_t>(cluster.open_proposals_max.low);
-  if (const auto segments = cluster.log_segments_max.low; segments >= kBoundedLogSegmentsMin) {
-    options.log_bytes_max = static_cast<std::uint64_t>(segments) * options.log.segment_bytes;
-  }
+  const std::int64_t segments = cluster.log_segments_max.low;
+  options.log_bytes_max = segments < kBoundedLogSegmentsMin
+                              ? 0
+                              : static_cast<std::uint64_t>(segments) * options.log.segment_bytes;
   options.raft.trailing_bytes_max = static_cast<std::uint64_t>(cluster.trailing_kib.low) * 1024;
   options.snapshot_send.window_chunks = static_cast<std::uint32_t>(cluster.window_chunks.low);
   options.snapshot_send.give_up = milliseconds(cluster.snapshot_give_up_ms.low);
   return options;
 }
-
-bool asks_for_members(const Scenario& scenario) {
-  return std::any_of(scenario.faults.begin(), scenario.faults.end(), [](const Fault& fault) {
-    return family_of(fault.kind) == FaultFamily::kMembership;
-  });
-}
-
-}  // namespace
 
 RaftCluster::RaftCluster(const System& system, const Scenario& scenario, sim::Options options,
                          MakeReplica make_replica, std::uint32_t groups)
@@ -115,7 +116,7 @@ std::unique_ptr<Node> RaftCluster::make_node(World& world) {
 
 replica::ReplicaOptions RaftCluster::options_of(NodeId node) const {
   const Identity& identity = identities_.at(node);
-  replica::ReplicaOptions options = replica_options(scenario(), node);
+  replica::ReplicaOptions options = simulated_replica_options(scenario(), node);
   options.self = identity.in_options ? identity.in_options : identity.replica;
   if (outdated_.contains(node)) options.protocol = raft::kFirstProtocol;
   options.join = identity.joins;

@@ -175,4 +175,7 @@ class RaftCluster : public SimCluster, public Group {
 // Whether a node that halted for this reason says what the log's format lists under "Refused".
 bool is_refusal(std::string_view reason);
 
+// Of a node of the first configuration, where a replica's id is its node's number.
+replica::ReplicaOptions simulated_replica_options(const Scenario& scenario, NodeId node);
+
 }  // namespace plumbline::scenarios

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "nodes/base/host.h"
+#include "nodes/replica/defaults.h"
 #include "nodes/ring/discovery/node.h"
 #include "nodes/ring/http/http.h"
 #include "nodes/ring/node.h"
@@ -27,64 +28,9 @@ namespace {
 constexpr storage::EngineOptions kSmallEngine{
     .flush_bytes = 8 << 10, .cache_bytes = 16 << 10, .table_bytes = 4 << 10};
 
-std::unique_ptr<Node> make_discovery_node(const NodeContext& context) {
-  replica::ReplicaOptions options;
-  options.self = ReplicaId(context.world.self.value);
-  for (const Server& server : discovery_servers(context.scenario, context.servers)) {
-    options.members.push_back({ReplicaId(server.node.value), server.node});
-  }
-  options.client_address = context.address();
-  options.empty_disk_is_new = true;
-  options.raft.election_timeout = milliseconds(400);
-  options.raft.silence_timeout = milliseconds(raft::kDefaultSilenceTimeoutMs);
-  options.raft.heartbeat_interval = milliseconds(100);
-  options.snapshot_log_entries = 32;
-  options.log.segment_bytes = 64 << 10;
-  options.log.identity.node = context.world.self;
-  return discovery::make_node(context.world, std::move(options), kDiscoveryKey);
-}
-
 // With 32 positions, points collide and keys fall on points.
 hash_ring::Position coarse_position(BytesView text) {
   return {hash_ring::position_of(text).first >> 59};
-}
-
-ring::Options ring_options(const NodeContext& context) {
-  const auto option = [&](const char* name) {
-    return static_cast<std::uint32_t>(context.scenario.option(name));
-  };
-  const auto member = [&](NodeId node, std::uint32_t restarts) {
-    return hash_ring::Member{node, name_of(node), 1 + (node.value + restarts) % option("weights")};
-  };
-  ring::Options options;
-  options.notice = log_notices(context.world);
-  options.self = member(context.world.self, context.world.incarnation.value - 1);
-  if (option("http") != 0) options.addresses.http = text_of(context.address());
-  for (const Server& server : ring_servers(context.scenario, context.servers)) {
-    if (server.node.value > context.scenario.cluster.nodes.low) continue;
-    options.founders.push_back(member(server.node, 0));
-    options.book[server.node].http = text_of(server.address);
-  }
-  options.copies = option("copies");
-  options.quorums = {.read = option("read_quorum"), .write = option("write_quorum")};
-  options.points = option("points");
-  if (option("coarse_hash") != 0) options.hash = coarse_position;
-  if (option("counter") != 0) options.merger = std::make_shared<quorum::CounterMerger>();
-  options.timeout = milliseconds(option("timeout_ms"));
-  options.tombstone_ttl = milliseconds(option("tombstone_ttl_ms"));
-  options.interval = milliseconds(option("interval_ms"));
-  options.page_bytes = option("page_bytes");
-  options.requests_max = std::size_t{1} << option("requests_log2");
-  options.waiting_bytes_max = std::size_t{1} << option("waiting_bytes_log2");
-  options.hint_bytes_max = std::uint64_t{option("hints")} * option("hint_bytes");
-  const bool is_founder = context.world.self.value <= context.scenario.cluster.nodes.low;
-  if (is_founder && context.world.incarnation.value <= option("old_starts")) options.protocol = 1;
-  const std::int64_t last_founder = context.scenario.cluster.nodes.low;
-  if (option("replaces") != 0 && context.world.self.value == last_founder + 1 &&
-      context.world.incarnation.value == 1) {
-    options.replaces = options.founders.front().node;
-  }
-  return options;
 }
 
 // The settings of the scenario, as flags of plumbd.
@@ -169,6 +115,60 @@ std::vector<Option> options_of_ring() {
 
 }  // namespace
 
+replica::ReplicaOptions simulated_discovery_options(const NodeContext& context) {
+  replica::ReplicaOptions options = replica::store_defaults();
+  options.self = ReplicaId(context.world.self.value);
+  for (const Server& server : discovery_servers(context.scenario, context.servers)) {
+    options.members.push_back({ReplicaId(server.node.value), server.node});
+  }
+  options.client_address = context.address();
+  options.raft.election_timeout = milliseconds(400);
+  options.raft.catch_up_entries = 0;
+  options.raft.heartbeat_interval = milliseconds(100);
+  options.snapshot_log_entries = 32;
+  options.log.segment_bytes = 64 << 10;
+  options.log.identity.node = context.world.self;
+  return options;
+}
+
+ring::Options simulated_ring_options(const NodeContext& context) {
+  const auto option = [&](const char* name) {
+    return static_cast<std::uint32_t>(context.scenario.option(name));
+  };
+  const auto member = [&](NodeId node, std::uint32_t restarts) {
+    return hash_ring::Member{node, name_of(node), 1 + (node.value + restarts) % option("weights")};
+  };
+  ring::Options options;
+  options.notice = log_notices(context.world);
+  options.self = member(context.world.self, context.world.incarnation.value - 1);
+  if (option("http") != 0) options.addresses.http = text_of(context.address());
+  for (const Server& server : ring_servers(context.scenario, context.servers)) {
+    if (server.node.value > context.scenario.cluster.nodes.low) continue;
+    options.founders.push_back(member(server.node, 0));
+    options.book[server.node].http = text_of(server.address);
+  }
+  options.copies = option("copies");
+  options.quorums = {.read = option("read_quorum"), .write = option("write_quorum")};
+  options.points = option("points");
+  if (option("coarse_hash") != 0) options.hash = coarse_position;
+  if (option("counter") != 0) options.merger = std::make_shared<quorum::CounterMerger>();
+  options.timeout = milliseconds(option("timeout_ms"));
+  options.tombstone_ttl = milliseconds(option("tombstone_ttl_ms"));
+  options.interval = milliseconds(option("interval_ms"));
+  options.page_bytes = option("page_bytes");
+  options.requests_max = std::size_t{1} << option("requests_log2");
+  options.waiting_bytes_max = std::size_t{1} << option("waiting_bytes_log2");
+  options.hint_bytes_max = std::uint64_t{option("hints")} * option("hint_bytes");
+  const bool is_founder = context.world.self.value <= context.scenario.cluster.nodes.low;
+  if (is_founder && context.world.incarnation.value <= option("old_starts")) options.protocol = 1;
+  const std::int64_t last_founder = context.scenario.cluster.nodes.low;
+  if (option("replaces") != 0 && context.world.self.value == last_founder + 1 &&
+      context.world.incarnation.value == 1) {
+    options.replaces = options.founders.front().node;
+  }
+  return options;
+}
+
 bool has_memory_storage(NodeId node, const Scenario& scenario) {
   return scenario.option("memory_node") != 0 && node.value == scenario.cluster.nodes.low;
 }
@@ -177,7 +177,8 @@ std::unique_ptr<Node> make_ring_node(NodeContext context, RingAudit* audit) {
   World& world = context.world;
   std::vector<Address> discovery;
   for (const Server& server : discovery_servers(context.scenario, context.servers)) {
-    if (server.node == world.self) return make_discovery_node(context);
+    if (server.node == world.self)
+      return discovery::make_node(world, simulated_discovery_options(context), kDiscoveryKey);
     discovery.push_back(server.address);
   }
   const bool by_http = context.scenario.option("http") == 2;
@@ -192,8 +193,9 @@ std::unique_ptr<Node> make_ring_node(NodeContext context, RingAudit* audit) {
           world, {.listen = context.address(), .api_key = key, .serves_peers = by_http}),
       discovery.empty() ? nullptr
                         : ring::make_http_discovery(world, discovery, "ring", kDiscoveryKey)};
-  if (audit != nullptr) return audit->make_node(world, ring_options(context), std::move(parts));
-  return std::make_unique<ring::Node>(world, ring_options(context), std::move(parts));
+  if (audit != nullptr)
+    return audit->make_node(world, simulated_ring_options(context), std::move(parts));
+  return std::make_unique<ring::Node>(world, simulated_ring_options(context), std::move(parts));
 }
 
 System ring_system() {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "nodes/replica/options.h"
+#include "nodes/ring/options.h"
 #include "scenarios/system/system.h"
 
 namespace plumbline::scenarios {
@@ -12,5 +14,8 @@ class RingAudit;
 std::unique_ptr<Node> make_ring_node(NodeContext context, RingAudit* audit);
 // Whether each start of the node is one on an empty disk.
 bool has_memory_storage(NodeId node, const Scenario& scenario);
+
+ring::Options simulated_ring_options(const NodeContext& context);
+replica::ReplicaOptions simulated_discovery_options(const NodeContext& context);
 
 }  // namespace plumbline::scenarios

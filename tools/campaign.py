@@ -1,5 +1,6 @@
 """Runs the same number of seeds of every suite on one build, and prints a table.
 
+The first seed comes from the commit, so each commit tests new seeds.
 Repeat the command to continue after an interrupt, or with more seeds.
 The exit status is that of `plumbline sim`.
 """
@@ -8,6 +9,8 @@ import argparse
 import dataclasses
 import fcntl
 import json
+import re
+import secrets
 import shutil
 import signal
 import subprocess
@@ -28,6 +31,7 @@ PROBLEMS = {
 }
 FAILURES = ("violation", "crash", "liveness", "nondeterminism")
 FIRST_ROUND, ROUND = 20, 100  # seeds of each suite
+FIXED_SEED = "0x1"  # the first of the controls, and of campaigns that 0.3.0 began
 CONTROL_SEEDS = 10  # few, because each failure leaves a run directory
 
 
@@ -48,6 +52,24 @@ def contents(program: Path, suites: Path) -> tuple[bytes, dict[Path, bytes]]:
     }
 
 
+def first_seed_of(base: str) -> str:
+    """Each round must get the same seed, even if the checkout has another commit by then."""
+    if base == "random":
+        return hex(secrets.randbits(63))
+    if base == "commit":
+        git = subprocess.run(
+            ["git", "rev-parse", "--verify", "HEAD"], capture_output=True, text=True, check=False
+        )
+        if git.returncode != 0:
+            stop(USAGE, "this folder has no commit; pass --seed-base with a number or `random`")
+        base = git.stdout.strip()
+    if re.fullmatch(r"[0-9a-f]{40}", base):
+        base = "0x" + base[:16]
+    if not re.fullmatch(r"0x[0-9a-fA-F]{1,16}|[0-9]{1,19}", base):
+        stop(USAGE, f"--seed-base {base} is no seed; write a number, `commit` or `random`")
+    return hex(int(base, 16 if "x" in base else 10))
+
+
 class Campaign:
     """A folder with copies of the program and the suites, and the results of each suite."""
 
@@ -56,6 +78,7 @@ class Campaign:
         self.jobs = jobs
         self.program = folder / "plumbline"
         self.suites = folder / "suites"
+        self.first_seed = FIXED_SEED
         self.is_interrupted = False
         self.process: Optional[subprocess.Popen] = None
         folder.mkdir(parents=True, exist_ok=True)
@@ -74,6 +97,20 @@ class Campaign:
                 USAGE,
                 f"{self.folder} has a campaign of another build or of other scenarios; "
                 "finish that with --kept-build, or remove the folder, or use another --out",
+            )
+
+    def choose_seeds(self, base: Optional[str]) -> None:
+        """A campaign keeps the seeds with which it began."""
+        file = self.folder / "first-seed"
+        if not (self.folder / "results").exists():
+            file.write_text(first_seed_of(base or "commit"))
+        if file.exists():
+            self.first_seed = file.read_text()
+        if base and base != "random" and first_seed_of(base) != self.first_seed:
+            stop(
+                USAGE,
+                f"{self.folder} has a campaign from seed {self.first_seed}; "
+                "leave out --seed-base to continue it, or use another --out",
             )
 
     def interrupt(self, *_: object) -> None:
@@ -108,6 +145,8 @@ class Campaign:
                 scenarios,
                 "--seeds",
                 str(seeds),
+                "--seed-base",
+                self.first_seed if scenarios.is_dir() else FIXED_SEED,
                 "--jobs",
                 str(self.jobs),
                 "--out",
@@ -196,6 +235,7 @@ def report(campaign: Campaign) -> int:
     rows.append(row(f"all {len(results)} suites", list(results.values())))
     counts = ["seeds", "passed", "failed", "indeterminate", "operations"]
     print(markdown_table(["suite", *counts, "simulated time", "CPU time"], rows))
+    print(f"\nThe first seed is {campaign.first_seed}.")
     problems = problems_of(campaign)
     passed = f"All suites pass, and the {len(campaign.controls())} controls fail as they must."
     print("\n" + ("\n".join(text for _, text in problems) or passed))
@@ -216,6 +256,9 @@ def main() -> int:
     arguments.add_argument(
         "--kept-build", action="store_true", help="continue with the copies in the output directory"
     )
+    arguments.add_argument(
+        "--seed-base", help="the first seed: a number, `random`, or `commit` (the default)"
+    )
     arguments.add_argument("--jobs", type=int, default=1, help="seeds that run at the same time")
     arguments.add_argument(
         "--out",
@@ -232,6 +275,7 @@ def main() -> int:
         arguments.error(f"there is no program {program}")
     if not options.kept_build:
         campaign.adopt(options.program)
+    campaign.choose_seeds(options.seed_base)
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, campaign.interrupt)
     campaign.run(options.seeds)

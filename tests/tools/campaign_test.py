@@ -38,6 +38,24 @@ class Campaign(unittest.TestCase):
         (self.path / "program").write_text(PROGRAM)
         (self.path / "program").chmod(0o755)
         self.add("a", CALM)
+        self.git("init")
+        self.first_seed = self.commit()
+
+    def git(self, *words):
+        """The same commits in each run, and so the same seeds."""
+        fields = {"NAME": "test", "EMAIL": "test", "DATE": "2020-01-01T00:00:00Z"}
+        variables = {f"GIT_{role}_{name}": value for name, value in fields.items()
+                     for role in ("AUTHOR", "COMMITTER")}
+        return subprocess.run(["git", *words], cwd=self.path, env=variables, capture_output=True,
+                              text=True, check=True).stdout
+
+    def commit(self):
+        self.git("commit", "--allow-empty", "-m", "next")
+        return int(self.git("rev-parse", "HEAD")[:16], 16)
+
+    def seeds(self, out="out/campaign"):
+        lines = (self.path / out / "results/a/results.jsonl").read_text().splitlines()
+        return sorted(int(json.loads(line)["seed"], 16) for line in lines)
 
     def add(self, suite, scenario):
         folder = self.path / "scenarios/suites" / suite
@@ -64,6 +82,20 @@ class Campaign(unittest.TestCase):
         self.assertEqual(
             (self.path / "out/campaign/results/a/results.jsonl").read_text().count("\n"), 21
         )
+
+    def test_a_new_commit_gives_new_seeds_only_to_a_new_campaign(self):
+        self.campaign("1")
+        later = self.commit()
+        self.campaign("2")
+        self.assertEqual(self.seeds(), [self.first_seed, self.first_seed + 1])
+        self.campaign("1", "--out=other")
+        self.assertEqual(self.seeds("other"), [later])
+
+    def test_a_named_first_seed_is_used_and_kept(self):
+        self.assertIn("seven is no seed", self.campaign("1", "--seed-base=seven", status=2))
+        self.campaign("2", "--seed-base=7")
+        self.assertEqual(self.seeds(), [7, 8])
+        self.assertIn("from seed 0x7", self.campaign("2", "--seed-base=9", status=2))
 
     def test_builds_are_not_mixed(self):
         self.campaign("1")

@@ -9,4 +9,4 @@ list(JOIN both_versions : both_versions)
 plumbline_test(test_nodes_log_version_3 . $<TARGET_FILE:test_nodes_log>
   --gtest_filter=${both_versions})
 set_tests_properties(test_nodes_log_version_3 PROPERTIES
-  ENVIRONMENT "PLUMBLINE_LOG_MANY_GROUPS=1;PLUMBLINE_LOG_SEEDS=4000")
+  ENVIRONMENT "PLUMBLINE_LOG_MANY_GROUPS=1;PLUMBLINE_CASES=0.3")

@@ -1,14 +1,14 @@
 // Random lives of a log whose disk lies at most once, held against the dumb twin of helpers.h. Each
 // start finds what was acknowledged, or says whose records are lost, or refuses; all but the first
-// only where FORMAT.md says so. PLUMBLINE_LOG_SEEDS=n runs more lives.
+// only where FORMAT.md says so. PLUMBLINE_CASES=10 runs more lives.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <set>
 #include <sstream>
 
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
+#include "tests/checker/support/cases.h"
 #include "tests/nodes_log/helpers.h"
 
 namespace plumbline::log::test {
@@ -578,8 +578,7 @@ std::uint64_t current_seed = 0;
 // R-raft-18, I2.
 TEST(LogSingleFault, IsHarmlessOrToldOrRefused) {
   set_assert_context([] { return "seed " + std::to_string(current_seed); });
-  const char* more = std::getenv("PLUMBLINE_LOG_SEEDS");
-  const std::uint64_t lives = more == nullptr ? kLives : std::strtoull(more, nullptr, 10);
+  const std::uint64_t lives = checker::scaled(kLives);
   std::map<Fate, int> count;
   std::string shortest;
   for (current_seed = 0; current_seed < lives; ++current_seed) {

@@ -1,6 +1,6 @@
 // Random walks over a few cores: deliver, lose, double, reorder, time out, sync, crash, restart,
 // propose, read, in any order that a seed draws; the invariants are checked after every step.
-// PLUMBLINE_EXPLORE_SEEDS=n runs more seeds, PLUMBLINE_EXPLORE_SEED=n runs one and tells its story.
+// PLUMBLINE_CASES=10 runs more seeds, PLUMBLINE_EXPLORE_SEED=n runs one and tells its story.
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -8,6 +8,7 @@
 
 #include "nodes/base/hash.h"
 #include "nodes/raft/membership.h"
+#include "tests/checker/support/cases.h"
 #include "tests/nodes_raft/cluster.h"
 
 namespace plumbline::raft::testing {
@@ -398,8 +399,7 @@ TEST(RaftExplorer, InvariantsI1ToI8HoldAndFaultFreeGroupsSettle) {
   std::map<std::string, std::uint64_t> probes;
   std::uint64_t reads = 0;
   std::uint64_t committed = 0;
-  const char* more = std::getenv("PLUMBLINE_EXPLORE_SEEDS");
-  const int seeds = more == nullptr ? kSeeds : std::atoi(more);
+  const int seeds = checker::scaled(kSeeds);
   for (int seed = 0; seed < seeds; ++seed) {
     Walk walk(static_cast<std::uint64_t>(seed), false);
     walk.run(kStepsPerSeed);

@@ -1,14 +1,13 @@
 // The rule that the checker is right before it is fast: every verdict on every model is that of a
 // twin which tries all orders and all subsets of the unknown operations, on plain values.
 //
-// PLUMBLINE_TWINS sets how many histories of each model are compared.
+// PLUMBLINE_CASES scales how many histories of each model are compared.
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <array>
 #include <cstdio>
-#include <cstdlib>
 #include <map>
 #include <string>
 
@@ -17,6 +16,7 @@
 #include "checker/linear/linear.h"
 #include "checker/linear/models.h"
 #include "checker/linear/witness.h"
+#include "tests/checker/support/cases.h"
 #include "tests/checker/support/every_order.h"
 #include "tests/checker/support/model_histories.h"
 
@@ -27,8 +27,7 @@ constexpr std::uint64_t kTwinBudget = 1'000'000;
 constexpr int kHistories = 5'000;
 
 int histories_asked_for() {
-  const char* asked = std::getenv("PLUMBLINE_TWINS");
-  return asked == nullptr ? kHistories : std::max(std::atoi(asked), 1);
+  return scaled(kHistories);
 }
 
 std::string shown(const History& history, const Value& initial) {

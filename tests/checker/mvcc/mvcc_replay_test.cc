@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <cstdlib>
 #include <string>
 
 #include "checker/history/text.h"
@@ -90,10 +89,9 @@ TEST(MvccReplay, CorrectStoresRaiseNoAlarm) {
   EXPECT_LT(undecided, 40);
 }
 
-// PLUMBLINE_TWINS sets how many histories are compared.
+// PLUMBLINE_CASES scales how many histories are compared.
 TEST(MvccReplayTwin, AgreesOnSmallHistories) {
-  const char* asked = std::getenv("PLUMBLINE_TWINS");
-  const int histories = asked == nullptr ? 12'000 : std::max(std::atoi(asked), 1);
+  const int histories = scaled(12'000);
   int valid = 0;
   int invalid = 0;
   for (std::uint64_t seed = 0; seed < static_cast<std::uint64_t>(histories); ++seed) {

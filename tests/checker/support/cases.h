@@ -1,5 +1,8 @@
 #pragma once
 
+#include <algorithm>
+#include <cstdlib>
+
 namespace plumbline::checker {
 
 // Under the sanitizers each random case takes ten times as long, and what they find shows in few.
@@ -13,6 +16,14 @@ inline constexpr bool kFewCases = false;
 template <typename Count>
 constexpr Count cases(Count count) {
   return kFewCases ? count / 10 : count;
+}
+
+// For the tests that are worth a longer run: PLUMBLINE_CASES=10 tries ten times as many cases.
+template <typename Count>
+Count scaled(Count count) {
+  const char* const factor = std::getenv("PLUMBLINE_CASES");
+  if (factor == nullptr) return count;
+  return static_cast<Count>(std::max(1.0, std::atof(factor) * static_cast<double>(count)));
 }
 
 }  // namespace plumbline::checker

@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <string>
 #include <vector>
 
@@ -13,6 +12,7 @@
 #include "checker/txn/execution.h"
 #include "checker/txn/txn.h"
 #include "tests/checker/support/blind_txns.h"
+#include "tests/checker/support/cases.h"
 #include "tests/checker/txn/level_twin.h"
 #include "tests/checker/txn/notation.h"
 
@@ -56,8 +56,7 @@ History entangled_pairs(Dice& dice) {
 }
 
 TEST(TxnOrderSearch, ChoicesAgreeWithTheReferenceAtEachLevel) {
-  const char* const asked = std::getenv("PLUMBLINE_TWINS");
-  const int count = asked == nullptr ? 150 : std::atoi(asked);
+  const int count = scaled(150);
   int by_cases = 0;
   int valid = 0;
   for (int seed = 0; seed < count; ++seed) {

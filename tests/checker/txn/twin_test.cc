@@ -1,17 +1,17 @@
 // The checker is right before it is fast: its verdicts on random small histories are those of a
 // twin that tries every serial order and every subset of the unknown transactions.
-// PLUMBLINE_TWINS sets the number of histories.
+// PLUMBLINE_CASES scales the number of histories.
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <array>
 #include <cstdio>
-#include <cstdlib>
 #include <map>
 #include <string>
 
 #include "checker/txn/txn.h"
+#include "tests/checker/support/cases.h"
 #include "tests/checker/support/random_txns.h"
 #include "tests/checker/txn/level_twin.h"
 #include "tests/checker/txn/notation.h"
@@ -34,8 +34,7 @@ constexpr std::array kRules = {
 };
 
 int histories(int count = kHistories) {
-  const char* const asked = std::getenv("PLUMBLINE_TWINS");
-  return asked == nullptr ? count : std::atoi(asked);
+  return scaled(count);
 }
 
 TxnShape small_shape(Dice& dice) {

@@ -1,9 +1,8 @@
-// A bit of one of the storage engine's tables flips. PLUMBLINE_DAMAGE_SEEDS=1000 tries more of
+// A bit of one of the storage engine's tables flips. PLUMBLINE_CASES=10 tries more of
 // them.
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <memory>
 #include <string>
 #include <utility>
@@ -74,10 +73,7 @@ class EtcdDamage : public ::testing::Test {
         {.servers = {cluster.server(node)}});
     return answers;
   }
-  static std::uint64_t seeds() {
-    const char* more = std::getenv("PLUMBLINE_DAMAGE_SEEDS");
-    return more == nullptr ? kSeeds : std::strtoull(more, nullptr, 10);
-  }
+  static std::uint64_t seeds() { return checker::scaled(kSeeds); }
   // Their paths, without those of checkpoints.
   static std::vector<std::string> tables_of(Disk& disk) {
     const std::string root = Node::kDirectory;

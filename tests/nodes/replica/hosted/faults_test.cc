@@ -1,8 +1,7 @@
 // Groups split, move, end, sleep and wake under random faults. Afterwards each must find a leader
-// and fall asleep without any request. PLUMBLINE_HOSTED_SEEDS=n runs more seeds.
+// and fall asleep without any request. PLUMBLINE_CASES=10 runs more seeds.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <set>
 
 #include "nodes/base/hash.h"
@@ -137,9 +136,8 @@ class FaultyRun {
 };
 
 TEST(HostedGroups, SettleAfterRandomFaults) {
-  const char* const more = std::getenv("PLUMBLINE_HOSTED_SEEDS");
   const std::uint64_t usual = checker::kFewCases ? 10 : 60;
-  const std::uint64_t seeds = more == nullptr ? usual : std::strtoull(more, nullptr, 10);
+  const std::uint64_t seeds = checker::scaled(usual);
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     FaultyRun(seed).run();

@@ -36,11 +36,12 @@ function(plumbline_tests name)
   plumbline_test(${name} . $<TARGET_FILE:${name}>)
 endfunction()
 
-# plumbline_script(stem argument... [NAME name] [CASES case...] [NEEDS target...]): the test
-# FOLDER_STEM of STEM_test.py, or a test FOLDER_STEM_CASE for each case. The argument PROGRAMS
+# plumbline_script(stem argument... [NAME name] [CASES case...] [NEEDS target...] [ABOUT path]):
+# the test FOLDER_STEM of STEM_test.py, or FOLDER_STEM_CASE for each case. The argument PROGRAMS
 # stands for the folder of the three programs, and BUILD for a build that can be installed.
+# `./dev test PATH` selects it by the script, or by ABOUT.
 function(plumbline_script stem)
-  cmake_parse_arguments(T "" "NAME" "CASES;NEEDS" ${ARGN})
+  cmake_parse_arguments(T "" "NAME;ABOUT" "CASES;NEEDS" ${ARGN})
   get_filename_component(script ${stem}_test.py ABSOLUTE)
   string(REGEX MATCH "([^/]+)/([^/]+)_test.py$" name ${script})
   if(T_NAME)
@@ -49,6 +50,10 @@ function(plumbline_script stem)
     set(name ${CMAKE_MATCH_1})
   else()
     set(name ${CMAKE_MATCH_1}_${CMAKE_MATCH_2})
+  endif()
+  set_property(GLOBAL APPEND PROPERTY plumbline_scripts ${script})
+  if(NOT T_ABOUT)
+    set(T_ABOUT ${script})
   endif()
   # Only Debian's own Python has the packages for gRPC, YAML and libclang.
   find_program(PLUMBLINE_PYTHON python3 HINTS /usr/bin REQUIRED)
@@ -64,10 +69,10 @@ function(plumbline_script stem)
     list(APPEND command ${argument})
   endforeach()
   foreach(case IN LISTS T_CASES)
-    plumbline_test(${name}_${case} ${script} ${command} ${case} NEEDS ${T_NEEDS})
+    plumbline_test(${name}_${case} ${T_ABOUT} ${command} ${case} NEEDS ${T_NEEDS})
   endforeach()
   if(NOT T_CASES)
-    plumbline_test(${name} ${script} ${command} NEEDS ${T_NEEDS})
+    plumbline_test(${name} ${T_ABOUT} ${command} NEEDS ${T_NEEDS})
   endif()
 endfunction()
 

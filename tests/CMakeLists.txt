@@ -13,12 +13,12 @@ foreach(folder IN LISTS folders)
 endforeach()
 
 if(NOT PLUMBLINE_CHECKER_ONLY)
-  file(GLOB_RECURSE scripts CONFIGURE_DEPENDS RELATIVE ${plumbline_SOURCE_DIR} *_test.py)
-  get_property(added GLOBAL PROPERTY plumbline_test_files)
+  file(GLOB_RECURSE scripts CONFIGURE_DEPENDS *_test.py)
+  get_property(added GLOBAL PROPERTY plumbline_scripts)
+  list(REMOVE_ITEM scripts ${added})
+  list(TRANSFORM scripts REPLACE "_test.py$" "")
   # `./dev test release` makes what these need, and runs them.
-  list(REMOVE_ITEM scripts ${added} tests/packaging/build_test.py tests/packaging/debian_test.py
-    tests/programs/etcd/kubernetes_test.py tests/released/upgrade_test.py)
-  list(TRANSFORM scripts REPLACE "^tests/(.*)_test.py$" "\\1")
+  list(FILTER scripts EXCLUDE REGEX "/(packaging/(build|debian)|etcd/kubernetes|released/upgrade)$")
   foreach(script IN LISTS scripts)
     plumbline_script(${script} PROGRAMS)
   endforeach()

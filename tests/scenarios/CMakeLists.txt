@@ -3,10 +3,10 @@ plumbline_tests(test_scenarios
   LIBS nlohmann_json::nlohmann_json rapidcheck rapidcheck_gtest)
 
 # One test for each suite, so that they run side by side.
-set(suites ${plumbline_SOURCE_DIR}/scenarios/suites)
-file(GLOB names CONFIGURE_DEPENDS RELATIVE ${suites} ${suites}/*)
-list(REMOVE_ITEM names README.md)
-foreach(name IN LISTS names)
-  plumbline_script(judge $<TARGET_FILE:plumbline> ${suites}/${name} NAME suite_${name})
+set(scenarios ${plumbline_SOURCE_DIR}/scenarios)
+file(GLOB folders CONFIGURE_DEPENDS ${scenarios}/suites/* ${scenarios}/regressions)
+list(FILTER folders EXCLUDE REGEX "README.md$")
+foreach(folder IN LISTS folders)
+  cmake_path(GET folder FILENAME name)
+  plumbline_script(judge $<TARGET_FILE:plumbline> ${folder} NAME suite_${name} ABOUT ${folder})
 endforeach()
-plumbline_script(judge $<TARGET_FILE:plumbline> ${suites}/../regressions NAME regressions)

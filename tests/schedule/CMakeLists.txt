@@ -4,7 +4,7 @@
 set(tiers release tidy first more)
 set(release .*_from_source)
 set(tidy "tidy_(banned_calls|dependencies|requirements|style|wording)" test_plants)
-set(first test_.* unsent_requests nodes_storage_library suite_.* regressions
+set(first test_.* unsent_requests nodes_storage_library suite_.*
   "released(_data|_flags|_manual)?" operating_day)
 set(more .*)
 
@@ -18,6 +18,7 @@ set(sanitized_except "test_(checker|reports).*" "test_scenarios(_defaults|_model
 # These run under ThreadSanitizer.
 set(threads test_real test_embed.* test_nodes_storage operating_day)
 set(fuzz fuzz_.*)
+set(packages consumers_from_source)
 
 # These start servers or browsers, and wait for most of their time.
 set(processes .*_in_a_browser controller released released_data sdk grpcio ring store_bench
@@ -45,7 +46,7 @@ function(labels_of out test)
       break()
     endif()
   endforeach()
-  foreach(label sanitized threads fuzz processes serial installs long)
+  foreach(label sanitized threads fuzz packages processes serial installs long)
     is_in(matches ${test} ${${label}})
     is_in(is_excepted ${test} ${${label}_except})
     if(matches AND NOT is_excepted)

@@ -8,6 +8,7 @@ import sys
 import tempfile
 import unittest
 
+import lint_scripts
 import tree
 
 GOOD = "int {name}(int x) {{ return x + 1; }}\n"
@@ -83,6 +84,24 @@ class Repository(unittest.TestCase):
         self.git("clone", "-q", "--depth=1", f"file://{self.root}", str(clone))
         self.root = clone
         self.expect("--commits", "1", found=["a/new.cc:3:5"])
+
+
+class Scripts(unittest.TestCase):
+    def test_only_new_scripts_are_checked_and_only_tools_need_types(self):
+        untyped = "def f(x):\n    return x\n"
+        for path, text, finding in [("tools/old.py", "import os\n" + untyped, ""),
+                                    ("tests/new.py", untyped, ""),
+                                    ("tests/new.py", "import os\n", "F401"),
+                                    ("tools/new.py", untyped, "no-untyped-def"),
+                                    ("tools/new", "#!/bin/sh\nls $1\n", "SC2086")]:
+            root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+            for name, content in ((path, text), (lint_scripts.UNLINTED, "tools/old.py\n")):
+                (root / name).parent.mkdir(parents=True, exist_ok=True)
+                (root / name).write_text(content, encoding="utf-8")
+            done = subprocess.run([sys.executable, "-B", lint_scripts.__file__, root],
+                                  capture_output=True, text=True, check=False)
+            self.assertEqual(done.returncode, bool(finding), done)
+            self.assertIn(finding, done.stdout)
 
 
 if __name__ == "__main__":

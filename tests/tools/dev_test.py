@@ -42,10 +42,22 @@ class InProject(unittest.TestCase):
 
 class Dev(InProject):
     def test_help_names_each_command(self):
-        result = self.call("./dev", "help")
+        result = self.call("./dev", "help", "all")
         self.assertEqual((result.returncode, result.stderr), (0, ""))
         self.assertCountEqual(re.findall(r"^  ([\w-]+)", result.stdout, re.M),
                               re.findall(r"^  ([\w-]+)\)", (ROOT / "dev").read_text(), re.M))
+
+    def test_the_short_help_has_the_daily_commands(self):
+        self.assertEqual(" ".join(re.findall(r"^  (\w+)", self.call("./dev", "help").stdout, re.M)),
+                         "sim cluster test build fmt bench measure packages plumbline plumbd "
+                         "plumbctl")
+
+    def test_an_unknown_argument_is_refused_before_any_build(self):
+        for command in ("bench", "install", "measure", "test", "test release"):
+            result = self.call("./dev", *command.split(), "fly")
+            self.assertEqual(result.returncode, 2, command)
+            self.assertIn("fly", result.stderr)
+        self.assertFalse((self.path / "build").exists())
 
     def test_an_unknown_command_is_named(self):
         result = self.call("./dev", "fly")

@@ -40,10 +40,8 @@ function(add_precompiled_header name options is_pic has_replica)
     target_precompile_headers(${name} PRIVATE [["nodes/replica/replica.h"]])
   endif()
   # The result contains the paths of this checkout, so ccache must not give it to another one.
-  set_target_properties(${name} PROPERTIES
-    POSITION_INDEPENDENT_CODE ${is_pic} CXX_COMPILER_LAUNCHER "" UNITY_BUILD OFF)
-  # For the same reason, ccache hashes this file in its place. It hashes the headers' text anyway.
-  file(CONFIGURE OUTPUT CMakeFiles/${name}.dir/cmake_pch.hxx.pch.sum CONTENT ${name})
+  set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE ${is_pic} UNITY_BUILD OFF
+    CXX_COMPILER_LAUNCHER ${plumbline_SOURCE_DIR}/cmake/sum_headers.sh)
 endfunction()
 
 # Targets share a precompiled header if they agree in optimisation, sanitizers and -fPIC. For

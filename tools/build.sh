@@ -37,7 +37,7 @@ build() {
   clang=$(first_that is_installed "$CLANGS")
   compiler=${clang/clang/clang++}
   case "$preset" in
-    asan | fuzz) install_missing "libclang-rt-${clang#clang-}-dev" ;;
+    asan | fuzz | tsan) install_missing "libclang-rt-${clang#clang-}-dev" ;;
     coverage) install_missing "libclang-rt-${clang#clang-}-dev" "llvm-${clang#clang-}" ;;
     clang) ;;
     mutants) install_missing "python3-$clang" ;;
@@ -50,6 +50,7 @@ build() {
     # Two Ninjas in one folder would overwrite each other's objects.
     flock -n 9 || flock -w 2 9 || { echo "waiting for another ./dev that builds $preset" >&2 && flock 9; }
     : >"$log"
+    [ ! -f "build/$preset/configured" ] || "${PYTHON[@]}" tools/outdated.py "build/$preset"
     { configure "$preset" "$compiler" && run_ninja -C "build/$preset" "$@"; } </dev/null 2>&1 |
       tools/progress "building ${*:-all} ($preset)" "$log" && return
   } 9>>"$log"

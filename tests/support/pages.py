@@ -36,19 +36,9 @@ def commands_in(page):
 
 
 def pattern_of(line):
-    """What a line of output must look like: numbers and the width of gaps may differ."""
-    parts = re.split(r"(\.\.\.|0x[0-9a-f]+|[0-9a-f]{16}|\d[\d,.]*|\s+)", line.strip())
-    for i, part in enumerate(parts):
-        if part == "...":
-            parts[i] = ".*"
-        elif re.fullmatch(r"0x[0-9a-f]+|[0-9a-f]{16}", part):
-            parts[i] = r"(?:0x)?[0-9a-f]+"
-        elif re.match(r"\d", part):
-            parts[i] = r"\d[\d,.]*" + (r"\." if part.endswith(".") else "")
-        elif part.isspace():
-            parts[i] = r"\s+"
-        else:
-            parts[i] = re.escape(part)
+    """What a line of output must look like: gaps have any width, and `...` stands for anything."""
+    parts = [".*" if part == "..." else r"\s+" if part.isspace() else re.escape(part)
+             for part in re.split(r"(\.\.\.|\s+)", line.strip())]
     return re.compile(r"\s*" + "".join(parts) + r"\s*")
 
 

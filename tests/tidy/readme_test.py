@@ -2,8 +2,8 @@
 
 A fenced block marked `sh test` holds commands (`$ ...`, with `# exit N` when they do not end in 0)
 and lines of their output. `./dev plumbline` and `./dev sim` become the program that was built, with
-few seeds. Each shown line must appear in the output, in this order; numbers may differ, and `...`
-stands for anything. A block marked `sh test plants` needs a program with plants. A block marked
+few seeds. Each shown line must appear in the output, in this order; `...` stands for anything,
+also a number. A block marked `sh test plants` needs a program with plants. A block marked
 `sh` only is too slow or changes the machine: it must name commands and options that exist. Blocks
 marked `sh test cluster` are run by tests/programs.
 
@@ -21,7 +21,7 @@ import tree
 from support.pages import Command, blocks, missing_line
 
 SEEDS = 14  # at least two for each store
-SECONDS_MAX = 120
+SECONDS_MAX = 600
 PROGRAM = "plumbline"  # set by main, as is the next
 HAS_PLANTS = False
 FENCE = re.compile(r"^ *```(.*?)\n(.*?)^ *```$", re.M | re.S)
@@ -33,7 +33,7 @@ TEST_COMMAND = re.compile(r"\./dev (?:test(?:-\w+)?|packages)(?: |$)")
 
 def with_few_seeds(words):
     words = list(words)
-    if "--seed" in words:
+    if "--seed" in words or words[1:] == ["sim"]:
         return words
     if "--seeds" in words:
         at = words.index("--seeds") + 1
@@ -173,7 +173,8 @@ class BadSamples(unittest.TestCase):
         self.assertEqual(untested_commands("```sh\n$ ls\n$ ./dev sim\n```\n", True), ["./dev sim"])
 
     def test_commands_are_rewritten(self):
-        self.assertEqual(runnable(["./dev", "sim"], "P"), ["P", "sim", "--seeds", str(SEEDS)])
+        self.assertEqual(runnable(["./dev", "sim"], "P"), ["P", "sim"])
+        self.assertEqual(runnable(["./dev", "sim", "a"], "P")[-2:], ["--seeds", str(SEEDS)])
         self.assertEqual(runnable(["./dev", "sim", "--seeds", "9000"], "P")[-1], str(SEEDS))
         self.assertEqual(runnable(["./dev", "plumbline", "check", "h"], "P"), ["P", "check", "h"])
         self.assertEqual(runnable(["./dev", "plumbline", "sim", "--seed", "3"], "P"),
@@ -192,8 +193,9 @@ class BadSamples(unittest.TestCase):
 
     def test_lines(self):
         output = "all   12   0\n12 seeds, 3.5 a second\nhash 0123456789abcdef, same\n"
-        self.assertIsNone(missing_line(["all 700 1", "1,000 seeds, 20.1 a second"], output))
-        self.assertIsNone(missing_line(["hash ffffffffffffffff, same"], output))
+        self.assertIsNone(missing_line(["all 12 0", "12 seeds, ... a second"], output))
+        for wrong in ("all 12 1", "all 1 0", "12 seeds, 3.6 ...", "hash ffffffffffffffff, same"):
+            self.assertEqual(missing_line([wrong], output), wrong)
         self.assertIsNone(missing_line(["hash ..., same"], output))
         self.assertEqual(missing_line(["hash ..., other"], output), "hash ..., other")
         self.assertEqual(missing_line(["12 seeds ...", "all 12 0"], output), "12 seeds ...")

@@ -3,7 +3,7 @@
 A fenced block marked `sh test cluster` holds commands (`$ ...`, with `\\` at the end when the next
 line goes on) and lines of their output. The blocks of a page run in one folder, in their order, as
 they are written, but on free ports; `sh test cluster new` begins in a new folder. Each shown line
-must appear in the output, in this order; numbers may differ, and `...` stands for anything.
+must appear in the output, in this order; `...` stands for anything, such as a number that varies.
 `status` and `members` are repeated until they show it, because a member needs a moment to start or
 to catch up.
 
@@ -60,13 +60,16 @@ class Page(Place):
 
     def on_free_ports(self, command):
         """7001 and 8001 are those of `./dev cluster`, and 8080 is the default of the controller."""
-        clients = self.base
         command = command.replace("plumbd controller", "plumbd controller --listen 127.0.0.1:8080")
         if "--listen" not in command:
             command = command.replace("plumbd replica", "plumbd replica --listen 127.0.0.1:8001")
-        command = command.replace(":8080", ":8001")
+        return self.with_own_ports(command)
+
+    def with_own_ports(self, text):
+        clients = self.base
+        text = text.replace(":8080", ":8001")
         return re.sub(r"\b([78])00(\d)\b",
-                      lambda port: str(clients - 1000 * (port[1] == "7") + int(port[2])), command)
+                      lambda port: str(clients - 1000 * (port[1] == "7") + int(port[2])), text)
 
     def output_of(self, command):
         """(exit code, output)."""
@@ -86,6 +89,7 @@ class Page(Place):
     def follow(self, command, shown):
         """What is wrong with it; "" for nothing."""
         on_ports = self.on_free_ports(command)
+        shown = [self.with_own_ports(line) for line in shown]
         until = time.monotonic() + SECONDS_MAX
         while True:
             code, text = (self.start(on_ports, shown) if command.endswith("&") else

@@ -1,7 +1,7 @@
 """A program outside this tree uses the client: outside_test.py PROGRAMS [TEST...].
 
 `Installed` takes the library of that build. `FromSource` compiles the client again, which takes
-minutes, so ./dev test leaves it out.
+minutes, so it belongs to `./dev test release`.
 """
 
 import shutil

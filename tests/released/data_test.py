@@ -4,7 +4,7 @@ import contextlib
 import json
 import pathlib
 import shutil
-import tarfile
+import tempfile
 import unittest
 from base64 import b64decode
 
@@ -22,11 +22,13 @@ WITH_JOINED_MEMBER = ("map", "mvcc", "controller")
 @contextlib.contextmanager
 def unpacked(name, make_place, *arguments):
     """From 0.3.0 on, data has addresses, so the nodes get the ports that they had."""
-    with tarfile.open(DATA / f"{name}.tar.gz") as archive:
-        has_ports = "base.json" in archive.getnames()
-        base = json.load(archive.extractfile("base.json")) if has_ports else None
+    with tempfile.TemporaryDirectory() as folder:
+        shutil.unpack_archive(DATA / f"{name}.tar.gz", folder)
+        ports = pathlib.Path(folder, "base.json")
+        base = int(ports.read_text("ascii")) if ports.exists() else None
         with make_place(*arguments, base=base) as place:
-            archive.extractall(place.path)
+            for file in pathlib.Path(folder).iterdir():
+                file.rename(place.path / file.name)
             yield place
 
 

@@ -70,7 +70,7 @@ foreach(test file IN ZIP_LISTS tests files)
     string(APPEND script " TIMEOUT 1200") # this only ends a test that hangs
   endif()
   if(NOT processes IN_LIST labels)
-    string(APPEND script " PROCESSORS 3") # of the places for each core in tools/tiers/runner.py
+    string(APPEND script " PROCESSORS 2") # of the places for each core in tools/tiers/runner.py
   endif()
   if(serial IN_LIST labels)
     string(APPEND script " RUN_SERIAL ON")

@@ -12,7 +12,7 @@ from xml.etree import ElementTree
 from tools.tiers.catalog import Test, read_catalog
 
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
-# A test that computes takes this many of ctest's places, and a test that mostly waits takes one.
+# A test that computes takes two of ctest's places, and a test that mostly waits takes one.
 PLACES_FOR_EACH_CORE = 3
 SLOWEST = 10
 

@@ -119,7 +119,7 @@ function(plumbline_room name)
     target_link_libraries(${name} PUBLIC plumbline_flags ${ROOM_DEPS} ${ROOM_LIBS})
     # Under the sanitizers, optimising takes two thirds of the compile time. It pays only for what a
     # seeded run spends its time in.
-    if(PLUMBLINE_SANITIZE AND CMAKE_CURRENT_SOURCE_DIR MATCHES
+    if(PLUMBLINE_SANITIZE MATCHES "address|undefined" AND CMAKE_CURRENT_SOURCE_DIR MATCHES
        "^${plumbline_SOURCE_DIR}/(nodes|sim|network|scenarios/(invariants|run|client))(/|$)")
       target_compile_options(${name} PRIVATE -O1)
     endif()

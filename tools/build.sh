@@ -45,6 +45,8 @@ build() {
     gcc) compiler=g++ ;;
     *) compiler=${CXX:-$compiler} ;;
   esac
+  local what=${*:-all}
+  [ $# -le 3 ] || what="$# targets"
   mkdir -p build
   {
     # Two Ninjas in one folder would overwrite each other's objects.
@@ -52,7 +54,7 @@ build() {
     : >"$log"
     [ ! -f "build/$preset/configured" ] || "${PYTHON[@]}" tools/outdated.py "build/$preset"
     { configure "$preset" "$compiler" && run_ninja -C "build/$preset" "$@"; } </dev/null 2>&1 |
-      tools/progress "building ${*:-all} ($preset)" "$log" && return
+      tools/progress "building $what ($preset)" "$log" && return
   } 9>>"$log"
   grep -E -m8 -A8 'error|Error|FAILED' "$log" >&2 || tail -40 "$log" >&2
   echo "the build failed; all of its output is in $log" >&2

@@ -10,7 +10,8 @@ set(more .*)
 
 # These run again under the sanitizers for addresses and undefined behaviour. Seeds and fuzzers
 # execute the checkers, the reports and the testbed there.
-set(sanitized test_.* fuzz_.* suite_everything suite_default console_interface controller
+set(sanitized test_.* fuzz_.* console_interface controller
+  "suite_(backups|default|everything|mvcc|partition-planner|ring)"
   etcd_etcdctl etcd_gateway front_tls grpcio operating_day partition_partitions plumbctl_ctl
   released ring ring_discovery sdk tools_support)
 set(sanitized_except "test_(checker|reports).*" "test_scenarios(_defaults|_model|_run)?"
@@ -30,7 +31,9 @@ set(serial test_harness_slow store_bench)
 set(installs packaging_.* consumers_.* released_interface etcd_dkv)
 
 # In a new build ctest knows no durations, and a long test that starts last leaves cores idle.
-set(long testbed_explorer)
+set(long "test_nodes_(etcd|log|storage)" released_data operating_day testbed_explorer tidy_readme
+  "operating_(alerts|full_volume|healing|missing_files)" "etcd_(long_commands|move)" harness_servers
+  packaging_recipes check_pages_in_a_browser suite_everything)
 
 function(is_in out test)
   list(JOIN ARGN | pattern)

@@ -2,6 +2,7 @@
 
 import hashlib
 import subprocess
+import tempfile
 from pathlib import Path
 from typing import Callable
 
@@ -26,8 +27,19 @@ def run_labelled(preset: str, label: str) -> Step:
     return run
 
 
+def run_threads(runner: Runner) -> None:
+    """Tests kill their nodes, so an exit status would not show a race. Each report is a file."""
+    with tempfile.TemporaryDirectory() as folder:
+        runner.run_tests("tsan", labelled(configure("tsan"), "threads"),
+                         TSAN_OPTIONS=f"log_path={folder}/report")
+        reports = sorted(Path(folder).iterdir())
+        for report in reports:
+            print(report.read_text("utf-8", "replace"))
+    runner.results.append(Result("no report of ThreadSanitizer", FAILED if reports else PASSED, 0))
+
+
 STEPS = {
-    "threads": run_labelled("tsan", "threads"),
+    "threads": run_threads,
     "sources": run_labelled("release", "release"),
     "gcc": run_labelled("gcc", "first"),
     "lint": run_commands("lint"),

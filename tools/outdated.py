@@ -43,9 +43,13 @@ def list_toolchain() -> set[str]:
 
 
 def list_sources() -> dict[str, list[str]]:
-    """The sources and headers of each object and precompiled header."""
+    """The sources and headers of each object and precompiled header. Generated ones are left
+    out: their dates are right, and CMake sets their permissions each time that it runs."""
+    build = os.getcwd() + "/"
     blocks = (block.split("\n    ") for block in ask_ninja("deps").split("\n\n") if block)
-    return {head.partition(": #deps")[0]: files for head, *files in blocks}
+    return {head.partition(": #deps")[0]:
+            [file for file in files if file.startswith(("/", "../")) and not file.startswith(build)]
+            for head, *files in blocks}
 
 
 def is_unchanged() -> bool:

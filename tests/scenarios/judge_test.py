@@ -4,6 +4,7 @@ The seeds are fixed, so that a change is judged by what it changed. Campaigns dr
 """
 
 import json
+import os
 import pathlib
 import subprocess
 import tempfile
@@ -19,7 +20,7 @@ CONTROL_SEEDS = 10
 class Folder(unittest.TestCase):
     def simulate(self, scenario, seed, *flags):
         """Returns the verdicts of all runs, and a text for a failure."""
-        words = ["sim", str(scenario.relative_to(ROOT)), f"--seeds={seed}..{seed}", *flags]
+        words = ["sim", os.path.relpath(scenario, ROOT), f"--seeds={seed}..{seed}", *flags]
         with tempfile.TemporaryDirectory() as out:
             done = subprocess.run([given.plumbline, *words, "--jobs=1", f"--out={out}"], cwd=ROOT,
                                   capture_output=True, text=True, check=False)
@@ -27,6 +28,16 @@ class Folder(unittest.TestCase):
             self.assertIn(done.returncode, (0, 1, 4), text)
             lines = pathlib.Path(out, "results.jsonl").read_text("utf-8").splitlines()
         return [json.loads(line)["verdict"] for line in lines], text
+
+    def with_slower_clients(self, file):
+        """The suite `real` keeps processes under full load for minutes. To simulate that load
+        would take as long as all other suites together."""
+        scenario = json.loads(file.read_text("utf-8"))
+        for workload in scenario["workloads"]:
+            workload["think_ms"] = [0, scenario["duration_ms"] // 40]
+        copy = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), file.name)
+        copy.write_text(json.dumps(scenario), "utf-8")
+        return copy
 
     def expect_passes(self, scenario):
         passes = 0
@@ -61,6 +72,8 @@ class Folder(unittest.TestCase):
         if given.folder.name == "regressions":
             self.expect_saved_runs_to_pass(len(files))
             return
+        if given.folder.name == "real":
+            files = list(map(self.with_slower_clients, files))
         expect = self.expect_violation if given.folder.name == "control" else self.expect_passes
         for file in files:
             with self.subTest(file.stem):

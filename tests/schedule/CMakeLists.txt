@@ -69,19 +69,19 @@ foreach(test file IN ZIP_LISTS tests files)
   string(APPEND script "set_tests_properties(${test} PROPERTIES LABELS \"${labels}\""
     " SKIP_RETURN_CODE 77 ENVIRONMENT_MODIFICATION"
     " \"PYTHONPATH=set:${plumbline_SOURCE_DIR}:${plumbline_SOURCE_DIR}/tests\"")
-  if(NOT fuzz IN_LIST labels) # a fuzzer runs for as long as the build asks
+  if(NOT "fuzz" IN_LIST labels) # a fuzzer runs for as long as the build asks
     string(APPEND script " TIMEOUT 1200") # this only ends a test that hangs
   endif()
-  if(NOT processes IN_LIST labels)
+  if(NOT "processes" IN_LIST labels)
     string(APPEND script " PROCESSORS 2") # of the places for each core in tools/tiers/runner.py
   endif()
-  if(serial IN_LIST labels)
+  if("serial" IN_LIST labels)
     string(APPEND script " RUN_SERIAL ON")
   endif()
-  if(installs IN_LIST labels)
+  if("installs" IN_LIST labels)
     string(APPEND script " RESOURCE_LOCK install")
   endif()
-  if(long IN_LIST labels)
+  if("long" IN_LIST labels)
     string(APPEND script " COST 500")
   endif()
   string(APPEND script ")\n")

@@ -143,12 +143,13 @@ class Records(Case):
             ("14", "caused by fault 7 (kill)"), ("16", "caused by fault 9 (kill)")])
 
     def test_a_run_of_each_release_opens_and_replays(self):
-        for old in ("campaign-1ec4098", "campaign-ce5c361"):
+        for old, label in (("campaign-1ec4098", ""), ("campaign-ce5c361", "(number 1, odd)")):
             with tarfile.open(RELEASED / f"{old}.tar.gz") as archive:
                 archive.extractall(self.folder / old)
             self.call("report", old, code=1)
             run = self.folder / old / "runs/s-0x1"
-            self.assertIn("receives count from n1", (run / "report.html").read_text("utf-8"))
+            page = (run / "report.html").read_text("utf-8")
+            self.assertIn(f"receives count{label} from n1", page)
             self.assertIn("identical to the recorded", self.call("replay", run, code=1))
 
     def test_the_status_changes_only_with_role_or_term(self):

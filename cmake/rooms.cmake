@@ -49,7 +49,7 @@ if(PLUMBLINE_SANITIZE)
   # a null pointer as well.
   target_compile_options(plumbline_flags INTERFACE
     -fsanitize=${PLUMBLINE_SANITIZE} -fno-sanitize=null,vptr,object-size -fno-sanitize-recover=all)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND PLUMBLINE_SANITIZE MATCHES "address")
     # Otherwise each call searches frames that are never released: those of fibers that are dropped
     # while they wait.
     target_compile_options(plumbline_flags INTERFACE -fsanitize-address-use-after-return=never)

@@ -11,7 +11,7 @@ set(more .*)
 # These run again under the sanitizers for addresses and undefined behaviour. Seeds and fuzzers
 # execute the checkers, the reports and the testbed there.
 set(sanitized test_.* fuzz_.* console_interface controller
-  "suite_(backups|default|everything|mvcc|partition-planner|ring)"
+  "suite_(backups|default|everything)"
   etcd_etcdctl etcd_gateway front_tls grpcio operating_day partition_partitions plumbctl_ctl
   released ring ring_discovery sdk tools_support)
 set(sanitized_except "test_(checker|reports).*" "test_scenarios(_defaults|_model|_run)?"

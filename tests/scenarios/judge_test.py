@@ -34,7 +34,7 @@ class Folder(unittest.TestCase):
         would take as long as all other suites together."""
         scenario = json.loads(file.read_text("utf-8"))
         for workload in scenario["workloads"]:
-            workload["think_ms"] = [0, scenario["duration_ms"] // 40]
+            workload["think_ms"] = [0, scenario["duration_ms"] // 100]
         copy = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), file.name)
         copy.write_text(json.dumps(scenario), "utf-8")
         return copy

@@ -50,6 +50,7 @@ wire::ClientRequest Admin::request() {
   request.set_version(1);
   request.set_group(options_.group.value);
   request.set_token(options_.token);
+  request.set_store(options_.store);
   request.set_id(next_request_++);
   return request;
 }
@@ -74,6 +75,7 @@ Result<wire::Status> Admin::ask_status(Yield& yield, const Server& server, Insta
 AdminOutcome Admin::change_members(Yield& yield, const MemberChanges& changes, Instant deadline) {
   wire::ClientRequest asked = request();
   asked.mutable_change()->set_if_configuration(changes.if_configuration.value);
+  asked.mutable_change()->set_force(changes.force);
   for (const MemberChange& change : changes.changes) {
     wire::MemberChange& added = *asked.mutable_change()->add_changes();
     added.set_kind(wire_kind(change.kind));

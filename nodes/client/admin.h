@@ -34,6 +34,8 @@ struct MemberChanges {
   // When set, the changes are made only while the members are those of this index (Status:
   // members.index).
   LogIndex if_configuration = {};
+  // Otherwise the leader refuses changes after which the members that answer would be no quorum.
+  bool force = false;
 };
 
 struct AdminOutcome {

@@ -147,6 +147,19 @@ void KvClient::forget_session() {
   session_loaded_ = true;
 }
 
+void KvClient::follow_store(const wire::ClientRequest& request, Attempt& attempt) {
+  if (attempt.result != Attempt::Result::kReplied) return pin_.note_silence(current_);
+  wire::ClientReply& reply = attempt.reply;
+  if (pin_.receive(current_, reply.store(), reply.is_on_purpose())) {
+    if (reply.result() == wire::ClientReply::OK && !request.get().serializable())
+      pin_.note_service();
+  } else if (pin_.store() == 0) {
+    // In the next store, the number of the session may belong to another client.
+    forget_session();
+    if (request.command().session() != 0) reply.set_result(wire::ClientReply::SESSION_UNKNOWN);
+  }
+}
+
 Outcome KvClient::attempt_until(Yield& yield, wire::ClientRequest request, bool may_repeat,
                                 Instant deadline) {
   request.set_version(1);
@@ -172,7 +185,9 @@ Outcome KvClient::attempt_until(Yield& yield, wire::ClientRequest request, bool 
     request.set_id(next_request_++);
     if (channel_ == nullptr)
       channel_ = std::make_unique<Channel>(world_, options_.servers[current_]);
+    request.set_store(pin_.required_at(current_));
     Attempt attempt = channel_->call(yield, request, limit);
+    follow_store(request, attempt);
     const Retry::Verdict verdict = verdict_on(attempt);
     const auto hint =
         verdict == Retry::kFailed ? leader_in(attempt.reply, options_.servers) : std::nullopt;

@@ -9,6 +9,7 @@
 #include "network/wire/messages.pb.h"
 #include "nodes/base/bytes.h"
 #include "nodes/base/ids.h"
+#include "nodes/base/store_pin.h"
 #include "nodes/client/channel.h"
 #include "nodes/client/fate.h"
 #include "nodes/client/session_file.h"
@@ -59,6 +60,8 @@ struct Options {
   bool forgets_session = false;
   // For stores with accounts or tokens.
   std::string token;
+  // The identity of the store. Zero: the servers decide, as StorePin describes.
+  std::uint64_t store = 0;
 };
 
 // A client of a replicated store. It handles one operation at a time. Each operation ends by its
@@ -86,6 +89,7 @@ class KvClient {
   Outcome attempt_until(Yield& yield, wire::ClientRequest request, bool may_repeat,
                         Instant deadline);
   void forget_session();
+  void follow_store(const wire::ClientRequest& request, Attempt& attempt);
 
   World& world_;
   Options options_;
@@ -96,6 +100,7 @@ class KvClient {
   SessionState session_;
   bool session_loaded_ = false;
   SessionId opened_;  // set by the answer to OPEN_SESSION
+  StorePin pin_{options_.servers.size(), options_.store};
 };
 
 }  // namespace plumbline::client

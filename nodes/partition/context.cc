@@ -120,6 +120,26 @@ placement::Members Context::committed_members() const {
   return all;
 }
 
+std::vector<const mkv::Placement*> Context::lacking_copies() const {
+  const placement::Members all = committed_members();
+  const std::set<NodeId> returning = node.returning_nodes();
+  const auto is_missing = [&](const mkv::Replica& one) {
+    return all.is_missing(one) || returning.contains(NodeId(one.node()));
+  };
+  const auto wanted = static_cast<int>(std::min(options.replicas, all.staying.size()));
+  std::vector<const mkv::Placement*> lacking;
+  for (const auto& [start, one] : registry().placements()) {
+    const mkv::Policy policy = one.shape().policy();
+    const bool may_grow =
+        one.pin() != mkv::PLACED && (policy == mkv::RAFT || policy == mkv::TWO_PHASE);
+    if (one.shape().id() != 0 &&
+        ((may_grow && one.replicas_size() < wanted) ||
+         std::any_of(one.replicas().begin(), one.replicas().end(), is_missing)))
+      lacking.push_back(&one);
+  }
+  return lacking;
+}
+
 placement::Load Context::load() const {
   placement::Load all = placement::load_of(registry());
   all.zones = other_zones;

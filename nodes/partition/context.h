@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <tuple>
 
@@ -33,6 +35,8 @@ struct Context {
   std::map<std::tuple<std::uint64_t, int, int>, std::shared_ptr<fiber::Event>> saves = {};
   std::map<NodeId, ClockSample> other_clocks = {};
   std::map<std::uint32_t, std::string> other_zones = {};  // by node
+  std::set<std::uint32_t> given_up = {};         // members whose disks an operator has given up
+  std::optional<std::set<GroupId>> behind = {};  // replicas that have not caught up since the start
 
   // This node's copy, which may lag.
   const placement::Registry& registry() const;
@@ -60,6 +64,8 @@ struct Context {
   std::map<NodeId, mkv::Replica> members() const;
   placement::Members committed_members() const;
   placement::Load load() const;
+  // Partitions that miss a replica, or that the planner has yet to give all their copies.
+  std::vector<const mkv::Placement*> lacking_copies() const;
   // Adds those of the best nodes.
   void choose_replicas(mkv::Job& job, const placement::Load& all) const;
   void choose_replicas(mkv::Job& job) const { choose_replicas(job, load()); }

@@ -51,6 +51,7 @@ Service::Answer ControlJobs::run(Yield& yield, mkv::Job job, Instant deadline,
                                                " has no majority; start its nodes, or promote a "
                                                "replica, or reset it if none is left"};
   }
+  if (auto problem = find_lost_quorum(yield, job)) return {GrpcCode::kAborted, std::move(*problem)};
   // A member of an earlier release would not record the pin.
   if (!context_.has_protocol_2() && context_.registry().state().planner() == mkv::OFF)
     job.clear_pin();
@@ -74,6 +75,29 @@ Service::Answer ControlJobs::run(Yield& yield, mkv::Job job, Instant deadline,
   if (is_about_store) return mkv::Partitions();
   return ending.has_promoted() ? Answer(ending.promoted())
                                : describe(yield, range_of(ending.shape()));
+}
+
+// A new replica votes only when it has caught up, so only a move that drops replicas can cost the
+// quorum. It drops them in any order.
+std::optional<std::string> ControlJobs::find_lost_quorum(Yield& yield, const mkv::Job& job) {
+  const placement::Registry& registry = context_.registry();
+  const mkv::Placement* const found = job.shape().id() != 0
+                                          ? registry.find_partition(job.shape().id())
+                                          : registry.find(GroupId(job.shape().group()));
+  if (job.kind() != mkv::Job::MOVE || found == nullptr ||
+      job.replicas_size() >= found->replicas_size())
+    return std::nullopt;
+  const mkv::Placement before = *found;
+  const std::set<std::uint32_t> silent = find_silent(yield);
+  const auto is_silent = [&](const mkv::Replica& one) { return silent.contains(one.member()); };
+  const auto count_silent = [&](const placement::Replicas& all) {
+    return std::count_if(all.begin(), all.end(), is_silent);
+  };
+  const auto dead = count_silent(before.replicas());
+  if (dead == 0 || job.replicas_size() - count_silent(job.replicas()) > dead) return std::nullopt;
+  const auto first = std::find_if(before.replicas().begin(), before.replicas().end(), is_silent);
+  return placement::name_of(before.shape()) + " would have no quorum, because node " +
+         std::to_string(first->node()) + " does not answer; start or drain that node first";
 }
 
 // A job cannot end without the majority of its group, and would be in the way of a promotion.

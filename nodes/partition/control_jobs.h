@@ -39,6 +39,7 @@ class ControlJobs {
   Instant soon(Instant deadline) const;
 
  private:
+  std::optional<std::string> find_lost_quorum(Yield& yield, const mkv::Job& job);
   std::optional<mkv::Shape> find_leaderless(Yield& yield, const mkv::Job& job, Instant deadline);
 
   Context& context_;

@@ -11,6 +11,8 @@ namespace {
 
 using http2::GrpcCode;
 
+constexpr Duration kLookAtMembersEvery = milliseconds(50);
+
 Service::Answer needs_other_nodes(const mkv::Shape& shape) {
   return {GrpcCode::kFailedPrecondition,
           placement::name_of(shape) + (shape.id() == 0 ? "" : ", which has an unfinished change,") +
@@ -38,6 +40,8 @@ Service::Answer ControlRescue::promote(Yield& yield, mkv::PromoteRequest& reques
   const mkv::Shape shape = call.command().step().shape();
   if (jobs_.has_leader(yield, shape))
     return Service::invalid(placement::name_of(shape) + " has a leader; move it instead");
+  if (!give_up_disks(yield, shape, deadline))
+    return Service::failure_of(make_reply(mkv::Reply::ELSEWHERE));
   // If the other replicas are known to be lost, the group goes on. Otherwise they may return, and
   // a new group takes over, which they cannot disturb.
   if (context_.has_protocol_2()) {
@@ -67,11 +71,12 @@ Service::Answer ControlRescue::reset(Yield& yield, mkv::ResetRequest& request, I
   const std::string name = placement::name_of(shape);
   const std::vector<mkv::Call> calls = survey_of(context_, GroupId(shape.group()));
   const std::vector<mkv::Reply> replies = router_.send_all(yield, calls);
+  const std::set<NodeId> returning = context_.node.returning_nodes();
   std::string silent;
   for (std::size_t i = 0; i < calls.size(); ++i) {
     const std::string node = std::to_string(calls[i].node());
     if (replies[i].standing().has_range()) return has_replica(shape, node);
-    if (replies[i].fate() != mkv::Reply::DONE)
+    if (replies[i].fate() != mkv::Reply::DONE && !returning.contains(NodeId(calls[i].node())))
       silent += "; node " + node + " does not answer, and may still have them";
   }
   // A replica that returns could have applied half of the unfinished step.
@@ -79,11 +84,29 @@ Service::Answer ControlRescue::reset(Yield& yield, mkv::ResetRequest& request, I
     return needs_other_nodes(shape);
   if (!request.accept_loss())
     return Service::invalid("a reset loses all values of " + name +
-                            ", also an old copy that a node has set aside" + silent +
-                            "; to accept that, add --accept-loss");
+                            ", also an old copy that a node has set aside, and all that is only on "
+                            "the former disk of its nodes" +
+                            silent + "; to accept that, add --accept-loss");
+  if (!give_up_disks(yield, shape, deadline))
+    return Service::failure_of(make_reply(mkv::Reply::ELSEWHERE));
   mkv::Job job = placement::job_about(mkv::Job::RESET, shape);
   choose_running(yield, job, placement::is_unlogged(shape) ? 1 : context_.options.replicas);
   return jobs_.run(yield, std::move(job), deadline);
+}
+
+// Lets the nodes of the group return that wait for their former disks. True when they have.
+bool ControlRescue::give_up_disks(Yield& yield, const mkv::Shape& shape, Instant deadline) {
+  const std::set<NodeId> returning = context_.node.returning_nodes();
+  for (;;) {
+    mkv::Call call = ping_of(kRegistryGroup);
+    for (const mkv::Call& one : survey_of(context_, GroupId(shape.group()))) {
+      if (returning.contains(NodeId(one.node())))
+        call.add_given_up(one.command().step().add().member());
+    }
+    if (call.given_up().empty()) return true;
+    router_.send(yield, call, jobs_.soon(deadline));
+    if (!context_.pause(yield, kLookAtMembersEvery, deadline)) return false;
+  }
 }
 
 void ControlRescue::choose_running(Yield& yield, mkv::Job& job, std::size_t wanted) {

@@ -7,6 +7,15 @@
 #include "nodes/partition/departures.h"
 
 namespace plumbline::partition {
+namespace {
+
+bool is_draining(const Context& context, std::uint32_t node) {
+  const auto members = context.members();
+  return members.contains(NodeId(node)) &&
+         context.registry().is_draining(members.at(NodeId(node)).member());
+}
+
+}  // namespace
 
 using http2::GrpcCode;
 
@@ -17,6 +26,7 @@ Service::Answer ControlSteering::drain(Yield& yield, mkv::DrainRequest& request,
   if (!context_.members().contains(NodeId(request.node())) && groups_of(request.node()).empty())
     return no_member(request.node());
   const std::set<std::uint32_t> silent = jobs_.find_silent(yield);
+  const bool was_draining = is_draining(context_, request.node());
   for (auto groups = groups_of(request.node()); !groups.empty();
        groups = groups_of(request.node())) {
     if (auto problem = problem_of_unlogged(groups)) return Service::invalid(*problem);
@@ -28,7 +38,16 @@ Service::Answer ControlSteering::drain(Yield& yield, mkv::DrainRequest& request,
       return Service::invalid("no other node can take " + placement::name_of(next.shape()) +
                               "; add one with `plumbctl members add`, and wait until it votes");
     if (auto failure = keep_planner_away(yield, request.node(), deadline)) return *failure;
-    if (Answer moved = jobs_.run(yield, std::move(job), deadline); !moved.status.ok()) return moved;
+    Answer moved = jobs_.run(yield, std::move(job), deadline);
+    if (moved.status.ok()) continue;
+    // The planner must not carry out later what the operator was told is refused.
+    if (moved.status.code == GrpcCode::kAborted && !was_draining &&
+        is_draining(context_, request.node())) {
+      mkv::Job cancel = make_job(mkv::Job::STEER, 0);
+      cancel.set_action(mkv::SteerRequest::CANCEL_DRAIN);
+      jobs_.run(yield, std::move(cancel), deadline, {request.node()});
+    }
+    return moved;
   }
   if (auto failure = keep_planner_away(yield, request.node(), deadline)) return *failure;
   return jobs_.describe(yield, {});
@@ -68,10 +87,8 @@ Service::Answer ControlSteering::steer(Yield& yield, mkv::SteerRequest& request,
 
 std::optional<Service::Answer> ControlSteering::keep_planner_away(Yield& yield, std::uint32_t node,
                                                                   Instant deadline) {
-  const auto members = context_.members();
   if (context_.registry().state().planner() == mkv::OFF || !context_.has_protocol_2() ||
-      !members.contains(NodeId(node)) ||
-      context_.registry().is_draining(members.at(NodeId(node)).member()))
+      !context_.members().contains(NodeId(node)) || is_draining(context_, node))
     return std::nullopt;
   mkv::Job job = make_job(mkv::Job::STEER, 0);
   job.set_action(mkv::SteerRequest::DRAIN);

@@ -133,6 +133,7 @@ class DataService final : public Service {
       return found;
     for (const Address& address : context_.node.options().other_client_addresses)
       found.set_control(text_of(address));
+    found.set_is_planner_paused(context_.registry().state().planner() == mkv::PAUSED);
     Bytes key = request.key();
     do {
       key = (*found.add_partitions() = directory_.describe(key)).end();
@@ -160,8 +161,8 @@ class DataService final : public Service {
 
   mkv::Reply route(Yield& yield, const mkv::Call& call, Instant deadline) {
     mkv::Reply reply = router_.try_here(yield, call, deadline);
-    const bool forwards =
-        context_.options.gateway || reply.response().partition().state() == mkv::PROXY;
+    const bool forwards = context_.options.gateway || wants_forwarding(yield) ||
+                          reply.response().partition().state() == mkv::PROXY;
     if (reply.fate() != mkv::Reply::ELSEWHERE || !forwards ||
         context_.world.clock.now() >= deadline)
       return reply;

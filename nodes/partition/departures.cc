@@ -24,10 +24,13 @@ bool replaces_disk(const raft::MemberChange& change, const mkv::Replica& leaving
   return change.kind == raft::ChangeKind::kAddVoter && change.node.value == leaving.node();
 }
 
-std::string advise_drain(const mkv::Replica& member, const std::string& problem) {
+std::string advise_drain(const Context& context, const mkv::Replica& member,
+                         const std::string& problem) {
   const std::string node = std::to_string(member.node());
+  const bool has_planner = context.registry().state().planner() == mkv::ON;
+  const char* const command = has_planner ? "members drain " : "partition drain ";
   return "node " + node + problem +
-         "; add any new node with `plumbctl members add`, run `plumbctl partition drain " + node +
+         "; add any new node with `plumbctl members add`, run `plumbctl " + command + node +
          "`, and try again";
 }
 
@@ -41,8 +44,8 @@ std::optional<std::string> problem_of_new_disk(Yield& yield, const Context& cont
     return one->replicas_size() - members.count_lost(one->replicas()) != 1;
   });
   if (groups.empty()) return std::nullopt;
-  std::string problem =
-      advise_drain(member, " still runs with the only replica of " + placement::names_of(groups));
+  std::string problem = advise_drain(
+      context, member, " still runs with the only replica of " + placement::names_of(groups));
   const mkv::Reply reply =
       router.send(yield, ping_of(member), context.after(context.options.patience));
   return reply.fate() == mkv::Reply::DONE ? std::optional(std::move(problem)) : std::nullopt;
@@ -70,9 +73,9 @@ void change_members(Yield& yield, Context& context, Router& router, const Writer
     if (const auto groups = placement::groups_on(context.registry(), member.member());
         !groups.empty()) {
       context.world.trace.reached(kRemovalRefused);
-      return done(
-          {.how = Ended::kInvalid,
-           .detail = advise_drain(member, " has replicas of " + placement::names_of(groups))});
+      return done({.how = Ended::kInvalid,
+                   .detail = advise_drain(context, member,
+                                          " has replicas of " + placement::names_of(groups))});
     }
     // A job that has passed refuse_job() may still wait in the writer or in the log.
     if (writer.has_requests(kRegistryGroup) || group.applied() < group.core()->last_index())

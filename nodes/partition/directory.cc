@@ -85,10 +85,15 @@ void Directory::add_replicas(mkv::Partition& partition) const {
   const mkv::Placement* const listed = context_.registry().find(group);
   if (listed == nullptr) return;
   partition.clear_missing();
+  partition.clear_awaited();
   partition.set_pin(listed->pin());
   const placement::Members members = context_.committed_members();
+  const std::set<NodeId> returning = context_.node.returning_nodes();
   for (const mkv::Replica& replica : listed->replicas()) {
-    if (members.is_missing(replica)) partition.add_missing(replica.node());
+    const bool is_awaited =
+        !members.is_missing(replica) && returning.contains(NodeId(replica.node()));
+    if (is_awaited) partition.add_awaited(replica.node());
+    if (is_awaited || members.is_missing(replica)) partition.add_missing(replica.node());
   }
 }
 

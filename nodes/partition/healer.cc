@@ -21,6 +21,7 @@ void Healer::run(Yield& yield) {
     if (std::exchange(seen, context_.node.applied()) != context_.node.applied()) find_damaged();
     if (context_.parts->leads(kRegistryGroup)) {
       report();
+      report_few_copies();
       begin_rebuilds();
     }
     if (!context_.has_protocol_2()) continue;
@@ -43,9 +44,12 @@ void Healer::find_damaged() {
 }
 
 void Healer::report() {
-  if (damaged_.empty()) {
-    if (!std::exchange(reported_, {}).empty())
-      context_.inform("finds that all partitions have their replicas again");
+  const std::set<NodeId> returning = context_.node.returning_nodes();
+  if (damaged_.empty() && returning.empty()) {
+    // Between its request and its replacement, a node is neither returning nor lost.
+    if (reported_.empty() || !context_.lacking_copies().empty()) return;
+    reported_.clear();
+    context_.inform("finds that all partitions have their replicas again");
     return;
   }
   if (!reported_.empty() && context_.world.clock.now() < next_report_) return;
@@ -53,15 +57,30 @@ void Healer::report() {
   const placement::Members members = context_.committed_members();
   std::vector<const mkv::Placement*> all;
   std::vector<const mkv::Placement*> without_copy;
-  for (const GroupId group : damaged_) {
-    const mkv::Placement* const one = context_.registry().find(group);
-    if (one == nullptr) continue;
-    all.push_back(one);
-    if (members.count_lost(one->replicas()) == one->replicas_size()) without_copy.push_back(one);
+  const auto is_missing = [&](const mkv::Replica& one) {
+    return members.is_lost(one) || returning.contains(NodeId(one.node()));
+  };
+  for (const auto& [start, one] : context_.registry().placements()) {
+    const auto count = std::count_if(one.replicas().begin(), one.replicas().end(), is_missing);
+    if (count > 0 || damaged_.contains(GroupId(one.shape().group()))) all.push_back(&one);
+    if (count == one.replicas_size()) without_copy.push_back(&one);
   }
+  if (all.empty()) return;
   std::string text = "finds replicas missing in " + placement::names_of(all);
   if (!without_copy.empty()) text += "; no copy is left of " + placement::names_of(without_copy);
   if (std::exchange(reported_, text) != text) context_.warn(text + "; see `plumbctl status`");
+}
+
+// The planner adds copies within seconds, so a list that stays the same shows an obstacle.
+void Healer::report_few_copies() {
+  if (context_.world.clock.now() < next_count_) return;
+  next_count_ = context_.after(kMissingReportEvery * 2);
+  const auto lacking = context_.lacking_copies();
+  const std::string names = damaged_.empty() ? placement::names_of(lacking) : "";
+  if (std::exchange(counted_, names) != names || std::exchange(warned_of_, names) == names ||
+      names.empty())
+    return;
+  context_.warn("finds too few copies of " + names + "; see `plumbctl status`");
 }
 
 // The groups take turns, so that those without a leader do not hold up the others.

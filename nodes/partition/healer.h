@@ -22,6 +22,7 @@ class Healer {
  private:
   void find_damaged();
   void report();
+  void report_few_copies();
   void begin_rebuilds();
   std::optional<mkv::Job> plan(GroupId group, const placement::Members& members) const;
   void rebuild(Yield& yield, GroupId group);
@@ -35,6 +36,9 @@ class Healer {
   placement::Load load_;
   std::string reported_;
   Instant next_report_;
+  Instant next_count_;
+  std::string counted_;  // the partitions with too few copies
+  std::string warned_of_;
 };
 
 }  // namespace plumbline::partition

@@ -1,5 +1,6 @@
 #include "nodes/partition/monitoring.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -56,6 +57,30 @@ service::Problem check_partitions(Yield& yield, const Context& context, const Di
   return names.empty() ? service::Problem() : "no leader with a quorum answers for " + names;
 }
 
+// After a start, each replica must have caught up once. Later lags show in `plumbctl status`.
+service::Problem check_own_replicas(Yield& yield, Context& context) {
+  if (!context.behind) {
+    const std::vector<GroupId> all = context.node.hosted()->running();
+    context.behind.emplace(all.begin(), all.end());
+  }
+  std::set<GroupId>& behind = *context.behind;
+  const Instant end = context.after(context.options.patience);
+  while (!behind.empty()) {
+    const GroupId group = *behind.begin();
+    if (context.parts->has_group(group) && !context.catch_up(yield, group, end))
+      return "its replicas have not caught up; " + std::to_string(behind.size()) + " are left";
+    behind.erase(group);
+  }
+  const placement::Members members = context.committed_members();
+  for (const auto& [start, one] : context.registry().placements()) {
+    for (const mkv::Replica& replica : one.replicas()) {
+      if (replica.node() == context.world.self.value && members.is_missing(replica))
+        return "its replica of " + placement::name_of(one.shape()) + " is not rebuilt yet";
+    }
+  }
+  return std::nullopt;
+}
+
 void report_partitions(const Context& context, const Directory& directory,
                        service::MetricsText& text) {
   std::uint64_t partitions = 0;
@@ -70,6 +95,14 @@ void report_partitions(const Context& context, const Directory& directory,
       .add(led_by[context.world.self]);
   text.gauge("plumbline_partition_replicas_leaderless", "Replicas on this node without a leader.")
       .add(led_by[NodeId()]);
+  text.gauge("plumbline_partitions_lacking_copies",
+             "Partitions with fewer copies than the members could hold.")
+      .add(context.lacking_copies().size());
+  std::uint64_t lag = 0;
+  for (const auto& [node, entries] : context.node.hosted_lags()) lag = std::max(lag, entries);
+  text.gauge("plumbline_partition_lag_entries",
+             "Entries that the slowest node lacks, in all partitions that this node leads.")
+      .add(lag);
 }
 
 }  // namespace
@@ -78,6 +111,10 @@ void add_monitoring(service::Front& front, Context& context, Directory& director
   front.probes().add({"partitions", [&context, &directory, &router](Yield& yield) {
                         return check_partitions(yield, context, directory, router);
                       }});
+  front.probes().add(
+      {.name = "own_replicas",
+       .run = [&context](Yield& yield) { return check_own_replicas(yield, context); },
+       .is_quiet = true});
   front.add_metrics([&context, &directory](service::MetricsText& text) {
     report_partitions(context, directory, text);
   });

@@ -24,6 +24,7 @@
 #include "nodes/partition/service.h"
 #include "nodes/partition/sizes.h"
 #include "nodes/partition/steps.h"
+#include "nodes/partition/sweeper.h"
 #include "nodes/partition/transactions.h"
 #include "nodes/replica/store.h"
 #include "nodes/replica/store_secret.h"
@@ -65,6 +66,7 @@ struct Components {
     if (call.command().has_job() && context.parts->leads(kRegistryGroup)) {
       if (auto refusal = refuse_job(context, call.command().job())) return *refusal;
     }
+    context.given_up.insert(call.given_up().begin(), call.given_up().end());
     switch (call.kind()) {
       case mkv::Call::EXECUTE: return writer.write(yield, group, call.command(), deadline);
       case mkv::Call::REQUEST: return transactions.execute(yield, group, call, deadline);
@@ -108,6 +110,7 @@ struct Components {
   Healer healer{context, router, survivors};
   ClockWatch clocks{context, router};
   Sizes sizes{context};
+  Sweeper sweeper{context, router};
   PlannerLoop planner{context, router};
   std::unique_ptr<Service> data = make_data_service(context, directory, router, front.grpc());
   std::unique_ptr<Service> control =
@@ -146,7 +149,8 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
     const auto removes = [](const mkv::Operation& one) {
       return one.kind() == mkv::Operation::REMOVE;
     };
-    return command && command->kind() == mkv::Command::TXN && !command->operations().empty() &&
+    // An empty command lets rows expire.
+    return command && command->kind() == mkv::Command::TXN &&
            std::all_of(command->operations().begin(), command->operations().end(), removes);
   }
 
@@ -187,6 +191,15 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
     return true;
   }
 
+  // The replacement of a member makes the loss of its replicas final, and an empty directory is no
+  // consent to that.
+  bool depends_on(ReplicaId member) const override {
+    const Context& context = all->context;
+    return !context.given_up.contains(member.value) &&
+           (context.node.applied() < context.node.core()->commit() ||
+            placement::depends_on(context.registry(), context.committed_members(), member.value));
+  }
+
   void started() override {
     Tasks& tasks = world_.tasks;
     tasks.spawn("keeper", [this](Yield& yield) { all->keeper.run(yield); });
@@ -194,6 +207,7 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
     tasks.spawn("healer", [this](Yield& yield) { all->healer.run(yield); });
     tasks.spawn("clocks", [this](Yield& yield) { all->clocks.run(yield); });
     tasks.spawn("planner", [this](Yield& yield) { all->planner.run(yield); });
+    tasks.spawn("sweeper", [this](Yield& yield) { all->sweeper.run(yield); });
   }
 
   void changed(replica::Group& group) override { all->keeper.note_changed(group); }

@@ -16,8 +16,8 @@
 namespace plumbline::partition {
 
 // The timeout of a call between nodes, during which the called group may have to elect a leader.
-inline Duration patience_for(Duration election_timeout) {
-  return std::max(seconds(1), election_timeout * 4);
+inline Duration patience_for(Duration election_timeout, Duration least = seconds(1)) {
+  return std::max(least, election_timeout * 4);
 }
 
 struct Options {

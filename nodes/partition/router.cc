@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "nodes/base/hash.h"
+#include "nodes/base/hex.h"
 #include "nodes/base/marks.h"
 #include "nodes/base/secret.h"
 #include "nodes/partition/pipeline/operations.h"
@@ -190,6 +191,8 @@ mkv::Reply Router::ask(Yield& yield, NodeId node, const mkv::Call& call, Instant
   if (!address) return make_reply(mkv::Reply::ELSEWHERE);
   http2::CallOptions options{deadline, credentials_of(context_.options.token)};
   options.metadata.emplace_back(kReceiverField, name_of(node));
+  options.metadata.emplace_back(kStoreField,
+                                hex16(context_.node.group(kRegistryGroup)->identity().value));
   options.is_wanted = while_leading(node, call);
   marks::name_call(address->host, kind_of(call));
   const http2::Reply sent =
@@ -222,7 +225,9 @@ http2::GrpcStatus Router::answer(Yield& yield, http2::ServerCall& call) {
   if (!message || !request.ParseFromString(*message))
     return {http2::GrpcCode::kInvalidArgument, "the request is no message of its method"};
   const std::string* const meant = http2::find(call.metadata(), kReceiverField);
-  const bool is_meant = meant != nullptr && *meant == name_of(context_.world.self);
+  const bool is_meant =
+      meant != nullptr && *meant == name_of(context_.world.self) &&
+      !context_.node.group(kRegistryGroup)->is_other_store(store_in(call.metadata()));
   const bool passes_on = request.via() == context_.world.self.value;
   const Instant deadline = limit_of(context_, call, kDataTimeMax);
   const mkv::Reply reply = !is_meant   ? make_reply(mkv::Reply::ELSEWHERE)

@@ -24,11 +24,29 @@ std::size_t bytes_of_items(const http2::Call& call, const Bytes& message) {
 void Service::add(const char* method, Method run) {
   server_.add("/" + rules_.name + "/" + method,
               [this, run = std::move(run)](Yield& yield, http2::ServerCall call) {
-                Answer answer = admit(yield, call, run);
+                Answer answer = answer_for_store(yield, call, run);
                 if (answer.status.ok())
                   call.write(yield, std::move(answer.message), std::move(answer.room));
                 return answer.status;
               });
+}
+
+// Both kinds of response have the store in the same fields, which Protobuf reads also at the end.
+Service::Answer Service::answer_for_store(Yield& yield, http2::ServerCall& call,
+                                          const Method& run) {
+  forwarded_.erase(&yield);
+  if (rules_.needs_token || http2::find(call.metadata(), kStoreField) == nullptr)
+    return admit(yield, call, run);
+  const replica::Group& registry = *context_.node.group(kRegistryGroup);
+  mkv::Response own;
+  own.set_store(registry.identity().value);
+  own.set_is_on_purpose(registry.is_on_purpose());
+  if (registry.is_other_store(store_in(call.metadata()))) return own;
+  if (http2::find(call.metadata(), kForwardField) != nullptr) forwarded_.insert(&yield);
+  Answer answer = admit(yield, call, run);
+  forwarded_.erase(&yield);
+  own.AppendToString(&answer.message);
+  return answer;
 }
 
 // Calls that are refused do not count for the rate, so that a flood locks nobody out after its end.

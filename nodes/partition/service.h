@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -64,6 +65,9 @@ class Service {
     });
   }
 
+  // The caller whose request this fiber serves cannot reach the leader.
+  bool wants_forwarding(const Yield& yield) const { return forwarded_.contains(&yield); }
+
   Context& context_;
   Directory& directory_;
   Router& router_;
@@ -72,11 +76,13 @@ class Service {
   using Method = std::function<Answer(Yield&, const Bytes& request, Instant deadline)>;
 
   void add(const char* method, Method run);
+  Answer answer_for_store(Yield& yield, http2::ServerCall& call, const Method& run);
   Answer admit(Yield& yield, http2::ServerCall& call, const Method& run);
 
   http2::Server& server_;
   Rules rules_;
   http2::RateLimit rate_;
+  std::set<const Yield*> forwarded_;
 };
 
 std::unique_ptr<Service> make_data_service(Context& context, Directory& directory, Router& router,

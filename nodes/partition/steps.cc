@@ -213,8 +213,8 @@ mkv::Reply answer_step(Yield& yield, Context& context, Writer& writer, const mkv
         const bool has_majority = context.catch_up(yield, GroupId(call.group()), deadline);
         return make_reply(has_majority ? mkv::Reply::DONE : mkv::Reply::ELSEWHERE);
       }
-      const bool can_receive =
-          step.add().member() == context.node.options().self.value && !context.node.is_full();
+      const bool can_receive = step.add().member() == context.node.options().self.value &&
+                               !context.node.is_full() && !context.node.has_forgotten();
       mkv::Reply reply = can_receive ? make_reply(mkv::Reply::DONE) : in_progress();
       reply.set_time(context.own_time());
       reply.set_zone(context.options.zone);

@@ -130,7 +130,8 @@ mkv::Standing Survivors::standing_in(GroupId group) const {
 
 // A node with a new disk must not answer for its former member, which may have had more.
 mkv::Reply Survivors::answer_survey(const mkv::Call& call) const {
-  if (call.command().step().add().member() != context_.node.options().self.value)
+  if (call.command().step().add().member() != context_.node.options().self.value ||
+      context_.node.has_forgotten())
     return make_reply(mkv::Reply::ELSEWHERE);
   mkv::Reply reply = make_reply(mkv::Reply::DONE);
   *reply.mutable_standing() = standing_in(GroupId(call.group()));

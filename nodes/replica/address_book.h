@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 
 #include "nodes/raft/types.h"
@@ -15,6 +16,8 @@ namespace plumbline::replica {
 class AddressBook {
  public:
   static constexpr Duration kAnnouncementLasts = seconds(3);
+  // A running node announces itself more often than this, also after a new connection.
+  static constexpr Duration kSilentAfter = milliseconds(1600);
 
   struct Announcement {
     NodeId node;
@@ -29,6 +32,12 @@ class AddressBook {
   // `identity` and `members` are this node's; both are empty while it has no log.
   void receive(const Announcement& announced, raft::GroupIdentity identity,
                const raft::Configuration& members, Instant now);
+  // The addresses in the roster of an MVCC store. They override all others for a member with
+  // etcd's flags, and otherwise only add to them.
+  void set_roster(raft::Addresses roster, bool overrides) {
+    roster_ = std::move(roster);
+    roster_overrides_ = overrides;
+  }
   // Returns the addresses to use from now on.
   const raft::Addresses& follow(const raft::Configuration& members, ReplicaId self, Instant now);
   // What a leader must add to the log. Nothing until a member was added with its address, because
@@ -36,8 +45,14 @@ class AddressBook {
   raft::Addresses to_record(const raft::Configuration& members) const;
 
  private:
+  bool is_in_use(NodeId node, Instant now) const;
+
   raft::Addresses known_;
   std::map<NodeId, Instant> announced_at_;
+  std::optional<Instant> listens_since_;
+  raft::Addresses roster_;
+  bool roster_overrides_ = false;
+  raft::Addresses used_;
 };
 
 }  // namespace plumbline::replica

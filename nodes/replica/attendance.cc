@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/replica/origin_file.h"
 #include "nodes/replica/stamp_codec.h"
 #include "nodes/world/memory_budget.h"
 
@@ -50,6 +51,7 @@ void Attendance::send_stamp(NodeId to, bool asks) {
 
 void Attendance::set_receiver(Receiver receiver) {
   receiver_ = std::move(receiver);
+  prepare_founding();
   world_.transport.set_receiver([this](NodeId from, BytesView payload) {
     if (!witness_ || admit(from, payload)) receiver_(from, payload);
     advance();
@@ -58,6 +60,11 @@ void Attendance::set_receiver(Receiver receiver) {
 
 bool Attendance::admit(NodeId from, BytesView& payload) {
   const std::optional<witness::Stamp> stamp = take_stamp(payload);
+  // The members of a former store may still call this address.
+  const raft::GroupIdentity joined = options().joined_store;
+  if (stamp && stamp->identity && joined && !group_->identity() && stamp->identity != joined)
+    return false;
+  if (founding_) stamp ? founding_->receive(from, *stamp) : founding_->receive_unstamped(from);
   const Verdict verdict =
       stamp ? witness_->receive(from, *stamp, local()) : witness_->receive_unstamped(from);
   heard_.set();
@@ -120,7 +127,7 @@ void Attendance::advance() {
     return;
   }
   if (!witness_ || log_.is_full()) return;
-  if (const auto change = witness_->next_change(core)) group_->record(*change);
+  if (const auto change = witness_->next_change(core, is_needed_)) group_->record(*change);
 }
 
 std::set<NodeId> Attendance::other_nodes() const {
@@ -154,15 +161,45 @@ void Attendance::call_roll(Yield& yield) {
     heard_.wait_until(yield, world_.tasks, std::min(again_at, end));
     std::erase_if(silent, [this](NodeId node) { return witness_->peers().contains(node); });
   }
+  if (founding_) listen_before_founding(yield);
   has_called_roll_ = true;
   for (auto& message : std::exchange(waiting_, {})) {
     world_.tasks.call_at(world_.clock.now(), [this, message = std::move(message)] {
       if (takes_part()) receiver_(message.first, message.second);
     });
   }
+  // All timers have run out meanwhile, but the first member is still to stand first (R-raft-10).
+  if (founding_ && !group_->core()->options().preferred)
+    world_.tasks.sleep_until(yield, world_.clock.now() + options().raft.election_timeout);
+  founding_.reset();
+}
+
+void Attendance::listen_before_founding(Yield& yield) {
+  Instant explain_at = world_.clock.now() + kAdviseAfter;
+  while (!founding_->may_vote(world_.clock.now(), options().greeted())) {
+    for (const NodeId node : other_nodes()) send_stamp(node, /*asks=*/true);
+    world_.tasks.sleep_until(yield, world_.clock.now() + kCallEvery);
+    const std::set<NodeId> awaited = founding_->awaited(options().greeted());
+    if (world_.clock.now() < explain_at || awaited.empty()) continue;
+    explain_at = Instant::never();
+    notice("has an empty directory, and founds no store before it knows that node " +
+           std::to_string(awaited.begin()->value) +
+           " has none; check that both run and reach each other. If that node belongs to another "
+           "store, stop it, and start this node again");
+  }
+}
+
+std::set<NodeId> Attendance::returning_nodes() const {
+  std::set<NodeId> nodes;
+  if (!witness_) return nodes;
+  for (const auto& [node, peer] : witness_->peers()) {
+    if (peer.asking && world_.clock.now() < peer.asked_last + kRollCallMax) nodes.insert(node);
+  }
+  return nodes;
 }
 
 void Attendance::ask_for_seat(Yield& yield) {
+  has_data_aside_ = options().origin && read_origin_file(yield, world_.disk).had_data();
   Instant advise_at =
       world_.clock.now() + kAdviseAfter + options().raft.election_timeout * kAdviseAfterElections;
   while (has_forgotten()) {
@@ -172,11 +209,13 @@ void Attendance::ask_for_seat(Yield& yield) {
     world_.tasks.sleep_until(yield, world_.clock.now() + kCallEvery);
     if (world_.clock.now() < advise_at) continue;
     advise_at = Instant::never();
-    notice(
-        "still waits to return as a new replica. For that, a majority of the members must run with "
-        "their data, and all must be upgraded. If the majority is lost for good, stop a survivor "
-        "and run `plumbd recover` on its directory. If this node is no member any more, add it "
-        "with `plumbctl members add`");
+    notice(advise(options().advised,
+                  "still waits to return as a new replica. For that, a majority of the members "
+                  "must run with their data, all must be upgraded, and no partition may depend on "
+                  "its former data",
+                  {Advice::Action::kPutBack, world_.self}) +
+           ". If the majority is lost for good, " + sentence_of({Advice::Action::kRecover}) +
+           ". If this node is no member any more, add it with `plumbctl members add`");
   }
 }
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "nodes/fiber/sync.h"
+#include "nodes/raft/witness/founding.h"
 #include "nodes/raft/witness/witness.h"
 #include "nodes/replica/group.h"
 #include "nodes/replica/node_log.h"
@@ -45,7 +46,17 @@ class Attendance : public Transport {
   // that returns goes on asking.
   void call_roll(Yield& yield);
 
-  bool has_called_roll() const { return !witness_ || has_called_roll_; }
+  bool has_called_roll() const { return !witness_ || (has_called_roll_ && !founding_); }
+  // The roll call goes on until witness::Founding lets the node vote.
+  bool waits_to_found() const { return founding_.has_value(); }
+  // It waits to return, and what it has set aside is more than the log of an empty node.
+  bool has_data_aside() const { return has_data_aside_; }
+  // The other nodes that have lately asked for a new replica.
+  std::set<NodeId> returning_nodes() const;
+  // A leader replaces no replica for which this returns true.
+  void keep_replicas(std::function<bool(ReplicaId)> is_needed) {
+    is_needed_ = std::move(is_needed);
+  }
   bool takes_part() const { return !witness_ || witness_->takes_part(); }
   bool has_forgotten() const { return past_.stage != witness::Past::Stage::kMember; }
   // After each step of the first group.
@@ -60,11 +71,13 @@ class Attendance : public Transport {
   void carry_out(Verdict verdict, NodeId from);
   void send_stamp(NodeId to, bool asks);
   std::set<NodeId> other_nodes() const;
+  void listen_before_founding(Yield& yield);
   void ask_for_seat(Yield& yield);
   void notice(const std::string& text) const;
 
   // attendance_start.cc
   bool is_active() const;
+  void prepare_founding();
   Status set_data_aside(Yield& yield);
   void store_and_restart(Yield& yield, const std::string& reason);
   bool halt(const std::string& reason);
@@ -75,9 +88,12 @@ class Attendance : public Transport {
   Group* group_ = nullptr;
   witness::Past past_;
   std::optional<witness::Witness> witness_;
+  std::optional<witness::Founding> founding_;
+  std::function<bool(ReplicaId)> is_needed_;
   fiber::Event heard_;
   Receiver receiver_;
   bool has_called_roll_ = false;
+  bool has_data_aside_ = false;
   std::vector<std::pair<NodeId, Bytes>> waiting_;  // for the end of the roll call
   std::size_t waiting_bytes_ = 0;
   std::uint64_t stamps_sent_ = 0;  // without a message

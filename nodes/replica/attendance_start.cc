@@ -9,6 +9,7 @@
 #include "nodes/replica/alone.h"
 #include "nodes/replica/attendance.h"
 #include "nodes/replica/member_file.h"
+#include "nodes/replica/origin_file.h"
 #include "nodes/replica/replica.h"
 #include "nodes/replica/stamp_codec.h"
 #include "nodes/world/aside.h"
@@ -31,8 +32,8 @@ constexpr const char* kReplaceIt = "; replace this node as a new member";
 bool is_of_replica(const std::string& name, const ReplicaOptions& options) {
   const std::vector<std::string>& folders = options.state_folders;
   if (folders.empty()) {
-    return name != kMemberFile && name != kAsideDirectory && name != "lost+found" &&
-           !name.starts_with("IDENTITY");
+    return name != kMemberFile && name != kOriginFile && name != kAsideDirectory &&
+           name != "lost+found" && !name.starts_with("IDENTITY");
   }
   return name == Replica::kLogDirectory || name.starts_with(Replica::kSnapshotDirectory) ||
          std::find(folders.begin(), folders.end(), name) != folders.end();
@@ -128,6 +129,18 @@ void Attendance::identify(const GroupLog& found) {
     past_ = {.replica = seat.id, .starts = seat.start.number, .recent = {{seat.start.token, 0}}};
   }
   group_->become(past_.replica, /*is_returning=*/has_forgotten());
+}
+
+void Attendance::prepare_founding() {
+  const raft::Raft& core = *group_->core();
+  const bool is_empty = !core.base().index && core.last_index() <= LogIndex(1) && !core.in_doubt();
+  if (!witness_ || !is_empty || options().join || !options().greeted) return;
+  std::set<NodeId> others;
+  for (const Member& member : options().members) others.insert(member.node);
+  others.erase(world_.self);
+  founding_.emplace(witness::Founding::Options{std::move(others),
+                                               world_.clock.now() + options().listen_first,
+                                               options().needs_all_founders});
 }
 
 bool Attendance::record_start(Yield& yield) {

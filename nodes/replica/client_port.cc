@@ -7,7 +7,7 @@
 
 #include "network/wire/frame.h"
 #include "nodes/replica/codec.h"
-#include "nodes/replica/member_guard.h"
+#include "nodes/replica/operator_changes.h"
 #include "nodes/replica/port_observer.h"
 #include "nodes/world/time_limit.h"
 
@@ -88,15 +88,6 @@ std::optional<raft::ChangeMembers> from_wire(const wire::ChangeMembers& request)
   return result;
 }
 
-// A node that has joined finds the others only through its log. So the entry that adds it also has
-// the addresses of the first members, which until then were only in their flags.
-void add_known_addresses(raft::ChangeMembers& change, const ReplicaOptions& options) {
-  if (change.addresses.empty() || !options.nodes) return;
-  for (const auto& [node, known] : options.nodes()) {
-    if (!known.for_nodes.empty()) change.addresses.emplace(node, known.for_nodes);
-  }
-}
-
 bool is_about_members(const wire::ClientRequest& request) {
   return request.has_change() || request.has_transfer();
 }
@@ -106,7 +97,16 @@ wire::ClientReply to_wire(std::uint64_t request, const Group& group, Reply reply
     reply.detail = group.options().reason_of(reply.answer);
     reply.answer.value.reset();
   }
-  return to_wire(request, std::move(reply));
+  wire::ClientReply message = to_wire(request, std::move(reply));
+  message.set_store(group.identity().value);
+  return message;
+}
+
+wire::ClientReply refuse_other_client(std::uint64_t request, const Group& group) {
+  wire::ClientReply reply = to_wire(
+      request, group, {.how = Ended::kNotLeader, .detail = "this server has another store"});
+  reply.set_is_on_purpose(group.is_on_purpose());
+  return reply;
 }
 
 // A read or a command. Only reads and failed comparisons have long replies. They change nothing, so
@@ -230,6 +230,8 @@ void ClientPort::handle(const std::shared_ptr<Connection>& client, BytesView byt
   if (found == groups_.end()) return refuse(unknown_group(GroupId(request.group())));
   Group* const group = found->second.get();
   if (request.has_status()) return handle_status(*client, request.id(), *group);
+  if (group->is_other_store(request.store()))
+    return client->reply(refuse_other_client(request.id(), *group));
   if (options_.authorize && (is_about_members(request) || !group->has_replayed())) {
     return execute_with_current_rights(client, group, std::move(request));
   }
@@ -280,10 +282,7 @@ void ClientPort::execute(const std::shared_ptr<Connection>& client, Group* group
       return refuse("invalid membership change; send 1 to " + std::to_string(kChangesMax) +
                     " changes, each of a known kind and with the number of a replica");
     }
-    add_known_addresses(*change, group->options());
-    if (const auto* const guard = dynamic_cast<const MemberGuard*>(&group->state()))
-      return guard->change_members(*change, done);
-    return group->change_members(*change, done);
+    return change_for_operator(world_, *group, std::move(*change), request.change().force(), done);
   }
   if (request.has_transfer()) {
     return group->transfer_leadership(ReplicaId(request.transfer().to()), done);
@@ -305,6 +304,7 @@ void ClientPort::execute(const std::shared_ptr<Connection>& client, Group* group
 void ClientPort::handle_status(Connection& client, std::uint64_t request, const Group& group) {
   wire::ClientReply reply = reply_to(request, wire::ClientReply::OK);
   group.describe(*reply.mutable_status());
+  if (add_to_status_) add_to_status_(*reply.mutable_status());
   client.reply(std::move(reply));
 }
 

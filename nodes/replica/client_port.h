@@ -32,6 +32,8 @@ class ClientPort {
   void set_observer(PortObserver& observer) { observer_ = &observer; }
   // May be null.
   PortObserver* observer() const { return observer_; }
+  // For what concerns the whole node.
+  void add_to_status(std::function<void(wire::Status&)> add) { add_to_status_ = std::move(add); }
 
  private:
   using ServeHttp = ReplicaOptions::ServeHttp;
@@ -53,6 +55,7 @@ class ClientPort {
   const Groups& groups_;
   PortObserver* observer_ = nullptr;
   const std::shared_ptr<Clients> clients_;
+  std::function<void(wire::Status&)> add_to_status_;
 };
 
 }  // namespace plumbline::replica

@@ -52,6 +52,7 @@ std::uint32_t Group::protocol() const {
 
 // Only a majority that has gone back in time elects such a leader.
 void Group::halt_contradicted() {
+  if (options_.advised) options_.advised({Advice::Action::kStartEmpty, world_.self});
   world_.tasks.halt(
       "the leader of group " + std::to_string(options_.group.value) +
       " contradicts entries that are committed here, up to entry " +

@@ -113,6 +113,15 @@ class Group {
   raft::GroupIdentity identity() const {
     return is_final(identity_.origin.identity) ? identity_.origin.identity : raft::GroupIdentity();
   }
+  // Whether a client has named another identity than this group is known to have.
+  bool is_other_store(std::uint64_t named) const {
+    return named != 0 && identity() && named != identity().value;
+  }
+  bool is_on_purpose() const {
+    return options_.origin && options_.origin().cause() == wire::Origin::ON_PURPOSE;
+  }
+  // Whether the replica is this one, or has sent something since then and could acknowledge.
+  bool has_answered(ReplicaId replica, Instant since) const;
   // The protocol that all members support. Propose a command of a later one only after this has
   // reached it. Hosted groups go by the first group of their node.
   std::uint32_t protocol() const;

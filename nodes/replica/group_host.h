@@ -65,6 +65,9 @@ class GroupHost {
   virtual void ended(GroupId /*group*/) {}
   // False while a group lacks a replica. Until then the node keeps data that it has set aside.
   virtual bool is_whole() const { return true; }
+  // Whether hosted groups would lose writes with the disk of this member of the first group. If
+  // its node starts empty, it then waits for its disk, and does not return as a new replica.
+  virtual bool depends_on(ReplicaId /*member*/) const { return false; }
 };
 
 }  // namespace plumbline::replica

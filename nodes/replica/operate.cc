@@ -41,6 +41,16 @@ bool Group::hand_over() {
   return false;
 }
 
+bool Group::has_answered(ReplicaId replica, Instant since) const {
+  if (replica == options_.self) return true;
+  const auto heard = contacts_.heard_at.find(replica);
+  if (heard == contacts_.heard_at.end() || heard->second < since) return false;
+  const auto doubts = [&](const raft::Progress& peer) {
+    return peer.id == replica && peer.in_doubt;
+  };
+  return core_->leading() == nullptr || std::ranges::none_of(core_->leading()->peers, doubts);
+}
+
 std::string Group::describe() const {
   std::string text = raft::describe(*core_);
   text += ", applied " + std::to_string(applied_.value);
@@ -61,6 +71,7 @@ void Group::describe(wire::Status& status) const {
   status.set_commit(core_->commit().value);
   status.set_applied(applied_.value);
   status.set_last_index(core_->last_index().value);
+  status.set_last_term(core_->term_at(core_->last_index()).value);
   status.set_revision(machine_->revision().value);
   status.set_leader(leader_node().value);
   status.set_leader_replica(core_->leader().value);
@@ -78,6 +89,10 @@ void Group::describe(wire::Status& status) const {
   status.set_latest_protocol(options_.protocol);
   status.set_protocol(protocol());
   status.set_cluster(options_.log.identity.cluster);
+  if (options_.origin) *status.mutable_origin() = options_.origin();
+  for (const raft::Seat& seat : core_->configuration().seats) {
+    if (seat.start) status.add_have_run(seat.node.value);
+  }
   if (is_returning_) {
     status.set_role("returning");
     status.set_waits_for("for a leader to make it a new replica, because its data is lost");

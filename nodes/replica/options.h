@@ -4,10 +4,12 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "nodes/base/advice.h"
 #include "nodes/log/record.h"
 #include "nodes/raft/types.h"
 #include "nodes/replica/codec.h"
@@ -131,6 +133,19 @@ struct ReplicaOptions {
   std::function<bool(BytesView command)> frees_space;
   // Node, with serve_http: a new connection may stay silent for any time. Otherwise it has 10 s.
   bool clients_connect_early = true;
+  // Node: with an empty disk, a first member listens this long for a store that has it already.
+  Duration listen_first = {};
+  // Node: with an empty disk, it founds a store only when all first members have answered.
+  bool needs_all_founders = false;
+  // Node: the peers that it reaches, or that have named a store in their hello. It founds nothing
+  // while one of them has not answered. Absent: its environment has no connections.
+  std::function<std::set<NodeId>()> greeted = {};
+  // Node: the store that it has asked to join. While its disk is empty, it ignores all others.
+  raft::GroupIdentity joined_store = {};
+  // Node: how its store has begun. Absent: that is not known.
+  std::function<wire::Origin()> origin = {};
+  // Node: called with the advice that a notice or a halt ends with. May be absent.
+  TakeAdvice advised = {};
 };
 
 // What `log_bytes_max` asks of the core.

@@ -85,6 +85,7 @@ Replica::Replica(World& world, std::vector<ReplicaOptions> groups, GroupHost* ho
     hosted_ = std::make_unique<HostedGroups>(attendance_->world(), log_, *host, node);
     // A fixed group must not refuse commands because hosted ones need a long log.
     node.log_bytes_max = 0;
+    attendance_->keep_replicas([host](ReplicaId member) { return host->depends_on(member); });
   }
   const ReplicaOptions first = groups.front();
   for (ReplicaOptions& options : groups) {
@@ -96,6 +97,7 @@ Replica::Replica(World& world, std::vector<ReplicaOptions> groups, GroupHost* ho
   }
   first_ = groups_.at(first.group).get();
   clients_ = std::make_unique<ClientPort>(world_, first_->options(), groups_);
+  clients_->add_to_status([this](wire::Status& status) { describe_node(status); });
   world_.tasks.spawn("recover", [this](Yield& yield) { recover(yield); });
 }
 
@@ -170,6 +172,31 @@ void Replica::recover(Yield& yield) {
 
 bool Replica::has_forgotten() const { return attendance_->has_forgotten(); }
 
+std::set<NodeId> Replica::returning_nodes() const { return attendance_->returning_nodes(); }
+
+void Replica::describe_node(wire::Status& status) const {
+  status.set_has_data_aside(attendance_->has_data_aside());
+  status.set_waits_to_found(attendance_->waits_to_found());
+  for (const auto& [node, entries] : hosted_lags()) {
+    wire::Status::Lag& lag = *status.add_hosted_lags();
+    lag.set_node(node.value);
+    lag.set_entries(entries);
+  }
+}
+
+std::map<NodeId, std::uint64_t> Replica::hosted_lags() const {
+  std::map<NodeId, std::uint64_t> lags;
+  for (const GroupId id : hosted_ ? hosted_->running() : std::vector<GroupId>()) {
+    const raft::Raft& own = *group(id)->core();
+    if (own.leading() == nullptr) continue;
+    for (const raft::Progress& peer : own.leading()->peers) {
+      const NodeId node = raft::node_of(own.configuration(), peer.id);
+      if (node) lags[node] += own.last_index().value - peer.match.value;
+    }
+  }
+  return lags;
+}
+
 // False: the node halts.
 bool Replica::recover_groups(Yield& yield) {
   const auto halt = [this](const std::string& reason) {
@@ -243,8 +270,10 @@ void Replica::start(Yield& yield) {
   log_.start();
   for (const auto& [id, group] : groups_) group->start_applying();
   // Data may be an old copy, which no client must see or change.
-  const bool has_data = static_cast<bool>(first_->identity());
-  if (!has_data) clients_->start();
+  // The only founder opens its port when it can serve, because scripts take that for the sign.
+  const bool opens_later =
+      first_->identity() || (attendance_->waits_to_found() && options().members.size() == 1);
+  if (!opens_later) clients_->start();
   for (const auto& [id, group] : groups_) group->start_snapshots();
   if (hosted_) hosted_->start();
   attendance_->call_roll(yield);
@@ -253,7 +282,7 @@ void Replica::start(Yield& yield) {
   world_.tasks.call_at(world_.clock.now(), [this] {
     for (const auto& [id, group] : groups_) deadline_reached(id);
   });
-  if (has_data) clients_->start();
+  if (opens_later) clients_->start();
   clear_aside(yield);
 }
 

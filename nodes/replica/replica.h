@@ -48,6 +48,8 @@ class Replica : public Node {
   // Null without a host.
   HostedGroups* hosted() { return hosted_.get(); }
   const HostedGroups* hosted() const { return hosted_.get(); }
+  // For each other node: the entries that it lacks, in all hosted groups that this node leads.
+  std::map<NodeId, std::uint64_t> hosted_lags() const;
 
   // The first group.
   const raft::Raft* core() const { return first_->core(); }
@@ -61,6 +63,8 @@ class Replica : public Node {
 
   // Its replica has forgotten votes or entries, and the node is not a new replica yet.
   bool has_forgotten() const;
+  // The other nodes that are in that state, as far as they have reported it lately.
+  std::set<NodeId> returning_nodes() const;
   // The node accepts no writes: its disk has no space, or not enough for a snapshot that would make
   // the log shorter.
   bool is_full() const { return log_.is_full(); }
@@ -84,6 +88,7 @@ class Replica : public Node {
   void clear_aside(Yield& yield);
   void receive(NodeId from, BytesView payload);
   void free_oldest_segment();
+  void describe_node(wire::Status& status) const;
 
   World& world_;
   NodeLog log_;

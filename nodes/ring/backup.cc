@@ -49,6 +49,11 @@ Status check_record(const Options& options, BytesView key, BytesView value) {
                                    "; start the node with the same --merger"};
 }
 
+Error interrupted(const TakeAdvice& advised) {
+  return {Errc::kInvalid, advise(advised, "a restore was interrupted in this data directory",
+                                 {Advice::Action::kRepeatRestore})};
+}
+
 Status check_may_restore(Yield& yield, Storage& storage, const Options& options) {
   if (find_member(founding_record(options).members, options.self.node) == nullptr) {
     return Error{Errc::kInvalid,
@@ -57,9 +62,8 @@ Status check_may_restore(Yield& yield, Storage& storage, const Options& options)
   const Result<Page> rows = storage.scan(yield, kCopiesBegin, "\xff", 1);
   if (!rows) return rows.error();
   if (rows->rows.empty() && storage.abandoned().empty()) return {};
-  return Error{Errc::kInvalid,
-               "the data directory has a store already; name a new one with --data, or start "
-               "without --restore"};
+  return Error{Errc::kInvalid, advise(options.advised, "the data directory has a store already",
+                                      {Advice::Action::kDropFlag, options.self.node, "--restore"})};
 }
 
 Status write_share(Yield& yield, Storage& storage, const Options& options) {
@@ -92,30 +96,42 @@ Result<backup::Downloads::AddPage> begin_backup(Yield& yield, World& world, Node
 }
 
 Status restore_rows(Yield& yield, Storage& storage, const Options& options) {
-  if (Status allowed = check_may_restore(yield, storage, options); !allowed) return allowed;
+  const auto before = storage.read(yield, kRestoredRow);
+  if (!before) return before.error();
+  const bool was_restored = !before->value_or("").empty();
+  const Status allowed = check_may_restore(yield, storage, options);
+  if (!allowed && !was_restored) return *before ? interrupted(options.advised) : allowed;
+  // While this row is empty, no node starts on the rows, which may be only some of the keys.
+  Status done = was_restored ? Status() : storage.write(yield, {{kRestoredRow, ""}});
+  if (!done) return done;
   const auto checksum = backup::read(yield, *options.backup, kStoreName,
                                      std::bind_front(check_record, std::cref(options)));
-  if (!checksum) return checksum.error();
-  // While this row is empty, no node starts on the rows, which may be only some of the keys.
-  Status done = storage.write(yield, {{kRestoredRow, ""}});
-  if (done) done = write_share(yield, storage, options);
+  if (!checksum) {
+    if (!was_restored) done = storage.write(yield, {{kRestoredRow}});
+    return done ? checksum.error() : done;
+  }
   const std::uint64_t ring = combine(mix(*checksum), options.backup->bytes()) | 1;
+  if (was_restored) {
+    if (*before != hex16(ring)) return allowed;
+    options.notice({.text = "ignores --restore, because its ring has begun with that backup"});
+    return {};
+  }
+  done = write_share(yield, storage, options);
   if (done) done = storage.write(yield, {{kRestoredRow, hex16(ring)}});
   if (!done) return done;
   options.notice({Notice::Level::kInfo, "has restored the backup"});
   if (options.founders.size() > options.copies) {
     options.notice({.text = "has restored only its share of the keys; start each of the " +
                             std::to_string(options.founders.size()) +
-                            " first members with the same file, otherwise keys are missing"});
+                            " first members with the same file, otherwise keys are refused"});
   }
   return {};
 }
 
-Result<std::uint64_t> restored_ring_in(const std::optional<Bytes>& row) {
+Result<std::uint64_t> restored_ring_in(const std::optional<Bytes>& row, const TakeAdvice& advised) {
   if (!row) return std::uint64_t{0};
   if (const auto ring = parse_hex16(*row)) return *ring;
-  return Error{Errc::kInvalid,
-               "a restore was interrupted in this data directory; repeat it on an empty one"};
+  return interrupted(advised);
 }
 
 }  // namespace plumbline::ring

@@ -18,6 +18,7 @@ Status restore_rows(Yield& yield, Storage& storage, const Options& options);
 
 // The number of the ring that a restore begins, from the value of kRestoredRow. It is equal on all
 // nodes that have restored one file, and 0 without a restore. Errors: kInvalid.
-Result<std::uint64_t> restored_ring_in(const std::optional<Bytes>& row);
+Result<std::uint64_t> restored_ring_in(const std::optional<Bytes>& row,
+                                       const TakeAdvice& advised = {});
 
 }  // namespace plumbline::ring

@@ -189,6 +189,8 @@ Bytes encode(const State& state) {
     one.set_node(node.value);
     to_wire(moment, *one.mutable_moment());
   }
+  out.set_is_back(state.is_back);
+  out.set_older_ring(state.older_ring);
   if (state.old_floor) out.set_old_floor(*state.old_floor);
   return out.SerializeAsString();
 }
@@ -207,6 +209,8 @@ std::optional<State> decode_state(BytesView bytes) {
   state.past.disk = in.disk();
   for (const wire::Moment& one : in.starts()) state.past.add_start({one.start(), one.writes()});
   for (const wire::Seen& one : in.seen()) state.seen[NodeId(one.node())] = from_wire(one.moment());
+  state.is_back = in.is_back();
+  state.older_ring = in.older_ring();
   if (in.has_old_floor()) state.old_floor = in.old_floor();
   return state;
 }
@@ -225,6 +229,8 @@ Bytes encode(const Message& message) {
   for (const std::uint64_t digest : message.digests) out.add_digests(digest);
   if (message.view) to_wire(*message.view, *out.mutable_view());
   out.set_whole(message.report.whole);
+  out.set_is_back(message.report.is_back);
+  out.set_is_restored(message.report.is_restored);
   out.set_copied(message.report.copied);
   out.set_fence(message.report.fence);
   out.set_synced(message.report.synced);
@@ -255,6 +261,8 @@ std::optional<Message> decode_message(BytesView bytes) {
                   .until = in.until(),
                   .digests = {in.digests().begin(), in.digests().end()},
                   .report = {in.whole(), in.copied(), in.fence(), in.synced()}};
+  message.report.is_back = in.is_back();
+  message.report.is_restored = in.is_restored();
   if (in.has_digest()) message.report.digest = in.digest();
   message.report.protocol = std::max(in.protocol(), 1U);
   if (in.has_clock()) message.clock = WallTime{in.clock()};

@@ -143,6 +143,7 @@ class DiskStorage final : public Storage {
     return synced ? apply(yield, rows) : synced;
   }
 
+  bool is_durable() const override { return true; }
   bool is_full() const override { return is_full_; }
 
   Status make_space(Yield& yield) override {

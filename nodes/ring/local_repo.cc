@@ -68,6 +68,7 @@ Status LocalKVRepo::open(Yield& yield) {
   if (options_.backup) {
     if (Status restored = restore_rows(yield, storage_, options_); !restored) return restored;
   }
+  is_restored_ = read(yield, kRestoredRow).has_value();
   writes_ = parse_number<std::uint64_t>(read(yield, kWritesRow).value_or("")).value_or(0);
   if (const std::optional<Bytes> stored = read(yield, kStateRow)) {
     std::optional<State> state = decode_state(*stored);
@@ -83,7 +84,8 @@ Status LocalKVRepo::open(Yield& yield) {
     }
     install(std::move(*state));
   } else {
-    const Result<std::uint64_t> ring = restored_ring_in(read(yield, kRestoredRow));
+    const Result<std::uint64_t> ring =
+        restored_ring_in(read(yield, kRestoredRow), options_.advised);
     if (!ring) return ring.error();
     restored_ring_ = *ring;
   }

@@ -64,6 +64,8 @@ class LocalKVRepo {
   std::uint64_t token() const { return token_; }
   // The ring that restored rows belong to, if the node has started on them without a state.
   std::uint64_t restored_ring() const { return restored_ring_; }
+  bool is_restored() const { return is_restored_; }
+  bool is_durable() const { return storage_.is_durable(); }
   std::uint64_t writes() const { return writes_; }
   hash_ring::Moment moment() const { return state_.past.now(writes_); }
   // False while the data may be an old copy. The node then gives no copies to any node.
@@ -125,6 +127,7 @@ class LocalKVRepo {
   std::uint64_t writes_ = 0;
   std::uint64_t restored_ring_ = 0;
   const hash_ring::Witness* witness_ = nullptr;
+  bool is_restored_ = false;
   bool is_trusted_ = true;
   bool halts_on_damage_ = false;
   std::size_t bytes_while_full_ = 0;

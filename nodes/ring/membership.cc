@@ -28,6 +28,7 @@ const trace::Probe kProtocolRaised{"ring.protocol_raised", trace::Probe::Need::k
 
 // Pushes and other nodes bring a new record sooner.
 constexpr int kIntervalsPerFetch = 10;
+constexpr int kIntervalsForReports = 3;
 
 std::vector<Member> without(std::vector<Member> members, NodeId node) {
   std::erase_if(members, [&](const Member& member) { return member.node == node; });
@@ -79,7 +80,7 @@ void Membership::raise_fixed_protocol(Yield& yield) {
   adopt(yield, {with_new_protocol(local_.record(), world_.random.bits(Key("ring.identity")) | 1)});
 }
 
-void Membership::renew_disk(Yield& yield, std::uint64_t disk) {
+void Membership::renew_disk(Yield& yield, std::uint64_t disk, bool is_back) {
   // Under the copy's own record, the node might own less than it has acknowledged.
   while (discovery_ != nullptr && !fetch(yield)) {
     world_.tasks.sleep_until(yield, world_.clock.now() + options_.interval);
@@ -88,6 +89,7 @@ void Membership::renew_disk(Yield& yield, std::uint64_t disk) {
     state.view.disks[disk] = world_.self;
     state.past = {.disk = disk};
     state.whole = false;
+    state.is_back = is_back;
     state.informed = 0;
     state.old_floor = state.old_floor.value_or(state.horizon.floor);
     // With its floor, it would refuse the older values of ranges that it has gained since the copy.
@@ -151,6 +153,7 @@ Status Membership::fetch(Yield& yield) {
   // Without an answer, the view stays. A node that concluded anything about the members from
   // silence would compute other owners than the rest of the ring.
   if (!found) return found.error();
+  lacks_record_ = known != 0 && (found->ring != local_.record().ring || found->epoch < known);
   if (known != 0 && found->epoch != 0 && found->ring != local_.record().ring) {
     return Error{Errc::kRefused, "the discovery has another ring (" + hex16(found->ring) +
                                      ") than this node's data (" + hex16(local_.record().ring) +
@@ -163,11 +166,7 @@ Status Membership::fetch(Yield& yield) {
     return Error{Errc::kRefused, "the discovery does not have epoch " + std::to_string(known) +
                                      " of this ring; correct its address, or restore the record"};
   }
-  if (found->epoch == 0) {
-    Record first = founding_record(options_);
-    first.ring = local_.restored_ring() != 0 ? local_.restored_ring() : new_disk_;
-    return propose(yield, first);
-  }
+  if (found->epoch == 0) return found_ring(yield);
   if (Status own = check_restored_for(*found); !own) return own;
   if (found->settings != settings_of(options_)) {
     return Error{Errc::kInvalid, "the ring has " + describe(found->settings) +
@@ -180,8 +179,56 @@ Status Membership::fetch(Yield& yield) {
                                      listed->name + ", not " + options_.self.name +
                                      "; use another number"};
   }
-  adopt(yield, {*found});
+  if (Status is_free = check_address_is_free(yield, *found); !is_free) {
+    refuse(is_free.error());
+    return is_free;
+  }
+  View view{*found};
+  // Protocol 2 begins when all members have run, and a later member enters the record itself.
+  if (known == 0 && local_.is_durable() && found->protocol >= 2 &&
+      found->nodes().contains(world_.self))
+    view.disks[hash_ring::unknown_disk_of(world_.self)] = world_.self;
+  adopt(yield, view);
   return {};
+}
+
+// The discovery may have lost the record of a ring that still runs, and that calls this node.
+Status Membership::found_ring(Yield& yield) {
+  if (options_.listen_first > Duration() && !std::exchange(has_listened_, true)) {
+    world_.tasks.sleep_until(yield, world_.clock.now() + options_.listen_first);
+    return Errc::kExists;  // another founder may have been faster meanwhile
+  }
+  if (caller_ && world_.clock.now() < caller_->second + options_.listen_first) {
+    return Error{Errc::kRefused,
+                 advise(options_.advised,
+                        "the discovery has no ring, but a running one has this node as its member",
+                        {Advice::Action::kRestoreRecord, caller_->first}) +
+                     ". To begin a new ring, first stop all nodes of that one"};
+  }
+  Record first = founding_record(options_);
+  first.ring = local_.restored_ring() != 0 ? local_.restored_ring() : new_disk_;
+  return propose(yield, first);
+}
+
+// This process may run on a copy of a member's directory, as on a cloned machine.
+Status Membership::check_address_is_free(Yield& yield, const Record& found) {
+  const auto recorded = found.addresses.find(world_.self);
+  if (has_entered_ || recorded == found.addresses.end()) return {};
+  const std::string& address = recorded->second.peers;
+  if (address == options_.addresses.peers || address == silent_address_) return {};
+  if (!remote_.carrier().has_double_at(yield, recorded->second)) {
+    silent_address_ = address;
+    return {};
+  }
+  return Error{Errc::kInvalid, "node " + std::to_string(world_.self.value) +
+                                   " of the ring runs at " + address +
+                                   "; stop that process first if the node is to move"};
+}
+
+bool Membership::is_displaced() const {
+  const auto& recorded = local_.record().addresses;
+  return has_entered_ && !options_.addresses.peers.empty() && recorded.contains(world_.self) &&
+         recorded.at(world_.self).peers != options_.addresses.peers;
 }
 
 // In another ring, the restored rows would bring deleted keys back.
@@ -239,7 +286,43 @@ Status Membership::fetch_for_change(Yield& yield) {
   return {};
 }
 
-Status Membership::remove(Yield& yield, NodeId node, std::optional<std::uint64_t> epoch) {
+// Only reports from now on count, because a member may have died a moment ago.
+Status Membership::check_quorums_without(Yield& yield, NodeId node) {
+  const Record& record = local_.record();
+  const Record after = first_record(record.ring, record.settings, without(record.wanted, node));
+  if (after.members == record.wanted || problem_of(after)) return {};
+  const hash_ring::Layout layout(after, options_.hash);
+  std::set<NodeId> answering = {world_.self};
+  const auto has_quorums = [&](const hash_ring::Range& range) {
+    const quorum::Owners& owners = range.plan.readers;
+    return owners.count([&](NodeId one) { return answering.contains(one); }) >=
+           std::max(owners.quorums.read, owners.quorums.write);
+  };
+  const Instant asked = world_.clock.now();
+  while (world_.clock.now() < asked + options_.interval * kIntervalsForReports) {
+    for (const NodeId one : record.nodes()) {
+      if (repair_.has_reported(one, asked)) answering.insert(one);
+    }
+    if (std::ranges::all_of(layout.ranges(), has_quorums)) return {};
+    world_.tasks.sleep_until(yield, world_.clock.now() + options_.interval / 10);
+  }
+  // A silent member is in no quorum, so its removal costs none.
+  if (!answering.contains(node)) return {};
+  std::string silent;
+  for (const NodeId one : after.nodes()) {
+    if (!answering.contains(one))
+      silent += (silent.empty() ? "" : ", ") + std::to_string(one.value);
+  }
+  return Error{Errc::kInvalid,
+               "keys would have no quorum afterwards, because node " + silent +
+                   " does not answer; start or remove that node first, or add --force"};
+}
+
+Status Membership::remove(Yield& yield, NodeId node, std::optional<std::uint64_t> epoch,
+                          bool is_forced) {
+  if (!is_forced && discovery_ != nullptr) {
+    if (Status kept = check_quorums_without(yield, node); !kept) return kept;
+  }
   for (;;) {
     if (const Status fetched = fetch_for_change(yield); !fetched) return fetched.error();
     const Record& record = local_.record();
@@ -302,6 +385,7 @@ void Membership::follow_peers(Yield& yield) {
 
 void Membership::adopt(Yield& yield, const View& view) {
   bool is_replaced = false;
+  bool is_outdated = false;
   local_.update(yield, [&](State& state) {
     View& own = state.view;
     // A node may join under a number that has left. It learns of those earlier disks only now.
@@ -313,9 +397,13 @@ void Membership::adopt(Yield& yield, const View& view) {
           return disk.second == world_.self && !own.disks.contains(disk.first);
         });
     is_replaced = state.whole && !is_new && has_other_disk;
+    is_outdated = hash_ring::was_whole_elsewhere(own.disks, view.disks, world_.self);
     if (is_replaced) return;
+    state.is_back = state.is_back && !is_outdated;
     // The data may be a copy that was taken during a refill.
-    const bool has_met_others = own.disks.size() > 1 && !own.disks.contains(new_disk_);
+    const auto is_of_other = [this](const auto& disk) { return disk.second != world_.self; };
+    const bool has_met_others =
+        std::ranges::any_of(own.disks, is_of_other) && !own.disks.contains(new_disk_);
     if (has_other_disk && has_met_others && !state.old_floor) state.old_floor = 0;
     if (own.disks.empty()) {
       own.disks[new_disk_] = world_.self;
@@ -334,8 +422,7 @@ void Membership::adopt(Yield& yield, const View& view) {
     }
     state.joined = state.joined || own.record.nodes().contains(world_.self);
   });
-  if (is_replaced)
-    local_.abandon(yield, "has run with another data directory since it used this one");
+  if (is_replaced && replaced_) replaced_(/*is_back=*/!is_outdated);
 }
 
 }  // namespace plumbline::ring

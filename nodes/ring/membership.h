@@ -25,14 +25,24 @@ class Membership {
   void receive_view(NodeId from, Message message);
   // The data is an old copy. From now on it counts as a new disk with this number, which has to be
   // refilled. Waits for the discovery.
-  void renew_disk(Yield& yield, std::uint64_t disk);
+  void renew_disk(Yield& yield, std::uint64_t disk, bool is_back = false);
+  // `renew` is called when a view shows that the node has run on another disk since this one.
+  void on_replaced(std::function<void(bool is_back)> renew) { replaced_ = std::move(renew); }
+  // A node of some ring has called before this node has a view.
+  void note_caller(NodeId from) { caller_ = {from, world_.clock.now()}; }
+  // The discovery has answered, but with another ring or an earlier epoch than this node has.
+  bool discovery_lacks_record() const { return lacks_record_; }
+  // The record has the address of another process for this node.
+  bool is_displaced() const;
   // The discovery may have a new record.
   void refresh();
   // There may be something to propose.
   void wake() { woken_.set(); }
   // Begins the change in which a member leaves; if `epoch` is given, only from that epoch. Errors:
   // kNotFound, kInvalid, and those of Discovery::propose(); each detail is a line for the operator.
-  Status remove(Yield& yield, NodeId node, std::optional<std::uint64_t> epoch);
+  // Unless `is_forced`, it is refused if the members that answer would lack a quorum afterwards.
+  Status remove(Yield& yield, NodeId node, std::optional<std::uint64_t> epoch,
+                bool is_forced = false);
   // The number for a node with this address for peers: the one that the record has for it, or a
   // new one. The node joins by itself when it runs. Errors: as of remove().
   Result<NodeId> reserve(Yield& yield, const std::string& address);
@@ -41,6 +51,9 @@ class Membership {
   void register_node(Yield& yield);
   void follow_discovery(Yield& yield);
   Status fetch(Yield& yield);
+  Status found_ring(Yield& yield);
+  Status check_address_is_free(Yield& yield, const hash_ring::Record& found);
+  Status check_quorums_without(Yield& yield, NodeId node);
   Status fetch_for_change(Yield& yield);
   Status check_restored_for(const hash_ring::Record& found) const;
   Status propose(Yield& yield, const hash_ring::Record& next);
@@ -62,6 +75,11 @@ class Membership {
   bool has_entered_ = false;         // since its start, the record has had this node's options
   std::map<NodeId, Message> views_;  // received and not yet adopted
   fiber::Event has_views_;
+  std::function<void(bool is_back)> replaced_;
+  std::optional<std::pair<NodeId, Instant>> caller_;
+  bool has_listened_ = false;
+  bool lacks_record_ = false;
+  std::string silent_address_;  // a former one of this node
 };
 
 }  // namespace plumbline::ring

@@ -23,6 +23,7 @@ struct View {
   hash_ring::Record record;
   // A random number for each empty disk with which a node has ever begun. A new disk changes the
   // view, so that no coordinator can still count an acknowledgment of the disk before it.
+  // hash_ring/disks.h describes further entries.
   std::map<std::uint64_t, NodeId> disks;
 
   friend bool operator==(const View&, const View&) = default;
@@ -43,6 +44,10 @@ struct State {
   std::map<NodeId, hash_ring::Moment> seen;  // see hash_ring::Witness
   // Set while an old copy is refilled: the floor of that copy.
   std::optional<std::int64_t> old_floor;
+  // The disk has returned after the node ran on others, none of which became whole. Until it is
+  // whole again.
+  bool is_back = false;
+  std::uint64_t older_ring = 0;  // the ring to which this one has given way
 
   friend bool operator==(const State&, const State&) = default;
 };

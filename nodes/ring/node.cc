@@ -54,6 +54,8 @@ Status Node::start(Yield& yield) {
   if (!parts_.discovery && options_.founders.size() <= 1) local_.halt_on_damage();
   Status done = local_.open(yield);
   if (!done) return done;
+  if (const std::uint64_t older = local_.state().older_ring)
+    return describe_second_ring(options_, older);
   peers_.start();
   done = membership_.start(yield);
   if (!done) return done;
@@ -89,20 +91,17 @@ void Node::announce_view() {
     }
     options_.notice({Notice::Level::kInfo, text});
   }
+  if (membership_.is_displaced()) {
+    options_.notice(
+        {.text = advise(options_.advised,
+                        "serves no more, because a process at " +
+                            record.addresses.at(world_.self).peers + " has taken its place",
+                        {Advice::Action::kRestart, world_.self})});
+  }
   const std::string folder = local_.abandoned();
   if (local_.state().whole || folder.empty()) return;
-  const std::string advice = "to go on without the data that it has set aside, remove " + folder +
-                             " from its folder store and start the node again";
-  // Until the switch, the old owners have all that a joining node had.
-  const bool serves = find_member(record.members, world_.self) != nullptr ||
-                      record.step == hash_ring::Step::kSwitched;
-  if (serves && local_.layout().ranges().front().plan.readers.quorums.write == 1) {
-    return world_.tasks.halt("its copies are damaged or old, and no other node need have them; " +
-                             advice);
-  }
-  options_.notice({.text = "counts in no quorum until it is refilled; if other nodes have lost"
-                           " their disks too, that cannot end: " +
-                           advice});
+  options_.notice({.text = "counts in no quorum until it is refilled; keep " + folder +
+                           " in its folder store until then"});
 }
 
 Metrics Node::metrics() const {
@@ -122,7 +121,8 @@ Metrics Node::metrics() const {
 void Node::receive(NodeId from, BytesView payload) {
   std::optional<Message> message = decode_message(payload);
   if (!message || from == world_.self) return world_.trace.emit(kForeignMessage, from.value);
-  if (local_.stamp() != 0) dispatch(from, std::move(*message));
+  if (local_.stamp() == 0) return membership_.note_caller(from);
+  dispatch(from, std::move(*message));
 }
 
 void Node::dispatch(NodeId from, Message message) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "nodes/base/advice.h"
 #include "nodes/base/result.h"
 #include "nodes/machine/machine.h"
 #include "nodes/ring/hash_ring/record.h"
@@ -16,6 +17,8 @@
 
 namespace plumbline::ring {
 
+// Members call a silent node once a second, and then report twice a second.
+inline constexpr Duration kListenFirst = milliseconds(1800);
 inline constexpr std::size_t kKeyBytesMax = 4u << 10;
 inline constexpr std::size_t kValueBytesMax = 1u << 20;
 
@@ -53,6 +56,10 @@ struct Options {
   std::size_t waiting_bytes_max = 64u << 20;
   // For the first start of each founder of a new ring. May be null.
   std::shared_ptr<machine::Snapshot> backup = nullptr;
+  // With an empty disk and an empty discovery, the node listens this long for a ring that has it.
+  Duration listen_first = {};
+  // Called with the advice that a notice or a refusal ends with. May be absent.
+  TakeAdvice advised = {};
 };
 
 // A line for the operator when no node can have these options.

@@ -22,6 +22,10 @@ class Carrier {
   // Called with each new view, for each other node whose addresses are known.
   virtual void set_addresses(NodeId node, const hash_ring::Addresses& addresses) = 0;
   virtual void send(NodeId to, MessageLabel label, Bytes message) = 0;
+  // Whether another process with this node's number answers there. False if it cannot tell.
+  virtual bool has_double_at(Yield& /*yield*/, const hash_ring::Addresses& /*addresses*/) {
+    return false;
+  }
 };
 
 // Serves callers from outside (R-ring-7).

@@ -39,6 +39,10 @@ Peers::Peers(World& world, const Options& options, LocalKVRepo& local, RemoteKVR
              Membership& membership)
     : world_(world), options_(options), local_(local), remote_(remote), membership_(membership) {
   remote.testify_by([this](NodeId to) { return witness_.testify(to, local_.moment()); });
+  membership.on_replaced([this](bool is_back) {
+    renew("has run with another data directory since it used this one",
+          Key("ring.returned_disk").with(local_.stamp()), is_back);
+  });
 }
 
 void Peers::start() {
@@ -136,7 +140,41 @@ void Peers::ignore(NodeId from, const std::string& reason) {
   options_.notice({.text = "ignores a member: " + name_node(from) + " " + reason});
 }
 
+Error describe_second_ring(const Options& options, std::uint64_t older_ring) {
+  return {Errc::kInvalid,
+          advise(options.advised,
+                 "this node has a second ring, which began on an empty directory, although the "
+                 "older ring " +
+                     hex16(older_ring) + " has it as a member",
+                 {Advice::Action::kStartEmpty, options.self.node}) +
+              ". `plumbctl status` at another member shows whether the discovery needs its record "
+              "first"};
+}
+
+// This node has founded its ring by default. Only this node can have put its address into the other
+// ring's record, so that ring is the older one.
+void Peers::give_way_to(NodeId from, const Message& message) {
+  const View& own = local_.state().view;
+  const hash_ring::Record& theirs = message.view->record;
+  const bool is_founder =
+      own.disks.contains(own.record.ring) && own.disks.at(own.record.ring) == world_.self;
+  const bool is_counted = find_member(theirs.members, world_.self) != nullptr &&
+                          theirs.addresses.contains(world_.self) &&
+                          theirs.addresses.at(world_.self).peers == options_.addresses.peers;
+  if (!is_founder || !is_counted || !message.report.whole || own.record.nodes().contains(from))
+    return;
+  older_members_.insert(from);
+  if (2 * older_members_.size() <= theirs.members.size() || std::exchange(has_forgotten_, true))
+    return;
+  local_.set_trusted(false);
+  world_.tasks.spawn("ring.give_way", [this, older = theirs.ring](Yield& yield) {
+    local_.update(yield, [older](State& state) { state.older_ring = older; });
+    world_.tasks.halt(describe_second_ring(options_, older).detail);
+  });
+}
+
 void Peers::ignore_stranger(NodeId from, const Message& message) {
+  give_way_to(from, message);
   world_.trace.reached(kStrangerIgnored);
   const hash_ring::Record& own = local_.record();
   const hash_ring::Record& theirs = message.view->record;
@@ -158,18 +196,20 @@ void Peers::ignore_stranger(NodeId from, const Message& message) {
 }
 
 void Peers::begin_anew(NodeId witness, const hash_ring::Moment& lost) {
+  renew("runs on an old copy of its data: " + name_node(witness) + " has seen a later state of it",
+        Key("ring.renewed_disk").with(lost.start).with(lost.writes), /*is_back=*/false);
+}
+
+void Peers::renew(const std::string& reason, const Key& key, bool is_back) {
   if (std::exchange(has_forgotten_, true)) return;
   world_.trace.reached(kOldCopyNoticed);
   // The node stops answering at once, because the new disk number is durable only later.
   local_.set_trusted(false);
-  options_.notice({.text = "runs on an old copy of its data: " + name_node(witness) +
-                           " has seen a later state of it. It counts in no quorum until it is"
-                           " refilled"});
-  const std::uint64_t disk =
-      world_.random.bits(Key("ring.renewed_disk").with(lost.start).with(lost.writes));
-  world_.tasks.spawn("ring.renew", [this, disk](Yield& yield) {
+  options_.notice({.text = reason + ". It counts in no quorum until it is refilled"});
+  const std::uint64_t disk = world_.random.bits(key);
+  world_.tasks.spawn("ring.renew", [this, disk, is_back](Yield& yield) {
     marks::may_stall(yield, "ring.renew_disk");
-    membership_.renew_disk(yield, disk);
+    membership_.renew_disk(yield, disk, is_back);
     has_forgotten_ = false;
     local_.set_trusted(true);
   });

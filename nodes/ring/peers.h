@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 
 #include "nodes/ring/hash_ring/witness.h"
@@ -44,6 +45,8 @@ class Peers {
   void ignore(NodeId from, const std::string& reason);
   void ignore_stranger(NodeId from, const Message& message);
   void begin_anew(NodeId witness, const hash_ring::Moment& lost);
+  void renew(const std::string& reason, const Key& key, bool is_back);
+  void give_way_to(NodeId from, const Message& message);
   void decide_trust();
   // Of the other nodes of the record.
   std::size_t count_others(bool Peer::*has = nullptr) const;
@@ -57,8 +60,12 @@ class Peers {
   Membership& membership_;
   hash_ring::Witness witness_;
   std::map<NodeId, Peer> peers_;
-  bool has_waited_ = false;     // long enough for the answers of running nodes
-  bool has_forgotten_ = false;  // and that is not durable yet
+  std::set<NodeId> older_members_;  // whole ones, of a ring that has this node too
+  bool has_waited_ = false;         // long enough for the answers of running nodes
+  bool has_forgotten_ = false;      // and that is not durable yet
 };
+
+// The refusal of a node whose ring has given way.
+Error describe_second_ring(const Options& options, std::uint64_t older_ring);
 
 }  // namespace plumbline::ring

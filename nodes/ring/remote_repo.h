@@ -56,6 +56,7 @@ class RemoteKVRepo {
   // A message without a stamp gets the present one.
   void send(NodeId to, Message message);
   void send_view(NodeId to);
+  Carrier& carrier() { return carrier_; }
   void receive_answer(NodeId from, Message answer);
   using Testify = std::function<hash_ring::Testimony(NodeId to)>;
   void testify_by(Testify testify) { testify_ = std::move(testify); }

@@ -34,6 +34,7 @@ Repair::Repair(World& world, const Options& options, LocalKVRepo& local, RemoteK
       remote_(remote),
       puller_(world, local, remote),
       aged_(world.clock.now()),
+      next_view_(aged_),
       progress_(world.self) {
   local.on_view([this] { begin_view(); });
   local.on_counted([this] {
@@ -103,11 +104,50 @@ void Repair::report_for_ever(Yield& yield) {
     if (local_.is_trusted()) conclude(yield);
     if (own_.copied != had_copied || world_.clock.now() >= next_report_) {
       next_report_ = world_.clock.now() + options_.interval;
-      for (const NodeId node : local_.record().nodes()) send_report(node);
+      send_reports();
     }
     progressed_();
     news_.wait_until(yield, world_.tasks, next_report_);
   }
+}
+
+void Repair::send_reports() {
+  const hash_ring::Record& record = local_.record();
+  for (const NodeId node : record.nodes()) send_report(node);
+  const Duration silence = options_.interval * kIntervalsUntilUnreachable;
+  if (world_.clock.now() < next_view_ + silence) return;
+  next_view_ = world_.clock.now();
+  // A silent member may have founded a second ring. It then lacks our addresses, and cannot ask.
+  for (const auto& [node, addresses] : record.addresses) {
+    if (node != world_.self && !addresses.peers.empty() && !is_reachable(node) &&
+        record.nodes().contains(node))
+      remote_.send_view(node);
+  }
+}
+
+hash_ring::Lack Repair::find_lack(const State& state, std::map<NodeId, Report> reports) const {
+  if (state.whole) return hash_ring::Lack::kNothing;
+  reports[world_.self] = {.is_back = state.is_back, .is_restored = local_.is_restored()};
+  hash_ring::Disks disks = state.view.disks;
+  if (!local_.abandoned().empty()) disks[hash_ring::unknown_disk_of(world_.self)] = world_.self;
+  return hash_ring::find_lack(local_.layout(), disks, world_.self, reports);
+}
+
+bool Repair::accept_loss() {
+  if (lack() < hash_ring::Lack::kData) return false;
+  news_.set();
+  return accepts_loss_ = true;
+}
+
+void Repair::warn_of_lack() {
+  using Action = Advice::Action;
+  if (!local_.is_durable() || lack() < hash_ring::Lack::kData || std::exchange(has_warned_, true))
+    return;
+  const Action first = lack() == hash_ring::Lack::kBackup ? Action::kRestoreAll : Action::kPutBack;
+  options_.notice({.text = advise(options_.advised,
+                                  "refuses keys, because too many of their owners lack the data",
+                                  {first, world_.self}) +
+                           ". If the data is gone for good, " + sentence_of({Action::kRefill})});
 }
 
 void Repair::conclude(Yield& yield) {
@@ -118,18 +158,22 @@ void Repair::conclude(Yield& yield) {
   const bool was_old = local_.state().old_floor.has_value();
   local_.update(yield, [&](State& state) { advance(state, elapsed); });
   const State& state = local_.state();
-  if (may_hold_deleted_values(state)) {
+  // The old copy stays in its place for as long as it may be the last one.
+  if (may_hold_deleted_values(state) && lack() == hash_ring::Lack::kNothing) {
     local_.abandon(yield,
                    "has an old copy of its data, which may hold keys that were deleted since");
   }
-  if (!state.whole) return;
+  if (!state.whole) return warn_of_lack();
+  const bool has_lost = std::exchange(accepts_loss_, false);
+  has_warned_ = false;
   if (!was_whole && (was_old || fetched() > 0)) {
     world_.trace.reached(kRefilled);
     const std::string folder = local_.abandoned();
     options_.notice(
         {Notice::Level::kInfo,
          "is refilled, and counts in quorums" +
-             (folder.empty() ? "" : "; " + folder + " in its folder store may be removed")});
+             (folder.empty() || has_lost ? ""
+                                         : "; " + folder + " in its folder store may be removed")});
   }
   // A report may have arrived while the state was written.
   if (state.horizon.fence < progress_.highest_fence()) return news_.set();
@@ -143,6 +187,7 @@ void Repair::advance(State& state, Duration elapsed) const {
   const hash_ring::Record& record = state.view.record;
   quorum::Horizon& horizon = state.horizon;
   horizon.raise_fence(progress_.highest_fence());
+  if (accepts_loss_) state.old_floor.reset();
   if (may_hold_deleted_values(state)) return;
   if (elapsed > Duration() && !state.old_floor) {
     horizon.pass_time(elapsed, local_.digests().totals().newest_tombstone, options_.tombstone_ttl);
@@ -157,15 +202,24 @@ void Repair::advance(State& state, Duration elapsed) const {
     const std::set<NodeId> nodes = record.nodes();
     if (nodes.size() > 1 && nodes.contains(world_.self)) return;
   }
-  // An abandoned folder may have the only copy of a write. The operator decides by removing it.
-  state.whole = state.whole || progress_.is_refilled(local_.layout(), local_.abandoned().empty());
-  if (state.whole) state.old_floor.reset();
+  if (state.whole) return;
+  // An empty directory is no consent to a loss, unless the storage never keeps anything.
+  const bool is_content = accepts_loss_ || (!local_.is_durable() && local_.abandoned().empty()) ||
+                          find_lack(state, progress_.pulled()) == hash_ring::Lack::kNothing;
+  state.whole = progress_.is_refilled(local_.layout(), is_content);
+  if (!state.whole) return;
+  state.old_floor.reset();
+  state.is_back = false;
+  if (local_.is_durable() && hash_ring::has_had_other_disk(state.view.disks, world_.self))
+    state.view.disks[hash_ring::mark_of_whole(state.past.disk)] = world_.self;
 }
 
 // An old copy has all deletes before its floor, and the other owners still have the tombstones
 // from the fence on. A delete between both may have left no trace. If keys have only one owner,
-// the old copy is all that there is.
+// the old copy is all that there is. No tombstone is removed while a member is not whole, so a disk
+// that is back has missed none.
 bool Repair::may_hold_deleted_values(const State& state) const {
+  if (state.is_back) return false;
   return state.old_floor && state.horizon.fence > *state.old_floor && options_.copies > 1;
 }
 
@@ -183,11 +237,13 @@ void Repair::send_report(NodeId to) {
   if (local_.is_trusted()) {
     report = own_;
     report.whole = state.whole;
+    report.is_back = state.is_back;
+    report.is_restored = local_.is_restored();
     report.digest = local_.digests().of_shared(world_.self, to);
   }
   report.fence = state.horizon.fence;
   // An empty node must not copy from an old copy before that was compared with a fence.
-  if (state.old_floor && !is_old_copy_usable()) report.digest.reset();
+  if (state.old_floor && !state.is_back && !is_old_copy_usable()) report.digest.reset();
   remote_.send(to, {.kind = Message::Kind::kReport, .report = report});
 }
 

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "nodes/ring/hash_ring/disks.h"
 #include "nodes/ring/hash_ring/progress.h"
 #include "nodes/ring/local_repo.h"
 #include "nodes/ring/puller.h"
@@ -29,6 +30,13 @@ class Repair {
   // The other node has reported lately; and it counts in quorums.
   bool is_reachable(NodeId node) const;
   bool is_serving(NodeId node) const;
+  bool has_reported(NodeId node, Instant since) const {
+    return heard_.contains(node) && heard_.at(node) >= since;
+  }
+  // What keeps this node from being refilled.
+  hash_ring::Lack lack() const { return find_lack(local_.state(), progress_.reports()); }
+  // Lets it be refilled from what the owners have. False: it does not wait for that.
+  bool accept_loss();
   std::uint64_t fetched() const { return puller_.fetched(); }
 
  private:
@@ -36,6 +44,9 @@ class Repair {
   void report_for_ever(Yield& yield);
   void conclude(Yield& yield);
   void advance(State& state, Duration elapsed) const;
+  hash_ring::Lack find_lack(const State& state, std::map<NodeId, Report> reports) const;
+  void warn_of_lack();
+  void send_reports();
   bool may_hold_deleted_values(const State& state) const;
   bool is_old_copy_usable() const;
   void send_report(NodeId to);
@@ -51,6 +62,9 @@ class Repair {
   fiber::Event news_;
   fiber::Event differs_;
   fiber::Event new_view_;
+  bool accepts_loss_ = false;  // until it is whole
+  bool has_warned_ = false;
+  Instant next_view_;
   // Under the present view.
   hash_ring::Progress progress_;
   Report own_;

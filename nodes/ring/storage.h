@@ -46,6 +46,9 @@ class Storage {
   virtual bool is_full() const { return false; }
   // Called at intervals while is_full(), between two writes.
   virtual Status make_space(Yield& /*yield*/) { return {}; }
+  // Whether rows outlive a restart. A ring then refuses keys whose quorum has started empty, until
+  // the data returns or an operator accepts the loss. Otherwise it goes on without them.
+  virtual bool is_durable() const { return false; }
 };
 
 // RocksDB, with nodes/log as its write-ahead log (R-ring-5).

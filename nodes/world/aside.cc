@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
+#include <map>
 
 namespace plumbline {
 namespace {
+
+constexpr const char* kReplaced = "replaced-";
 
 Status unless_absent(const Error& error) {
   return error.code == Errc::kNotFound ? Status() : Status(error);
@@ -100,6 +103,29 @@ Status set_aside(Yield& yield, Disk& disk, const std::string& path) {
   }
   // Also if nothing was there: an earlier process may have died before this sync.
   return disk.sync_directory(yield, parent);
+}
+
+Result<bool> take_back(Yield& yield, Disk& disk) {
+  const auto names = disk.list(yield, kAsideDirectory);
+  if (!names) return names.error().code == Errc::kNotFound ? Result<bool>(false) : names.error();
+  std::map<std::string, std::uint64_t> newest;
+  for (const std::string& name : *names) {
+    std::uint64_t number = 0;
+    std::from_chars(name.data(), name.data() + name.size(), number);
+    const std::string path = name.substr(name.find('-') + 1);
+    if (number != 0 && !path.starts_with(kReplaced)) newest[path] = std::max(newest[path], number);
+  }
+  for (const auto& [path, number] : newest) {
+    Status done = disk.rename(yield, path, kReplaced + path);
+    if (!done) done = unless_absent(done.error());
+    if (done) done = set_aside(yield, disk, kReplaced + path);
+    const std::string place = std::string(kAsideDirectory) + "/" + std::to_string(number) + "-";
+    if (done) done = disk.rename(yield, place + path, path);
+    if (done) done = disk.sync_directory(yield, "");
+    if (done) done = disk.sync_directory(yield, kAsideDirectory);
+    if (!done) return done.error();
+  }
+  return !newest.empty();
 }
 
 Status remove_set_aside(Yield& yield, Disk& disk) {

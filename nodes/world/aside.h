@@ -22,6 +22,10 @@ Status set_aside(Yield& yield, Disk& disk, const std::string& path);
 Status copy_aside(Yield& yield, Disk& disk, const std::string& folder,
                   const std::vector<std::string>& names);
 
+// Durably exchanges what a node has in its folder for the newest file or folder of the same name
+// that was set aside. Returns whether there was any. What is replaced gets the prefix "replaced-".
+Result<bool> take_back(Yield& yield, Disk& disk);
+
 // Durably removes all that was set aside, if there is anything.
 Status remove_set_aside(Yield& yield, Disk& disk);
 

@@ -83,7 +83,9 @@ Status AsioWorld::Parts::open_ports(trace::Sink& trace) {
                                      .notice = options.notice,
                                      .ciphers = options.encryption.peers,
                                      .takes_streams = takes_streams,
-                                     .take_stream = take_stream},
+                                     .take_stream = take_stream,
+                                     .store = options.store,
+                                     .greeted = options.greeted},
                                     life, trace);
   if (!opened) return opened.error();
   transport = std::move(*opened);
@@ -152,6 +154,13 @@ bool AsioWorld::halted() const { return !parts_->life->alive(); }
 Address AsioWorld::transport_address() const { return parts_->transport->address(); }
 void AsioWorld::set_peer(NodeId peer, const Address& address) {
   parts_->transport->set_peer(peer, address);
+}
+bool AsioWorld::has_double_at(Yield& yield, const Address& address, Duration patience) {
+  auto has_answered = parts_->transport->look_for_double(address);
+  const Instant end = world().clock.now() + patience;
+  while (!has_answered() && world().clock.now() < end)
+    world().tasks.sleep_until(yield, world().clock.now() + milliseconds(10));
+  return has_answered();
 }
 void AsioWorld::remove_peer(NodeId peer) { parts_->transport->remove_peer(peer); }
 bool AsioWorld::connected(NodeId peer) const { return parts_->transport->connected(peer); }

@@ -42,6 +42,9 @@ struct AsioWorldOptions {
   Encryption encryption;
   // Its first listener also accepts the connections of route_through_peer_port().
   bool serves_nodes = false;
+  // See TransportOptions.
+  std::function<std::uint64_t()> store = {};
+  std::function<void(NodeId peer, bool has_store)> greeted = {};
 };
 
 // One node on real sockets, files and clocks. A process may hold several, also on one loop; each is
@@ -82,6 +85,8 @@ class AsioWorld {
   void remove_peer(NodeId peer);
   // Whether messages to `peer` now have a connection to leave by.
   bool connected(NodeId peer) const;
+  // Whether another process with the number of this node answers at this address for peers.
+  bool has_double_at(Yield& yield, const Address& address, Duration patience);
 
  private:
   struct Parts;

@@ -65,10 +65,12 @@ void Incoming::greeted(BytesView bytes) {
                         hello->from != options.self;
   if (!accepted) core_.trace().emit(kRefusedHello);
   if (!hello) return end();
+  if (hello->from == options.self && hello->to == options.self) core_.note_own_number();
   if (accepted && hello->opens_stream) {
     if (!options.takes_streams || !options.takes_streams()) return end();
   } else if (accepted) {
     from_ = hello->from;
+    if (options.greeted) options.greeted(from_, hello->store != 0);
     core_.heard_of(from_, shared_from_this());
   } else if (hello->from != options.self || hello->to == options.self) {
     // Otherwise this node has connected to itself, and reports what was answered.
@@ -81,8 +83,8 @@ void Incoming::greeted(BytesView bytes) {
 void Incoming::answer(const Hello& hello, bool accepted) {
   const TransportOptions& options = core_.options();
   socket_->write(
-      encode_hello(
-          {options.cluster, options.self, options.incarnation, hello.from, hello.opens_stream}),
+      encode_hello({options.cluster, options.self, options.incarnation, hello.from,
+                    hello.opens_stream, options.store ? options.store() : 0}),
       [self = shared_from_this(), accepted, opens_stream = hello.opens_stream](const Status& sent) {
         if (self->closed_) return;
         if (!sent || !accepted) return self->end();

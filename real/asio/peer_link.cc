@@ -100,7 +100,8 @@ void PeerLink::use(Tcp::socket connected) {
 }
 
 void PeerLink::greet(const Socket& socket) {
-  socket->write(encode_hello({options_.cluster, options_.self, options_.incarnation, peer_}),
+  socket->write(encode_hello({options_.cluster, options_.self, options_.incarnation, peer_,
+                              /*opens_stream=*/false, options_.store ? options_.store() : 0}),
                 [self = shared_from_this(), socket](const Status& sent) {
                   if (!self->current(socket)) return;
                   // A peer that has refused our certificate has sent its reason before it left.
@@ -129,6 +130,7 @@ void PeerLink::answered(const Socket& socket, BytesView bytes) {
     return lost();
   }
   trace_.emit(kConnected, peer_.value, hello->incarnation.value);
+  if (options_.greeted) options_.greeted(peer_, hello->store != 0);
   state_ = State::kConnected;
   failures_ = 0;
   is_missed_ = false;

@@ -115,6 +115,25 @@ std::optional<Address> TransportCore::address_of(NodeId peer) const {
   return found == links_.end() ? std::nullopt : std::optional(found->second->address());
 }
 
+// The address may be another name of this process, which then receives its own hello.
+UniqueFunction<bool()> TransportCore::look_for_double(const Address& address) {
+  struct Call {
+    ~Call() { link->close(); }
+    std::shared_ptr<PeerLink> link;
+  };
+  const auto has_answered = std::make_shared<bool>(false);
+  double_options_ = options_;
+  double_options_.notice = {};
+  double_options_.greeted = [has_answered](NodeId, bool) { *has_answered = true; };
+  was_called_as_itself_ = false;
+  auto call = std::make_unique<Call>();
+  call->link = std::make_shared<PeerLink>(double_options_, life_, trace_, options_.self, address);
+  call->link->dial();
+  return [core = shared_from_this(), has_answered, call = std::move(call)] {
+    return *has_answered && !core->was_called_as_itself_;
+  };
+}
+
 Address TransportCore::address() const {
   PLUMB_ASSERT(acceptors_ != nullptr);
   return acceptors_->address();
@@ -171,6 +190,9 @@ std::optional<Address> AsioTransport::address_of(NodeId peer) const {
   return core_->address_of(peer);
 }
 const TransportOptions& AsioTransport::options() const { return core_->options(); }
+UniqueFunction<bool()> AsioTransport::look_for_double(const Address& address) {
+  return core_->look_for_double(address);
+}
 void AsioTransport::close() { core_->close(); }
 
 }  // namespace plumbline::real

@@ -33,6 +33,10 @@ struct TransportOptions {
   // Take the connections on which other nodes act as clients. Absent or false: they are refused.
   std::function<bool()> takes_streams;
   std::function<void(PeerSocket& socket)> take_stream;
+  // The identity of this node's store, for its hellos; zero: it has none yet. May be absent.
+  std::function<std::uint64_t()> store = {};
+  // Called for each hello of a peer, in either direction. May be absent.
+  std::function<void(NodeId peer, bool has_store)> greeted = {};
 };
 
 // Messages between nodes over TCP, one connection for each direction of each pair.
@@ -64,6 +68,9 @@ class AsioTransport : public Transport {
   // Nothing if it is not in the book.
   std::optional<Address> address_of(NodeId peer) const;
   const TransportOptions& options() const;
+  // Calls `address` until the result is destroyed. The result tells whether another process with
+  // the number and cluster of this node has answered there.
+  UniqueFunction<bool()> look_for_double(const Address& address);
   // Breaks all connections and delivers nothing more. Called when the node ends.
   void close();
 

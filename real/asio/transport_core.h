@@ -30,6 +30,7 @@ class TransportCore : public std::enable_shared_from_this<TransportCore> {
   std::optional<Address> address_of(NodeId peer) const;
   Address address() const;
   void close();
+  UniqueFunction<bool()> look_for_double(const Address& address);
 
   // For incoming connections.
   const TransportOptions& options() const { return options_; }
@@ -37,6 +38,7 @@ class TransportCore : public std::enable_shared_from_this<TransportCore> {
   Life& life() { return *life_; }
   bool closed() const { return closed_; }
   void deliver(NodeId from, BytesView payload);
+  void note_own_number() { was_called_as_itself_ = true; }
   // Once: peers try again and again.
   void tell_refusal(const std::string& what);
   // `connection` has turned out to be that of `peer`, and may end an older one.
@@ -58,6 +60,8 @@ class TransportCore : public std::enable_shared_from_this<TransportCore> {
   std::map<NodeId, std::deque<std::shared_ptr<Incoming>>> senders_;  // the oldest is in front
   std::set<std::string> refusals_;                                   // that the operator knows
   bool closed_ = false;
+  TransportOptions double_options_;
+  bool was_called_as_itself_ = false;
 };
 
 }  // namespace plumbline::real

@@ -1,6 +1,7 @@
 #include "real/asio/transport_format.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "nodes/base/assert.h"
 #include "nodes/base/crc32c.h"
@@ -10,6 +11,7 @@ namespace plumbline::real {
 namespace {
 
 constexpr std::size_t kRoomBytes = 64 * 1024;
+constexpr std::uint32_t kNamesStore = 1U << 31;
 
 template <class Number>
 Number take(BytesView& bytes) {
@@ -26,7 +28,8 @@ Bytes encode_hello(const Hello& hello) {
   append_number(out, kTransportVersion);
   append_number(out, hello.cluster);
   append_number(out, hello.from.value);
-  append_number(out, hello.incarnation.value);
+  append_number(out, hello.store != 0 ? static_cast<std::uint32_t>(hello.store) | kNamesStore
+                                      : hello.incarnation.value);
   append_number(out, hello.to.value);
   append_number(out, crc32c(out));
   PLUMB_ASSERT(out.size() == kHelloBytes);
@@ -44,6 +47,8 @@ std::optional<Hello> decode_hello(BytesView bytes) {
   hello.cluster = take<std::uint64_t>(bytes);
   hello.from = take<NodeId>(bytes);
   hello.incarnation = take<Incarnation>(bytes);
+  if ((hello.incarnation.value & kNamesStore) != 0)
+    hello.store = std::exchange(hello.incarnation, {}).value;
   hello.to = take<NodeId>(bytes);
   if (take<std::uint32_t>(bytes) != sum) return std::nullopt;
   return hello;

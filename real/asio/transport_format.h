@@ -18,6 +18,9 @@ namespace plumbline::real {
 // dialler sends, one frame per message. The checksum of a frame covers its length field too, so
 // that a run of zeros is no frame.
 //
+// If the highest bit of `incarnation` is set, the sender has a store, and the other bits are the
+// lowest ones of its identity. Releases up to 0.3.0 only trace this field.
+//
 // With kStreamMagic in both hellos no frames follow: the node that answers serves the rest of the
 // connection as that of a client. With TLS between nodes, all of this is inside of it.
 constexpr std::uint32_t kHelloMagic = 0x31424c50;   // "PLB1"
@@ -33,6 +36,7 @@ struct Hello {
   Incarnation incarnation;
   NodeId to;
   bool opens_stream = false;
+  std::uint64_t store = 0;  // not zero: it is sent in place of the incarnation
 };
 
 Bytes encode_hello(const Hello& hello);

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <csignal>
 #include <cstdio>
 #include <cstring>
 #include <map>
@@ -99,6 +100,15 @@ Report run_import(Remote& remote, const FileFlags& asked) {
                      {"unchanged", plan.effects.at("leave")}}};
 }
 
+// Of the NewFile, for the handler of signals.
+const char* volatile partial_file = nullptr;
+
+void remove_partial_file(int number) {
+  if (const char* const path = partial_file) ::unlink(path);
+  std::signal(number, SIG_DFL);
+  std::raise(number);
+}
+
 // A file that gets its name when it is complete, so that a failure leaves an older one intact.
 class NewFile {
  public:
@@ -109,10 +119,15 @@ class NewFile {
     }
     descriptor_ = ::mkstemp(partial_.data());
     check(descriptor_ >= 0);
+    partial_file = partial_.c_str();
+    for (const int number : {SIGTERM, SIGINT, SIGHUP}) {
+      if (std::signal(number, remove_partial_file) == SIG_IGN) std::signal(number, SIG_IGN);
+    }
   }
   ~NewFile() {
     ::close(descriptor_);
     ::unlink(partial_.c_str());
+    partial_file = nullptr;
   }
   NewFile(const NewFile&) = delete;
   NewFile& operator=(const NewFile&) = delete;

@@ -86,9 +86,13 @@ Answer ask_keys(const KeyCall& call, Need need, const std::function<Answer(Keys&
   }
   return answer_from(with_session, call, [&](Session& session) {
     const Store store = find_store_for_http(session, need, /*has_namespace=*/false);
-    if (!store.servers.empty() || !store.kind->has_group) return ask(*store.kind->keys(store));
+    // Followers forward only the requests of `Remote`.
+    const bool needs_forwarding =
+        need == Need::kLeader && store.kind->has_one_leader && has_follower(store.servers);
+    if ((!store.servers.empty() && !needs_forwarding) || !store.kind->has_group)
+      return ask(*store.kind->keys(store));
     // A URL of a Raft store. Only the stores with a history are made for proxies of HTTP.
-    if (asked.stale || !store.kind->has_history)
+    if (asked.stale || (!store.kind->has_history && !needs_forwarding))
       return ask(*store.kind->keys(find_store(session, need)));
     Remote remote(store, call.flags);
     return ask(*entries::keys(remote, {}, std::nullopt));

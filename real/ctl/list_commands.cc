@@ -73,15 +73,19 @@ std::vector<std::string> status_row(const Member& member) {
   return row;
 }
 
-// A node has two members while one replaces the other.
-bool has_answered(const Cluster& cluster, NodeId node) {
-  return std::ranges::any_of(cluster.members,
-                             [node](const Member& one) { return one.node == node && one.status; });
+bool has_other_store(const Store& store, NodeId node) {
+  return std::ranges::any_of(store.reports, [&](const diagnosis::Report& one) {
+    return one.node == node && one.store != 0 && one.store != store.identity();
+  });
 }
 
 // A leader that has just lost its majority still reports that it leads. Its probe reads from one.
 std::optional<std::string> why_down(const Store& store, const Cluster& cluster) {
-  if (!cluster.leader) return why_no_leader(store.servers);
+  if (!cluster.leader) {
+    const bool forwards =
+        has_follower(store.servers) && !ask_readiness(store.session, addresses_of(store));
+    return forwards ? std::nullopt : std::optional(why_no_leader(store.servers));
+  }
   for (const Member& member : cluster.members) {
     if (member.node == cluster.leader && member.status)
       return ask_readiness(store.session, {*real::parse_address(member.server)});
@@ -93,13 +97,8 @@ std::optional<std::string> why_down(const Store& store, const Cluster& cluster) 
 std::string remarks(const Cluster& cluster) {
   std::string text;
   for (const Member& member : cluster.members) {
-    if (!has_answered(cluster, member.node)) text += advice_for_silent(member.node.value);
     if (!member.status) continue;
     const std::string node = "node " + std::to_string(member.node.value);
-    const std::uint64_t identity = member.status->group_identity();
-    if (identity != 0 && cluster.identity != 0 && identity != cluster.identity) {
-      text += node + " has the data of another store; its messages have the details\n";
-    }
     if (!member.status->damage().empty()) {
       text += node + " has a damaged disk: " + member.status->damage() + "\n";
     }
@@ -114,7 +113,6 @@ std::string remarks(const Cluster& cluster) {
   for (const ServerStatus& server : cluster.silent) {
     text += problem_of(server) + "\n";
   }
-  if (!cluster.leader) text += "there is no leader\n";
   return text;
 }
 
@@ -123,7 +121,7 @@ Report run_status(Session& session) {
   Clock& clock = session.world().clock;
   const Instant end = clock.now() + std::min(seconds(2), (session.deadline() - clock.now()) / 2);
   for (;; session.pause(kPatience)) {
-    const Store store = look(session, Need::kAnyServer);
+    const Store store = look(session, Need::kDiagnosis);
     Report report = store.kind->status(store);
     if (report.outcome == Outcome::kDone || clock.now() + kPatience >= end) return report;
   }
@@ -141,10 +139,14 @@ Report group_status(const Store& store) {
   Json members = Json::array();
   for (const Member& member : cluster.members) {
     rows.push_back(status_row(member));
+    if (!member.status && has_other_store(store, member.node)) rows.back()[2] = "other store";
     members.push_back(status_json(member, cluster));
     vitals.show(member.status ? member.node.value : 0, rows.back(), members.back());
   }
-  report.text = table(rows) + vitals.remarks() + remarks(cluster);
+  report.text = table(rows) + vitals.remarks();
+  const auto disorder = show_diagnosis(diagnosis::diagnose(store.reports), report);
+  report.text += remarks(cluster);
+  if (!cluster.leader && !has_follower(store.servers)) report.text += "there is no leader\n";
   report.fields["leader"] = cluster.leader.value;
   report.fields["members"] = std::move(members);
   Json silent = Json::array();
@@ -152,7 +154,7 @@ Report group_status(const Store& store) {
     silent.push_back({{"server", real::text_of(server.address)}, {"problem", problem_of(server)}});
   }
   report.fields["unreachable"] = std::move(silent);
-  return unless_down(std::move(report), why_down(store, cluster));
+  return unless_down(std::move(report), disorder ? disorder : why_down(store, cluster));
 }
 
 Report list_group(const Store& store) {

@@ -16,6 +16,7 @@ constexpr Duration kPauseBetweenTries = milliseconds(100);
 struct MemberFlags : MemberName {
   std::string added;  // NODE=HOST:PORT
   bool learner = false;
+  bool accepts_loss = false;
 };
 
 Cluster find_group(Session& session) {
@@ -109,11 +110,11 @@ std::string next_steps(const Cluster& cluster, const NewMember& added) {
 }
 
 Report add_member(Session& session, const Cluster& cluster, const NewMember& added,
-                  client::MemberChange change, const std::string& when_it_votes) {
+                  client::MemberChange change, bool force, const std::string& when_it_votes) {
   change.replica = cluster.next_replica;
   change.node = added.node;
   change.address = added.address;
-  Report report = change_members(session, cluster, change);
+  Report report = change_members(session, cluster, change, force);
   if (report.outcome != Outcome::kDone) return report;
   report.fields = {{"node", change.node.value}, {"replica", change.replica.value}};
   report.fields["peers_line"] = peers_line(added);
@@ -137,7 +138,7 @@ Report run_add(Session& session, const MemberFlags& asked) {
   }
   client::MemberChange change;
   if (!asked.learner) change.kind = client::MemberChange::Kind::kAddVoter;
-  return add_member(session, cluster, added, change,
+  return add_member(session, cluster, added, change, asked.force,
                     asked.learner ? "It votes after `plumbctl members promote`."
                                   : "It votes as soon as it has all data.");
 }
@@ -151,7 +152,7 @@ Report run_replace(Session& session, const MemberFlags& asked) {
   client::MemberChange change;
   change.kind = client::MemberChange::Kind::kAddVoter;
   change.replaces = replaced.replica;
-  return add_member(session, cluster, added, change,
+  return add_member(session, cluster, added, change, asked.force,
                     "When it has all data, it votes and replica " +
                         std::to_string(replaced.replica.value) + " leaves.");
 }
@@ -162,7 +163,7 @@ Report change_member(Session& session, const Cluster& cluster, const MemberName&
   client::MemberChange change;
   change.kind = kind;
   change.replica = member.replica;
-  Report report = change_members(session, cluster, change);
+  Report report = change_members(session, cluster, change, asked.force);
   report.fields = {{"node", member.node.value}, {"replica", member.replica.value}};
   if (report.outcome == Outcome::kDone) {
     report.text = name_of(member.replica, member.node) + " " + done + "\n";
@@ -178,6 +179,16 @@ Report run_remove(Session& session, const MemberFlags& asked) {
 Report run_promote(Session& session, const MemberFlags& asked) {
   return change_member(session, find_group(session), asked, client::MemberChange::Kind::kPromote,
                        "votes now.");
+}
+
+Report run_refill(Session& session, const MemberFlags& asked) {
+  const Store store = look(session, Need::kAnyServer);
+  if (store.kind->refill == nullptr)
+    return {Outcome::kRefused, "only a hash ring is refilled by hand; see `plumbctl status`"};
+  if (asked.accepts_loss) return store.kind->refill(store);
+  return {Outcome::kRefused,
+          "a refill loses the writes that only the lost disks have, and an old copy may bring "
+          "deleted keys back; to accept that, add --accept-loss"};
 }
 
 Report list_members(Session& session) {
@@ -257,6 +268,10 @@ void add_member_commands(CLI::App& app, CommonFlags& flags, Report& report) {
                    "the new member's node (default: the same node, with an empty disk)");
   add_for_member(*members, "remove", "Remove a member", run_remove);
   add_for_member(*members, "promote", "Let a learner vote", run_promote);
+  for (CLI::App* const change : members->get_subcommands({}))
+    change->add_flag("--force", asked->force, "even if it costs the quorum, or a member's address");
+  add(*members, "refill", "Let a hash ring go on without the data of lost disks", run_refill)
+      ->add_flag("--accept-loss", asked->accepts_loss, "of the writes that only those disks have");
 }
 
 }  // namespace plumbline::ctl

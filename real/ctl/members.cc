@@ -38,6 +38,16 @@ std::optional<std::uint64_t> lag_of(const wire::Status& leader, std::uint32_t re
   return std::nullopt;
 }
 
+std::uint64_t hosted_lag_of(const std::vector<ServerStatus>& servers, std::uint32_t node) {
+  std::uint64_t entries = 0;
+  for (const ServerStatus& server : servers) {
+    if (!server.status) continue;
+    for (const wire::Status::Lag& lag : server.status->hosted_lags())
+      entries += lag.node() == node ? lag.entries() : 0;
+  }
+  return entries;
+}
+
 Cluster cluster_of(const std::vector<ServerStatus>& servers, const wire::Status& best) {
   Cluster cluster;
   cluster.leader = NodeId(leads(best) ? best.node() : 0);
@@ -59,6 +69,7 @@ Cluster cluster_of(const std::vector<ServerStatus>& servers, const wire::Status&
     added.replica = replica;
     added.kind = kind;
     added.lag = lag_of(best, member.replica());
+    if (added.lag) *added.lag += hosted_lag_of(servers, member.node());
     for (const ServerStatus& server : servers) {
       if (!server.status || server.status->replica() != member.replica()) continue;
       added.status = *server.status;
@@ -142,9 +153,11 @@ Cluster group_with_leader(const Store& store) {
   return group_of(store);
 }
 
-Report change_members(Session& session, const Cluster& seen, const client::MemberChange& change) {
+Report change_members(Session& session, const Cluster& seen, const client::MemberChange& change,
+                      bool force) {
   return ask_leader(session, seen, [&](client::Admin& admin, Yield& yield) {
-    client::MemberChanges changes{.changes = {change}, .if_configuration = seen.configuration};
+    client::MemberChanges changes{
+        .changes = {change}, .if_configuration = seen.configuration, .force = force};
     return admin.change_members(yield, changes, session.deadline());
   });
 }

@@ -39,6 +39,7 @@ struct Cluster {
 struct MemberName {
   std::uint32_t node = 0;
   std::uint32_t replica = 0;  // zero: the only one of the node
+  bool force = false;         // also if the members that answer would be no quorum afterwards
 };
 
 // "-" when the servers do not know it.
@@ -56,7 +57,8 @@ Report list_group(const Store& store);
 Report remove_from_group(const Store& store, const MemberName& asked);
 
 // Made only while the members are those of `seen`.
-Report change_members(Session& session, const Cluster& seen, const client::MemberChange& change);
+Report change_members(Session& session, const Cluster& seen, const client::MemberChange& change,
+                      bool force = false);
 // Zero: to the voter that lags least.
 Report transfer_leadership(Session& session, const Cluster& seen, ReplicaId to);
 

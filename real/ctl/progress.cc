@@ -20,6 +20,11 @@ Progress::~Progress() {
   if (is_shown_) std::fputs(kEraseLine, stderr);
 }
 
+void Progress::keep(const std::string& text) {
+  std::fprintf(stderr, "%s%s\n", is_shown_ ? "\r\033[K" : "", text.c_str());
+  is_shown_ = false;
+}
+
 void Progress::show(const std::string& text) {
   if (!is_wanted_ || std::chrono::steady_clock::now() < next_) return;
   next_ = std::chrono::steady_clock::now() + kRedrawEvery;

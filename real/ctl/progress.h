@@ -16,6 +16,8 @@ class Progress {
   Progress& operator=(const Progress&) = delete;
 
   void show(const std::string& text);
+  // A line that stays, and that a pipe gets too.
+  void keep(const std::string& text);
 
  private:
   const bool is_wanted_;

@@ -55,7 +55,8 @@ Remote::Remote(const Store& store, const CommonFlags& flags)
       members_(addresses_of(store)) {
   if (flags.space && !is_utf8(*flags.space)) throw Failure{Outcome::kUsage, "-n is not UTF-8"};
   if (!kind_->has_keys) throw Failure{Outcome::kRefused, kNoKeys + std::string(kind_->name)};
-  if (kind_->has_one_leader && !store.servers.empty()) require_leader(store);
+  if (kind_->has_one_leader && !store.servers.empty() && !has_follower(store.servers))
+    require_leader(store);
 }
 
 http1::Request Remote::request_for(const std::string& name, Json arguments) const {

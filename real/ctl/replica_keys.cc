@@ -71,6 +71,7 @@ class ReplicaKeys final : public Keys {
 std::unique_ptr<Keys> open_replica_keys(const Store& store, bool in_session) {
   client::Options options;
   options.token = store.session.token();
+  options.store = store.identity();
   options.servers = reachable(store.servers);
   options.session = options.forgets_session = in_session;
   if (store.need == Need::kLeader) {

@@ -12,6 +12,7 @@ namespace plumbline::ctl {
 namespace {
 
 constexpr Duration kPauseBetweenLooks = milliseconds(50);
+constexpr Duration kLeaderPatience = milliseconds(800);
 
 // Answers that arrive, shared with the fibers that wait for them.
 struct Answers {
@@ -20,6 +21,8 @@ struct Answers {
   bool any = false;
   fiber::Event changed;
 };
+
+bool follows(const ServerStatus& server) { return server.status && server.status->leader() != 0; }
 
 // Servers of members that the list lacks, as those that answered know them.
 std::vector<Address> not_listed(const std::vector<ServerStatus>& servers) {
@@ -154,7 +157,8 @@ std::vector<ServerStatus> Session::ask_all(Yield& yield, Duration patience) {
   std::vector<ServerStatus> servers = ask(yield, servers_, patience);
   const std::vector<Address> others = not_listed(servers);
   if (others.empty()) return servers;
-  for (ServerStatus& other : ask(yield, others, patience)) servers.push_back(std::move(other));
+  for (ServerStatus& other : ask(yield, others, patience))
+    servers.emplace_back(std::move(other)).is_named = false;
   return servers;
 }
 
@@ -166,10 +170,46 @@ std::vector<ServerStatus> Session::wait_for_leader(Yield& yield, Duration patien
     // The last round may end before anyone can answer: what is known remains.
     if (reachable(servers).empty() && !before.empty()) return before;
     const Instant next = world().clock.now() + kPauseBetweenLooks;
-    if (has_leader(servers) || reachable(servers).empty() || next >= deadline_) return servers;
+    const std::vector<ServerStatus> own = of_own_store(servers);
+    if (has_leader(own) || reachable(own).empty() || next >= deadline_) return servers;
+    if (patience >= kLeaderPatience && has_ready_follower(yield, own)) return servers;
     world().tasks.sleep_until(yield, next);
     before = std::move(servers);
   }
+}
+
+// A follower still names a leader that has just died. Its probe reads through that leader.
+bool Session::has_ready_follower(Yield& yield, const std::vector<ServerStatus>& servers) {
+  const auto follower = std::ranges::find_if(servers, follows);
+  if (follower == servers.end()) return false;
+  const Instant end = std::min(deadline_, world().clock.now() + kLeaderPatience);
+  if (http1::ask(yield, world(), follower->address, {"GET", "/readyz"}, end).status != 200)
+    return false;
+  const ServerStatus again = ask_one(yield, follower->address, /*uses_frames=*/true);
+  return again.status && again.status->term() == follower->status->term();
+}
+
+std::vector<diagnosis::Report> reports_of(const std::vector<ServerStatus>& servers) {
+  std::vector<diagnosis::Report> reports;
+  for (const ServerStatus& server : servers) {
+    if (!server.status) continue;
+    reports.push_back(diagnosis::report_of(real::text_of(server.address), *server.status));
+    reports.back().is_named = server.is_named;
+  }
+  return reports;
+}
+
+std::vector<ServerStatus> of_own_store(std::vector<ServerStatus> servers) {
+  const std::uint64_t own = diagnosis::choose_store(reports_of(servers));
+  std::erase_if(servers, [own](const ServerStatus& server) {
+    const std::uint64_t store = server.status ? diagnosis::report_of("", *server.status).store : 0;
+    return store != 0 && store != own;
+  });
+  return servers;
+}
+
+bool has_follower(const std::vector<ServerStatus>& servers) {
+  return !has_leader(servers) && std::ranges::any_of(servers, follows);
 }
 
 bool leads(const wire::Status& status) { return status.role() == "leader"; }

@@ -8,6 +8,7 @@
 #include "network/http1/client.h"
 #include "network/wire/messages.pb.h"
 #include "nodes/client/kv_client.h"
+#include "nodes/service/diagnosis/diagnosis.h"
 #include "nodes/trace/trace.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/loop.h"
@@ -21,6 +22,7 @@ struct ServerStatus {
   Address address;
   Result<wire::Status> status;
   http1::Reply version = {};  // without a status: its answer to GET /version
+  bool is_named = true;       // otherwise another server has given its address
 };
 
 // The servers that one command may use, and the time that it has for all that it does.
@@ -63,16 +65,21 @@ class Session {
 
   // Asks the servers of the list only by HTTP, which also passes a proxy.
   std::vector<ServerStatus> ask_versions(Yield& yield, Duration patience);
+  std::vector<ServerStatus> ask_named(Yield& yield, Duration patience) {
+    return ask(yield, servers_, patience);
+  }
   // Asks all servers of the list for their status, and then those that they know and the list
   // lacks. Servers that are silent for `patience` after the first answer count as not reachable, so
   // that a dead machine does not delay every command for long.
   std::vector<ServerStatus> ask_all(Yield& yield, Duration patience);
-  // The same, again and again until one of them leads, none can be reached, or the time is over.
+  // The same, again and again until the store has a leader, no server can be reached, or the time
+  // is over. A leader that stays out of our reach counts if a follower proves that it serves.
   std::vector<ServerStatus> wait_for_leader(Yield& yield, Duration patience);
 
  private:
   std::vector<ServerStatus> ask(Yield& yield, const std::vector<Address>& addresses,
                                 Duration patience, bool uses_frames = true);
+  bool has_ready_follower(Yield& yield, const std::vector<ServerStatus>& servers);
   ServerStatus ask_one(Yield& yield, const Address& address, bool uses_frames);
 
   real::EventLoop loop_;
@@ -89,6 +96,11 @@ class Session {
 bool leads(const wire::Status& status);
 bool is_leader(const ServerStatus& server);
 bool has_leader(const std::vector<ServerStatus>& servers);
+std::vector<diagnosis::Report> reports_of(const std::vector<ServerStatus>& servers);
+// Without those that have another store than the named servers mean.
+std::vector<ServerStatus> of_own_store(std::vector<ServerStatus> servers);
+// A server follows a leader that has not answered us, and can forward requests to it.
+bool has_follower(const std::vector<ServerStatus>& servers);
 // The servers that answered, each with its node number, as clients need them.
 std::vector<client::Server> reachable(const std::vector<ServerStatus>& servers);
 // Why it gave no status, with its address. REQUIRES: it gave none.

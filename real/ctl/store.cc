@@ -11,10 +11,42 @@ namespace plumbline::ctl {
 
 namespace {
 
-Store with_secret(Store store) {
+void refuse_two_stores(const std::vector<diagnosis::Report>& reports) {
+  const diagnosis::Report* first = nullptr;
+  for (const diagnosis::Report& one : reports) {
+    if (!one.is_named || one.store == 0) continue;
+    if (first == nullptr) first = &one;
+    if (first->store == one.store) continue;
+    throw Failure{Outcome::kRefused,
+                  first->server + " and " + one.server +
+                      " have different stores, so nothing was done; see `plumbctl status`, or name "
+                      "only servers of one store"};
+  }
+}
+
+std::vector<diagnosis::Report> ask_ring(Session& session) {
+  std::vector<diagnosis::Report> reports;
+  const std::vector<Address>& servers = session.servers();
+  const auto replies = session.call_each(servers, {"GET", "/status"}, kPatience);
+  for (std::size_t i = 0; i < servers.size(); ++i) {
+    if (auto report = diagnosis::report_of_ring(real::text_of(servers[i]), replies[i].body))
+      reports.push_back(std::move(*report));
+  }
+  return reports;
+}
+
+// Sets the store's secret, and makes sure that the named servers have one store.
+Store opened(Store store) {
   const char* const name = store.kind->secret_variable;
   if (const char* const secret = name == nullptr ? nullptr : std::getenv(name))
     store.session.set_token(std::string(trimmed(secret)));
+  if (store.need == Need::kDiagnosis) return store;
+  Session& session = store.session;
+  if (store.servers.empty() && session.servers().size() > 1) {
+    const auto ask = [&](Yield& yield) { return reports_of(session.ask_named(yield, kPatience)); };
+    store.reports = store.kind->has_group ? session.call(ask) : ask_ring(session);
+  }
+  refuse_two_stores(store.reports);
   return store;
 }
 
@@ -40,16 +72,18 @@ Store ask_servers(Session& session, Need need, Duration patience) {
                 return need == Need::kLeader ? session.wait_for_leader(yield, patience)
                                              : session.ask_all(yield, patience);
               })};
+  store.reports = reports_of(store.servers);
+  store.servers = of_own_store(std::move(store.servers));
   // If the list mixes kinds, the earliest row counts.
   for (const ServerStatus& server : store.servers) {
     if (server.status) store.kind = std::min(store.kind, &kind_of(*server.status));
   }
-  if (!reachable(store.servers).empty()) return with_secret(store);
+  if (!reachable(store.servers).empty()) return opened(store);
   const StoreKind* const kind = kind_by_http(store.servers);
   if (kind == nullptr)
     throw Failure{Outcome::kUnreachable,
                   "no server can be reached: " + why_unreachable(store.servers)};
-  if (!kind->has_group) return with_secret({session, kind, need, {}});
+  if (!kind->has_group) return opened({session, kind, need, {}});
   throw Failure{Outcome::kUnreachable,
                 "only HTTP reaches this store, as through a proxy; name a member itself, or write "
                 "http:// before the proxy for commands about keys"};
@@ -59,13 +93,13 @@ Store ask_servers(Session& session, Need need, Duration patience) {
 
 Store find_store(Session& session, Need need, Duration patience) {
   const StoreKind* const kind = session.has_urls() ? kind_at_urls(session, false) : nullptr;
-  if (kind != nullptr && !kind->has_group) return with_secret({session, kind, need, {}});
+  if (kind != nullptr && !kind->has_group) return opened({session, kind, need, {}});
   return ask_servers(session, need, patience);
 }
 
 Store find_store_for_http(Session& session, Need need, bool has_namespace) {
   const StoreKind* const kind = session.has_urls() ? kind_at_urls(session, has_namespace) : nullptr;
-  return kind != nullptr ? with_secret({session, kind, need, {}})
+  return kind != nullptr ? opened({session, kind, need, {}})
                          : ask_servers(session, need, kPatience);
 }
 
@@ -74,6 +108,8 @@ std::vector<Address> addresses_of(const Store& store) {
   std::vector<ServerStatus> servers = store.servers;
   std::erase_if(
       servers, [&](const auto& one) { return !one.status || &kind_of(*one.status) != store.kind; });
+  std::stable_partition(servers.begin(), servers.end(),
+                        [](const ServerStatus& one) { return one.status->group_identity() != 0; });
   std::stable_partition(servers.begin(), servers.end(), is_leader);
   std::vector<Address> addresses;
   for (const ServerStatus& server : servers) {

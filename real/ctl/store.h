@@ -12,7 +12,8 @@ struct StoreKind;
 inline constexpr Duration kPatience = milliseconds(200);
 
 // What a command waits for before it begins. Changes wait for a leader.
-enum class Need { kAnyServer, kLeader };
+// Only for a diagnosis may the named servers have different stores.
+enum class Need { kAnyServer, kLeader, kDiagnosis };
 
 // The store that a command has found at its servers.
 struct Store {
@@ -20,6 +21,10 @@ struct Store {
   const StoreKind* kind;
   Need need;
   std::vector<ServerStatus> servers;  // empty if they were asked only by HTTP
+  // Of all that have answered, also those of other stores.
+  std::vector<diagnosis::Report> reports = {};
+
+  std::uint64_t identity() const { return diagnosis::choose_store(reports); }
 };
 
 // Asks the servers what they are. Throws Failure if none answers. A store that has no leader in

@@ -95,10 +95,17 @@ Report unless_down(Report report, const std::optional<std::string>& reason) {
   return report;
 }
 
-std::string advice_for_silent(std::uint32_t node) {
-  const std::string number = std::to_string(node);
-  return "node " + number + " does not answer; start it, or run `plumbctl members remove " +
-         number + "` if it is gone for good\n";
+std::optional<std::string> show_diagnosis(const diagnosis::Diagnosis& found, Report& report) {
+  report.fields["findings"] = nlohmann::ordered_json::array();
+  for (const diagnosis::Finding& one : found.findings) {
+    report.text += printable(sentence_of(one)) + "\n";
+    nlohmann::ordered_json fields{{"problem", one.problem}, {"advice", sentence_of(one.advice)}};
+    if (one.if_gone) fields["if_gone"] = sentence_of(*one.if_gone);
+    report.fields["findings"].push_back(std::move(fields));
+  }
+  if (!found.is_one) return "its servers have different stores";
+  if (!found.has_member) return "none of these servers is a member; name another one";
+  return std::nullopt;
 }
 
 }  // namespace plumbline::ctl

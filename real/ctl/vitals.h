@@ -37,6 +37,7 @@ std::optional<std::string> ask_readiness(Session& session, const std::vector<Add
 // on standard output.
 Report unless_down(Report report, const std::optional<std::string>& reason);
 
-std::string advice_for_silent(std::uint32_t node);
+// Adds a line and an object for each finding. Returns why the store is not in order, if it is not.
+std::optional<std::string> show_diagnosis(const diagnosis::Diagnosis& found, Report& report);
 
 }  // namespace plumbline::ctl

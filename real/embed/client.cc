@@ -97,6 +97,7 @@ Status Client::Parts::run() {
     if (options.extend && meters) options.extend(front, own, *meters);
   };
   setup->ring.backup = options.backup;
+  setup->ring.listen_first = ring::kListenFirst;
   take_signals();
   Result<tls::NodeTls> opened = tls::NodeTls::open(
       options.tls, setup->discovery_has_tls || setup->carrier_has_tls, options.notice);

@@ -28,6 +28,10 @@ class DiallingCarrier final : public ring::MessageCarrier {
   void set_addresses(NodeId node, const hash_ring::Addresses& addresses) override {
     if (const auto address = parse_address(addresses.peers)) asio_.set_peer(node, *address);
   }
+  bool has_double_at(Yield& yield, const hash_ring::Addresses& addresses) override {
+    const auto address = parse_address(addresses.peers);
+    return address && asio_.has_double_at(yield, *address, /*patience=*/seconds(1));
+  }
 
  private:
   real::AsioWorld& asio_;

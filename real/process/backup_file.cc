@@ -2,14 +2,19 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <utility>
 
+#include "nodes/replica/origin_file.h"
 #include "nodes/service/backup/archive.h"
+#include "real/asio/directory_view.h"
 #include "real/asio/posix_file.h"
+#include "real/process/log_line.h"
+#include "real/process/node_defaults.h"
 #include "real/process/node_flags.h"
 
 namespace plumbline::process {
@@ -49,9 +54,23 @@ Result<std::shared_ptr<machine::Snapshot>> open_backup(const std::string& path,
       std::make_shared<BackupFile>(std::move(file), status.st_size));
 }
 
+bool is_left_over(const std::string& path, const std::string& data) {
+  if (::access(path.c_str(), F_OK) == 0 || errno != ENOENT) return false;
+  const auto view = real::DirectoryView::open(data, nullptr);
+  Disk* const store = view ? view->place().store : nullptr;
+  if (store == nullptr) return false;
+  const wire::OriginFile file = replica::read_origin_file(Yield::never(), *store);
+  // A ring has no such file. It refuses an interrupted restore when it opens its rows.
+  const bool is_ring = owner_of_directory(data).value_or(directory::Owner()).store == "ring";
+  if (!is_ring && (file.origin().backup() == 0 || file.is_restoring())) return false;
+  log_line("warning", "--restore " + path + " is ignored: the file is gone, and " + data +
+                          " has a store already");
+  return true;
+}
+
 Result<ReplicaSettings> with_backup_for_one(Result<ReplicaSettings> settings,
                                             const std::optional<std::string>& path) {
-  if (!settings || !path) return settings;
+  if (!settings || !path || is_left_over(*path, settings->data)) return settings;
   if (settings->options.join || settings->joining) {
     return invalid(
         "--restore starts a store of one member; a node with --join or --join-to receives its data "

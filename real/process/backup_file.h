@@ -12,6 +12,10 @@ namespace plumbline::process {
 // the operator.
 Result<std::shared_ptr<machine::Snapshot>> open_backup(const std::string& path, const char* source);
 
+// Whether --restore was only left in the command: its file is gone, and the directory has the store
+// that a restore has begun. Logs a warning then.
+bool is_left_over(const std::string& path, const std::string& data);
+
 // For --restore of a store that begins with one member. Errors: the same; that of `settings`.
 Result<ReplicaSettings> with_backup_for_one(Result<ReplicaSettings> settings,
                                             const std::optional<std::string>& path);

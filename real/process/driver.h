@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "nodes/replica/replica.h"
+#include "nodes/service/startup/peer_finder.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/loop.h"
 #include "real/meters/meters.h"
@@ -19,6 +20,7 @@ struct Host {
   real::EventLoop& loop;
   real::AsioWorld& machine;
   std::map<NodeId, Address>& book;  // of the peers, as the transport has it
+  startup::PeerFinder* finder = nullptr;
 };
 
 // What a store does in the process during one start of its node. It outlives that node. Most stores
@@ -32,6 +34,8 @@ class Driver {
   virtual Status open() { return {}; }
   // This one follows a restore. It is left out when the node starts again in the same process.
   virtual Status prepare_first_start() { return {}; }
+  // Only for a member with --force-new-cluster, and only if that flag is to act.
+  virtual Status force_new_cluster() { return {}; }
   virtual Transport& transport() { return host_.machine.world().transport; }
   virtual std::unique_ptr<replica::Replica> make_node(World& world,
                                                       replica::ReplicaOptions options) = 0;
@@ -40,9 +44,9 @@ class Driver {
 
   // Adds to /metrics, after the process has reported these meters.
   virtual void report(const real::Meters& /*meters*/, service::MetricsText& /*text*/) {}
-  // The driver keeps the book of peers up to date, so the process only adds missing ones.
+  // The roster that the driver gives to the finder overrides all other addresses.
   virtual bool finds_peers() const { return false; }
-  // The process has learned this address, or has read it from --peers-file again.
+  // The process has read this address from --peers-file again.
   virtual void peer_listed(NodeId /*node*/, const Address& /*address*/) {}
   // The driver may end the process with a line of its own.
   virtual void before_halt(const std::string& /*reason*/) {}

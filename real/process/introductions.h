@@ -15,6 +15,8 @@ namespace plumbline::process {
 // A node's Transport. Beside the node's own messages it carries the addresses at which nodes listen
 // for clients, so that a client that knows one server can ask it for all others. These
 // messages also serve as pings.
+//
+// Only programs written against a release use this class. `plumbd` has startup::Introductions.
 class Introductions : public Transport {
  public:
   Introductions(Transport& inner, NodeId self) : inner_(inner), self_(self) {}

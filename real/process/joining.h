@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "nodes/world/world.h"
+#include "nodes/service/startup/joining.h"
 #include "real/tls/options.h"
 
 // --join-to. Errors are a line for the operator.
@@ -28,16 +28,17 @@ Status check_own_address(const Address& own, const Contacts& contacts);
 Status ask_store(const Contacts& contacts, const tls::Options& own,
                  const std::vector<Address>& listens, Duration patience,
                  const std::function<Status(Yield&, World&)>& attempt);
-inline constexpr Duration kJoinPatience = seconds(30);
+using startup::kJoinPatience;
 
 struct Joining {
   Contacts contacts;
   NodeId node;            // zero: any number
   bool has_data = false;  // the node has started before
   std::string token = {};
-  // Set by join_group().
-  std::uint64_t identity = 0;     // of the store; zero: not known
-  std::set<NodeId> learned = {};  // their addresses in the book are not from the operator
+  // Set by join_group(). The first two repeat parts of the third, for released callers.
+  std::uint64_t identity = 0;
+  std::set<NodeId> learned = {};
+  startup::Joined joined = {};
 };
 
 struct ReplicaSettings;

@@ -9,6 +9,8 @@ namespace plumbline::process {
 
 // Gives the transport the addresses of a replica::AddressBook. Those of --peer and --peers-file
 // stay as they are.
+//
+// Only programs written against a release use this class. `plumbd` has startup::PeerFinder.
 class PeerFinder {
  public:
   using Announcement = replica::AddressBook::Announcement;

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "nodes/replica/defaults.h"
+#include "nodes/service/startup/peer_links.h"
 #include "real/asio/address.h"
 #include "real/asio/typed_file.h"
 #include "real/process/node_defaults.h"
@@ -102,6 +103,7 @@ replica::ReplicaOptions to_options(const ReplicaFlags& flags,
   options.self = ReplicaId(flags.replica == 0 ? flags.node : flags.replica);
   options.members = members;
   options.join = flags.join;
+  options.needs_all_founders = flags.require_all_founders;
   options.client_address = listen;
   options.raft.election_timeout = milliseconds(flags.election_timeout_ms);
   options.raft.silence_timeout = silence_timeout(flags);
@@ -144,6 +146,26 @@ void add_store_flag(CLI::App& command, std::string& store) {
   adder(command)("--store", store, help.c_str())
       ->check(CLI::IsMember(names))
       ->capture_default_str();
+}
+
+void add_founder_flags(CLI::App& command, ReplicaFlags& flags) {
+  const auto add = adder(command);
+  add("--members", flags.members,
+      "nodes that were members when the store was created; the first of them leads first (default:"
+      " all of --peer)")
+      ->delimiter(',');
+  command
+      .add_flag("--join", flags.join,
+                "this member was added to the store later, or replaces one; on an empty disk it"
+                " waits for data from the leader")
+      ->envname("PLUMBLINE_JOIN");
+  add("--replica", flags.replica,
+      "with --join: the number that `plumbctl members add` gave to this member");
+  command
+      .add_flag("--require-all-founders", flags.require_all_founders,
+                "on an empty disk, begin a new store only together with all first members, not "
+                "with a majority of them")
+      ->envname("PLUMBLINE_REQUIRE_ALL_FOUNDERS");
 }
 
 void add_snapshot_flags(CLI::App& command, ReplicaFlags& flags) {
@@ -246,17 +268,7 @@ void add_flags(CLI::App& command, ReplicaFlags& flags) {
   add("--peers-file", flags.peers_file,
       "file with lines N=host:port and comments after #; it overrides --peer, and SIGHUP makes the"
       " node read it again");
-  add("--members", flags.members,
-      "nodes that were members when the store was created; the first of them leads first (default:"
-      " all of --peer)")
-      ->delimiter(',');
-  command
-      .add_flag("--join", flags.join,
-                "this member was added to the store later, or replaces one; on an empty disk it"
-                " waits for data from the leader")
-      ->envname("PLUMBLINE_JOIN");
-  add("--replica", flags.replica,
-      "with --join: the number that `plumbctl members add` gave to this member");
+  add_founder_flags(command, flags);
   add("--listen-peers", flags.listen_peers,
       "host:port where this node listens for other nodes (default: its --peer, or any port on "
       "loopback)");
@@ -322,6 +334,9 @@ Result<ReplicaSettings> understand(const ReplicaFlags& given) {
   const auto listen = parse_listen("--listen", flags.listen, flags.may_be_public());
   if (!listen) return listen.error();
   if (Status woven = select_plant(flags.plant); !woven) return woven.error();
+  replica::ReplicaOptions options = to_options(flags, *members, *listen);
+  // No member of an earlier store can know a port that the kernel chooses.
+  if (listen_peers->port != 0) options.listen_first = startup::kListenFirst;
   return ReplicaSettings{.data = flags.data,
                          .cluster = flags.cluster,
                          .store = flags.store,
@@ -330,7 +345,7 @@ Result<ReplicaSettings> understand(const ReplicaFlags& given) {
                          .peers_file = flags.peers_file,
                          .allow_local_locks = flags.allow_local_locks,
                          .trace = flags.trace,
-                         .options = to_options(flags, *members, *listen),
+                         .options = std::move(options),
                          .tls = flags.tls,
                          .insecure = flags.insecure,
                          .memory_mib_max = flags.memory_mib_max,

@@ -11,13 +11,14 @@
 
 #include "nodes/log/owner.h"
 #include "nodes/service/raft_front/raft_front.h"
+#include "nodes/service/startup/introductions.h"
+#include "nodes/service/startup/occasion.h"
 #include "nodes/world/memory_budget.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
 #include "real/asio/loop.h"
 #include "real/console/logbook.h"
 #include "real/process/descriptors.h"
-#include "real/process/introductions.h"
 #include "real/process/log_line.h"
 #include "real/process/node_flags.h"
 #include "real/process/noting_streams.h"
@@ -34,7 +35,6 @@ namespace {
 
 // In the store; see nodes/log/FORMAT.md.
 constexpr const char* kLogReserve = "log/reserve";
-constexpr Duration kIntroduceEvery = milliseconds(500);
 
 void tell(NodeId self, const std::string& what, Notice::Level level = Notice::Level::kInfo) {
   log_notice(self, {level, what});
@@ -47,27 +47,34 @@ std::string line_of(const Error& error) {
   return refusal && !error.detail.empty() ? error.detail : error.message();
 }
 
-class ReplicaProcess {
+class ReplicaProcess final : private startup::PeerLinks {
  public:
   ReplicaProcess(const StoreKind& kind, const ReplicaSettings& settings, tls::NodeTls& tls)
       : kind_(kind), settings_(settings), tls_(tls), book_(settings.book) {}
 
   Status open();
-  Status restore();
-  Status prepare_first_start() { return driver_->prepare_first_start(); }
+  Status prepare_start(bool is_first);
   // Returns whether the node wants to start again.
   bool run();
 
  private:
+  void set_peer(NodeId peer, const Address& address) override { world_->set_peer(peer, address); }
+  void remove_peer(NodeId peer) override { world_->remove_peer(peer); }
+  bool reaches(NodeId peer) const override { return world_->connected(peer); }
+  bool has_double_at(Yield& yield, const Address& address) override {
+    return world_->has_double_at(yield, address, kCallPauseMax);
+  }
+
+  startup::Joined joined() const { return settings_.joining.value_or(Joining()).joined; }
+  replica::Group& group() { return *replica_->group(settings_.options.group); }
+  startup::Callers listen_for_callers();
+  Status restore();
   std::unique_ptr<Node> make_node(World& world);
   void listening(const Result<Address>& where);
   void wind_down(int signal);
   std::vector<std::string> own_hosts() const;
   void read_files_again();
   void read_peers_again();
-  std::map<NodeId, replica::NodeAddresses> nodes();
-  void introduce();
-  void check_joined_store();
   void notify(const Notice& notice) const;
   void start_logbook();
 
@@ -82,8 +89,8 @@ class ReplicaProcess {
   // Before the world, whose node uses them to its end.
   std::unique_ptr<NotingStreams> streams_;
   std::unique_ptr<Driver> driver_;
-  std::unique_ptr<PeerFinder> finder_;
-  std::unique_ptr<Introductions> introductions_;
+  std::unique_ptr<startup::PeerFinder> finder_;
+  std::unique_ptr<startup::Introductions> introductions_;
   std::unique_ptr<TlsRoutes> routes_;
   std::optional<World> node_world_;
   std::optional<real::Meters> meters_;
@@ -123,6 +130,8 @@ Status ReplicaProcess::open() {
     leave(Exit::kHalted, "node " + std::to_string(self.value) + " halts: " + reason);
   };
   options.notice = [this](const Notice& notice) { notify(notice); };
+  options.store = [this] { return replica_ == nullptr ? 0 : group().identity().value; };
+  options.greeted = [this](NodeId peer, bool has_store) { finder_->note_hello(peer, has_store); };
   options.on_restart = [this](const std::string& reason) {
     notify({.text = "starts again: " + reason});
     starts_again_ = true;
@@ -136,7 +145,9 @@ Status ReplicaProcess::open() {
   world_ = std::move(*world);
   if (book_[self].port == 0) book_[self].port = world_->transport_address().port;
   if (settings_.memory_mib_max) world_->world().memory->set_limit(*settings_.memory_mib_max << 20);
-  driver_ = kind_.make_driver({settings_, loop_, *world_, book_});
+  startup::PeerLinks& links = *this;
+  finder_ = std::make_unique<startup::PeerFinder>(world_->world(), links, book_, joined());
+  driver_ = kind_.make_driver({settings_, loop_, *world_, book_, finder_.get()});
   return driver_->open();
 }
 
@@ -147,6 +158,33 @@ std::vector<std::string> ReplicaProcess::own_hosts() const {
   if (own != book_.end()) hosts.push_back(own->second.host);
   std::erase_if(hosts, [](const std::string& host) { return !socket_path_of({host}).empty(); });
   return hosts;
+}
+
+startup::Callers ReplicaProcess::listen_for_callers() {
+  World& world = world_->world();
+  startup::Callers callers;
+  bool is_done = false;
+  world.tasks.spawn("listen", [&](Yield& yield) {
+    callers = startup::listen_for_callers(yield, world, settings_.options);
+    is_done = true;
+  });
+  while (!loop_.run_until([&] { return is_done; }, startup::kListenFirst)) {
+  }
+  return callers;
+}
+
+Status ReplicaProcess::prepare_start(bool is_first) {
+  startup::Occasion occasion{.listen = [this] { return listen_for_callers(); },
+                             .backup = is_first ? settings_.backup.get() : nullptr,
+                             .restore = [this] { return restore(); }};
+  if (settings_.naming && settings_.naming->forces_new_cluster)
+    occasion.force_new_cluster = [this] { return driver_->force_new_cluster(); };
+  auto origin = startup::prepare_start(world_->world(), settings_.options, occasion);
+  if (!origin) return origin.error();
+  Status prepared = is_first ? driver_->prepare_first_start() : Status();
+  introductions_ = std::make_unique<startup::Introductions>(world_->world(), driver_->transport(),
+                                                            *finder_, std::move(*origin));
+  return prepared;
 }
 
 Status ReplicaProcess::restore() {
@@ -165,7 +203,6 @@ Status ReplicaProcess::restore() {
 std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
   streams_ = std::make_unique<NotingStreams>(
       world.streams, [this](const Result<Address>& where) { listening(where); });
-  introductions_ = std::make_unique<Introductions>(driver_->transport(), world.self);
   routes_ = std::make_unique<TlsRoutes>(*streams_, *introductions_, settings_.tls);
   node_world_.emplace(World{world.self, world.incarnation, world.clock, world.tasks,
                             *introductions_, *routes_, world.disk, world.random, world.workers,
@@ -175,9 +212,8 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
   options.self = directory_->replica();
   options.clients_max = std::min(options.clients_max, descriptors_for_clients());
   options.notice = [this](const Notice& notice) { notify(notice); };
-  options.nodes = [this] { return nodes(); };
+  introductions_->complete(options);
   meters_.emplace(*node_world_, settings_.data);
-  introductions_->measure(world.clock, *meters_);
   std::unique_ptr<replica::Replica> made = driver_->make_node(meters_->world(), std::move(options));
   if (service::Front* const front = service::front_of(*made)) {
     front->add_metrics([this](service::MetricsText& text) {
@@ -186,9 +222,7 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
     });
   }
   replica_ = made.get();
-  finder_ = std::make_unique<PeerFinder>(Host{settings_, loop_, *world_, book_}, *driver_,
-                                         *made->group(made->options().group));
-  introductions_->announce_for(*finder_);
+  introductions_->follow(group());
   return made;
 }
 
@@ -198,7 +232,8 @@ void ReplicaProcess::listening(const Result<Address>& where) {
   if (addresses_.size() <= settings_.options.other_client_addresses.size()) return;
   if (const Status ready = driver_->before_ready(); !ready)
     leave(exit_of(ready.error()), line_of(ready.error()));
-  check_joined_store();
+  if (const Status own = check_joined_store(joined(), group(), settings_.data); !own)
+    leave(Exit::kUsage, own.error().detail);
   std::string text;
   for (const Address& one : addresses_) text += (text.empty() ? "" : " and ") + text_of(one);
   announce_ready(world_->world().self, text);
@@ -211,9 +246,9 @@ void ReplicaProcess::listening(const Result<Address>& where) {
   if (!ignored.empty()) {
     tell(world_->world().self, "accepts without effect:" + ignored, Notice::Level::kWarning);
   }
-  introductions_->set_own(addresses_.front(), settings_.tls.clients.has_certificate());
-  introduce();
   driver_->after_ready();
+  introductions_->begin(addresses_.front(), settings_.tls.clients.has_certificate(),
+                        std::bind_front(&real::Meters::count_ping, &*meters_));
   start_logbook();
 }
 
@@ -231,17 +266,6 @@ void ReplicaProcess::start_logbook() {
     return all;
   };
   settings_.console.logbook->start({*meters_, *front, members});
-}
-
-// The directory may have a store that the node began alone, before it was given --join-to.
-void ReplicaProcess::check_joined_store() {
-  const std::uint64_t wanted = settings_.joining ? settings_.joining->identity : 0;
-  const std::uint64_t own = finder_->own().identity.value;
-  if (wanted == 0 || own == 0 || wanted == own ||
-      replica_->core()->configuration().seats.size() > 1)
-    return;
-  leave(Exit::kUsage, "data directory " + settings_.data +
-                          " has another store than that of --join-to; name an empty directory");
 }
 
 void ReplicaProcess::wind_down(int signal) {
@@ -265,28 +289,10 @@ void ReplicaProcess::read_peers_again() {
                 Notice::Level::kWarning);
   }
   for (const auto& [node, address] : *peers) {
-    world_->set_peer(node, address);
-    book_[node] = address;
-    finder_->pin(node);
+    finder_->pin(node, address);
     driver_->peer_listed(node, address);
   }
   tell(self, "has read " + settings_.peers_file + " again");
-}
-
-std::map<NodeId, replica::NodeAddresses> ReplicaProcess::nodes() {
-  if (finder_) finder_->follow_log();
-  std::map<NodeId, replica::NodeAddresses> nodes;
-  for (const auto& [node, address] : book_) {
-    nodes[node] = {real::text_of(address), introductions_->client_address_of(node, address.host)};
-  }
-  return nodes;
-}
-
-// A message may be lost, and a peer may start later.
-void ReplicaProcess::introduce() {
-  finder_->tick();
-  for (const auto& [node, address] : book_) introductions_->send_to(node);
-  loop_.after(kIntroduceEvery, [this] { introduce(); });
 }
 
 bool ReplicaProcess::run() {
@@ -317,6 +323,7 @@ Exit run_replica(ReplicaSettings settings) {
   const auto notify = [&self = settings.options.log.identity.node](const Notice& notice) {
     log_notice(self, notice);
   };
+  settings.options.notice = notify;
   Result<tls::NodeTls> tls = tls::NodeTls::open(settings.tls, kind.calls_servers, notify);
   if (!tls) return refuse_to_start(tls.error());
   if (const Status safe = guard_public_addresses(settings); !safe) {
@@ -331,8 +338,7 @@ Exit run_replica(ReplicaSettings settings) {
   for (bool is_first = true;; is_first = false) {
     ReplicaProcess process(kind, settings, *tls);
     Status opened = process.open();
-    if (opened && is_first && settings.backup) opened = process.restore();
-    if (opened && is_first) opened = process.prepare_first_start();
+    if (opened) opened = process.prepare_start(is_first);
     if (!opened) return refuse_to_start(opened.error());
     if (!process.run()) return Exit::kStopped;
   }

@@ -10,9 +10,11 @@
 #include <vector>
 
 #include "nodes/log/owner.h"
+#include "nodes/replica/member_file.h"
 #include "nodes/service/directory/layout.h"
 #include "nodes/service/salvage/recover.h"
 #include "nodes/service/salvage/report.h"
+#include "nodes/world/aside.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
 #include "real/asio/directory_view.h"
@@ -46,13 +48,11 @@ Status recover_surveyed(Yield& yield, World& world, const SalvageFlags& flags,
                         const salvage::Survey& survey, const std::string& command) {
   const auto losses = salvage::losses_of(survey);
   if (!losses) {
-    return Error{Errc::kCorrupt,
-                 "cannot recover " + flags.data + ": " + losses.error().detail +
-                     "; recover the directory of another member, or restore a backup" +
-                     (survey.aside.empty()
-                          ? ""
-                          : "; to use what was set aside, move each store/aside/NUMBER-NAME to "
-                            "store/NAME, in place of what is there")};
+    return Error{
+        Errc::kCorrupt,
+        "cannot recover " + flags.data + ": " + losses.error().detail +
+            "; recover the directory of another member, or restore a backup" +
+            (survey.aside.empty() ? "" : "; to use what is in store/aside, add --from-aside")};
   }
   print_now(losses->empty() ? "\nA recovery loses nothing.\n" : "\nA recovery loses:\n");
   for (const std::string& loss : *losses) print_now("  - " + loss + "\n");
@@ -100,6 +100,19 @@ Status inspect_and_recover(Yield& yield, World& world, World& scratch, const Sal
              : Status();
 }
 
+// A member that has returned has newer data than what it has set aside.
+Status take_data_back(Disk& disk, const std::string& data) {
+  const auto past = replica::read_member_file(Yield::never(), disk);
+  if (!past) return past.error();
+  if (past->value_or(witness::Past()).stage == witness::Past::Stage::kMember) {
+    return invalid("--from-aside is for a node that waits to return, but " + data +
+                   " has the data of a member; leave the flag out");
+  }
+  const Result<bool> taken = take_back(Yield::never(), disk);
+  if (!taken) return taken.error();
+  return *taken ? Status() : invalid(data + " has nothing in store/aside; leave out --from-aside");
+}
+
 Status run_in_world(const SalvageFlags& flags, const directory::Contents& contents) {
   real::EventLoop loop;
   trace::NullSink silent;
@@ -110,6 +123,9 @@ Status run_in_world(const SalvageFlags& flags, const directory::Contents& conten
       loop, {.self = contents.owner().node, .directory = flags.data + "/store"}, silent);
   if (!machine) return machine.error();
   World& world = (*machine)->world();
+  if (flags.from_aside) {
+    if (Status taken = take_data_back(world.disk, flags.data); !taken) return taken;
+  }
   disk = make_scratch_disk(world.disk);
   if (!disk) return disk.error();
   World& copy = scratch.emplace(World{world.self, world.incarnation, world.clock, world.tasks,
@@ -166,10 +182,15 @@ void add_salvage_commands(CLI::App& app, SalvageFlags& flags) {
   };
   add(SalvageFlags::Command::kInspect, "inspect",
       "Show what a data directory has, without changing it");
-  add(SalvageFlags::Command::kRecover, "recover",
-      "Make a store of one member from what is readable in a data directory")
-      ->add_flag("--accept-loss", flags.accepts_loss,
-                 "recover although acknowledged writes may be lost");
+  CLI::App* const recover =
+      add(SalvageFlags::Command::kRecover, "recover",
+          "Make a store of one member from what is readable in a data directory");
+  recover->add_flag("--accept-loss", flags.accepts_loss,
+                    "recover although acknowledged writes may be lost");
+  recover
+      ->add_flag("--from-aside", flags.from_aside,
+                 "first take back the data that the node has set aside")
+      ->needs("--accept-loss");
 }
 
 Exit run_salvage(const SalvageFlags& flags) {

@@ -13,6 +13,7 @@ struct SalvageFlags {
   Command command = Command::kNone;
   std::string data;
   bool accepts_loss = false;
+  bool from_aside = false;
 };
 
 void add_salvage_commands(CLI::App& app, SalvageFlags& flags);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -16,9 +17,12 @@ namespace plumbline::process {
 // A node of 0.2.0 takes such calls only if it has TLS. Otherwise it is called as clients call it.
 class TlsRoutes : public NodeStreams {
  public:
-  // All arguments outlive this.
-  TlsRoutes(Streams& inner, const Introductions& introductions, const tls::Options& options)
-      : inner_(inner), introductions_(introductions), options_(options) {}
+  // All arguments outlive this. It takes the Introductions of either namespace.
+  TlsRoutes(Streams& inner, const auto& introductions, const tls::Options& options)
+      : inner_(inner), takes_calls_([&introductions, &options](NodeId node) {
+          return !introductions.is_of_earlier_release(node) || options.peers.has_certificate() ||
+                 introductions.has_tls(node).value_or(false);
+        }) {}
 
   Result<std::unique_ptr<Listener>> listen(const Address& address) override {
     return inner_.listen(address);
@@ -28,16 +32,13 @@ class TlsRoutes : public NodeStreams {
   }
   // Until a node has introduced itself, it is taken to be like this one.
   std::optional<Address> route_to(NodeId node) const override {
-    const bool has_tls =
-        options_.peers.has_certificate() || introductions_.has_tls(node).value_or(false);
-    if (introductions_.is_of_earlier_release(node) && !has_tls) return std::nullopt;
+    if (!takes_calls_(node)) return std::nullopt;
     return real::route_through_peer_port(node);
   }
 
  private:
   Streams& inner_;
-  const Introductions& introductions_;
-  const tls::Options& options_;
+  std::function<bool(NodeId)> takes_calls_;
 };
 
 }  // namespace plumbline::process

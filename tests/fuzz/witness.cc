@@ -8,6 +8,7 @@
 #include "nodes/base/crc32c.h"
 #include "nodes/base/little_endian.h"
 #include "nodes/replica/member_file.h"
+#include "nodes/replica/origin_file.h"
 #include "nodes/replica/stamp_codec.h"
 
 namespace plumbline::replica {
@@ -24,7 +25,15 @@ void check_stamp(BytesView input) {
   PLUMB_ASSERT(again == stamp && rest == message);
 }
 
+void check_origin(Bytes input) {
+  static_cast<void>(decode_origin_file(input));
+  append_number(input, crc32c(input));
+  const auto file = decode_origin_file(input);
+  PLUMB_ASSERT(!file || decode_origin_file(encode_origin_file(*file)).has_value());
+}
+
 void check_past(BytesView input) {
+  check_origin(Bytes(input));
   const auto past = decode_past(input);
   if (!past) return;
   PLUMB_ASSERT(decode_past(encode_past(*past)) == past);

@@ -26,6 +26,8 @@ struct Addressing : testing::Test {
 };
 
 TEST_F(Addressing, MemberThatMovesIsReachedAndRecorded) {
+  ASSERT_EQ(address_of(2), "logged:1");
+  now = now + AddressBook::kSilentAfter;
   announce(2, 3, 7);
   EXPECT_EQ(address_of(2), "new:1");
   EXPECT_EQ(book.to_record(members), (raft::Addresses{{NodeId(2), "new:1"}}));
@@ -34,8 +36,26 @@ TEST_F(Addressing, MemberThatMovesIsReachedAndRecorded) {
   EXPECT_TRUE(book.to_record(members).empty());
 }
 
+TEST_F(Addressing, CloneTakesNoAddressThatIsInUse) {
+  for (int round = 0; round < 10; ++round, now = now + seconds(1)) {
+    announce(2, 3, 7);
+    EXPECT_EQ(address_of(2), "logged:1");
+    book.receive({NodeId(2), ReplicaId(3), raft::GroupIdentity(7), "logged:1"},
+                 raft::GroupIdentity(7), members, now);
+  }
+}
+
+TEST_F(Addressing, RosterAddsOrOverrides) {
+  for (const bool overrides : {false, true}) {
+    book.set_roster({{NodeId(2), "listed:2"}, {NodeId(5), "listed:5"}}, overrides);
+    EXPECT_EQ(address_of(2), overrides ? "listed:2" : "logged:1");
+    EXPECT_EQ(address_of(5), "listed:5");
+  }
+}
+
 TEST_F(Addressing, OtherStoreFormerReplicaAndEmptyNodeChangeNothing) {
   ASSERT_EQ(address_of(2), "logged:1");
+  now = now + AddressBook::kSilentAfter;
   announce(2, 3, 8);
   announce(2, 2, 7);
   announce(2, 3, 0);

@@ -163,7 +163,8 @@ http2::GrpcStatus Cluster::list(Yield& yield, http2::ServerCall& call) {
     applied = applied_configuration(group_);
   }
   pb::MemberListResponse response;
-  for (pb::Member& one : list_members(group_, applied.value_or(group_.core()->configuration()))) {
+  for (pb::Member& one :
+       list_for_clients(group_, applied.value_or(group_.core()->configuration()))) {
     *response.add_members() = std::move(one);
   }
   call.write(yield, header_at(group_, group_.state().revision()) + response.SerializeAsString());

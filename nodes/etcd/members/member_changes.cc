@@ -166,7 +166,7 @@ membership::Outcome MemberChanges::change_here(Yield& yield, const membership::C
   if (outcome.code() != 0) return outcome;
   if (options_.changed) options_.changed();
   outcome.set_index(group_.applied().value);
-  for (etcdserverpb::Member& member : list_members(group_, group_.core()->configuration())) {
+  for (etcdserverpb::Member& member : list_for_clients(group_, group_.core()->configuration())) {
     *outcome.add_members() = std::move(member);
   }
   return outcome;

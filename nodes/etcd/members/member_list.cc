@@ -1,9 +1,37 @@
 #include "nodes/etcd/members/member_list.h"
 
+#include <algorithm>
+
 #include "nodes/etcd/state/machine.h"
 #include "nodes/raft/membership.h"
 
 namespace plumbline::etcd {
+namespace {
+
+constexpr std::uint32_t kLookedBackMax = 10'000;  // an operator may choose any number for a replica
+
+// A node that has healed is a voter before it has published itself. Until then, the record of its
+// former replica stands for it: the last one with the node's address, or its default name.
+const etcdserverpb::Member* find_former(const replica::Group& group,
+                                        const raft::Configuration& configuration, ReplicaId id) {
+  const auto* const seat = std::ranges::find(configuration.seats, id, &raft::Seat::id);
+  if (records_of(group).find(id) != nullptr || seat == configuration.seats.end() || !seat->start)
+    return nullptr;
+  const auto is_of_node = [&, &nodes = group.options().nodes](const etcdserverpb::Member& one) {
+    if (!nodes) return one.name() == "n" + std::to_string(seat->node.value);
+    return !one.peerurls().empty() &&
+           one.peerurls(0).ends_with("//" + nodes()[seat->node].for_nodes);
+  };
+  for (ReplicaId earlier(id.value - 1); earlier && id.value - earlier.value < kLookedBackMax;
+       --earlier.value) {
+    const etcdserverpb::Member* const known = records_of(group).find(earlier);
+    if (known == nullptr || !is_of_node(*known)) continue;
+    return raft::is_member(configuration, earlier) ? nullptr : known;
+  }
+  return nullptr;
+}
+
+}  // namespace
 
 const Members& records_of(const replica::Group& group) { return machine_of(group).members(); }
 
@@ -21,9 +49,27 @@ std::vector<etcdserverpb::Member> list_members(const replica::Group& group,
   for (const ReplicaId id : raft::members_of(configuration)) {
     etcdserverpb::Member& member = members.emplace_back();
     if (const etcdserverpb::Member* known = records_of(group).find(id)) member = *known;
+    if (const etcdserverpb::Member* former = find_former(group, configuration, id)) {
+      member.set_name(former->name());
+      *member.mutable_peerurls() = former->peerurls();
+    }
     member.set_id(id.value);
     const raft::Learner* const learner = raft::find_learner(configuration, id);
     member.set_islearner(learner != nullptr && !learner->promote);
+  }
+  return members;
+}
+
+std::vector<etcdserverpb::Member> list_for_clients(const replica::Group& group,
+                                                   const raft::Configuration& configuration) {
+  std::vector<etcdserverpb::Member> members;
+  for (etcdserverpb::Member& member : list_members(group, configuration)) {
+    const ReplicaId id(static_cast<std::uint32_t>(member.id()));
+    const NodeId node = raft::node_of(configuration, id);
+    if (std::ranges::find(configuration.seats, node, &raft::Seat::node)->id != id) continue;
+    if (const etcdserverpb::Member* former = find_former(group, configuration, id))
+      *member.mutable_clienturls() = former->clienturls();
+    members.push_back(std::move(member));
   }
   return members;
 }

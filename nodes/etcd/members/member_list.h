@@ -21,6 +21,10 @@ std::optional<raft::Configuration> applied_configuration(const replica::Group& g
 // A member that becomes a voter by itself is not listed as a learner.
 std::vector<etcdserverpb::Member> list_members(const replica::Group& group,
                                                const raft::Configuration& configuration);
+// The same with one entry for each node. A node that heals keeps its name and URLs, and gets its
+// new id when the old replica has left.
+std::vector<etcdserverpb::Member> list_for_clients(const replica::Group& group,
+                                                   const raft::Configuration& configuration);
 
 // Of the applied configuration. A seat has no URL until the log has a record of its member.
 std::optional<membership::Roster> roster_of(const replica::Group& group);

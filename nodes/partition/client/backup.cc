@@ -1,5 +1,6 @@
 #include "nodes/partition/client/backup.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -140,13 +141,73 @@ Result<mkv::Change> continue_with(Manifest& reached, std::string_view line) {
   if (const auto end = bytes_in(object, "end")) {
     if (end->empty() || !placement::Range{reached.start, reached.end}.contains(*end)) {
       return invalid(
-          "a merge has added keys that the snapshot lacks; use a later snapshot, or only the lines "
-          "before this one");
+          "a merge has added keys that the snapshot lacks; use a later snapshot, or the output of "
+          "`plumbctl binlog` without an id");
     }
     reached.end = *end;
   }
   reached.position = position;
   return change;
+}
+
+Status BinlogReplay::take_cursor(std::string_view line) {
+  std::optional<BinlogFollower> follower;
+  if (Status read = resume_after(follower, line); !read) return read;
+  if (!follower) return Error{Errc::kInvalid, kNoBinlogLine};
+  const mkv::BinlogCursor cursor = follower->cursor();
+  const placement::Range range{snapshot_.start, snapshot_.end};
+  if (range.within(placement::range_of(cursor)) != range) {
+    return Error{Errc::kInvalid, "it follows " + describe(placement::range_of(cursor)) +
+                                     ", but the snapshot has " + describe(range)};
+  }
+  follows_range_ = true;
+  for (const auto& lane : cursor.lanes()) {
+    begins_in_time_ |= lane.next().partition() == snapshot_.partition &&
+                       lane.next().position() <= snapshot_.position + 1;
+  }
+  return {};
+}
+
+Result<mkv::Change> BinlogReplay::take(std::string_view line) {
+  const Json object = parse_json_text<Json>(line);
+  mkv::Change change;
+  if (object.contains("cursor")) {
+    if (const Status taken = take_cursor(line); !taken) return taken.error();
+    return change;
+  }
+  if (!follows_range_) {
+    Result<mkv::Change> next = continue_with(reached_, line);
+    if (!next || reached_.end == snapshot_.end) return next;
+    return Error{Errc::kInvalid,
+                 "the partition was split here, and the file lacks the later changes of the keys "
+                 "that have left it; use the output of `plumbctl binlog` without an id"};
+  }
+  const std::uint64_t position = number_in(object, "position");
+  if (position == 0 || !object.contains("rows") || !object["rows"].is_array())
+    return Error{Errc::kInvalid, kNoBinlogLine};
+  if (number_in(object, "partition") == snapshot_.partition) {
+    begins_in_time_ |= position <= snapshot_.position + 1;
+    reached_.position = std::max(reached_.position, position);
+  }
+  // The timestamps of a key rise through splits and merges.
+  const bool is_later = number_in(object, "timestamp") > snapshot_.timestamp;
+  for (const Json& one : object["rows"]) {
+    Result<mkv::Row> row = row_in(one);
+    if (!row) return row.error();
+    if (!placement::Range{snapshot_.start, snapshot_.end}.contains(row->key())) continue;
+    begins_in_time_ |= !is_later;
+    if (is_later) *change.add_rows() = std::move(*row);
+  }
+  return change;
+}
+
+// A follower leaves no gap, so one place from before the snapshot proves that nothing is missing.
+Result<Manifest> BinlogReplay::finish() const {
+  if (!follows_range_ || begins_in_time_) return reached_;
+  return Error{Errc::kInvalid, "the binlog begins after position " +
+                                   std::to_string(snapshot_.position + 1) + " of partition " +
+                                   std::to_string(snapshot_.partition) +
+                                   ", so changes are missing; use a later snapshot"};
 }
 
 Status resume_after(std::optional<BinlogFollower>& follower, std::string_view line) {

@@ -42,6 +42,26 @@ Result<mkv::Row> parse_row(std::string_view line);
 // has it already. Errors: kInvalid, also after a gap or a merge, and for another partition.
 Result<mkv::Change> continue_with(Manifest& reached, std::string_view line);
 
+// Brings all keys of a snapshot up to date with the output of `plumbctl binlog`. The output for a
+// range follows splits and merges. That for one partition does not, and is refused if it has any.
+class BinlogReplay {
+ public:
+  explicit BinlogReplay(const Manifest& snapshot) : snapshot_(snapshot), reached_(snapshot) {}
+
+  // Returns the rows of the next line that the snapshot lacks. Errors: kInvalid.
+  Result<mkv::Change> take(std::string_view line);
+  // After the last line: how far the snapshot's partition has come. Errors: kInvalid.
+  Result<Manifest> finish() const;
+
+ private:
+  Status take_cursor(std::string_view line);
+
+  const Manifest snapshot_;
+  Manifest reached_;
+  bool follows_range_ = false;
+  bool begins_in_time_ = false;
+};
+
 // Takes the next line of what a follower has printed, so that `follower` continues after it. The
 // first cursor creates the follower. Errors: kInvalid.
 Status resume_after(std::optional<BinlogFollower>& follower, std::string_view line);

@@ -55,7 +55,7 @@ bool is_valid(const mkv::BinlogCursor& cursor) {
 }
 
 BinlogFollower::BinlogFollower(const mkv::BinlogCursor& cursor)
-    : start_(cursor.start()), end_(cursor.end()) {
+    : start_(cursor.start()), end_(cursor.end()), store_(cursor.store()) {
   for (const Lane& lane : cursor.lanes()) lanes_[lane.next().start()] = lane;
   for (const mkv::BinlogPlace& one : cursor.taken()) taken_[one.partition()] = one.position();
 }
@@ -63,6 +63,7 @@ BinlogFollower::BinlogFollower(const mkv::BinlogCursor& cursor)
 mkv::BinlogCursor BinlogFollower::cursor() const {
   mkv::BinlogCursor cursor;
   placement::set_range(cursor, range());
+  cursor.set_store(store_);
   for (const auto& [start, lane] : lanes_) *cursor.add_lanes() = lane;
   for (const auto& [partition, position] : taken_) {
     mkv::BinlogPlace& place = *cursor.add_taken();
@@ -95,7 +96,17 @@ Result<bool> BinlogFollower::advance(Lane& lane, const ReadBinlog& read, const T
     const auto taken = taken_.find(from.partition());
     from.set_position(taken == taken_.end() ? 0 : std::min(from.position(), taken->second + 1));
   }
-  Result<mkv::Response> page = read_binlog_page(read, from);
+  std::uint64_t store = 0;
+  const ReadBinlog read_and_note = [&](const mkv::BinlogRequest& request) {
+    Outcome outcome = read(request);
+    store = outcome.store;
+    return outcome;
+  };
+  Result<mkv::Response> page = read_binlog_page(read_and_note, from);
+  // A recovered store keeps its binlogs, but may give lost positions to other changes.
+  if (store_ == 0) store_ = store;
+  if (store != 0 && store != store_)
+    return cannot_continue(from, "it is in another store now, as after a recovery or a restore");
   if (!page) return page.error();
   const mkv::BinlogInfo& log = page->binlog();
   if (log.dropped() >= lane.next().position())

@@ -57,6 +57,7 @@ class BinlogFollower {
   Bytes end_;
   std::map<Bytes, Lane> lanes_;                   // by start
   std::map<std::uint64_t, std::uint64_t> taken_;  // positions, by partition
+  std::uint64_t store_ = 0;
 };
 
 }  // namespace plumbline::partition

@@ -5,6 +5,7 @@
 
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
+#include "nodes/base/hex.h"
 #include "nodes/base/host.h"
 #include "nodes/base/retry.h"
 #include "nodes/world/address.h"
@@ -16,6 +17,7 @@ using Fate = Outcome::Fate;
 using http2::GrpcCode;
 
 constexpr Duration kFirstPause = milliseconds(2);
+constexpr Duration kReachAgainAfter = seconds(10);
 constexpr int kDoublingsMax = 5;
 constexpr Duration kLongestPause = kFirstPause * (1 << kDoublingsMax);
 
@@ -106,9 +108,10 @@ std::optional<mkv::Partitions> Client::locate(Yield& yield, const Bytes& key, In
                     .reserve = kLongestPause};
   mkv::Partitions found;
   const Retry::Verdict ended = retry.run(yield, world_, [&](Instant limit) -> Retry::Attempt {
-    const http2::Reply reply = connections_.call(yield, any_server(), "/mkv.DataPlane/Locate",
-                                                 request.SerializeAsString(), {.deadline = limit});
-    const bool is_read = reply.status.ok() && found.ParseFromString(reply.message);
+    const http2::Reply reply =
+        send(yield, any_server(), "/mkv.DataPlane/Locate", request.SerializeAsString(), limit);
+    const bool is_read = reply.status.ok() && found.ParseFromString(reply.message) &&
+                         is_of_own_store(any_server(), found.store(), found.is_on_purpose());
     return {is_read && !found.partitions().empty() ? Retry::kAnswered : Retry::kFailed};
   });
   return ended == Retry::kAnswered ? std::optional(std::move(found)) : std::nullopt;
@@ -129,6 +132,7 @@ std::vector<mkv::Partition> Client::list_ranges(Yield& yield, Instant deadline) 
       all.push_back(one);
       key = one.end();
     }
+    is_planner_paused_ = page->is_planner_paused();
     if (key.empty()) break;
   }
   return all;
@@ -165,7 +169,7 @@ http2::Reply Client::control(Yield& yield, const std::string& method, const Byte
 }
 
 // Without a leader, the replicas of the partition take turns with the servers of the options.
-Address Client::server_for(BytesView key) const {
+Address Client::best_server_for(BytesView key) const {
   const mkv::Partition* const partition = map_.find(key);
   if (partition == nullptr) return any_server();
   if (const auto leader = parse_address(placement::address_of_leader(*partition))) return *leader;
@@ -176,22 +180,58 @@ Address Client::server_for(BytesView key) const {
   return replica ? *replica : any_server();
 }
 
+Address Client::server_for(BytesView key) const {
+  const Address best = best_server_for(key);
+  return out_of_reach_.contains(text_of(best)) ? any_server() : best;
+}
+
+StorePin::Named Client::position_of(const Address& server) const {
+  const auto found = std::ranges::find(options_.servers, server);
+  if (found == options_.servers.end()) return std::nullopt;
+  return static_cast<std::size_t>(found - options_.servers.begin());
+}
+
+http2::Reply Client::send(Yield& yield, const Address& server, const char* method,
+                          const Bytes& request, Instant deadline) {
+  const StorePin::Named named = position_of(server);
+  http2::CallOptions options{deadline, {{kStoreField, hex16(pin_.required_at(named))}}};
+  if (named && !out_of_reach_.empty()) options.metadata.emplace_back(kForwardField, "true");
+  http2::Reply reply = connections_.call(yield, server, method, request, options);
+  const Instant now = world_.clock.now();
+  std::erase_if(out_of_reach_, [now](const auto& one) { return one.second < now; });
+  if (reply.unprocessed) pin_.note_silence(named);
+  if (reply.unprocessed && !named) out_of_reach_[text_of(server)] = now + kReachAgainAfter;
+  return reply;
+}
+
+bool Client::is_of_own_store(const Address& server, std::uint64_t store, bool is_on_purpose) {
+  const std::uint64_t before = pin_.store();
+  const bool counts = pin_.receive(position_of(server), store, is_on_purpose);
+  if (before != 0 && before != pin_.store()) map_ = {};
+  return counts;
+}
+
 Outcome Client::ask(Yield& yield, const Address& server, const char* method, const Bytes& request,
                     Instant deadline) {
   Outcome outcome{.server = server};
-  const http2::Reply reply =
-      connections_.call(yield, server, method, request, {.deadline = deadline});
+  const http2::Reply reply = send(yield, server, method, request, deadline);
   if (!reply.status.ok() || !outcome.response.ParseFromString(reply.message)) {
     outcome.fate = has_done_nothing(reply) ? Fate::kFailed : Fate::kUnknown;
     outcome.detail = reply.status.message;
     outcome.is_invalid = reply.status.code == GrpcCode::kInvalidArgument;
     return outcome;
   }
+  outcome.store = outcome.response.store();
+  if (!is_of_own_store(server, outcome.store, outcome.response.is_on_purpose()))
+    return {.response = {}, .detail = text_of(server) + " has another store", .server = server};
+  outcome.response.clear_store();
+  outcome.response.clear_is_on_purpose();
   if (outcome.response.has_partition()) map_.take(outcome.response.partition());
   if (outcome.response.status() == mkv::BAD_NODE || outcome.response.status() == mkv::TRY_AGAIN) {
     outcome.detail = reason_of(outcome.response);
   } else {
     outcome.fate = Fate::kAnswered;
+    pin_.note_service();
   }
   return outcome;
 }

@@ -2,10 +2,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "nodes/base/store_pin.h"
 #include "nodes/partition/client/connections.h"
 #include "nodes/partition/placement/map.h"
 
@@ -23,6 +25,7 @@ struct Outcome {
   std::string detail;       // unless answered
   bool is_invalid = false;  // it has failed, and would fail again
   Address server;           // the one that was asked last
+  std::uint64_t store = 0;  // the identity of its store; 0: not known
 };
 
 // Sends each request to the node that serves its key (R-mkv-16). It learns where that is from the
@@ -34,7 +37,8 @@ class Client {
     // The time that one server has to answer at first. A request that has certainly changed nothing
     // is sent again until its deadline.
     Duration attempt = milliseconds(500);
-    std::string token = {};  // for the control service
+    std::string token = {};   // for the control service
+    std::uint64_t store = 0;  // its identity; 0: the servers decide, as StorePin describes
   };
   // REQUIRES: there is a server.
   Client(World& world, Options options);
@@ -53,6 +57,10 @@ class Client {
   // Calls a method of the control service, such as "Split", at a node that answers.
   http2::Reply control(Yield& yield, const std::string& method, const Bytes& request,
                        Instant deadline);
+  // The identity of the store; 0: not known yet.
+  std::uint64_t store() const { return pin_.store(); }
+  // According to the last list.
+  bool is_planner_paused() const { return is_planner_paused_; }
 
  private:
   enum class Effect : std::uint8_t { kReads, kWrites };
@@ -65,12 +73,21 @@ class Client {
   std::optional<mkv::Partitions> locate(Yield& yield, const Bytes& key, Instant deadline);
   const Address& any_server() const { return options_.servers[next_ % options_.servers.size()]; }
   Address server_for(BytesView key) const;
+  Address best_server_for(BytesView key) const;
+  StorePin::Named position_of(const Address& server) const;
+  http2::Reply send(Yield& yield, const Address& server, const char* method, const Bytes& request,
+                    Instant deadline);
+  bool is_of_own_store(const Address& server, std::uint64_t store, bool is_on_purpose);
 
   World& world_;
   Options options_;
   placement::Map map_;
   std::size_t next_ = 0;  // of the servers, where the map has no leader
   Connections connections_;
+  bool is_planner_paused_ = false;
+  StorePin pin_{options_.servers.size(), options_.store};
+  // Learned addresses that could not be reached. Until this time, a named server forwards instead.
+  std::map<std::string, Instant> out_of_reach_;
 };
 
 }  // namespace plumbline::partition

@@ -1,6 +1,7 @@
 #include "nodes/partition/client/connections.h"
 
 #include <utility>
+#include "nodes/base/hex.h"
 
 #include "nodes/world/address.h"
 
@@ -15,6 +16,11 @@ http2::Reply Connections::call(Yield& yield, const Address& server, const std::s
   // The server's machine may have restarted, and then nothing ends the connection soon.
   if (world_.clock.now() >= options.deadline && kept == client) kept = nullptr;
   return reply;
+}
+
+std::uint64_t store_in(const http2::Metadata& metadata) {
+  const std::string* const text = http2::find(metadata, kStoreField);
+  return text == nullptr ? 0 : parse_hex16(*text).value_or(0);
 }
 
 http2::Metadata credentials_of(const std::string& token) {

@@ -24,4 +24,11 @@ class Connections {
 // Empty without a token.
 http2::Metadata credentials_of(const std::string& token);
 
+// Metadata. The first has the identity of the caller's store in 16 hex digits, or zeros: a node of
+// another store does nothing. With the second, a node passes the request on to the leader.
+inline constexpr const char* kStoreField = "plumbline-store";
+inline constexpr const char* kForwardField = "plumbline-forward";
+// Zero if the metadata names none.
+std::uint64_t store_in(const http2::Metadata& metadata);
+
 }  // namespace plumbline::partition

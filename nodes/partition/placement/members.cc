@@ -123,6 +123,18 @@ std::vector<const mkv::Placement*> groups_on(const Registry& registry, std::uint
   return groups;
 }
 
+bool depends_on(const Registry& registry, const Members& members, std::uint32_t member) {
+  return std::ranges::any_of(registry.placements(), [&](const auto& placed) {
+    bool has_member = false;
+    int left = 0;
+    for (const mkv::Replica& one : placed.second.replicas()) {
+      has_member = has_member || one.member() == member;
+      left += one.member() != member && !members.is_missing(one) ? 1 : 0;
+    }
+    return has_member && 2 * left < placed.second.replicas_size();
+  });
+}
+
 std::string name_of(const mkv::Shape& shape) {
   if (shape.id() != 0) return "partition " + std::to_string(shape.id());
   return "vacant group " + std::to_string(shape.group()) + " (" + describe(range_of(shape)) + ")";

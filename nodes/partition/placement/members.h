@@ -29,8 +29,9 @@ struct Members {
 
 // What speaks against a new replica on each node.
 struct Load {
-  // The least is the best: a node that answers and is not drained, in a zone that few of `others`
-  // are in, and with few replicas.
+  // The order of nodes for a new replica, for the planner, the healer and a drain. The least is the
+  // best: a node that answers and is not drained, in a zone that few of the group's other replicas
+  // are in, and with little load. Only the planner knows sizes; the others count replicas.
   using Rank = std::tuple<bool, bool, std::size_t, std::size_t>;
   Rank rank(const mkv::Replica& on, const Replicas& others) const;
 
@@ -55,6 +56,8 @@ mkv::Job plan_drain(const mkv::Placement& group, std::uint32_t node, const Membe
 
 // The groups that have a replica on the member, or whose unfinished job will make one there.
 std::vector<const mkv::Placement*> groups_on(const Registry& registry, std::uint32_t member);
+// Whether fewer than half of some group's replicas would be left without the member's disk.
+bool depends_on(const Registry& registry, const Members& members, std::uint32_t member);
 
 // For people: "partition 3", or the number and range of a vacant group.
 std::string name_of(const mkv::Shape& shape);

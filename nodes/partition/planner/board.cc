@@ -45,6 +45,7 @@ Board::Board(const placement::Registry& registry, const Survey& facts)
                       report->version == one.shape().version();
     add_piece(one, fits ? *report : kNoReport);
   }
+  for (const Piece& piece : pieces) bytes += bytes_to_copy(piece);
   describe_hosts();
   for (const mkv::Job& job : registry.state().jobs()) add_open_job(job);
   for (auto& [node, host] : hosts) {

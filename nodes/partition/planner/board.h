@@ -82,6 +82,7 @@ class Board {
   std::vector<Host*> takers;            // up, not draining, not full; from the least load on
   std::vector<Piece> pieces;            // in the order of their keys
   std::uint64_t mean_load = 0;          // of the takers
+  std::uint64_t bytes = 0;              // of one copy of all pieces
   std::size_t unknown_sizes = 0;
   Plan plan;
 

@@ -10,6 +10,8 @@
 namespace plumbline::planner {
 namespace {
 
+constexpr std::uint64_t kSmallReserveBytes = 16 << 20;
+
 // Bounds the time of a round in which all nodes are busy.
 constexpr std::size_t kWaitingRepairsMax = 1000;
 
@@ -53,24 +55,41 @@ std::optional<Repair> find_repair(const Board& board, Piece& piece, std::size_t 
   return crowded == nullptr ? std::nullopt : std::optional(Repair{Reason::kZone, &piece, crowded});
 }
 
-// The emptiest zone counts first, then the least load. A busy node gives way only to one from which
-// the replica would not have to move again.
-Host* choose_taker(const Board& board, const Repair& repair) {
+// A missing copy is worse than a tight disk. So where no node has the usual reserve, it is enough
+// that the node could hold the whole store several times.
+bool can_take(const Board& board, const Repair& repair, const Host& host, bool is_last_resort) {
+  if (host.health != Health::kUp || host.is_draining || repair.piece->is_on(&host)) return false;
+  if (!is_last_resort) return board.has_room(host, *repair.piece);
+  return repair.reason <= Reason::kGrow && host.free_bytes >= kSmallReserveBytes + 4 * board.bytes;
+}
+
+// A busy node gives way only to one from which the replica would not have to move again.
+Host* choose_taker(const Board& board, const Repair& repair, const std::vector<Host*>& hosts,
+                   bool is_last_resort) {
   const Piece& piece = *repair.piece;
+  const auto neighbours = [&](const Host& host) { return piece.count_in_zone(host, repair.from); };
+  const auto rank = [&](const Host& host) {
+    return placement::Load::Rank(host.health != Health::kUp, host.is_draining, neighbours(host),
+                                 host.load);
+  };
   Host* best = nullptr;
-  std::size_t fewest =
-      repair.reason == Reason::kZone ? piece.count_in_zone(*repair.from, repair.from) : SIZE_MAX;
-  for (Host* const host : board.takers) {
-    if (piece.is_on(host) || !board.has_room(*host, piece)) continue;
-    const std::size_t neighbours = piece.count_in_zone(*host, repair.from);
-    const bool stands_in = best != nullptr && neighbours == fewest && best->is_busy() &&
-                           !host->is_busy() &&
+  for (Host* const host : hosts) {
+    if (!can_take(board, repair, *host, is_last_resort)) continue;
+    if (repair.reason == Reason::kZone && neighbours(*host) >= neighbours(*repair.from)) continue;
+    const bool stands_in = best != nullptr && neighbours(*host) == neighbours(*best) &&
+                           best->is_busy() && !host->is_busy() &&
                            host->load <= std::max(board.mean_load, best->load + board.margin());
-    if (neighbours >= fewest && !stands_in) continue;
-    best = host;
-    fewest = neighbours;
+    if (best == nullptr || rank(*host) < rank(*best) || stands_in) best = host;
   }
   return best;
+}
+
+Host* choose_taker(Board& board, const Repair& repair) {
+  if (Host* const best = choose_taker(board, repair, board.takers, /*is_last_resort=*/false))
+    return best;
+  std::vector<Host*> all;
+  for (auto& [node, host] : board.hosts) all.push_back(&host);
+  return choose_taker(board, repair, all, /*is_last_resort=*/true);
 }
 
 // Groups that lack copies come first, and among them those with the fewest.

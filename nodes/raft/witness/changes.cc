@@ -28,6 +28,8 @@ std::optional<raft::ChangeMembers> seat_again(NodeId node, const Witness::Peer& 
   }
   // An operator has removed the node, or it has its new replica.
   if (latest == nullptr || latest->start == peer.asking) return std::nullopt;
+  // A request from before this replica was added may come from a process that has ended.
+  if (latest->id != peer.asked_for) return std::nullopt;
   raft::ChangeMembers request;
   raft::MemberChange added{.id = configuration.next_id, .node = node, .replaces = latest->id};
   if (const raft::Learner* const learner = raft::find_learner(configuration, latest->id)) {
@@ -49,7 +51,8 @@ std::optional<raft::ChangeMembers> seat_again(NodeId node, const Witness::Peer& 
 
 }  // namespace
 
-std::optional<raft::ChangeMembers> Witness::next_change(const raft::Raft& core) const {
+std::optional<raft::ChangeMembers> Witness::next_change(
+    const raft::Raft& core, const std::function<bool(ReplicaId)>& is_needed) const {
   if (!takes_part_ || !core.may_change_members()) return std::nullopt;
   const raft::Configuration& configuration = core.configuration();
   raft::ChangeMembers request;
@@ -68,6 +71,7 @@ std::optional<raft::ChangeMembers> Witness::next_change(const raft::Raft& core) 
   for (const auto& [node, peer] : peers_) {
     if (!peer.asking || peer.asked_in != core.term()) continue;
     if (peer.asked_last - peer.asked_first < options_.silence) continue;
+    if (is_needed && is_needed(peer.asked_for)) continue;
     if (auto seated = seat_again(node, peer, core)) return seated;
   }
   return std::nullopt;

@@ -20,7 +20,13 @@ void remember(Witness::Peer& peer, const Mark& mark) {
   if (order(mark) >= order(peer.latest)) peer.earlier = std::exchange(peer.latest, mark);
 }
 
-Verdict note_request(Witness::Peer& peer, raft::Start start, const Witness::Local& local) {
+Verdict note_request(Witness::Peer& peer, NodeId from, raft::Start start,
+                     const Witness::Local& local) {
+  ReplicaId latest;
+  for (const raft::Seat& seat : local.core.configuration().seats) {
+    if (seat.node == from) latest = seat.id;
+  }
+  if (std::exchange(peer.asked_for, latest) != latest) peer.asked_first = local.now;
   const Term led = local.core.leading() == nullptr ? Term() : local.core.term();
   const raft::Start before = std::exchange(peer.asking, start);
   if (std::exchange(peer.asked_in, led) != led || before != start) peer.asked_first = local.now;
@@ -101,7 +107,7 @@ Verdict Witness::receive(NodeId from, const Stamp& stamp, const Local& local) {
   // that is recorded for its number, and it has compared its disk with the marks in that stamp.
   if (stamp.heard_life != options_.life) return stamp.returns ? Verdict::kDrop : Verdict::kDeliver;
   peer.protocol = stamp.protocol;
-  if (stamp.returns) return note_request(peer, stamp.own.start, local);
+  if (stamp.returns) return note_request(peer, from, stamp.own.start, local);
   peer.asking = {};
   const bool has_seat = raft::node_of(local.core.configuration(), stamp.own.replica) == from;
   if (local.identity && has_seat && stamp.own.start) remember(peer, stamp.own);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 
@@ -52,6 +53,7 @@ class Witness {
     Claim compared;
     Term compared_in;
     bool is_contradicted = false;
+    ReplicaId asked_for = {};  // the node's latest replica during that request
   };
 
   // `past` is durable, and ends with the present start.
@@ -61,8 +63,9 @@ class Witness {
   Verdict receive(NodeId from, const Stamp& stamp, const Local& local);
   // The message comes from a release that knows only the first protocol.
   Verdict receive_unstamped(NodeId from);
-  // What this node has to propose now, if it leads.
-  std::optional<raft::ChangeMembers> next_change(const raft::Raft& core) const;
+  // What this node has to propose now, if it leads. A replica that `is_needed` is not replaced.
+  std::optional<raft::ChangeMembers> next_change(
+      const raft::Raft& core, const std::function<bool(ReplicaId)>& is_needed = {}) const;
 
   // Otherwise no message of its Raft cores may leave.
   bool takes_part() const { return takes_part_; }

@@ -19,6 +19,8 @@ std::set<NodeId> senders_of(const std::map<NodeId, Report>& reports, bool whole)
 void Progress::note_pulled(NodeId source, const Report& report) {
   Report& known = pulled_[source];
   known.whole = known.whole || report.whole;
+  known.is_back = report.is_back;
+  known.is_restored = report.is_restored;
   known.fence = std::max(known.fence, report.fence);
 }
 

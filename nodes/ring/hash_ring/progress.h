@@ -17,6 +17,8 @@ struct Report {
   // Of the ranges that the receiver copies from the sender. None: the sender is still counting.
   std::optional<std::uint64_t> digest;
   std::uint32_t protocol = kProtocol;  // the greatest that the sender supports
+  bool is_back = false;                // see ring::State
+  bool is_restored = false;            // its disk has begun with a backup
 
   friend bool operator==(const Report&, const Report&) = default;
 };
@@ -29,6 +31,8 @@ class Progress {
 
   void receive(NodeId from, const Report& report) { reports_[from] = report; }
   const std::map<NodeId, Report>& reports() const { return reports_; }
+  // Of the sources whose copies this node has.
+  const std::map<NodeId, Report>& pulled() const { return pulled_; }
   // This node has all shared copies that `source` had when it made the report.
   void note_pulled(NodeId source, const Report& report);
 

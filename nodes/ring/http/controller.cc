@@ -73,6 +73,7 @@ class HttpController final : public Controller {
       return answer;
     });
     add("GET", "/ring", routes::get_record);
+    add("POST", "/refill", routes::refill);
     add("DELETE", "/members/*", routes::remove_member);
     if (options_.serves_peers) add("POST", "/peer/*", routes::take_messages);
     // A discovery calls these two without a key. So a push only makes the node ask it. It pushes

@@ -56,6 +56,18 @@ std::string describe_copy(const Node& node, const Entry& entry, std::uint64_t di
   return dump_json(object) + "\n";
 }
 
+// Each field is present only if it applies.
+void add_troubles(Node& node, json& status) {
+  const hash_ring::Lack lack = node.repair().lack();
+  if (lack >= hash_ring::Lack::kData && node.local().is_durable())
+    status["lacks"] = lack == hash_ring::Lack::kData ? "data" : "backup";
+  if (node.local().state().is_back) status["back"] = true;
+  if (node.local().is_restored()) status["restored"] = true;
+  if (!node.local().abandoned().empty()) status["aside"] = node.local().abandoned();
+  if (node.membership().is_displaced()) status["displaced"] = true;
+  if (node.membership().discovery_lacks_record()) status["discovery_lacks_record"] = true;
+}
+
 int status_of(Errc code) {
   switch (code) {
     case Errc::kNotFound: return 404;
@@ -82,6 +94,7 @@ Response get_status(Yield& /*yield*/, Node& node, const Request& /*request*/) {
   object["ring_protocol"] = local.record().protocol;
   if (local.record().identity != 0) object["ring"] = hex16(local.record().identity);
   object["joined"] = local.state().joined;
+  add_troubles(node, object);
   object["pairs"] = local.digests().totals().pairs;
   object["counting"] = !local.digests().is_complete();
   object["copies"] = owners.nodes.size();
@@ -115,13 +128,21 @@ Response list_copies(Yield& /*yield*/, Node& node, const Request& /*request*/) {
   return {.content_type = "application/x-ndjson", .chunks = list};
 }
 
+Response refill(Yield& /*yield*/, Node& node, const Request& request) {
+  if (parameter_of(request, "accept_loss") != "true")
+    return refuse(400, "write it as /refill?accept_loss=true");
+  if (node.local().stamp() == 0) return refuse(503, kNoRingYet);
+  return node.repair().accept_loss() ? Response() : refuse(409, "this node waits for no lost data");
+}
+
 Response remove_member(Yield& yield, Node& node, const Request& request) {
   const auto member = parse_number<std::uint32_t>(request.arguments[0]);
   const auto epoch = parse_number<std::uint64_t>(parameter_of(request, "epoch").value_or(""));
-  if (!member || (!request.query.empty() && !epoch)) {
+  const bool is_forced = parameter_of(request, "force") == "true";
+  if (!member || (!request.query.empty() && !epoch && request.query != "force=true")) {
     return refuse(400, "write it as /members/NODE or /members/NODE?epoch=EPOCH, with numbers");
   }
-  const Status begun = node.membership().remove(yield, NodeId(*member), epoch);
+  const Status begun = node.membership().remove(yield, NodeId(*member), epoch, is_forced);
   return begun ? Response() : refuse(status_of(begun.error().code), begun.error().detail);
 }
 

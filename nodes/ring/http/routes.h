@@ -19,6 +19,7 @@ Response get_status(Yield& yield, Node& node, const Request& request);
 Response get_metrics(Yield& yield, Node& node, const Request& request);
 Response get_record(Yield& yield, Node& node, const Request& request);
 Response list_copies(Yield& yield, Node& node, const Request& request);
+Response refill(Yield& yield, Node& node, const Request& request);
 Response remove_member(Yield& yield, Node& node, const Request& request);
 
 // For other nodes: carrier.cc.

@@ -7,6 +7,7 @@
 #include "nodes/raft/membership.h"
 #include "nodes/replica/alone.h"
 #include "nodes/replica/member_file.h"
+#include "nodes/replica/origin_file.h"
 #include "nodes/replica/replica.h"
 #include "nodes/service/directory/start.h"
 #include "nodes/world/aside.h"
@@ -194,6 +195,9 @@ Status finish_recovery(Yield& yield, Disk& disk) {
   // The process before may have died before this name was durable.
   Status done = disk.sync_directory(yield, "");
   if (done) done = set_replica(yield, disk, {}, /*ends_return=*/true);
+  wire::OriginFile origin = replica::read_origin_file(yield, disk);
+  replica::begin_on_purpose(origin);
+  if (done) done = replica::write_origin_file(yield, disk, origin);
   if (done) done = set_aside(yield, disk, replica::Replica::kLogDirectory);
   return done
              ? rename_folder(yield, disk, directory::kRecoveredLog, replica::Replica::kLogDirectory)

@@ -45,6 +45,7 @@ struct StoreKind {
 
   // Adds the commands that no other store has.
   void (*add_commands)(CLI::App&, CommonFlags&, Report&) = nullptr;
+  Report (*refill)(const Store&) = nullptr;
 };
 
 // The last row stands for all names that have no row of their own.

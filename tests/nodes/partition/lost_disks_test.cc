@@ -77,7 +77,8 @@ TEST_F(LostDisks, AMinorityGoesOnOnlyByCommandAndHalfByItself) {
   put({{"a", "1"}, {"n", "2"}, {"z", "3"}});
   ASSERT_EQ(control("RmPart", about<mkv::RmPartRequest>(1)), GrpcCode::kOk);
   empty_two_and_three();
-  EXPECT_EQ(replicas(), "2:123-2-3 3:1234 0:123-2-3 ");
+  // Partition 3 has half of its replicas, but one of its nodes waits for a disk that others need.
+  EXPECT_EQ(replicas(), "2:123-2-3 3:1234-2-3 0:123-2-3 ");
   EXPECT_EQ(move(2, {1, 2, 3}), GrpcCode::kFailedPrecondition);
   EXPECT_EQ(reset(2), GrpcCode::kInvalidArgument);
   EXPECT_EQ(promote(2, 2), GrpcCode::kInvalidArgument);

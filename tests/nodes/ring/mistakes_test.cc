@@ -187,11 +187,14 @@ TEST_F(RingMistakes, CopiesOfAllNodesFromDifferentMomentsMakeARing) {
   }
   insert(backup);
   start();
+  EXPECT_EQ(get(3, "k"), "failed");
+  EXPECT_TRUE(node(1).repair().accept_loss());
+  pass(3);
   expect_everywhere("k", "3");
   EXPECT_EQ(node(1).local().abandoned(), "");
 }
 
-TEST_F(RingMistakes, TwoDamagedNodesGoOnWhenTheirFoldersAreRemoved) {
+TEST_F(RingMistakes, TwoDamagedNodesGoOnWhenTheLossIsAccepted) {
   start();
   write("k", "v");
   for (const std::uint32_t n : {2, 3}) {
@@ -202,12 +205,12 @@ TEST_F(RingMistakes, TwoDamagedNodesGoOnWhenTheirFoldersAreRemoved) {
   pass(3);
   EXPECT_EQ(get(1, "k"), "failed");
   for (const std::uint32_t n : {2, 3}) {
-    EXPECT_THAT(logs_[n], HasSubstr("remove copies-1"));
-    kill(n);
-    simulation_.wipe_disk(NodeId(n), "copies-1");
+    EXPECT_THAT(logs_[n], HasSubstr("refill --accept-loss"));
+    EXPECT_TRUE(node(n).repair().accept_loss());
   }
-  start({2, 3});
+  pass(3);
   expect_everywhere("k", "v");
+  EXPECT_EQ(node(2).local().abandoned(), "copies-1");
 }
 
 TEST_F(RingMistakes, RefusedNodeReturnsWithTheRightSettingsAndMembers) {

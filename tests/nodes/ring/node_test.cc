@@ -267,6 +267,9 @@ TEST_F(RingNodes, DiskOfAnOnlyOwnerIsReplaced) {
   ASSERT_FALSE(node(2).local().state().whole);
   drops_ = nullptr;
   pass(3);
+  ASSERT_FALSE(node(2).local().state().whole);
+  ASSERT_TRUE(node(2).repair().accept_loss());
+  pass(3);
   fill();
   EXPECT_GT(node(2).metrics().pairs, 0U);
 }

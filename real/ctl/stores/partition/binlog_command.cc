@@ -120,6 +120,7 @@ class BinlogPrinter {
   Result<mkv::BinlogCursor> find_cursor(placement::Range range) {
     for (const Instant end = session_.next_deadline();; pause()) {
       auto cursor = partition::find_oldest_cursor(read_, store_.list_ranges(yield_, end), range);
+      if (cursor) cursor->set_store(store_.store());
       if (cursor || cursor.error().code != Errc::kIo || now() >= end) return cursor;
     }
   }

@@ -66,15 +66,16 @@ Result<partition::Manifest> read_snapshot(const std::string& directory,
     return Error{Errc::kInvalid,
                  rows_path + " is damaged or was edited: its checksum differs from the manifest"};
   if (!binlog) return reached;
+  partition::BinlogReplay replay(*reached);
   read = for_lines(*binlog, [&](const std::string& line) -> Status {
     if (line.empty() || line == "\r") return {};
-    const auto change = partition::continue_with(*reached, line);
+    const auto change = replay.take(line);
     if (!change) return change.error();
     Status taken;
     for (int i = 0; taken && i < change->rows_size(); ++i) taken = take(change->rows(i));
     return taken;
   });
-  return read ? reached : read.error();
+  return read ? replay.finish() : read.error();
 }
 
 // Writes rows in their order. A transaction has one partition, which every policy allows.
@@ -133,12 +134,9 @@ Report restore_snapshot(Session& session, const std::string& directory,
                         const std::optional<std::string>& binlog) {
   const auto end = read_snapshot(directory, binlog, [](const mkv::Row&) { return Status(); });
   if (!end) return {Outcome::kUsage, end.error().detail};
-  // After a split, the binlog lacks the changes of the keys that have left.
   const placement::Range range{end->start, end->end};
   const auto for_rows = [&](const TakeRow& take) {
-    const auto read = read_snapshot(directory, binlog, [&](const mkv::Row& row) {
-      return range.contains(row.key()) ? take(row) : Status();
-    });
+    const auto read = read_snapshot(directory, binlog, take);
     return read ? Status() : read.error();
   };
   return with_partitions(session, [&](Yield& yield, partition::Client& store) -> Report {

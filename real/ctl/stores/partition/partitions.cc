@@ -20,11 +20,10 @@ namespace {
 constexpr Duration kListPatience = milliseconds(500);
 constexpr Duration kRequestPatience = seconds(3);
 
-partition::Client::Options partition_options(const std::vector<ServerStatus>& servers,
-                                             Duration patience) {
-  partition::Client::Options options{.servers = {}, .attempt = patience};
+partition::Client::Options partition_options(const Store& store, Duration patience) {
+  partition::Client::Options options{.servers = {}, .attempt = patience, .store = store.identity()};
   // The registry's leader comes first, because a node that lags may not know what is missing.
-  for (const ServerStatus& server : servers) {
+  for (const ServerStatus& server : store.servers) {
     if (!server.status) continue;
     options.servers.insert(leads(*server.status) ? options.servers.begin() : options.servers.end(),
                            server.address);
@@ -49,31 +48,10 @@ Answer answer_of(const partition::Outcome& outcome) {
   return answer;
 }
 
-// A line for a range that misses replicas, with what the operator must do about it.
-std::string describe_missing(const mkv::Partition& range) {
-  const std::set<std::uint32_t> missing(range.missing().begin(), range.missing().end());
-  std::string text = range.id() != 0 ? "partition " + std::to_string(range.id())
-                                     : "vacant group " + std::to_string(range.group());
-  const char* separator = missing.size() == 1 ? " is missing its replica on node "
-                                              : " is missing its replicas on nodes ";
-  for (const std::uint32_t node : missing)
-    text += std::exchange(separator, ",") + std::to_string(node);
-  const std::string argument = placement::argument_for(range.id(), range.group());
-  const auto survivor =
-      std::find_if(range.nodes().begin(), range.nodes().end(),
-                   [&](const mkv::Node& node) { return !missing.contains(node.number()); });
-  if (survivor == range.nodes().end())
-    return text + "; no copy is left, and `plumbctl partition reset " + argument +
-           "` lets it begin empty\n";
-  if (range.leader() != 0 || 2 * range.missing_size() <= range.nodes_size()) return text + "\n";
-  return text + "; if it stays without a leader, run `plumbctl partition promote " + argument +
-         " --node " + std::to_string(survivor->number()) + "`, which may lose the latest writes\n";
-}
-
 void show_missing(const std::vector<mkv::Partition>& ranges, Report& report) {
   for (const mkv::Partition& one : ranges) {
     if (one.missing().empty()) continue;
-    report.text += describe_missing(one);
+    report.text += sentence_of(diagnosis::diagnose_range(one)) + "\n";
     report.fields["missing"].push_back(
         {{"id", one.id()},
          {"group", one.group()},
@@ -118,9 +96,13 @@ std::string describe_risk(const mkv::Partition& one, const std::vector<client::S
     const bool runs =
         std::ranges::count(running, NodeId(node.number()), &client::Server::node) != 0;
     answering += runs ? 1 : 0;
-    if (!runs) silent += (silent.empty() ? "" : ",") + std::to_string(node.number());
+    // The node of a missing replica may be a former member, which must stay down.
+    const bool is_missing =
+        std::count(one.missing().begin(), one.missing().end(), node.number()) != 0;
+    if (!runs && !is_missing) silent += (silent.empty() ? "" : ",") + std::to_string(node.number());
   }
-  if (2 * answering <= one.nodes_size()) return "unavailable; start node " + silent;
+  if (2 * answering <= one.nodes_size() && !silent.empty())
+    return "unavailable; start node " + silent;
   if (!silent.empty()) return "the replica on node " + silent + " does not answer";
   const bool may_grow = one.policy() == mkv::RAFT || one.policy() == mkv::TWO_PHASE;
   if (!may_grow || one.nodes_size() > 1 || running.size() < 3) return "";
@@ -152,8 +134,7 @@ void show_risks(const Store& store, const std::vector<mkv::Partition>& partition
 class PartitionedKeys final : public Keys {
  public:
   PartitionedKeys(const Store& store, Duration patience)
-      : session_(store.session),
-        client_(session_.world(), partition_options(store.servers, patience)) {}
+      : session_(store.session), client_(session_.world(), partition_options(store, patience)) {}
 
   Answer get(const Bytes& key, bool stale) override {
     if (stale) return {Outcome::kRefused, "a partitioned store has no stale reads"};
@@ -224,7 +205,7 @@ Report with_partitions(Session& session,
   const Store store = find_store(session, Need::kAnyServer, kListPatience);
   if (store.kind != &kind_named("partition"))
     return {Outcome::kRefused, "only a store of plumbd partition has partitions"};
-  partition::Client::Options options = partition_options(store.servers, kRequestPatience);
+  partition::Client::Options options = partition_options(store, kRequestPatience);
   options.token = session.token();
   partition::Client client(session.world(), std::move(options));
   return session.call([&](Yield& yield) { return command(yield, client); });
@@ -275,19 +256,26 @@ Report describe_partitions(const Store& store, std::vector<mkv::Partition> parti
 
 Report partitioned_status(const Store& store) {
   Session& session = store.session;
-  partition::Client client(session.world(), partition_options(store.servers, kRequestPatience));
+  partition::Client client(session.world(), partition_options(store, kRequestPatience));
   std::vector<mkv::Partition> partitions =
       session.call([&](Yield& yield) { return client.list_ranges(yield, session.deadline()); });
   const std::set<NodeId> emptied = emptied_nodes(group_of(store));
   for (mkv::Partition& one : partitions) {
     for (const mkv::Node& node : one.nodes()) {
       if (emptied.contains(NodeId(node.number())) &&
-          std::count(one.missing().begin(), one.missing().end(), node.number()) == 0)
+          std::count(one.missing().begin(), one.missing().end(), node.number()) == 0) {
         one.add_missing(node.number());
+        one.add_awaited(node.number());
+      }
     }
   }
   Report report = group_status(store);
-  const Report ranges = describe_partitions(store, std::move(partitions));
+  Report ranges = describe_partitions(store, std::move(partitions));
+  if (client.is_planner_paused()) {
+    ranges.text +=
+        "the planner is paused, and rebuilds nothing; `plumbctl partition resume` turns it on\n";
+    ranges.fields["planner"] = "paused";
+  }
   (report.outcome == Outcome::kDone ? report.text : report.details) += "\n" + ranges.text;
   report.fields.update(ranges.fields);
   return report;

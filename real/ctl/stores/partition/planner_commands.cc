@@ -1,5 +1,6 @@
 #include "real/ctl/stores/partition/planner_commands.h"
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -84,6 +85,7 @@ Report await_drain(Yield& yield, Session& session, partition::Client& store, std
   const std::string number = std::to_string(node);
   std::string state = "node " + number + " is not empty yet";
   World& world = session.world();
+  std::set<std::string> obstacles;
   for (Progress progress; world.clock.now() < session.deadline();
        world.tasks.sleep_until(yield, world.clock.now() + kDrainPoll)) {
     mkv::PlanResponse plan;
@@ -98,8 +100,10 @@ Report await_drain(Yield& yield, Session& session, partition::Client& store, std
       state = "replicas left on node " + number + ": " + std::to_string(one.replicas());
       if (!one.is_draining() || plan.mode() != mkv::ON)
         return {Outcome::kRefused, "the drain was cancelled, or the planner paused; " + state};
-      if (is_at_rest(plan) && !plan.obstacles().empty())
+      if (is_at_rest(plan) && !plan.obstacles().empty()) {
         state += "; " + printable(plan.obstacles(0));
+        if (obstacles.insert(plan.obstacles(0)).second) progress.keep(state);
+      }
       progress.show(state);
     }
   }

@@ -157,7 +157,9 @@ Report list_members(const Store& store) {
 
 Report remove_member(const Store& store, const MemberName& asked) {
   const std::string number = std::to_string(asked.node);
-  const Answer answer = ask(store.session, {.method = "DELETE", .path = "/members/" + number});
+  const Answer answer = ask(
+      store.session,
+      {.method = "DELETE", .path = "/members/" + number, .query = asked.force ? "force=true" : ""});
   if (answer.outcome == Outcome::kAbsent) return {Outcome::kRefused, answer.message};
   if (answer.outcome != Outcome::kDone) return {answer.outcome, answer.message};
   return {Outcome::kDone,

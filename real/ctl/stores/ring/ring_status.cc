@@ -41,27 +41,45 @@ std::string describe_ignored(const Json& status) {
 
 // What the nodes have reported.
 struct Reports {
-  void ask(Session& session, const std::vector<Address>& addresses) {
+  // Asks the named servers, and then the nodes that these know.
+  explicit Reports(Session& session) {
+    ask(session, session.servers(), /*are_named=*/true);
+    std::vector<Address> others;
+    for (const auto& [node, address] : Vitals(session, answering).addresses()) {
+      if (!by_node.contains(node) && std::ranges::count(session.servers(), address) == 0)
+        others.push_back(address);
+    }
+    ask(session, others, /*are_named=*/false);
+  }
+
+  void ask(Session& session, const std::vector<Address>& addresses, bool are_named) {
     const auto replies = session.call_each(addresses, {"GET", "/status"}, kStatusPatience);
+    for (std::size_t i = 0; i < addresses.size(); ++i) {
+      if (auto report = diagnosis::report_of_ring(real::text_of(addresses[i]), replies[i].body))
+        all.emplace_back(std::move(*report)).is_named = are_named;
+    }
     for (std::size_t i = 0; i < addresses.size(); ++i) take(addresses[i], replies[i]);
   }
 
   void take(const Address& server, const http1::Reply& reply) {
     const std::string address = real::text_of(server);
     Json status = parse_json_text<Json>(reply.body);
-    if (reply.status != 200 || !status.contains("members")) {
+    const auto report = std::ranges::find(all, address, &diagnosis::Report::server);
+    if (report == all.end()) {
       const std::string problem = reply.status != 0 ? message_in(reply) : "no answer";
       problems += address + ": " + problem + "\n";
       return servers.push_back({{"server", address}, {"problem", problem}});
     }
-    answering.push_back(server);
     problems += describe_ignored(status);
     servers.push_back({{"server", address}, {"status", status}});
+    if (report->store != 0 && report->store != diagnosis::choose_store(all)) return;
+    answering.push_back(server);
     if (newest.is_null() || status.at("epoch") > newest.at("epoch")) newest = status;
     status["server"] = address;
-    by_node[status.at("node").get<std::uint32_t>()] = status;
+    by_node[report->node.value] = status;
   }
 
+  std::vector<diagnosis::Report> all;  // also of other rings
   std::map<std::uint32_t, Json> by_node;
   Json newest;
   std::vector<Address> answering;
@@ -85,12 +103,8 @@ std::vector<std::string> row_of(const Json& member, const Json& status) {
 }
 
 std::string advice_for(std::uint32_t node, const Json& status) {
-  if (status.is_null()) return advice_for_silent(node);
-  const std::string name = "node " + std::to_string(node);
-  if (text_in(status, "disk") == "full")
-    return name + " has a full disk; delete keys, or free space\n";
-  return is_whole(status) ? ""
-                          : name + " counts in no quorum yet; wait before you stop another node\n";
+  if (text_in(status, "disk") != "full") return "";
+  return "node " + std::to_string(node) + " has a full disk; delete keys, or free space\n";
 }
 
 // With a node that has answered, but has left the ring or has not joined it yet.
@@ -114,20 +128,13 @@ std::optional<std::string> why_down(Session& session, const Reports& reports, bo
 
 Report status(const Store& store) {
   Session& session = store.session;
-  Reports reports;
-  reports.ask(session, session.servers());
+  Reports reports(session);
   if (reports.answering.empty()) {
     const std::string first = reports.problems.substr(0, reports.problems.find('\n'));
     return {Outcome::kUnreachable,
             "no server can be reached: " + first,
             {{"servers", reports.servers}}};
   }
-  std::vector<Address> others;
-  for (const auto& [node, address] : Vitals(session, reports.answering).addresses()) {
-    if (!reports.by_node.contains(node) && std::ranges::count(session.servers(), address) == 0)
-      others.push_back(address);
-  }
-  reports.ask(session, others);
   const Vitals vitals(session, reports.answering);
   std::vector<std::vector<std::string>> rows{
       {"node", "role", "epoch", "step", "disk", "pairs", "protocol", "whole", "server"}};
@@ -146,10 +153,26 @@ Report status(const Store& store) {
   const std::string quorums = "copies of each key: " + text_in(reports.newest, "copies") + "; " +
                               text_in(reports.newest, "read_quorum") + " to read, " +
                               text_in(reports.newest, "write_quorum") + " to write\n";
-  const Report report{Outcome::kDone,
-                      table(rows) + quorums + vitals.remarks() + advice + reports.problems,
-                      {{"servers", reports.servers}, {"members", members}}};
-  return unless_down(report, why_down(session, reports, has_just_died));
+  Report report{Outcome::kDone,
+                table(rows) + quorums + vitals.remarks() + advice,
+                {{"servers", reports.servers}, {"members", members}}};
+  const auto disorder = show_diagnosis(diagnosis::diagnose(reports.all), report);
+  report.text += reports.problems;
+  return unless_down(report, disorder ? disorder : why_down(session, reports, has_just_died));
+}
+
+Report refill(const Store& store) {
+  const Reports reports(store.session);
+  const http1::Request request{.method = "POST", .path = "/refill", .query = "accept_loss=true"};
+  const auto replies = store.session.call_each(reports.answering, request, kStatusPatience);
+  const auto count = std::ranges::count(replies, 200, &http1::Reply::status);
+  if (count == 0) {
+    return {Outcome::kRefused,
+            "no node that answers waits for lost data; all owners of its keys must run first, if "
+            "need be on empty directories"};
+  }
+  return {.text = "Nodes that go on with the data that is left: " + std::to_string(count) + "\n",
+          .fields = {{"nodes", count}}};
 }
 
 }  // namespace plumbline::ctl::ring

@@ -1,11 +1,9 @@
 #include "real/process/stores/controller/kind.h"
 
-#include <cstddef>
-#include <cstdint>
 #include <utility>
 
-#include "nodes/controller/namespaces/machine.h"
 #include "nodes/controller/restore.h"
+#include "nodes/controller/survey/survey.h"
 #include "real/console/nodes.h"
 #include "real/process/console_flags.h"
 #include "real/process/replica_process.h"
@@ -13,8 +11,6 @@
 
 namespace plumbline::process {
 namespace {
-
-constexpr std::size_t kVerifiedAtOnce = 1 << 20;
 
 void add_controller_command(CommandLine& line) {
   const auto console = std::make_shared<ConsoleFlags>(ConsoleFlags{line.console_files});
@@ -47,25 +43,6 @@ Result<std::string> restore_controller(World& world, const ReplicaSettings& sett
   return "as revision " + std::to_string(revision->value);
 }
 
-// Reading a capture verifies each page.
-Status read_namespaces(Yield& yield, World& world, salvage::Survey& survey) {
-  namespaces::Machine machine(world, controller::Node::kDirectory, nullptr);
-  if (Status opened = machine.open(yield); !opened) return opened;
-  const auto pages = machine.capture(yield);
-  if (!pages) return pages.error();
-  for (std::uint64_t offset = 0; offset < (*pages)->bytes();) {
-    const Result<Bytes> part = (*pages)->read(yield, offset, kVerifiedAtOnce);
-    if (!part) return part.error();
-    offset += part->size();
-  }
-  survey.groups.at(salvage::kMainGroup).applied = machine.durable();
-  return {};
-}
-
-Status survey_controller(Yield& yield, World& world, salvage::Survey& survey) {
-  return survey.note_damage(controller::Node::kDirectory, read_namespaces(yield, world, survey));
-}
-
 }  // namespace
 
 const StoreKind kControllerKind{
@@ -77,7 +54,7 @@ const StoreKind kControllerKind{
     .admin_secret = [](const ReplicaSettings& all) { return all.controller.admin_token; },
     .make_driver = make_driver<ControllerDriver>,
     .restore = restore_controller,
-    .engine = {.survey = survey_controller},
+    .engine = {.survey = controller::survey_controller},
 };
 
 }  // namespace plumbline::process

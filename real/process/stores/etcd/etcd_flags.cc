@@ -1,5 +1,7 @@
 #include "real/process/stores/etcd/etcd_flags.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <array>
 #include <cstdlib>
@@ -11,6 +13,7 @@
 #include "real/process/backup_file.h"
 #include "real/process/log_flags.h"
 #include "real/process/log_line.h"
+#include "real/process/node_defaults.h"
 #include "real/process/node_flags.h"
 #include "real/process/stores/etcd/etcd_member_flags.h"
 #include "real/process/stores/etcd/etcd_option.h"
@@ -224,6 +227,11 @@ bool store_or_backup_chooses_mvcc(const CLI::App& command, const ReplicaFlags& f
     return &kind_named(flags.store) == &kMvccKind &&
            (command.count("--restore") != 0 || first_given(command, kFlagsOfNumbers) == nullptr);
   }
+  // The flag may have stayed in the command of a map, whose file is gone by now.
+  const auto owner = owner_of_directory(flags.data.empty() ? "plumbd-" + flags.store : flags.data);
+  if (command.count("--restore") != 0 && owner && owner->store == flags.store &&
+      ::access(command.get_option("--restore")->results().back().c_str(), F_OK) != 0)
+    return false;
   return command.count("--restore") != 0 &&
          store_of_backup(command.get_option("--restore")->results().back()).empty();
 }

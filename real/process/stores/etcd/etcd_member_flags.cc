@@ -324,6 +324,10 @@ Result<ReplicaSettings> understand_named(const CLI::App& command, ReplicaFlags f
   settings->naming = std::move(*naming);
   settings->options.client_address = first.address;
   settings->options.name = etcd.name;
+  const EtcdFlags unset;
+  if (etcd.listen_peer_urls == unset.listen_peer_urls && etcd.initial_cluster.empty() &&
+      etcd.initial_advertise_peer_urls.empty() && !etcd.force_new_cluster)
+    settings->options.listen_first = {};
   settings->options.heals = etcd.heal;
   settings->without_effect = *ignored;
   for (const etcd::Url& url : clients->urls) {

@@ -3,7 +3,7 @@
 #include <cstdio>
 
 #include "nodes/etcd/maintenance/backup.h"
-#include "nodes/etcd/state/disk_machine.h"
+#include "nodes/etcd/survey/survey.h"
 #include "real/process/replica_process.h"
 #include "real/process/stores/etcd/dkv_variables.h"
 #include "real/process/stores/etcd/membership_file.h"
@@ -33,30 +33,6 @@ Result<std::string> restore_mvcc(World& world, const ReplicaSettings& settings) 
   return "of revision " + std::to_string(revision->value);
 }
 
-Status read_mvcc_tables(Yield& yield, World& world) {
-  const auto engine =
-      storage::Engine::open(yield, world, etcd::Node::kDirectory, {.group_of = mvcc::group_in});
-  if (!engine) return engine.error();
-  const auto all = (*engine)->snapshot(storage::ReadFrom::kDisk);
-  world.workers.run(yield, [&] {
-    const auto cursor = all->cursor();
-    for (cursor->seek(""); cursor->valid();) cursor->next();
-  });
-  return all->status();
-}
-
-Status read_mvcc(Yield& yield, World& world, salvage::Survey& survey) {
-  if (Status whole = read_mvcc_tables(yield, world); !whole) return whole;
-  etcd::DiskMachine machine(world, etcd::Node::kDirectory, {});
-  if (Status opened = machine.open(yield); !opened) return opened;
-  survey.groups.at(salvage::kMainGroup).applied = machine.durable();
-  return {};
-}
-
-Status survey_mvcc(Yield& yield, World& world, salvage::Survey& survey) {
-  return survey.note_damage(etcd::Node::kDirectory, read_mvcc(yield, world, survey));
-}
-
 // Only a member that runs with the flags of etcd has a name.
 std::string inspect_membership(const std::string& data, salvage::Report& report) {
   const auto stored = read_membership(data);
@@ -79,7 +55,7 @@ const StoreKind kMvccKind{
     .complete = await_seat,
     .make_driver = make_driver<MvccDriver>,
     .restore = restore_mvcc,
-    .engine = {.survey = survey_mvcc},
+    .engine = {.survey = etcd::survey_mvcc},
     .inspect_files = inspect_membership,
 };
 

@@ -173,7 +173,8 @@ Result<ReplicaSettings> with_maintenance(Result<ReplicaSettings> settings,
     done = set_memory(settings->memory_mib_max.value_or(0), *settings);
   if (done && settings->store != kMvccKind.name)
     return with_backup_for_one(std::move(settings), flags.restore);
-  if (done && flags.restore) done = set_snapshot(*flags.restore, *settings);
+  if (done && flags.restore && !is_left_over(*flags.restore, settings->data))
+    done = set_snapshot(*flags.restore, *settings);
   return done ? settings : done.error();
 }
 

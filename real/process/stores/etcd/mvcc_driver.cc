@@ -30,11 +30,10 @@ Status MvccDriver::open() {
   }
   if (!stored) stored = naming ? naming->membership : membership::Membership();
   Rosters::Ports ports;
-  ports.move_peer = [this](NodeId node, const std::optional<Address>& address) {
-    address ? host().machine.set_peer(node, *address) : host().machine.remove_peer(node);
-    host().book.erase(node);
-    if (address) host().book[node] = *address;
+  ports.listed = [this](const startup::Book& roster) {
+    host().finder->set_roster(roster, finds_peers());
   };
+  ports.peers = [this] { return host().book; };
   ports.removed = [this] { report_removal(); };
   ports.has_lost_data = [this] {
     if (!settings().options.heals) refuse_lost_data();
@@ -62,15 +61,10 @@ void MvccDriver::refuse_lost_data() {
   leave(Exit::kUsage, lost_data_line(settings().options.name, replica().options().self.value));
 }
 
-Status MvccDriver::prepare_first_start() {
-  const std::optional<Naming>& naming = settings().naming;
-  if (!naming || !naming->forces_new_cluster) return {};
+Status MvccDriver::force_new_cluster() {
   const Result<bool> changed = etcd::become_sole_member(host().machine.world(), settings().options);
   if (!changed) return changed.error();
-  if (!*changed) return {};
-  warn(
-      "has removed all other members; start it without --force-new-cluster "
-      "from now on");
+  if (*changed) warn("has removed all other members");
   return {};
 }
 

@@ -16,8 +16,7 @@ class MvccDriver final : public Driver {
   using Driver::Driver;
 
   Status open() override;
-  // Carries out --force-new-cluster.
-  Status prepare_first_start() override;
+  Status force_new_cluster() override;
   Transport& transport() override { return *rosters_; }
   std::unique_ptr<replica::Replica> make_node(World& world,
                                               replica::ReplicaOptions options) override;

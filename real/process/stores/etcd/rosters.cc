@@ -60,7 +60,6 @@ void Rosters::set_receiver(Receiver receiver) {
 
 void Rosters::pin(NodeId node, const Address& address) {
   pinned_.insert(node);
-  peers_.erase(node);
   if (node == self_) own_url_ = "http://" + text_of(address);
 }
 
@@ -68,14 +67,14 @@ void Rosters::update() {
   if (std::optional<membership::Roster> own = etcd::roster_of(*group_)) adopt(std::move(*own));
   check_removal(membership_.roster());
   save();
-  move_peers();
+  list_peers();
   membership::RosterMessage message;
   *message.mutable_roster() = membership_.roster();
   message.set_sender_url(own_url_);
   message.set_is_from_leader(group_->core()->leading() != nullptr);
   const Bytes payload = kRosterMark + message.SerializeAsString();
   std::set<NodeId> nodes = pinned_;
-  for (const auto& [node, address] : peers_) nodes.insert(node);
+  for (const auto& [node, address] : ports_.peers ? ports_.peers() : peers_) nodes.insert(node);
   nodes.erase(self_);
   for (const NodeId node : nodes) inner_.send(node, {.kind = "roster"}, payload);
 }
@@ -91,7 +90,7 @@ void Rosters::receive(NodeId from, const membership::RosterMessage& message) {
     senders_[from] = {url->address, clock_.now()};
   }
   if (identity != 0 && identity == roster.identity()) adopt(roster);
-  move_peers();
+  list_peers();
   if (!message.is_from_leader() || roster.identity() == 0) return;
   check_removal(roster);
   // A member publishes only after it has applied entries of a leader, and those are durable.
@@ -142,7 +141,7 @@ void Rosters::save() {
   }
 }
 
-void Rosters::move_peers() {
+void Rosters::list_peers() {
   std::erase_if(senders_, [this](const auto& sender) {
     return sender.second.heard_at + kForgetSenderAfter < clock_.now();
   });
@@ -159,12 +158,14 @@ void Rosters::move_peers() {
     const bool is_needed = !peers.contains(node) || !group_->identity();
     if (is_needed && !pinned_.contains(node)) peers[node] = sender.address;
   }
-  if (peers == peers_) return;
-  for (const auto& [node, address] : peers_) {
-    if (!peers.contains(node) && node != self_) ports_.move_peer(node, std::nullopt);
+  const std::map<NodeId, Address> before = std::exchange(peers_, peers);
+  if (before == peers) return;
+  if (ports_.listed) return ports_.listed(peers);
+  for (const auto& [node, address] : before) {
+    if (!peers.contains(node) && !pinned_.contains(node) && node != self_)
+      ports_.move_peer(node, std::nullopt);
   }
   for (const auto& [node, address] : peers) ports_.move_peer(node, address);
-  peers_ = std::move(peers);
 }
 
 }  // namespace plumbline::process

@@ -16,7 +16,7 @@ namespace plumbline::process {
 // Nothing for other messages of the transport.
 std::optional<membership::RosterMessage> decode_roster(BytesView payload);
 
-// The Transport of a member of an MVCC store. It takes the addresses of peers from the log.
+// The Transport of a member of an MVCC store. It reads the peer URLs of etcd's API.
 //
 // A member that lags does not have the newest addresses in its own log, and needs them to catch up.
 // So members send each other their rosters, and each follows the one of the highest log index. It
@@ -27,12 +27,16 @@ class Rosters : public Transport {
   static constexpr Duration kUpdateEvery = milliseconds(200);
 
   struct Ports {
-    // Without an address the node is no peer any more.
+    // Without an address the node is no peer any more. Not called if there is `listed`.
     std::function<void(NodeId, const std::optional<Address>&)> move_peer;
     // This member is removed from its group. Called once.
     std::function<void()> removed;
     // This member has run before, and has lost its data directory since.
     std::function<void()> has_lost_data;
+    // The addresses that the rosters have now. The address book decides which of them count.
+    std::function<void(const std::map<NodeId, Address>&)> listed = {};
+    // What it has decided.
+    std::function<std::map<NodeId, Address>()> peers = {};
   };
 
   // `membership` is what the file in `directory` holds.
@@ -63,7 +67,7 @@ class Rosters : public Transport {
   void adopt(membership::Roster roster);
   void check_removal(const membership::Roster& roster);
   void save();
-  void move_peers();
+  void list_peers();
 
   Transport& inner_;
   Clock& clock_;
@@ -75,7 +79,7 @@ class Rosters : public Transport {
   std::string own_url_;
   std::set<NodeId> pinned_;
   std::map<NodeId, Sender> senders_;  // of the last seconds, also if they have no seat
-  std::map<NodeId, Address> peers_;   // as the transport has them, without the pinned ones
+  std::map<NodeId, Address> peers_;   // as they were listed last, without the pinned ones
   bool is_saved_ = true;
   bool cannot_save_ = false;
   bool is_removed_ = false;

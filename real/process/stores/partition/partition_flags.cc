@@ -75,8 +75,8 @@ Result<partition::Options> partition_options(const PartitionFlags& flags) {
                      .rebuild_after = seconds(flags.rebuild_after_seconds),
                      .settle_time = seconds(flags.settle_seconds)};
   options.data_rate.burst = options.data_rate.per_second;
-  options.patience = std::max(
-      options.patience, partition::patience_for(milliseconds(flags.replica.election_timeout_ms)));
+  options.patience =
+      partition::patience_for(milliseconds(flags.replica.election_timeout_ms), options.patience);
   const storage::EngineOptions engine{
       .open_tables_max = descriptors_for_tables(replica::ReplicaOptions().clients_max)};
   options.make_store = [engine](World& world) {

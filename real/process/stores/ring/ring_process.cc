@@ -100,7 +100,7 @@ Result<embed::Options> understand_ring(RingFlags& flags) {
   options.tombstone_ttl = milliseconds(flags.tombstone_ttl_ms);
   options.stop_signals = {SIGTERM, SIGINT};
   if (options.tls.has_files()) options.reload_signals = {SIGHUP};
-  if (!flags.restore) return options;
+  if (!flags.restore || is_left_over(*flags.restore, options.data)) return options;
   const auto backup = open_backup(*flags.restore, "the backup");
   if (!backup) return backup.error();
   options.backup = *backup;

@@ -124,6 +124,22 @@ TEST_F(Witnesses, ReplicaIsReplacedOnlyAfterItsSilence) {
   EXPECT_EQ(next_change().value().changes.back().kind, raft::ChangeKind::kAddLearner);
 }
 
+TEST_F(Witnesses, RequestFromBeforeAnAddedReplicaDoesNotTakeIt) {
+  raise_protocol();
+  answer_leader(returning_);
+  ask_after_silence();
+  for (const raft::MemberChange& change :
+       {raft::MemberChange{.kind = raft::ChangeKind::kRemove, .id = ReplicaId(2)},
+        raft::MemberChange{
+            .kind = raft::ChangeKind::kAddLearner, .id = ReplicaId(3), .node = NodeId(2)}})
+    leader_.sync(leader_.step(raft::ChangeMembers{.changes = {change}}));
+  EXPECT_FALSE(next_change());
+  ask_after_silence();
+  EXPECT_FALSE(next_change());
+  ask_after_silence();
+  EXPECT_EQ(next_change().value().starts.back().id, ReplicaId(3));
+}
+
 TEST_F(Witnesses, OnlyTheStartThatAskedTakesACommittedReplica) {
   raise_protocol();
   answer_leader(returning_);

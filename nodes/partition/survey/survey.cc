@@ -1,4 +1,4 @@
-#include "real/process/stores/partition/survey.h"
+#include "nodes/partition/survey/survey.h"
 
 #include <memory>
 
@@ -8,7 +8,7 @@
 #include "nodes/partition/state_store/stores.h"
 #include "nodes/replica/recovery.h"
 
-namespace plumbline::process {
+namespace plumbline::partition {
 namespace {
 
 std::string label_of(const mkv::Shape& shape) {
@@ -24,14 +24,14 @@ Status survey_parts(Yield& yield, World& world, salvage::Survey& survey, bool is
   if (Status opened = store->open(yield); !opened) return opened;
   const auto view = store->view();
   const auto skip = [](const state_store::Page&) { return Status(); };
-  if (Status whole = partition::for_pages(yield, *view, {"", "\xff"}, skip); !whole) return whole;
+  if (Status whole = for_pages(yield, *view, {"", "\xff"}, skip); !whole) return whole;
   for (auto& [id, group] : survey.groups) {
-    const auto stored = view->get(yield, partition::record_key(id));
+    const auto stored = view->get(yield, record_key(id));
     if (!stored) return stored.error();
     const std::optional<Bytes>& bytes = *stored;
     if (!bytes) continue;
     mkv::Record record;
-    if (!record.ParseFromString(*bytes) || record.version() != partition::kRecordVersion) {
+    if (!record.ParseFromString(*bytes) || record.version() != kRecordVersion) {
       return Error{Errc::kInvalid,
                    "the state was written by another version of the program; use that version"};
     }
@@ -45,16 +45,14 @@ Status survey_parts(Yield& yield, World& world, salvage::Survey& survey, bool is
 Status find_lacking(Yield& yield, World& world, salvage::Survey& survey) {
   salvage::GroupSurvey& main = survey.groups.at(salvage::kMainGroup);
   main.name = "the registry of partitions";
-  const replica::MakeMachine make = [] {
-    return std::make_unique<partition::RegistryMachine>([] {});
-  };
+  const replica::MakeMachine make = [] { return std::make_unique<RegistryMachine>([] {}); };
   log::SnapshotStore snapshots = salvage::snapshots_of(world, survey, salvage::kMainGroup);
   LogIndex index = main.snapshot.index;
   const auto loaded =
       index ? replica::load_machine(yield, snapshots, {index, main.snapshot.term}, make)
             : std::shared_ptr<machine::Machine>(make());
   if (!loaded) return loaded.error();
-  auto& machine = static_cast<partition::RegistryMachine&>(**loaded);
+  auto& machine = static_cast<RegistryMachine&>(**loaded);
   for (const raft::Entry& entry : main.log.entries_after(index)) {
     index = index.next();
     if (entry.kind != raft::EntryKind::kCommand) continue;
@@ -85,4 +83,4 @@ Status survey_partitions(Yield& yield, World& world, salvage::Survey& survey) {
   return read ? find_lacking(yield, world, survey) : read;
 }
 
-}  // namespace plumbline::process
+}  // namespace plumbline::partition

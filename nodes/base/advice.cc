@@ -1,0 +1,55 @@
+#include "nodes/base/advice.h"
+
+namespace plumbline {
+
+std::string sentence_of(const Advice& advice) {
+  using Action = Advice::Action;
+  const std::string number = std::to_string(advice.node.value);
+  const std::string node = advice.node ? "node " + number : "a survivor";
+  switch (advice.action) {
+    case Action::kWait: return "wait before you stop another node";
+    case Action::kStart: return "start it";
+    case Action::kRestart: return "stop the other process, and restart this one";
+    case Action::kStop: return "stop it";
+    case Action::kRemove: return "run `plumbctl members remove " + number + "`";
+    case Action::kPutBack:
+      return "check the mount of " + node + ", and start it on the directory that it had before";
+    case Action::kStartEmpty:
+      if (!advice.subject.empty())
+        return "start a node with " + advice.subject + " on an empty directory";
+      return "stop it, keep its present directory elsewhere, and start it on its former directory "
+             "or on an empty directory";
+    case Action::kStopFormer:
+      return "start it without " + advice.subject +
+             ", or first stop all members of that store if you want to replace it";
+    case Action::kDropFlag: return "name a new one with --data, or start without " + advice.subject;
+    case Action::kRepeatRestore: return "repeat it with --restore on an empty directory";
+    case Action::kRestoreAll:
+      return "stop all members, and start each with --restore on an empty directory";
+    case Action::kRestoreRecord:
+      return "correct the discovery's address, or restore the record: send the answer of " + node +
+             " to `GET /ring` to the discovery with `PUT /ring/SERVICE?restore=true`";
+    case Action::kNameAddresses:
+      return "check the network, or restart the members with --node and a --peer that has all "
+             "present addresses";
+    case Action::kRecover:
+      return "stop all members, and run `plumbd recover --accept-loss` on the directory of " + node;
+    case Action::kRecoverAside:
+      return "stop it, and run `plumbd recover --from-aside --accept-loss` on its directory, "
+             "which makes a separate store of that data";
+    case Action::kRefill: return "run `plumbctl members refill --accept-loss`";
+    case Action::kPromote:
+      return "run `plumbctl partition promote " + advice.subject + " --node " + number +
+             "`, which may lose the latest writes";
+    case Action::kReset:
+      return "`plumbctl partition reset " + advice.subject + "` lets it begin empty";
+  }
+  return "";
+}
+
+std::string advise(const TakeAdvice& take, const std::string& problem, const Advice& advice) {
+  if (take) take(advice);
+  return problem + "; " + sentence_of(advice);
+}
+
+}  // namespace plumbline

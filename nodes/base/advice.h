@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "nodes/base/ids.h"
+
+namespace plumbline {
+
+// What an operator should do. Logs and `plumbctl status` make their sentences from this value, and
+// the simulator's operator carries it out. Only the actions that accepts_loss() give up data.
+struct Advice {
+  enum class Action : std::uint8_t {
+    kWait,
+    kStart,
+    kRestart,
+    kStop,
+    kRemove,
+    kPutBack,     // the directory that the node had before
+    kStartEmpty,  // and keep the present directory
+    kStopFormer,  // members, or leave the flag `subject` out
+    kDropFlag,
+    kRepeatRestore,
+    kRestoreAll,
+    kRestoreRecord,  // of a ring, from `node` to the discovery
+    kNameAddresses,
+    kRecover,
+    kRecoverAside,
+    kRefill,
+    kPromote,  // the replica of partition `subject` on `node`
+    kReset,    // partition `subject`
+  };
+
+  bool accepts_loss() const { return action >= Action::kRecover; }
+  friend bool operator==(const Advice&, const Advice&) = default;
+
+  Action action = Action::kWait;
+  NodeId node = {};
+  std::string subject = {};  // as a command line has it
+};
+
+// An order that follows a problem. "It" is the node that has the problem.
+std::string sentence_of(const Advice& advice);
+
+using TakeAdvice = std::function<void(const Advice&)>;
+
+// Returns the line for a log, and passes the advice to `take` unless that is absent.
+std::string advise(const TakeAdvice& take, const std::string& problem, const Advice& advice);
+
+}  // namespace plumbline

@@ -1,0 +1,1 @@
+plumbline_room(nodes_controller_survey DEPS nodes_controller nodes_salvage)

@@ -1,0 +1,1 @@
+plumbline_room(nodes_etcd_survey DEPS nodes_etcd nodes_salvage)

@@ -1,0 +1,35 @@
+#include "nodes/etcd/survey/survey.h"
+
+#include "nodes/etcd/node.h"
+#include "nodes/etcd/state/disk_machine.h"
+
+namespace plumbline::etcd {
+namespace {
+
+Status read_mvcc_tables(Yield& yield, World& world) {
+  const auto engine =
+      storage::Engine::open(yield, world, Node::kDirectory, {.group_of = mvcc::group_in});
+  if (!engine) return engine.error();
+  const auto all = (*engine)->snapshot(storage::ReadFrom::kDisk);
+  world.workers.run(yield, [&] {
+    const auto cursor = all->cursor();
+    for (cursor->seek(""); cursor->valid();) cursor->next();
+  });
+  return all->status();
+}
+
+Status read_mvcc(Yield& yield, World& world, salvage::Survey& survey) {
+  if (Status whole = read_mvcc_tables(yield, world); !whole) return whole;
+  DiskMachine machine(world, Node::kDirectory, {});
+  if (Status opened = machine.open(yield); !opened) return opened;
+  survey.groups.at(salvage::kMainGroup).applied = machine.durable();
+  return {};
+}
+
+}  // namespace
+
+Status survey_mvcc(Yield& yield, World& world, salvage::Survey& survey) {
+  return survey.note_damage(Node::kDirectory, read_mvcc(yield, world, survey));
+}
+
+}  // namespace plumbline::etcd

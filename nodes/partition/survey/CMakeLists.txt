@@ -1,0 +1,1 @@
+plumbline_room(nodes_partition_survey DEPS nodes_partition_host nodes_placement nodes_salvage)

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <set>
+#include <utility>
+
+#include "nodes/raft/witness/stamp.h"
+
+namespace plumbline::witness {
+
+// Decides when a first member with an empty disk may vote, and so help to found a store.
+//
+// Suppose that nodes 1 and 2 of a store lose their disks. They are a majority of its first members,
+// so Raft alone would let them found a second store. Only node 3 knows better. So they first listen
+// for its calls, and they wait for its answer if they have reached it.
+class Founding {
+ public:
+  struct Options {
+    std::set<NodeId> others;  // the other first members
+    Instant listens_until;
+    bool needs_all = false;
+  };
+
+  explicit Founding(Options options) : options_(std::move(options)) {}
+
+  void receive(NodeId from, const Stamp& stamp);
+  // A node of an earlier release answers no stamp, so its first message must do.
+  void receive_unstamped(NodeId from);
+
+  // The nodes whose answer is needed. `greeted`: see ReplicaOptions.
+  std::set<NodeId> awaited(const std::set<NodeId>& greeted) const;
+  bool may_vote(Instant now, const std::set<NodeId>& greeted) const;
+
+ private:
+  Options options_;
+  std::set<NodeId> answered_;
+  std::set<NodeId> know_store_;  // but have not shown yet that this node has forgotten something
+  bool is_late_ = false;         // the other first members have founded the store already
+};
+
+}  // namespace plumbline::witness

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <optional>
+
+#include "network/wire/messages.pb.h"
+#include "nodes/base/bytes.h"
+#include "nodes/world/disk.h"
+
+namespace plumbline::replica {
+
+// Records how the node's store has begun: a wire::OriginFile, and its crc32c (little-endian).
+inline constexpr const char* kOriginFile = "origin";
+
+Bytes encode_origin_file(wire::OriginFile file);
+std::optional<wire::OriginFile> decode_origin_file(BytesView bytes);
+
+// A file that is missing or unreadable gives an unknown origin, as in a directory of 0.3.0.
+wire::OriginFile read_origin_file(Yield& yield, Disk& disk);
+// Durable on success. A crash leaves the old content or the new one.
+Status write_origin_file(Yield& yield, Disk& disk, const wire::OriginFile& file);
+
+// The directory now has a new store that an operator has asked for. Its next start sets the time.
+void begin_on_purpose(wire::OriginFile& file);
+
+}  // namespace plumbline::replica

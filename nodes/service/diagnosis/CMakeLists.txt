@@ -1,0 +1,1 @@
+plumbline_room(nodes_diagnosis DEPS nodes_base nodes_json network_wire network_partition)

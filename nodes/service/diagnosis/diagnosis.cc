@@ -1,0 +1,239 @@
+#include "nodes/service/diagnosis/diagnosis.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "nodes/base/hex.h"
+
+namespace plumbline::diagnosis {
+namespace {
+
+using Action = Advice::Action;
+using Data = Report::Data;
+
+std::string name_of(NodeId node) { return "node " + std::to_string(node.value); }
+
+// The caller has another address for the node than that node has.
+bool misses(const Report& caller, const Report& one) {
+  return one.addresses.contains(one.node) && caller.addresses.contains(one.node) &&
+         one.addresses.at(one.node) != caller.addresses.at(one.node);
+}
+
+// The servers that have one identity.
+struct Side {
+  void add(const Report& report) {
+    if (best == nullptr || report.progress > best->progress) best = &report;
+    if (report.origin.cause() > origin.cause()) origin = report.origin;
+    has_quorum = has_quorum || report.has_quorum;
+    is_named = is_named || report.is_named;
+    nodes.insert(report.node);
+  }
+  bool has_run_any_of(const Side& other) const {
+    return std::ranges::any_of(other.nodes,
+                               [&](NodeId one) { return best->have_run.contains(one); });
+  }
+  // Its nodes have lost their data, and have founded it without the members that still have theirs.
+  bool is_second_to(const Side& other) const {
+    return origin.cause() == wire::Origin::BY_DEFAULT && other.origin.since() <= origin.since() &&
+           other.has_run_any_of(*this) && !has_run_any_of(other);
+  }
+
+  const Report* best = nullptr;
+  wire::Origin origin;
+  bool has_quorum = false;
+  bool is_named = false;
+  std::set<NodeId> nodes;
+};
+
+class Doctor {
+ public:
+  explicit Doctor(const std::vector<Report>& reports) : reports_(reports) {
+    result_.store = choose_store(reports);
+    for (const Report& one : reports) {
+      if (one.store == result_.store) side_.add(one);
+    }
+  }
+
+  Diagnosis run() {
+    for (const Report& one : reports_) examine(one);
+    const auto is_in = [this](const Report& one) { return is_member(one.node); };
+    result_.has_member = best().members.empty() || std::ranges::any_of(reports_, is_in);
+    // A node that has left does not know where the members are now.
+    if (!result_.has_member) return result_;
+    for (const NodeId node : best().members) {
+      const bool is_followed = node == best().leader;
+      if (std::ranges::count(reports_, node, &Report::node) != 0 || is_followed) continue;
+      add({name_of(node) + " does not answer", "", {Action::kStart, node}, do_without(node)});
+    }
+    if (best().discovery_lacks_record) {
+      result_.findings.insert(result_.findings.begin(),
+                              {"the discovery lacks the record of this ring",
+                               best().server,
+                               {Action::kRestoreRecord, best().node}});
+    }
+    return result_;
+  }
+
+ private:
+  const Report& best() const { return *side_.best; }
+  bool is_member(NodeId node) const { return best().members.contains(node); }
+  void add(Finding finding) { result_.findings.push_back(std::move(finding)); }
+
+  Advice last_resort() const {
+    if (best().is_of_ring) return {Action::kRefill};
+    return {Action::kRecover, best().data == Data::kWhole ? best().node : NodeId()};
+  }
+
+  Advice do_without(NodeId gone) const {
+    if (!best().is_of_ring) return side_.has_quorum ? Advice{Action::kRemove, gone} : last_resort();
+    // A refill may need the answers of all owners, and a removal waits for the refill.
+    if (std::ranges::count(reports_, Data::kFilling, &Report::data) == 0)
+      return {Action::kRemove, gone};
+    return {Action::kStartEmpty, gone, "--node " + std::to_string(gone.value)};
+  }
+
+  // Another process has its number, and is the one that the members work with.
+  bool has_double(const Report& one) const {
+    return std::ranges::any_of(reports_, [&](const Report& other) {
+      if (other.node != one.node || other.store != result_.store) return false;
+      if (one.is_of_ring)
+        return !other.hears_no_member() && (one.hears_no_member() || one.store != other.store);
+      return misses(other, one) && !misses(best(), other);
+    });
+  }
+
+  // Nodes may reach each other through proxies, so another address counts only beside a symptom.
+  const Report* find_misled(const Report& one) const {
+    const auto found = std::ranges::find_if(reports_, [&](const Report& caller) {
+      const bool is_cut_off =
+          !caller.has_quorum || !one.has_quorum || one.unheard.contains(caller.node);
+      const bool is_ours = caller.store == result_.store || caller.data == Data::kLost;
+      return is_cut_off && is_ours && is_member(caller.node) && !has_double(caller) &&
+             misses(caller, one);
+    });
+    return found == reports_.end() ? nullptr : &*found;
+  }
+
+  // A member of a ring that answers us, but not this node, which suffers from that.
+  NodeId find_unheard(const Report& one) const {
+    if (!one.is_of_ring || (one.data == Data::kWhole && !one.hears_no_member())) return {};
+    const auto found = std::ranges::find_first_of(one.unheard, side_.nodes);
+    return found == one.unheard.end() ? NodeId() : *found;
+  }
+
+  void examine(const Report& one) {
+    const auto find = [&](const std::string& problem, Action action) {
+      add({name_of(one.node) + " " + problem, one.server, {action, one.node}});
+    };
+    if (one.store != 0 && one.store != result_.store) {
+      result_.is_one = false;
+      find("has the data of another store (" + hex16(one.store) + " at " + one.server + ", not " +
+               hex16(result_.store) + ")",
+           is_member(one.node) && !has_double(one) ? Action::kStartEmpty : Action::kStop);
+    } else if (result_.store != 0 && !is_member(one.node)) {
+      const bool may_join = one.data == Data::kFilling || !side_.has_quorum;
+      find("is no member of this store",
+           may_join && one.members.contains(one.node) ? Action::kWait : Action::kStop);
+    } else if (one.is_displaced) {
+      find("at " + one.server + " has lost its place to a process with the same number",
+           Action::kRestart);
+    } else if (has_double(one)) {
+      // A copy of the only member needs no other node to serve.
+      if (one.has_quorum && one.members.size() == 1) result_.is_one = false;
+      find("runs a second time, at " + one.server, Action::kStop);
+    } else if (const Report* const caller = find_misled(one)) {
+      find("is at " + one.addresses.at(one.node) + ", but " + name_of(caller->node) +
+               " calls it at " + caller->addresses.at(one.node),
+           Action::kNameAddresses);
+    } else if (const NodeId silent = find_unheard(one)) {
+      find("at " + one.server + " gets no message from " + name_of(silent), Action::kNameAddresses);
+    } else {
+      examine_data(one);
+    }
+  }
+
+  void examine_data(const Report& one) {
+    const std::string node = name_of(one.node);
+    const std::string aside =
+        one.aside.empty() ? "" : ", and has set older data aside in " + one.aside;
+    const bool heals = side_.has_quorum && !one.is_of_ring;
+    if (one.data == Data::kWhole || (one.data == Data::kNone && result_.store == 0)) return;
+    if (one.data == Data::kNotRestored) {
+      add({node + " has not restored the backup",
+           one.server,
+           {Action::kRestoreAll, one.node},
+           last_resort()});
+    } else if (one.data == Data::kFilling || (heals && aside.empty())) {
+      add({node + " counts in no quorum yet" + aside, one.server, {Action::kWait, one.node}});
+    } else {
+      const bool has_last_copy =
+          !aside.empty() && !one.is_of_ring && (heals || best().data != Data::kWhole);
+      add({node + " has lost its data" + aside,
+           one.server,
+           {Action::kPutBack, one.node},
+           has_last_copy ? Advice{Action::kRecoverAside, one.node} : last_resort()});
+    }
+  }
+
+  const std::vector<Report>& reports_;
+  Side side_;
+  Diagnosis result_;
+};
+
+}  // namespace
+
+std::string sentence_of(const Finding& finding) {
+  const std::string first = finding.problem + "; " + sentence_of(finding.advice);
+  if (!finding.if_gone) return first;
+  if (!finding.if_gone->accepts_loss())
+    return first + ", or " + sentence_of(*finding.if_gone) + " if it is gone for good";
+  return first + ". If that is gone for good, " + sentence_of(*finding.if_gone);
+}
+
+std::uint64_t choose_store(const std::vector<Report>& reports) {
+  std::map<std::uint64_t, Side> sides;
+  for (const Report& one : reports) {
+    if (one.store != 0) sides[one.store].add(one);
+  }
+  const auto rank = [&](const auto& entry) {
+    const Side& side = entry.second;
+    const bool is_second = std::ranges::any_of(
+        sides, [&](const auto& other) { return side.is_second_to(other.second); });
+    // The latest restore or recovery is what the operator wants. Otherwise the oldest store is.
+    const bool is_wanted = side.origin.cause() == wire::Origin::ON_PURPOSE;
+    return std::tuple(side.is_named, !is_second, side.has_quorum, is_wanted,
+                      is_wanted ? side.origin.since() : -side.origin.since(), side.nodes.size());
+  };
+  return sides.empty() ? 0 : std::ranges::max_element(sides, {}, rank)->first;
+}
+
+Diagnosis diagnose(const std::vector<Report>& reports) {
+  return reports.empty() ? Diagnosis{.has_member = false} : Doctor(reports).run();
+}
+
+Finding diagnose_range(const mkv::Partition& range) {
+  const std::set<std::uint32_t> missing(range.missing().begin(), range.missing().end());
+  const std::string number = std::to_string(range.id() != 0 ? range.id() : range.group());
+  std::string problem = (range.id() != 0 ? "partition " : "vacant group ") + number;
+  const char* separator = missing.size() == 1 ? " is missing its replica on node "
+                                              : " is missing its replicas on nodes ";
+  for (const std::uint32_t node : missing)
+    problem += std::exchange(separator, ",") + std::to_string(node);
+  const auto survivor =
+      std::find_if(range.nodes().begin(), range.nodes().end(),
+                   [&](const mkv::Node& node) { return !missing.contains(node.number()); });
+  const bool has_copy = survivor != range.nodes().end();
+  if (has_copy && (range.leader() != 0 || 2 * range.missing_size() <= range.nodes_size()))
+    return {problem, "", {Action::kWait}};
+  const std::string subject = (range.id() != 0 ? "" : "--group ") + number;
+  const Advice loss = has_copy ? Advice{Action::kPromote, NodeId(survivor->number()), subject}
+                               : Advice{Action::kReset, {}, subject};
+  if (!has_copy) problem += "; no copy is left";
+  if (range.awaited().empty()) return {problem, "", loss};
+  return {problem + (has_copy ? "" : " on the disks in use"),
+          "",
+          {Action::kPutBack, NodeId(range.awaited(0))},
+          loss};
+}
+
+}  // namespace plumbline::diagnosis

@@ -1,0 +1,124 @@
+// The pure rules by which nodes, clients and `status` keep to one store.
+
+#include <gtest/gtest.h>
+
+#include "nodes/base/store_pin.h"
+#include "nodes/raft/witness/founding.h"
+#include "nodes/service/diagnosis/diagnosis.h"
+#include "nodes/service/startup/origin_keeper.h"
+
+namespace plumbline::startup {
+namespace {
+
+using Action = Advice::Action;
+using diagnosis::Report;
+
+const NodeId kOne(1), kTwo(2), kThree(3);
+const Instant kListened = Instant() + seconds(1);
+
+wire::Origin origin_of(wire::Origin::Cause cause, std::int64_t since) {
+  wire::Origin origin;
+  origin.set_cause(cause);
+  origin.set_since(since);
+  return origin;
+}
+
+witness::Stamp stamp_of_leader() {
+  witness::Stamp stamp{.identity = raft::GroupIdentity(7), .leads = true, .seat = ReplicaId(1)};
+  stamp.marks.push_back({ReplicaId(1), {1, 1}});
+  return stamp;
+}
+
+TEST(Founding, MajorityListensAndWaitsForPeersInReach) {
+  witness::Founding founding({{kTwo, kThree}, kListened});
+  EXPECT_FALSE(founding.may_vote(kListened, {}));
+  founding.receive(kTwo, {});
+  EXPECT_FALSE(founding.may_vote(Instant(), {kTwo}));
+  EXPECT_FALSE(founding.may_vote(kListened, {kTwo, kThree}));
+  EXPECT_TRUE(founding.may_vote(kListened, {kTwo}));
+  founding.receive(kThree, {.returns = true});
+  EXPECT_FALSE(founding.may_vote(kListened, {}));
+}
+
+TEST(Founding, AllFoundersAreNeededUnlessTheStoreExists) {
+  witness::Founding founding({{kTwo, kThree}, kListened, /*needs_all=*/true});
+  founding.receive(kTwo, {});
+  EXPECT_EQ(founding.awaited({}), std::set{kThree});
+  founding.receive(kTwo, stamp_of_leader());
+  EXPECT_TRUE(founding.may_vote(Instant(), {}));
+}
+
+TEST(Founding, OnlyFounderIsNeverLate) {
+  witness::Founding founding({{}, kListened});
+  founding.receive(kTwo, stamp_of_leader());
+  EXPECT_FALSE(founding.may_vote(kListened, {}));
+}
+
+TEST(SecondStore, GivesWayOnlyIfEachConditionHolds) {
+  const wire::Origin own = origin_of(wire::Origin::BY_DEFAULT, 20);
+  const wire::Origin older = origin_of(wire::Origin::BY_DEFAULT, 10);
+  const witness::Stamp leader = stamp_of_leader();
+  witness::Stamp follower = leader;
+  follower.leads = false;
+  witness::Stamp without_start = leader;
+  without_start.marks = {};
+  const raft::Configuration with_sender{.seats = {{ReplicaId(2), kTwo, {1, 1}}}};
+  EXPECT_TRUE(must_give_way(own, {}, kTwo, older, leader));
+  EXPECT_FALSE(must_give_way(origin_of(wire::Origin::BY_DEFAULT, 5), {}, kTwo, older, leader));
+  EXPECT_FALSE(must_give_way(origin_of(wire::Origin::ON_PURPOSE, 20), {}, kTwo, older, leader));
+  EXPECT_FALSE(must_give_way({}, {}, kTwo, older, leader));
+  EXPECT_FALSE(must_give_way(own, {}, kTwo, older, follower));
+  EXPECT_FALSE(must_give_way(own, {}, kTwo, older, without_start));
+  EXPECT_FALSE(must_give_way(own, with_sender, kTwo, older, leader));
+}
+
+TEST(StorePin, LearnedAddressDecidesNothing) {
+  StorePin pin(1);
+  EXPECT_TRUE(pin.receive(0, 7, false));
+  EXPECT_EQ(pin.required_at(std::nullopt), 7U);
+  EXPECT_FALSE(pin.receive(std::nullopt, 8, true));
+  EXPECT_EQ(pin.store(), 7U);
+}
+
+TEST(StorePin, SilenceLeadsOnlyToStoreOnPurpose) {
+  for (const bool is_on_purpose : {false, true}) {
+    StorePin pin(2);
+    pin.receive(0, 7, false);
+    pin.note_service();
+    EXPECT_FALSE(pin.receive(1, 8, is_on_purpose));
+    EXPECT_EQ(pin.store(), 7U);
+    pin.note_silence(0);
+    EXPECT_FALSE(pin.receive(1, 8, is_on_purpose));
+    EXPECT_EQ(pin.receive(1, 8, is_on_purpose), is_on_purpose);
+  }
+}
+
+Report member_of(std::uint64_t store, NodeId node, const std::set<NodeId>& members,
+                 bool has_quorum) {
+  return {.server = "n" + std::to_string(node.value),
+          .node = node,
+          .store = store,
+          .origin = origin_of(wire::Origin::BY_DEFAULT, static_cast<std::int64_t>(store)),
+          .has_quorum = has_quorum,
+          .members = members,
+          .have_run = members};
+}
+
+TEST(Diagnosis, SecondStoreIsBlamedEvenIfOnlyItServes) {
+  std::vector reports{member_of(8, kOne, {kOne}, true),
+                      member_of(7, kTwo, {kOne, kTwo, kThree}, false)};
+  const diagnosis::Diagnosis found = diagnosis::diagnose(reports);
+  EXPECT_FALSE(found.is_one);
+  ASSERT_EQ(found.findings.size(), 2U);
+  EXPECT_EQ(found.findings[0].advice, (Advice{Action::kStartEmpty, kOne}));
+  // A removal would need a leader.
+  EXPECT_EQ(found.findings[1].if_gone, (Advice{Action::kRecover, kTwo}));
+  reports[0].origin.set_cause(wire::Origin::ON_PURPOSE);
+  reports[1].has_quorum = true;
+  EXPECT_EQ(diagnosis::choose_store(reports), 8U);
+  reports[0].is_named = false;
+  EXPECT_EQ(diagnosis::choose_store(reports), 7U);
+}
+
+}  // namespace
+}  // namespace plumbline::startup

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "scenarios/cli/commands.h"
+#include "scenarios/procedures/system.h"
 #include "scenarios/stores/controller/controller_system.h"
 #include "scenarios/stores/map/map_system.h"
 #include "scenarios/stores/etcd/mvcc_system.h"
@@ -23,7 +24,7 @@ int main(int argc, char** argv) {
   std::vector<System> all;
   std::vector<std::vector<std::string>> store_suites;
   for (const auto& [system, suites] : stores) {
-    all.push_back(system);
+    all.push_back(plumbline::procedures::with_procedures(system));
     store_suites.push_back(suites);
   }
   const Systems systems("plumbline", std::move(all));

@@ -19,6 +19,12 @@ WishFate fate_of(client::Fate fate) {
   return WishFate::kUnknown;
 }
 
+// Raft must stay safe also under changes that cost the quorum, so no check is to refuse them.
+client::MemberChanges forced(client::MemberChanges changes) {
+  changes.force = true;
+  return changes;
+}
+
 }  // namespace
 
 Operator::Operator(World& world, client::Options store, std::deque<Wish>& wishes)
@@ -43,8 +49,8 @@ void Operator::ask(Yield& yield, Wish& wish) {
   client::Admin admin(world_, store);
   const Instant deadline = world_.clock.now() + kPatience;
   const client::AdminOutcome outcome = wish.members.changes.empty()
-                                           ? admin.transfer_leadership(yield, wish.leader, deadline)
-                                           : admin.change_members(yield, wish.members, deadline);
+          ? admin.transfer_leadership(yield, wish.leader, deadline)
+          : admin.change_members(yield, forced(wish.members), deadline);
   wish.done(fate_of(outcome.fate));
 }
 

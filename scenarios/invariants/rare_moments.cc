@@ -81,6 +81,7 @@ std::vector<raft::Raft> RaftInvariants::copy_smallest_quorum(const raft::Raft& c
     const replica::Group* const group = member(mirror.node);
     if (group == nullptr || group->core() == nullptr || damages_(mirror.node) > 0) continue;
     if (group->core()->in_doubt() || group->core()->self() != mirror.replica) continue;
+    if (raft::node_of(core.configuration(), mirror.replica) != mirror.node) continue;
     if (raft::is_voter(core.configuration(), mirror.replica)) chosen.push_back(mirror.replica);
   }
   if (!may_decide(core.configuration(), chosen)) return {};
@@ -95,7 +96,8 @@ std::vector<raft::Raft> RaftInvariants::copy_smallest_quorum(const raft::Raft& c
   }
   std::vector<raft::Raft> cores;
   cores.reserve(chosen.size());
-  for (const ReplicaId id : chosen) cores.push_back(*member(find(id)->node)->core());
+  for (const ReplicaId id : chosen)
+    cores.push_back(*member(raft::node_of(core.configuration(), id))->core());
   return cores;
 }
 

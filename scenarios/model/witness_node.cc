@@ -134,6 +134,7 @@ std::uint64_t WitnessNode::hash() const {
   for (const auto& [node, peer] : witness_->peers()) {
     hash = fold_numbers(hash, node.value, peer.life, peer.protocol, hash_mark(peer.latest),
                         hash_mark(peer.earlier), peer.asking.token,
+                        peer.asking ? peer.asked_for.value : 0,
                         peer.asking && peer.asked_in == core_->term(),
                         peer.asking && peer.asked_last - peer.asked_first >= kSilence);
     if (peer.compared_in != core_->term()) continue;

@@ -27,7 +27,9 @@ DamageCheck::DamageCheck(SimCluster& cluster) : cluster_(cluster) {
 
 // Of any node, because damage can travel in a snapshot.
 bool DamageCheck::any_disk_was_harmed() const {
+  const auto was_damaged = [this](NodeId node) { return cluster_.disk_was_damaged(node); };
   return !cluster_.simulation().damages().empty() ||
+         std::ranges::any_of(cluster_.nodes(), was_damaged) ||
          std::ranges::any_of(cluster_.fault_periods(), [](const FaultPeriod& period) {
            return loses_synced_data(period.fault.kind);
          });

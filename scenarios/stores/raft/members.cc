@@ -84,6 +84,9 @@ Members RaftCluster::members() const {
     const bool alive =
         identity != identities_.end() && identity->second.replica == id && !disk_was_wiped(node);
     (alive ? members.voters : members.ghosts).push_back(node);
+    // A voter from before the upgrade that has no entry yet cannot tell its disk from an emptied
+    // one, and will give up its vote.
+    members.settled &= !alive || !identity->second.looks_emptied || may_stay_down(node);
     const replica::Replica* const replica = replica_on(node);
     const bool knows = replica == nullptr || replica->group(replica->options().group)->identity();
     members.know_their_group &= simulation().has_own_disk(node) && knows;
@@ -116,7 +119,8 @@ void RaftCluster::renew(NodeId node) {
   constexpr std::uint32_t kIdsForHealing = 8;
   const bool upgrades = scenario().options.contains(kUpgrade) && scenario().option(kUpgrade) != 0;
   const bool heals = upgrades || std::ranges::any_of(scenario().faults, [](const Fault& fault) {
-                       return family_of(fault.kind) == FaultFamily::kOperator;
+                       return family_of(fault.kind) == FaultFamily::kOperator ||
+                              fault.kind == FaultKind::kOtherDisk;
                      });
   const ReplicaId id(seats_.rbegin()->first.value + 1 + (heals ? kIdsForHealing : 0));
   identities_[node] = {.replica = id, .joins = true, .since = now()};
@@ -164,6 +168,9 @@ void RaftCluster::follow_members() {
     if (identity == identities_.end()) continue;
     const ReplicaId id = identity->second.replica;
     if (id >= committed.next_id || has(committed, id)) continue;
+    // A node that heals has a new replica before it runs as that.
+    if (is_forgetful(node) && std::ranges::count(committed.seats, node, &raft::Seat::node) != 0)
+      continue;
     start_as(node, ReplicaId(kNeverAdded + id.value));
   }
   for (const raft::Seat& seat : committed.seats) {

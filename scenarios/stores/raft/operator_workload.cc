@@ -37,7 +37,7 @@ class OperatorClient : public ClientLoop {
     client::Admin admin = admin_of(*found.leader);
     const Instant deadline = after_ms(context_.slot.spec.timeout_ms);
     if (const std::optional<Change> change = choose_change(found)) {
-      admin.change_members(yield, {.changes = {*change}}, deadline);
+      admin.change_members(yield, {.changes = {*change}, .force = true}, deadline);
     } else {
       admin.transfer_leadership(yield, choose(found.members.voters()), deadline);
     }

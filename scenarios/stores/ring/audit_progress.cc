@@ -38,7 +38,8 @@ void RingAudit::note_state(NodeId node, const ring::State& before) {
   }
   check_horizon(node, before);
   const bool is_refilled = state.whole && !before.whole;
-  if (is_refilled) check_transfer(node, state.view, /*is_refill=*/true);
+  // The end of a refill may add a mark to the view under which the node has copied.
+  if (is_refilled) check_transfer(node, before.view, /*is_refill=*/true);
   if (!is_refilled && record.epoch == before.view.record.epoch) return;
   for (const auto& [key, facts] : keys_) check_quorums(key);
 }

@@ -76,6 +76,7 @@ class MirroredStorage final : public ring::Storage {
     return storage_->abandon(yield);
   }
   std::string abandoned() const override { return storage_->abandoned(); }
+  bool is_durable() const override { return storage_->is_durable(); }
   bool is_full() const override { return storage_->is_full(); }
   Status make_space(Yield& yield) override { return storage_->make_space(yield); }
 

@@ -139,7 +139,7 @@ class RingOperator final : public GroupObserver {
       if (staying <= kMembersMin || state_of(node).empty() || state_of(node) == "leaving") continue;
       const http1::Request request{.method = "DELETE",
                                    .path = "/members/" + std::to_string(node.value),
-                                   .query = "epoch=" + std::to_string(newest_.epoch),
+                                   .query = "force=true&epoch=" + std::to_string(newest_.epoch),
                                    .headers = ring_headers(*scenario_)};
       client.call(yield, request, world_.clock.now() + seconds(1));
       return;

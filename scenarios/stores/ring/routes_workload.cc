@@ -133,6 +133,8 @@ class RoutesClient final : public JudgingClient {
         {{"PUT", path_of(key)}, {501}},
         {{"POST", "/peer/1", "", {}, "too short"}, {of_peers}},
         {{"POST", "/peer/x"}, {of_peers}},
+        {{"POST", "/refill"}, {400}},
+        {{"POST", "/refill", "accept_loss=true"}, {409, 503}},
         {{"DELETE", "/members/x"}, {400}},
         {{"DELETE", "/members/99", "epoch=x"}, {400}},
         {{"DELETE", "/members/99"}, {of_stranger, 503}},

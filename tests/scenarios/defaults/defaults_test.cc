@@ -32,8 +32,12 @@ constexpr const char* kLittleTime = "a run is too short to reach the time of plu
 constexpr const char* kNeedsSnapshots = "otherwise no follower would need a snapshot";
 constexpr const char* kFewerEvents = "heartbeats would be most of the events of a ring's run";
 
+constexpr const char* kHasNoAddresses =
+    "only the suite procedures has addresses, and it listens as plumbd does";
+
 Reasons of_raft_and(Reasons reasons) {
   reasons.insert({
+      {".listen_first", kHasNoAddresses},
       {".log.segment_bytes", kLittleData},
       {".log_bytes_max", "no run writes 64 MiB; scenarios set a bound with log_segments_max"},
       {".raft.catch_up_entries", kNeedsSnapshots},
@@ -172,6 +176,7 @@ TEST_F(Defaults, OfTheDiscovery) {
       simulated_discovery_options({*world_, plain_scenario(ring_system()), servers_}),
       plumbd<process::DiscoveryFlags>().options,
       {
+          {".listen_first", kHasNoAddresses},
           {".log.segment_bytes", kLittleData},
           {".raft.catch_up_entries", kNeedsSnapshots},
           {".raft.election_timeout", kFewerEvents},

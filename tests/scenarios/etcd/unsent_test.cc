@@ -123,7 +123,8 @@ void rewrite_files() {
   Names files;
   for (const auto& entry : std::filesystem::recursive_directory_iterator(kSuites)) {
     const std::string file = entry.path().lexically_relative(kSuites).string();
-    if (file.ends_with(".json") && !file.starts_with("control/") && !file.starts_with("real/"))
+    if (file.ends_with(".json") && !file.starts_with("control/") && !file.starts_with("real/") &&
+        !file.starts_with("procedures/"))
       files.insert(file);
   }
   FactsByRun facts = simulate(runs_of_round(files, 0));

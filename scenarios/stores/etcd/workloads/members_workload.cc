@@ -43,6 +43,10 @@ class MembersClient : public ClientLoop {
         client_(context.world, store_client_options(context)) {}
 
  private:
+  void expect(bool holds, std::string sentence) const {
+    if (!holds) context_.recorder.object("members", std::move(sentence));
+  }
+
   void operate(Yield& yield, std::uint64_t n) override {
     operation_ = n;
     client_.move_to(draw("members.server", context_.servers.size()));
@@ -90,20 +94,19 @@ class MembersClient : public ClientLoop {
     int learners = 0;
     for (const pb::Member& member : members) {
       const std::string who = "member " + std::to_string(member.id());
-      PLUMB_ASSERT(!removed_.contains(member.id()), who + " is listed after its removal");
-      PLUMB_ASSERT(!member.islearner() || !voters_.contains(member.id()),
-                   who + " is a learner again");
+      expect(!removed_.contains(member.id()), who + " is listed after its removal");
+      expect(!member.islearner() || !voters_.contains(member.id()), who + " is a learner again");
       const bool is_first =
           static_cast<std::int64_t>(member.id()) <= context_.scenario.cluster.nodes.low;
-      PLUMB_ASSERT(is_first || !member.peerurls().empty(), who + " was added without its URL");
+      expect(is_first || !member.peerurls().empty(), who + " was added without its URL");
       for (const std::string& url : member.peerurls()) {
-        PLUMB_ASSERT(urls.insert(url).second, who + " has the peer URL of another member");
+        expect(urls.insert(url).second, who + " has the peer URL of another member");
       }
       learners += member.islearner() ? 1 : 0;
       if (!member.islearner()) voters_.insert(member.id());
       ids.insert(member.id());
     }
-    PLUMB_ASSERT(learners <= 1, "the cluster has more than one learner");
+    expect(learners <= 1, "the cluster has more than one learner");
     for (const std::uint64_t id : seen_) {
       if (!ids.contains(id)) removed_.insert(id);
     }
@@ -119,8 +122,8 @@ class MembersClient : public ClientLoop {
     const auto response = call<pb::MemberAddResponse>(yield, "Cluster/MemberAdd", request);
     if (!response) return;
     const std::uint64_t id = response->member().id();
-    PLUMB_ASSERT(seen_.empty() || id > *seen_.rbegin(),
-                 "number " + std::to_string(id) + " is given to a second member");
+    expect(seen_.empty() || id > *seen_.rbegin(),
+           "number " + std::to_string(id) + " is given to a second member");
     seen_.insert(id);
     check_addition(*response);
     context_.world.trace.reached(kMemberAdded);
@@ -131,14 +134,14 @@ class MembersClient : public ClientLoop {
     int voters = 0;
     int started = 0;
     for (const pb::Member& member : response.members()) {
-      PLUMB_ASSERT(member.id() != added.id() || member.islearner() == added.islearner(),
-                   "a member was added in another role");
+      expect(member.id() != added.id() || member.islearner() == added.islearner(),
+             "a member was added in another role");
       voters += member.islearner() ? 0 : 1;
       started += member.islearner() || member.name().empty() ? 0 : 1;
     }
     const bool needs_quorum = context_.scenario.option("strict") != 0 && !added.islearner();
-    PLUMB_ASSERT(!needs_quorum || voters <= 2 || 2 * started > voters,
-                 "a voter was added, although the started members are no majority then");
+    expect(!needs_quorum || voters <= 2 || 2 * started > voters,
+           "a voter was added, although the started members are no majority then");
   }
 
   void remove(Yield& yield, std::uint64_t id) {
@@ -167,8 +170,8 @@ class MembersClient : public ClientLoop {
     if (!response) return false;
     for (const pb::Member& now : response->members()) {
       if (now.id() != member.id()) continue;
-      PLUMB_ASSERT(member.name().empty() || !now.name().empty(), "an update has removed a name");
-      PLUMB_ASSERT(now.peerurls_size() == 2, "an update has not replaced the peer URLs");
+      expect(member.name().empty() || !now.name().empty(), "an update has removed a name");
+      expect(now.peerurls_size() == 2, "an update has not replaced the peer URLs");
     }
     context_.world.trace.reached(kMemberUpdated);
     return true;

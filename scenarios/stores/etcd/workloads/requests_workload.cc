@@ -299,7 +299,13 @@ class RequestsClient : public JudgingLoop {
 
   void replace_lease(Yield& yield) {
     if (std::exchange(last_grant_, unique_number()) == unique_number()) return;
-    if (lease_ != 0) store_.revoke(yield, std::exchange(lease_, 0));
+    if (lease_ != 0) {
+      revoked_ = std::exchange(lease_, 0);
+      store_.revoke(yield, revoked_);
+    } else if (revoked_ != 0 && context_.faults_over) {
+      // A fault may have spoiled the first attempt, and the quota allows no other lease.
+      store_.revoke(yield, std::exchange(revoked_, 0));
+    }
     if (store_.grant(yield, unique_number(), kEndlessTtl)) lease_ = unique_number();
   }
 
@@ -331,6 +337,7 @@ class RequestsClient : public JudgingLoop {
   std::vector<NextPage> pages_;
   std::int64_t compacted_ = 0;  // by this client
   std::int64_t lease_ = 0;
+  std::int64_t revoked_ = 0;
   std::int64_t last_grant_ = 0;  // an operation has only one number for a lease
   int puts_ = 0;                 // of this operation
 };

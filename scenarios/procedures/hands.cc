@@ -1,0 +1,186 @@
+#include "scenarios/procedures/hands.h"
+
+#include <algorithm>
+
+namespace plumbline::procedures {
+namespace {
+
+constexpr Duration kAwaitAtMost = seconds(12);
+constexpr Duration kCloneRunsFor = seconds(5);
+
+}  // namespace
+
+void Hands::deploy(std::size_t count, bool has_list) {
+  if (site_.kind.is_ring() && !has_list) site_.start(*(site_.discovery = &site_.machines.back()));
+  startup::Book list;
+  for (std::size_t i = 0; i < count; ++i)
+    list[site_.machines[i].id] = {site_.machines[i].unit.name, kPeerPort};
+  for (std::size_t i = 0; i < count; ++i) {
+    Machine& machine = site_.machines[i];
+    enlist(machine);
+    machine.unit.joins = !has_list && i > 0;
+    if (has_list) machine.unit = {machine.unit.name, machine.id, list};
+    site_.start(machine);
+    if (!has_list) await();
+  }
+}
+
+void Hands::carry_out(const Plan& plan) {
+  members_.clear();
+  destroyed_.clear();
+  settled_ = console_.judge.present_keys();
+  console_.sleep(seconds(1));
+  for (Machine& one : site_.machines) {
+    if (one.is_in_service) members_[one.id] = one.unit;
+    one.other_disk.reset();
+    one.began_empty = false;
+  }
+  for (const Step& step : plan) {
+    site_.tell(*step.machine, describe(step));
+    take(step);
+    console_.sleep(up_to(draw_(2) == 0 ? milliseconds(50) : seconds(2)));
+    if (step.is_interrupted && step.machine != site_.discovery)
+      site_.simulation.power_loss(step.machine->id);
+    if (step.kind == Step::Kind::kRecover) console_.sleep(seconds(1));
+  }
+  for (Machine& one : site_.machines) {
+    if (!std::exchange(one.lacks_volume, false)) continue;
+    console_.sleep(up_to(seconds(8)));
+    site_.tell(one, "its volume returns");
+    site_.exchange_disks(one);
+    if (one.is_in_service) site_.start(one);
+  }
+}
+
+void Hands::take(const Step& step) {
+  Machine& machine = *step.machine;
+  switch (step.kind) {
+    case Step::Kind::kStop: return site_.stop(machine);
+    case Step::Kind::kStart: return start(step);
+    case Step::Kind::kEmpty: return empty(machine);
+    case Step::Kind::kRemove: return remove(machine);
+    case Step::Kind::kRestore: return restore(machine);
+    case Step::Kind::kEnlist: return enlist(machine);
+    case Step::Kind::kRename: return rename(machine);
+    case Step::Kind::kAwait: return await();
+    case Step::Kind::kClone: return clone(machine);
+    case Step::Kind::kRecover:
+      accept_loss_at(machine);
+      return console_.recover(machine, /*from_aside=*/false);
+    case Step::Kind::kForce:
+      accept_loss_at(machine);
+      machine.unit.forces_new_cluster = true;
+      return start(step);
+    case Step::Kind::kBackUp:
+      if (auto saved = console_.back_up()) backup_ = std::move(saved);
+      return;
+    case Step::Kind::kDropFlags:
+      machine.unit.restore = nullptr;
+      machine.unit.forces_new_cluster = false;
+      return;
+    case Step::Kind::kDie:
+    case Step::Kind::kRetire: machine.is_in_service = false; return empty(machine);
+  }
+}
+
+void Hands::start(const Step& step) {
+  Machine& machine = *step.machine;
+  if (site_.is_up(machine) || (!machine.is_in_service && &machine != site_.discovery)) return;
+  if (step.lacks_volume && !std::exchange(machine.lacks_volume, true))
+    site_.exchange_disks(machine);
+  if (step.has_late_name) machine.named_from = console_.now() + up_to(seconds(10));
+  site_.start(machine);
+}
+
+void Hands::empty(Machine& machine) {
+  site_.empty(machine);
+  if (!members_.contains(machine.id)) return;
+  // A second time, it destroys what the procedure has put there.
+  const bool has_run = !destroyed_.insert(machine.id).second && machine.has_run;
+  if (has_run && may_have_lost_writes()) console_.judge.give_up_all();
+  machine.has_run = false;
+}
+
+void Hands::remove(const Machine& machine) {
+  const bool has_served = console_.status().exits_with_0 && console_.serves();
+  if (console_.remove(machine.node) && has_served && !console_.serves())
+    console_.judge.object("keeps-quorum",
+                          "the store takes no write since it has accepted the removal of node " +
+                              std::to_string(machine.node.value));
+}
+
+void Hands::accept_loss_at(const Machine& machine) {
+  // Only a node of three has a replica of each partition.
+  const bool has_all =
+      members_.contains(machine.id) && !destroyed_.contains(machine.id) &&
+      (!(site_.kind.has_partitions() || site_.kind.is_ring()) || members_.size() <= 3);
+  has_all ? console_.judge.give_up_except(settled_) : console_.judge.give_up_all();
+}
+
+void Hands::restore(Machine& machine) {
+  if (!backup_ || site_.is_up(machine)) return;
+  if (!site_.kind.is_ring()) machine.unit = {machine.unit.name};
+  machine.unit.restore = backup_;
+  console_.judge.allow_new_store(backup_->keys);
+  site_.start(machine);
+}
+
+void Hands::take_back_flags(Machine& machine) {
+  if (members_.contains(machine.id) && members_.at(machine.id).name == machine.unit.name)
+    machine.unit = members_.at(machine.id);
+  take({Step::Kind::kDropFlags, &machine});
+}
+
+void Hands::enlist(Machine& machine) {
+  const NodeId number = members_.contains(machine.id) ? machine.node : NodeId(++last_number_);
+  machine.unit = {
+      .name = machine.unit.name, .node = site_.kind.is_ring() ? number : NodeId(), .joins = true};
+  machine.is_in_service = true;
+}
+
+void Hands::rename(Machine& machine) {
+  const std::string name = "moved" + std::to_string(++last_number_);
+  for (Machine& other : site_.machines) {
+    for (auto& [node, address] : other.unit.peers) {
+      if (address.host == machine.unit.name) address.host = name;
+    }
+  }
+  machine.unit.name = name;
+}
+
+void Hands::clone(const Machine& original) {
+  Machine& copy = site_.machines[site_.machines.size() - 2];
+  if (site_.is_up(copy) || copy.is_in_service || !site_.is_up(original)) return;
+  const bool was_whole = console_.status().is_whole() && console_.now() >= original.named_from;
+  const Process* const first = site_.process_on(original);
+  if (first == nullptr) return;
+  copy.is_lone_clone = first->is_only_voter();
+  site_.copy_disk(original, copy);
+  const std::string name = copy.unit.name;
+  copy.unit = original.unit;
+  copy.unit.name = name;
+  site_.start(copy);
+  for (const TrueTime end = console_.now() + kCloneRunsFor; console_.now() < end;) {
+    console_.sleep(milliseconds(100));
+    const Process* const second = site_.process_on(copy);
+    const auto calls_it = [second](const Process* one) { return one->calls(*second); };
+    if (was_whole && second != nullptr && std::ranges::any_of(site_.processes(), calls_it))
+      console_.judge.object("keeps-address", "a clone has taken the place of node " +
+                                                 std::to_string(original.node.value) +
+                                                 ", which runs");
+  }
+  if (!copy.is_lone_clone) return;
+  if (was_whole && site_.is_up(copy) && console_.status().exits_with_0)
+    console_.judge.object("status", "status exits with 0 beside a clone of the only member");
+  site_.stop(copy);
+  copy.is_lone_clone = false;
+}
+
+void Hands::await() {
+  const TrueTime end = console_.now() + kAwaitAtMost;
+  do {
+    console_.sleep(milliseconds(500));
+  } while (console_.now() < end && !console_.status().is_whole());
+}
+
+}  // namespace plumbline::procedures

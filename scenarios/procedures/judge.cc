@@ -1,0 +1,147 @@
+#include "scenarios/procedures/judge.h"
+
+#include <algorithm>
+
+#include "nodes/base/hex.h"
+
+namespace plumbline::procedures {
+namespace {
+
+const trace::Probe kFoundedAlone{"procedures.founded_out_of_reach", trace::Probe::Need::kOptional};
+const trace::Probe kStoreReplaced{"procedures.store_replaced", trace::Probe::Need::kOptional};
+
+constexpr Duration kAnswerWithin = milliseconds(1500);
+constexpr Duration kGiveWayWithin = seconds(5);
+
+// The first digit spreads the keys over the partitions.
+std::string name_of(std::int64_t key) {
+  return "k" + std::to_string(key % 10) + "-" + std::to_string(key);
+}
+
+}  // namespace
+
+void Judge::object(const char* property, const std::string& sentence) {
+  recorder_.object(property, sentence);
+}
+
+std::uint64_t Judge::admit(const Process* process) {
+  const std::uint64_t store = process == nullptr ? 0 : process->store();
+  // No node can know that it is a copy of the only voter; docs/operating/lost-disks.md says so.
+  if (store == 0 || process->machine().is_lone_clone) return 0;
+  if (seen_.insert(store).second) {
+    const auto any_has = [&](bool (Process::*fact)() const) {
+      return std::ranges::any_of(site_.processes(), [&](const Process* one) {
+        return one->store() == store && (one->*fact)();
+      });
+    };
+    if (present_ == 0) {
+      keys_[present_ = store];
+    } else if (of_new_store_ && any_has(&Process::is_on_purpose)) {
+      keys_[store] = *of_new_store_;
+    } else if (!any_has(&Process::has_ignored_survivor) &&
+               (any_has(&Process::began_empty) || founded_empty_.contains(store))) {
+      // The limit that docs/operating/lost-disks.md states.
+      site_.simulation.trace().reached(kFoundedAlone);
+      unreached_.insert(store);
+    }
+  }
+  if (keys_.contains(store)) return store;
+  const Machine& machine = process->machine();
+  const std::string fact = machine.clients.host + " answers for the store " + hex16(store) +
+                           ", not for " + hex16(present_);
+  if (!unreached_.contains(store)) {
+    object("one-store", fact);
+  } else if (called_since_.contains(machine.id) && !process->is_on_purpose() &&
+             site_.simulation.now() > called_since_.at(machine.id) + kGiveWayWithin) {
+    object("one-store", fact + ", which has a quorum and has been calling it for 5 s");
+  }
+  return 0;
+}
+
+void Judge::watch() {
+  const std::vector<Process*> all = site_.processes();
+  for (const Machine& machine : site_.machines) {
+    const Process* const own = site_.process_on(machine);
+    if (own != nullptr && own->began_empty() && !own->has_ignored_survivor())
+      founded_empty_.insert(own->store());
+    const auto calls_it = [&](const Process* other) {
+      return other->store() == present_ && other->has_quorum() && other->counts(own->node()) &&
+             other->calls(*own);
+    };
+    if (own != nullptr && own->store() != present_ && std::ranges::any_of(all, calls_it)) {
+      called_since_.emplace(machine.id, site_.simulation.now());
+    } else {
+      called_since_.erase(machine.id);
+    }
+  }
+}
+
+bool Judge::write(Yield& yield, World& world, const Machine& machine, std::uint32_t client) {
+  const std::int64_t key = ++next_key_;
+  const Incarnation before = site_.simulation.incarnation(machine.id);
+  const std::size_t index =
+      recorder_.invoked(client, checker::Function::kWrite, name_of(key), {checker::Value(key)});
+  const Call call{yield, world, machine.clients, world.clock.now() + kAnswerWithin};
+  const bool is_done = site_.kind.access(call, name_of(key), /*writes=*/true).value_or(false);
+  recorder_.answered(index, is_done ? checker::Outcome::kOk : checker::Outcome::kUnknown);
+  if (!is_done || before != site_.simulation.incarnation(machine.id)) return false;
+  const std::uint64_t store = admit(site_.process_on(machine));
+  if (store != 0 && !has_given_up_) keys_[store].insert(key);
+  return true;
+}
+
+bool Judge::read(Yield& yield, World& world, const Machine& machine, std::int64_t key) {
+  const Call call{yield, world, machine.clients, world.clock.now() + kAnswerWithin};
+  const Incarnation before = site_.simulation.incarnation(machine.id);
+  const std::optional<bool> is_there = site_.kind.access(call, name_of(key), /*writes=*/false);
+  if (!is_there || before != site_.simulation.incarnation(machine.id)) return false;
+  const std::uint64_t store = admit(site_.process_on(machine));
+  if (!*is_there && store != 0 && keys_[store].contains(key)) {
+    object("last-copy", machine.clients.host + " calls the acknowledged key " + name_of(key) +
+                            " absent, although the operator has not given it up");
+  }
+  return true;
+}
+
+Judge::Keys Judge::keys_at(const Machine& machine) const {
+  const Process* const process = site_.process_on(machine);
+  return process != nullptr && keys_.contains(process->store()) ? keys_.at(process->store())
+                                                                : Keys();
+}
+
+// After two such commands, either may have made the new store.
+void Judge::allow_new_store(const Keys& keys) {
+  if (!of_new_store_) of_new_store_ = keys;
+  std::erase_if(*of_new_store_, [&](std::int64_t key) { return !keys.contains(key); });
+}
+
+void Judge::give_up_except(const Keys& kept) {
+  has_given_up_ = true;
+  for (auto& [store, keys] : keys_)
+    std::erase_if(keys, [&](std::int64_t key) { return !kept.contains(key); });
+  allow_new_store(kept);
+}
+
+void Judge::settle(const Machine& machine) {
+  const Process* const process = site_.process_on(machine);
+  const std::uint64_t store = process == nullptr ? 0 : process->store();
+  for (const Process* const other : site_.processes()) {
+    if (other->store() != 0 && other->store() != store)
+      object("status",
+             "status exits with 0, but " + other->machine().clients.host + " has another store");
+  }
+  if (!keys_.contains(store) && !expects_nothing()) {
+    object("last-copy", "the advice has led to the store " + hex16(store) +
+                            ", which lacks the keys of " + hex16(present_));
+  }
+  if (store != present_) site_.simulation.trace().reached(kStoreReplaced);
+  keys_ = {{store, keys_[store]}};
+  present_ = store;
+  seen_ = {store};
+  unreached_.clear();
+  founded_empty_.clear();
+  of_new_store_.reset();
+  has_given_up_ = false;
+}
+
+}  // namespace plumbline::procedures

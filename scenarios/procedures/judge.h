@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "scenarios/client/recorder.h"
+#include "scenarios/procedures/process.h"
+#include "scenarios/procedures/store_kind.h"
+
+namespace plumbline::procedures {
+
+// Knows which store has acknowledged which key, from the processes that have answered. It asks no
+// store for its opinion. Each key is written once.
+class Judge {
+ public:
+  using Keys = std::set<std::int64_t>;
+
+  Judge(Site& site, scenarios::Recorder& recorder) : site_(site), recorder_(recorder) {}
+
+  // Both return whether the machine has answered.
+  bool write(Yield& yield, World& world, const Machine& machine, std::uint32_t client);
+  bool read(Yield& yield, World& world, const Machine& machine, std::int64_t key);
+  // What the store of this machine must have.
+  Keys keys_at(const Machine& machine) const;
+
+  // What the operator knowingly gives up, until the next settle(). A store that begins on purpose
+  // may take the place of the present one, and must have these keys.
+  void allow_new_store(const Keys& keys);
+  void give_up_except(const Keys& kept);
+  void give_up_all() { give_up_except({}); }
+  const Keys& present_keys() { return keys_[present_]; }
+  bool expects_nothing() const { return has_given_up_ && of_new_store_ == Keys(); }
+  // `status` has exited with 0 for the store of this machine, which is the only one from now on.
+  void settle(const Machine& machine);
+
+  // At intervals.
+  void watch();
+  void object(const char* property, const std::string& sentence);
+  bool has_objected() const { return recorder_.objection().has_value(); }
+
+ private:
+  // Returns the store that has answered; zero if its answers do not count.
+  std::uint64_t admit(const Process* process);
+
+  Site& site_;
+  scenarios::Recorder& recorder_;
+  std::int64_t next_key_ = 0;
+  std::uint64_t present_ = 0;
+  std::map<std::uint64_t, Keys> keys_;  // by store: the present one, and those begun on purpose
+  std::optional<Keys> of_new_store_;
+  bool has_given_up_ = false;
+  std::set<std::uint64_t> seen_;
+  std::set<std::uint64_t> unreached_;      // founded where no survivor was in reach
+  std::set<std::uint64_t> founded_empty_;  // its founder may be gone before a client reaches it
+  std::map<NodeId, TrueTime>
+      called_since_;  // by machine: the present store calls it, with a quorum
+};
+
+}  // namespace plumbline::procedures

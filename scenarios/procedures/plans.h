@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "scenarios/procedures/site.h"
+
+namespace plumbline::procedures {
+
+// One step of a procedure of the manual.
+struct Step {
+  enum class Kind : std::uint8_t {
+    // These can be done on the wrong node.
+    kStop,
+    kStart,
+    kEmpty,
+    kRemove,
+    kRestore,
+    kRecover,
+    kForce,
+    // These cannot.
+    kEnlist,  // gives the machine the flags with which it joins
+    kRetire,
+    kRename,
+    kBackUp,
+    kDropFlags,
+    kAwait,  // until `status` shows a whole store
+    kClone,
+    kDie,  // the machine and its disk are gone; this is no step of the operator
+  };
+
+  Kind kind = Kind::kAwait;
+  Machine* machine = nullptr;
+  bool is_interrupted = false;
+  bool lacks_volume = false;
+  bool has_late_name = false;
+};
+
+using Plan = std::vector<Step>;
+// Returns a number below its argument.
+using Draw = std::function<std::size_t(std::size_t)>;
+
+// Any procedure that fits the store as it is now.
+Plan draw_procedure(Site& site, const Draw& draw);
+// Adds one slip. A slip knows the kinds of step, but nothing of the procedures.
+void spoil(Plan& plan, Site& site, const Draw& draw);
+
+std::string describe(const Step& step);
+
+}  // namespace plumbline::procedures

@@ -1,0 +1,147 @@
+#include "scenarios/procedures/system.h"
+
+#include <algorithm>
+#include <iterator>
+#include <memory>
+#include <utility>
+
+#include "scenarios/procedures/advisee.h"
+#include "scenarios/run/sim_cluster.h"
+
+namespace plumbline::procedures {
+namespace {
+
+constexpr const char* kWorkload = "procedures";
+// For five members, a clone and a discovery.
+constexpr std::size_t kMachinesMin = 7;
+constexpr Duration kWatchEvery = milliseconds(250);
+
+class OperatedCluster final : public scenarios::SimCluster {
+ public:
+  OperatedCluster(const scenarios::System& system, const scenarios::Scenario& scenario,
+                  sim::Options options)
+      : SimCluster(system, scenario, std::move(options)) {
+    for (const scenarios::Server& server : servers())
+      site.machines.push_back({server.node, server.address, {"peer-" + server.address.host}});
+    recorder().reference() = this;
+  }
+
+  // The slips are the faults, and the operator decides which nodes run.
+  bool can(scenarios::FaultKind /*kind*/) const override { return false; }
+  bool may_start(NodeId /*node*/) const override { return false; }
+  bool may_halt(NodeId /*node*/, const std::string& /*reason*/) const override { return true; }
+  bool must_serve(const std::set<NodeId>& /*healthy*/) const override { return false; }
+  bool has_recovered(const std::set<NodeId>& /*outside*/) const override { return true; }
+  std::string not_recovered(const std::set<NodeId>& /*outside*/) const override { return ""; }
+  std::uint64_t damages(NodeId node) const override {
+    return site.machines.at(node.value - 1).old_disks;
+  }
+  // The hooks of the store's system expect its own nodes.
+  void after_event(NodeId /*node*/) override {}
+  std::string describe(NodeId /*node*/) const override { return "running"; }
+  std::vector<scenarios::MemoryPart> memory_of(NodeId /*node*/) const override { return {}; }
+  std::uint64_t signature() const override { return site.processes().size(); }
+
+  Site site{simulation(), kind_named(system().name)};
+  Judge judge{site, recorder()};
+  bool is_over = false;
+
+ private:
+  std::unique_ptr<Node> make_node(World& world) override {
+    const auto make = site.kind.is_ring() ? make_ring_process : make_raft_process;
+    return make(site, site.machines.at(world.self.value - 1), world);
+  }
+};
+
+// The first client is the operator. The others write and read at any machine that runs.
+class Client final : public Node {
+ public:
+  explicit Client(const scenarios::ClientContext& context) : context_(context) {
+    context.world.tasks.spawn(kWorkload, [this](Yield& yield) {
+      auto* const cluster = std::any_cast<OperatedCluster*>(&context_.recorder.reference());
+      if (cluster == nullptr || context_.servers.size() < kMachinesMin) {
+        context_.recorder.object(
+            kWorkload,
+            "this workload needs the simulator, 7 nodes and spares, and no other workload");
+      } else {
+        Console console(yield, context_.world, (*cluster)->site, (*cluster)->judge,
+                        context_.slot.id);
+        context_.slot.id == 1 ? operate(console) : use(yield, console, **cluster);
+        (*cluster)->is_over = true;
+      }
+      context_.slot.done = true;
+    });
+  }
+
+ private:
+  Key key_for(const char* purpose) const {
+    return Key(purpose).with(context_.slot.id).with(operation_);
+  }
+  std::size_t draw(std::size_t below) {
+    return context_.random.below(key_for("procedures.draw").with(draws_++), below);
+  }
+
+  void operate(Console& console) {
+    const Draw any = std::bind_front(&Client::draw, this);
+    watch(console.judge);
+    Hands hands(console, any);
+    hands.deploy(static_cast<std::size_t>(context_.scenario.cluster.nodes.low), draw(3) == 0);
+    bool goes_on = Advisee(console, hands).settle();
+    while (goes_on && operation_++ < context_.slot.spec.operations.high) {
+      draws_ = 0;
+      if (!context_.random.enabled(key_for("op.enabled"))) continue;
+      Plan plan = draw_procedure(console.site, any);
+      for (std::size_t slips = draw(4); slips > 0; --slips) spoil(plan, console.site, any);
+      hands.carry_out(plan);
+      goes_on = Advisee(console, hands).settle();
+    }
+  }
+
+  void watch(Judge& judge) {
+    judge.watch();
+    context_.world.tasks.call_at(context_.world.clock.now() + kWatchEvery,
+                                 [this, &judge] { watch(judge); });
+  }
+
+  void use(Yield& yield, Console& console, const OperatedCluster& cluster) {
+    const scenarios::Range think = context_.slot.spec.think_ms;
+    for (; !cluster.is_over; ++operation_) {
+      console.sleep(context_.random.between(key_for("workload.think"), milliseconds(think.low),
+                                            milliseconds(think.high)));
+      const std::vector<Process*> all = console.site.processes();
+      if (all.empty()) continue;
+      const Machine& machine = all[draw(all.size())]->machine();
+      const Judge::Keys keys = console.judge.keys_at(machine);
+      if (keys.empty() || draw(2) == 0) {
+        console.judge.write(yield, context_.world, machine, context_.slot.id);
+      } else {
+        console.read(machine,
+                     *std::next(keys.begin(), static_cast<std::ptrdiff_t>(draw(keys.size()))));
+      }
+    }
+  }
+
+  scenarios::ClientContext context_;
+  std::int64_t operation_ = 0;
+  std::uint64_t draws_ = 0;
+};
+
+}  // namespace
+
+scenarios::System with_procedures(scenarios::System store) {
+  store.workloads.push_back(
+      {kWorkload,
+       "in the simulator: the first client carries out procedures of the manual with slips, and "
+       "then follows the advice; the others write and read",
+       [](const scenarios::ClientContext& context) { return std::make_unique<Client>(context); }});
+  store.make_cluster = [usual = store.make_cluster](
+                           const scenarios::System& system, const scenarios::Scenario& scenario,
+                           sim::Options options) -> std::unique_ptr<scenarios::SimCluster> {
+    if (scenario.workloads.size() != 1 || scenario.workloads.front().kind != kWorkload)
+      return usual(system, scenario, std::move(options));
+    return std::make_unique<OperatedCluster>(system, scenario, std::move(options));
+  };
+  return store;
+}
+
+}  // namespace plumbline::procedures

@@ -54,7 +54,7 @@ metadata:
 spec:
   serviceName: plumbd-peers
   replicas: 3
-  # The first pod cannot become ready before the second runs.
+  # The first pod cannot become ready before the others run.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: plumbd}
@@ -83,20 +83,25 @@ spec:
             - name: POD
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
+            - name: NAMESPACE
+              valueFrom:
+                fieldRef: {fieldPath: metadata.namespace}
             - {name: HOST, value: 0.0.0.0}
             - {name: PLUMBLINE_DATA, value: /data/node}
-          # The first three pods name each other. So one that starts on an empty volume learns from
-          # the others that it has lost its data, and never begins a store of its own.
+          # The first three pods name each other. They begin a store only when all three are empty,
+          # and no other pod calls them. Otherwise a pod on an empty volume heals.
           command:
             - sh
             - -ec
             - |
               node=`expr "${POD##*-}" + 1`
-              members="--peer=$node=$POD.plumbd-peers:2380 --join-to=plumbd:2379"
+              peers=plumbd-peers.$NAMESPACE.svc:2380
+              members="--peer=$node=$POD.$peers --join-to=plumbd:2379"
               if [ "$node" -le 3 ]; then
-                members="--peer=1=plumbd-0.plumbd-peers:2380
-                  --peer=2=plumbd-1.plumbd-peers:2380
-                  --peer=3=plumbd-2.plumbd-peers:2380"
+                members="--require-all-founders
+                  --peer=1=plumbd-0.$peers
+                  --peer=2=plumbd-1.$peers
+                  --peer=3=plumbd-2.$peers"
               fi
               exec plumbd replica --store=mvcc --node="$node" $members --insecure \
                 --listen="$HOST:2379" --listen-peers="$HOST:2380" --memory-mib-max=512

@@ -43,3 +43,15 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The disk of {{ $labels.instance }} is 95 % full. Free or add space."
+      - alert: PartitionsLackCopies
+        expr: max by (job) (plumbline_partitions_lacking_copies) > 0
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "Partitions of {{ $labels.job }} have too few copies. Run plumbctl status."
+      - alert: PartitionsLag
+        expr: max by (job) (plumbline_partition_lag_entries) > 1000
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A node of {{ $labels.job }} lags in its partitions. Run plumbctl status."

@@ -67,7 +67,7 @@ class Place(contextlib.ExitStack):
     def spawn(self, *words, **options):
         """Returns a subprocess.Popen, whose output is a pipe unless `options` differ."""
         options = {"cwd": self.path, "env": self.environment, "stdout": subprocess.PIPE} | options
-        process = self.enter_context(subprocess.Popen(map(str, words), **options))
+        process = self.enter_context(subprocess.Popen(list(map(str, words)), **options))
         self.callback(process.kill)
         return process
 

@@ -101,7 +101,8 @@ class Maintenance(unittest.TestCase):
             # R-etcd-24
             members[-1].await_line("all members have the same state")
         members[0].kill()
-        self.refuse("has a store already", "--restore", "saved.db", data="of1-1")
+        (self.place.path / "other.db").write_bytes(saved * 2)
+        self.refuse("has a store already", "--restore", "other.db", data="of1-1")
         for at in (0, len(saved) // 2, len(saved) - 33, len(saved) - 1):
             changed = saved[:at] + bytes([saved[at] ^ 1]) + saved[at + 1:]
             (self.place.path / "changed.db").write_bytes(changed)

@@ -105,7 +105,7 @@ class Members(tls_nodes.Nodes):
         expected = f"follows node 3, which cannot be reached: TLS with {self.address(3)}:"
         # In five seconds it asks more often than a time can be doubled.
         until(lambda: expected in message_of("transfer", "2", "--timeout", "5"))
-        until(lambda: expected in message_of("put", "a", "b", "--timeout", "1"))
+        until(lambda: message_of("put", "a", "b") == "")  # node 1 forwards it
 
     def test_members_forward_with_tls_only_between_them(self):
         flags = self.peer_tls()

@@ -26,6 +26,7 @@ ALERTS = {
     "growth": "MvccFillsUp",
     "quota": "MvccNearlyFull MvccWritesFail MvccCallsFail MvccManyCallsFail RequestsFail",
     "compaction": "MvccUnusedSpace",
+    "few copies": "PartitionsLackCopies PartitionsLag",
 }
 
 
@@ -104,6 +105,16 @@ class Alerts(unittest.TestCase):
             before = total(cluster[1], name)
             cluster.spawn("curl", "-sd{}", f"http://{store.address}/v3/maintenance/defragment")
             until(lambda: total(cluster[1], name) > before + 1)
+
+    def test_partitions_that_lag_and_lack_copies(self):
+        cluster = self.start("--split-at=m", kind="partition", members=(1, 2, 3))
+        insist(cluster.ctl, "partition", "pause")
+        with self.expect_alerts(cluster, "few copies", growing=("_lag_entries",)):
+            insist(cluster.ctl, "partition", "move", "2", "--nodes=1")
+            insist(cluster.ctl, "partition", "unpin", "2")
+            cluster.kill(3)
+            for _ in range(50):
+                insist(cluster.ctl, "put", "k", "v")
 
     def test_faults_of_members(self):
         cluster = self.start(members=(1, 2, 3))

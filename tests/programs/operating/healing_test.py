@@ -140,7 +140,7 @@ class Healing(unittest.TestCase):
             for node in (2, 3):
                 nodes.launch(node)
                 nodes[node].await_line(FORGOTTEN)
-            nodes[3].await_line("`plumbd recover`")
+            nodes[3].await_line("`plumbd recover --accept-loss`")
             until(lambda: b"there is no leader" in nodes.ctl("status").stdout)
             nodes.kill(1)
             self.recover(nodes, 1)

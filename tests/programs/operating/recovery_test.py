@@ -178,12 +178,8 @@ class LostMajority(Nodes):
         self.first.launch()
         self.first.await_line("plumbd recover")
         self.all.kill()
-        self.assertIn("move each store/aside/NUMBER-NAME", self.plumbd("recover n1", HALTED))
-        for path in self.data.glob("store/aside/*"):
-            place = self.data / "store" / path.name.split("-", 1)[1]
-            shutil.rmtree(place, ignore_errors=True)
-            path.rename(place)
-        self.assertIn("forgotten", self.plumbd("recover n1 --accept-loss"))
+        self.assertIn("--from-aside", self.plumbd("recover n1", HALTED))
+        self.assertIn("forgotten", self.plumbd("recover n1 --from-aside --accept-loss"))
         self.first.launch()
         self.check()
 

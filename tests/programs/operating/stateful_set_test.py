@@ -3,6 +3,7 @@
 In namespaces of the test, each pod gets an address, a name and a folder. No kubelet takes part."""
 
 import contextlib
+import itertools
 import shutil
 import subprocess
 import unittest
@@ -14,22 +15,36 @@ MANIFEST = (ROOT / "packaging/kubernetes/plumbd.yaml").read_text("utf-8")
 SET, = (one["spec"] for one in yaml.safe_load_all(MANIFEST) if one["kind"] == "StatefulSet")
 CONTAINER, = SET["template"]["spec"]["containers"]
 PORTS = {port["name"]: port["containerPort"] for port in CONTAINER["ports"]}
+ADDRESSES = itertools.count(10)
 
 
 class Pod(Server):
     def __init__(self, place, ordinal):
         super().__init__(place, f"plumbd-{ordinal}")
-        self.host = f"192.0.2.{10 + ordinal}"
         self.volume = place.path / self.name
+        self.full_name = f"{self.name}.{SET['serviceName']}.test.svc"
+        self.take_address()
+
+    def take_address(self):
+        self.host = f"192.0.2.{next(ADDRESSES)}"
         subprocess.run(["ip", "address", "add", self.host, "dev", "lo"], check=True)
 
-    def start(self):
+    def replace(self):
+        """The new pod has an empty volume and another address."""
+        self.kill()
+        shutil.rmtree(self.volume)
+        self.take_address()
+
+    def start(self, hosts=None):
         (self.volume / "lost+found").mkdir(parents=True, exist_ok=True)
         mount = CONTAINER["volumeMounts"][0]["mountPath"]
         variables = {one["name"]: one.get("value", self.name).replace(mount, str(self.volume))
                      for one in CONTAINER["env"]}
-        variables.update(HOST=self.host, PATH=f"{self.place.programs}:/usr/bin:/bin")
-        return self.execute(*CONTAINER["command"], variables=variables)
+        variables.update(HOST=self.host, NAMESPACE="test",
+                         PATH=f"{self.place.programs}:/usr/bin:/bin")
+        own_names = ["unshare", "--mount", "sh", "-c",
+                     'mount --bind "$0" /etc/hosts && exec "$@"', hosts] if hosts else []
+        return self.execute(*own_names, *CONTAINER["command"], variables=variables)
 
     def passes(self, probe):
         get = CONTAINER[f"{probe}Probe"]["httpGet"]
@@ -42,13 +57,58 @@ class Pod(Server):
 
 
 class StatefulSet(unittest.TestCase):
-    def test_pods_heal_and_scale(self):
-        place = self.enterContext(Place())
-        pods = [Pod(place, ordinal) for ordinal in range(SET["replicas"] + 1)]
-        names = [f"{pod.host} {pod.name}.{SET['serviceName']}\n" for pod in pods]
-        (place.path / "hosts").write_text("".join(names) + f"{pods[1].host} plumbd\n", "ascii")
+    def setUp(self):
+        self.place = place = self.enterContext(Place())
+        self.pods = [Pod(place, ordinal) for ordinal in range(5)]
+        self.publish_names(self.pods)
         subprocess.run(["mount", "--bind", place.path / "hosts", "/etc/hosts"], check=True)
+        self.addCleanup(subprocess.run, ["umount", "/etc/hosts"], check=True)
         place.environment["PLUMBCTL_SERVERS"] = f"plumbd:{PORTS['clients']}"
+
+    def publish_names(self, pods):
+        names = [f"{pod.host} {pod.full_name}\n" for pod in pods]
+        (self.place.path / "hosts").write_text("".join(names) + f"{self.pods[2].host} plumbd\n")
+
+    def start_with_key(self, count):
+        for pod in [pod.start() for pod in self.pods[:3]]:
+            pod.await_ready()
+        for pod in self.pods[3:count]:
+            pod.start().await_ready()
+        insist(self.place.ctl, "put", "color", "blue")
+
+    def test_two_new_pods_with_late_names_found_no_store(self):
+        self.start_with_key(5)
+        new = self.pods[:2]
+        self.pods[2].kill()
+        for pod in new:
+            pod.replace()
+        # Only the new pods know their new addresses.
+        own_hosts = self.place.path / "own_hosts"
+        own_hosts.write_text("".join(f"{pod.host} {pod.full_name}\n" for pod in self.pods))
+        for pod in [pod.start(hosts=own_hosts) for pod in new]:
+            pod.await_line("founds no store")
+        self.pods[2].start().await_ready()
+        self.assertEqual([pod.passes("readiness") for pod in new], [False, False])
+        self.publish_names(self.pods)
+        for pod in new:
+            own = f"--servers={pod.await_ready().host}:{PORTS['clients']}"
+            self.assertEqual(insist(self.place.ctl, "get", "color", own).stdout, b"blue")
+
+    def test_a_follower_forwards_when_the_leader_is_out_of_reach(self):
+        self.start_with_key(3)
+        insist(self.place.ctl, "transfer", "1")
+        # Clients reach only the third pod, as through a port forward.
+        subprocess.run(["ip", "rule", "add", "pref", "10", "table", "local"], check=True)
+        subprocess.run(["ip", "rule", "del", "pref", "0"], check=True)
+        for pod in self.pods[:2]:
+            subprocess.run(["ip", "rule", "add", "pref", "5", "to", pod.host, "dport",
+                            str(PORTS["clients"]), "prohibit"], check=True)
+        insist(self.place.ctl, "put", "color", "red")
+        self.assertIn(b"color", insist(self.place.ctl, "list").stdout)
+        self.assertIn(b"no answer", insist(self.place.ctl, "status").stdout)
+
+    def test_pods_heal_and_scale(self):
+        place, pods = self.place, self.pods
 
         def voters():
             members = place.json("members")[1].get("members", [])
@@ -63,8 +123,8 @@ class StatefulSet(unittest.TestCase):
         insist(place.ctl, "put", "color", "blue")
         pods[3].start().await_ready()
         for pod, replicas in ((pods[0], [5, 2, 3, 4]), (pods[3], [5, 2, 3, 6])):
-            pod.kill()
-            shutil.rmtree(pod.volume)
+            pod.replace()
+            self.publish_names(pods)
             pod.start().await_ready()
             until(lambda: voters() == replicas, pod.log)
             own = f"--servers={pod.host}:{PORTS['clients']}"

@@ -61,7 +61,7 @@ class OnNodes(Client):
 
     def advice(self, text):
         """The words of each command for partitions that the text names."""
-        commands = re.findall(r"`plumbctl (partition [^`]*)`", text)
+        commands = re.findall(r"`plumbctl ((?:partition|members drain) [^`]*)`", text)
         self.assertTrue(commands, text)
         return [command.split() for command in commands]
 

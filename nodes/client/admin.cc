@@ -111,6 +111,7 @@ AdminOutcome Admin::ask_leader(Yield& yield, wire::ClientRequest request, Instan
   std::optional<Channel> channel;
   retry.run(yield, world_, [&](Instant connect_by) -> Retry::Attempt {
     channel.emplace(world_, options_.servers[current_]);
+    route_.prepare(request, deadline - world_.clock.now());
     const Attempt attempt = channel->call(yield, request, deadline, connect_by);
     const Reply& reply = attempt.reply;
     if (attempt.result == Attempt::Result::kSilent) {
@@ -126,7 +127,7 @@ AdminOutcome Admin::ask_leader(Yield& yield, wire::ClientRequest request, Instan
       if (!may_be_tried_again(reply.result())) return {Retry::kAnswered};
     }
     request.set_id(next_request_++);
-    return {Retry::kFailed, leader_in(reply, options_.servers)};
+    return {Retry::kFailed, route_.follow_failure(attempt, options_.servers, current_)};
   });
   return outcome;
 }

@@ -72,6 +72,7 @@ class Admin {
   Options options_;
   std::size_t current_ = 0;
   std::uint64_t next_request_ = 1;
+  LeaderRoute route_;
 };
 
 }  // namespace plumbline::client

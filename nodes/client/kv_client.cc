@@ -186,11 +186,13 @@ Outcome KvClient::attempt_until(Yield& yield, wire::ClientRequest request, bool 
     if (channel_ == nullptr)
       channel_ = std::make_unique<Channel>(world_, options_.servers[current_]);
     request.set_store(pin_.required_at(current_));
+    route_.prepare(request, limit - world_.clock.now());
     Attempt attempt = channel_->call(yield, request, limit);
     follow_store(request, attempt);
     const Retry::Verdict verdict = verdict_on(attempt);
-    const auto hint =
-        verdict == Retry::kFailed ? leader_in(attempt.reply, options_.servers) : std::nullopt;
+    std::optional<std::size_t> hint;
+    if (verdict == Retry::kFailed)
+      hint = route_.follow_failure(attempt, options_.servers, current_);
     if (attempt.result == Attempt::Result::kReplied) last = std::move(attempt.reply);
     // A silent server may stay so. The next request avoids it, even if this one is not repeated.
     const bool leaves = verdict == Retry::kFailed || attempt.result == Attempt::Result::kSilent ||

@@ -12,6 +12,7 @@
 #include "nodes/base/store_pin.h"
 #include "nodes/client/channel.h"
 #include "nodes/client/fate.h"
+#include "nodes/client/leader_route.h"
 #include "nodes/client/session_file.h"
 #include "nodes/world/world.h"
 
@@ -101,6 +102,7 @@ class KvClient {
   bool session_loaded_ = false;
   SessionId opened_;  // set by the answer to OPEN_SESSION
   StorePin pin_{options_.servers.size(), options_.store};
+  LeaderRoute route_;
 };
 
 }  // namespace plumbline::client

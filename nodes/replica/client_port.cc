@@ -9,6 +9,7 @@
 #include "nodes/replica/codec.h"
 #include "nodes/replica/operator_changes.h"
 #include "nodes/replica/port_observer.h"
+#include "nodes/replica/relay.h"
 #include "nodes/world/time_limit.h"
 
 namespace plumbline::replica {
@@ -138,6 +139,7 @@ void run_request(const std::shared_ptr<const KeyRequest>& request, Room room = n
 }  // namespace
 
 void ClientPort::start() {
+  relay_ = std::make_shared<Relay>(world_);
   const auto start_at = [this](const Address& address, const ServeHttp& serve_http) {
     world_.tasks.spawn("accept", [this, address, &serve_http](Yield& yield) {
       accept(yield, address, serve_http);
@@ -264,7 +266,17 @@ void ClientPort::execute(const std::shared_ptr<Connection>& client, Group* group
   if (options_.authorize) {
     caller = options_.authorize(client->stream(), request.token(),
                                 is_about_members(request) ? Subject::kMembers : Subject::kKeys);
+    // The leader checks a forwarded request again, but lacks the certificate of its client. That
+    // client may have the right if it calls the leader itself.
+    if (!caller && request.is_forwarded())
+      return client->reply(to_wire(request.id(), {.how = Ended::kNotLeader}));
     if (!caller) return refuse(caller.error().detail);
+  }
+  // A follower answers reads by itself.
+  if (auto leader = request.has_get() ? std::nullopt : relay_->find_leader(*group, request)) {
+    return relay_->forward(
+        *group, *leader, std::move(request),
+        [client, room](wire::ClientReply reply) { client->reply(std::move(reply)); });
   }
   KeyRequest keys{client, group, request.id(), std::move(room)};
   if (request.has_get()) {

@@ -11,6 +11,7 @@
 namespace plumbline::replica {
 
 class PortObserver;
+class Relay;
 
 // Serves the clients of a node over frames of Protobuf (network/wire): commands and reads of the
 // map, and what operators ask for. Each request names its group.
@@ -56,6 +57,7 @@ class ClientPort {
   PortObserver* observer_ = nullptr;
   const std::shared_ptr<Clients> clients_;
   std::function<void(wire::Status&)> add_to_status_;
+  std::shared_ptr<Relay> relay_;  // from start() on
 };
 
 }  // namespace plumbline::replica

@@ -86,7 +86,7 @@ Answer ask_keys(const KeyCall& call, Need need, const std::function<Answer(Keys&
   }
   return answer_from(with_session, call, [&](Session& session) {
     const Store store = find_store_for_http(session, need, /*has_namespace=*/false);
-    // Followers forward only the requests of `Remote`.
+    // Followers of 0.3.0 forward only the requests of `Remote`.
     const bool needs_forwarding =
         need == Need::kLeader && store.kind->has_one_leader && has_follower(store.servers);
     if ((!store.servers.empty() && !needs_forwarding) || !store.kind->has_group)

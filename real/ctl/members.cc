@@ -128,6 +128,7 @@ Report ask_leader(Session& session, const Cluster& seen,
           member.node == seen.leader ? options.servers.begin() : options.servers.end();
       options.servers.insert(place, server);
     }
+    if (options.servers.empty()) return Report{Outcome::kUnreachable, kNoLeader};
     client::Admin admin(session.world(), std::move(options));
     return changed(call(admin, yield));
   });
@@ -149,8 +150,11 @@ Store look(Session& session, Need need) {
 Cluster group_of(const Store& store) { return cluster_of(store.servers, *best_of(store.servers)); }
 
 Cluster group_with_leader(const Store& store) {
-  require_leader(store);
-  return group_of(store);
+  const auto follower = std::ranges::find_if(store.servers, &ServerStatus::forwards);
+  if (follower == store.servers.end()) require_leader(store);
+  Cluster cluster = group_of(store);
+  if (!cluster.leader) cluster.leader = NodeId(follower->status->leader());
+  return cluster;
 }
 
 Report change_members(Session& session, const Cluster& seen, const client::MemberChange& change,

@@ -48,7 +48,7 @@ std::string address_of(const Cluster& cluster, NodeId node);
 // As find_store(), with more patience. The server that knows most determines the kind.
 Store look(Session& session, Need need);
 Cluster group_of(const Store& store);
-// Throws Failure if no server leads.
+// Throws Failure if no server leads or forwards to a leader.
 Cluster group_with_leader(const Store& store);
 
 // The reports of `status`, `members` and `members remove`.

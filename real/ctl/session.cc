@@ -22,7 +22,16 @@ struct Answers {
   fiber::Event changed;
 };
 
-bool follows(const ServerStatus& server) { return server.status && server.status->leader() != 0; }
+// Returns a server that follows a leader which has not answered us, or null. The answers of one
+// round differ in age: a node that has answered as a candidate may lead in the next answer.
+const ServerStatus* find_follower(const std::vector<ServerStatus>& servers) {
+  const std::vector<client::Server> answered = reachable(servers);
+  for (const ServerStatus& server : servers) {
+    const NodeId leader(server.status ? server.status->leader() : 0);
+    if (leader && std::ranges::count(answered, leader, &client::Server::node) == 0) return &server;
+  }
+  return nullptr;
+}
 
 // Servers of members that the list lacks, as those that answered know them.
 std::vector<Address> not_listed(const std::vector<ServerStatus>& servers) {
@@ -172,21 +181,23 @@ std::vector<ServerStatus> Session::wait_for_leader(Yield& yield, Duration patien
     const Instant next = world().clock.now() + kPauseBetweenLooks;
     const std::vector<ServerStatus> own = of_own_store(servers);
     if (has_leader(own) || reachable(own).empty() || next >= deadline_) return servers;
-    if (patience >= kLeaderPatience && has_ready_follower(yield, own)) return servers;
+    const ServerStatus* const follower = find_follower(own);
+    if (patience >= kLeaderPatience && follower != nullptr && reaches_leader(yield, *follower)) {
+      std::ranges::find(servers, follower->address, &ServerStatus::address)->forwards = true;
+      return servers;
+    }
     world().tasks.sleep_until(yield, next);
     before = std::move(servers);
   }
 }
 
 // A follower still names a leader that has just died. Its probe reads through that leader.
-bool Session::has_ready_follower(Yield& yield, const std::vector<ServerStatus>& servers) {
-  const auto follower = std::ranges::find_if(servers, follows);
-  if (follower == servers.end()) return false;
+bool Session::reaches_leader(Yield& yield, const ServerStatus& follower) {
   const Instant end = std::min(deadline_, world().clock.now() + kLeaderPatience);
-  if (http1::ask(yield, world(), follower->address, {"GET", "/readyz"}, end).status != 200)
+  if (http1::ask(yield, world(), follower.address, {"GET", "/readyz"}, end).status != 200)
     return false;
-  const ServerStatus again = ask_one(yield, follower->address, /*uses_frames=*/true);
-  return again.status && again.status->term() == follower->status->term();
+  const ServerStatus again = ask_one(yield, follower.address, /*uses_frames=*/true);
+  return again.status && again.status->term() == follower.status->term();
 }
 
 std::vector<diagnosis::Report> reports_of(const std::vector<ServerStatus>& servers) {
@@ -209,7 +220,7 @@ std::vector<ServerStatus> of_own_store(std::vector<ServerStatus> servers) {
 }
 
 bool has_follower(const std::vector<ServerStatus>& servers) {
-  return !has_leader(servers) && std::ranges::any_of(servers, follows);
+  return !has_leader(servers) && find_follower(servers) != nullptr;
 }
 
 bool leads(const wire::Status& status) { return status.role() == "leader"; }

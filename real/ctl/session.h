@@ -23,6 +23,7 @@ struct ServerStatus {
   Result<wire::Status> status;
   http1::Reply version = {};  // without a status: its answer to GET /version
   bool is_named = true;       // otherwise another server has given its address
+  bool forwards = false;      // it has read through a leader that does not answer us
 };
 
 // The servers that one command may use, and the time that it has for all that it does.
@@ -79,7 +80,7 @@ class Session {
  private:
   std::vector<ServerStatus> ask(Yield& yield, const std::vector<Address>& addresses,
                                 Duration patience, bool uses_frames = true);
-  bool has_ready_follower(Yield& yield, const std::vector<ServerStatus>& servers);
+  bool reaches_leader(Yield& yield, const ServerStatus& follower);
   ServerStatus ask_one(Yield& yield, const Address& address, bool uses_frames);
 
   real::EventLoop loop_;

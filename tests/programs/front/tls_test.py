@@ -93,7 +93,7 @@ class Members(tls_nodes.Nodes):
         self.move_leader(to=3)
         self.insist(*self.etcdctl(2, *self.trust(), "put", "a", "c"))
 
-    def test_plumbctl_waits_for_a_leader_that_it_cannot_reach_and_names_it(self):
+    def test_plumbctl_uses_a_follower_and_names_the_leader_that_it_cannot_reach(self):
         self.start_with_plain_node_3()
 
         def message_of(*words):
@@ -102,9 +102,9 @@ class Members(tls_nodes.Nodes):
             self.assertIn(done.returncode, (0, UNREACHABLE), done.stderr)
             return done.stderr
 
-        expected = f"follows node 3, which cannot be reached: TLS with {self.address(3)}:"
-        # In five seconds it asks more often than a time can be doubled.
-        until(lambda: expected in message_of("transfer", "2", "--timeout", "5"))
+        status = self.plumbctl(1, *self.trust(), "status")
+        until(lambda: f"TLS with {self.address(3)}:" in self.insist(*status))
+        until(lambda: message_of("transfer", "2") == "")
         until(lambda: message_of("put", "a", "b") == "")  # node 1 forwards it
 
     def test_members_forward_with_tls_only_between_them(self):

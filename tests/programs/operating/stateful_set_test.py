@@ -106,6 +106,9 @@ class StatefulSet(unittest.TestCase):
         insist(self.place.ctl, "put", "color", "red")
         self.assertIn(b"color", insist(self.place.ctl, "list").stdout)
         self.assertIn(b"no answer", insist(self.place.ctl, "status").stdout)
+        self.assertIn(b"Node 2 leads", insist(self.place.ctl, "transfer", "2").stdout)
+        insist(self.place.ctl, "members", "add", "--learner", "4=127.0.0.1:1", codes=(0, 1))
+        until(lambda: b"learner" in self.place.ctl("members").stdout)
 
     def test_pods_heal_and_scale(self):
         place, pods = self.place, self.pods

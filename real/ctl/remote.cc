@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "network/http1/effect.h"
+#include "network/http1/store_header.h"
 #include "nodes/base/base64.h"
 #include "nodes/base/json/json.h"
 #include "nodes/base/parse_number.h"
@@ -52,7 +53,8 @@ Remote::Remote(const Store& store, const CommonFlags& flags)
       flags_(flags),
       timeout_(session_.next_deadline() - now()),
       kind_(store.kind),
-      members_(addresses_of(store)) {
+      members_(addresses_of(store)),
+      store_(store.identity()) {
   if (flags.space && !is_utf8(*flags.space)) throw Failure{Outcome::kUsage, "-n is not UTF-8"};
   if (!kind_->has_keys) throw Failure{Outcome::kRefused, kNoKeys + std::string(kind_->name)};
   if (kind_->has_one_leader && !store.servers.empty() && !has_follower(store.servers))
@@ -70,6 +72,7 @@ http1::Request Remote::request_for(const std::string& name, Json arguments) cons
 
 http1::Reply Remote::send(http1::Request request, Call call, Duration wait) {
   session_.add_token(request);
+  http1::name_store(request.headers, {store_});
   const Instant end = now() + timeout_ + wait;
   const bool changes = call == Call::kChange;
   // A change needs time for its answer. A read leaves time for a second member.
@@ -96,6 +99,7 @@ http1::Reply Remote::send(http1::Request request, Call call, Duration wait) {
     });
   });
   if (reply.status != 200) throw failure_of(reply, changes);
+  if (store_ == 0) store_ = http1::store_in(reply.headers).identity;
   return reply;
 }
 

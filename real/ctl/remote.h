@@ -45,6 +45,7 @@ class Remote {
   const Duration timeout_;
   const StoreKind* kind_ = nullptr;
   std::vector<Address> members_;
+  std::uint64_t store_ = 0;              // if it is not known at first, the first answer decides
   std::size_t member_ = 0;               // the position of the one in use
   std::optional<http1::Client> client_;  // of that one
 };

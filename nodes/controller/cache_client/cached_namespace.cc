@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "network/http1/path.h"
+#include "network/http1/store_header.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/controller/cache_client/stream_reader.h"
 
@@ -69,7 +70,7 @@ void CachedNamespace::follow(Yield& yield) {
   std::size_t at = 0;
   for (int failures = 0;;) {
     wanted_ = {};
-    const bool synced = read_stream(yield, members[at]);
+    const bool synced = read_stream(yield, at);
     if (synced) failures = 0;
     if (!synced || options_.sync == Sync::kStream) {
       at = (at + 1) % members.size();
@@ -86,17 +87,21 @@ http1::Request CachedNamespace::stream_request() const {
   http1::Request request{.method = "GET", .path = "/v1/stream"};
   request.query = "state=1&namespace=" + http1::encode_percent(options_.name);
   // The stream resumes after the last complete revision, so no change is lost between two streams.
-  if (view().loaded()) {
+  // In another store, that revision means nothing.
+  if (view().loaded() && (store_of_view_ == 0 || store_of_view_ == requests_.store())) {
     request.headers.emplace_back("last-event-id", std::to_string(view().revision().value));
   }
   authorize(request, options_.controller);
+  http1::name_store(request.headers, {requests_.store()});
   return request;
 }
 
-bool CachedNamespace::read_stream(Yield& yield, const Address& member) {
-  http1::Client client(world_, member);
+bool CachedNamespace::read_stream(Yield& yield, std::size_t member) {
+  http1::Client client(world_, options_.controller.members[member]);
   const Instant opened_by = world_.clock.now() + options_.controller.attempt;
   http1::Reply reply = client.begin(yield, stream_request(), opened_by);
+  if (!requests_.follow_store(member, reply) && ending_of(reply) == Ending::kOk) return false;
+  const std::uint64_t store = requests_.store();
   if (ending_of(reply) != Ending::kOk) {
     reply.body = client.read_decoded(yield, opened_by);
     // A client that has lost its right must not go on reading from its copy.
@@ -113,7 +118,10 @@ bool CachedNamespace::read_stream(Yield& yield, const Address& member) {
     const Bytes bytes = client.read_decoded(yield, world_.clock.now() + options_.refresh_interval);
     if (bytes.empty()) break;
     reader.receive(bytes);
-    while (auto updates = reader.next()) announce(*std::move(updates));
+    while (auto updates = reader.next()) {
+      store_of_view_ = store;
+      announce(*std::move(updates));
+    }
     publish_view();
   }
   return reader.synced();

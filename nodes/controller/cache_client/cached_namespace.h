@@ -76,7 +76,7 @@ class CachedNamespace {
   void follow(Yield& yield);
   http1::Request stream_request() const;
   // Reads one stream until it ends or is not needed. True if it has brought the copy up to date.
-  bool read_stream(Yield& yield, const Address& member);
+  bool read_stream(Yield& yield, std::size_t member);
   void announce(std::vector<cache::Update> updates);
   void publish_view();
   NamespaceOutcome wait_for_revision(Yield& yield, Revision revision, Instant deadline);
@@ -87,6 +87,7 @@ class CachedNamespace {
   NamespaceOptions options_;
   ControllerRequests requests_;
   cache::Cache cache_;
+  std::uint64_t store_of_view_ = 0;                 // zero: not known
   std::optional<NamespaceOutcome> stream_failure_;  // why the last stream could not be opened
   fiber::Event wanted_;                             // a call waits for the stream
   std::shared_ptr<fiber::Event> published_ = std::make_shared<fiber::Event>();  // set once

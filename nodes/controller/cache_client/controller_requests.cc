@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "network/http1/effect.h"
+#include "network/http1/store_header.h"
 #include "nodes/base/assert.h"
 #include "nodes/base/retry.h"
 #include "nodes/controller/cache_client/namespace_json.h"
@@ -67,8 +68,15 @@ void ControllerRequests::count_stream(const http1::Reply& reply) {
   failed_streams_ = ending_of(reply) == Ending::kUnreachable ? failed_streams_ + 1 : 0;
 }
 
-http1::Reply ControllerRequests::attempt(Yield& yield, const http1::Request& request,
-                                         Instant deadline) {
+bool ControllerRequests::follow_store(std::size_t member, const http1::Reply& reply) {
+  const http1::NamedStore named = http1::store_in(reply.headers);
+  if (named.identity == 0 && ending_of(reply) == Ending::kUnreachable) pin_.note_silence(member);
+  if (!pin_.receive(member, named.identity, named.is_on_purpose)) return false;
+  if (named.identity != 0 && ending_of(reply) == Ending::kOk) pin_.note_service();
+  return true;
+}
+
+http1::Reply ControllerRequests::attempt(Yield& yield, http1::Request request, Instant deadline) {
   const std::size_t asked = current_;
   std::unique_ptr<http1::Client> client;
   if (idle_.empty()) {
@@ -77,7 +85,11 @@ http1::Reply ControllerRequests::attempt(Yield& yield, const http1::Request& req
     client = std::move(idle_.back());
     idle_.pop_back();
   }
+  if (!http1::names_store(request.headers)) http1::name_store(request.headers, {store()});
   http1::Reply reply = client->call(yield, request, deadline);
+  // The client's first requests name no store, so two stores may answer them.
+  if (!follow_store(asked, reply) && ending_of(reply) != Ending::kUnreachable)
+    reply = {.fate = reply.fate, .problem = "the server has another store; see `plumbctl status`"};
   if (ending_of(reply) != Ending::kUnreachable) failed_streams_ = 0;
   if (asked != current_) return reply;
   if (ending_of(reply) == Ending::kUnreachable) {
@@ -105,7 +117,8 @@ ControllerRequests::Attempts ControllerRequests::repeat(Yield& yield, http1::Req
     if (gives_up && ending_of(last) == Ending::kUnreachable && gives_up()) return {Retry::kRefused};
     return {verdict_on(last)};
   });
-  return {std::move(last), ended == Retry::kUnknown};
+  const bool in_doubt = ended == Retry::kUnknown || verdict_on(last) == Retry::kUnknown;
+  return {std::move(last), in_doubt};
 }
 
 ControllerAnswer ControllerRequests::read(Yield& yield, http1::Request request, Instant deadline,
@@ -116,7 +129,7 @@ ControllerAnswer ControllerRequests::read(Yield& yield, http1::Request request, 
 
 ControllerAnswer ControllerRequests::ensure_session(Yield& yield, Instant deadline) {
   const fiber::Lock lock(opening_session_, yield);
-  if (session_ &&
+  if (session_ && session_->store == store() &&
       (session_->open.empty() || session_->next - *session_->open.begin() < kSessionWindow)) {
     return {Ending::kOk};
   }
@@ -124,7 +137,7 @@ ControllerAnswer ControllerRequests::ensure_session(Yield& yield, Instant deadli
   if (answer.ending != Ending::kOk) return answer;
   std::optional<std::string> id = session_from_json(answer.reply.body);
   if (!id) return {Ending::kUnreachable, {.problem = "the server is no controller; check the URL"}};
-  session_ = std::make_shared<Session>(Session{.id = *std::move(id)});
+  session_ = std::make_shared<Session>(Session{.id = *std::move(id), .store = store()});
   return answer;
 }
 
@@ -139,9 +152,12 @@ ControllerAnswer ControllerRequests::write(Yield& yield, const http1::Request& r
     http1::Request numbered = request;
     numbered.headers.emplace_back("plum-session", session->id + "," + std::to_string(number) + "," +
                                                       std::to_string(*session->open.begin()));
-    Attempts attempts = repeat(yield, std::move(numbered), deadline);
+    if (session->store != 0) http1::name_store(numbered.headers, {session->store});
+    const auto has_left_store = [&] { return session->store != 0 && session->store != store(); };
+    Attempts attempts = repeat(yield, std::move(numbered), deadline, has_left_store);
     session->open.erase(number);
-    const bool is_gone = attempts.last.status == kSessionGone;
+    const bool is_gone = attempts.last.status == kSessionGone ||
+                         (has_left_store() && ending_of(attempts.last) == Ending::kUnreachable);
     if (is_gone && session_ == session) session_ = nullptr;
     if (attempts.in_doubt) return {Ending::kUnknown, std::move(attempts.last)};
     if (!is_gone) return {ending_of(attempts.last), std::move(attempts.last)};

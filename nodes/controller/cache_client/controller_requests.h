@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "network/http1/client.h"
+#include "nodes/base/store_pin.h"
 #include "nodes/fiber/sync.h"
 #include "nodes/world/world.h"
 
@@ -52,6 +53,11 @@ class ControllerRequests {
   ControllerAnswer write(Yield& yield, const http1::Request& request, Instant deadline);
   void close_idle_connections() { idle_.clear(); }
 
+  // The store that this client stays with (StorePin). Zero: the next answer decides.
+  std::uint64_t store() const { return pin_.required_at(0); }
+  // Takes each reply of the member at this position. False if it is from another store.
+  bool follow_store(std::size_t member, const http1::Reply& reply);
+
   // Takes the result of an attempt to open the event stream, which goes to each member in turn.
   void count_stream(const http1::Reply& reply);
   // That has failed at every member, and none has served a request since. Failed requests do not
@@ -61,6 +67,7 @@ class ControllerRequests {
  private:
   struct Session {
     std::string id;
+    std::uint64_t store = 0;  // in another one, the id may be that of another client
     std::uint64_t next = 1;
     std::set<std::uint64_t> open;  // the writes that may still be repeated
   };
@@ -69,7 +76,7 @@ class ControllerRequests {
     bool in_doubt = false;  // one of them may have had an effect that no answer has reported
   };
 
-  http1::Reply attempt(Yield& yield, const http1::Request& request, Instant deadline);
+  http1::Reply attempt(Yield& yield, http1::Request request, Instant deadline);
   Attempts repeat(Yield& yield, http1::Request request, Instant deadline,
                   const GivesUp& gives_up = {});
   // With kOk, `session_` can take one more write.
@@ -82,6 +89,7 @@ class ControllerRequests {
   std::shared_ptr<Session> session_;
   fiber::Mutex opening_session_;
   std::size_t failed_streams_ = 0;
+  StorePin pin_{options_.members.size()};
 };
 
 }  // namespace plumbline::client

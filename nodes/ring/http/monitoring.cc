@@ -60,6 +60,9 @@ service::Problem check_disks(const Node& node) {
 }  // namespace
 
 void add_monitoring(service::Front& front, World& world, const Node& node) {
+  front.set_identity([&node] {
+    return http1::NamedStore{node.local().record().identity, node.local().is_restored()};
+  });
   front.probes().add(
       {"quorum", [&world, &node](Yield& yield) { return check_quorum(yield, world, node); }});
   front.probes().add({.name = "disk_space",

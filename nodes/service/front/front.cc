@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "network/http1/effect.h"
+#include "nodes/base/hex.h"
 #include "nodes/base/quote_json.h"
 #include "nodes/service/front/grpc_over_http1.h"
 #include "nodes/service/front/reflection.h"
@@ -78,7 +80,9 @@ http1::Response Front::answer(const http1::Request& request, std::string_view ro
   Requests& requests = traffic_.begin(kHttp, route.empty() ? "unknown" : route);
   const Instant began = world_.clock.now();
   std::optional<http1::Response> refusal = refuse_origin(request);
+  if (!refusal) refusal = refuse_other_store(request);
   http1::Response response = refusal ? std::move(*refusal) : next();
+  if (http1::names_store(request.headers)) http1::name_store(response.headers, identity_());
   requests.end(response.status, world_.clock.now() - began);
   return response;
 }
@@ -88,8 +92,22 @@ std::optional<http1::Response> Front::refuse_origin(const http1::Request& reques
   if (exempt_path_ && request.path.starts_with(*exempt_path_)) return std::nullopt;
   const std::optional<std::string> why = access::check_origin(*options_.origins, request.headers);
   if (!why) return std::nullopt;
-  if (options_.refuse) return options_.refuse(403, *why);
-  return http1::Response{.status = 403, .body = *why + "\n"};
+  return refuse(403, *why);
+}
+
+// A node without a store refuses too: it may found another one while the request waits.
+std::optional<http1::Response> Front::refuse_other_store(const http1::Request& request) const {
+  const std::uint64_t named = http1::store_in(request.headers).identity;
+  if (named == 0 || named == identity_().identity) return std::nullopt;
+  http1::Response response = refuse(503, "this server does not have the client's store " +
+                                             hex16(named) + "; see `plumbctl status`");
+  http1::mark_as_not_executed(response);
+  return response;
+}
+
+http1::Response Front::refuse(int status, const std::string& why) const {
+  if (options_.refuse) return options_.refuse(status, why);
+  return {.status = status, .body = why + "\n"};
 }
 
 void Front::serve(Port& port, std::unique_ptr<Stream> stream, Bytes received, Place place) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "network/http1/server.h"
+#include "network/http1/store_header.h"
 #include "network/http2/server.h"
 #include "nodes/service/access/origin.h"
 #include "nodes/service/front/grpc_health.h"
@@ -63,6 +64,8 @@ class Front {
   Traffic& traffic() { return traffic_; }
   // The routes whose paths begin with this check Origin and Host themselves.
   void exempt_from_origins(std::string path) { exempt_path_ = std::move(path); }
+  // Requests by HTTP/1 that name another store are refused.
+  void set_identity(std::function<http1::NamedStore()> own) { identity_ = std::move(own); }
   void add_metrics(Report report) { reports_.push_back(std::move(report)); }
   // Adds the probes, /version and /metrics to a server that is not one of a port.
   void add_routes(http1::Server& http);
@@ -88,6 +91,8 @@ class Front {
   http1::Response answer(const http1::Request& request, std::string_view route,
                          const std::function<http1::Response()>& next);
   std::optional<http1::Response> refuse_origin(const http1::Request& request) const;
+  std::optional<http1::Response> refuse_other_store(const http1::Request& request) const;
+  http1::Response refuse(int status, const std::string& why) const;
   void accept(Yield& yield, Listener& listener, Clients& clients, Port& port);
   std::optional<Bytes> read_first_bytes(Yield& yield, Stream& stream);
 
@@ -99,6 +104,7 @@ class Front {
   std::vector<Report> reports_;
   std::list<Port> ports_;
   std::optional<std::string> exempt_path_;
+  std::function<http1::NamedStore()> identity_ = [] { return http1::NamedStore(); };
   bool is_stopping_ = false;
 };
 

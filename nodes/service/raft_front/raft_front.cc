@@ -17,6 +17,9 @@ RaftFront::RaftFront(World& world, replica::Group& group, FrontOptions options,
                      const std::string& error_prefix)
     : Front(world, group.options().store, std::move(options)), world_(world), group_(group) {
   add_raft_checks(probes(), world, group, error_prefix);
+  set_identity([&group] {
+    return http1::NamedStore{group.identity().value, group.is_on_purpose()};
+  });
   add_metrics([this](MetricsText& text) { report(text); });
   world.tasks.spawn("monitor.leader", [this](Yield& yield) {
     for (;;) {

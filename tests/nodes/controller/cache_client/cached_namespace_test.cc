@@ -8,6 +8,7 @@
 
 #include "network/http1/effect.h"
 #include "network/http1/server.h"
+#include "network/http1/store_header.h"
 #include "sim/world.h"
 
 namespace plumbline::client {
@@ -23,8 +24,11 @@ struct Script {
   std::vector<int> write_statuses;  // the last one is repeated
   bool marks_503 = true;
   bool has_outage = false;  // from second 1 to 20, a proxy answers reads and streams with 502
+  std::optional<http1::NamedStore> later_store;  // it replaces store 1 after one second
+  bool has_silent_member = false;
 
   // What the server has received.
+  std::vector<bool> resumes;  // for each stream
   int streams = 0;
   int sessions = 0;
   std::vector<std::string> write_numbers;
@@ -33,6 +37,22 @@ struct Script {
 class ControllerNode : public Node {
  public:
   ControllerNode(World& world, Script& script) : server_(world), started_(world.clock.now()) {
+    server_.wrap([&](const http1::Request& request, std::string_view, const auto& next) {
+      if (!script.later_store) return next();
+      const auto own =
+          world.clock.now() < started_ + seconds(1) ? http1::NamedStore{1} : *script.later_store;
+      const std::uint64_t named = http1::store_in(request.headers).identity;
+      http1::Response response = named == 0 || named == own.identity ? next() : answer(503);
+      if (response.status == 503) http1::mark_as_not_executed(response);
+      http1::name_store(response.headers, own);
+      return response;
+    });
+    add_routes(world, script);
+    accept(world);
+  }
+
+ private:
+  void add_routes(World& world, Script& script) {
     server_.add("GET", "/v1/kv/app", [&](Yield&, const http1::Request& request) {
       if (is_down(world, script)) return answer(502);
       return answer(request.query.ends_with("key=new") ? 200 : script.absent_status);
@@ -51,9 +71,11 @@ class ControllerNode : public Node {
       if (response.status == 503 && script.marks_503) http1::mark_as_not_executed(response);
       return response;
     });
-    server_.add("GET", "/v1/stream", [&](Yield&, const http1::Request&) {
+    server_.add("GET", "/v1/stream", [&](Yield&, const http1::Request& request) {
       if (is_down(world, script)) return answer(502);
       ++script.streams;
+      script.resumes.push_back(std::ranges::count(request.headers, "last-event-id",
+                                                  &http1::Headers::value_type::first) != 0);
       http1::Response response;
       response.stream = [&](Yield& yield, http1::WriteBody write) {
         write("event: reset\ndata: {}\n\nevent: synced\nid: 4\ndata: {}\n\n");
@@ -65,6 +87,8 @@ class ControllerNode : public Node {
       };
       return response;
     });
+  }
+  void accept(World& world) {
     world.tasks.spawn("accept", [this, &world](Yield& yield) {
       const std::unique_ptr<Listener> listener = std::move(*world.streams.listen(kController));
       while (Result<std::unique_ptr<Stream>> stream = listener->accept(yield)) {
@@ -72,8 +96,6 @@ class ControllerNode : public Node {
       }
     });
   }
-
- private:
   bool is_down(World& world, const Script& script) const {
     const Duration age = world.clock.now() - started_;
     return script.has_outage && age >= seconds(1) && age < seconds(20);
@@ -88,10 +110,17 @@ class ControllerNode : public Node {
 
 using Calls = std::function<void(Yield&, World&, CachedNamespace&)>;
 
+std::vector<Address> members_of(const Script& script) {
+  if (!script.has_silent_member) return {kController};
+  return {kController, {"n1", 1}};
+}
+
 class ReaderNode : public Node {
  public:
-  ReaderNode(World& world, Sync sync, const Calls& calls, bool& ended)
-      : space_(world, {.controller = {.members = {kController}}, .name = "app", .sync = sync}) {
+  ReaderNode(World& world, const Script& script, const Calls& calls, bool& ended)
+      : space_(
+            world,
+            {.controller = {.members = members_of(script)}, .name = "app", .sync = script.sync}) {
     world.tasks.spawn("reader", [&](Yield& yield) {
       calls(yield, world, space_);
       ended = true;
@@ -110,7 +139,7 @@ Script play(Script script, const Calls& calls) {
   simulation.start(NodeId(1));
   bool ended = false;
   simulation.add_node(NodeId(2), "n2", [&](World& world) {
-    return std::make_unique<ReaderNode>(world, script.sync, calls, ended);
+    return std::make_unique<ReaderNode>(world, script, calls, ended);
   });
   simulation.start(NodeId(2));
   simulation.run_until([&] { return ended; }, simulation.now() + seconds(100));
@@ -179,6 +208,35 @@ TEST(CachedNamespace, The503OfAProxyLeavesAWriteUnknown) {
                                                          CachedNamespace& space) {
     EXPECT_EQ(space.write(yield, {{"k"}}, world.clock.now() + seconds(1)).ending, Ending::kUnknown);
   });
+}
+
+Calls write_to_later_store(Ending ending) {
+  return [=](Yield& yield, World& world, CachedNamespace& space) {
+    for (const Ending expected : {Ending::kOk, ending}) {
+      EXPECT_EQ(space.write(yield, {{.key = "k"}}, world.clock.now() + seconds(3)).ending,
+                expected);
+      world.tasks.sleep_until(yield, world.clock.now() + seconds(4));
+    }
+  };
+}
+
+TEST(CachedNamespace, StaysWithItsStoreWhileAMemberMayStillHaveIt) {
+  const Script seen =
+      play({.write_statuses = {200}, .later_store = {{2}}, .has_silent_member = true},
+           write_to_later_store(Ending::kUnreachable));
+  EXPECT_EQ(seen.write_numbers.size(), 1U);
+  EXPECT_EQ(seen.streams, 1);
+}
+
+TEST(CachedNamespace, TakesNoSessionAndNoRevisionToTheNextStore) {
+  for (const bool is_restored : {false, true}) {
+    const Script seen = play({.write_statuses = {200},
+                              .later_store = {{2, is_restored}},
+                              .has_silent_member = is_restored},
+                             write_to_later_store(Ending::kOk));
+    EXPECT_EQ(seen.write_numbers, (std::vector<std::string>{"s1,1,1", "s2,1,1"}));
+    EXPECT_EQ(seen.resumes, std::vector<bool>(2, false));
+  }
 }
 
 TEST(CachedNamespace, AMissEndsAtOnceWhileTheControllerIsDown) {

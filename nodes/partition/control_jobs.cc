@@ -39,7 +39,7 @@ Service::Answer needs_upgrade() {
 }
 
 Service::Answer ControlJobs::run(Yield& yield, mkv::Job job, Instant deadline,
-                                 const std::vector<std::uint32_t>& nodes) {
+                                 const std::vector<std::uint32_t>& nodes, bool is_forced) {
   const auto members = context_.members();
   for (const std::uint32_t node : nodes) {
     if (!members.contains(NodeId(node))) return no_member(node);
@@ -51,7 +51,8 @@ Service::Answer ControlJobs::run(Yield& yield, mkv::Job job, Instant deadline,
                                                " has no majority; start its nodes, or promote a "
                                                "replica, or reset it if none is left"};
   }
-  if (auto problem = find_lost_quorum(yield, job)) return {GrpcCode::kAborted, std::move(*problem)};
+  if (auto problem = is_forced ? std::nullopt : find_lost_quorum(yield, job))
+    return {GrpcCode::kAborted, std::move(*problem)};
   // A member of an earlier release would not record the pin.
   if (!context_.has_protocol_2() && context_.registry().state().planner() == mkv::OFF)
     job.clear_pin();
@@ -97,7 +98,8 @@ std::optional<std::string> ControlJobs::find_lost_quorum(Yield& yield, const mkv
   if (dead == 0 || job.replicas_size() - count_silent(job.replicas()) > dead) return std::nullopt;
   const auto first = std::find_if(before.replicas().begin(), before.replicas().end(), is_silent);
   return placement::name_of(before.shape()) + " would have no quorum, because node " +
-         std::to_string(first->node()) + " does not answer; start or drain that node first";
+         std::to_string(first->node()) +
+         " does not answer; start or drain that node first, or add --force";
 }
 
 // A job cannot end without the majority of its group, and would be in the way of a promotion.

@@ -21,9 +21,10 @@ class ControlJobs {
   ControlJobs(Context& context, Directory& directory, Router& router)
       : context_(context), directory_(directory), router_(router) {}
 
-  // Adds a replica on each of `nodes` to the job, begins it, and waits for its end.
+  // Adds a replica on each of `nodes` to the job, begins it, and waits for its end. Unless it
+  // `is_forced`, a job is refused that may leave the replicas that answer without a quorum.
   Answer run(Yield& yield, mkv::Job job, Instant deadline,
-             const std::vector<std::uint32_t>& nodes = {});
+             const std::vector<std::uint32_t>& nodes = {}, bool is_forced = false);
   Answer describe(Yield& yield, placement::Range range) const;
 
   // True when this node's copy of the registry has all that was committed before the call.

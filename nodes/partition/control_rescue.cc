@@ -24,7 +24,7 @@ Service::Answer has_replica(const mkv::Shape& shape, const std::string& node) {
   return Service::invalid("node " + node + " has a replica of " + placement::name_of(shape) +
                           "; if that has no leader, run `plumbctl partition promote " +
                           placement::argument_for(shape.id(), shape.group()) + " --node " + node +
-                          "`");
+                          " --accept-loss`");
 }
 
 }  // namespace

@@ -91,7 +91,7 @@ class ControlService final : public Service {
 
   Answer move(Yield& yield, mkv::MoveRequest& request, Instant deadline) {
     return jobs_.run(yield, make_job(mkv::Job::MOVE, request.id(), mkv::PLACED), deadline,
-                     {request.nodes().begin(), request.nodes().end()});
+                     {request.nodes().begin(), request.nodes().end()}, request.force());
   }
 
   // The registry may have no majority either, so this node's copy of it must do.

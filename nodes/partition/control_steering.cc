@@ -38,7 +38,7 @@ Service::Answer ControlSteering::drain(Yield& yield, mkv::DrainRequest& request,
       return Service::invalid("no other node can take " + placement::name_of(next.shape()) +
                               "; add one with `plumbctl members add`, and wait until it votes");
     if (auto failure = keep_planner_away(yield, request.node(), deadline)) return *failure;
-    Answer moved = jobs_.run(yield, std::move(job), deadline);
+    Answer moved = jobs_.run(yield, std::move(job), deadline, {}, request.force());
     if (moved.status.ok()) continue;
     // The planner must not carry out later what the operator was told is refused.
     if (moved.status.code == GrpcCode::kAborted && !was_draining &&

@@ -144,15 +144,7 @@ class NodeStore final : public replica::Store, public replica::GroupHost {
   // Clients of the map do not know the partitions: the machine refuses these.
   Blob encode_command(replica::Command&&) const override { return {}; }
 
-  bool frees_space(BytesView bytes) const override {
-    const std::optional<mkv::Command> command = decode_command(bytes);
-    const auto removes = [](const mkv::Operation& one) {
-      return one.kind() == mkv::Operation::REMOVE;
-    };
-    // An empty command lets rows expire.
-    return command && command->kind() == mkv::Command::TXN &&
-           std::all_of(command->operations().begin(), command->operations().end(), removes);
-  }
+  bool frees_space(BytesView bytes) const override { return partition::frees_space(bytes); }
 
   Result<Bytes> authorize(const Stream&, BytesView token, replica::Subject subject) override {
     const replica::Group& registry = *all->context.node.group(kRegistryGroup);

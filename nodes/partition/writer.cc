@@ -49,6 +49,16 @@ void refuse_all(std::vector<replica::Proposal> proposals, replica::Ended how) {
   for (replica::Proposal& one : proposals) one.done({.how = how});
 }
 
+// Returns the other writes.
+std::vector<replica::Proposal> refuse_growing(std::vector<replica::Proposal> writes) {
+  std::vector<replica::Proposal> growing;
+  std::vector<replica::Proposal> others;
+  for (replica::Proposal& one : writes)
+    (frees_space(one.command.view()) ? others : growing).push_back(std::move(one));
+  refuse_all(std::move(growing), replica::Ended::kNoSpace);
+  return others;
+}
+
 }  // namespace
 
 Writer::Place::Place(Writer& writer, GroupId group)
@@ -183,7 +193,8 @@ void Writer::drain(Yield& yield, GroupId group, Queue& queue) {
 // The log still has the steps, so the replica must have applied all of it.
 void Writer::apply_unlogged(Yield& yield, GroupId group, Queue& queue) {
   std::vector<replica::Proposal> writes = std::exchange(queue.unlogged, {});
-  if (context_.node.is_full()) return refuse_all(std::move(writes), replica::Ended::kNoSpace);
+  if (context_.node.is_full()) writes = refuse_growing(std::move(writes));
+  if (writes.empty()) return;
   const bool is_current =
       context_.catch_up(yield, group, context_.after(context_.options.patience));
   const std::shared_ptr<Part> part = context_.parts->find(group);

@@ -253,4 +253,14 @@ void Batch::commit_or_halt(Yield& yield) {
   }
 }
 
+bool frees_space(BytesView bytes) {
+  const std::optional<mkv::Command> command = decode_command(bytes);
+  const auto removes = [](const mkv::Operation& one) {
+    return one.kind() == mkv::Operation::REMOVE;
+  };
+  // An empty command lets rows expire.
+  return command && command->kind() == mkv::Command::TXN &&
+         std::all_of(command->operations().begin(), command->operations().end(), removes);
+}
+
 }  // namespace plumbline::partition

@@ -54,5 +54,7 @@ class Batch {
 
 // Nothing unless it is a command for a partition, of this version, with what its kind needs.
 std::optional<mkv::Command> decode_command(BytesView bytes);
+// Whether a node takes this command although its disk is full.
+bool frees_space(BytesView bytes);
 
 }  // namespace plumbline::partition

@@ -2,10 +2,11 @@
 
 import shutil
 import signal
+import subprocess
 import time
 import unittest
 
-from support import insist, main, until
+from support import ask_http, insist, main, until
 from support.growing_store import DISCOVERY
 from support.slipping_store import PAIRS, SlippingStore
 
@@ -47,6 +48,12 @@ class EachStore:
         refused = store.ctl("backup", "file", store.at(1, 2), text=True)
         self.assertIn("have different stores", refused.stderr)
         self.assertEqual(list(store.path.glob("file*")), [])
+
+    def test_a_request_for_another_store_is_refused(self):
+        address = self.store.found().address(1)
+        for named, status in (("0" * 16, 200), ("1" * 16, 503), ("nonsense", 503)):
+            answer = ask_http(address, "GET", "/version", None, {"Plum-Store": named})
+            self.assertEqual(answer[0], status)
 
     def test_a_removal_that_would_end_the_quorum_is_refused(self):
         store = self.store.begin()
@@ -145,6 +152,18 @@ class Map(EachRaftStore, unittest.TestCase):
 class Mvcc(EachRaftStore, unittest.TestCase):
     kind = "mvcc"
 
+    def test_a_watch_does_not_go_on_in_another_store(self):
+        store = self.store.found()
+        with (store.path / "seen").open("w") as seen:
+            watch = store.spawn(store.programs / "plumbctl", "watch", "k", stdout=seen,
+                                stderr=subprocess.PIPE)
+        until(lambda: store.ctl("put", "k", "first") and (store.path / "seen").read_text())
+        self.lose_first_disk()
+        store.found()
+        until(lambda: store.ctl("put", "k", "second") and watch.poll() is not None)
+        self.assertEqual(watch.returncode, 3, watch.stderr.read())
+        self.assertNotIn("second", (store.path / "seen").read_text())
+
     def test_force_new_cluster_acts_once(self):
         store = self.store
 
@@ -177,6 +196,16 @@ class Controller(EachRaftStore, unittest.TestCase):
 
 class Partitions(EachRaftStore, unittest.TestCase):
     kind = "partition"
+
+    def test_a_move_that_may_end_the_quorum_needs_force(self):
+        store = self.store.begin()
+        store.kill(3)
+        store.do("put", "a0", "0")
+        move = ("partition", "move", 1, "--nodes=1,3", "--timeout=3")
+        until(lambda: b"or add --force" in store.ctl(*move).stderr)
+        until(lambda: store.ctl(*move, "--force").returncode in (0, 4))
+        store.again(3)
+        until(lambda: b" 1,3 " in store.ctl("partition", "list").stdout)
 
 
 class Ring(EachStore, unittest.TestCase):

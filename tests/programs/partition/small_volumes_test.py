@@ -30,8 +30,12 @@ class SmallVolumes(unittest.TestCase):
         self.assertIsNone(drain.poll())
 
     def test_expired_keys_free_a_full_disk_without_writes(self):
-        store = self.store.found("--partition-mib-max=2")
+        self.check_expiry(self.store.found("--partition-mib-max=2"))
 
+    def test_expired_keys_also_leave_a_partition_without_a_log(self):
+        self.check_expiry(self.store.found("--policy=disk"))
+
+    def check_expiry(self, store):
         def put(key, *flags):
             return store.ctl("put", key, "-", "--timeout=2", *flags, input=os.urandom(900_000))
 

@@ -30,6 +30,7 @@ struct PartitionWords {
   std::uint32_t node = 0;
   std::uint32_t group = 0;
   bool accept_loss = false;
+  bool force = false;
   std::string policy = "raft";
   std::vector<std::string> stages;
   bool purge = false;
@@ -131,6 +132,7 @@ Report move_partition(Session& session, const PartitionWords& words) {
   mkv::MoveRequest request;
   request.set_id(words.id);
   for (const std::uint32_t node : words.nodes) request.add_nodes(node);
+  request.set_force(words.force);
   return change_partitions(session, "Move", request);
 }
 
@@ -157,6 +159,7 @@ Report reset_partition(Session& session, const PartitionWords& words) {
 Report drain_node(Session& session, const PartitionWords& words) {
   mkv::DrainRequest request;
   request.set_node(words.node);
+  request.set_force(words.force);
   return change_partitions(session, "Drain", request);
 }
 
@@ -239,6 +242,10 @@ struct PartitionCommands {
     command->add_option("--end", words->end, "the first key after it (default: it has no end)");
     return command;
   }
+  CLI::App* forcible(CLI::App* command) const {
+    command->add_flag("--force", words->force, "even if it may cost a partition its quorum");
+    return command;
+  }
   CLI::Option* nodes(CLI::App* command) const {
     return command->add_option("--nodes", words->nodes, "all that shall have a replica: N,N,...")
         ->delimiter(',')
@@ -274,20 +281,21 @@ void PartitionCommands::add_all() const {
       ->add_option("keys", words->keys, "the first of each new partition")
       ->required();
   named(add(all, "merge", "Merge a partition with the next one", merge_partitions, true));
-  nodes(named(add(all, "move", "Move the replicas of a partition", move_partition, true)))
+  nodes(forcible(named(add(all, "move", "Move the replicas of a partition", move_partition, true))))
       ->required();
-  add(all, "drain", "Move all replicas away from a node; without a spare node, drop them",
-      drain_node, true)
+  forcible(add(all, "drain", "Move all replicas away from a node; without a spare node, drop them",
+               drain_node, true))
       ->add_option("node", words->node, "that shall have no replica")
       ->required();
   named_or_vacant(
       add(all, "reset", "Let a partition without any copy begin empty", reset_partition, true))
       ->add_flag("--accept-loss", words->accept_loss, "of all its values");
-  named_or_vacant(add(all, "promote",
-                      "Go on without a lost majority; writes that this replica lacks are lost",
-                      promote_replica, true))
-      ->add_option("--node", words->node, "whose replica stays")
-      ->required();
+  command = named_or_vacant(
+      add(all, "promote", "Go on without a lost majority; writes that this replica lacks are lost",
+          promote_replica, true));
+  // Released scripts lack the flag. Advice has it, as does all advice that may lose writes.
+  command->add_flag("--accept-loss", words->accept_loss, "of those writes; the command implies it");
+  command->add_option("--node", words->node, "whose replica stays")->required();
   command = named(add(all, "snapshot", "Let a node write a snapshot", snapshot_partition));
   command
       ->add_option("--node", words->node,

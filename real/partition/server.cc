@@ -9,6 +9,8 @@
 #include "nodes/partition/node.h"
 #include "nodes/replica/defaults.h"
 #include "nodes/service/raft_front/raft_front.h"
+#include "nodes/service/startup/introductions.h"
+#include "nodes/service/startup/occasion.h"
 #include "nodes/world/node_streams.h"
 #include "real/asio/address.h"
 #include "real/asio/asio_world.h"
@@ -21,10 +23,12 @@ namespace {
 // Calls other nodes through their peer ports, as soon as all of them take calls there.
 class PeerRoutes final : public NodeStreams {
  public:
-  PeerRoutes(Streams& inner, std::function<bool()> all_take_calls)
-      : inner_(inner), all_take_calls_(std::move(all_take_calls)) {}
+  PeerRoutes(Streams& inner, std::function<bool()> all_take_calls,
+             std::function<void(const Address&)> listens)
+      : inner_(inner), all_take_calls_(std::move(all_take_calls)), listens_(std::move(listens)) {}
 
   Result<std::unique_ptr<Listener>> listen(const Address& address) override {
+    listens_(address);
     return inner_.listen(address);
   }
   Result<std::unique_ptr<Stream>> connect(Yield& yield, const Address& address) override {
@@ -37,6 +41,7 @@ class PeerRoutes final : public NodeStreams {
  private:
   Streams& inner_;
   std::function<bool()> all_take_calls_;
+  std::function<void(const Address&)> listens_;
 };
 
 ServerOptions with_free_bytes(ServerOptions options) {
@@ -78,6 +83,7 @@ replica::ReplicaOptions replica_options(const ServerOptions& options, ReplicaId 
     if (member.joins_as == 0) result.members.push_back({ReplicaId(node), NodeId(node)});
     nodes[NodeId(node)] = {text_of(member.peers), text_of(member.data)};
   }
+  if (nodes.size() > 1) result.listen_first = startup::kListenFirst;
   result.nodes = [nodes] { return nodes; };
   return result;
 }
@@ -95,6 +101,28 @@ real::AsioWorldOptions world_options(const ServerOptions& options,
   result.notice = options.notice;
   return result;
 }
+
+// The parts of nodes/service/startup, which keep the store one as they do in plumbd.
+struct Startup {
+  Startup(real::AsioWorld& machine, startup::Book peers, wire::OriginFile origin)
+      : book(std::move(peers)),
+        links(machine),
+        finder(machine.world(), links, book, {}),
+        introductions(machine.world(), machine.world().transport, finder, std::move(origin)) {}
+
+  // All addresses are known without introductions, which servers of 0.3.0 do not send.
+  replica::ReplicaOptions complete(replica::ReplicaOptions options) {
+    const auto listed = options.nodes;
+    introductions.complete(options);
+    options.nodes = listed;
+    return options;
+  }
+
+  startup::Book book;
+  startup::LinksOf<real::AsioWorld> links;
+  startup::PeerFinder finder;
+  startup::Introductions introductions;
+};
 
 }  // namespace
 
@@ -127,6 +155,10 @@ Result<bool> Server::run_once() {
   const real::DataDirectory& directory = **opened;
   if (!directory.warning().empty()) options_.notice({.text = directory.warning()});
 
+  return run_on(directory);
+}
+
+Result<bool> Server::run_on(const real::DataDirectory& directory) {
   Result<bool> restarts = false;
   real::AsioWorldOptions ports = world_options(options_, directory);
   ports.on_halt = [&](const std::string& reason) {
@@ -138,20 +170,35 @@ Result<bool> Server::run_once() {
     restarts = true;
     loop_.stop();
   };
+  std::optional<Startup> parts;
+  const replica::Group* registry = nullptr;
+  ports.store = [&] { return registry == nullptr ? 0 : registry->identity().value; };
+  ports.greeted = [&](NodeId peer, bool has_store) { parts->finder.note_hello(peer, has_store); };
+  const startup::Book book = ports.book;
   trace::NullSink silent;
   std::optional<real::Meters> meters;
   std::optional<PeerRoutes> routes;
   std::optional<World> routed;
   const auto asio = real::AsioWorld::open(loop_, std::move(ports), silent);
   if (!asio) return asio.error();
+  const replica::ReplicaOptions member = replica_options(options_, directory.replica());
+  auto origin = startup::prepare_start((*asio)->world(), member, {});
+  if (!origin) return origin.error();
+  startup::Introductions& introductions =
+      parts.emplace(**asio, book, std::move(*origin)).introductions;
   (*asio)->start([&](World& machine) {
-    World& world = meters.emplace(machine, options_.data).world();
-    routes.emplace(world.streams, [this] {
-      return node_->group(node_->options().group)->protocol() > raft::kFirstProtocol;
-    });
-    routed.emplace(with_streams(world, *routes));
-    auto node = std::make_unique<Node>(*routed, replica_options(options_, directory.replica()),
-                                       options_.store);
+    routes.emplace(
+        machine.streams, [&] { return registry->protocol() > raft::kFirstProtocol; },
+        [&](const Address& address) {
+          if (address == member.client_address) introductions.begin(address, /*has_tls=*/false);
+        });
+    routed.emplace(World{machine.self, machine.incarnation, machine.clock, machine.tasks,
+                         introductions, *routes, machine.disk, machine.random, machine.workers,
+                         machine.trace, machine.memory});
+    auto node = std::make_unique<Node>(meters.emplace(*routed, options_.data).world(),
+                                       parts->complete(member), options_.store);
+    registry = node->group(member.group);
+    introductions.follow(*node->group(member.group));
     service::front_of(*node)->add_metrics(
         [&meters](service::MetricsText& text) { meters->report(text); });
     node_ = node.get();

@@ -8,6 +8,10 @@
 #include "nodes/world/notice.h"
 #include "real/asio/loop.h"
 
+namespace plumbline::real {
+class DataDirectory;
+}
+
 namespace plumbline::partition {
 
 class Node;
@@ -49,6 +53,7 @@ class Server {
  private:
   // Returns whether the node asks for a restart, as it does to replace a damaged or outdated disk.
   Result<bool> run_once();
+  Result<bool> run_on(const real::DataDirectory& directory);
 
   const ServerOptions options_;
   real::EventLoop loop_;

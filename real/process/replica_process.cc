@@ -47,7 +47,7 @@ std::string line_of(const Error& error) {
   return refusal && !error.detail.empty() ? error.detail : error.message();
 }
 
-class ReplicaProcess final : private startup::PeerLinks {
+class ReplicaProcess {
  public:
   ReplicaProcess(const StoreKind& kind, const ReplicaSettings& settings, tls::NodeTls& tls)
       : kind_(kind), settings_(settings), tls_(tls), book_(settings.book) {}
@@ -58,13 +58,6 @@ class ReplicaProcess final : private startup::PeerLinks {
   bool run();
 
  private:
-  void set_peer(NodeId peer, const Address& address) override { world_->set_peer(peer, address); }
-  void remove_peer(NodeId peer) override { world_->remove_peer(peer); }
-  bool reaches(NodeId peer) const override { return world_->connected(peer); }
-  bool has_double_at(Yield& yield, const Address& address) override {
-    return world_->has_double_at(yield, address, kCallPauseMax);
-  }
-
   startup::Joined joined() const { return settings_.joining.value_or(Joining()).joined; }
   replica::Group& group() { return *replica_->group(settings_.options.group); }
   startup::Callers listen_for_callers();
@@ -89,6 +82,7 @@ class ReplicaProcess final : private startup::PeerLinks {
   // Before the world, whose node uses them to its end.
   std::unique_ptr<NotingStreams> streams_;
   std::unique_ptr<Driver> driver_;
+  std::optional<startup::LinksOf<real::AsioWorld>> links_;
   std::unique_ptr<startup::PeerFinder> finder_;
   std::unique_ptr<startup::Introductions> introductions_;
   std::unique_ptr<TlsRoutes> routes_;
@@ -145,7 +139,7 @@ Status ReplicaProcess::open() {
   world_ = std::move(*world);
   if (book_[self].port == 0) book_[self].port = world_->transport_address().port;
   if (settings_.memory_mib_max) world_->world().memory->set_limit(*settings_.memory_mib_max << 20);
-  startup::PeerLinks& links = *this;
+  startup::PeerLinks& links = links_.emplace(*world_);
   finder_ = std::make_unique<startup::PeerFinder>(world_->world(), links, book_, joined());
   driver_ = kind_.make_driver({settings_, loop_, *world_, book_, finder_.get()});
   return driver_->open();

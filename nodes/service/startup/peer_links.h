@@ -21,6 +21,23 @@ class PeerLinks {
   virtual bool has_double_at(Yield& yield, const Address& address) = 0;
 };
 
+// The links of a machine that has the functions of real::AsioWorld. The machine outlives their use.
+template <class Machine>
+class LinksOf final : public PeerLinks {
+ public:
+  explicit LinksOf(Machine& machine) : machine_(machine) {}
+
+  void set_peer(NodeId peer, const Address& address) override { machine_.set_peer(peer, address); }
+  void remove_peer(NodeId peer) override { machine_.remove_peer(peer); }
+  bool reaches(NodeId peer) const override { return machine_.connected(peer); }
+  bool has_double_at(Yield& yield, const Address& address) override {
+    return machine_.has_double_at(yield, address, kCallPauseMax);
+  }
+
+ private:
+  Machine& machine_;
+};
+
 // For ReplicaOptions::listen_first, if the operator has given an address for peers.
 inline constexpr Duration kListenFirst = PeerLinks::kCallPauseMax + milliseconds(300);
 

@@ -81,6 +81,27 @@ TEST_F(EmbeddedPartitions, NodeThatJoinsLaterIsNotNeededToCreateTheStore) {
   EXPECT_TRUE(client_.call(&Client::control, "ListPart", "").status.ok());
 }
 
+TEST_F(EmbeddedPartitions, SecondStoreHaltsWhenTheFirstCallsIt) {
+  std::optional<Running> first(options_of(1));
+  std::optional<Running> second(options_of(2));
+  std::optional<Running> third(options_of(3));
+  // The planner begins with protocol 2, in which the store records the starts of its members.
+  while (!client_.call(&Client::control, "Plan", "").status.ok()) put("a");
+  EXPECT_EQ(put("a"), mkv::SUCCESS);
+  for (auto* const server : {&first, &second, &third}) server->reset();
+  ServerOptions alone = options_of(1);
+  alone.nodes[2].joins_as = 2;
+  alone.nodes[3].joins_as = 3;
+  std::filesystem::remove_all(alone.data);
+  auto ended = std::async(std::launch::async, error_of, alone);
+  BlockingClient other{{.servers = {data_[0].address()}}, seconds(60)};
+  EXPECT_EQ(other.call(&Client::get, "a").fate, Outcome::Fate::kAnswered);
+  second.emplace(options_of(2));
+  third.emplace(options_of(3));
+  EXPECT_THAT(ended.get(), HasSubstr("has a second store"));
+  EXPECT_EQ(client_.call(&Client::get, "a").response.value(), "of a");
+}
+
 TEST_F(EmbeddedPartitions, StopBeforeRunEndsIt) {
   Server server(options_of(1));
   server.stop();

@@ -29,6 +29,9 @@ std::string sentence_of(const Advice& advice) {
     case Action::kRestoreRecord:
       return "correct the discovery's address, or restore the record: send the answer of " + node +
              " to `GET /ring` to the discovery with `PUT /ring/SERVICE?restore=true`";
+    case Action::kUseEmptyDiscovery:
+      return "if no node of that ring runs any more, start this one with another --service or an "
+             "empty discovery";
     case Action::kNameAddresses:
       return "check the network, or restart the members with --node and a --peer that has all "
              "present addresses";
@@ -40,7 +43,7 @@ std::string sentence_of(const Advice& advice) {
     case Action::kRefill: return "run `plumbctl members refill --accept-loss`";
     case Action::kPromote:
       return "run `plumbctl partition promote " + advice.subject + " --node " + number +
-             "`, which may lose the latest writes";
+             " --accept-loss`, which may lose the latest writes";
     case Action::kReset:
       return "`plumbctl partition reset " + advice.subject + "` lets it begin empty";
   }

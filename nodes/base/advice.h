@@ -24,6 +24,7 @@ struct Advice {
     kRepeatRestore,
     kRestoreAll,
     kRestoreRecord,  // of a ring, from `node` to the discovery
+    kUseEmptyDiscovery,
     kNameAddresses,
     kRecover,
     kRecoverAside,

@@ -64,6 +64,26 @@ void fill_page(storage::Cursor& cursor, const Rows& newer, std::size_t bytes, Pa
   }
 }
 
+std::string name_of_folder(std::uint64_t number) {
+  return std::string(kFolderPrefix) + std::to_string(number);
+}
+
+Result<std::set<std::uint64_t>> list_folders(Yield& yield, Disk& disk) {
+  const auto names = disk.list(yield, "");
+  if (!names) return names.error();
+  std::set<std::uint64_t> folders;
+  for (const std::string& name : *names) {
+    if (name == "log") {
+      return Error{Errc::kInvalid,
+                   "the data has format 1, which this version cannot read; use an empty directory"};
+    }
+    if (!name.starts_with(kFolderPrefix)) continue;
+    const auto number = parse_number<std::uint64_t>(name.substr(kFolderPrefix.size()));
+    if (number) folders.insert(*number);
+  }
+  return folders;
+}
+
 // A write is first synced in the log and then committed to the engine. Both are in the folder
 // copies-N with the greatest N; the others were abandoned.
 //
@@ -179,9 +199,6 @@ class DiskStorage final : public Storage {
   }
 
  private:
-  static std::string name_of_folder(std::uint64_t number) {
-    return std::string(kFolderPrefix) + std::to_string(number);
-  }
   std::string folder() const { return name_of_folder(*folders_.rbegin()); }
 
   std::uint64_t segment_bytes() const {
@@ -232,18 +249,9 @@ class DiskStorage final : public Storage {
   }
 
   Status find_folder(Yield& yield) {
-    const auto names = world_.disk.list(yield, "");
-    if (!names) return names.error();
-    for (const std::string& name : *names) {
-      if (name == "log") {
-        return Error{Errc::kInvalid,
-                     "the data has format 1, which this version cannot read; use"
-                     " an empty directory"};
-      }
-      if (!name.starts_with(kFolderPrefix)) continue;
-      const auto number = parse_number<std::uint64_t>(name.substr(kFolderPrefix.size()));
-      if (number) folders_.insert(*number);
-    }
+    const auto found = list_folders(yield, world_.disk);
+    if (!found) return found.error();
+    folders_ = *found;
     // The start before may have ended before the name of the folder was durable.
     if (!folders_.empty()) return world_.disk.sync_directory(yield, "");
     Status made = make_folder(yield, 1);
@@ -346,6 +354,18 @@ class DiskStorage final : public Storage {
 
 std::unique_ptr<Storage> make_disk_storage(World& world, const storage::EngineOptions& engine) {
   return std::make_unique<DiskStorage>(world, engine);
+}
+
+Result<bool> take_back_copies(Yield& yield, Disk& disk) {
+  const auto folders = list_folders(yield, disk);
+  if (!folders) return folders.error();
+  if (folders->size() < 2) return false;
+  const auto present = folders->rbegin();
+  Status done =
+      disk.rename(yield, name_of_folder(*std::next(present)), name_of_folder(*present + 1));
+  if (done) done = disk.sync_directory(yield, "");
+  if (!done) return done.error();
+  return true;
 }
 
 }  // namespace plumbline::ring

@@ -234,9 +234,10 @@ bool Membership::is_displaced() const {
 // In another ring, the restored rows would bring deleted keys back.
 Status Membership::check_restored_for(const Record& found) const {
   if (local_.restored_ring() == 0 || local_.restored_ring() == found.ring) return {};
-  return Error{Errc::kInvalid,
-               "a backup begins a new ring, but the discovery has one already; start the node "
-               "without --restore, and with another --service or an empty discovery"};
+  return Error{
+      Errc::kInvalid,
+      advise(options_.advised, "a backup begins a new ring, but the discovery has one already",
+             {Advice::Action::kUseEmptyDiscovery, world_.self})};
 }
 
 Status Membership::propose(Yield& yield, const Record& next) {

@@ -53,6 +53,9 @@ class Storage {
 
 // RocksDB, with nodes/log as its write-ahead log (R-ring-5).
 std::unique_ptr<Storage> make_disk_storage(World& world, const storage::EngineOptions& engine = {});
+// For `plumbd recover --from-aside`: the folder that was abandoned last is used again, and the
+// present one counts as abandoned. Returns whether there was such a folder.
+Result<bool> take_back_copies(Yield& yield, Disk& disk);
 // Each start is that of a node that has lost its disk.
 std::unique_ptr<Storage> make_memory_storage();
 

@@ -123,6 +123,12 @@ Status run_in_world(const SalvageFlags& flags, const directory::Contents& conten
       loop, {.self = contents.owner().node, .directory = flags.data + "/store"}, silent);
   if (!machine) return machine.error();
   World& world = (*machine)->world();
+  if (const auto take = kind_named(contents.owner().store).take_back; flags.from_aside && take) {
+    const Result<std::string> text = take(world.disk);
+    if (!text) return text.error();
+    print_now(*text);
+    return {};
+  }
   if (flags.from_aside) {
     if (Status taken = take_data_back(world.disk, flags.data); !taken) return taken;
   }
@@ -141,9 +147,11 @@ Status run_in_world(const SalvageFlags& flags, const directory::Contents& conten
   return done;
 }
 
-Status check_may_recover(const std::string& data, const directory::Owner& owner) {
-  if (const char* const why = kind_named(owner.store).recovery_refusal)
-    return invalid(data + " " + why);
+Status check_may_recover(const SalvageFlags& flags, const directory::Owner& owner) {
+  const std::string& data = flags.data;
+  const StoreKind& kind = kind_named(owner.store);
+  if (kind.recovery_refusal != nullptr && !(flags.from_aside && kind.take_back != nullptr))
+    return invalid(data + " " + kind.recovery_refusal);
   if (!owner.node)
     return Error{Errc::kCorrupt,
                  "cannot recover " + data + ": neither IDENTITY nor the log names its node"};
@@ -166,7 +174,7 @@ Status open_and_run(const SalvageFlags& flags) {
   const auto contents = directory::read_contents(view->place());
   if (!contents) return contents.error();
   if (!contents->has_data) return no_store;
-  if (Status may = recovers ? check_may_recover(flags.data, contents->owner()) : Status(); !may)
+  if (Status may = recovers ? check_may_recover(flags, contents->owner()) : Status(); !may)
     return may;
   descriptors_for_clients();  // raises the limit, for an engine with many tables
   return run_in_world(flags, *contents);

@@ -50,6 +50,8 @@ struct StoreKind {
   // For a store without a Raft log: what replaces the survey, and why `recover` refuses it.
   Status (*inspect)(Yield&, World&, salvage::Report&) = nullptr;
   const char* recovery_refusal = nullptr;
+  // All that `recover --from-aside` does for such a store. Returns the text for the operator.
+  Result<std::string> (*take_back)(Disk&) = nullptr;
 };
 
 }  // namespace plumbline::process

@@ -19,6 +19,11 @@ bool has_exited(const Site& site, const Machine& machine) {
   return !site.is_up(machine) && !site.simulation.halted(machine.id).empty();
 }
 
+bool has_running_node(Site& site) {
+  return std::ranges::any_of(
+      site.machines, [&](const Machine& one) { return &one != site.discovery && site.is_up(one); });
+}
+
 }  // namespace
 
 bool Advisee::settle() {
@@ -137,6 +142,11 @@ bool Advisee::carry_out(const Advice& advice, Machine* machine) {
       return true;
     case Action::kStart: site_.start(*machine); return true;
     case Action::kRestoreRecord: console_.send(advice); return true;
+    case Action::kUseEmptyDiscovery:
+      if (has_running_node(site_)) return false;
+      site_.empty(*site_.discovery);
+      site_.start(*site_.discovery);
+      break;
     case Action::kPutBack:
       if (!machine->other_disk) return false;
       site_.exchange_disks(*machine);

@@ -3,7 +3,7 @@
 import shutil
 import unittest
 
-from support import PATIENT_CTL, Cluster, insist, main, until
+from support import PATIENT_CTL, Cluster, ask_http, insist, main, until
 from support.growing_store import to_lines
 from support.slipping_store import PAIRS, SlippingStore
 
@@ -42,6 +42,36 @@ class Ring(unittest.TestCase):
         self.assertIn(b"--accept-loss", ring.ctl("members", "refill").stderr)
         insist(ring.ctl, "members", "refill", "--accept-loss")
         self.assertEqual(insist(ring.ctl, "get", "old").stdout, b"1")
+
+    def test_one_command_takes_an_old_copy_back(self):
+        ring = self.enterContext(Cluster("ring"))
+        for n in ring.members:
+            ring[n].start("--tombstone-ttl-ms=1000")
+        until(lambda: ring.ctl("status").stdout.count(b" yes ") == 3)
+
+        def await_copy(exists):
+            until(lambda: (b'"old"' in ask_http(ring[1].address, "GET", "/copies")[1]) == exists)
+
+        def take_back():
+            ring.kill(1)
+            return ring.plumbd("recover", ring[1].data, "--from-aside", "--accept-loss").returncode
+
+        insist(ring.ctl, "put", "old", "1")
+        await_copy(True)
+        self.assertEqual(take_back(), 2)
+        shutil.copytree(ring[1].data, ring.path / "copy")
+        ring[1].start("--tombstone-ttl-ms=1000").await_ready()
+        await_copy(True)
+        insist(ring.ctl, "delete", "old", codes=(0, 1))
+        await_copy(False)
+        ring[1].replace_data("copy")
+        ring[1].start("--tombstone-ttl-ms=1000").await_line("copies-1 in its folder store may be")
+        self.assertEqual(ring.json("status")[1]["servers"][0]["status"]["aside"], "copies-1")
+        ring.empty(2, 3)
+        self.assertEqual(take_back(), 0)
+        ring.start()[2].await_line("refuses keys")
+        until(lambda: ring.ctl("members", "refill", "--accept-loss")
+              and ring.ctl("get", "old").stdout == b"1")
 
     def test_a_restore_on_one_of_five_members_is_not_healthy(self):
         ring = self.enterContext(Cluster("ring", members=(1, 2, 3, 4, 5)))

@@ -67,6 +67,18 @@ Status inspect_ring(Yield& yield, World& world, salvage::Report& report) {
   return {};
 }
 
+Result<std::string> take_ring_data_back(Disk& disk) {
+  const Result<bool> taken = ring::take_back_copies(Yield::never(), disk);
+  if (!taken) return taken.error();
+  if (!*taken)
+    return Error{Errc::kInvalid,
+                 "this node has set no data aside; start it, and see `plumbctl status`"};
+  return std::string(
+      "The node has its earlier data again, and has set the later data aside. The same command "
+      "undoes this.\n"
+      "Start the node, and follow the advice of `plumbctl status`.\n");
+}
+
 void add_discovery_command(CommandLine& line) {
   line.add<DiscoveryFlags>("discovery", "Run the service that keeps the members of hash rings",
                            [](const auto& flags) { return run_or_refuse(understand(flags)); });
@@ -92,6 +104,7 @@ const StoreKind kRingKind{
     .recovery_refusal =
         "is of a hash ring, which has no log to recover; start the node with "
         "`plumbd ring`, and the other nodes refill it",
+    .take_back = take_ring_data_back,
 };
 
 const StoreKind kDiscoveryKind{

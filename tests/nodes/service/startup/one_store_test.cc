@@ -120,5 +120,24 @@ TEST(Diagnosis, SecondStoreIsBlamedEvenIfOnlyItServes) {
   EXPECT_EQ(diagnosis::choose_store(reports), 7U);
 }
 
+TEST(Diagnosis, RingMemberIsNotRemovedWhileARefillWaitsForIt) {
+  std::vector reports{member_of(7, kOne, {kOne, kTwo, kThree}, true),
+                      member_of(7, kTwo, {kOne, kTwo, kThree}, true)};
+  for (Report& one : reports) one.is_of_ring = true;
+  EXPECT_EQ(diagnosis::diagnose(reports).findings.at(0).if_gone, (Advice{Action::kRemove, kThree}));
+  reports[1].data = Report::Data::kFilling;
+  EXPECT_EQ(diagnosis::diagnose(reports).findings.at(1).if_gone,
+            (Advice{Action::kStartEmpty, kThree, "--node 3"}));
+}
+
+TEST(Diagnosis, StaleAddressAtAReturningNodeIsNamed) {
+  std::vector reports{member_of(7, kOne, {kOne, kTwo}, true), member_of(0, kTwo, {}, false)};
+  reports[0].addresses[kOne] = "new:1";
+  reports[1].addresses[kOne] = "old:1";
+  reports[1].data = Report::Data::kLost;
+  EXPECT_EQ(diagnosis::diagnose(reports).findings.at(0).advice,
+            (Advice{Action::kNameAddresses, kOne}));
+}
+
 }  // namespace
 }  // namespace plumbline::startup

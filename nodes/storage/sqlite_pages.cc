@@ -102,12 +102,14 @@ Status PageFile::sync() {
   return done ? disk_.sync_directory(Yield::never(), parent_of(path_)) : done;
 }
 
+bool is_half_copied(Disk& disk, const std::string& path) {
+  return disk.open(Yield::never(), path + kChangingSuffix, OpenMode::kRead).ok();
+}
+
 Status check_database_files(Disk& disk, const std::string& path) {
   std::vector<std::string> needed{path};
   // Otherwise the Raft log has all that a missing write-ahead log had.
-  if (disk.open(Yield::never(), path + kChangingSuffix, OpenMode::kRead)) {
-    needed.push_back(path + "-wal");
-  }
+  if (is_half_copied(disk, path)) needed.push_back(path + "-wal");
   for (const std::string& file : needed) {
     const auto bytes = file_bytes(Yield::never(), disk, file);
     if (!bytes) return bytes.error();

@@ -23,6 +23,9 @@ void seal_page(std::uint64_t offset, char* page);
 // Checks whole pages from `offset` on. Errors: kCorrupt, with `path` and the number of the page.
 Status check_pages(const std::string& path, std::uint64_t offset, BytesView pages);
 
+// Whether a checkpoint has copied only a part of the write-ahead log into the database `path`.
+bool is_half_copied(Disk& disk, const std::string& path);
+
 // The database `path` was complete once. Errors: kCorrupt if it is missing or empty, or if its
 // write-ahead log is, and a checkpoint has copied only a part of that.
 Status check_database_files(Disk& disk, const std::string& path);

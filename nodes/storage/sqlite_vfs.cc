@@ -5,6 +5,7 @@
 #include <cstring>
 #include <new>
 #include <string>
+#include <type_traits>
 #include <utility>
 
 #include "nodes/base/hash.h"
@@ -159,7 +160,12 @@ int open_once(NodeVfs& vfs, const char* path, std::shared_ptr<Kind>& kept, sqlit
       file = disk.open(Yield::never(), path, OpenMode::kCreate);
     }
     if (!file) return vfs.note(file.error(), SQLITE_CANTOPEN);
-    kept = std::make_shared<Kind>(disk, path, std::move(*file));
+    const auto made = std::make_shared<Kind>(disk, path, std::move(*file));
+    if constexpr (std::is_same_v<Kind, WalFile>) {
+      const Status intact = made->check_synced_frames();
+      if (!intact) return vfs.note(intact, SQLITE_IOERR_READ);
+    }
+    kept = made;
   }
   new (into) OpenFile{{&kMethods}, kept, &vfs};
   return SQLITE_OK;

@@ -4,6 +4,9 @@
 #include <string>
 
 #include "nodes/base/little_endian.h"
+#include "nodes/base/parse_number.h"
+#include "nodes/fiber/fiber.h"
+#include "nodes/storage/states.h"
 
 namespace plumbline::storage {
 namespace {
@@ -19,6 +22,7 @@ constexpr std::size_t kSumInFrame = 16;
 constexpr std::size_t kPageInFrame = 24;
 constexpr std::size_t kFrameBytes = kPageInFrame + kSqlitePageBytes;
 constexpr std::size_t kUnwrittenBytesMax = 256 << 10;
+constexpr const char* kSyncedInfix = "-synced-";
 
 // Of the frame's page in the database. SQLite's numbers are big-endian.
 std::uint64_t page_offset_of(const char* frame) {
@@ -104,8 +108,70 @@ Status WalFile::continue_at(std::uint64_t offset) {
 // SQLite syncs a new header, so that no older frame counts. If the header waits for space, all
 // frames wait with it.
 Status WalFile::sync() {
+  const bool is_new = committed_.offset == kWalHeaderBytes;
   // NOLINTNEXTLINE(bugprone-parent-virtual-call): the bytes that wait must stay in memory
-  return committed_.offset == kWalHeaderBytes ? SqliteFile::sync() : OverflowingFile::sync();
+  Status synced = is_new ? SqliteFile::sync() : OverflowingFile::sync();
+  if (!synced) return synced;
+  if (is_new) return note_synced(0);
+  const Result<std::uint64_t> end = committed_.offset != 0 ? committed_.offset : find_last_commit();
+  return end ? note_synced(*end) : end.error();
+}
+
+// SQLite syncs frames only before it copies them into the database. Their end is noted in the name
+// of an empty file, which needs no space. Zero removes the note.
+Status WalFile::note_synced(std::uint64_t bytes) {
+  if (bytes == noted_bytes_) return {};
+  const std::string old_name = path_ + kSyncedInfix + std::to_string(noted_bytes_);
+  const std::string new_name = path_ + kSyncedInfix + std::to_string(bytes);
+  Status done;
+  if (bytes == 0) {
+    done = disk_.remove(Yield::never(), old_name);
+  } else if (noted_bytes_ != 0) {
+    done = disk_.rename(Yield::never(), old_name, new_name);
+  } else if (const auto made = disk_.open(Yield::never(), new_name, OpenMode::kCreate); !made) {
+    done = made.error();
+  }
+  if (!done) return done;
+  noted_bytes_ = bytes;
+  return disk_.sync_directory(Yield::never(), parent_of(path_));
+}
+
+// Returns the end of the last commit that SQLite would recover, or zero.
+Result<std::uint64_t> WalFile::find_last_commit() {
+  std::array<char, kWalHeaderBytes> header;
+  if (const auto count = OverflowingFile::read(0, header); !count) return count.error();
+  End end{.offset = kWalHeaderBytes};
+  end.add_to_sum({header.data(), kSumInHeader});
+  const std::uint64_t header_sum = __builtin_bswap64(load<std::uint64_t>(&header[kSumInHeader]));
+  std::uint64_t last = 0;
+  if (header_sum != (std::uint64_t{end.first} << 32 | end.second)) return last;
+  for (std::array<char, kFrameBytes> frame;;) {
+    const auto count = OverflowingFile::read(end.offset, frame);
+    if (!count) return count.error();
+    const auto sum = load<std::uint64_t>(&frame[kSumInFrame]);
+    end.pass(frame.data());
+    if (*count < kFrameBytes || sum != load<std::uint64_t>(&frame[kSumInFrame]) ||
+        load<std::uint64_t>(&frame[kSaltInFrame]) != load<std::uint64_t>(&header[kSaltInHeader]))
+      return last;
+    if (load<std::uint32_t>(&frame[kCommitInFrame]) != 0) last = end.offset;
+  }
+}
+
+Status WalFile::check_synced_frames() {
+  const auto names = disk_.list(Yield::never(), parent_of(path_));
+  if (!names) return names.error();
+  const std::string prefix = path_.substr(path_.rfind('/') + 1) + kSyncedInfix;
+  for (const std::string& name : *names) {
+    if (name.starts_with(prefix))
+      noted_bytes_ = parse_number<std::uint64_t>(name.substr(prefix.size())).value_or(noted_bytes_);
+  }
+  if (noted_bytes_ == 0) return {};
+  const Result<std::uint64_t> end = find_last_commit();
+  if (!end) return end.error();
+  if (*end >= noted_bytes_) return {};
+  // The database has none of these frames or all of them, so it is whole without the log.
+  if (!is_half_copied(disk_, path_.substr(0, path_.rfind('-')))) return truncate(0);
+  return Error{Errc::kCorrupt, path_ + " is damaged after byte " + std::to_string(*end), true};
 }
 
 // The hash changes the page, so SQLite's checksum is computed again.
@@ -172,9 +238,10 @@ Status WalFile::commit_spilled(std::uint64_t end, std::uint32_t pages) {
 Status WalFile::truncate(std::uint64_t /*size*/) {
   const auto bytes = size();
   if (!bytes) return bytes.error();
-  if (*bytes < kWalHeaderBytes) return {};
-  const Status erased = OverflowingFile::write(0, Bytes(kWalHeaderBytes, '\0'));
-  return erased ? OverflowingFile::sync() : erased;
+  if (*bytes < kWalHeaderBytes) return note_synced(0);
+  Status erased = OverflowingFile::write(0, Bytes(kWalHeaderBytes, '\0'));
+  if (erased) erased = OverflowingFile::sync();
+  return erased ? note_synced(0) : erased;
 }
 
 }  // namespace plumbline::storage

@@ -18,6 +18,9 @@ namespace plumbline::storage {
 class WalFile final : public OverflowingFile {
  public:
   using OverflowingFile::OverflowingFile;
+  // Call it before SQLite reads the log, because SQLite takes damage for the end of the log.
+  // Errors: kCorrupt if the database needs frames that are damaged.
+  Status check_synced_frames();
   Result<std::size_t> read(std::uint64_t offset, std::span<char> into) override;
   // The frames of a small commit reach the disk in one call.
   Status write(std::uint64_t offset, BytesView bytes) override;
@@ -43,6 +46,8 @@ class WalFile final : public OverflowingFile {
     void pass(char* frame);
   };
 
+  Result<std::uint64_t> find_last_commit();
+  Status note_synced(std::uint64_t bytes);
   Status continue_at(std::uint64_t offset);
   Status finish_frame();
   Status spill(std::uint64_t offset, BytesView bytes);
@@ -50,6 +55,7 @@ class WalFile final : public OverflowingFile {
 
   std::uint64_t salt_ = 0;  // distinguishes frames from those of earlier logs in this file
   End committed_;
+  std::uint64_t noted_bytes_ = 0;      // by note_synced()
   std::uint32_t committed_pages_ = 0;  // of the database
   End end_;
   Bytes unwritten_;

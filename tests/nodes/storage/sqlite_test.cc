@@ -147,6 +147,43 @@ TEST(Sqlite, DamageToALogThatWasCopiedTakesNoCommitBack) {
   }));
 }
 
+// Each table has pages of its own, so a mix of two states has a later row without an earlier one.
+TEST(Sqlite, DamageToTheLogOfAnInterruptedCheckpointMixesNoStates) {
+  int refusals = 0;
+  for (std::uint64_t call = 0;; ++call) {
+    SCOPED_TRACE(call);
+    OneEngine one;
+    const bool has_ended = one.run([&](Yield&, World& world) {
+      const auto database = std::move(*Sqlite::open(world, "a.db"));
+      database->run("CREATE TABLE first(n)");
+      database->run("CREATE TABLE second(n)");
+      expect_ok(database->checkpoint());
+      database->run("INSERT INTO second VALUES(1)");
+      database->run("INSERT INTO second VALUES(2)");
+      database->run("INSERT INTO first VALUES(4)");
+      {
+        const sim::OutsideScope outside;
+        one.simulation.crash_in_disk_call(kNode, sim::CrashKind::kProcess, call);
+      }
+      static_cast<void>(database->checkpoint());
+    });
+    if (has_ended) break;
+    EXPECT_TRUE(one.run([&](Yield& yield, World& world) {
+      constexpr std::uint64_t kInSecondFrame = 6'000;
+      const auto log = world.disk.open(yield, "a.db-wal", OpenMode::kWrite);
+      expect_ok((*log)->write(yield, kInSecondFrame, "?"));
+      const auto database = Sqlite::reopen(world, "a.db");
+      refusals += database ? 0 : 1;
+      if (!database) return expect_eq(database.error().code == Errc::kCorrupt, true);
+      std::int64_t sum = 0;
+      (*database)->run("SELECT n FROM first UNION SELECT n FROM second", {},
+                       [&](const SqlRow& row) { sum += row.number(0); });
+      expect_eq(sum == 0 || sum == 1 || sum == 7, true);
+    }));
+  }
+  EXPECT_GT(refusals, 0);
+}
+
 TEST(Sqlite, AFullDiskTakesBackATransactionAndIsForgotten) {
   OneEngine one;
   const auto set_full = [&](bool full) {

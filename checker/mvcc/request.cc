@@ -205,7 +205,8 @@ bool is_serializable(const KvRequest& request) {
   for_each_request(request, [&](const KvRequest& inner) {
     if (inner.kind == RequestKind::kRange) all = all && inner.serializable;
   });
-  return all && request.kind == RequestKind::kTxn && !request.then.empty();
+  return all && request.kind == RequestKind::kTxn &&
+         !(request.then.empty() && request.otherwise.empty());
 }
 
 bool touches_a_key_twice(const KvRequest& request) {

@@ -43,7 +43,9 @@ void set_level(const pb::TxnRequest& txn, Review& review) {
            std::all_of(txn.failure().begin(), txn.failure().end(), holds);
   };
   review.read_only = all([](const pb::RequestOp& one) { return one.has_request_range(); });
-  review.serializable = review.read_only && all([](const pb::RequestOp& one) {
+  // A transaction that only compares has not asked for a stale answer, although etcd gives one.
+  const bool has_operations = txn.success_size() + txn.failure_size() > 0;
+  review.serializable = review.read_only && has_operations && all([](const pb::RequestOp& one) {
                           return one.request_range().serializable();
                         });
 }

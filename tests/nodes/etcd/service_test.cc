@@ -304,6 +304,9 @@ TEST_P(EtcdService, WithoutAMajorityOnlySerializableReadsSucceed) {
   range.set_key("k");
   EXPECT_EQ(refusal(leader_, "KV/Range", range).code, GrpcCode::kUnavailable)
       << "the reason, before the time limit has passed";
+  pb::TxnRequest only_compares;
+  only_compares.add_compare()->set_key("k");
+  EXPECT_EQ(refusal(leader_, "KV/Txn", only_compares).code, GrpcCode::kUnavailable);
   range.set_serializable(true);
   EXPECT_EQ(call<pb::RangeResponse>(leader_, "KV/Range", range).count(), 0);
 }

@@ -14,6 +14,7 @@
 #include <utility>
 #include <variant>
 
+#include "network/http1/departure.h"
 #include "nodes/base/marks.h"
 #include "nodes/fiber/read_in_room.h"
 #include "nodes/trace/trace.h"
@@ -342,7 +343,7 @@ std::optional<Refusal> Feed::stream(Yield& yield, const Subscription& subscripti
 }
 
 std::optional<Refusal> Feed::wait(Yield& yield, const Access& access, const KeyRange& keys,
-                                  Revision since, Duration most) {
+                                  Revision since, Duration most, const http1::Request* served) {
   if (auto refusal = check_room()) return refusal;
   const Instant end = world_.clock.now() + most;
   // The listener comes first. Otherwise a change just after the read would wake no poll.
@@ -354,7 +355,16 @@ std::optional<Refusal> Feed::wait(Yield& yield, const Access& access, const KeyR
   };
   std::optional<Refusal> refusal = store_.read(yield, access, look);
   marks::may_stall(yield, "controller.poll_has_looked");
-  while (!refusal && !is_over) {
+  // A poll whose client has left must not keep one of the places for streams.
+  bool has_left = false;
+  std::optional<http1::Departure> departure;
+  if (served != nullptr && !refusal && !is_over) {
+    departure.emplace(world_.tasks, *served, [&] {
+      has_left = true;
+      listener.woken.set();
+    });
+  }
+  while (!refusal && !is_over && !has_left) {
     const watch::Watches::Next next = watches_.next(id);
     if (const auto* const response = std::get_if<watch::Response>(&next)) {
       is_over = !response->events.empty() && response->events.back().revision > since;

@@ -7,6 +7,7 @@
 #include <tuple>
 #include <vector>
 
+#include "network/http1/message.h"
 #include "nodes/controller/store.h"
 #include "nodes/service/watch/watches.h"
 #include "nodes/service/watch/weak_table.h"
@@ -46,9 +47,11 @@ class Feed final : public namespaces::Follower {
   std::optional<Refusal> accept(Yield& yield, Subscription& subscription);
   // After accept(). Ends when the client is gone, or with the reason why this member cannot go on.
   std::optional<Refusal> stream(Yield& yield, const Subscription& subscription, const Send& send);
-  // Suspends until one of these keys has changed after `since`, or for `most`.
+  // Suspends until one of these keys has changed after `since`, or for `most`, or until the client
+  // of `served` has left.
   std::optional<Refusal> wait(Yield& yield, const Access& access, const KeyRange& keys,
-                              Revision since, Duration most);
+                              Revision since, Duration most,
+                              const http1::Request* served = nullptr);
 
  private:
   struct Listener {

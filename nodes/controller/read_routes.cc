@@ -74,7 +74,8 @@ std::optional<Refusal> wait_for_change(Feed& feed, Yield& yield, const Call& cal
     return Refusal{400, "waitMs needs since=REVISION; use the last Plum-Revision"};
   if (!since) return std::nullopt;
   return feed.wait(yield, call.access, keys, *since,
-                   milliseconds(static_cast<std::int64_t>(wait.value_or(kWaitMsDefault))));
+                   milliseconds(static_cast<std::int64_t>(wait.value_or(kWaitMsDefault))),
+                   &call.request);
 }
 
 Response get_key(Store& store, Feed& feed, Yield& yield, const Call& call) {

@@ -120,6 +120,15 @@ TEST_F(ControllerStreams, BeyondTheLimitAreRefusedUntilOneEnds) {
   EXPECT_EQ(open("/v1/stream")->status, 200);
 }
 
+TEST_F(ControllerStreams, ALongPollGivesUpItsPlaceWhenItsClientLeaves) {
+  start({.streams_max = 1});
+  EXPECT_EQ(open("/v1/kv/a/k?since=0&waitMs=30000")->status, 0);
+  EXPECT_EQ(open("/v1/stream")->status, 503);
+  simulation().reset_connections(server_);
+  pass(seconds(2));
+  EXPECT_EQ(open("/v1/stream")->status, 200);
+}
+
 // R-plum-61
 TEST_F(ControllerStreams, GrpcSharesPortKeysAndTokens) {
   start({.admin_token = "0123456789abcdef"});

@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "nodes/base/assert.h"
+
 namespace plumbline::cache {
 namespace {
 
@@ -44,6 +46,7 @@ void Backlog::merge_by_key() {
   for (Update& update : all) {
     if (last[update.key] == &update) append(std::move(update));
   }
+  PLUMB_ASSERT(updates_.size() <= last.size());
   bytes_after_merge_ = bytes_;
 }
 

@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/assert.h"
+
 namespace plumbline::cache {
 namespace {
 
@@ -77,6 +79,7 @@ std::vector<Update> Cache::complete(Revision revision) {
       next_ ? replace_state(*std::exchange(next_, std::nullopt), revision) : apply_changes();
   std::stable_sort(updates.begin(), updates.end(),
                    [](const Update& a, const Update& b) { return a.revision < b.revision; });
+  PLUMB_ASSERT(incomplete_.empty(), "a revision is shown as a whole");
   view_.loaded_ = true;
   view_.revision_ = revision;
   // The state now includes these writes. If they stayed, they would hide later changes of others.

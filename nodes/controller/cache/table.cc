@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 
 namespace plumbline::cache {
@@ -50,12 +51,14 @@ std::vector<const Change*> Table::all() const {
   std::vector<const Change*> changes;
   changes.reserve(size_);
   collect(root_, changes);
+  PLUMB_ASSERT(changes.size() == size_);
   std::sort(changes.begin(), changes.end(),
             [](const Change* a, const Change* b) { return a->key < b->key; });
   return changes;
 }
 
 void Table::split(Node& leaf, int shift) {
+  PLUMB_ASSERT(!leaf.children);
   auto& children = unshare(leaf.children);
   for (const Item& item : *leaf.items) {
     Node& child = children[(item.hash >> shift) % kFanOut];
@@ -96,7 +99,9 @@ void Table::erase(std::string_view key) {
   const Change* const found = find(key);
   if (found == nullptr) return;
   Node& leaf = own_leaf(hash_bytes(key));
-  std::erase_if(*leaf.items, [&](const Item& item) { return item.change.get() == found; });
+  const auto erased =
+      std::erase_if(*leaf.items, [&](const Item& item) { return item.change.get() == found; });
+  PLUMB_ASSERT(erased == 1);
   leaf.shown = *leaf.items;
   if (--size_ == 0) root_ = {};
 }

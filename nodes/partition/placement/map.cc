@@ -3,6 +3,7 @@
 #include <iterator>
 #include <utility>
 
+#include "nodes/base/assert.h"
 #include "nodes/partition/placement/range.h"
 
 namespace plumbline::placement {
@@ -18,6 +19,7 @@ bool replaces(const mkv::Partition& news, const mkv::Partition& known) {
 }  // namespace
 
 const Map::Known& Map::at(BytesView key) const {
+  PLUMB_ASSERT(pieces_.begin()->first.empty(), "the pieces cover all keys");
   return std::prev(pieces_.upper_bound(key))->second;
 }
 
@@ -38,6 +40,7 @@ void Map::take(mkv::Partition partition) {
     piece = is_older && continues ? pieces_.erase(piece) : std::next(piece);
     continues = is_older;
   }
+  PLUMB_ASSERT(at(range.start) != nullptr);
 }
 
 void Map::forget_leader(BytesView key) {

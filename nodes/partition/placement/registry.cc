@@ -8,6 +8,8 @@
 #include <iterator>
 #include <utility>
 
+#include "nodes/base/assert.h"
+#include "nodes/base/ledger_marks.h"
 #include "nodes/partition/placement/shape.h"
 
 namespace plumbline::placement {
@@ -15,6 +17,21 @@ namespace {
 
 constexpr int kEndingsKept = 256;
 constexpr int kLeftNodesKept = 8;
+
+// Each key has exactly one group. This reads all placements, so only the simulator runs it.
+void assert_tiling(const Registry& registry) {
+  BytesView end;
+  for (const auto& [start, one] : registry.placements()) {
+    PLUMB_ASSERT(start == end, name_of(one.shape()));
+    PLUMB_ASSERT(!range_of(one.shape()).empty());
+    PLUMB_ASSERT(!one.replicas().empty());
+    PLUMB_ASSERT(one.shape().group() <= registry.state().last_group());
+    PLUMB_ASSERT(registry.find(GroupId(one.shape().group())) == &one);
+    PLUMB_ASSERT(one.shape().id() == 0 || registry.find_partition(one.shape().id()) == &one);
+    end = one.shape().end();
+  }
+  PLUMB_ASSERT(end.empty(), "the last range has no end");
+}
 
 }  // namespace
 
@@ -176,6 +193,7 @@ void Registry::record(const mkv::Step& step, bool done) {
     default: reshape(shape, mkv::Command::CLOSE, step);
   }
   insert(std::move(own));
+  if (marks::are_read()) assert_tiling(*this);
 }
 
 void Registry::insert(mkv::Placement placement) {

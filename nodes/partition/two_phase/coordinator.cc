@@ -13,6 +13,7 @@
 #include <map>
 #include <utility>
 
+#include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
 #include "nodes/partition/placement/shape.h"
 
@@ -70,6 +71,7 @@ std::vector<mkv::Call> Coordinator::calls(const GroupOf& group_of) {
   };
   switch (phase_) {
     case Phase::kPrepare:
+      PLUMB_ASSERT(locked_.empty());
       for (const mkv::Operation& operation : request_.operations()) {
         voters_.push_back(place_of(mkv::Command::PREPARE, operation.key()));
         *calls[voters_.back()].mutable_command()->add_operations() = operation;
@@ -83,7 +85,9 @@ std::vector<mkv::Call> Coordinator::calls(const GroupOf& group_of) {
     case Phase::kFinish:
       for (const Bytes& key : locked_) place_of(mkv::Command::FINISH, key);
       break;
-    default: calls.push_back(make_call(mkv::Command::FORGET, txn_.primary()));
+    default:
+      PLUMB_ASSERT(locked_.empty(), "a commit is forgotten after all keys have it");
+      calls.push_back(make_call(mkv::Command::FORGET, txn_.primary()));
   }
   return calls;
 }
@@ -117,8 +121,10 @@ void Coordinator::count_votes(const std::vector<mkv::Reply>& votes) {
   results_ = make_reply(mkv::SUCCESS);
   std::uint64_t etag = 0;
   std::vector<int> taken(votes.size());
+  PLUMB_ASSERT(std::ssize(voters_) >= request_.operations_size());
   auto voter = voters_.begin();
   for (const mkv::Operation& operation : request_.operations()) {
+    PLUMB_ASSERT(*voter < votes.size(), "each call has a reply");
     const mkv::Reply& vote = votes[*voter];
     int& row = taken[*voter++];
     const bool is_yes = vote.response().status() == mkv::SUCCESS;

@@ -8,6 +8,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "nodes/base/assert.h"
+
 namespace plumbline::hash_ring {
 namespace {
 
@@ -16,6 +18,7 @@ quorum::Owners owners_at(const Position& position, const HashRing& ring, const S
   const auto majority = static_cast<std::uint32_t>(owners.nodes.size() / 2 + 1);
   // With fewer members than copies, R or W may be out of reach. Two majorities still overlap.
   if (owners.nodes.size() < settings.copies) owners.quorums = {majority, majority};
+  PLUMB_ASSERT(owners.nodes.size() <= settings.copies);
   return owners;
 }
 
@@ -42,6 +45,7 @@ Layout::Layout(const Record& record, const HashFunc& hash) : step_(record.step) 
                                            plan.others.nodes.begin(), plan.others.nodes.end());
     if (stays) plan.others = {};
     ranges_.push_back({cut, std::move(plan)});
+    PLUMB_ASSERT(step_ != Step::kStable || stays, "only a change gives a range other owners");
   }
 }
 

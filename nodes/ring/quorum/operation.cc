@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/assert.h"
+
 namespace plumbline::quorum {
 namespace {
 
@@ -58,6 +60,7 @@ void Operation::receive_copy(NodeId owner, const Copy& copy, HybridClock& clock,
   // Requests are repeated, so an owner may answer twice. It counts once.
   if (phase_ != Phase::kAsk || !plan_.readers.has(owner) || is_among(owner, answered_)) return;
   answered_.push_back(owner);
+  PLUMB_ASSERT(answered_.size() <= plan_.readers.nodes.size());
   include(owner, copy);
   // Since R + W > N, R answers include one from the quorum of each completed write.
   if (answered_.size() < plan_.readers.quorums.read) return;
@@ -81,6 +84,7 @@ void Operation::receive_stored(NodeId owner) {
 }
 
 void Operation::end_if_stored() {
+  PLUMB_ASSERT(phase_ == Phase::kStore);
   const auto has_quorum = [&](const Owners& owners) {
     const std::size_t copies = owners.count([&](NodeId node) { return is_among(node, holders_); });
     return copies >= owners.quorums.write;
@@ -99,6 +103,8 @@ void Operation::give_up() {
 }
 
 void Operation::end(Outcome outcome) {
+  PLUMB_ASSERT(phase_ != Phase::kEnded, "an operation has one outcome");
+  PLUMB_ASSERT(writes() || outcome != Outcome::kUnknown);
   phase_ = Phase::kEnded;
   outcome_ = outcome;
 }

@@ -362,4 +362,17 @@ void Connections::reset_all_of(const Machine& machine) {
   }
 }
 
+std::vector<NodeId> Connections::peers_of(const Machine& machine) const {
+  std::vector<NodeId> peers;
+  for (const auto& [number, connection] : open_) {
+    for (const int side : {0, 1}) {
+      const ConnectionEnd& end = connection->ends[side];
+      const bool is_own = end.owner.machine == machine.index && alive(end.owner);
+      if (is_own && end.attached && connection->state == Connection::State::kOpen)
+        peers.push_back(machines_[connection->ends[1 - side].owner.machine]->id);
+    }
+  }
+  return peers;
+}
+
 }  // namespace plumbline::sim

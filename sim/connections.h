@@ -64,6 +64,7 @@ class Connections {
   void node_died(const Machine& machine, bool silently);
   void reset_all_of(const Machine& machine);
   Machine* find(std::string_view name) const;
+  std::vector<NodeId> peers_of(const Machine& machine) const;
 
   // -- For SimStream and SimListener.
   Result<std::size_t> read(Yield& yield, Connection& connection, int side, std::span<char> into);

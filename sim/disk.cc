@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/ledger_marks.h"
 #include "nodes/base/hash.h"
 #include "sim/machine.h"
 #include "sim/runtime.h"
@@ -73,6 +74,7 @@ class SimFile final : public File {
   std::shared_ptr<Inode> inode_;
   std::uint64_t path_;
   bool writable_;
+  const marks::Holding counted_ = marks::hold("open files");
 };
 
 void SimDisk::tell(const trace::Kind& kind, std::uint64_t a, std::uint64_t b, std::uint64_t c,

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "sim/ledger.h"
 #include "nodes/base/keyed_random.h"
 #include "nodes/fiber/fiber.h"
 #include "sim/damage.h"
@@ -27,6 +28,7 @@ struct Engine {
   TrueTime now;
   std::uint64_t events = 0;
   Interception interception{*this};
+  Ledger ledger;
 
   EventHandle post(TrueTime time, Owner owner, UniqueFunction<void()> run) {
     return queue.push(time, owner, std::move(run), events);

@@ -1,5 +1,6 @@
 #include "sim/runtime.h"
 
+#include "nodes/world/memory_budget.h"
 #include "sim/disk.h"
 #include "sim/trace_details.h"
 #include "sim/workers.h"
@@ -122,6 +123,7 @@ void Runtime::report_close(NodeId peer) {
 }
 
 void Runtime::stop() {
+  engine_.ledger.note_end_of(machine_.id, engine_.now);
   ending_ = true;
   scheduler_.freeze();
 }
@@ -135,7 +137,37 @@ void Runtime::drop_callbacks() {
 }
 
 TaskId Runtime::spawn(const char* name, UniqueFunction<void(Yield&)> body) {
-  return ending_ ? TaskId{} : scheduler_.spawn(name, std::move(body));
+  if (ending_) return {};
+  return scheduler_.spawn(name, [held = hold(std::string("tasks \"") + name + '"'),
+                                 body = std::move(body)](Yield& yield) mutable { body(yield); });
+}
+
+void Runtime::begin_request(const void* request, std::string_view host, std::string_view form) {
+  if (ending_ || !engine_.ledger.keeps(machine_.id)) return;
+  const Machine* const server = connections_.find(host);
+  engine_.ledger.begin(request, {machine_.id, server == nullptr ? NodeId() : server->id,
+                                 std::string(form), engine_.now});
+}
+
+void Runtime::end_request(const void* request, marks::Answer answer, std::string_view detail) {
+  if (engine_.ledger.keeps(machine_.id)) engine_.ledger.end(request, engine_.now, answer, detail);
+}
+
+marks::Holding Runtime::hold(std::string_view name) {
+  const auto found = held_.find(name);
+  return found != held_.end() ? found->second : held_[std::string(name)] = std::make_shared<char>();
+}
+
+Holdings Runtime::holdings() const {
+  Holdings all{{"timers", timers_.count()},
+               {"files", machine_.disk.names().size()},
+               {"bytes on its disk", machine_.disk.reserved()}};
+  for (const auto& [name, held] : held_) all[name] = held.use_count() - 1;
+  if (world_.memory) {
+    all["bytes of memory for clients"] = world_.memory->held();
+    all["waiters for memory"] = world_.memory->waiters();
+  }
+  return all;
 }
 
 void Runtime::cancel(TaskId task) {

@@ -28,6 +28,7 @@ class Timers {
   void rearm();
   // Drops all calls without running them.
   void clear();
+  std::size_t count() const { return timers_.size() - free_.size(); }
 
  private:
   struct Timer {
@@ -66,6 +67,11 @@ class Runtime final : private Clock,
   Timers& timers() { return timers_; }
   Interception& interception() { return engine_.interception; }
   bool knows_host(std::string_view host) const { return connections_.find(host) != nullptr; }
+  // For nodes/base/ledger_marks.h.
+  void begin_request(const void* request, std::string_view host, std::string_view form);
+  void end_request(const void* request, marks::Answer answer, std::string_view detail);
+  marks::Holding hold(std::string_view name);
+  Holdings holdings() const;
   // The next random number for rand() and its relatives.
   std::uint64_t draw_for_libc() { return bits(Key("libc.random").with(libc_draws_++)); }
 
@@ -130,6 +136,7 @@ class Runtime final : private Clock,
   Receiver receiver_;
   CloseHandler close_handler_;
   World world_;
+  std::map<std::string, marks::Holding, std::less<>> held_;  // each use but this one counts
   std::uint64_t libc_draws_ = 0;
   bool running_ = false;
   bool ending_ = false;

@@ -120,4 +120,16 @@ void name_call(std::string_view host, std::string_view kind) {
   runtime.interception().name_call(runtime.knows_host(host) ? host : "", kind);
 }
 
+void begin_request(const void* request, std::string_view host, std::string_view form) {
+  if (simulated) running_machine->runtime->begin_request(request, host, form);
+}
+
+void end_request(const void* request, Answer answer, std::string_view detail) {
+  if (simulated) running_machine->runtime->end_request(request, answer, detail);
+}
+
+Holding hold(std::string_view name) {
+  return simulated && running_machine->up() ? running_machine->runtime->hold(name) : nullptr;
+}
+
 }  // namespace plumbline::marks::simulator

@@ -364,6 +364,14 @@ void Simulation::set_interceptor(Interceptor* interceptor) {
   engine_->interception.set_interceptor(interceptor);
 }
 
+Ledger& Simulation::ledger() const { return engine_->ledger; }
+
+Holdings Simulation::holdings(NodeId id) const { return machine(id).runtime->holdings(); }
+
+std::vector<NodeId> Simulation::connections_of(NodeId id) const {
+  return connections_->peers_of(machine(id));
+}
+
 void Simulation::cancel(EventHandle event) { engine_->queue.cancel(event); }
 
 void Simulation::abort_run(std::string reason) {

@@ -9,6 +9,7 @@
 #include "nodes/world/world.h"
 #include "sim/damage.h"
 #include "sim/event_queue.h"
+#include "sim/ledger.h"
 #include "sim/settings.h"
 #include "sim/trace_recorder.h"
 
@@ -166,6 +167,11 @@ class Simulation {
   void set_interceptor(Interceptor* interceptor);
 
   // -- Knowing.
+  Ledger& ledger() const;
+  // Its tasks, timers, files, counted memory and marked things. REQUIRES: the node is up.
+  Holdings holdings(NodeId id) const;
+  // The other end of each stream that the node holds, also of a broken one.
+  std::vector<NodeId> connections_of(NodeId id) const;
   KeyedRandom& random();
   const KeyedRandom& random() const;
   TraceRecorder& trace();

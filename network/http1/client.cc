@@ -8,6 +8,7 @@
 
 #include "network/http1/body_reader.h"
 #include "network/http1/head_parser.h"
+#include "nodes/base/ledger_marks.h"
 #include "nodes/base/marks.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/world/address.h"
@@ -65,6 +66,24 @@ bool feed(BodyReader& body, Bytes& received) {
 // A user can correct a failure of TLS only with its reason.
 std::string describe(const Error& error, const std::string& otherwise) {
   return error.detail.starts_with("TLS ") ? error.detail : otherwise;
+}
+
+// After a version and a name, the rest of a path may be a key. etcd's paths have none.
+std::string form_of(const Request& request) {
+  const std::string& path = request.path;
+  const bool has_version = path.starts_with("/v0/") || path.starts_with("/v1/");
+  return request.method + " " +
+         (path.starts_with("/v3") ? path : path.substr(0, path.find('/', has_version ? 4 : 1)));
+}
+
+void mark_end(const Client* client, const Reply& reply) {
+  if (!marks::are_read()) return;
+  // 501 and 505 answer a request that the server does not know.
+  const int status = reply.status;
+  const bool has_failed = status == 429 || (status >= 500 && status != 501 && status != 505);
+  if (has_failed)
+    marks::end_request(client, marks::Answer::kFailed, std::to_string(status) + " " + reply.body);
+  marks::end_request(client, status < 400 ? marks::Answer::kServed : marks::Answer::kDeclined);
 }
 
 }  // namespace
@@ -137,6 +156,7 @@ bool Client::wait_for_bytes(Yield& yield, Instant deadline) {
 }
 
 Reply Client::fail(Reply reply, std::string problem) {
+  marks::end_request(this, marks::Answer::kFailed, problem);
   if (reply.fate == Reply::Fate::kAnswered) reply.fate = Reply::Fate::kSilent;
   reply.status = 0;
   reply.problem = std::move(problem);
@@ -147,6 +167,7 @@ Reply Client::fail(Reply reply, std::string problem) {
 Reply Client::begin(Yield& yield, const Request& request, Instant deadline) {
   drop();
   Reply reply = ask(yield, request, deadline);
+  mark_end(this, reply);
   const SizeLimits endless{limits_.head_bytes, std::numeric_limits<std::size_t>::max()};
   if (reply.status == 0 || expect_body(request, reply, endless, connection_->body)) return reply;
   return fail(std::move(reply), "the length of the answer is malformed");
@@ -154,6 +175,7 @@ Reply Client::begin(Yield& yield, const Request& request, Instant deadline) {
 
 Reply Client::ask(Yield& yield, const Request& request, Instant deadline) {
   Reply reply;
+  if (marks::are_read()) marks::begin_request(this, server_.host, form_of(request));
   if (!connect(yield, deadline)) {
     std::string problem = std::move(connection_->problem);
     if (problem.empty()) problem = "no connection to " + text_of(server_) + " in time";
@@ -198,6 +220,7 @@ Reply Client::call(Yield& yield, const Request& request, Instant deadline) {
       !read_body(yield, reply, deadline)) {
     return fail(std::move(reply), "the answer is incomplete");
   }
+  mark_end(this, reply);
   if (lists(reply.headers, "connection", "close")) drop();
   return reply;
 }

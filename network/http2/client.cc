@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "network/http2/connection.h"
+#include "nodes/base/ledger_marks.h"
 #include "nodes/base/marks.h"
 
 namespace plumbline::http2 {
@@ -37,6 +38,19 @@ class Canceller {
   TimerId timer_;
 };
 
+void mark_end(const void* call, const GrpcStatus& status) {
+  using enum GrpcCode;
+  constexpr GrpcCode kFailures[] = {kUnknown,       kDeadlineExceeded, kResourceExhausted,
+                                    kUnimplemented, kInternal,         kUnavailable,
+                                    kDataLoss};
+  const bool has_failed = std::ranges::count(kFailures, status.code) != 0;
+  marks::end_request(call,
+                     status.ok()  ? marks::Answer::kServed
+                     : has_failed ? marks::Answer::kFailed
+                                  : marks::Answer::kDeclined,
+                     status.message);
+}
+
 }  // namespace
 
 ClientCall::ClientCall(GrpcStatus failure) : Call(nullptr, std::make_shared<State>()) {
@@ -47,7 +61,12 @@ ClientCall::ClientCall(GrpcStatus failure) : Call(nullptr, std::make_shared<Stat
 }
 
 ClientCall::~ClientCall() {
-  if (state_ != nullptr) cancel();
+  if (state_ == nullptr) return;
+  // A stream may be meant to last until its deadline.
+  if (over() && state_->status.code != GrpcCode::kDeadlineExceeded)
+    mark_end(state_.get(), state_->status);
+  marks::end_request(state_.get(), marks::Answer::kNone);
+  cancel();
 }
 
 void ClientCall::finish_writing() {
@@ -104,6 +123,7 @@ std::shared_ptr<Connection> Client::connect(Yield& yield, Instant deadline, std:
 ClientCall Client::begin(Yield& yield, const std::string& method, const CallOptions& options) {
   std::string problem;
   std::shared_ptr<Connection> connection;
+  marks::begin_request(&problem, server_.host, method);  // until it has a connection
   for (;;) {
     const Instant ask_at =
         options.is_wanted ? world_.clock.now() + kAskIfWantedEvery : Instant::never();
@@ -113,10 +133,14 @@ ClientCall Client::begin(Yield& yield, const std::string& method, const CallOpti
   }
   if (connection != nullptr && connection->session().accepts_calls()) {
     marks::name_call(server_.host, method);
-    return ClientCall(connection->begin(method, server_.host + ":" + std::to_string(server_.port),
-                                        options.metadata.empty() ? credentials_ : options.metadata,
-                                        options.deadline));
+    marks::end_request(&problem, marks::Answer::kNone);
+    ClientCall call(connection->begin(method, server_.host + ":" + std::to_string(server_.port),
+                                      options.metadata.empty() ? credentials_ : options.metadata,
+                                      options.deadline));
+    marks::begin_request(call.state_.get(), server_.host, method);
+    return call;
   }
+  marks::end_request(&problem, marks::Answer::kFailed, problem);
   return ClientCall(GrpcStatus{GrpcCode::kUnavailable, std::move(problem)});
 }
 
@@ -131,6 +155,7 @@ Reply Client::call(Yield& yield, const std::string& method, Bytes request,
   if (reply.status.ok() && !message) {
     reply.status = {GrpcCode::kInternal, "the server has answered without a message"};
   }
+  mark_end(call.state_.get(), reply.status);
   if (reply.status.ok()) reply.message = std::move(*message);
   reply.room = call.room_of_message();
   return reply;

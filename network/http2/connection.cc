@@ -114,6 +114,8 @@ void Connection::update() {
 
 void Connection::close() {
   closing_ = true;
+  // It may be set for the deadline of a call, which a client can put hours ahead.
+  if (timer_) world_.tasks.cancel_timer(std::exchange(timer_, {}));
   session_.lose({GrpcCode::kUnavailable, "the connection has ended"});
   world_.tasks.call_at(world_.clock.now() + kLinger, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->stream_->reset();

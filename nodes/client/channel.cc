@@ -4,6 +4,7 @@
 #include <array>
 
 #include "network/wire/frame.h"
+#include "nodes/base/ledger_marks.h"
 #include "nodes/base/marks.h"
 
 namespace plumbline::client {
@@ -17,7 +18,30 @@ const char* kind_of_call(const wire::ClientRequest& request) {
   return request.has_get() ? "get" : "status";
 }
 
+marks::Answer class_of(const wire::ClientReply& reply) {
+  using Reply = wire::ClientReply;
+  switch (reply.result()) {
+    case Reply::OK:
+    case Reply::MISMATCH: return marks::Answer::kServed;
+    case Reply::INVALID:
+    case Reply::SESSION_UNKNOWN:
+    case Reply::MEMBERS_DIFFER: return marks::Answer::kDeclined;
+    default: break;
+  }
+  const bool redirects = reply.result() == Reply::NOT_LEADER && reply.leader() != 0;
+  return redirects ? marks::Answer::kNone : marks::Answer::kFailed;
+}
+
 }  // namespace
+
+void mark_request(const void* handle, const Server& server, const wire::ClientRequest& request) {
+  marks::begin_request(handle, server.address.host, kind_of_call(request));
+}
+
+void mark_reply(const void* handle, const wire::ClientReply& reply) {
+  if (!marks::are_read()) return;
+  marks::end_request(handle, class_of(reply), wire::ClientReply::Result_Name(reply.result()));
+}
 
 std::optional<std::size_t> leader_in(const wire::ClientReply& reply,
                                      const std::vector<Server>& servers) {
@@ -88,7 +112,10 @@ void Channel::write(Yield& yield, const Bytes& bytes, Instant deadline) {
 
 Attempt Channel::call(Yield& yield, const wire::ClientRequest& request, Instant deadline,
                       Instant connect_by) {
+  mark_request(this, server_, request);
   if (!healthy() && !connect(yield, std::min(deadline, connect_by))) {
+    marks::end_request(this, marks::Answer::kFailed,
+                       state_->broken ? "no connection" : "no connection in time");
     Attempt attempt{.result = Attempt::Result::kNotSent, .problem = std::move(state_->problem)};
     drop();
     return attempt;
@@ -102,11 +129,14 @@ Attempt Channel::call(Yield& yield, const wire::ClientRequest& request, Instant 
     if (state->reply) {
       Attempt attempt{.result = Attempt::Result::kReplied, .reply = std::move(*state->reply)};
       state->reply.reset();
+      mark_reply(this, attempt.reply);
       return attempt;
     }
     if (state->broken || !state->changed.wait_until(yield, world_.tasks, deadline)) break;
     state->changed.clear();
   }
+  marks::end_request(this, marks::Answer::kFailed,
+                     state->broken ? "the connection has broken" : "no answer in time");
   drop();
   return {.result = Attempt::Result::kSilent, .reply = {}};
 }

@@ -25,6 +25,10 @@ struct Attempt {
   std::string problem;  // kNotSent: why there is no connection; empty after a timeout
 };
 
+// For the simulator's ledger (nodes/base/ledger_marks.h).
+void mark_request(const void* handle, const Server& server, const wire::ClientRequest& request);
+void mark_reply(const void* handle, const wire::ClientReply& reply);
+
 // The position in `servers` of the leader that the reply names, if the list has that node.
 std::optional<std::size_t> leader_in(const wire::ClientReply& reply,
                                      const std::vector<Server>& servers);

@@ -1,5 +1,6 @@
 #include "nodes/storage/reads.h"
 
+#include "nodes/base/ledger_marks.h"
 #include "nodes/storage/layer_cursor.h"
 #include "nodes/storage/status.h"
 
@@ -129,6 +130,7 @@ class RocksSnapshot final : public Snapshot {
  private:
   std::shared_ptr<Reads> reads_;
   std::shared_ptr<const rocksdb::Snapshot> at_;
+  const marks::Holding counted_ = marks::hold("snapshots of its engine");
 };
 
 Moment moment_with(const std::shared_ptr<Database>& database, Layers::View layers) {

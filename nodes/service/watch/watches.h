@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "nodes/base/ids.h"
+#include "nodes/base/ledger_marks.h"
 #include "nodes/service/watch/event.h"
 #include "nodes/service/watch/page.h"
 #include "nodes/service/watch/range_index.h"
@@ -136,6 +137,7 @@ class Watches {
     Revision until;
     Revision last;            // that it wants; until <= last
     bool was_silent = false;  // since the last report_progress()
+    marks::Holding counted = marks::hold("watchers");
 
     bool is_up_to_date() const { return from.revision > until; }
   };
@@ -148,6 +150,7 @@ class Watches {
     std::set<Number> for_progress;  // by report_progress()
     std::set<Number> ahead;         // they started in the future, and may still do so
     Number last_served = 0;
+    marks::Holding counted = marks::hold("streams of watchers");
     Number unfinished = 0;  // the watcher whose last response was a fragment
     Number reading = 0;     // the one for which history is being read
     bool wants_progress = false;

@@ -136,6 +136,17 @@ TEST(Server, ADeadlineHoldsWhateverTheServerDoes) {
   }));
 }
 
+TEST(Server, AClosedConnectionKeepsNoTimer) {
+  Network network(add_shout);
+  EXPECT_TRUE(network.run([&](Yield& yield, World& world, Client& client) {
+    const Instant deadline = world.clock.now() + seconds(3000);
+    EXPECT_TRUE(client.call(yield, "/Shout", "hello", {.deadline = deadline}).status.ok());
+  }));
+  network.simulation.kill(kClient);
+  network.simulation.run_for(seconds(8));
+  EXPECT_EQ(network.simulation.holdings(kServer)["timers"], 0U);
+}
+
 TEST(Server, AClientThatLeavesItsAnswersUnreadIsRefused) {
   Network network(
       [](World&, Server& server) {

@@ -1,0 +1,30 @@
+#include "sim/ledger.h"
+
+#include <bit>
+#include <utility>
+
+namespace plumbline::sim {
+
+void Ledger::begin(const void* handle, Request request) {
+  open_[std::bit_cast<std::uintptr_t>(handle)] = requests_.size();
+  requests_.push_back(std::move(request));
+}
+
+void Ledger::end(const void* handle, TrueTime now, marks::Answer answer, std::string_view detail) {
+  constexpr std::size_t kDetailBytes = 200;
+  const auto found = open_.extract(std::bit_cast<std::uintptr_t>(handle));
+  if (!found) return;
+  Request& request = requests_[found.mapped()];
+  request.ended = now;
+  request.answer = answer;
+  if (answer == marks::Answer::kFailed) request.detail = detail.substr(0, kDetailBytes);
+}
+
+void Ledger::note_end_of(NodeId client, TrueTime now) {
+  for (const auto& [handle, index] : open_) {
+    if (requests_[index].client == client) requests_[index].ended = now;
+  }
+  std::erase_if(open_, [&](const auto& one) { return requests_[one.second].client == client; });
+}
+
+}  // namespace plumbline::sim

@@ -73,6 +73,7 @@ std::optional<Report> left_behind(const Journal& journal, const MvccOptions& opt
   for (const FinalState& state : journal.states()) {
     const bool late = journal.operation(state.index).invoked_at >= quiet + options.catch_up_ns;
     if (!late || state.revision >= newest) continue;
+    if (options.disturbed.contains(journal.operation(state.index).server().str())) continue;
     return finding(journal, kProperty, "left-behind", {journal.first_to_know(newest), state.index},
                    server_of(journal, state) + " had not caught up: it held " +
                        at_revision(state.revision) +

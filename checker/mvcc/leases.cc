@@ -169,6 +169,7 @@ Report check_lease_not_for_ever(const LeaseCase& leases) {
   for (const Answer& answer : leases.journal.answers()) {
     const Operation& op = op_of(leases, answer.index);
     if (answer.kind != Answer::Kind::kSight || op.function != Function::kKv) continue;
+    if (leases.options.disturbed.contains(op.server().str())) continue;
     const auto late = std::find_if(last.begin(), last.end(), [&](const auto& lease) {
       return !any_open && !lease.second.open && lease.second.until > 0 &&
              op.invoked_at > std::max(lease.second.until, quiet) + leases.options.lease_bound_ns;

@@ -2,6 +2,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "checker/history/history.h"
@@ -27,6 +29,8 @@ struct MvccOptions {
   // A second judgement of the data, which trusts no revision; asked only when the replay fails, to
   // tell which of the two lies. May be empty.
   std::function<Verdict(const History&)> judge_data;
+  // Servers that are still disturbed after `quiet_from`. They may lag.
+  std::set<std::string> disturbed = {};
 };
 
 }  // namespace plumbline::checker

@@ -382,6 +382,9 @@ Found fragments(const WatchCase& watches, const Watch& watch) {
 Found catches_up(const WatchCase& watches, const Watch& watch) {
   const MvccOptions& options = watches.options;
   if (watches.model == nullptr || options.quiet_from == kNever) return std::nullopt;
+  if (options.disturbed.contains(watches.journal.operation(watch.index).server().str()))
+    return std::nullopt;
+  const std::int64_t began = watches.journal.operation(watch.index).invoked_at;
   const std::int64_t ended = watches.journal.operation(watch.index).returned_at;
   const bool closed = std::any_of(
       watch.responses.begin(), watch.responses.end(),
@@ -391,7 +394,7 @@ Found catches_up(const WatchCase& watches, const Watch& watch) {
   for (const Event& event : due(watches, watch, watches.model->revision())) {
     if (event.revision() <= told) continue;
     const std::int64_t known = watches.journal.known_by(event.revision());
-    const std::int64_t from = std::max(known, options.quiet_from);
+    const std::int64_t from = std::max({known, options.quiet_from, began});
     if (known == kNever || from > ended - options.catch_up_ns) continue;
     const TimeText time{known, ended};
     return blame(watches, watch, "watch-lags", event.revision(),

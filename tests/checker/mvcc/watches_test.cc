@@ -294,6 +294,18 @@ TEST(Watches, CatchUpWhenNothingDisturbs) {
   EXPECT_EQ(report_of(lags, "watch-catches-up", options).verdict, Verdict::kValid);
 }
 
+TEST(Watches, ALateWatchHasTheSameTimeToCatchUp) {
+  for (const int began : {300, 600}) {
+    B h = watched_store();
+    h.watch(2, "a", "z", {option("start", 2)}, began, 900, {});
+    MvccOptions options;
+    options.quiet_from = 100 * B::kMs;
+    options.catch_up_ns = 500 * B::kMs;
+    EXPECT_EQ(report_of(h, "watch-catches-up", options).verdict,
+              began == 300 ? Verdict::kInvalid : Verdict::kValid);
+  }
+}
+
 TEST(Watches, WithoutAReplayTheirResponsesStillSpeak) {
   B h = watched_store();
   h.put_ok(1, "c", 7, 50, 5);  // Revision 5 twice: nothing can be replayed.

@@ -156,6 +156,8 @@ class Collector {
     faults(json, line);
     add_first_writes(json, summary_.first_writes);
     probes(json);
+    add_up(member(json, "excuses"), summary_.excuses);
+    add_up(member(json, "skipped"), summary_.skipped);
     if (line.verdict == SeedVerdict::kPass) {
       passing_traits_[line.scenario].add(json);
     } else {
@@ -193,6 +195,10 @@ class Collector {
     ++cell.seeds;
     if (is_failure(line.verdict)) ++cell.failures;
     if (line.verdict == SeedVerdict::kIndeterminate) ++cell.indeterminate;
+  }
+
+  static void add_up(const Json& counts, std::map<std::string, std::uint64_t>& sums) {
+    for (const auto& [name, field] : counts.items()) sums[name] += count_in(counts, name.c_str());
   }
 
   void probes(const Json& json) {
@@ -264,6 +270,16 @@ std::vector<std::string> SuiteSummary::probes_never_reached() const {
     if (counts.hits == 0) names.push_back(name);
   }
   return names;
+}
+
+std::string SuiteSummary::describe_excuses() const {
+  if (excuses.empty() && skipped.empty()) return "";
+  const auto sum_of = [](const auto& counts) {
+    std::uint64_t sum = 0;
+    for (const auto& [name, count] : counts) sum += count;
+    return with_commas(sum);
+  };
+  return "Excuses used: " + sum_of(excuses) + ". Checks skipped: " + sum_of(skipped) + ".";
 }
 
 bool SuiteSummary::lacks_probes() const { return !lacking_probes().empty(); }

@@ -123,6 +123,9 @@ struct SuiteSummary {
   std::vector<std::string> gone;   // Signatures of the baseline's clusters that no seed has now.
   // `scenarios` added up by store. Empty unless a campaign has tested all stores.
   std::map<std::string, VerdictCounts> stores;
+  // How often the judges used each excuse, and skipped each check.
+  std::map<std::string, std::uint64_t> excuses;
+  std::map<std::string, std::uint64_t> skipped;
 
   // The rows of a report that has only one table of verdicts, and the heading of their names.
   const std::map<std::string, VerdictCounts>& rows() const {
@@ -136,6 +139,8 @@ struct SuiteSummary {
   std::vector<std::string> probes_never_reached() const;
   // Enough seeds ran to reach every required probe, and one was not.
   bool lacks_probes() const;
+  // A sentence with the sums of `excuses` and `skipped`. Empty if there are none.
+  std::string describe_excuses() const;
   std::vector<std::string> lacking_probes() const;
   std::uint64_t failures() const;  // Seeds for which is_failure() holds.
   std::vector<const SeedLine*> slowest(std::size_t how_many) const;

@@ -102,6 +102,8 @@ std::string suite_json(const SuiteSummary& summary) {
                {"faults_impossible", summary.faults_impossible},
                {"first_writes", first_writes_json(summary.first_writes)},
                {"matrix", matrix_json(summary)},
+               {"excuses", summary.excuses},
+               {"skipped", summary.skipped},
                {"probes", probes_json(summary)},
                {"probes_never_reached", summary.probes_never_reached()},
                {"slowest", Json::array()},

@@ -132,6 +132,7 @@ std::string suite_markdown(const SuiteSummary& summary) {
   out += verdict_table(summary) + cluster_sections(summary);
   if (!summary.functions.empty()) out += function_table(summary);
   out += first_write_table(summary) + probe_list(summary);
+  if (const std::string line = summary.describe_excuses(); !line.empty()) out += "\n" + line + "\n";
   if (out.size() <= kBytesMax) return out;
   // Thousands of scenarios: the totals and the failures are what must not be lost.
   return "## Plumbline\n\n" + markdown_headline(summary) + cluster_sections(summary);

@@ -209,6 +209,18 @@ std::string first_writes(const SuiteSummary& summary) {
   return section("first-writes", "First write after each fault", std::move(table).finish());
 }
 
+std::string excuses(const SuiteSummary& summary) {
+  const std::string sums = summary.describe_excuses();
+  if (sums.empty()) return "";
+  Table table("What was not judged", {{"case"}, {"treatment"}, {"times", true}});
+  for (const auto& [name, count] : summary.excuses)
+    table.row({markup(name), "excused", with_commas(count)});
+  for (const auto& [name, count] : summary.skipped)
+    table.row({markup(name), "skipped", with_commas(count)});
+  return section("excuses", "What was not judged",
+                 "<p>" + sums + "</p>\n" + std::move(table).finish());
+}
+
 std::string probes(const SuiteSummary& summary) {
   const auto never = summary.probes_never_reached();
   std::string html = fmt::format(
@@ -258,7 +270,8 @@ std::string suite_page(const SuiteSummary& summary) {
   for (const std::string& reason : insufficiencies(summary)) body += banner(reason);
   for (const std::string& note : summary.notes) body += banner(note);
   body += clusters(summary) + verdict_tables(summary) + matrix(summary) + functions(summary) +
-          faults(summary) + first_writes(summary) + probes(summary) + slowest(summary);
+          faults(summary) + first_writes(summary) + excuses(summary) + probes(summary) +
+          slowest(summary);
   return whole_page("Plumbline: " + headline(summary), body);
 }
 

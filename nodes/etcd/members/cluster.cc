@@ -101,10 +101,10 @@ void Cluster::publish(Yield& yield) {
   for (;; world_.tasks.sleep_until(yield, world_.clock.now() + kPublishAgainEvery)) {
     const pb::Member self = describe_self();
     if (self.clienturls().empty()) continue;
-    if (options_.named.empty() ? store(yield, Method::kPublish, self)
-                               : publish_named(yield, self)) {
-      return published_.set();
-    }
+    const bool is_stored =
+        options_.named.empty() ? store(yield, Method::kPublish, self) : publish_named(yield, self);
+    // A node that has healed learns its new number only when it has read its directory.
+    if (is_stored && self.id() == group_.options().self.value) return published_.set();
   }
 }
 

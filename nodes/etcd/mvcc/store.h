@@ -98,6 +98,8 @@ class Store {
   Revision revision() const { return revision_; }
   // The first that can be read; -1: there was no compaction.
   std::int64_t compacted() const { return compacted_; }
+  // Whether sweep() would find changes from before the compacted revision.
+  bool has_compacted_changes() const { return number_of(dropped_.revision) < compacted_; }
   // Of all changes and compactions in their order.
   std::uint64_t digest() const { return digest_; }
   // Of the versions that this store has written.

@@ -110,6 +110,7 @@ int main(int argc, char** argv) {
   lock.status = [](const Node& node) {
     return "holder " + std::to_string(static_cast<const Server&>(node).holder());
   };
+  lock.scenario.strict = true;
   lock.scenario.cluster.nodes = 1;
   lock.scenario.swarm = {.kinds = {testbed::FaultKind::kKill, testbed::FaultKind::kPowerLoss},
                          .count = {2, 6},

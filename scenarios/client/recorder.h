@@ -10,6 +10,7 @@
 #include "checker/history/history.h"
 #include "nodes/base/time.h"
 #include "nodes/base/unique_function.h"
+#include "scenarios/client/umpire.h"
 
 namespace plumbline::scenarios {
 
@@ -52,6 +53,8 @@ class Recorder {
   const std::optional<Objection>& objection() const { return objection_; }
   // What a simulated cluster gives its clients to judge answers by. Empty in a real run.
   std::any& reference() { return reference_; }
+  // Null in a real run.
+  Umpire*& umpire() { return umpire_; }
 
   TrueTime now() { return now_(); }
   // The process is gone: what it had in flight is unknown.
@@ -79,6 +82,7 @@ class Recorder {
   std::vector<Open> open_;
   std::optional<Objection> objection_;
   std::any reference_;
+  Umpire* umpire_ = nullptr;
 };
 
 }  // namespace plumbline::scenarios

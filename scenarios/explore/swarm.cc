@@ -84,6 +84,13 @@ std::vector<WeightedKind> weighted(const std::vector<FaultKind>& kinds, KeyedRan
   return result;
 }
 
+// Nothing then explains a failed request, not even the network's usual losses and delays.
+void remove_faults(Scenario& drawn) {
+  drawn.faults.clear();
+  drawn.network.loss_ppm = drawn.network.slow_ppm = 0;
+  for (WorkloadSpec& workload : drawn.workloads) workload.stall_ppm = 0;
+}
+
 }  // namespace
 
 std::vector<FaultKind> allowed_kinds(const Scenario& scenario) {
@@ -113,6 +120,8 @@ Scenario draw(const Scenario& suite_scenario, KeyedRandom& random) {
   choose_workloads(drawn.workloads, random);
   if (!drawn.swarm) return drawn;
   drawn.reload = drawn.reload || random.chance(Key("swarm.reload"), kMillion / 2);
+  if (drawn.strict && !drawn.reload && random.chance(Key("swarm.restore"), kMillion / 4))
+    drawn.restore = true;
   std::vector<FaultKind> timed = allowed_kinds(drawn);
   std::erase_if(timed, [](FaultKind kind) { return family_of(kind) == FaultFamily::kMoment; });
   const std::vector<FaultKind> on = kinds_on(timed, *drawn.swarm, random);
@@ -125,6 +134,9 @@ Scenario draw(const Scenario& suite_scenario, KeyedRandom& random) {
     drawn.faults.push_back(std::move(fault));
   }
   std::sort(drawn.faults.begin(), drawn.faults.end(), by_time);
+  if (drawn.strict && suite_scenario.faults.empty() &&
+      random.chance(Key("swarm.no_fault"), kMillion / 8))
+    remove_faults(drawn);
   drawn.swarm.reset();
   drawn.probes.clear();
   return drawn;

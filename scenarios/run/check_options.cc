@@ -5,6 +5,9 @@
 #include <map>
 #include <utility>
 
+#include "scenarios/cluster/cluster.h"
+#include "scenarios/spec/fault_kinds.h"
+
 namespace plumbline::scenarios {
 namespace {
 
@@ -43,10 +46,13 @@ checker::CheckOptions check_options(const Scenario& drawn, std::optional<TrueTim
   bool recovers = healed.has_value();
   for (const Fault& fault : drawn.faults) recovers = recovers && !fault.stays;
   options.mvcc.drift_thousandths = (drift + kPpmPerThousandth - 1) / kPpmPerThousandth;
-  if (!recovers) return options;
+  if (!recovers && !(healed && drawn.strict)) return options;
+  for (const NodeId node : nodes_with_staying_faults(drawn))
+    options.mvcc.disturbed.insert(name_of(node));
   options.mvcc.quiet_from = healed->ns;
   options.mvcc.catch_up_ns = kCatchUp.ns;
   options.mvcc.lease_bound_ns = kLeaseBound.ns;
+  if (!recovers) return options;  // a history does not say which server a cache follows
   options.caches.quiet_from = options.caches.connected_from = healed->ns;
   options.caches.staleness_bound_ns = kCacheBound.ns;
   return options;

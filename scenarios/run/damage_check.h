@@ -20,10 +20,11 @@ class DamageCheck {
   const std::optional<Violation>& violation() const { return violation_; }
 
  private:
-  bool any_disk_was_harmed() const;
+  bool was_harmed(NodeId node) const;
 
   SimCluster& cluster_;
-  std::vector<std::size_t> probes_;  // indices of the kAfterDamage probes, until one is reached
+  std::vector<std::size_t> probes_;    // indices of the kAfterDamage probes
+  std::vector<std::uint64_t> judged_;  // for each of them, how often it was reached
   std::optional<Violation> violation_;
 };
 

@@ -7,6 +7,7 @@
 #include "scenarios/run/check_options.h"
 #include "scenarios/run/first_writes.h"
 #include "scenarios/run/reload_check.h"
+#include "scenarios/run/rest_check.h"
 #include "scenarios/run/service_check.h"
 #include "scenarios/run/sim_run.h"
 
@@ -41,6 +42,7 @@ void SimRun::tally(RunResult& result) const {
   result.events = simulation.events();
   result.ended = simulation.now();
   cluster_.add_to(result);
+  cluster_.excuses().add_to(result);
   result.disk_damages = simulation.damages().size();
   result.unused_overrides = simulation.random().unused_overrides();
   result.fault_periods = cluster_.fault_periods();
@@ -83,6 +85,7 @@ void SimRun::decide(RunResult& result) const {
     return take(result, RunVerdict::kViolation, *reload_->violation());
   }
   if (damage_.violation()) return take(result, RunVerdict::kViolation, *damage_.violation());
+  if (rest_ && rest_->violation()) return take(result, RunVerdict::kViolation, *rest_->violation());
   if (unjustified_halt_) return take(result, RunVerdict::kLiveness, *unjustified_halt_);
   if (const auto what = stuck()) {
     return take(result, RunVerdict::kLiveness,
@@ -97,6 +100,7 @@ void SimRun::decide(RunResult& result) const {
   if (const auto unserved = service_ ? service_->violation() : std::nullopt) {
     return take(result, RunVerdict::kLiveness, *unserved);
   }
+  if (uncaused_) return take(result, RunVerdict::kLiveness, *uncaused_);
   for (const checker::Report& report : result.checked.reports) {
     if (report.verdict != checker::Verdict::kUnknown) continue;
     result.verdict = RunVerdict::kIndeterminate;

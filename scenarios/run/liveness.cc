@@ -7,6 +7,8 @@
 #include "checker/history/text.h"
 #include "scenarios/run/first_writes.h"
 #include "scenarios/run/reload_check.h"
+#include "scenarios/run/rest_check.h"
+#include "scenarios/run/restore_check.h"
 #include "scenarios/run/sim_run.h"
 #include "scenarios/run/stuck.h"
 #include "scenarios/spec/timeouts.h"
@@ -33,7 +35,10 @@ std::string stuck_nodes(const SimCluster& cluster, const std::set<NodeId>& outsi
 
 // Once done in peace, an idle cluster says nothing new: the run ends before its time. In safety
 // mode faults strike to the end.
-bool SimRun::finished() const { return reload_ ? reload_->is_done() : has_settled(); }
+bool SimRun::finished() const {
+  if (restore_) return restore_->is_done();
+  return reload_ ? reload_->is_done() : rest_ ? rest_->is_done() : has_settled();
+}
 
 bool SimRun::has_settled() const {
   return all_is_well() && !nemesis_.waits_for_members() && cluster_.now() >= steady_until_;

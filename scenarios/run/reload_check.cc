@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "nodes/base/quote_json.h"
+#include "scenarios/spec/timeouts.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -15,6 +16,7 @@ const trace::Probe kMemoryCompared{"run.memory_compared", trace::Probe::Need::kO
 constexpr Duration kAskToSaveEvery = milliseconds(100);
 constexpr Duration kSavedWithin = milliseconds(500);
 constexpr Duration kLoadedWithin = seconds(2);
+constexpr Duration kStartedWithin = milliseconds(100);
 // A node may still be connecting a part that it has just loaded.
 constexpr Duration kMayDifferFor = milliseconds(20);
 constexpr std::size_t kShownBytes = 80;  // before and after the first difference
@@ -28,20 +30,25 @@ std::string line_around(std::string_view text, std::size_t at) {
   return shown.empty() ? "nothing" : quote_json(shown);
 }
 
+}  // namespace
+
 std::string describe_difference(const std::string& before, const std::string& loaded) {
   const auto at =
       static_cast<std::size_t>(std::ranges::mismatch(before, loaded).in1 - before.begin());
   return "it had " + line_around(before, at) + ", and has loaded " + line_around(loaded, at);
 }
 
-}  // namespace
-
 void ReloadCheck::begin(const std::set<NodeId>& outside) {
   has_begun_ = true;
   for (const NodeId node : cluster_.nodes()) {
-    if (outside.contains(node) || !cluster_.is_up(node) || cluster_.disk_was_damaged(node))
-      continue;
-    if (!cluster_.memory_of(node).empty()) pending_[node];
+    if (!cluster_.is_up(node)) continue;
+    if (outside.contains(node) || cluster_.disk_was_damaged(node)) {
+      restarts_all_ = false;
+      cluster_.excuses().skip("the restart of a node that is damaged, or whose fault stays");
+    } else if (cluster_.scenario().strict || !cluster_.memory_of(node).empty()) {
+      pending_[node];
+      if (cluster_.is_in_service(node)) in_service_.insert(node);
+    }
   }
   if (pending_.empty()) return;
   for (const ClientSlot& client : cluster_.clients()) {
@@ -59,6 +66,7 @@ void ReloadCheck::save(TrueTime until) {
 }
 
 void ReloadCheck::restart() {
+  before_restart_();
   cluster_.simulation().tell(kReloads, pending_.size());
   for (auto& [node, parts] : pending_) {
     for (const MemoryPart& part : cluster_.memory_of(node)) parts[part.name] = {part};
@@ -78,14 +86,36 @@ void ReloadCheck::compare(TrueTime restarted) {
     }
   }
   const Duration waited = cluster_.now() - restarted;
-  std::erase_if(pending_,
-                [&](const auto& one) { return one.second.empty() || waited >= kLoadedWithin; });
+  // In a strict run, RestCheck compares what the nodes hold when they have started their work.
+  if (!cluster_.scenario().strict || waited >= kStartedWithin)
+    std::erase_if(pending_, [](const auto& one) { return one.second.empty(); });
+  const Duration patience =
+      kLoadedWithin +
+      (cluster_.scenario().strict ? settling_time(cluster_.scenario()) : Duration());
+  if (waited >= patience) give_up();
   if (is_done()) return;
   cluster_.at(cluster_.now() + milliseconds(2) + waited / 8,
               [this, restarted] { compare(restarted); });
 }
 
+// A node may need a quorum to load its state, and one that has left gets none.
+void ReloadCheck::give_up() {
+  for (const auto& [node, parts] : std::exchange(pending_, {})) {
+    if (!cluster_.scenario().strict || !restarts_all_ || !in_service_.contains(node)) {
+      cluster_.excuses().skip("the memory of a node that has not loaded it in time");
+    } else if (!violation_) {
+      violation_ = Violation{.property = "memory-equals-disk",
+                             .sentence = "after a restart, " + name_of(node) +
+                                         " does not load its " + parts.begin()->first,
+                             .at = cluster_.now(),
+                             .event = cluster_.simulation().events()};
+    }
+  }
+}
+
 bool ReloadCheck::compare(NodeId node, Pending& part, const MemoryPart& loaded) {
+  if (loaded.version > part.before.version)
+    cluster_.excuses().skip("a part of memory that has changed after the restart");
   if (loaded.version != part.before.version) return loaded.version > part.before.version;
   cluster_.simulation().trace().reached(kMemoryCompared);
   if (violation_ || loaded.content == part.before.content) return true;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -18,6 +19,7 @@ class ReloadCheck {
 
   // Ends the clients too. Nodes that are `outside`, or whose disks were damaged, keep running.
   void begin(const std::set<NodeId>& outside);
+  void before_restart(std::function<void()> call) { before_restart_ = std::move(call); }
   bool has_begun() const { return has_begun_; }
   bool is_done() const { return has_begun_ && (pending_.empty() || violation_); }
   const std::optional<Violation>& violation() const { return violation_; }
@@ -31,13 +33,20 @@ class ReloadCheck {
   void save(TrueTime until);
   void restart();
   void compare(TrueTime restarted);
+  void give_up();
   // True if the part needs no further look.
   bool compare(NodeId node, Pending& part, const MemoryPart& loaded);
 
   SimCluster& cluster_;
+  std::function<void()> before_restart_ = [] {};
   bool has_begun_ = false;
+  bool restarts_all_ = true;
+  std::set<NodeId> in_service_;
   std::map<NodeId, std::map<std::string, Pending>> pending_;
   std::optional<Violation> violation_;
 };
+
+// The first line in which two texts differ: "it had ..., and has loaded ...".
+std::string describe_difference(const std::string& before, const std::string& loaded);
 
 }  // namespace plumbline::scenarios

@@ -228,6 +228,8 @@ std::string to_json(const ResultLine& line) {
   json["trace_hash"] = hex16(result.trace_hash);
   json["events"] = result.events;
   add_counts(json, result);
+  if (!result.excuses.empty()) json["excuses"] = result.excuses;
+  if (!result.skipped.empty()) json["skipped"] = result.skipped;
   json["durable_images_checked"] = result.durable_images_checked;
   json["virtual_ms"] = result.ended.ns / 1'000'000;
   if (!line.run.empty()) json["run"] = line.run;

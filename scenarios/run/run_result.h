@@ -82,6 +82,8 @@ struct RunResult {
   std::vector<FaultPeriod> fault_periods;
   std::map<std::string, FirstWrites> first_writes;  // by kind of fault
   std::string stuck = {};                           // see Violation::stuck
+  std::map<std::string, std::uint64_t> excuses = {};  // how often each was used
+  std::map<std::string, std::uint64_t> skipped = {};  // checks
 };
 
 // Adds up what became of the operations and of the faults.

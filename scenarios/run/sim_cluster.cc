@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "nodes/world/memory_budget.h"
 #include "scenarios/run/fault_text.h"
 #include "scenarios/run/peer_ports.h"
 #include "scenarios/run/short_status.h"
@@ -47,16 +48,21 @@ SimCluster::SimCluster(const System& system, const Scenario& scenario, sim::Opti
     servers_.push_back({node, {name_of(node), kClientPort}});
     const auto ports = std::make_shared<std::optional<PeerPorts>>();
     simulation_.add_node(node, name_of(node), [this, ports](World& world) {
+      excuses_.note_start(world.self);
       if (keeps_identity(system_, scenario_)) {
         open_directory(world, *simulation_.current_image(world.self), system_.name);
       }
       memory_.give_budget(world);
+      if (scenario_.strict) plumbline::memory_of(world);
       if (scenario_.network.peer_ports_only.low == 0) return make_node(world);
       return make_node(ports->emplace(world, servers_).world());
     });
   }
   add_clients();
   moments_ = make_moments(*this);
+  recorder_.umpire() = &excuses_;
+  excuses_.note_handling();
+  if (scenario.strict) simulation_.ledger().keep_from(NodeId(kFirstClient));
 }
 
 std::uint64_t SimCluster::event_recorded_at(TrueTime time) const {
@@ -70,6 +76,7 @@ std::unique_ptr<Node> SimCluster::make_node(World& world) {
 
 void SimCluster::add_clients() {
   slots_ = client_slots(scenario_);
+  servers_of_clients_ = servers_;
   for (ClientSlot& slot : slots_) {
     const Workload* const workload = system_.find_workload(slot.spec.kind);
     PLUMB_ASSERT(workload != nullptr, "a drawn scenario has known workloads: " + slot.spec.kind);
@@ -77,7 +84,7 @@ void SimCluster::add_clients() {
                          [this, workload, &slot](World& world) {
                            return make_client_with_stalls(
                                *workload, {world, slot, recorder_, simulation_.random(), scenario_,
-                                           servers_, faults_over_});
+                                           servers_of_clients_, faults_over_});
                          });
   }
 }
@@ -106,6 +113,7 @@ void SimCluster::at(TrueTime when, UniqueFunction<void()> call) {
 
 void SimCluster::terminate(NodeId node) {
   if (!simulation_.is_up(node) || !ending_.insert(node).second) return;
+  excuses_.note_handling();
   wind_down(node, [this, node] { simulation_.kill(node); });
 }
 
@@ -197,7 +205,9 @@ void SimCluster::empty_disk(NodeId node) {
 void SimCluster::start(NodeId node) {
   // One that is still about to end is not waited for.
   if (ending_.erase(node) > 0) simulation_.kill(node);
-  if (may_start(node)) simulation_.start(node);
+  if (!may_start(node)) return;
+  if (!simulation_.is_up(node)) excuses_.note_handling();
+  simulation_.start(node);
 }
 
 void SimCluster::restart_client(std::uint32_t client) {
@@ -207,6 +217,18 @@ void SimCluster::restart_client(std::uint32_t client) {
   simulation_.kill(node);
   recorder_.process_ended(client);
   simulation_.start(node);
+}
+
+void SimCluster::continue_client(std::uint32_t client, const Server& server) {
+  // A client may have used some numbers at its end.
+  constexpr std::uint64_t kSkipped = 10;
+  std::ranges::fill(servers_of_clients_, server);
+  ClientSlot& slot = slots_.at(client - 1);
+  slot.done = false;
+  slot.next_operation += kSkipped;
+  slot.spec.operations = static_cast<std::int64_t>(slot.next_operation + kSkipped);
+  slot.spec.think_ms = 1;
+  restart_client(client);
 }
 
 void SimCluster::fault_started(const Fault& fault) {
@@ -268,8 +290,20 @@ std::uint64_t SimCluster::signature() const {
       nodes_.begin(), nodes_.end(), [this](NodeId node) { return simulation_.is_up(node); }));
 }
 
-bool SimCluster::may_halt(NodeId node, const std::string&) const {
-  return disk_was_damaged(node) || disk_was_tormented(node);
+bool SimCluster::may_halt(NodeId node, const std::string& reason) const {
+  return disk_was_damaged(node) || may_halt_for_disk(node, reason);
+}
+
+bool SimCluster::may_halt_for_disk(NodeId node, const std::string& reason) const {
+  if (!scenario_.strict) return disk_was_tormented(node);
+  const bool lacks_space = reason.find(Error{Errc::kNoSpace, ""}.message()) != std::string::npos;
+  return excuses_.excuses(lacks_space ? Excuse::kHaltForSpace : Excuse::kHaltForDiskError, node,
+                          excuses_.last_start_of(node));
+}
+
+bool SimCluster::is_in_service(NodeId node) {
+  if (group() == nullptr) return node.value <= scenario_.cluster.nodes.low;
+  return std::ranges::count(group()->members().voters, node) != 0;
 }
 
 bool SimCluster::has_recovered(const std::set<NodeId>& outside) const {

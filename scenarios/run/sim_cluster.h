@@ -11,6 +11,7 @@
 
 #include "scenarios/client/recorder.h"
 #include "scenarios/cluster/cluster.h"
+#include "scenarios/run/excuses.h"
 #include "scenarios/run/memory_check.h"
 #include "scenarios/run/run_result.h"
 #include "scenarios/run/violation.h"
@@ -48,6 +49,8 @@ class SimCluster : public Cluster {
   // From now on clients take their last reads.
   void set_faults_over() { faults_over_ = true; }
   void start_everything();
+  // Starts a client that was done again. From now on, clients know only this server.
+  void continue_client(std::uint32_t client, const Server& server);
 
   // What was done to a disk so far: calls failed, which excuses a node for halting; bytes were
   // changed or all taken, which may excuse it for what its disk no longer keeps of its promises.
@@ -60,6 +63,9 @@ class SimCluster : public Cluster {
   bool has_open_mistake(NodeId node) const { return open_mistakes_.contains(node); }
 
   const std::vector<FaultPeriod>& fault_periods() const { return periods_; }
+
+  // Judges are const, but what they use is counted.
+  Excuses& excuses() const { return excuses_; }
 
   // -- Checks, called by SimRun.
   MemoryCheck& memory() { return memory_; }
@@ -88,6 +94,9 @@ class SimCluster : public Cluster {
   virtual bool must_serve(const std::set<NodeId>& healthy) const {
     return 2 * healthy.size() > nodes_.size();
   }
+
+  // For strict runs: false for a spare, and for a node that joins or has left.
+  virtual bool is_in_service(NodeId node);
 
   // The kind of state that the nodes are in (System::signature). By default: how many are up.
   virtual std::uint64_t signature() const;
@@ -151,6 +160,8 @@ class SimCluster : public Cluster {
 
  protected:
   View view() const;
+  // Whether failed calls or a full disk justify a halt for this reason.
+  bool may_halt_for_disk(NodeId node, const std::string& reason) const;
   virtual std::unique_ptr<Node> make_node(World& world);
   virtual bool may_start(NodeId /*node*/) const { return true; }
   // Asks a node that is up to end in good order; `done` is called when it may be killed.
@@ -189,6 +200,7 @@ class SimCluster : public Cluster {
   Recorder recorder_;
   std::vector<NodeId> nodes_;
   std::vector<Server> servers_;
+  std::vector<Server> servers_of_clients_;
   std::vector<ClientSlot> slots_;
   bool faults_over_ = false;
   std::set<NodeId> tormented_;
@@ -202,6 +214,7 @@ class SimCluster : public Cluster {
   std::vector<FaultPeriod> periods_;
   std::optional<Violation> violation_;
   std::shared_ptr<Moments> moments_;
+  mutable Excuses excuses_{*this};
 };
 
 }  // namespace plumbline::scenarios

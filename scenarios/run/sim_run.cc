@@ -2,8 +2,11 @@
 
 #include <algorithm>
 
+#include "scenarios/run/cause_check.h"
 #include "scenarios/run/hooked_cluster.h"
 #include "scenarios/run/reload_check.h"
+#include "scenarios/run/rest_check.h"
+#include "scenarios/run/restore_check.h"
 #include "scenarios/run/service_check.h"
 #include "scenarios/spec/fault_kinds.h"
 
@@ -40,6 +43,17 @@ std::unique_ptr<SimCluster> make_cluster(const System& system, const Scenario& s
     return std::make_unique<HookedCluster>(system, scenario, std::move(options));
   }
   return std::make_unique<SimCluster>(system, scenario, std::move(options));
+}
+
+// In the last round, not even chance may explain a failure.
+void end_chance_losses(sim::Simulation& simulation, const NetworkSpec& spec) {
+  const network::LinkSettings steady{.delay_min = microseconds(spec.latency_us.low),
+                                     .delay_max = microseconds(spec.latency_us.high)};
+  for (const NodeId from : simulation.nodes()) {
+    for (const NodeId to : simulation.nodes()) {
+      if (from != to) simulation.set_link_settings(from, to, steady);
+    }
+  }
 }
 
 }  // namespace
@@ -103,13 +117,18 @@ SimRun::SimRun(const RunRequest& request)
       return find_harming_fault(cluster_, nemesis_.torment(), harm, from, to);
     });
   }
-  if (scenario_.reload) reload_ = std::make_shared<ReloadCheck>(cluster_);
+  if (RestoreCheck::applies_to(cluster_)) restore_ = std::make_shared<RestoreCheck>(cluster_);
+  if (scenario_.reload && !restore_) reload_ = std::make_shared<ReloadCheck>(cluster_);
+  if (scenario_.strict) causes_ = std::make_shared<CauseCheck>(cluster_);
+  if (scenario_.strict) rest_ = std::make_shared<RestCheck>(cluster_);
   if (ServiceCheck::applies_to(scenario_)) service_ = std::make_shared<ServiceCheck>(cluster_);
   simulation.set_after_event([this, details, checks = request.check_invariants](NodeId node) {
     if (details != nullptr) record_node_state(cluster_, node);
     if (checks) damage_.after_event(node);
     if (is_reloading()) return;
     if (service_) service_->after_event();
+    if (causes_) causes_->after_event();
+    if (rest_) rest_->after_event();
     if (!checks) return;
     cluster_.after_event(node);
     cluster_.memory().after_event(node);
@@ -137,6 +156,7 @@ SimRun::SimRun(const RunRequest& request)
 void SimRun::end_of_faults() {
   cluster_.simulation().tell(kFaultsOver, scenario_.faults.size());
   if (scenario_.mode == Mode::kLiveness) nemesis_.heal_all();
+  if (scenario_.strict) end_chance_losses(cluster_.simulation(), scenario_.network);
   cluster_.set_faults_over();
   in_peace_ = true;
   peace_at_ = cluster_.now();
@@ -147,13 +167,11 @@ void SimRun::end_of_faults() {
 sim::Stop SimRun::advance(TrueTime limit, std::uint64_t event) {
   const sim::TimedScope timed;
   sim::Simulation& simulation = cluster_.simulation();
+  const TrueTime asked = limit;
   limit = std::min(limit, TrueTime{} + milliseconds(scenario_.duration_ms));
   const std::function<bool()> done = [&] {
     if (observer_) observer_();
-    if (reload_ && !is_reloading() && has_settled()) {
-      end_checks();
-      reload_->begin(nemesis_.outside());
-    }
+    begin_next_ending();
     return simulation.events() >= event || finished();
   };
   while (!futures_.empty() && TrueTime{} + futures_.front().at <= limit) {
@@ -162,7 +180,22 @@ sim::Stop SimRun::advance(TrueTime limit, std::uint64_t event) {
     begin_future(futures_.front());
     futures_.erase(futures_.begin());
   }
-  return simulation.run_until(done, limit);
+  const sim::Stop stop = simulation.run_until(done, std::max(limit, simulation.now()));
+  // Once they have begun, the last checks of a strict run have their own limits of time.
+  const bool goes_on = stop == sim::Stop::kTime && rest_ && rest_->has_begun() && asked > limit;
+  return goes_on ? simulation.run_until(done, asked) : stop;
+}
+
+void SimRun::begin_next_ending() {
+  if (!is_reloading()) {
+    if ((!rest_ && !reload_) || !has_settled()) return;
+    end_checks();
+    if (rest_) rest_->begin(nemesis_.outside());
+  }
+  if (restore_ && rest_->is_done()) restore_->advance();
+  if (!reload_ || reload_->has_begun() || (rest_ && !rest_->is_done())) return;
+  if (rest_) reload_->before_restart([this] { rest_->read_all_books(); });
+  reload_->begin(nemesis_.outside());
 }
 
 void SimRun::begin_future(const Future& future) {
@@ -183,14 +216,21 @@ void SimRun::run() {
     cluster_.simulation().trace().reached(kStopped);
   }
   if (!is_reloading()) end_checks();
+  if (restore_) cluster_.recorder().run_ended();
+  if (rest_) rest_->compare_with_restart();
+  if (causes_) uncaused_ = std::exchange(causes_, nullptr)->judge();
 }
 
 void SimRun::end_checks() {
   cluster_.recorder().run_ended();
   cluster_.at_end();
+  if (std::ranges::any_of(scenario_.faults, &Fault::stays))
+    cluster_.excuses().skip("the bounds on caches and plans, because a fault stays");
 }
 
-bool SimRun::is_reloading() const { return reload_ && reload_->has_begun(); }
+bool SimRun::is_reloading() const {
+  return rest_ ? rest_->has_begun() : reload_ && reload_->has_begun();
+}
 
 RunResult SimRun::break_off() {
   cluster_.recorder().run_ended();
@@ -208,7 +248,8 @@ bool SimRun::run_to_time(TrueTime time) {
 
 void SimRun::node_halted(NodeId node, const std::string& reason) {
   if (unjustified_halt_ || cluster_.has_open_mistake(node)) return;
-  if (cluster_.may_halt(node, reason)) {
+  const bool is_restored = restore_ && node == RestoreCheck::kRestored;
+  if (!is_restored && cluster_.may_halt(node, reason)) {
     // An error of an earlier fault may show only when the node has work again. Whoever supervises
     // it starts it then, and this time nothing may be wrong.
     const bool names_error = reason.find(Error{Errc::kIo, ""}.message()) != std::string::npos;
@@ -219,7 +260,7 @@ void SimRun::node_halted(NodeId node, const std::string& reason) {
                                    [this, node] { cluster_.start(node); });
     return;
   }
-  const std::string cause = cluster_.disk_was_damaged(node)
+  const std::string cause = !is_restored && cluster_.disk_was_damaged(node)
                                 ? "because of damage that it must repair: "
                                 : "although its disk had no fault: ";
   sim::Simulation& simulation = cluster_.simulation();

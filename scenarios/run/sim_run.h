@@ -19,7 +19,10 @@
 
 namespace plumbline::scenarios {
 
+class CauseCheck;
 class ReloadCheck;
+class RestCheck;
+class RestoreCheck;
 class ServiceCheck;
 class SimRun;
 
@@ -76,7 +79,8 @@ class SimRun {
   bool finished() const;
   bool has_settled() const;
   void end_checks();
-  // The history and the invariants have ended, and only the ReloadCheck goes on.
+  void begin_next_ending();
+  // The history and the invariants have ended, and only the checks at rest go on.
   bool is_reloading() const;
   bool all_is_well() const;
   void node_halted(NodeId node, const std::string& reason);
@@ -110,6 +114,10 @@ class SimRun {
   // Null unless the scenario asks for them.
   std::shared_ptr<ReloadCheck> reload_;
   std::shared_ptr<ServiceCheck> service_;
+  std::shared_ptr<CauseCheck> causes_;
+  std::shared_ptr<RestCheck> rest_;
+  std::shared_ptr<RestoreCheck> restore_;
+  std::optional<Violation> uncaused_;
 };
 
 // When the final phase of a run begins, and clients take their last reads.

@@ -292,4 +292,13 @@ const char* name_of(Targets targets) {
   return "unknown";
 }
 
+std::set<NodeId> nodes_with_staying_faults(const Scenario& scenario) {
+  std::set<NodeId> nodes;
+  for (const Fault& fault : scenario.faults) {
+    if (!fault.stays) continue;
+    for (const std::uint32_t node : outside_of(fault)) nodes.emplace(node);
+  }
+  return nodes;
+}
+
 }  // namespace plumbline::scenarios

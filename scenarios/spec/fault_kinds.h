@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <span>
 #include <string_view>
 
@@ -78,6 +79,8 @@ bool may_cost_the_node(FaultKind kind);
 bool may_stay(FaultKind kind);
 // Of a fault that stays: the nodes that lie outside the core. Of a link that is the first end.
 std::vector<std::uint32_t> outside_of(const Fault& fault);
+// The same for all faults of a drawn scenario that stay.
+std::set<NodeId> nodes_with_staying_faults(const Scenario& scenario);
 std::optional<FaultKind> fault_kind_named(std::string_view name);
 const char* name_of(Targets targets);
 

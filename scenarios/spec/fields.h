@@ -306,6 +306,16 @@ void fields(V& v, Scenario& s) {
   v("reload", s.reload,
     {.doc = "Restart the nodes at the end of a simulated run, and compare what they load with what "
             "they had in memory. A swarm turns this on in half of its seeds."});
+  v("strict", s.strict,
+    {.doc = "In a simulated run, each failed request needs a cause, clients make a last round, and "
+            "nodes must leak nothing. One seed in eight of a swarm then has no fault."});
+  v("restore", s.restore,
+    {.doc = "End a strict run with a backup and its restore, in place of reload. A swarm turns "
+            "this on in one seed in eight."});
+  v("settle_ms", s.settle_ms,
+    {.doc = "Time after its end for which a fault explains failed requests in a strict run. "
+            "Default: 2,000 and four election timeouts.",
+     .high = kDayMsMax});
   v("cluster", s.cluster, {.doc = "The store."});
   v("network", s.network, {.doc = "The network between store nodes."});
   v("disk", s.disk, {.doc = "The nodes' disks."});

@@ -312,6 +312,12 @@ struct Scenario {
   // At the end of a run in liveness mode, the nodes restart, and must load what they had in memory
   // (System::memory). A swarm turns this on in half of its seeds.
   bool reload = false;
+  // A simulated run also fails for refusals, idleness and leaks: see docs/testing/strict-runs.md.
+  bool strict = false;
+  // How long a fault explains failed requests after its end. Default: see settling_time().
+  std::optional<std::int64_t> settle_ms = {};
+  // A strict run ends with a restored backup (System::restorable), in place of `reload`.
+  bool restore = false;
 
   // One of `options`. REQUIRES: the system has it, and the scenario is drawn.
   std::int64_t option(const std::string& option_name) const {

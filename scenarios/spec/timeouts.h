@@ -17,4 +17,11 @@ inline std::int64_t grace_ms(const ClusterSpec& cluster) {
 // its grace before it steps down, and only then does that of its followers begin.
 inline std::int64_t detection_ms(const ClusterSpec& cluster) { return 2 * grace_ms(cluster); }
 
+// After this time without a fault, a strict run expects an answer to each request.
+inline Duration settling_time(const Scenario& drawn) {
+  const ClusterSpec& cluster = drawn.cluster;
+  return milliseconds(drawn.settle_ms.value_or(2'000 + 4 * cluster.election_timeout_ms.low +
+                                               detection_ms(cluster)));
+}
+
 }  // namespace plumbline::scenarios

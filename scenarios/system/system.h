@@ -115,6 +115,41 @@ struct MemoryPart {
   std::uint64_t version = 0;
 };
 
+// Failed requests that the system's manual allows without a fault. Each pattern is a list of texts,
+// of which one must occur; an empty list matches all.
+struct Allowance {
+  std::string name;                       // reports count its uses
+  std::vector<std::string> forms = {};    // in the method, the route, or the operation's name
+  std::vector<std::string> answers = {};  // in the error
+  // If there are any: a request of such a form was open within the settling time before.
+  std::vector<std::string> causes = {};
+  std::function<bool(const Scenario& drawn)> applies = {};  // absent: always
+};
+
+// Work that a node does by itself when a condition holds. The functions get a node that is up and
+// in service, and return the end of a sentence about it.
+struct Duty {
+  using Find = std::function<std::optional<std::string>(SimCluster&, NodeId)>;
+
+  std::string name;
+  Find find_undone;         // is asked at rest, when the condition must be false; may be absent
+  Find find_needless = {};  // is asked during the run, for work that lacked its condition
+};
+
+// How a run saves the system at rest, and goes on with a restored node (Scenario::restore).
+struct Restorable {
+  // Asks one server as a client does. Nothing: it has not answered.
+  using Ask = std::function<std::optional<Bytes>(Yield&, World&, const Scenario&, const Address&)>;
+
+  Ask back_up;
+  // All that clients can see and that a restore must keep, as lines of text.
+  Ask describe;
+  // Makes the only node of a new store, on an empty disk.
+  std::function<Result<std::unique_ptr<Node>>(NodeContext, const Bytes& backup)> restore;
+  // Whether the clients of this workload can continue their history with that node.
+  std::function<bool(const Scenario&, const std::string& workload)> goes_on;
+};
+
 // A service that the testbed can test. A name, `make_node` and a workload are enough.
 struct System {
   std::string name;  // lower-case letters, digits and dashes
@@ -180,6 +215,11 @@ struct System {
   // Called with each scenario that was drawn from a swarm. It removes or changes the faults that
   // together exceed what the system promises to survive.
   std::function<void(Scenario& drawn)> keep_contract = {};
+
+  // -- For strict runs.
+  std::vector<Allowance> allowances = {};
+  std::vector<Duty> duties = {};
+  std::optional<Restorable> restorable = {};
 
   const Workload* find_workload(std::string_view workload) const;
 };

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/base/ledger_marks.h"
 #include "nodes/base/marks.h"
 #include "nodes/fiber/fiber.h"
 #include "nodes/fiber/sync.h"

@@ -7,6 +7,7 @@ constexpr Duration kPollFaultsOver = milliseconds(100);
 // In peace a client that was held up does not catch up on everything: a few operations show that
 // all is well again.
 constexpr int kOperationsInPeace = 3;
+constexpr Duration kLastRoundMax = seconds(1);
 constexpr std::int64_t kValuesPerClient = 1'000'000;
 
 }  // namespace
@@ -32,6 +33,23 @@ std::int64_t ClientLoop::unique_value(std::uint64_t n) const {
   return context_.slot.id * kValuesPerClient + static_cast<std::int64_t>(n);
 }
 
+// Operations are drawn, so the client goes on until it has drawn each of its forms again.
+void ClientLoop::run_last_round(Yield& yield) {
+  Umpire* const umpire = context_.recorder.umpire();
+  const TrueTime begin = umpire == nullptr ? TrueTime::never() : umpire->last_round();
+  if (begin == TrueTime::never()) return;
+  ClientSlot& slot = context_.slot;
+  World& world = context_.world;
+  while (context_.recorder.now() <= begin)
+    world.tasks.sleep_until(yield, world.clock.now() + kPollFaultsOver);
+  for (std::uint64_t left = slot.next_operation / 5 + 2; umpire->has_forms_left(slot.id); --left) {
+    if (left == 0 || context_.recorder.now() > begin + kLastRoundMax)
+      return umpire->skip("a rare form of request in the last round");
+    const std::uint64_t n = slot.next_operation++;
+    if (context_.random.enabled(key_for("op.enabled", n))) operate(yield, n);
+  }
+}
+
 void ClientLoop::run(Yield& yield, Pace pace) {
   ClientSlot& slot = context_.slot;
   World& world = context_.world;
@@ -52,6 +70,7 @@ void ClientLoop::run(Yield& yield, Pace pace) {
   while (!context_.faults_over) {
     world.tasks.sleep_until(yield, world.clock.now() + kPollFaultsOver);
   }
+  run_last_round(yield);
   for (std::int64_t number = 1; number <= slot.spec.keys.low; ++number) {
     read_back(yield, key_name(static_cast<std::uint64_t>(number)));
   }

@@ -39,6 +39,7 @@ class ClientLoop : public Node {
 
  private:
   void run(Yield& yield, Pace pace);
+  void run_last_round(Yield& yield);
 };
 
 }  // namespace plumbline::scenarios

@@ -31,6 +31,13 @@ std::vector<std::string> suites() {
   return names;
 }
 
+// Each of its seeds has faults.
+Scenario lenient_suite(const std::string& name) {
+  Scenario scenario = suite(name);
+  scenario.strict = false;
+  return scenario;
+}
+
 Scenario drawn(const Scenario& scenario, std::uint64_t seed) {
   KeyedRandom random(seed);
   return draw(scenario, random);
@@ -126,7 +133,7 @@ TEST(Swarm, LyingDisksAreDrawnWhenTheyAreListed) {
 }
 
 TEST(Swarm, KindsAreTurnedOffSeedBySeed) {
-  Scenario scenario = suite("default/general");
+  Scenario scenario = lenient_suite("default/general");
   scenario.swarm->moments = 0;
   std::map<FaultKind, int> seeds_with;
   std::size_t fewest = 99;
@@ -141,8 +148,20 @@ TEST(Swarm, KindsAreTurnedOffSeedBySeed) {
   for (const auto& [kind, seeds] : seeds_with) EXPECT_LT(seeds, 250) << name_of(kind);
 }
 
+TEST(Swarm, OneStrictSeedInEightHasNoFault) {
+  const Scenario scenario = suite("default/general");
+  int calm = 0;
+  for (std::uint64_t seed = 0; seed < 800; ++seed) {
+    const Scenario one = drawn(scenario, seed);
+    if (!one.faults.empty()) continue;
+    ++calm;
+    EXPECT_EQ(one.network.loss_ppm.high + one.network.slow_ppm.high, 0) << seed;
+  }
+  EXPECT_NEAR(calm, 100, 30);
+}
+
 TEST(Swarm, AtAMillionEveryKindIsOnAndStrikes) {
-  Scenario scenario = suite("smoke/three");
+  Scenario scenario = lenient_suite("smoke/three");
   scenario.swarm->moments = 0;
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
     std::set<FaultKind> kinds;
@@ -243,7 +262,7 @@ TEST(Swarm, HalfOfTheSeedsDamageAMajorityAtOnceAndThenStartEverybodyAgain) {
 }
 
 TEST(Swarm, WhatStaysAndWhatIsDamagedSpareAMajority) {
-  Scenario scenario = suite("default/general");
+  Scenario scenario = lenient_suite("default/general");
   scenario.swarm->stay = 2;
   scenario.swarm->on_ppm = 900'000;
   scenario.cluster.nodes = 5;
@@ -297,7 +316,7 @@ bool has_squeeze(const Scenario& scenario) {
 }
 
 TEST(Swarm, SqueezeGivesEachOfThreeNodesItsRole) {
-  Scenario scenario = suite("default/general");
+  Scenario scenario = lenient_suite("default/general");
   scenario.cluster.nodes = 3;
   scenario.swarm = Swarm{.kinds = {FaultKind::kOneWayPartition, FaultKind::kWipe, FaultKind::kClog},
                          .count = 3,

@@ -7,8 +7,8 @@
 #include <set>
 #include <string>
 
-#include "scenarios/workload/client_loop.h"
 #include "scenarios/workload/dead_handles.h"
+#include "tests/scenarios_run/scripted_client.h"
 #include "tests/scenarios_run/small_run.h"
 
 namespace plumbline::scenarios {
@@ -19,24 +19,6 @@ using testing::HasSubstr;
 struct StartCounter : Node {
   explicit StartCounter(std::uint64_t count) : starts(count) {}
   std::uint64_t starts;
-};
-
-// Records a write for each call of its script, which returns whether that has succeeded.
-class ScriptedClient : public ClientLoop {
- public:
-  using Script = std::function<bool(Yield&, ClientContext&, std::uint64_t n)>;
-  ScriptedClient(ClientContext context, Script script)
-      : ClientLoop(context, Pace::kAfterAnswer), script_(std::move(script)) {}
-
- private:
-  void operate(Yield& yield, std::uint64_t n) override {
-    const std::size_t index = context_.recorder.invoked(context_.slot.id, checker::Function::kWrite,
-                                                        "k", {checker::Value(unique_value(n))});
-    const bool is_done = script_(yield, context_, n);
-    context_.recorder.answered(index, is_done ? checker::Outcome::kOk : checker::Outcome::kFail);
-  }
-
-  Script script_;
 };
 
 class GeneralChecks : public testing::Test {

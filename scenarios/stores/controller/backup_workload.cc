@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "network/http1/path.h"
 #include "nodes/base/json/json.h"
 #include "nodes/controller/cache_client/controller_requests.h"
 #include "nodes/controller/node.h"
@@ -51,6 +52,41 @@ std::optional<BackedUp> read_saved_keys(const Scenario& scenario, Yield& yield, 
   return found;
 }
 
+// A restore gives all keys a new revision, and the time to live of a key runs meanwhile.
+std::optional<Bytes> describe_controller(Yield& yield, World& world, const Scenario& scenario,
+                                         const Address& server) {
+  http1::Client client(world, server);
+  bool has_all = true;
+  const auto get = [&](const std::string& path) {
+    const http1::Reply reply = client.call(yield, as_administrator(scenario, {"GET", path}),
+                                           world.clock.now() + seconds(10));
+    has_all = has_all && reply.status == 200;
+    return has_all ? parse_json_or_throw(reply.body) : nlohmann::json::object();
+  };
+  Bytes text = admin_secret(scenario).empty() ? "" : dump_json(get("/v1/tokens")) + "\n";
+  for (nlohmann::json space : get("/v1/stats").value("namespaces", nlohmann::json::array())) {
+    if (space["keys"] == 0) continue;
+    space.erase("revision");
+    text += dump_json(space) + "\n";
+    for (nlohmann::json entry :
+         get("/v1/kv/" + http1::encode_percent(space.value("namespace", "")))) {
+      entry.erase("revision");
+      if (entry.contains("ttlMs")) entry["ttlMs"] = "some";
+      text += dump_json(entry) + "\n";
+    }
+  }
+  return has_all ? std::optional(text) : std::nullopt;
+}
+
+Restoring restoring_of_controller(const Scenario& scenario) {
+  const auto make_node = [&](World& world, replica::ReplicaOptions options) {
+    return std::make_unique<controller::Node>(
+        world, std::move(options), controller::Options{.admin_token = admin_secret(scenario)});
+  };
+  return {1, controller::restore_store, make_node,
+          std::bind_front(read_saved_keys, std::cref(scenario))};
+}
+
 }  // namespace
 
 Workload controller_backup_workload() {
@@ -60,13 +96,21 @@ Workload controller_backup_workload() {
 }
 
 std::optional<Violation> check_controller_backups(SimCluster& cluster) {
-  const controller::Options store{.admin_token = admin_secret(cluster.scenario())};
-  const auto make_node = [&](World& world, replica::ReplicaOptions options) {
-    return std::make_unique<controller::Node>(world, std::move(options), store);
+  return check_downloads(cluster, restoring_of_controller(cluster.scenario()));
+}
+
+// The checkers would take the new revisions for writes. The workload `api` has a model that goes on
+// with a restored store (api/restored_store.h).
+Restorable restorable_controller() {
+  const auto back_up = [](Yield& yield, World& world, const Scenario& scenario,
+                          const Address& server) {
+    return fetch_backup(yield, world, server, as_administrator(scenario, {}).headers);
   };
-  return check_downloads(cluster,
-                         {1, controller::restore_store, make_node,
-                          std::bind_front(read_saved_keys, std::cref(cluster.scenario()))});
+  const auto restore = [](NodeContext context, const Bytes& file) {
+    return restore_alone(restoring_of_controller(context.scenario), context, file);
+  };
+  return {back_up, describe_controller, restore,
+          [](const Scenario&, const std::string&) { return false; }};
 }
 
 }  // namespace plumbline::scenarios

@@ -8,5 +8,6 @@ namespace plumbline::scenarios {
 
 Workload controller_backup_workload();
 std::optional<Violation> check_controller_backups(SimCluster& cluster);
+Restorable restorable_controller();
 
 }  // namespace plumbline::scenarios

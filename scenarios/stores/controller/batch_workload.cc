@@ -32,7 +32,7 @@ class BatchClient final : public ControllerLoop {
 
   void operate(Yield& yield, std::uint64_t n) override {
     if (!draw_read(n)) return put(yield, n);
-    if (draw("batch.refresh", n, 2) == 0) return list(yield);
+    if (draw("batch.refresh", 2) == 0) return list(yield);
     const std::size_t index = invoked(Function::kTxn, "", steps_of({}));
     const Answer answer = space_.refresh(yield, deadline());
     answered(index, answer, steps_in(space_.view()));
@@ -41,9 +41,9 @@ class BatchClient final : public ControllerLoop {
 
   void put(Yield& yield, std::uint64_t n) {
     const std::vector<std::string> keys = all_keys();
-    const std::uint64_t first = draw("batch.first", n, keys.size());
+    const std::uint64_t first = draw("batch.first", keys.size());
     const std::uint64_t count =
-        1 + draw("batch.count", n, std::min<std::uint64_t>(keys.size(), kItemsMax));
+        1 + draw("batch.count", std::min<std::uint64_t>(keys.size(), kItemsMax));
     Values steps;
     std::vector<client::KeyWrite> writes;
     for (std::uint64_t i = 0; i < count; ++i) {
@@ -51,7 +51,7 @@ class BatchClient final : public ControllerLoop {
       writes.push_back({key, encode_number(padded_value(n))});
       steps.emplace_back(Values{"w", key, padded_value(n)});
     }
-    if (draw("batch.fails", n, 8) == 0) writes.back().if_text = "never written";
+    if (draw("batch.fails", 8) == 0) writes.back().if_text = "never written";
     const std::size_t index = invoked(Function::kTxn, "", steps);
     answered(index, space_.write(yield, writes, deadline()), steps);
   }

@@ -17,7 +17,7 @@ class CacheClient final : public ControllerLoop {
  private:
   void operate(Yield& yield, std::uint64_t n) override {
     const std::string key = pick_key(n);
-    const bool is_rare = draw("cache.rare", n, 5) == 0;
+    const bool is_rare = draw("cache.rare", 5) == 0;
     if (!draw_read(n)) {
       put_number(yield, space_, key, is_rare ? std::nullopt : std::optional(padded_value(n)));
     } else if (is_rare) {
@@ -82,7 +82,7 @@ class CrashClient final : public ControllerLoop {
       return;
     }
     put_number(yield, *space_, progress_, padded_value(n));
-    const std::uint64_t ending = draw("crash.ending", n, 8);
+    const std::uint64_t ending = draw("crash.ending", 8);
     if (ending == 0) put_number(yield, *space_, flag_, std::nullopt);
     is_running_ = ending > 1;
   }

@@ -14,7 +14,8 @@ constexpr std::uint32_t kClientsPerPoller = 4;
 
 }  // namespace
 
-ControllerLoop::ControllerLoop(ClientContext context, const char* model) : ClientLoop(context) {
+ControllerLoop::ControllerLoop(ClientContext context, const char* model)
+    : DrawingLoop(context, Pace::kSchedule) {
   context.recorder.history().meta.semantics = model;
   manage_own_token(context_, space_name());
 }
@@ -42,10 +43,6 @@ std::vector<std::string> ControllerLoop::all_keys() const {
   return keys;
 }
 
-std::uint64_t ControllerLoop::draw(const char* purpose, std::uint64_t n, std::uint64_t bound) {
-  return context_.random.below(key_for(purpose, n), bound);
-}
-
 bool ControllerLoop::draw_read(std::uint64_t n) {
   const auto reads = static_cast<std::uint64_t>(context_.slot.spec.read_ppm);
   return context_.random.chance(key_for("workload.kind", n), reads);
@@ -53,14 +50,6 @@ bool ControllerLoop::draw_read(std::uint64_t n) {
 
 std::int64_t ControllerLoop::padded_value(std::uint64_t n) const {
   return with_padding(unique_value(n), context_.slot.spec.value_bytes.low);
-}
-
-Instant ControllerLoop::deadline() const {
-  return context_.world.clock.now() + milliseconds(context_.slot.spec.timeout_ms);
-}
-
-void ControllerLoop::sleep(Yield& yield, Duration time) {
-  context_.world.tasks.sleep_until(yield, context_.world.clock.now() + time);
 }
 
 void ControllerLoop::wait_for_caches(Yield& yield) { sleep(yield, kCachesCatchUp); }

@@ -6,12 +6,12 @@
 #include "nodes/controller/cache_client/cached_namespace.h"
 #include "scenarios/stores/controller/http_store.h"
 #include "scenarios/stores/controller/own_token.h"
-#include "scenarios/workload/client_loop.h"
+#include "scenarios/workload/drawing_loop.h"
 
 namespace plumbline::scenarios {
 
 // What the workloads of the controller share.
-class ControllerLoop : public ClientLoop {
+class ControllerLoop : public DrawingLoop {
  protected:
   using Function = checker::Function;
   using Value = checker::Value;
@@ -28,12 +28,9 @@ class ControllerLoop : public ClientLoop {
   std::string cache_name() const;
   std::vector<std::string> all_keys() const;
 
-  std::uint64_t draw(const char* purpose, std::uint64_t n, std::uint64_t bound);
   bool draw_read(std::uint64_t n);
   // A unique number whose value is as long as the scenario asks.
   std::int64_t padded_value(std::uint64_t n) const;
-  Instant deadline() const;
-  void sleep(Yield& yield, Duration time);
   // Sleeps until the checkers demand that a cache has all changes so far.
   void wait_for_caches(Yield& yield);
 

@@ -12,6 +12,7 @@
 #include "scenarios/stores/controller/api/operations.h"
 #include "scenarios/stores/controller/api/restored_store.h"
 #include "scenarios/stores/controller/backup_workload.h"
+#include "scenarios/stores/controller/duties.h"
 #include "scenarios/stores/controller/own_token.h"
 #include "scenarios/stores/controller/workloads.h"
 #include "scenarios/stores/raft/monitor_workload.h"
@@ -121,6 +122,8 @@ System controller_system() {
         self, scenario, std::move(options));
   };
   controller.memory = describe_memory;
+  controller.duties = controller_duties();
+  controller.restorable = restorable_controller();
   controller.workloads = {
       {"value", "reads, writes and deletes of single keys with all types and awkward names",
        make_value_client},

@@ -39,7 +39,7 @@ class CounterClient final : public ControllerLoop {
   void operate(Yield& yield, std::uint64_t n) override {
     if (draw_read(n)) return read(yield);
     const std::size_t index = invoked(Function::kAdd, kCounter, {1});
-    const bool increments = is_atomic_ && draw("counter.kind", n, 3) != 0;
+    const bool increments = is_atomic_ && draw("counter.kind", 3) != 0;
     answered(index,
              increments ? space_.increment(yield, kCounter, 1, deadline()) : get_and_put(yield));
   }
@@ -78,7 +78,7 @@ class LockClient final : public ControllerLoop {
     answered(index, taken, {true});
     if (!taken.ok()) return;
 
-    sleep(yield, milliseconds(draw("lock.stalls", n, 8) == 0 ? 2 * kLockTtlMs : 20));
+    sleep(yield, milliseconds(draw("lock.stalls", 8) == 0 ? 2 * kLockTtlMs : 20));
     const auto token = static_cast<std::int64_t>(taken.revision.value);
     index = invoked(Function::kWrite, kResource, Values(1, Values{token, id}));
     answered(index, use_resource(yield, token));

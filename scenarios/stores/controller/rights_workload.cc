@@ -22,7 +22,7 @@ class RightsClient final : public ControllerLoop {
     cache_.reset();
     published_ = {};
     token_ = "t" + std::to_string(unique_value(n));
-    if (!grant(yield, draw("rights.kind", n, 4))) return;
+    if (!grant(yield, draw("rights.kind", 4))) return;
     client::NamespaceOptions options = namespace_options();
     options.name = kGranted;
     options.controller.token = secret();

@@ -46,7 +46,8 @@ class UnauthorisedHttpClient final : public UnauthorisedLoop {
     constexpr const char* kNamespaceAndKey = "\n\001a\022\001k";  // fields 1 and 2
     http2::Client member(context_.world, server().address);
     http2::ClientCall call = member.begin(
-        yield, method, {deadline(), {{"authorization", secret.empty() ? "" : "Bearer " + secret}}});
+        yield, method,
+        {attempt_deadline(), {{"authorization", secret.empty() ? "" : "Bearer " + secret}}});
     return call.write(yield, kNamespaceAndKey) && call.read(yield);
   }
 
@@ -86,7 +87,7 @@ class UnauthorisedHttpClient final : public UnauthorisedLoop {
 
   http1::Reply ask(Yield& yield, http1::Request request, const std::string& secret) {
     if (!secret.empty()) request.headers.emplace_back("authorization", "Bearer " + secret);
-    return http1::ask(yield, context_.world, server().address, request, deadline());
+    return http1::ask(yield, context_.world, server().address, request, attempt_deadline());
   }
 };
 

@@ -18,7 +18,7 @@ class ValueClient final : public ControllerLoop {
  private:
   void operate(Yield& yield, std::uint64_t n) override {
     const std::string key = pick_key(n);
-    const bool is_rare = draw("value.rare", n, 4) == 0;
+    const bool is_rare = draw("value.rare", 4) == 0;
     if (draw_read(n)) return is_rare ? read_by_prefix(yield, key) : read_back(yield, key);
     if (is_rare) {
       http_.record(yield, Function::kDelete, key, {},

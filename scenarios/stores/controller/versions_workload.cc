@@ -20,7 +20,7 @@ class VersionsClient final : public ControllerLoop {
   };
 
   void operate(Yield& yield, std::uint64_t n) override {
-    const std::uint64_t kind = draw("versions.kind", n, 4);
+    const std::uint64_t kind = draw("versions.kind", 4);
     if (kind == 0) {
       http_.record(yield, Function::kDelete, key_, {}, key_request("DELETE", space_name(), key_));
     } else if (kind == 1 && last_put_) {

@@ -8,6 +8,8 @@
 #include "nodes/etcd/node.h"
 #include "scenarios/stores/etcd/clients/status_observer.h"
 #include "scenarios/stores/etcd/compared_cluster.h"
+#include "scenarios/stores/etcd/duties.h"
+#include "scenarios/stores/etcd/restorable.h"
 #include "scenarios/stores/etcd/settings.h"
 #include "scenarios/stores/etcd/workloads/backup_workload.h"
 #include "scenarios/stores/etcd/workloads/members_workload.h"
@@ -75,6 +77,13 @@ std::vector<Workload> mvcc_workloads() {
 System mvcc_system() {
   System mvcc = replica_system("mvcc", {}, {"--store", "mvcc"});
   mvcc.speaks_etcd = true;
+  mvcc.duties = mvcc_duties();
+  mvcc.restorable = restorable_mvcc();
+  mvcc.keep_contract = [keep = mvcc.keep_contract](Scenario& drawn) {
+    keep(drawn);
+    // A member without an engine has no backups, and one with a forged state has wrong ones.
+    drawn.restore = drawn.restore && drawn.option("engine") != 0 && drawn.option("forgery") == 0;
+  };
   mvcc.make_cluster = [](const System& self, const Scenario& scenario, sim::Options options) {
     return std::make_unique<WithBackups<ComparedCluster, check_etcd_backups>>(
         self, scenario, std::move(options), std::bind_front(make_mvcc_member, std::cref(scenario)));

@@ -24,6 +24,16 @@ class MapBackupClient final : public BackupLoop {
   client::KvClient store_{context_.world, {.servers = context_.servers}};
 };
 
+Restoring restoring_of_map() {
+  const auto make_node = [](World& world, const replica::ReplicaOptions& options) {
+    return std::make_unique<map::Node>(world, std::vector{options}, service::FrontOptions());
+  };
+  const auto read_all = [](Yield& yield, World& world, const Address& server) {
+    return read_archive(yield, world, server, "map", 0);
+  };
+  return {1, map::restore_store, make_node, read_all};
+}
+
 }  // namespace
 
 Workload map_backup_workload() {
@@ -33,13 +43,20 @@ Workload map_backup_workload() {
 }
 
 std::optional<Violation> check_map_backups(SimCluster& cluster) {
-  const auto make_node = [](World& world, const replica::ReplicaOptions& options) {
-    return std::make_unique<map::Node>(world, std::vector{options}, service::FrontOptions());
+  return check_downloads(cluster, restoring_of_map());
+}
+
+Restorable restorable_map() {
+  const auto back_up = [](Yield& yield, World& world, const Scenario&, const Address& server) {
+    return fetch_backup(yield, world, server);
   };
-  const auto read_all = [](Yield& yield, World& world, const Address& server) {
-    return read_archive(yield, world, server, "map", 0);
+  const auto describe = [](Yield& yield, World& world, const Scenario&, const Address& server) {
+    return describe_values(read_archive(yield, world, server, "map", 0));
   };
-  return check_downloads(cluster, {1, map::restore_store, make_node, read_all});
+  const auto goes_on = [](const Scenario&, const std::string& workload) {
+    return workload == "register" || workload == "append-session";
+  };
+  return {back_up, describe, std::bind_front(restore_alone, restoring_of_map()), goes_on};
 }
 
 }  // namespace plumbline::scenarios

@@ -42,7 +42,8 @@ std::unique_ptr<replica::Replica> make_map_member(const Scenario& scenario, Worl
   for (std::uint32_t i = 1; i < groups.size(); ++i) groups[i].group = GroupId(i + 1);
   std::optional<service::FrontOptions> front;
   for (const WorkloadSpec& workload : scenario.workloads) {
-    if (workload.kind != kMonitorWorkload && workload.kind != kBackupWorkload) continue;
+    if (!scenario.restore && workload.kind != kMonitorWorkload && workload.kind != kBackupWorkload)
+      continue;
     front = {.origins = service::policy_without_pages(options, {})};
   }
   return std::make_unique<map::Node>(world, groups, std::move(front));
@@ -104,6 +105,7 @@ System map_system() {
                                                                         std::move(options));
   };
   map.memory = memory_of_map;
+  map.restorable = restorable_map();
   map.workloads = {
       {"register", "reads, writes and compare-and-swaps of unique values on a few keys",
        make_register_client},

@@ -15,8 +15,8 @@
 #include "scenarios/spec/scenario.h"
 #include "scenarios/stores/map/workloads.h"
 #include "scenarios/stores/raft/frames.h"
-#include "scenarios/workload/client_loop.h"
 #include "scenarios/workload/dead_handles.h"
+#include "scenarios/workload/drawing_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -113,10 +113,10 @@ bool may_last(const Fault& fault) {
          fault.kind == FaultKind::kKillInDiskCall;
 }
 
-class OwnKeysClient : public ClientLoop {
+class OwnKeysClient : public DrawingLoop {
  public:
   explicit OwnKeysClient(ClientContext context)
-      : ClientLoop(context, Pace::kAfterAnswer),
+      : DrawingLoop(context),
         keys_(static_cast<std::size_t>(context.slot.spec.keys.low)),
         idle_entries_(
             static_cast<std::uint64_t>(context.scenario.cluster.session_idle_entries.low)),
@@ -152,27 +152,25 @@ class OwnKeysClient : public ClientLoop {
     bool was_refused = false;
   };
 
-  void operate(Yield& yield, std::uint64_t n) override {
-    operation_ = n;
-    draws_ = 0;
-    const Server& any = context_.servers[draw(context_.servers.size())];
-    switch (draw(16)) {
+  void operate(Yield& yield, std::uint64_t /*n*/) override {
+    const Server& any = context_.servers[below(context_.servers.size())];
+    switch (below(16)) {
       case 0:
       case 1:
-      case 2: return read(yield, any, draw(keys_.size()), 3);
+      case 2: return read(yield, any, below(keys_.size()), 3);
       case 3: return send_invalid(yield, any);
       case 4:
       case 5:
-        return dead_.try_one(key_for("own_keys.dead", n), [&](const auto& dead, const Server&) {
-          send_dead(yield, dead, leader());
-        });
+        return dead_.try_one(
+            key_for("own_keys.dead", operation()),
+            [&](const auto& dead, const Server&) { send_dead(yield, dead, leader()); });
       case 6: return open_session(yield);
       default: return write(yield);
     }
   }
 
   void end(Yield& yield) override {
-    operation_ = context_.slot.next_operation++;
+    next_operation();
     for (const Server& server : context_.servers) read(yield, server, 0, kCommandsInBurst);
     dead_.try_all([&](const ClientRequest& dead, const Server& server) {
       if (&server == &leader()) send_dead(yield, dead, server);
@@ -204,7 +202,7 @@ class OwnKeysClient : public ClientLoop {
     ClientRequest request = command_request(wire::Command::COMPARE_AND_SWAP, "absent");
     wire::Command& command = *request.mutable_command();
     command.set_expected("");
-    (draw(2) == 0 ? command.mutable_value() : command.mutable_expected())->resize(kLongestValue);
+    (one_in(2) ? command.mutable_value() : command.mutable_expected())->resize(kLongestValue);
     const ClientReply reply = ask(yield, leader(), {request}).front();
     expect(!is_final_reply(reply) || reply.result() == ClientReply::MISMATCH, "own-keys", request,
            reply, "the key has no value, and the request is within the limits");
@@ -213,7 +211,7 @@ class OwnKeysClient : public ClientLoop {
   // Takes the new session if it has none. Otherwise the new one stays unused until it has expired.
   void open_session(Yield& yield) {
     ClientRequest request = command_request(wire::Command::OPEN_SESSION);
-    request.mutable_command()->set_idle_entries(draw(2));  // the leader's setting counts
+    request.mutable_command()->set_idle_entries(below(2));  // the leader's setting counts
     const ClientReply reply = ask_leader(yield, {request}).front();
     if (!is_final_reply(reply)) return;
     const std::uint64_t id = reply.session();
@@ -241,9 +239,9 @@ class OwnKeysClient : public ClientLoop {
     if (std::ranges::none_of(keys_, &OwnKey::is_being_written)) add_commands();
     std::vector<Sent*> chosen;
     for (auto& [number, sent] : session_.commands) {
-      if (!sent.reply || draw(4) == 0) chosen.push_back(&sent);
+      if (!sent.reply || one_in(4)) chosen.push_back(&sent);
     }
-    if (draw(3) == 0) std::ranges::reverse(chosen);
+    if (one_in(3)) std::ranges::reverse(chosen);
     std::vector<ClientRequest> requests;
     for (const Sent* sent : chosen) requests.push_back(sent->request);
     const std::vector<ClientReply> replies = ask_leader(yield, std::move(requests));
@@ -252,12 +250,12 @@ class OwnKeysClient : public ClientLoop {
   }
 
   void add_commands() {
-    for (const std::uint64_t kept = draw(kAnswersKept); session_.commands.size() > kept;) {
+    for (const std::uint64_t kept = below(kAnswersKept); session_.commands.size() > kept;) {
       session_.finishing = session_.commands.begin()->second.request;
       session_.commands.erase(session_.commands.begin());
     }
-    for (std::uint64_t left = 1 + draw(draw(8) == 0 ? kCommandsInBurst : 3); left > 0; --left) {
-      OwnKey& key = keys_[draw(keys_.size())];
+    for (std::uint64_t left = 1 + below(one_in(8) ? kCommandsInBurst : 3); left > 0; --left) {
+      OwnKey& key = keys_[below(keys_.size())];
       if (std::exchange(key.is_being_written, true)) continue;
       const std::uint64_t number = session_.next++;
       Sent& sent = session_.commands[number] = {draw_command(key, number), &key, revision_};
@@ -266,15 +264,15 @@ class OwnKeysClient : public ClientLoop {
   }
 
   ClientRequest draw_command(const OwnKey& key, std::uint64_t number) {
-    const auto kind = static_cast<wire::Command::Kind>(wire::Command::PUT + draw(4));
+    const auto kind = static_cast<wire::Command::Kind>(wire::Command::PUT + below(4));
     ClientRequest request = command_request(kind, key.name, session_.id, number);
     wire::Command& command = *request.mutable_command();
-    command.set_version(1 + static_cast<std::uint32_t>(draw(2)));
+    command.set_version(1 + static_cast<std::uint32_t>(below(2)));
     const auto padding = static_cast<std::uint64_t>(context_.slot.spec.value_bytes.low);
-    if (draw(6) != 0) command.set_value(std::to_string(number) + Bytes(draw(padding + 1), '.'));
+    if (below(6) != 0) command.set_value(std::to_string(number) + Bytes(below(padding + 1), '.'));
     const std::vector<MaybeValue> guesses = {key.newest(), key.newest(), std::nullopt, "",
                                              key.newest().value_or("") + "."};
-    if (const MaybeValue& guess = guesses[draw(guesses.size())]) command.set_expected(*guess);
+    if (const MaybeValue& guess = guesses[below(guesses.size())]) command.set_expected(*guess);
     return request;
   }
 
@@ -363,7 +361,7 @@ class OwnKeysClient : public ClientLoop {
   }
 
   void send_invalid(Yield& yield, const Server& server) {
-    const std::vector<ClientRequest> requests = invalid_commands(draw(100) == 0);
+    const std::vector<ClientRequest> requests = invalid_commands(one_in(100));
     const std::vector<ClientReply> replies = ask(yield, server, requests);
     for (std::size_t i = 0; i < replies.size(); ++i) {
       if (replies[i].result() == ClientReply::UNSPECIFIED) continue;
@@ -376,6 +374,11 @@ class OwnKeysClient : public ClientLoop {
   std::vector<ClientReply> ask(Yield& yield, const Server& server,
                                std::vector<ClientRequest> requests) {
     asked_ = server.node;
+    // A request that was forwarded once must not be forwarded again.
+    if (!requests.empty() && one_in(8)) {
+      requests.front().set_is_forwarded(true);
+      requests.front().set_forward_to(leader().node.value);
+    }
     std::vector<ClientReply> replies =
         exchange_frames(yield, context_, server, std::move(requests));
     for (const ClientReply& reply : replies) {
@@ -425,9 +428,6 @@ class OwnKeysClient : public ClientLoop {
     return idle_entries_ != 0 && index > used_at + idle_entries_;
   }
   const Server& leader() const { return context_.servers[leader_ % context_.servers.size()]; }
-  std::uint64_t draw(std::uint64_t bound) {
-    return context_.random.below(key_for("own_keys.choice", operation_).with(draws_++), bound);
-  }
 
   std::vector<OwnKey> keys_;
   const std::uint64_t idle_entries_;
@@ -439,8 +439,6 @@ class OwnKeysClient : public ClientLoop {
   std::size_t leader_ = 0;
   NodeId asked_;
   std::uint64_t names_ = 0;
-  std::uint64_t operation_ = 0;
-  std::uint64_t draws_ = 0;
 };
 
 }  // namespace

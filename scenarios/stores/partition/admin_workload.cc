@@ -8,9 +8,10 @@
 #include <variant>
 #include <vector>
 
+#include "scenarios/stores/partition/audit.h"
 #include "scenarios/stores/partition/contract.h"
-#include "scenarios/stores/partition/drawing_loop.h"
 #include "scenarios/stores/partition/workloads.h"
+#include "scenarios/workload/drawing_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -61,11 +62,10 @@ class PartitionAdmin final : public DrawingLoop {
 
  private:
   void operate(Yield& yield, std::uint64_t n) override {
-    begin_draws(n);
     const Ranges all = store_.list_ranges(yield, deadline());
     if (all.empty() || promote(yield, all) || fill_gap(yield, all)) return;
-    seen_.push_back(any_of(all));
-    const mkv::Partition one = one_in(8) ? any_of(seen_) : seen_.back();
+    seen_.push_back(pick(all));
+    const mkv::Partition one = one_in(8) ? pick(seen_) : seen_.back();
     inquire(yield, one, "admin-" + std::to_string(unique_value(n)));
     if (context_.faults_over) return;
     const ControlRequest change = draw_change(all, one);
@@ -98,11 +98,13 @@ class PartitionAdmin final : public DrawingLoop {
     if (kind < 16) {
       auto move = about<mkv::MoveRequest>(one);
       draw_nodes(move);
+      move.set_force(one_in(2));
       return move;
     }
     if (kind == 16 && one_in(2) && scenario_.cluster.nodes.low > 3 && !changes_members(scenario_)) {
       mkv::DrainRequest drain;
-      drain.set_node(any_of(context_.servers).node.value);
+      drain.set_node(pick(context_.servers).node.value);
+      drain.set_force(one_in(2));
       return drain;
     }
     return one_in(2) ? about<mkv::RmPartRequest>(one) : draw_removal(all, one);
@@ -111,7 +113,7 @@ class PartitionAdmin final : public DrawingLoop {
   mkv::RmPartRequest draw_removal(const Ranges& all, const mkv::Partition& one) {
     mkv::RmPartRequest remove;
     placement::set_range(remove, placement::range_of(one));
-    const Bytes end = one_in(4) ? draw_boundary() : any_of(all).end();
+    const Bytes end = one_in(4) ? draw_boundary() : pick(all).end();
     if (one_in(2) && (end.empty() || end > one.start())) remove.set_end(end);
     remove.set_purge(one.start() >= reference::kFirstJudgedKey && !one_in(3));
     return remove;
@@ -142,7 +144,7 @@ class PartitionAdmin final : public DrawingLoop {
     const Range allowed = allowed_replicas(scenario_);
     const std::size_t servers = context_.servers.size();
     const auto count = static_cast<std::size_t>(std::clamp<std::int64_t>(
-        any_of(std::array{1, 2, 2, 3, 3, 3, 3, 4}), allowed.low, allowed.high));
+        pick(std::array{1, 2, 2, 3, 3, 3, 3, 4}), allowed.low, allowed.high));
     const std::size_t first = below(servers);
     for (std::size_t i = 0; i < std::min(count, servers); ++i)
       request.add_nodes(context_.servers[(first + i) % servers].node.value);
@@ -153,19 +155,19 @@ class PartitionAdmin final : public DrawingLoop {
     mkv::AddPartitionRequest add;
     placement::set_range(add, placement::range_of(range));
     add.set_policy(policy_of(scenario_));
-    if (!seen_.empty() && one_in(4)) add.set_id(any_of(seen_).id() + (one_in(2) ? 0 : 10));
+    if (!seen_.empty() && one_in(4)) add.set_id(pick(seen_).id() + (one_in(2) ? 0 : 10));
     if (one_in(3)) draw_nodes(add);
     if (range.start() < reference::kFirstJudgedKey || !has_logs(scenario_) || one_in(3)) {
       for (const std::string& stage : stages_of(scenario_)) add.add_stages(stage);
       return add;
     }
     if (one_in(5)) add.set_policy(mkv::TWO_PHASE);
-    if (audit() != nullptr && one_in(2)) add.add_stages(kSlowStage);
-    for (std::size_t left = below(4); left > 0; --left) add.add_stages(any_of(kEditingStages));
+    if (audit_of(context_) != nullptr && one_in(2)) add.add_stages(kSlowStage);
+    for (std::size_t left = below(4); left > 0; --left) add.add_stages(pick(kEditingStages));
     for (const char* stage : {"timestamp", "log", "replicate", "apply"}) {
       if (one_in(3)) add.add_stages(stage);
     }
-    if (!one_in(3)) add.add_stages(any_of(std::array{"binlog", "binlog:1", "binlog:4"}));
+    if (!one_in(3)) add.add_stages(pick(std::array{"binlog", "binlog:1", "binlog:4"}));
     return add;
   }
 
@@ -210,7 +212,7 @@ class PartitionAdmin final : public DrawingLoop {
 
   bool promote(Yield& yield, const Ranges& all) {
     if (scenario_.option("promotions") == 0 || context_.faults_over || one_in(3)) return false;
-    const mkv::Partition& one = any_of(all);
+    const mkv::Partition& one = pick(all);
     if (one.id() == 0) return false;
     auto request = about<mkv::PromoteRequest>(one);
     for (const mkv::Node& node : one.nodes()) {
@@ -242,12 +244,14 @@ class PartitionAdmin final : public DrawingLoop {
   void take_snapshot(Yield& yield, const mkv::Partition& one, const std::string& name) {
     auto snapshot = about<mkv::SnapshotRequest>(one);
     snapshot.set_path(name);
-    if (one_in(3)) snapshot.set_node(any_of(context_.servers).node.value);
-    const reference::Tick since = audit() == nullptr ? 0 : audit()->model()->now();
+    if (one_in(3)) snapshot.set_node(pick(context_.servers).node.value);
+    const reference::Tick since =
+        audit_of(context_) == nullptr ? 0 : audit_of(context_)->model()->now();
     const http2::Reply reply = call(yield, snapshot);
     mkv::Position position;
-    if (audit() != nullptr && reply.status.ok() && position.ParseFromString(reply.message))
-      audit()->expect_export(name, position, snapshot.node() == 0 ? since : 0);
+    if (audit_of(context_) != nullptr && reply.status.ok() &&
+        position.ParseFromString(reply.message))
+      audit_of(context_)->expect_export(name, position, snapshot.node() == 0 ? since : 0);
   }
 
   ControlRequest draw_wrong_add() {
@@ -267,7 +271,7 @@ class PartitionAdmin final : public DrawingLoop {
         for (const std::uint32_t node : {1, 2}) add.add_nodes(node);
         break;
       default:
-        for (const char* stage : any_of(kWrongStages)) add.add_stages(stage);
+        for (const char* stage : pick(kWrongStages)) add.add_stages(stage);
     }
     return add;
   }
@@ -288,12 +292,11 @@ class PartitionAdmin final : public DrawingLoop {
     one_in(2) ? remove.set_start(one.start()) : remove.clear_id();
     promotion.set_node(kNoSuchNode);
     promotion.set_group(one.group());
-    snapshot.set_path(one_in(4) ? std::string(201, 'n')
-                                : any_of(std::array{"", ".n", "a/b", "\n"}));
+    snapshot.set_path(one_in(4) ? std::string(201, 'n') : pick(std::array{"", ".n", "a/b", "\n"}));
     reset.set_group(UINT32_MAX);
     reset.set_accept_loss(true);
     drain.set_node(kNoSuchNode);
-    return any_of(
+    return pick(
         std::array<ControlRequest, 7>{split, move, remove, promotion, snapshot, reset, drain});
   }
 
@@ -315,17 +318,17 @@ class PartitionAdmin final : public DrawingLoop {
   }
 
   http2::Reply call(Yield& yield, const ControlRequest& request) {
-    if (audit() == nullptr) return send(yield, store_, request);
-    const reference::ControlJudge::Age since = audit()->control().now();
-    const reference::Tick tick = has_logs(scenario_) ? audit()->model()->now() : 0;
+    if (audit_of(context_) == nullptr) return send(yield, store_, request);
+    const reference::ControlJudge::Age since = audit_of(context_)->control().now();
+    const reference::Tick tick = has_logs(scenario_) ? audit_of(context_)->model()->now() : 0;
     http2::Reply reply = send(yield, store_, request);
     const bool may_name_stranger = changes_members(scenario_) || scenario_.cluster.spares.low > 0;
     if (may_name_stranger && reply.status.message.find("is no member") != std::string::npos)
       return reply;
-    audit()->control().check(request, since, reply);
+    audit_of(context_)->control().check(request, since, reply);
     const auto* const remove = std::get_if<mkv::RmPartRequest>(&request);
     if (remove != nullptr && remove->purge() && reply.status.ok())
-      audit()->check_purged(*remove, tick);
+      audit_of(context_)->check_purged(*remove, tick);
     return reply;
   }
 

@@ -92,20 +92,54 @@ std::optional<BackedUp> read_restored(Yield& yield, World& world, const Address&
   return found;
 }
 
-std::optional<Violation> check_whole_backups(SimCluster& cluster) {
+// Rows that expire are left out, because the clocks of two stores differ.
+std::optional<Bytes> describe_partitions(Yield& yield, World& world, const Scenario& scenario,
+                                         const Address& server) {
+  partition::Client store(world, {.servers = {server}, .token = token_of(scenario)});
+  const Instant deadline = world.clock.now() + seconds(10);
+  Bytes text;
+  for (const mkv::Partition& one : store.list_ranges(yield, deadline)) {
+    text += "partition " + std::to_string(one.id()) + " from " + one.start() + " to " + one.end() +
+            ", " + mkv::Policy_Name(one.policy());
+    for (const std::string& stage : one.stages()) text += ", " + stage;
+    // The backup of a store without a planner pins all ranges.
+    text += one.pin() == mkv::FREE || scenario.option("planner") == 0 ? "\n" : ", pinned\n";
+    mkv::ScanRequest request;
+    request.set_start(one.start());
+    request.set_end(one.end());
+    request.set_max_count(1000);
+    for (bool has_more = one.id() != 0; has_more; has_more = !request.start().empty()) {
+      const partition::Outcome page = store.scan(yield, request, deadline);
+      if (page.fate != partition::Outcome::Fate::kAnswered ||
+          page.response.status() != mkv::SUCCESS)
+        return std::nullopt;
+      for (const mkv::Row& row : page.response.rows()) {
+        if (row.expires() == 0)
+          text += row.key() + " at " + std::to_string(row.etag()) + " = " + row.value() + "\n";
+      }
+      request.set_start(page.response.next());
+    }
+  }
+  return text.empty() ? std::nullopt : std::optional(text);
+}
+
+Restoring restoring_of_partitions(const Scenario& scenario) {
   partition::Options store;
-  if (cluster.scenario().option("store") == 0) store.make_store = state_store::make_memory_store;
-  const auto restore = [&](World& world, const replica::ReplicaOptions& options,
-                           machine::Snapshot& file) -> Result<Revision> {
+  store.stage_kinds[kSlowStage] = [](std::string_view) {
+    return Result<pipeline::Stage>([](Yield&, mkv::Operation&) { return Status(); });
+  };
+  if (scenario.option("store") == 0) store.make_store = state_store::make_memory_store;
+  const auto restore = [store](World& world, const replica::ReplicaOptions& options,
+                               machine::Snapshot& file) -> Result<Revision> {
     if (const auto keys = partition::restore_store(world, options, store, file); !keys)
       return keys.error();
     return Revision();
   };
-  const auto make_node = [&](World& world, replica::ReplicaOptions options) {
+  const auto make_node = [store](World& world, replica::ReplicaOptions options) {
     options.nodes = [] { return std::map<NodeId, replica::NodeAddresses>(); };
     return std::make_unique<partition::Node>(world, std::move(options), store);
   };
-  return check_downloads(cluster, {1, restore, make_node, read_restored});
+  return {1, restore, make_node, read_restored};
 }
 
 }  // namespace
@@ -126,7 +160,22 @@ std::optional<Violation> check_partition_backups(SimCluster& cluster) {
       if (auto lacking = check_backup(cluster, name, read_export(*disk, name))) return lacking;
     }
   }
-  return check_whole_backups(cluster);
+  return check_downloads(cluster, restoring_of_partitions(cluster.scenario()));
+}
+
+Restorable restorable_partition() {
+  const auto back_up = [](Yield& yield, World& world, const Scenario& scenario,
+                          const Address& server) {
+    return fetch_backup(yield, world, server, {{"authorization", "Bearer " + token_of(scenario)}});
+  };
+  const auto restore = [](NodeContext context, const Bytes& file) {
+    return restore_alone(restoring_of_partitions(context.scenario), context, file);
+  };
+  const auto goes_on = [](const Scenario&, const std::string& workload) {
+    return workload == "partition-keys" || workload == "partition-batches" ||
+           workload == "partition-append" || workload == "partition-bank";
+  };
+  return {back_up, describe_partitions, restore, goes_on};
 }
 
 }  // namespace plumbline::scenarios

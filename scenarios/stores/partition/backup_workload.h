@@ -8,5 +8,6 @@ namespace plumbline::scenarios {
 
 Workload partition_backup_workload();
 std::optional<Violation> check_partition_backups(SimCluster& cluster);
+Restorable restorable_partition();
 
 }  // namespace plumbline::scenarios

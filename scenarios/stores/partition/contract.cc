@@ -8,6 +8,7 @@
 #include "nodes/partition/placement/policy.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/stores/partition/workloads.h"
+#include "scenarios/stores/raft/replica_system.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -57,6 +58,7 @@ void keep_partition_contract(Scenario& scenario) {
   const bool can_spare_one =
       has_logs(scenario) && scenario.option("promotions") == 0 &&
       std::none_of(scenario.workloads.begin(), scenario.workloads.end(), moves_to_two);
+  if (std::ranges::any_of(scenario.faults, &Fault::stays)) give_up_progress(scenario);
   std::optional<Fault> first;
   std::erase_if(scenario.faults, [&](const Fault& fault) {
     if (!costs_a_node(fault) && !changes_a_member(fault)) return false;

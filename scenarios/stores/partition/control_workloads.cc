@@ -9,7 +9,7 @@
 #include "nodes/partition/placement/range.h"
 #include "nodes/world/address.h"
 #include "scenarios/stores/partition/workloads.h"
-#include "scenarios/workload/client_loop.h"
+#include "scenarios/workload/drawing_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -19,18 +19,12 @@ constexpr std::uint64_t kBoundariesPerKey = 3;
 constexpr Duration kLookForGapsEvery = milliseconds(200);
 
 // Acts on what any node knows, whether or not another change is in progress.
-class ControlLoop : public ClientLoop {
+class ControlLoop : public DrawingLoop {
  public:
   explicit ControlLoop(ClientContext context)
-      : ClientLoop(context, Pace::kAfterAnswer), store_(context.world, client_options(context)) {}
+      : DrawingLoop(context), store_(context.world, client_options(context)) {}
 
  protected:
-  Instant deadline() const {
-    return context_.world.clock.now() + milliseconds(context_.slot.spec.timeout_ms);
-  }
-  std::uint64_t draw(const char* purpose, std::uint64_t n, std::uint64_t bound) const {
-    return context_.random.below(key_for(purpose, n), bound);
-  }
   void call(Yield& yield, const char* method, const google::protobuf::MessageLite& request) {
     store_.control(yield, method, request.SerializeAsString(), deadline());
   }
@@ -43,18 +37,18 @@ class PartitionOperator : public ControlLoop {
   using ControlLoop::ControlLoop;
 
  private:
-  void operate(Yield& yield, std::uint64_t n) override {
+  void operate(Yield& yield, std::uint64_t) override {
     const std::vector<mkv::Partition> all = store_.list(yield, deadline());
     if (fill_gap(yield, all) || context_.faults_over) return;
-    const mkv::Partition& any = all[draw("operator.partition", n, all.size())];
-    const std::uint64_t kind = draw("operator.kind", n, 10);
-    if (kind < 3 && all.size() < kPartitionsMax) return split(yield, all, n);
+    const mkv::Partition& any = all[draw("operator.partition", all.size())];
+    const std::uint64_t kind = draw("operator.kind", 10);
+    if (kind < 3 && all.size() < kPartitionsMax) return split(yield, all);
     if (kind < 6) {
       mkv::MergeRequest request;
       request.set_id(any.id());
       return call(yield, "Merge", request);
     }
-    if (kind < 9 && placement::guarantee_of(any.policy()).replicated) return move(yield, any, n);
+    if (kind < 9 && placement::guarantee_of(any.policy()).replicated) return move(yield, any);
     // The values stay, so clients must find them again.
     mkv::RmPartRequest request;
     request.set_id(any.id());
@@ -68,9 +62,9 @@ class PartitionOperator : public ControlLoop {
     while (fill_gap(yield, store_.list(yield, deadline()))) {
     }
     World& world = context_.world;
-    world.tasks.spawn("fill gaps", [this, &world](Yield& own) {
+    world.tasks.spawn("fill gaps", [this](Yield& own) {
       for (;;) {
-        world.tasks.sleep_until(own, world.clock.now() + kLookForGapsEvery);
+        sleep(own, kLookForGapsEvery);
         fill_gap(own, store_.list(own, deadline()));
       }
     });
@@ -96,11 +90,10 @@ class PartitionOperator : public ControlLoop {
     call(yield, "AddPartition", request);
   }
 
-  void split(Yield& yield, const std::vector<mkv::Partition>& all, std::uint64_t n) {
+  void split(Yield& yield, const std::vector<mkv::Partition>& all) {
     const auto keys = static_cast<std::uint64_t>(context_.scenario.workloads.front().keys.low);
     mkv::SplitRequest request;
-    request.add_keys(
-        boundary(context_.scenario, draw("operator.key", n, kBoundariesPerKey * keys)));
+    request.add_keys(boundary(context_.scenario, draw("operator.key", kBoundariesPerKey * keys)));
     for (const mkv::Partition& one : all) {
       if (placement::range_of(one).contains(request.keys(0))) request.set_id(one.id());
     }
@@ -108,11 +101,11 @@ class PartitionOperator : public ControlLoop {
   }
 
   // Mostly to three nodes, sometimes to two.
-  void move(Yield& yield, const mkv::Partition& partition, std::uint64_t n) {
+  void move(Yield& yield, const mkv::Partition& partition) {
     const std::vector<Server>& servers = context_.servers;
     const std::size_t count =
-        std::min<std::size_t>(servers.size(), draw("operator.replicas", n, 3) == 0 ? 2 : 3);
-    const std::uint64_t first = draw("operator.node", n, servers.size());
+        std::min<std::size_t>(servers.size(), draw("operator.replicas", 3) == 0 ? 2 : 3);
+    const std::uint64_t first = draw("operator.node", servers.size());
     mkv::MoveRequest request;
     request.set_id(partition.id());
     for (std::size_t i = 0; i < count; ++i)
@@ -131,7 +124,7 @@ class ExportClient : public ControlLoop {
     const std::vector<mkv::Partition> all = store_.list(yield, deadline());
     if (all.empty() || !placement::guarantee_of(all.front().policy()).replicated) return;
     mkv::SnapshotRequest request;
-    request.set_id(all[draw("operator.partition", n, all.size())].id());
+    request.set_id(all[draw("operator.partition", all.size())].id());
     request.set_path(std::to_string(unique_value(n)));
     call(yield, "Snapshot", request);
   }
@@ -139,10 +132,10 @@ class ExportClient : public ControlLoop {
 
 // R-mkv-9: calls the control service of one node without a pause, whatever the answers are. An
 // operation lasts for `timeout_ms`, so the flood continues for a while after the last fault.
-class FloodClient : public ClientLoop {
+class FloodClient : public DrawingLoop {
  public:
   explicit FloodClient(ClientContext context)
-      : ClientLoop(context, Pace::kAfterAnswer),
+      : DrawingLoop(context),
         server_(client_options(context).servers.front()),
         connections_(context.world) {}
 

@@ -313,6 +313,9 @@ void PartitionCluster::after_event(NodeId node) {
     audit_.check_registry(own->registry());
     check_departures(*own);
     planner_.check_jobs(own->registry(), now());
+    // A step of the planner changes the members of a group, or holds back its requests.
+    if (std::ranges::any_of(own->registry().state().jobs(), &mkv::Job::planned_at))
+      excuses().note_handling();
     check_resets(own->registry());
     follow_promotions(own->registry());
   }
@@ -325,7 +328,11 @@ void PartitionCluster::at_end() {
   RaftCluster::at_end();
   for (const NodeId node : nodes()) {
     // No node repairs a snapshot. Its checksums show the damage when it is restored.
-    if (!disk_was_damaged(node)) audit_.check_exports(*simulation().current_image(node));
+    if (disk_was_damaged(node)) {
+      excuses().skip("the exports of a damaged node");
+    } else {
+      audit_.check_exports(*simulation().current_image(node));
+    }
   }
   for (const auto& [node, mirror] : mirrors_) mirror->check();
   take_violation();

@@ -34,6 +34,11 @@ class PartitionCluster : public RaftCluster {
   bool has_recovered(const std::set<NodeId>& outside) const override;
   std::string not_recovered(const std::set<NodeId>& outside) const override;
 
+  // Null unless the option page_rows is set.
+  const StoreMirror* mirror_of(NodeId node) const {
+    return mirrors_.contains(node) ? mirrors_.at(node).get() : nullptr;
+  }
+
  protected:
   std::string operator_token() const override;
   bool must_serve(const std::set<NodeId>& healthy) const override;

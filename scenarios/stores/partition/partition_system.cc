@@ -12,6 +12,7 @@
 #include "nodes/world/address.h"
 #include "scenarios/stores/partition/backup_workload.h"
 #include "scenarios/stores/partition/contract.h"
+#include "scenarios/stores/partition/duties.h"
 #include "scenarios/stores/partition/partition_cluster.h"
 #include "scenarios/stores/partition/workloads.h"
 #include "scenarios/stores/raft/monitor_workload.h"
@@ -118,6 +119,8 @@ System partition_system() {
   };
   partition.keep_contract = keep_partition_contract;
   partition.memory = partition_memory;
+  partition.duties = partition_duties();
+  partition.restorable = restorable_partition();
   partition.workloads = {
       {"partition-keys",
        "writes, removals and writes by etag of single keys, which are read by Get, by Scan and "

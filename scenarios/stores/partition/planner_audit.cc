@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/partition/placement/policy.h"
 namespace plumbline::scenarios {
 namespace {
 
@@ -50,6 +51,8 @@ void PlannerAudit::check_job(const placement::Registry& registry, const mkv::Job
             "undoes an operator's work by a merge of ");
     require(step.kind() == mkv::Step::MERGE, "lets a merge change the replicas of ");
   }
+  if (job.kind() == mkv::Job::SPLIT && is_latest && groups.size() == 1)
+    require(was_half_full(groups.front()->shape()), "has no reason to split ");
   if (job.kind() != mkv::Job::MOVE) return;
   require(job.replicas_size() >= step.replicas_size(), "lowers the number of copies of ");
   require(step.has_remove() || groups.front()->pin() != mkv::PLACED,
@@ -85,6 +88,7 @@ std::string PlannerAudit::unfinished(const placement::Registry& registry) const 
 
 std::string PlannerAudit::problem_of_nodes(const mkv::Placement& one,
                                            const std::set<std::uint32_t>& usable) const {
+  if (!placement::guarantee_of(one.shape().policy()).replicated) return {};
   std::set<std::uint32_t> spares = usable;
   std::set<std::int64_t> zones;
   bool has_unusable = false;
@@ -102,6 +106,24 @@ std::string PlannerAudit::problem_of_nodes(const mkv::Placement& one,
   const bool is_crowded =
       std::cmp_less(zones.size(), one.replicas_size()) && std::ranges::any_of(spares, has_new_zone);
   return is_crowded ? "with two replicas in one zone" : "";
+}
+
+// A node counts rows that have expired, and a report may be old. So each key counts with the
+// largest value that it has had.
+bool PlannerAudit::was_half_full(const mkv::Shape& shape) const {
+  if (audit_.model() == nullptr) return true;
+  std::map<Bytes, std::uint64_t> largest;
+  std::uint64_t bytes = 0;
+  for (reference::Tick tick = audit_.model()->now(); tick > 0; --tick) {
+    for (const mkv::Row* row : audit_.model()->rows().visible(shape.start(), shape.end(), tick)) {
+      std::uint64_t& size = largest[row->key()];
+      bytes -= size;
+      size = std::max<std::uint64_t>(size, row->key().size() + row->value().size());
+      bytes += size;
+    }
+    if (2 * bytes >= limits_.partition_bytes_max) return true;
+  }
+  return false;
 }
 
 bool PlannerAudit::is_too_large(const mkv::Shape& shape) const {

@@ -42,6 +42,7 @@ class PlannerAudit {
   void check_job(const placement::Registry& registry, const mkv::Job& job);
   std::string problem_of_nodes(const mkv::Placement& one,
                                const std::set<std::uint32_t>& usable) const;
+  bool was_half_full(const mkv::Shape& shape) const;
   bool is_too_large(const mkv::Shape& shape) const;
 
   const Scenario& scenario_;

@@ -2,8 +2,9 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/stores/partition/drawing_loop.h"
+#include "scenarios/stores/partition/audit.h"
 #include "scenarios/stores/partition/workloads.h"
+#include "scenarios/workload/drawing_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -28,11 +29,10 @@ class Steerer final : public DrawingLoop {
 
   // A pause is short, so that the planner meets most faults.
   void operate(Yield& yield, std::uint64_t n) override {
-    begin_draws(n);
     if (is_paused_) return resume(yield);
     const std::vector<mkv::Partition> all = store_.list(yield, deadline());
     if (all.empty()) return;
-    const std::uint32_t node = any_of(context_.servers).node.value;
+    const std::uint32_t node = pick(context_.servers).node.value;
     switch (below(10)) {
       case 0:
         is_paused_ = true;
@@ -45,8 +45,9 @@ class Steerer final : public DrawingLoop {
       case 5: steer(yield, Steer::CANCEL_DRAIN, 0, node); break;
       case 6: store_.control(yield, "Plan", {}, deadline()); break;
       case 7:
-        if (steer(yield, one_in(2) ? Steer::NOTHING : Steer::PIN, 0, node) && audit() != nullptr)
-          audit()->fail("wrong changes are refused", "a malformed Steer has succeeded");
+        if (steer(yield, one_in(2) ? Steer::NOTHING : Steer::PIN, 0, node) &&
+            audit_of(context_) != nullptr)
+          audit_of(context_)->fail("wrong changes are refused", "a malformed Steer has succeeded");
         break;
       default: steer(yield, Steer::UNPIN_ALL);
     }
@@ -57,7 +58,7 @@ class Steerer final : public DrawingLoop {
     is_paused_ = true;
     for (int attempt = 0; is_paused_ && attempt < 5; ++attempt) {
       resume(yield);
-      context_.world.tasks.sleep_until(yield, context_.world.clock.now() + kSteerAgainAfter);
+      sleep(yield, kSteerAgainAfter);
     }
   }
 
@@ -82,9 +83,8 @@ class RangeFollower final : public DrawingLoop {
       : DrawingLoop(context), store_(context.world, client_options(context)) {}
 
  private:
-  void operate(Yield& yield, std::uint64_t n) override {
-    begin_draws(n);
-    if (audit() == nullptr) return;
+  void operate(Yield& yield, std::uint64_t) override {
+    if (audit_of(context_) == nullptr) return;
     if (!follower_ || one_in(12)) return begin(yield);
     if (one_in(3)) output_ = {partition::to_line(follower_->cursor())};
     if (one_in(3)) resume();
@@ -93,7 +93,7 @@ class RangeFollower final : public DrawingLoop {
 
   // A follower that never catches up fails the run's liveness.
   void end(Yield& yield) override {
-    if (audit() == nullptr) return;
+    if (audit_of(context_) == nullptr) return;
     while (follower_ && advance(yield, /*may_fail=*/false)) {
     }
     begin(yield);
@@ -112,7 +112,7 @@ class RangeFollower final : public DrawingLoop {
     const auto cursor = partition::find_oldest_cursor(
         reads(yield), store_.list_ranges(yield, deadline()), {reader_.start, reader_.end});
     if (!cursor) return;
-    audit()->binlogs().begin(reader_);
+    audit_of(context_)->binlogs().begin(reader_);
     output_ = {partition::to_line(*cursor)};
     resume();
   }
@@ -120,13 +120,14 @@ class RangeFollower final : public DrawingLoop {
   void resume() {
     for (const std::string& line : output_) {
       if (const Status taken = partition::resume_after(follower_, line); !taken)
-        audit()->fail("the binlog has no gap", "a reader cannot resume: " + taken.error().detail);
+        audit_of(context_)->fail("the binlog has no gap",
+                                 "a reader cannot resume: " + taken.error().detail);
     }
   }
 
   // Returns whether the follower may lag.
   bool advance(Yield& yield, bool may_fail) {
-    const reference::BinlogJudge& judge = audit()->binlogs();
+    const reference::BinlogJudge& judge = audit_of(context_)->binlogs();
     const auto take = [&](std::uint64_t id, const mkv::Change& change) -> Status {
       if (may_fail && one_in(4)) return Errc::kIo;
       judge.receive(reader_, change);

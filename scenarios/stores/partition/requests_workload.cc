@@ -11,9 +11,10 @@
 #include <utility>
 #include <vector>
 
-#include "scenarios/stores/partition/drawing_loop.h"
+#include "scenarios/stores/partition/audit.h"
 #include "scenarios/stores/partition/workloads.h"
 #include "scenarios/workload/dead_handles.h"
+#include "scenarios/workload/drawing_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -73,7 +74,6 @@ class RequestsClient final : public DrawingLoop {
 
  private:
   void operate(Yield& yield, std::uint64_t n) override {
-    begin_draws(n);
     name_ = std::to_string(unique_value(n));
     if (context_.slot.spec.value_bytes.low > kLongValue && n % 8 == 0)
       return use_long_values(yield);
@@ -139,10 +139,10 @@ class RequestsClient final : public DrawingLoop {
   Bytes draw_object(std::size_t count) {
     if (one_in(20)) return " { } ";
     Bytes object = "{";
-    for (std::size_t left = below(3); left > 0; --left) object += any_of(kJsonMembers) + Bytes(",");
+    for (std::size_t left = below(3); left > 0; --left) object += pick(kJsonMembers) + Bytes(",");
     const auto most = static_cast<std::size_t>(context_.slot.spec.value_bytes.low) / count;
     object += R"("by":")" + name_ + Bytes(most - below(most / 4 + 1), '.') + '"';
-    return object + (one_in(3) ? Bytes(",") + any_of(kJsonMembers) : "") + "}";
+    return object + (one_in(3) ? Bytes(",") + pick(kJsonMembers) : "") + "}";
   }
 
   // In a long request, few operations are unusual, because one would refuse all of them.
@@ -152,10 +152,10 @@ class RequestsClient final : public DrawingLoop {
     one.set_key(key);
     if (one_in(4 * count)) one.set_etag(one_in(4) ? 0 : known_[key].etag());
     if (kind == mkv::Operation::GET || kind == mkv::Operation::REMOVE) return one;
-    if (one_in(3)) one.set_ttl_seconds(any_of(kTtls));
+    if (one_in(3)) one.set_ttl_seconds(pick(kTtls));
     if (kind == mkv::Operation::CALL) one.set_function(one_in(2) ? "add" : "append");
     if (one.function() == "add" || one_in(8 * count)) {
-      one.set_value(any_of(kNumbers));
+      one.set_value(pick(kNumbers));
     } else {
       one.set_value(draw_object(count));
       if (one_in(12 * count)) one.mutable_value()->append(one_in(2) ? Bytes(1, '\0') : "\xff");
@@ -213,7 +213,7 @@ class RequestsClient final : public DrawingLoop {
       }
       case 3:
         last.set_ttl_seconds(
-            any_of(std::array{-0.5, kLongestTtl + 1, std::numeric_limits<double>::quiet_NaN()}));
+            pick(std::array{-0.5, kLongestTtl + 1, std::numeric_limits<double>::quiet_NaN()}));
         break;
       case 4:
         call.method = "Upsert";
@@ -245,7 +245,7 @@ class RequestsClient final : public DrawingLoop {
       mkv::Operation& put = *call.operations.Add();
       put.set_key(judged_key(number));
       put.set_value(draw_object(1));
-      if (one_in(4)) put.set_ttl_seconds(any_of(kTtls));
+      if (one_in(4)) put.set_ttl_seconds(pick(kTtls));
       send(yield, call, store_);
     }
     for (const std::size_t count : {6 * keys(), 3 * keys(), keys()})
@@ -278,7 +278,7 @@ class RequestsClient final : public DrawingLoop {
     if (!cursor_ || one_in(4)) {
       const std::vector<mkv::Partition> all = locate(yield);
       if (all.empty()) return;
-      const mkv::Partition& one = any_of(all);
+      const mkv::Partition& one = pick(all);
       cursor_.emplace().set_partition(one.id());
       cursor_->set_key(one_in(4) ? draw_key() : one.start());
     }
@@ -292,11 +292,13 @@ class RequestsClient final : public DrawingLoop {
     send_anyhow(yield, call);
   }
 
-  reference::DataJudge* judge() const { return audit() == nullptr ? nullptr : audit()->data(); }
+  reference::DataJudge* judge() const {
+    return audit_of(context_) == nullptr ? nullptr : audit_of(context_)->data();
+  }
 
   void send_anyhow(Yield& yield, DataCall call) {
     if (call.method == "Get") old_reads_.keep(call);
-    const Server* const server = one_in(4) ? &any_of(context_.servers) : nullptr;
+    const Server* const server = one_in(4) ? &pick(context_.servers) : nullptr;
     send(yield, std::move(call), one_in(12) ? outdated_ : store_, server);
   }
 

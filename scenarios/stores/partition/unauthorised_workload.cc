@@ -30,7 +30,7 @@ class UnauthorisedControlClient final : public UnauthorisedLoop {
                           const http2::GrpcCode code =
                               connections_
                                   .call(yield, *address, method, {},
-                                        {deadline(), partition::credentials_of(secret)})
+                                        {attempt_deadline(), partition::credentials_of(secret)})
                                   .status.code;
                           return code == kOk || code == kInvalidArgument || code == kNotFound ||
                                  code == kAlreadyExists || code == kFailedPrecondition;
@@ -40,10 +40,10 @@ class UnauthorisedControlClient final : public UnauthorisedLoop {
   std::vector<Token> grant_and_revoke(Yield& yield, const std::string& name) override {
     if (!has_second_protocol(yield)) return {};
     mkv::Partitions found;
-    found.ParseFromString(
-        connections_
-            .call(yield, server().address, "/mkv.DataPlane/Locate", {}, {.deadline = deadline()})
-            .message);
+    found.ParseFromString(connections_
+                              .call(yield, server().address, "/mkv.DataPlane/Locate", {},
+                                    {.deadline = attempt_deadline()})
+                              .message);
     const Result<Address> control = parse_address(found.control());
     if (!control) return {};
     control_ = *control;

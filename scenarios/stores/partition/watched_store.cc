@@ -186,6 +186,29 @@ void StoreMirror::check() const {
   });
 }
 
+bool StoreMirror::has_garbage() const {
+  // The note of an erased span stays until the next commit.
+  bool found = false;
+  for_each_in(*this, partition::span_of_space(partition::kGarbageSpace),
+              [&](BytesView key, const Bytes& to) {
+                found |= content.lower_bound(Bytes(key.substr(1))) != content.lower_bound(to);
+              });
+  return found;
+}
+
+bool StoreMirror::has_expired_rows() const {
+  bool found = false;
+  for (const mkv::Record& record : records_in(*this)) {
+    for (const mkv::Extent& extent : record.extents()) {
+      for_each_in(*this, partition::span_of(extent), [&](BytesView key, const Bytes& value) {
+        found |=
+            !reference::is_alive(partition::decode_row(key, value), record.state().timestamp());
+      });
+    }
+  }
+  return found;
+}
+
 std::unique_ptr<state_store::StateStore> watch_store(std::unique_ptr<state_store::StateStore> store,
                                                      std::shared_ptr<StoreMirror> mirror,
                                                      std::size_t page_rows) {

@@ -15,6 +15,9 @@ struct StoreMirror {
   // Checks the content: each replica has the rows and the binlog of the model, and each row belongs
   // either to a replica or to the garbage.
   void check() const;
+  bool has_garbage() const;
+  // By the timestamps of their replicas.
+  bool has_expired_rows() const;
 
   reference::Fail fail;
   const reference::LogModel* model = nullptr;  // null if the partitions have no log

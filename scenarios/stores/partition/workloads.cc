@@ -1,6 +1,7 @@
 #include "scenarios/stores/partition/workloads.h"
 
 #include <algorithm>
+#include <any>
 #include <set>
 
 #include "nodes/partition/placement/policy.h"
@@ -57,6 +58,11 @@ partition::Client::Options client_options(const ClientContext& context) {
   std::rotate(options.servers.begin(), options.servers.begin() + first, options.servers.end());
   options.attempt = milliseconds(context.slot.spec.attempt_ms.low);
   return options;
+}
+
+PartitionAudit* audit_of(const ClientContext& context) {
+  auto* const own = std::any_cast<PartitionAudit*>(&context.recorder.reference());
+  return own == nullptr ? nullptr : *own;
 }
 
 }  // namespace plumbline::scenarios

@@ -31,6 +31,9 @@ std::size_t count_judged_keys(const Scenario& scenario);
 Bytes judged_key(std::size_t number);
 
 partition::Client::Options client_options(const ClientContext& context);
+class PartitionAudit;
+// Null in a run with real processes.
+PartitionAudit* audit_of(const ClientContext& context);
 
 std::unique_ptr<Node> make_unauthorised_control_client(ClientContext context);
 std::unique_ptr<Node> make_partition_keys_client(ClientContext context);

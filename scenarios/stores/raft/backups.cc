@@ -141,7 +141,7 @@ void BackupLoop::operate(Yield& yield, std::uint64_t n) {
   const auto backups = static_cast<std::uint64_t>(context_.slot.spec.read_ppm);
   if (!context_.random.chance(key_for("workload.kind", n), backups)) return write_new_key(yield, n);
   const std::vector<Server>& all = context_.servers;
-  back_up(yield, all[context_.random.below(key_for("backup.server", n), all.size())], next_name());
+  back_up(yield, all[draw("backup.server", all.size())], next_name());
 }
 
 void BackupLoop::end(Yield& yield) {
@@ -158,10 +158,6 @@ void BackupLoop::write_new_key(Yield& yield, std::uint64_t n) {
 
 std::string BackupLoop::next_name() {
   return std::to_string(context_.recorder.now().ns) + "-c" + std::to_string(context_.slot.id);
-}
-
-Instant BackupLoop::deadline() const {
-  return context_.world.clock.now() + milliseconds(context_.slot.spec.timeout_ms);
 }
 
 void BackupLoop::keep(Yield& yield, const std::string& name, BytesView file) {
@@ -203,15 +199,15 @@ Violation refuse_backup(SimCluster& cluster, const std::string& name, const std:
 }
 
 std::optional<BackedUp> read_archive(Yield& yield, World& world, const Address& server,
-                                     const std::string& store, std::size_t head_bytes) {
-  const http1::Reply reply =
-      http1::ask(yield, world, server, {"GET", backup::kPath}, world.clock.now() + seconds(10));
+                                     const std::string& store, std::size_t head_bytes,
+                                     http1::Headers headers) {
+  const std::optional<Bytes> file = fetch_backup(yield, world, server, std::move(headers));
   BackedUp found;
   backup::Parser parser(store, [&](BytesView key, BytesView value) {
     if (!key.empty()) found.values.emplace(key, value.substr(head_bytes));
     return Status();
   });
-  return parser.feed(reply.body) && parser.finish() ? std::optional(found) : std::nullopt;
+  return file && parser.feed(*file) && parser.finish() ? std::optional(found) : std::nullopt;
 }
 
 std::optional<Violation> check_backup(SimCluster& cluster, const std::string& name,
@@ -248,6 +244,33 @@ std::optional<Violation> check_downloads(SimCluster& cluster, const Restoring& r
     }
   }
   return std::nullopt;
+}
+
+std::optional<Bytes> fetch_backup(Yield& yield, World& world, const Address& server,
+                                  http1::Headers headers) {
+  const http1::Request get{.method = "GET", .path = backup::kPath, .headers = std::move(headers)};
+  http1::Reply reply = http1::ask(yield, world, server, get, world.clock.now() + seconds(10));
+  return reply.status == 200 ? std::optional(std::move(reply.body)) : std::nullopt;
+}
+
+std::optional<Bytes> describe_values(const std::optional<BackedUp>& found) {
+  if (!found) return std::nullopt;
+  Bytes text;
+  for (const auto& [key, value] : found->values) text += key + " = " + value + "\n";
+  return text;
+}
+
+Result<std::unique_ptr<Node>> restore_alone(const Restoring& restoring, NodeContext context,
+                                            const Bytes& file) {
+  replica::ReplicaOptions options;
+  options.self = ReplicaId(context.world.self.value);
+  options.members = {{options.self, context.world.self}};
+  options.client_address = context.address();
+  options.log.identity.node = context.world.self;
+  options.log.segment_bytes = 64 << 10;
+  const auto restored = restoring.restore(context.world, options, *machine::copied(file));
+  if (!restored) return restored.error();
+  return std::unique_ptr<Node>(restoring.make_member(context.world, options));
 }
 
 }  // namespace plumbline::scenarios

@@ -9,7 +9,7 @@
 #include "network/http1/message.h"
 #include "scenarios/run/sim_cluster.h"
 #include "scenarios/stores/raft/replica_system.h"
-#include "scenarios/workload/client_loop.h"
+#include "scenarios/workload/drawing_loop.h"
 
 // A backup has each write that was acknowledged before it began, or is refused.
 namespace plumbline::scenarios {
@@ -21,9 +21,9 @@ inline constexpr const char* kSiblingPrefix = "!with-";
 inline constexpr const char* kDeletedPrefix = "!deleted-";
 
 // Writes new keys, each with its name as its value, and asks any member for a backup in between.
-class BackupLoop : public ClientLoop {
+class BackupLoop : public DrawingLoop {
  public:
-  explicit BackupLoop(ClientContext context) : ClientLoop(context, Pace::kAfterAnswer) {}
+  explicit BackupLoop(ClientContext context) : DrawingLoop(context) {}
 
  protected:
   virtual checker::Outcome write(Yield& yield, const std::string& key) = 0;
@@ -35,7 +35,6 @@ class BackupLoop : public ClientLoop {
   // The same for the answer to GET /v1/backup.
   void download(Yield& yield, const Server& server, const std::string& name,
                 http1::Headers headers = {});
-  Instant deadline() const;
 
  private:
   void operate(Yield& yield, std::uint64_t n) override;
@@ -61,7 +60,8 @@ Violation refuse_backup(SimCluster& cluster, const std::string& name, const std:
 // Reads a restored store through a backup of its own. Each value follows `head_bytes` of its
 // record.
 std::optional<BackedUp> read_archive(Yield& yield, World& world, const Address& server,
-                                     const std::string& store, std::size_t head_bytes);
+                                     const std::string& store, std::size_t head_bytes,
+                                     http1::Headers headers = {});
 
 // How a kind of store starts from a backup.
 struct Restoring {
@@ -76,6 +76,13 @@ struct Restoring {
 // serves. One file is restored twice. No two of these clusters may have the same identity. Every
 // second cluster first gets a damaged copy. It must refuse that, and still take the good one.
 std::optional<Violation> check_downloads(SimCluster& cluster, const Restoring& restoring);
+
+// -- Parts of a Restorable.
+std::optional<Bytes> fetch_backup(Yield& yield, World& world, const Address& server,
+                                  http1::Headers headers = {});
+std::optional<Bytes> describe_values(const std::optional<BackedUp>& found);
+Result<std::unique_ptr<Node>> restore_alone(const Restoring& restoring, NodeContext context,
+                                            const Bytes& file);
 
 // A cluster of the class `Base` whose backups are checked at the end of the run.
 template <class Base, std::optional<Violation> (*kCheck)(SimCluster&)>

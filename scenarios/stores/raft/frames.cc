@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "network/wire/frame.h"
+#include "nodes/base/ledger_marks.h"
 #include "nodes/base/marks.h"
+#include "nodes/client/channel.h"
 #include "nodes/fiber/sync.h"
 #include "scenarios/cluster/cluster.h"
 
@@ -51,6 +53,7 @@ std::vector<wire::ClientReply> exchange_frames(Yield& yield, const ClientContext
   const auto exchange = std::make_shared<FrameExchange>();
   for (std::size_t i = 0; i < requests.size(); ++i) {
     requests[i].set_id(i + 1);
+    client::mark_request(&requests[i], server, requests[i]);
     exchange->sent += wire::frame(requests[i].SerializeAsString());
   }
   const TaskId task = world.tasks.spawn("frames", [exchange, &world, server](Yield& own) {
@@ -63,7 +66,7 @@ std::vector<wire::ClientReply> exchange_frames(Yield& yield, const ClientContext
   std::vector<wire::ClientReply> replies(requests.size());
   for (;;) {
     const auto payload = exchange->received.next();
-    if (payload && !payload->has_value()) return replies;
+    if (payload && !payload->has_value()) break;
     wire::ClientReply reply;
     const bool is_reply = payload && reply.ParseFromString(**payload);
     const std::size_t at = reply.id() - 1;
@@ -71,10 +74,15 @@ std::vector<wire::ClientReply> exchange_frames(Yield& yield, const ClientContext
       context.recorder.object("one-reply", name_of(server.node) + " sends a frame with the id " +
                                                std::to_string(reply.id()) +
                                                ", which answers no open request");
-      return replies;
+      break;
     }
+    client::mark_reply(&requests[at], reply);
     replies[at] = std::move(reply);
   }
+  // A burst may need longer than one attempt. Its sender judges the missing replies.
+  for (const wire::ClientRequest& request : requests)
+    marks::end_request(&request, marks::Answer::kNone);
+  return replies;
 }
 
 }  // namespace plumbline::scenarios

@@ -69,6 +69,22 @@ std::optional<std::string> last_bucket_of(const std::string& sample) {
   return name.substr(0, name.size() - kCount.size()) + "_bucket" + labels + R"(le="+Inf"})";
 }
 
+std::vector<std::string> methods_that_need_a_field(const std::string& store) {
+  std::vector<std::string> all;
+  const auto add = [&](const std::string& service, std::initializer_list<const char*> methods) {
+    for (const char* const method : methods) all.push_back("/" + service + "/" + method);
+  };
+  if (store == "mvcc" || store == "ring") {
+    add("etcdserverpb.Cluster", {"MemberAdd", "MemberRemove", "MemberUpdate", "MemberPromote"});
+    add("etcdserverpb.Maintenance", {"MoveLeader"});
+  }
+  if (store == "mvcc") add("etcdserverpb.Lease", {"LeaseRevoke"});
+  if (store == "controller") add("KVService", {"Get", "Put"});
+  if (store == "partition")
+    add("mkv.ControlPlane", {"Drain", "Merge", "Move", "Promote", "Snapshot", "Split"});
+  return all;
+}
+
 }  // namespace
 
 FrontVisit::FrontVisit(const ClientContext& context, const Server& server)
@@ -120,6 +136,10 @@ void FrontVisit::check_probes(Yield& yield) {
   const http1::Reply health = call(yield, {.method = "GET", .path = "/health"});
   expect(health.status == 0 || health.status == (has_part(health.body, "\"false\"") ? 503 : 200),
          "answers /health with " + std::to_string(health.status) + " " + health.body);
+  for (const std::string method : {"GET", "POST"}) {
+    const int status = call(yield, {.method = method, .path = "/nothing"}).status;
+    expect(status / 100 != 2, "answers " + method + " of an unknown path with success");
+  }
 }
 
 // No store has all of them, so an unknown path is no fault.
@@ -189,6 +209,18 @@ void FrontVisit::check_grpc_health(Yield& yield) {
     const HealthResponse::Status health = health_in(reply.message);
     expect(health == HealthResponse::SERVING || health == HealthResponse::NOT_SERVING,
            std::string("does not know the health of the service \"") + service + '"');
+  }
+}
+
+// The check `failure-has-cause` judges the kind of refusal.
+void FrontVisit::check_empty_requests(Yield& yield, const std::string& api_key) {
+  http2::Client grpc(context_.world, server_.address);
+  http2::CallOptions options{.deadline = deadline_};
+  if (!api_key.empty()) options.metadata = {{"x-api-key", api_key}};
+  for (const std::string& method : methods_that_need_a_field(context_.scenario.system)) {
+    const http2::GrpcStatus status = grpc.call(yield, method, {}, options).status;
+    expect(!status.ok(), "accepts an empty request of " + method);
+    if (context_.world.clock.now() >= deadline_) return;
   }
 }
 

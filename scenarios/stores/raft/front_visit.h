@@ -29,6 +29,7 @@ class FrontVisit {
   void check_grpc_health(Yield& yield);
   void check_grpc_over_http1(Yield& yield);
   void check_reflection(Yield& yield, const std::string& version);
+  void check_empty_requests(Yield& yield, const std::string& api_key = {});
 
   // `otherwise` continues a sentence that begins with the node.
   void expect(bool holds, const std::string& otherwise) const;

@@ -161,7 +161,7 @@ void RaftCluster::follow_healing(NodeId node) {
       fail("wiped-member-stays-down",
            name_of(node) + " runs as " + raft::describe(identity.replica) +
                " until a peer stops it, although it knows that its disk was wiped");
-    } else if (!is_expected && !disk_was_damaged(node) && !disk_was_tormented(node)) {
+    } else if (!is_expected && !disk_was_damaged(node)) {
       fail("healthy-member-stays", name_of(node) + " gives up the data of " +
                                        raft::describe(identity.replica) +
                                        ", although nothing has happened to its disk");

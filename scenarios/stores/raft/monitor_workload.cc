@@ -11,13 +11,15 @@
 #include "nodes/client/channel.h"
 #include "scenarios/stores/raft/frames.h"
 #include "scenarios/stores/raft/front_visit.h"
-#include "scenarios/workload/client_loop.h"
+#include "scenarios/workload/drawing_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
 
 constexpr std::uint32_t kUnusedReplica = 999'998;
 constexpr std::uint32_t kTooManyChanges = 17;
+constexpr std::uint64_t kKindsWithoutRaft = 7;
+constexpr std::uint64_t kKindsOfVisit = 10;
 
 bool is_learner_in(const wire::Status& status) {
   return std::ranges::count(status.members().learners(), status.replica(),
@@ -64,9 +66,9 @@ std::map<std::string, wire::ClientRequest> impossible_changes(const wire::Member
   return all;
 }
 
-class MonitorClient : public ClientLoop {
+class MonitorClient : public DrawingLoop {
  public:
-  explicit MonitorClient(ClientContext context) : ClientLoop(context, Pace::kAfterAnswer) {}
+  explicit MonitorClient(ClientContext context) : DrawingLoop(context) {}
 
  private:
   // What the members of one group have shown so far.
@@ -76,20 +78,29 @@ class MonitorClient : public ClientLoop {
     std::map<std::uint64_t, Bytes> members;          // committed ones, by index
   };
 
-  void operate(Yield& yield, std::uint64_t n) override {
-    const std::vector<Server>& all = context_.servers;
-    FrontVisit visit(context_,
-                     all[context_.random.below(key_for("monitor.server", n), all.size())]);
-    const bool has_raft = !context_.scenario.system.starts_with("ring");
-    const std::uint64_t kind = context_.random.below(key_for("monitor.kind", n), has_raft ? 12 : 5);
+  bool has_raft() const { return !context_.scenario.system.starts_with("ring"); }
+
+  void operate(Yield& yield, std::uint64_t /*n*/) override {
+    pay_visit(yield, below(has_raft() ? 2 * kKindsOfVisit : kKindsWithoutRaft));
+  }
+
+  void end(Yield& yield) override {
+    for (std::uint64_t kind = 0; kind < (has_raft() ? kKindsOfVisit : kKindsWithoutRaft); ++kind)
+      pay_visit(yield, kind);
+  }
+
+  void pay_visit(Yield& yield, std::uint64_t kind) {
+    FrontVisit visit(context_, pick(context_.servers));
     switch (kind) {
-      case 0: return n % 2 == 0 ? visit.check_probes(yield) : visit.check_single_probes(yield);
-      case 1: return visit.check_grpc_health(yield);
-      case 2: return visit.check_grpc_over_http1(yield);
-      case 3: return visit.check_reflection(yield, n % 2 == 0 ? "v1" : "v1alpha");
-      case 4: return has_raft ? check_metrics(yield, visit) : void(visit.scrape(yield));
-      case 5:
-      case 6: return ask_the_impossible(yield, visit);
+      case 0: return visit.check_probes(yield);
+      case 1: return visit.check_single_probes(yield);
+      case 2: return visit.check_grpc_health(yield);
+      case 3: return visit.check_grpc_over_http1(yield);
+      case 4: return visit.check_reflection(yield, "v1");
+      case 5: return visit.check_reflection(yield, "v1alpha");
+      case 6: return has_raft() ? check_metrics(yield, visit) : void(visit.scrape(yield));
+      case 7: return visit.check_empty_requests(yield);
+      case 8: return ask_the_impossible(yield, visit);
       default: return check_readiness(yield, visit);
     }
   }

@@ -8,16 +8,16 @@
 
 #include "nodes/client/admin.h"
 #include "scenarios/cluster/cluster.h"
-#include "scenarios/workload/client_loop.h"
+#include "scenarios/workload/drawing_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
 
 constexpr char kOperatorWorkload[] = "operator";
 
-class OperatorClient : public ClientLoop {
+class OperatorClient : public DrawingLoop {
  public:
-  explicit OperatorClient(ClientContext context) : ClientLoop(context, Pace::kAfterAnswer) {}
+  explicit OperatorClient(ClientContext context) : DrawingLoop(context) {}
 
  private:
   using Change = client::MemberChange;
@@ -29,17 +29,15 @@ class OperatorClient : public ClientLoop {
     Change newest;          // the replica with the highest id, and its node
   };
 
-  void operate(Yield& yield, std::uint64_t n) override {
+  void operate(Yield& yield, std::uint64_t /*n*/) override {
     if (context_.faults_over) return;
-    operation_ = n;
     const Survey found = survey(yield);
     if (!found.leader) return;
     client::Admin admin = admin_of(*found.leader);
-    const Instant deadline = after_ms(context_.slot.spec.timeout_ms);
     if (const std::optional<Change> change = choose_change(found)) {
-      admin.change_members(yield, {.changes = {*change}, .force = true}, deadline);
+      admin.change_members(yield, {.changes = {*change}, .force = true}, deadline());
     } else {
-      admin.transfer_leadership(yield, choose(found.members.voters()), deadline);
+      admin.transfer_leadership(yield, choose(found.members.voters()), deadline());
     }
   }
 
@@ -49,8 +47,7 @@ class OperatorClient : public ClientLoop {
     const std::uint64_t first = draw("operator.server", servers.size());
     for (std::size_t i = 0; i < servers.size(); ++i) {
       const Server& server = servers[(first + i) % servers.size()];
-      const auto status =
-          admin_of(server).status(yield, server, after_ms(context_.slot.spec.attempt_ms.low));
+      const auto status = admin_of(server).status(yield, server, attempt_deadline());
       if (!status) continue;
       if (ReplicaId(status->replica()) > found.newest.replica) {
         found.newest.replica = ReplicaId(status->replica());
@@ -65,25 +62,25 @@ class OperatorClient : public ClientLoop {
 
   // Nothing stands for a transfer of leadership.
   std::optional<Change> choose_change(const Survey& found) const {
-    if (context_.scenario.cluster.spares.low == 0 || one_in(4, "operator.transfers")) {
+    if (context_.scenario.cluster.spares.low == 0 || draw("operator.transfers", 4) == 0) {
       return std::nullopt;
     }
     const wire::Members& members = found.members;
-    if (!members.learners().empty() && one_in(2, "operator.learner")) {
-      const bool removes = one_in(4, "operator.removes");
+    if (!members.learners().empty() && draw("operator.learner", 2) == 0) {
+      const bool removes = draw("operator.removes", 4) == 0;
       return Change{.kind = removes ? Change::Kind::kRemove : Change::Kind::kPromote,
                     .replica = choose(members.learners())};
     }
-    if (members.voters_size() > 2 && one_in(3, "operator.shrinks")) {
+    if (members.voters_size() > 2 && draw("operator.shrinks", 3) == 0) {
       return Change{.kind = Change::Kind::kRemove, .replica = choose(members.voters())};
     }
     if (found.newest.replica < ReplicaId(members.next_id())) return std::nullopt;
     Change change = found.newest;
-    if (one_in(2, "operator.names_address")) change.address = name_of(change.node) + ":7001";
-    if (one_in(4, "operator.adds_learner")) return change;
+    if (draw("operator.names_address", 2) == 0) change.address = name_of(change.node) + ":7001";
+    if (draw("operator.adds_learner", 4) == 0) return change;
     change.kind = Change::Kind::kAddVoter;
-    change.at_once = one_in(2, "operator.at_once");
-    if (one_in(2, "operator.replaces")) change.replaces = choose(members.voters());
+    change.at_once = draw("operator.at_once", 2) == 0;
+    if (draw("operator.replaces", 2) == 0) change.replaces = choose(members.voters());
     return change;
   }
 
@@ -98,14 +95,6 @@ class OperatorClient : public ClientLoop {
     options.servers = {server};
     return {context_.world, std::move(options)};
   }
-
-  Instant after_ms(std::int64_t ms) const { return context_.world.clock.now() + milliseconds(ms); }
-  std::uint64_t draw(const char* purpose, std::uint64_t bound) const {
-    return context_.random.below(key_for(purpose, operation_), bound);
-  }
-  bool one_in(std::uint64_t cases, const char* purpose) const { return draw(purpose, cases) == 0; }
-
-  std::uint64_t operation_ = 0;
 };
 
 }  // namespace

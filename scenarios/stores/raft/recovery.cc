@@ -21,7 +21,7 @@ bool is_refusal(std::string_view reason) { return reason.find(kRefusal) != std::
 // Failed calls and a wipe excuse a halt; damage does only when that is beyond repair.
 bool RaftCluster::may_halt(NodeId node, const std::string& reason) const {
   const bool beyond_repair = disk_was_damaged(node) && is_refusal(reason);
-  return beyond_repair || disk_was_tormented(node) || disk_was_wiped(node);
+  return beyond_repair || disk_was_wiped(node) || may_halt_for_disk(node, reason);
 }
 
 // Damage is no excuse for being down: what the format calls harmless or repairable must be

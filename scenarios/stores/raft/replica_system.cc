@@ -9,6 +9,8 @@
 #include "nodes/world/address.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/timeouts.h"
+#include "scenarios/stores/raft/allowances.h"
+#include "scenarios/stores/raft/duties.h"
 #include "scenarios/stores/raft/raft_cluster.h"
 #include "scenarios/stores/raft/replica_observer.h"
 
@@ -81,9 +83,11 @@ void keep_majority(Scenario& drawn) {
   if (std::ranges::none_of(drawn.faults, may_take_member)) return leave_time_for_mistakes(drawn);
   if (drawn.options.contains(kUpgrade)) drawn.options[kUpgrade] = 0;
   const bool one_stays = std::ranges::any_of(drawn.faults, &Fault::stays);
+  const bool keeps_changes = !one_stays || give_up_progress(drawn);
   std::erase_if(drawn.faults, [&](const Fault& fault) {
     const FaultFamily family = family_of(fault.kind);
-    return (one_stays && family == FaultFamily::kMembership) || family == FaultFamily::kOperator;
+    return (!keeps_changes && family == FaultFamily::kMembership) ||
+           family == FaultFamily::kOperator;
   });
 }
 
@@ -115,6 +119,21 @@ void order_waiting_faults(Scenario& drawn) {
 }
 
 }  // namespace
+
+bool give_up_progress(Scenario& drawn) {
+  constexpr std::int64_t kLastReadsMs = 3'000;
+  const auto change = std::ranges::find(drawn.faults, FaultFamily::kMembership,
+                                        [](const Fault& fault) { return family_of(fault.kind); });
+  if (!drawn.strict || change == drawn.faults.end() || change->id % 2 == 0) return false;
+  drawn.mode = Mode::kSafety;
+  drawn.duration_ms += kLastReadsMs - drawn.quiet_ms;
+  drawn.quiet_ms = drawn.recovery_timeouts = drawn.steady_timeouts = 0;
+  for (Fault& fault : drawn.faults) {
+    if (std::exchange(fault.stays, false))
+      fault.duration = milliseconds(drawn.duration_ms) - fault.at;
+  }
+  return true;
+}
 
 Option upgrade_option() {
   return {.name = kUpgrade,
@@ -149,6 +168,8 @@ System replica_system(std::string name, MakeReplicaOf make_replica,
   };
   system.has_raft_settings = true;
   system.has_identity = true;
+  system.allowances = allowances_of(system.name);
+  system.duties = replica_duties();
   system.keep_contract = [](Scenario& drawn) {
     keep_majority(drawn);
     order_waiting_faults(drawn);

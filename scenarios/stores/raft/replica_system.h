@@ -26,4 +26,8 @@ Option upgrade_option();
 System replica_system(std::string name, MakeReplicaOf make_replica,
                       std::vector<std::string> store_flags = {}, std::uint32_t groups = 1);
 
+// No store promises progress if members change beside a fault that stays. About half of the strict
+// seeds with both keep them, and are judged for safety alone. Returns whether this is one.
+bool give_up_progress(Scenario& drawn);
+
 }  // namespace plumbline::scenarios

@@ -16,8 +16,7 @@ constexpr std::uint32_t kNoSuchReplica = 999'999;
 
 }  // namespace
 
-UnauthorisedLoop::UnauthorisedLoop(ClientContext context)
-    : ClientLoop(context, Pace::kAfterAnswer) {
+UnauthorisedLoop::UnauthorisedLoop(ClientContext context) : DrawingLoop(context) {
   context.recorder.history().meta.semantics = "guarded-key-value";
 }
 
@@ -25,21 +24,17 @@ const Server& UnauthorisedLoop::server() const {
   return context_.servers[context_.slot.id % context_.servers.size()];
 }
 
-Instant UnauthorisedLoop::deadline() const {
-  return context_.world.clock.now() + milliseconds(context_.slot.spec.attempt_ms.low);
-}
-
 void UnauthorisedLoop::operate(Yield& yield, std::uint64_t n) {
   if (refused_.empty() || n % kOperationsPerToken == 0) renew_tokens(yield, n);
   if (refused_.empty()) return;
-  call(yield, methods_[context_.random.below(key_for("rights.method", n), methods_.size())],
-       refused_[context_.random.below(key_for("rights.token", n), refused_.size())]);
+  call(yield, methods_[draw("rights.method", methods_.size())],
+       refused_[draw("rights.token", refused_.size())]);
 }
 
 void UnauthorisedLoop::end(Yield& yield) {
   for (int i = 0; i < kLastRenewalsMax; ++i) {
     if (renew_tokens(yield, context_.slot.next_operation++)) break;
-    context_.world.tasks.sleep_until(yield, deadline());
+    context_.world.tasks.sleep_until(yield, attempt_deadline());
   }
   for (const Method& method : methods_) {
     for (const Token& token : refused_) call(yield, method, token);
@@ -91,7 +86,7 @@ wire::ClientReply UnauthorisedLoop::send_frame(Yield& yield, wire::ClientRequest
   request.set_version(1);
   request.set_id(1);
   request.set_group(1);
-  return client::Channel(context_.world, server()).call(yield, request, deadline()).reply;
+  return client::Channel(context_.world, server()).call(yield, request, attempt_deadline()).reply;
 }
 
 bool UnauthorisedLoop::has_second_protocol(Yield& yield) {

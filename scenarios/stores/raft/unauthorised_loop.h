@@ -6,14 +6,14 @@
 #include <vector>
 
 #include "network/wire/messages.pb.h"
-#include "scenarios/workload/client_loop.h"
+#include "scenarios/workload/drawing_loop.h"
 
 namespace plumbline::scenarios {
 
 // Calls the methods of one member without the right to do so. In the history, the key is the name
 // of a token, and each call that the member has obeyed is a successful write. checker/namespaces
 // refuses such a write without a grant, or after a revocation.
-class UnauthorisedLoop : public ClientLoop {
+class UnauthorisedLoop : public DrawingLoop {
  public:
   explicit UnauthorisedLoop(ClientContext context);
 
@@ -33,7 +33,6 @@ class UnauthorisedLoop : public ClientLoop {
   virtual std::vector<Token> grant_and_revoke(Yield& yield, const std::string& name) = 0;
 
   virtual const Server& server() const;
-  Instant deadline() const;
   // Each records `call`, and returns its result: whether it has succeeded.
   bool record_grant(const std::string& token, const std::function<bool()>& call);
   bool record_revocation(const std::string& token, const std::function<bool()>& call);

@@ -121,8 +121,10 @@ void RingAudit::check_removed_copy(NodeId node, const ring::Entry& entry) {
 void RingAudit::check_removed_hint(NodeId node, const Bytes& row, const ring::Entry& entry) {
   const NodeId owner(number_at<std::uint32_t>(row, 1));
   if (answered_writes_.contains({owner, entry.copy.version})) return;
+  bool was_member = false;
   for (const auto& [epoch, facts] : epochs_) {
-    if (!facts.record.nodes().contains(owner)) return;
+    if (was_member && !facts.record.nodes().contains(owner)) return;
+    was_member = facts.record.nodes().contains(owner);
   }
   object("hints-arrive", node,
          "removes its hint with " + name_copy(entry.key, entry.copy.version) + " before " +

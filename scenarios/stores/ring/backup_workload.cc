@@ -47,6 +47,14 @@ class RingBackupClient final : public BackupLoop {
   std::size_t server_ = context_.slot.id;
 };
 
+std::unique_ptr<Node> make_restored_node(World& world, const ring::Options& options,
+                                         const Address& address) {
+  ring::Parts parts{ring::make_memory_storage(),
+                    std::make_unique<ring::MessageCarrier>(world.transport),
+                    ring::make_http_controller(world, {address}), nullptr};
+  return std::make_unique<ring::Node>(world, options, std::move(parts));
+}
+
 // Returns what a new ring of these founders serves.
 std::optional<BackedUp> restore_ring(const Bytes& file, std::uint32_t founders,
                                      std::uint64_t seed) {
@@ -62,10 +70,7 @@ std::optional<BackedUp> restore_ring(const Bytes& file, std::uint32_t founders,
     options.self = member;
     address = {member.name, SimCluster::kClientPort};
     simulation.add_node(member.node, member.name, [options, address](World& world) {
-      ring::Parts parts{ring::make_memory_storage(),
-                        std::make_unique<ring::MessageCarrier>(world.transport),
-                        ring::make_http_controller(world, {address}), nullptr};
-      return std::make_unique<ring::Node>(world, options, std::move(parts));
+      return make_restored_node(world, options, address);
     });
   }
   simulation.add_node(NodeId(SimCluster::kFirstClient), "reader", [&](World& world) {
@@ -101,6 +106,30 @@ std::optional<Violation> check_ring_backups(SimCluster& cluster) {
     if (auto wrong = check_backup(cluster, name, *served)) return wrong;
   }
   return std::nullopt;
+}
+
+Restorable restorable_ring() {
+  const auto back_up = [](Yield& yield, World& world, const Scenario& scenario,
+                          const Address& server) {
+    return fetch_backup(yield, world, server, ring_headers(scenario));
+  };
+  const auto describe = [](Yield& yield, World& world, const Scenario& scenario,
+                           const Address& server) {
+    return describe_values(
+        read_archive(yield, world, server, "ring", sizeof(std::int64_t), ring_headers(scenario)));
+  };
+  const auto restore = [](NodeContext context, const Bytes& file) {
+    ring::Options options{.points = 2, .backup = machine::copied(file)};
+    options.self = {context.world.self, name_of(context.world.self)};
+    options.founders = {options.self};
+    if (context.scenario.option("counter") != 0)
+      options.merger = std::make_shared<quorum::CounterMerger>();
+    return make_restored_node(context.world, options, context.address());
+  };
+  const auto goes_on = [](const Scenario&, const std::string& workload) {
+    return workload == "pairs" || workload == "bulk" || workload == "counter";
+  };
+  return {back_up, describe, restore, goes_on};
 }
 
 }  // namespace plumbline::scenarios

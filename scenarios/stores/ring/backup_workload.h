@@ -8,5 +8,6 @@ namespace plumbline::scenarios {
 
 Workload ring_backup_workload();
 std::optional<Violation> check_ring_backups(SimCluster& cluster);
+Restorable restorable_ring();
 
 }  // namespace plumbline::scenarios

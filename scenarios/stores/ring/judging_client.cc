@@ -14,19 +14,12 @@ void OwnValue::note_write(const Value& value, const http1::Reply& reply) {
 
 JudgingClient::JudgingClient(ClientContext context, std::span<const Server> servers,
                              std::string api_key)
-    : ClientLoop(context), servers_(servers), api_key_(std::move(api_key)) {}
+    : DrawingLoop(context, Pace::kSchedule), servers_(servers), api_key_(std::move(api_key)) {}
 
-void JudgingClient::operate(Yield& yield, std::uint64_t n) {
+void JudgingClient::operate(Yield& yield, std::uint64_t /*n*/) {
   if (servers_.empty()) return;
-  operation_ = n;
-  draws_ = 0;
   choose_server();
   act(yield);
-}
-
-std::uint64_t JudgingClient::draw(std::uint64_t bound) {
-  const Key key = key_for("workload.choice", operation_).with(context_.world.incarnation.value);
-  return context_.random.below(key.with(draws_++), bound);
 }
 
 std::string JudgingClient::own_name() const {
@@ -40,9 +33,7 @@ http1::Reply JudgingClient::expect(Yield& yield, http1::Request request,
   if (ring::header_of(request, "x-api-key").empty()) {
     request.headers.emplace_back("x-api-key", api_key_);
   }
-  World& world = context_.world;
-  const Instant deadline = world.clock.now() + milliseconds(context_.slot.spec.timeout_ms);
-  http1::Reply reply = http1::ask(yield, world, server().address, request, deadline);
+  http1::Reply reply = http1::ask(yield, context_.world, server().address, request, deadline());
   last_answer_ = name_of(server().node) + " answers " + request.method + " " +
                  request.path.substr(0, kShownBytes) + " with " + std::to_string(reply.status) +
                  " " + dump_json_lossy(nlohmann::json(reply.body.substr(0, kShownBytes)));
@@ -57,7 +48,7 @@ void JudgingClient::expect_forbidden(Yield& yield, http1::Request request) {
                                 {"x-api-key", api_key_.substr(0, 1)},
                                 {"x-api-key", std::string(api_key_.size(), 'x')},
                                 {"x-api-key", " "}};
-  request.headers = {wrong[api_key_.empty() ? 0 : draw(wrong.size())]};
+  request.headers = {wrong[api_key_.empty() ? 0 : below(wrong.size())]};
   expect(yield, std::move(request), {403});
 }
 
@@ -68,11 +59,10 @@ void JudgingClient::require(bool holds, const std::string& why) {
 void JudgingClient::insist(Yield& yield, const std::string& why,
                            const std::function<bool()>& attempt) {
   if (context_.scenario.mode != Mode::kLiveness) return;
-  World& world = context_.world;
   const TrueTime last = TrueTime{} + milliseconds(context_.scenario.duration_ms) - seconds(3);
   while (!attempt()) {
     if (context_.recorder.now() >= last) return require(false, why);
-    world.tasks.sleep_until(yield, world.clock.now() + milliseconds(300));
+    sleep(yield, milliseconds(300));
   }
 }
 

@@ -10,7 +10,7 @@
 #include "network/http1/client.h"
 #include "nodes/base/json/json.h"
 #include "scenarios/cluster/cluster.h"
-#include "scenarios/workload/client_loop.h"
+#include "scenarios/workload/drawing_loop.h"
 
 namespace plumbline::scenarios {
 
@@ -31,18 +31,17 @@ class OwnValue {
 };
 
 // A client of HTTP routes that judges the answers itself, under the property "http-answers".
-class JudgingClient : public ClientLoop {
+class JudgingClient : public DrawingLoop {
  protected:
   JudgingClient(ClientContext context, std::span<const Server> servers, std::string api_key);
 
   // One operation. A server has been chosen for it.
   virtual void act(Yield& yield) = 0;
 
-  std::uint64_t draw(std::uint64_t bound);
   // Differs for each client, and after each of its restarts.
   std::string own_name() const;
   const Server& server() const { return servers_[chosen_]; }
-  void choose_server() { choose_server(draw(servers_.size())); }
+  void choose_server() { choose_server(below(servers_.size())); }
   void choose_server(std::size_t index) { chosen_ = index; }
 
   // Sends the request with the API key, unless it has a key. An answer must have one of `statuses`.
@@ -64,8 +63,6 @@ class JudgingClient : public ClientLoop {
 
   const std::string api_key_;
   std::size_t chosen_ = 0;
-  std::uint64_t operation_ = UINT32_MAX;  // until the first has begun
-  std::uint64_t draws_ = 0;               // since it has begun
   std::string last_answer_;
 };
 

@@ -25,14 +25,14 @@ class MergesClient final : public JudgingClient {
   std::string key() const { return own_name() + "-" + std::to_string(generation_); }
 
   void act(Yield& yield) override {
-    const std::uint64_t choice = draw(6);
+    const std::uint64_t choice = below(6);
     if (choice < 2) return read(yield);
     if (choice == 2) {
       if (change(yield, {"DELETE", "/kv/" + key()})) parts_.clear();
       return;
     }
-    const std::string name = "p" + std::to_string(draw(6));
-    const std::uint64_t count = draw(100);
+    const std::string name = "p" + std::to_string(below(6));
+    const std::uint64_t count = below(100);
     const nlohmann::json object = {{"key", key()},
                                    {"value", encode_base64(name + "=" + std::to_string(count))}};
     if (!change(yield, {"POST", "/kv", "", {}, dump_json(object)})) return;

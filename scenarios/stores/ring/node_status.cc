@@ -28,15 +28,6 @@ http1::Headers ring_headers(const Scenario& scenario) {
   return {{"x-api-key", ring_api_key(scenario)}};
 }
 
-std::set<NodeId> nodes_with_staying_faults(const Scenario& scenario) {
-  std::set<NodeId> nodes;
-  for (const Fault& fault : scenario.faults) {
-    if (!fault.stays) continue;
-    for (const std::uint32_t node : outside_of(fault)) nodes.emplace(node);
-  }
-  return nodes;
-}
-
 std::optional<RingStatus> ask_ring_status(Yield& yield, World& world, http1::Client& client,
                                           const http1::Headers& headers) {
   const http1::Reply reply =

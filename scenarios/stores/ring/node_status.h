@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "network/http1/client.h"
+#include "scenarios/spec/fault_kinds.h"
 #include "scenarios/workload/workload.h"
 
 namespace plumbline::scenarios {
@@ -21,8 +22,6 @@ std::span<const Server> ring_servers(const Scenario& scenario, const std::vector
 std::string ring_api_key(const Scenario& scenario);
 // The headers of a request to such a node.
 http1::Headers ring_headers(const Scenario& scenario);
-
-std::set<NodeId> nodes_with_staying_faults(const Scenario& scenario);
 
 // The answer of a ring's node to GET /status.
 struct RingStatus {

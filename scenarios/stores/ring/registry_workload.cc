@@ -5,9 +5,11 @@
 #include <utility>
 
 #include "network/http1/server.h"
+#include "network/http2/client.h"
 #include "nodes/ring/codec.h"
 #include "nodes/ring/discovery/registration.h"
 #include "nodes/world/address.h"
+#include "scenarios/stores/raft/front_visit.h"
 #include "scenarios/stores/ring/judging_client.h"
 #include "scenarios/stores/ring/node_status.h"
 #include "scenarios/stores/ring/workloads.h"
@@ -41,8 +43,8 @@ class RegistryClient final : public JudgingClient {
   using Request = http1::Request;
 
   void act(Yield& yield) override {
-    const std::string host = draw(2) == 0 ? "healthy" : "broken";
-    switch (draw(8)) {
+    const std::string host = one_in(2) ? "healthy" : "broken";
+    switch (below(8)) {
       case 0:
       case 1: add(yield, host); break;
       case 2: remove(yield, host); break;
@@ -75,7 +77,7 @@ class RegistryClient final : public JudgingClient {
 
   // Returns the state of each own host.
   std::map<std::string, std::string> list(Yield& yield) {
-    const bool of_all = draw(2) == 0;
+    const bool of_all = one_in(2);
     const auto reply = expect(yield, {"GET", of_all ? "/node" : "/node/" + own_name()}, {200, 504});
     if (reply.status != 200) return {};
     std::map<std::string, std::string> states;
@@ -156,9 +158,9 @@ class RegistryClient final : public JudgingClient {
                                                              {"HealthEndpoint", "no URL"},
                                                              {"UpdEndpoint", "http://"},
                                                              {"Meta", {{"tag", 1}}}};
-    const auto& [name, value] = fields[draw(std::size(fields))];
+    const auto& [name, value] = fields[below(std::size(fields))];
     object[name] = value;
-    switch (draw(6)) {
+    switch (below(6)) {
       case 0: expect(yield, {"POST", "/node", "", {}, Bytes((16U << 10) + 1, ' ')}, {413}); break;
       case 1: expect(yield, put_of(own_name(), 1, 0), {400}); break;
       case 2: expect(yield, {"DELETE", "/ring/" + own_name()}, {501}); break;
@@ -172,12 +174,33 @@ class RegistryClient final : public JudgingClient {
     insist(yield, "it must push a registration to the other process of the service", [&] {
       choose_server();
       if (!add(yield, "healthy") || !add(yield, "broken")) return false;
-      context_.world.tasks.sleep_until(yield, context_.world.clock.now() + milliseconds(200));
+      sleep(yield, milliseconds(200));
       return pushed_.contains(std::to_string(tag_));
     });
     insist(yield, "it must list a process as down exactly if its health check fails", [&] {
       auto states = list(yield);
       return !states.empty() && states["healthy"] != "down" && states["broken"] != "up";
+    });
+    for (std::size_t i = 0; i < servers_.size(); ++i) {
+      choose_server(i);
+      insist(yield, "each member must take a registration", [&] { return add(yield, "healthy"); });
+      FrontVisit(context_, server()).check_empty_requests(yield, kDiscoveryKey);
+    }
+    insist(yield, "it must list its members with their addresses",
+           [&] { return lists_its_members(yield); });
+    if (context_.scenario.option("http") == 0) return;  // they have no address to register
+    insist(yield, "the nodes of the ring must register", [&] {
+      const auto reply = expect(yield, {"GET", "/node/ring"}, {200, 504});
+      return reply.status == 200 && !parse_json_text(reply.body).empty();
+    });
+  }
+
+  bool lists_its_members(Yield& yield) {
+    http2::Client grpc(context_.world, server().address);
+    const http2::Reply reply =
+        grpc.call(yield, "/etcdserverpb.Cluster/MemberList", {}, {deadline()});
+    return std::ranges::all_of(servers_, [&](const Server& member) {
+      return reply.message.find(text_of(member.address)) != Bytes::npos;
     });
   }
 

@@ -103,7 +103,7 @@ bool RingCluster::may_halt(NodeId node, const std::string& reason) const {
   const bool is_for_space = ring_servers(scenario(), servers()).front().node <= node &&
                             reason.starts_with("cannot use its disk") &&
                             reason.find("no space") != std::string::npos;
-  return disk_was_tormented(node) && !is_for_space;
+  return !is_for_space && may_halt_for_disk(node, reason);
 }
 
 // The ring survives the loss of one disk at a time, and notices old copies from protocol 2 on.
@@ -155,8 +155,7 @@ void RingCluster::check_health(NodeId node, const ring::LocalKVRepo& local) {
   if (local.stamp() == 0) return;
   if (local.state().whole) {
     were_whole_.insert(node);
-  } else if (were_whole_.contains(node) && !may_refill_.contains(node) && !disk_was_damaged(node) &&
-             !disk_was_tormented(node)) {
+  } else if (were_whole_.contains(node) && !may_refill_.contains(node) && !disk_was_damaged(node)) {
     fail("healthy-member-stays",
          name_of(node) + " gives up its data, although nothing has happened to its disk");
   }
@@ -172,16 +171,6 @@ void RingCluster::check_replacement(const ring::Node& joining) {
     fail("changes-in-steps",
          options.self.name + " joins, but does not replace " + name_of(options.replaces));
   }
-}
-
-std::optional<NodeId> RingCluster::find_stuck_hints(const std::set<NodeId>& outside) const {
-  if (!outside.empty() || scenario().option("audit") == 0) return std::nullopt;
-  for (const NodeId node : nodes()) {
-    const ring::Node* const running = ring_node(node);
-    if (running == nullptr || running->metrics().hint_bytes == 0) continue;
-    if (running->local().record().nodes().contains(node)) return node;
-  }
-  return std::nullopt;
 }
 
 void RingCluster::fail(const char* property, std::string sentence) {
@@ -247,13 +236,11 @@ std::set<NodeId> RingCluster::with_spares(std::set<NodeId> outside) const {
 }
 
 bool RingCluster::has_recovered(const std::set<NodeId>& outside) const {
-  return SimCluster::has_recovered(with_spares(outside)) && !find_stuck_hints(outside);
+  return SimCluster::has_recovered(with_spares(outside));
 }
 
 std::string RingCluster::not_recovered(const std::set<NodeId>& outside) const {
-  const std::optional<NodeId> stuck = find_stuck_hints(outside);
-  return SimCluster::not_recovered(with_spares(outside)) +
-         (stuck ? "; " + name_of(*stuck) + " still has hints" : "");
+  return SimCluster::not_recovered(with_spares(outside));
 }
 
 }  // namespace plumbline::scenarios

@@ -40,8 +40,6 @@ class RingCluster : public SimCluster {
   sim::DiskState sibling_disk(NodeId node, std::uint64_t seed) override;
   void check_health(NodeId node, const ring::LocalKVRepo& local);
   void check_replacement(const ring::Node& joining);
-  // A member that keeps hints although it reaches all their owners.
-  std::optional<NodeId> find_stuck_hints(const std::set<NodeId>& outside) const;
   void fail(const char* property, std::string sentence);
   std::set<NodeId> with_spares(std::set<NodeId> outside) const;
   // Null for any other node, and for one that is down.

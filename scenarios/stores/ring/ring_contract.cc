@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "scenarios/spec/fault_kinds.h"
+#include "scenarios/stores/raft/replica_system.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -43,7 +44,7 @@ void fit_staying(Scenario& drawn) {
   std::erase_if(drawn.faults,
                 [&](const Fault& fault) { return fault.stays && fault.at < kFounding; });
   const auto first = std::ranges::find(drawn.faults, true, &Fault::stays);
-  if (first == drawn.faults.end()) return;
+  if (first == drawn.faults.end() || give_up_progress(drawn)) return;
   std::erase_if(drawn.faults, [&, id = first->id](const Fault& fault) {
     return (fault.stays && fault.id != id) || fault.at < kFounding || is_change_of_members(fault);
   });

@@ -12,8 +12,10 @@
 #include "nodes/ring/node.h"
 #include "nodes/world/address.h"
 #include "nodes/world/log.h"
+#include "scenarios/stores/raft/allowances.h"
 #include "scenarios/stores/raft/monitor_workload.h"
 #include "scenarios/stores/ring/backup_workload.h"
+#include "scenarios/stores/ring/duties.h"
 #include "scenarios/stores/ring/node_status.h"
 #include "scenarios/stores/ring/ring_audit.h"
 #include "scenarios/stores/ring/ring_cluster.h"
@@ -225,6 +227,9 @@ System ring_system() {
       ring_backup_workload(),
       monitor_workload()};
   ring.options = options_of_ring();
+  ring.allowances = allowances_of(ring.name);
+  ring.duties = ring_duties();
+  ring.restorable = restorable_ring();
   ring.keep_contract = keep_ring_contract;
   ring.program = {
       .name = "plumbd", .arguments = plumbd_ring_arguments, .make_observer = make_ring_operator};

@@ -39,11 +39,11 @@ class RoutesClient final : public JudgingClient {
 
   void act(Yield& yield) override {
     const std::vector<Bytes> endings = {"", "/a//b/", " %2F+?#\"\\\xc3\xa9", Bytes(1, '\0')};
-    Bytes key = own_name() + endings[draw(endings.size())];
-    if (draw(20) == 0) key.resize(ring::kKeyBytesMax, 'k');
-    switch (draw(8)) {
+    Bytes key = own_name() + endings[below(endings.size())];
+    if (one_in(20)) key.resize(ring::kKeyBytesMax, 'k');
+    switch (below(8)) {
       case 0: write(yield, key, std::nullopt); break;
-      case 1: write(yield, key, draw(3) == 0 ? Bytes() : draw_value()); break;
+      case 1: write(yield, key, one_in(3) ? Bytes() : draw_value()); break;
       case 2: write(yield, key, draw_value()); break;
       case 3: return read_copy(yield, key);
       case 4: return ask_about_node(yield);
@@ -55,8 +55,8 @@ class RoutesClient final : public JudgingClient {
   }
 
   Bytes draw_value() {
-    Bytes value = std::to_string(draw(UINT32_MAX));
-    for (std::uint64_t left = draw(6); left > 0; --left) value += static_cast<char>(draw(256));
+    Bytes value = std::to_string(below(UINT32_MAX));
+    for (std::uint64_t left = below(6); left > 0; --left) value += static_cast<char>(below(256));
     return value;
   }
 
@@ -70,8 +70,8 @@ class RoutesClient final : public JudgingClient {
   }
 
   bool read(Yield& yield, const Bytes& key) {
-    const bool has_value = draw(4) != 0;
-    const std::string path = key.ends_with('/') && draw(2) == 0 ? "/kv/" + key : path_of(key);
+    const bool has_value = below(4) != 0;
+    const std::string path = key.ends_with('/') && one_in(2) ? "/kv/" + key : path_of(key);
     const auto reply =
         expect(yield, {"GET", path, has_value ? "" : "no-value=true"}, {200, 404, 503});
     if (reply.status == 404) require(keys_[key].may_be(std::nullopt), "the key has a value");
@@ -108,10 +108,9 @@ class RoutesClient final : public JudgingClient {
         put_of(key, "refused"), {"DELETE", path_of(key)}, {"GET", path_of(key)},
         {"GET", "/copies"},     {"GET", "/copies/k"},     {"GET", "/status"},
         {"GET", "/metrics"},    {"GET", "/ring"},         {"DELETE", "/members/99"}};
-    if (draw(3) != 0) return expect_forbidden(yield, requests[draw(requests.size())]);
-    Request request = requests[draw(3)];
-    request.headers = {
-        {"x-processed-on", (draw(2) == 0 ? "proxy, " : "") + name_of(server().node)}};
+    if (below(3) != 0) return expect_forbidden(yield, requests[below(requests.size())]);
+    Request request = requests[below(3)];
+    request.headers = {{"x-processed-on", (one_in(2) ? "proxy, " : "") + name_of(server().node)}};
     expect(yield, request, {508});
   }
 
@@ -139,13 +138,13 @@ class RoutesClient final : public JudgingClient {
         {{"DELETE", "/members/99", "epoch=x"}, {400}},
         {{"DELETE", "/members/99"}, {of_stranger, 503}},
         {{"DELETE", "/members/" + std::to_string(server().node.value), "epoch=0"}, {409, 503}}};
-    const auto& [request, statuses] = cases[draw(cases.size())];
+    const auto& [request, statuses] = cases[below(cases.size())];
     expect(yield, request, statuses);
     if (of_peers == 400) expect_forbidden(yield, {"POST", "/peer/1"});
   }
 
   void ask_about_node(Yield& yield) {
-    switch (draw(6)) {
+    switch (below(6)) {
       case 0: expect(yield, {"GET", "/health", "", {{"x-api-key", "none"}}}, {200}); break;
       case 1: expect(yield, {"POST", "/updateMe", "", {{"x-api-key", "none"}}}, {200}); break;
       case 2: expect(yield, {"GET", "/livez"}, {200}); break;
@@ -203,7 +202,7 @@ class RoutesClient final : public JudgingClient {
              "unless a fault on it stays",
              [&] { return serves_as_promised(yield, is_outside); });
     }
-    if (outside.empty() && draw(40) == 0) write_largest_value(yield);
+    if (outside.empty() && one_in(40)) write_largest_value(yield);
   }
 
   bool serves_as_promised(Yield& yield, bool is_outside) {
@@ -218,7 +217,7 @@ class RoutesClient final : public JudgingClient {
     // On its bad links, a node may be ready and yet run out of time.
     if (is_outside && !has_staying(FaultKind::kPartition)) return true;
     if (!is_outside && !reaches_discovery(yield)) return false;
-    const Bytes key = own_name() + "-" + std::to_string(draw(4));
+    const Bytes key = own_name() + "-" + std::to_string(below(4));
     return write(yield, key, draw_value()) && read(yield, key);
   }
 

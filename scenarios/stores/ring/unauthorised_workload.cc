@@ -47,7 +47,7 @@ class UnauthorisedDiscoveryClient final : public UnauthorisedLoop {
       http1::Request own = request;
       own.headers.emplace_back("x-api-key", key);
       const int status =
-          http1::ask(yield, context_.world, server().address, own, deadline()).status;
+          http1::ask(yield, context_.world, server().address, own, attempt_deadline()).status;
       return status != 0 && status != 403 && status < 500;
     };
     methods_.push_back({request.method + " " + request.path, is_obeyed});
@@ -78,7 +78,8 @@ class UnauthorisedDiscoveryClient final : public UnauthorisedLoop {
   http2::Reply ask(Yield& yield, const std::string& method, const Bytes& request,
                    const std::string& key) {
     http2::Client member(context_.world, server().address);
-    return member.call(yield, method, request, {deadline(), {{"x-api-key", key}, {"token", key}}});
+    return member.call(yield, method, request,
+                       {attempt_deadline(), {{"x-api-key", key}, {"token", key}}});
   }
 
   std::vector<Token> grant_and_revoke(Yield& yield, const std::string& name) override {

@@ -17,8 +17,10 @@ tap(ADD_ROUTE _ZN9plumbline5http16Server3addE ${string}
 tap(ADD_METHOD _ZN9plumbline5http26Server3addE ${string}
   NS_14UniqueFunctionIFNS0_10GrpcStatusERNS_5YieldENS0_10ServerCallEEEE)
 tap(READ_MESSAGE _ZN9plumbline5http24Call4readB5cxx11ERNS_5YieldE)
+tap(SPAWN_TASK _ZN9plumbline5fiber9Scheduler5spawnEPKcNS_14UniqueFunctionIFvRNS_5YieldEEEE)
 tap(PARSE_MESSAGE _ZN6google8protobuf11MessageLite14ParseFromArrayEPKvi)
 
-set_tests_properties(test_scenarios_mvcc PROPERTIES ENVIRONMENT GTEST_FILTER=-Unsent.*)
+set_tests_properties(test_scenarios_mvcc PROPERTIES ENVIRONMENT GTEST_FILTER=-Unsent.*:Sweep.*)
 plumbline_test(unsent_requests unsent_test.cc $<TARGET_FILE:test_scenarios_mvcc>
   --gtest_filter=Unsent.*)
+plumbline_test(sweep sweep_test.cc $<TARGET_FILE:test_scenarios_mvcc> --gtest_filter=Sweep.*)

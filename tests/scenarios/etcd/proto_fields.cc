@@ -18,6 +18,9 @@ constexpr int kPackage = 2, kFileMessages = 4, kFileEnums = 5, kServices = 6;
 constexpr int kMembers = 2, kInnerMessages = 3, kInnerEnums = 4;
 constexpr int kFieldNumber = 3, kFieldType = 6, kValueNumber = 2, kInputType = 2;
 
+// An empty list is absent too.
+constexpr const char* kAbsent = " absent";
+
 struct Occurrence {
   std::uint64_t number = 0;
   Bytes bytes;
@@ -99,6 +102,7 @@ void ProtoFields::add_declared(const std::string& type, Names& names) const {
   for (const auto& [number, field] : types_.at(type).members) {
     const std::string name = "field " + type + "." + field.name;
     if (!names.insert(name).second) continue;
+    names.insert(name + kAbsent);
     if (const Type& inner = types_.at(field.type); inner.is_enum) {
       for (const auto& value : inner.members) names.insert(name + "=" + value.second.name);
     } else {
@@ -110,7 +114,11 @@ void ProtoFields::add_declared(const std::string& type, Names& names) const {
 void ProtoFields::add_present(const std::string& type, BytesView message, Names& names) const {
   if (type.empty()) return;
   const auto& fields = types_.at(type).members;
-  for (const auto& [number, occurrences] : split_fields(message)) {
+  const Occurrences present = split_fields(message);
+  for (const auto& [number, field] : fields) {
+    if (!present.contains(number)) names.insert("field " + type + "." + field.name + kAbsent);
+  }
+  for (const auto& [number, occurrences] : present) {
     if (!fields.contains(number)) continue;
     const Member& field = fields.at(number);
     const std::string name = "field " + type + "." + field.name;

@@ -8,6 +8,8 @@
 #include "network/http2/server.h"
 #include "network/wire/messages.pb.h"
 #include "nodes/etcd/gateway/routes.h"
+#include "nodes/fiber/fiber.h"
+#include "sim/simulated_code.h"
 #include "tests/scenarios/etcd/route_fields.h"
 
 namespace plumbline::scenarios {
@@ -16,6 +18,7 @@ using AddRoute = void(http1::Server*, std::string, const std::string&, http1::Se
 using AddMethod = void(http2::Server*, std::string, http2::Server::Method);
 using ReadMessage = std::optional<Bytes>(http2::Call*, Yield&);
 using ParseMessage = bool(google::protobuf::MessageLite*, const void*, int);
+using SpawnTask = TaskId(fiber::Scheduler*, const char*, UniqueFunction<void(Yield&)>);
 
 AddRoute real_add_route asm("__real_" ADD_ROUTE);
 AddRoute tap_add_route asm("__wrap_" ADD_ROUTE);
@@ -25,6 +28,8 @@ ReadMessage real_read_message asm("__real_" READ_MESSAGE);
 ReadMessage tap_read_message asm("__wrap_" READ_MESSAGE);
 ParseMessage real_parse_message asm("__real_" PARSE_MESSAGE);
 ParseMessage tap_parse_message asm("__wrap_" PARSE_MESSAGE);
+SpawnTask real_spawn_task asm("__real_" SPAWN_TASK);
+SpawnTask tap_spawn_task asm("__wrap_" SPAWN_TASK);
 
 namespace {
 
@@ -39,6 +44,7 @@ struct Tap {
   std::map<const std::string*, Names> calls;
   std::map<const http1::Server*, std::weak_ptr<http1::Server::Handler>> openapi;
   bool has_read_openapi = false;
+  Sabotage sabotage;
 };
 
 Tap* tap = nullptr;
@@ -72,7 +78,41 @@ void note_request(Yield& yield, const http1::Server* server, const std::string& 
   tap->parts.served.merge(fields_in_openapi(response.body));
 }
 
+http2::GrpcStatus sabotage_call(Yield& yield, http2::ServerCall& call) {
+  if (tap->sabotage.refuses) return {http2::GrpcCode::kUnavailable, "try again"};
+  while (call.read(yield)) call.write(yield, "");
+  return {};
+}
+
+// A server refuses a request for another store, and answers one for its status with success.
+void sabotage_frame(wire::ClientRequest& request) {
+  const std::string frame =
+      "frame " + (request.has_command()    ? wire::Command::Kind_Name(request.command().kind())
+                  : request.has_get()      ? "Get"
+                  : request.has_change()   ? "Change"
+                  : request.has_transfer() ? "Transfer"
+                                           : "Status");
+  tap->parts.tasks_and_frames.insert(frame);
+  if (frame != tap->sabotage.part) return;
+  request.set_store(1);
+  if (tap->sabotage.refuses) {
+    request.mutable_get();
+  } else {
+    request.mutable_status();
+  }
+}
+
 }  // namespace
+
+TaskId tap_spawn_task(fiber::Scheduler* scheduler, const char* name,
+                      UniqueFunction<void(Yield&)> body) {
+  if (tap != nullptr && sim::running_context().starts_with("[n")) {
+    const std::string task = std::string("task ") + name;
+    tap->parts.tasks_and_frames.insert(task);
+    if (task == tap->sabotage.part) body = [](Yield&) {};
+  }
+  return real_spawn_task(scheduler, name, std::move(body));
+}
 
 void tap_add_route(http1::Server* server, std::string method, const std::string& path,
                    http1::Server::Handler run) {
@@ -89,6 +129,8 @@ void tap_add_route(http1::Server* server, std::string method, const std::string&
   const auto handler = std::make_shared<http1::Server::Handler>(std::move(run));
   if (route == "route GET /openapi.json") tap->openapi[server] = handler;
   real_add_route(server, std::move(method), path, [=](Yield& yield, const http1::Request& request) {
+    if (route == tap->sabotage.part)
+      return http1::Response{.status = tap->sabotage.refuses ? 503 : 200};
     http1::Response response = (*handler)(yield, request);
     if (response.status != 401 && response.status != 403)
       note_request(yield, server, route, request);
@@ -101,6 +143,7 @@ void tap_add_method(http2::Server* server, std::string method, http2::Server::Me
   tap->parts.served.insert("method " + method);
   tap->fields.add_declared(tap->fields.request_of(method), tap->parts.served);
   auto observed = [run = std::move(run)](Yield& yield, http2::ServerCall call) mutable {
+    if ("method " + call.method() == tap->sabotage.part) return sabotage_call(yield, call);
     TappedCall tapped(call);
     http2::GrpcStatus status = run(yield, call);
     if (status.code == http2::GrpcCode::kUnauthenticated ||
@@ -123,16 +166,19 @@ std::optional<Bytes> tap_read_message(http2::Call* call, Yield& yield) {
 
 // The frames of the map have no table of methods: they are the alternatives of one message.
 bool tap_parse_message(google::protobuf::MessageLite* message, const void* data, int size) {
+  const bool is_parsed = real_parse_message(message, data, size);
   if (tap != nullptr && typeid(*message) == typeid(wire::ClientRequest)) {
     const std::string type = "plumbline.wire.ClientRequest";
     tap->fields.add_declared(type, tap->parts.served);
     tap->fields.add_present(type, BytesView(static_cast<const char*>(data), size), tap->parts.sent);
+    if (is_parsed) sabotage_frame(static_cast<wire::ClientRequest&>(*message));
   }
-  return real_parse_message(message, data, size);
+  return is_parsed;
 }
 
-RequestParts tap_requests(const std::function<void()>& simulate) {
+RequestParts tap_requests(const std::function<void()>& simulate, Sabotage sabotage) {
   Tap own;
+  own.sabotage = std::move(sabotage);
   tap = &own;
   simulate();
   tap = nullptr;

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <filesystem>
 #include <fstream>
 #include <iostream>
 #include <iterator>
@@ -13,38 +12,19 @@
 
 #include "scenarios/explore/fork_pool.h"
 #include "scenarios/explore/processors.h"
-#include "scenarios/explore/seed_job.h"
-#include "scenarios/spec/scenario_file.h"
-#include "scenarios/stores/controller/controller_system.h"
-#include "scenarios/stores/etcd/mvcc_system.h"
-#include "scenarios/stores/map/map_system.h"
-#include "scenarios/stores/partition/partition_system.h"
-#include "scenarios/stores/ring/ring_system.h"
+#include "tests/scenarios/etcd/named_runs.h"
 #include "tests/scenarios/etcd/request_tap.h"
 
 namespace plumbline::scenarios {
 namespace {
 
-constexpr const char* kSuites = "../../../scenarios/suites/";
 constexpr const char* kGapsFile = "unsent.txt";
 constexpr const char* kRunsFile = "senders.txt";
 constexpr std::uint64_t kFurtherSeeds = 8;
 
-// A run is named like "mvcc/mvcc-keys.json 7". Its facts are like "served mvcc method /a.B/C", and
+// The facts of a run are like "served mvcc method /a.B/C", and
 // the same with "sent".
 using FactsByRun = std::map<std::string, Names>;
-
-Names lines_in(std::istream&& text) {
-  Names lines;
-  for (std::string line; std::getline(text, line);) lines.insert(line);
-  return lines;
-}
-
-std::string as_text(const Names& lines) {
-  std::string text;
-  for (const std::string& line : lines) text += line + "\n";
-  return text;
-}
 
 Names without(const Names& all, const Names& some) {
   Names rest;
@@ -52,19 +32,13 @@ Names without(const Names& all, const Names& some) {
   return rest;
 }
 
-std::string file_of(const std::string& run) { return run.substr(0, run.find(' ')); }
-
 Names facts_of(const std::string& run) {
-  const Systems systems("plumbline", {map_system(), mvcc_system(), controller_system(),
-                                      ring_system(), partition_system()});
-  Result<Scenario> scenario = load_scenario(kSuites + file_of(run));
-  PLUMB_ASSERT(scenario.ok() && systems.complete(*scenario, scenario->name).ok());
-  const RunRequest request =
-      draw_request(systems, *scenario, std::stoull(run.substr(run.find(' '))));
+  const RunRequest request = request_named(run);
   const RequestParts parts = tap_requests([&] { SimRun(request).run(); });
   // The other Raft stores take the map's frames only for administration, with the same code.
   const auto with_store = [&](const std::string& name) {
-    return (name.starts_with("field plumbline.wire.") ? "map" : scenario->system) + " " + name;
+    return (name.starts_with("field plumbline.wire.") ? "map" : request.scenario.system) + " " +
+           name;
   };
   Names facts;
   for (const std::string& name : parts.served) facts.insert("served " + with_store(name));
@@ -109,24 +83,8 @@ Names covering_runs(FactsByRun facts) {
   }
 }
 
-// Each scenario gets a seed of its own, because with one seed all would draw the same settings.
-Names runs_of_round(const Names& files_or_runs, std::uint64_t round) {
-  Names runs;
-  for (const std::string& name : files_or_runs) {
-    runs.insert(file_of(name) + " " +
-                std::to_string(round * 1000 + hash_name(file_of(name)) % 1000));
-  }
-  return runs;
-}
-
 void rewrite_files() {
-  Names files;
-  for (const auto& entry : std::filesystem::recursive_directory_iterator(kSuites)) {
-    const std::string file = entry.path().lexically_relative(kSuites).string();
-    if (file.ends_with(".json") && !file.starts_with("control/") && !file.starts_with("real/") &&
-        !file.starts_with("procedures/"))
-      files.insert(file);
-  }
+  const Names files = scenario_files();
   FactsByRun facts = simulate(runs_of_round(files, 0));
   Names varied = covering_runs(facts);
   for (const std::string& file : files) {

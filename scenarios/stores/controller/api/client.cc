@@ -6,7 +6,7 @@
 
 #include "scenarios/stores/controller/api/judged_cache.h"
 #include "scenarios/stores/controller/api/operations.h"
-#include "scenarios/workload/client_loop.h"
+#include "scenarios/workload/drawing_loop.h"
 
 namespace plumbline::scenarios::api {
 namespace {
@@ -18,9 +18,9 @@ constexpr Duration kSettlesWithin = seconds(15);
 constexpr Duration kShortHistoryMax = seconds(3);
 constexpr std::int64_t kLongestWaitMs = 300'000;
 
-class Client final : public ClientLoop {
+class Client final : public DrawingLoop {
  public:
-  explicit Client(ClientContext context) : ClientLoop(context, Pace::kAfterAnswer) {
+  explicit Client(ClientContext context) : DrawingLoop(context) {
     for (const Server& server : context.servers) {
       context.world.tasks.spawn("stream", [this, server](Yield& yield) { follow(yield, server); });
     }
@@ -173,8 +173,7 @@ class Client final : public ClientLoop {
     const Revision written = model.last_change(space, model.now().revision);
     const Instant limit = context_.world.clock.now() + kSettlesWithin;
     const auto settles = [&](const std::function<bool()>& holds) {
-      while (!holds() && context_.world.clock.now() < limit)
-        context_.world.tasks.sleep_until(yield, context_.world.clock.now() + kLookEvery);
+      while (!holds() && context_.world.clock.now() < limit) sleep(yield, kLookEvery);
       return holds();
     };
     Recorder& recorder = context_.recorder;

@@ -7,12 +7,6 @@
 
 namespace plumbline::scenarios {
 
-std::int64_t JudgingLoop::roll(std::uint64_t bound) {
-  if (std::exchange(rolled_for_, unique_number()) != unique_number()) rolls_ = 0;
-  const Key key = Key("workload.roll").with(static_cast<std::uint64_t>(rolled_for_)).with(rolls_++);
-  return static_cast<std::int64_t>(context_.random.below(key, bound));
-}
-
 void JudgingLoop::move_to_any_server() { store_.client().move_to(roll(context_.servers.size())); }
 
 CallResult JudgingLoop::call_here(Yield& yield, const std::string& method,
@@ -32,10 +26,6 @@ http2::CallOptions JudgingLoop::call_options(Duration extra) {
   if (const std::string& token = store_.client().token(); !token.empty())
     options.metadata.emplace_back("token", token);
   return options;
-}
-
-void JudgingLoop::pause(Yield& yield, Duration length) {
-  context_.world.tasks.sleep_until(yield, context_.world.clock.now() + length);
 }
 
 std::string JudgingLoop::recorded_error() const {
@@ -62,7 +52,7 @@ void JudgingLoop::expect_repeatedly(Yield& yield, const char* property, const st
   constexpr int kFailuresInARow = 4;
   for (int failures = 0; failures < kFailuresInARow; ++failures) {
     if (holds()) return;
-    pause(yield, milliseconds(50 << failures));
+    sleep(yield, milliseconds(50 << failures));
   }
   expect(false, property, deed);
 }

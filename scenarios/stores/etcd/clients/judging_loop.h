@@ -16,9 +16,8 @@ class JudgingLoop : public StoreLoop {
   explicit JudgingLoop(ClientContext context) : StoreLoop(context) {}
 
  protected:
-  // Less than `bound`. An operation may call these any number of times.
-  std::int64_t roll(std::uint64_t bound);
-  bool one_in(std::uint64_t chances) { return roll(chances) == 0; }
+  // As below(), for revisions and counts, which are signed.
+  std::int64_t roll(std::uint64_t bound) { return static_cast<std::int64_t>(below(bound)); }
 
   // Recorded calls begin at this server, and the calls below ask no other.
   const Server& server() { return store_.client().server(); }
@@ -38,7 +37,6 @@ class JudgingLoop : public StoreLoop {
   http1::Reply fetch_here(Yield& yield, http1::Request request);
   // With the client's token, and time for one attempt after `extra`.
   http2::CallOptions call_options(Duration extra = {});
-  void pause(Yield& yield, Duration length);
 
   // The error of the last recorded operation. Empty after a success.
   std::string recorded_error() const;
@@ -55,9 +53,6 @@ class JudgingLoop : public StoreLoop {
  private:
   // The states that end() reads have all keys.
   void read_back(Yield& /*yield*/, const std::string& /*key*/) override {}
-
-  std::int64_t rolled_for_ = 0;  // the number of an operation
-  std::uint64_t rolls_ = 0;
 };
 
 }  // namespace plumbline::scenarios

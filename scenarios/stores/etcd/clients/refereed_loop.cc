@@ -24,20 +24,17 @@ RefereedLoop::Request::Request(const std::string& method,
       bytes(message.SerializeAsString()) {}
 
 RefereedLoop::RefereedLoop(ClientContext context)
-    : ClientLoop(context, Pace::kAfterAnswer),
+    : DrawingLoop(context),
       referee_(referee_of(context)),
       client_(context.world, store_client_options(context)),
       position_(context.slot.id) {
   client_.move_to(position_);
 }
 
-void RefereedLoop::operate(Yield& yield, std::uint64_t n) {
-  bits_ = context_.random.bits(key_for("refereed.draws", n));
+void RefereedLoop::operate(Yield& yield, std::uint64_t /*n*/) {
   if (one_in(8)) client_.move_to(++position_);
   act(yield);
 }
-
-std::uint64_t RefereedLoop::below(std::uint64_t bound) { return (bits_ = mix(bits_ + 1)) % bound; }
 
 Duration RefereedLoop::up_to(Duration most) {
   return {static_cast<std::int64_t>(below(static_cast<std::uint64_t>(most.ns)))};
@@ -68,10 +65,6 @@ std::int64_t RefereedLoop::unique_number() {
   return unique_value(static_cast<std::uint64_t>(++context_.slot.last_seen["unique number"]));
 }
 
-Instant RefereedLoop::deadline() const {
-  return context_.world.clock.now() + milliseconds(context_.slot.spec.attempt_ms.low);
-}
-
 CallResult RefereedLoop::ask(Yield& yield, const Request& request, const Token& token) {
   CallResult result = ask_at(yield, server(), request, token);
   if (!is_ok(result) && result.fate != CallResult::Fate::kRefused) client_.move_to(++position_);
@@ -80,7 +73,7 @@ CallResult RefereedLoop::ask(Yield& yield, const Request& request, const Token& 
 
 CallResult RefereedLoop::ask_at(Yield& yield, const Server& member, const Request& request,
                                 const Token& token) {
-  return client_.attempt(yield, member, request.path, request.bytes, deadline(),
+  return client_.attempt(yield, member, request.path, request.bytes, attempt_deadline(),
                          token ? http2::Metadata{{"token", *token}} : http2::Metadata());
 }
 
@@ -125,10 +118,6 @@ void RefereedLoop::in_background(std::function<void(Yield&)> work) {
 
 void RefereedLoop::wait_for_background(Yield& yield) {
   while (in_background_ > 0) sleep(yield, milliseconds(50));
-}
-
-void RefereedLoop::sleep(Yield& yield, Duration span) {
-  context_.world.tasks.sleep_until(yield, context_.world.clock.now() + span);
 }
 
 bool RefereedLoop::wait_until(Yield& yield, Duration patience, const std::function<bool()>& holds) {

@@ -11,7 +11,7 @@
 
 #include "scenarios/stores/etcd/clients/store_client.h"
 #include "scenarios/stores/etcd/referee/referee.h"
-#include "scenarios/workload/client_loop.h"
+#include "scenarios/workload/drawing_loop.h"
 
 namespace plumbline::scenarios {
 
@@ -22,7 +22,7 @@ std::unique_ptr<Node> make_election_client(ClientContext context);
 
 // A client that only draws requests, because the referee judges all answers. It may look at the
 // referee's ledger to aim them. It writes only refereed keys, and attaches them to its own leases.
-class RefereedLoop : public ClientLoop {
+class RefereedLoop : public DrawingLoop {
  public:
   // REQUIRES: the run is simulated.
   explicit RefereedLoop(ClientContext context);
@@ -42,14 +42,6 @@ class RefereedLoop : public ClientLoop {
 
   virtual void act(Yield& yield) = 0;
 
-  // The next draws of this operation.
-  std::uint64_t below(std::uint64_t bound);
-  bool one_in(std::uint64_t count) { return below(count) == 0; }
-  auto pick(const auto& all) { return std::data(all)[below(std::size(all))]; }
-  template <class T>
-  T pick(std::initializer_list<T> all) {
-    return std::data(all)[below(all.size())];
-  }
   Duration up_to(Duration most);
   Bytes draw_key();
   // One key, a range, a prefix or an open end. Some ranges are empty.
@@ -60,8 +52,6 @@ class RefereedLoop : public ClientLoop {
 
   // The member that has answered last, or the next one.
   const Server& server() const { return client_.server(); }
-  // Of an attempt that begins now.
-  Instant deadline() const;
   CallResult ask(Yield& yield, const Request& request, const Token& token = {});
   CallResult ask_at(Yield& yield, const Server& member, const Request& request,
                     const Token& token = {});
@@ -76,7 +66,6 @@ class RefereedLoop : public ClientLoop {
               const std::string& token);
   void in_background(std::function<void(Yield&)> work);
   void wait_for_background(Yield& yield);
-  void sleep(Yield& yield, Duration span);
   // False if the condition is still false after `patience`.
   bool wait_until(Yield& yield, Duration patience, const std::function<bool()>& holds);
 
@@ -92,7 +81,6 @@ class RefereedLoop : public ClientLoop {
  private:
   void operate(Yield& yield, std::uint64_t n) final;
 
-  std::uint64_t bits_ = 0;
   std::size_t position_;
   int in_background_ = 0;
 };

@@ -18,7 +18,7 @@ std::string end_of_prefix(std::string prefix) {
 }  // namespace
 
 StoreLoop::StoreLoop(ClientContext context)
-    : ClientLoop(context, Pace::kAfterAnswer),
+    : DrawingLoop(context),
       store_(context.world, store_client_options(context), context.recorder, context.slot.id),
       end_(end_of_prefix(context.slot.key_prefix)) {
   for (std::int64_t number = 1; number <= context.slot.spec.keys.low; ++number) {
@@ -28,14 +28,9 @@ StoreLoop::StoreLoop(ClientContext context)
   store_.client().move_to(context.slot.id + context.world.incarnation.value);
 }
 
-void StoreLoop::operate(Yield& yield, std::uint64_t n) {
-  operation_ = n;
+void StoreLoop::operate(Yield& yield, std::uint64_t /*n*/) {
   chosen_ = draw("workload.key", keys());
   act(yield);
-}
-
-std::uint64_t StoreLoop::draw(const char* purpose, std::uint64_t bound) const {
-  return context_.random.below(key_for(purpose, operation_), bound);
 }
 
 StoreLoop::KvRequest StoreLoop::put(std::uint64_t number, int part) const {

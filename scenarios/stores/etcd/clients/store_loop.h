@@ -9,13 +9,13 @@
 #include "checker/mvcc/request.h"
 #include "checker/mvcc/response.h"
 #include "scenarios/stores/etcd/clients/recorded_store.h"
-#include "scenarios/workload/client_loop.h"
+#include "scenarios/workload/drawing_loop.h"
 
 namespace plumbline::scenarios {
 
 // A client loop with a recorded client of an MVCC store. At the end it reads all keys, and what
 // each server holds.
-class StoreLoop : public ClientLoop {
+class StoreLoop : public DrawingLoop {
  public:
   explicit StoreLoop(ClientContext context);
 
@@ -26,9 +26,6 @@ class StoreLoop : public ClientLoop {
   // Does the next operation.
   virtual void act(Yield& yield) = 0;
 
-  // Less than `bound`, for this operation. Each purpose once.
-  std::uint64_t draw(const char* purpose, std::uint64_t bound) const;
-
   // The key that this operation is about, as a number.
   std::uint64_t chosen() const { return chosen_; }
   // The keys of this workload in a ring: any number names one.
@@ -36,11 +33,8 @@ class StoreLoop : public ClientLoop {
   std::uint64_t keys() const { return keys_.size(); }
   checker::mvcc::Interval all_keys() const { return {context_.slot.key_prefix, end_}; }
 
-  // What a client does at the end can be one more operation, with draws and numbers of its own.
-  void next_operation() { operation_ = context_.slot.next_operation++; }
-
   // Of this operation, and of no other in the run.
-  std::int64_t unique_number() const { return unique_value(operation_); }
+  std::int64_t unique_number() const { return unique_value(operation()); }
   // With a value that is unique over the run. `part` counts those of this operation.
   KvRequest put(std::uint64_t number, int part = 0) const;
   KvRequest range(checker::mvcc::Interval keys) const { return {.keys = keys}; }
@@ -66,7 +60,6 @@ class StoreLoop : public ClientLoop {
 
   std::vector<std::string> keys_;
   std::string end_;  // the first key after those of this workload
-  std::uint64_t operation_ = 0;
   std::uint64_t chosen_ = 0;
   std::int64_t newest_ = 0;
   KvAnswer last_;  // which the response of ask() points into

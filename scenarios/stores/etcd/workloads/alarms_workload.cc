@@ -53,7 +53,7 @@ class AlarmsClient : public JudgingLoop {
     next_operation();
     // Lists come from each member, and a member that answers clears what is left.
     held_.reset();
-    for (bool is_listed = false; !is_listed; pause(yield, milliseconds(100))) {
+    for (bool is_listed = false; !is_listed; sleep(yield, milliseconds(100))) {
       for (std::size_t at = 0; at < context_.servers.size(); ++at) {
         store_.client().move_to(at);
         is_listed |= clear_others(yield);
@@ -95,9 +95,7 @@ class AlarmsClient : public JudgingLoop {
       const std::uint64_t owner = alarm.second / kInventedMembersFrom;
       const bool is_quota = owner == 0 && alarm.first == pb::NOSPACE;
       // A member also lists its own full disk.
-      const bool may_be_full =
-          std::ranges::count(context_.scenario.faults, FaultKind::kDiskFull, &Fault::kind) != 0;
-      expect(!is_quota || quota_ != 0 || may_be_full, kQuota,
+      expect(!is_quota || quota_ != 0 || may_be_full(), kQuota,
              "lists NOSPACE, although there is no quota and no full disk");
       if (is_quota) free_space(yield, alarm.second);
       if (is_quota || (owner == context_.slot.id && alarm != held_))
@@ -189,10 +187,16 @@ class AlarmsClient : public JudgingLoop {
     return is_done;
   }
 
+  bool may_be_full() const {
+    Umpire* const umpire = context_.recorder.umpire();
+    const TrueTime asked{context_.recorder.now().ns -
+                         milliseconds(context_.slot.spec.timeout_ms).ns};
+    if (umpire != nullptr) return umpire->excuses(Excuse::kNoSpace, NodeId(), asked);
+    return std::ranges::count(context_.scenario.faults, FaultKind::kDiskFull, &Fault::kind) != 0;
+  }
+
   bool was_refused_by_alarm() const {
-    const auto fills_disk = [](const Fault& one) { return one.kind == FaultKind::kDiskFull; };
-    return recorded_error().ends_with("database space exceeded") &&
-           std::ranges::none_of(context_.scenario.faults, fills_disk);
+    return recorded_error().ends_with("database space exceeded") && !may_be_full();
   }
 
   void try_permitted(Yield& yield) {
@@ -217,7 +221,7 @@ class AlarmsClient : public JudgingLoop {
       if (store_.ask(yield, put(0, puts_++))) return server().node != asked;
       // The member must also notice writes that it does not check when they arrive.
       if (!clear_others(yield) || !put_by_other_protocol(yield, put(0, puts_++))) return true;
-      pause(yield, milliseconds(700));
+      sleep(yield, milliseconds(700));
       const auto listed = send(yield, pb::AlarmRequest::GET, {pb::NOSPACE, 0});
       return !listed || !listed->empty();
     }

@@ -8,7 +8,7 @@
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/stores/etcd/clients/store_client.h"
 #include "scenarios/stores/etcd/workloads/workloads.h"
-#include "scenarios/workload/client_loop.h"
+#include "scenarios/workload/drawing_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -23,10 +23,10 @@ constexpr Duration kWatchLasts = seconds(2);
 // An operation is the life of one user, which has a role and two keys of its own name, and a
 // permission for one of them. Root takes the permission away in one of five ways while the user
 // watches. checker/namespaces judges the history, as for the tokens of the controller.
-class AuthClient final : public ClientLoop {
+class AuthClient final : public DrawingLoop {
  public:
   explicit AuthClient(ClientContext context)
-      : ClientLoop(context),
+      : DrawingLoop(context, Pace::kSchedule),
         root_(context.world, options_of(context)),
         user_(context.world, options_of(context)) {
     context.recorder.history().meta.semantics = "guarded-key-value";
@@ -44,9 +44,6 @@ class AuthClient final : public ClientLoop {
   }
 
   void operate(Yield& yield, std::uint64_t n) override {
-    const auto draw = [&](const char* purpose, std::uint64_t bound) {
-      return context_.random.below(key_for(purpose, n), bound);
-    };
     live(yield, n, static_cast<pb::Permission::Type>(draw("auth.permission", 3)),
          draw("auth.revocation", 5));
   }

@@ -33,7 +33,7 @@ class KeepAliveClient : public StoreLoop {
     if (world.clock.now() > idle_since_ + seconds(kHeldSeconds) / 3) leases_.clear();
     if (leases_.empty()) grant(yield);
     for (std::set<std::int64_t> due = leases_; !renew(yield, due); ++server_) {
-      world.tasks.sleep_until(yield, world.clock.now() + kRetryPause);
+      sleep(yield, kRetryPause);
     }
     idle_since_ = world.clock.now();
   }
@@ -47,7 +47,7 @@ class KeepAliveClient : public StoreLoop {
     for (const client::Server& server : context_.servers) {
       while (store_.client().call_at(yield, server, kGrant, message).fate !=
              CallResult::Fate::kOk) {
-        context_.world.tasks.sleep_until(yield, context_.world.clock.now() + kRetryPause);
+        sleep(yield, kRetryPause);
       }
     }
     StoreLoop::end(yield);

@@ -40,7 +40,7 @@ class LargeClient : public StoreLoop {
     if (end == kDeleteInTxn) ask(yield, {.kind = RequestKind::kTxn, .then = {put(0, kKeys), all}});
     if (end == kRevoke) store_.revoke(yield, lease);
     if (end == kExpire) {
-      context_.world.tasks.sleep_until(yield, context_.world.clock.now() + seconds(kTtl + 1));
+      sleep(yield, seconds(kTtl + 1));
     }
   }
 
@@ -116,7 +116,7 @@ class HolderClient : public StoreLoop {
       PLUMB_ASSERT(is_alive, name + " has expired although its client kept renewing it");
       PLUMB_ASSERT(!context_.scenario.faults.empty() || context_.recorder.now() - sent < kWaitMax,
                    "a keep-alive of " + name + " has waited too long");
-      context_.world.tasks.sleep_until(yield, context_.world.clock.now() + kRenewEvery);
+      sleep(yield, kRenewEvery);
     }
   }
 };

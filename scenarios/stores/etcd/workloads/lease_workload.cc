@@ -57,8 +57,7 @@ class LeaseClient : public StoreLoop {
     const std::int64_t span_us = 3 * context_.scenario.network.latency_us.high;
     const auto early_us =
         static_cast<std::int64_t>(draw("lease.early", static_cast<std::uint64_t>(span_us) + 1));
-    World& world = context_.world;
-    world.tasks.sleep_until(yield, world.clock.now() + ttl_ - microseconds(early_us));
+    sleep(yield, ttl_ - microseconds(early_us));
     keep_alive(yield);
   }
 
@@ -78,9 +77,8 @@ class LeaseClient : public StoreLoop {
     next_operation();
     if (lease_ == 0) begin(yield);
     if (lease_ != 0) store_.revoke(yield, std::exchange(lease_, 0));
-    World& world = context_.world;
     while (may_be_leased(store_.ask(yield, range(all_keys())))) {
-      world.tasks.sleep_until(yield, world.clock.now() + kLookAgainAfter);
+      sleep(yield, kLookAgainAfter);
     }
     StoreLoop::end(yield);
   }

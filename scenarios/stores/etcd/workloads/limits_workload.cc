@@ -282,7 +282,7 @@ class LimitsClient : public JudgingLoop {
     WatcherTable table(limits_.watches.stream_bytes);
     for (int left = 12; left > 0; --left)
       stream->write(yield, any_watch_request(table).SerializeAsString());
-    pause(yield, wait);
+    sleep(yield, wait);
     pb::WatchRequest last;
     last.mutable_progress_request();
     stream->write(yield, last.SerializeAsString());

@@ -47,17 +47,16 @@ class LockClient final : public StoreLoop {
 
   // True if the resource has taken the write.
   bool use_lock(Yield& yield, const std::string& name, std::int64_t ttl, Duration work) {
-    World& world = context_.world;
     const std::int64_t lease = unique_number();
     if (!store_.grant(yield, lease, ttl)) {
-      world.tasks.sleep_until(yield, world.clock.now() + milliseconds(100));
+      sleep(yield, milliseconds(100));
       return false;
     }
     bool has_written = false;
     if (const std::optional<v3lockpb::LockResponse> held = acquire(yield, name, lease)) {
       store_.keep_alive(yield, lease);
       read_owner(yield, name, held->header().revision());
-      world.tasks.sleep_until(yield, world.clock.now() + work);
+      sleep(yield, work);
       has_written = write_resource(yield, name, held->fencing_token());
       release(yield, name, held->key());
     }

@@ -163,7 +163,7 @@ class MaintenanceClient : public JudgingLoop {
     if (!watch || !first || may_delay_timers()) return;
     // The member ends such streams after three checks, which are one second apart.
     for (int polls = 0; polls < 18; ++polls) {
-      pause(yield, milliseconds(200));
+      sleep(yield, milliseconds(200));
       const auto status = ask_status(yield);
       if (!status || status->leader() != 0 || status->raftindex() != first->raftindex() ||
           context_.faults_over)

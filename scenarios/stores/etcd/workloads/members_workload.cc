@@ -13,7 +13,7 @@
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/stores/etcd/clients/store_client.h"
 #include "scenarios/stores/raft/operator_workload.h"
-#include "scenarios/workload/client_loop.h"
+#include "scenarios/workload/drawing_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -36,19 +36,17 @@ std::string peer_url_of(NodeId node, std::uint64_t port = 2380) {
 }
 
 // Each list of members must agree with all answers that this client has received before.
-class MembersClient : public ClientLoop {
+class MembersClient : public DrawingLoop {
  public:
   explicit MembersClient(ClientContext context)
-      : ClientLoop(context, Pace::kAfterAnswer),
-        client_(context.world, store_client_options(context)) {}
+      : DrawingLoop(context), client_(context.world, store_client_options(context)) {}
 
  private:
-  void expect(bool holds, std::string sentence) const {
-    if (!holds) context_.recorder.object("members", std::move(sentence));
+  void expect(bool holds, const std::string& sentence) const {
+    DrawingLoop::expect(holds, "members", sentence);
   }
 
-  void operate(Yield& yield, std::uint64_t n) override {
-    operation_ = n;
+  void operate(Yield& yield, std::uint64_t /*n*/) override {
     client_.move_to(draw("members.server", context_.servers.size()));
     const std::vector<pb::Member> members = list(yield);
     if (members.empty() || context_.faults_over) return;
@@ -69,7 +67,7 @@ class MembersClient : public ClientLoop {
       // Each attempt has a new URL, because an earlier one may have succeeded without an answer.
       const std::uint64_t port = (n + 1) * 100 + context_.slot.id;
       if (!members.empty() && update(yield, members[n % members.size()], port)) return;
-      context_.world.tasks.sleep_until(yield, context_.world.clock.now() + kUpdateAgainAfter);
+      sleep(yield, kUpdateAgainAfter);
     }
   }
 
@@ -199,12 +197,7 @@ class MembersClient : public ClientLoop {
     return is_done ? std::optional(std::move(response)) : std::nullopt;
   }
 
-  std::uint64_t draw(const char* purpose, std::uint64_t bound) const {
-    return context_.random.below(key_for(purpose, operation_), bound);
-  }
-
   StoreClient client_;
-  std::uint64_t operation_ = 0;
   std::set<std::uint64_t> seen_;
   std::set<std::uint64_t> removed_;
   std::set<std::uint64_t> voters_;

@@ -214,7 +214,7 @@ class PermissionsClient final : public RefereedLoop {
     const auto [session, opener] = pick(sessions_);
     const Request put = filled<pb::PutRequest>("Put");
     for (const std::string& token : {opener, token_}) {
-      client_.attempt(yield, server(), put.path, put.bytes, deadline(),
+      client_.attempt(yield, server(), put.path, put.bytes, attempt_deadline(),
                       {{"token", token},
                        {"client-id", std::to_string(session)},
                        {"client-sequence", std::to_string(1 + below(3))}});
@@ -240,12 +240,12 @@ class PermissionsClient final : public RefereedLoop {
                                           .name = value,
                                           .token = token_});
     const auto send = [&] {
-      if (reads) return map.get(yield, key, deadline());
+      if (reads) return map.get(yield, key, attempt_deadline());
       switch (below(5)) {
-        case 0: return map.put(yield, key, value, deadline());
-        case 1: return map.append(yield, key, value, deadline());
-        case 2: return map.remove(yield, key, deadline());
-        default: return map.compare_and_swap(yield, key, std::nullopt, value, deadline());
+        case 0: return map.put(yield, key, value, attempt_deadline());
+        case 1: return map.append(yield, key, value, attempt_deadline());
+        case 2: return map.remove(yield, key, attempt_deadline());
+        default: return map.compare_and_swap(yield, key, std::nullopt, value, attempt_deadline());
       }
     };
     if (send().fate == client::Fate::kOk) call.received({});
@@ -267,7 +267,7 @@ class PermissionsClient final : public RefereedLoop {
     if (!token_.empty()) request.headers.emplace_back("authorization", token_);
     referee::Call call = begin_as_dkv(method, key);
     const http1::Reply reply =
-        http1::Client(context_.world, server().address).call(yield, request, deadline());
+        http1::Client(context_.world, server().address).call(yield, request, attempt_deadline());
     if (reply.status == 200) return call.received({});
     for (const char* const error :
          {"key not found", "etcdserver: user name is empty", "etcdserver: invalid auth token",

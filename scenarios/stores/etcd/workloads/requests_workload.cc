@@ -69,6 +69,7 @@ class RequestsClient : public JudgingLoop {
     if (kind < 3) return send(yield, any_put());
     if (kind < 6) return send(yield, many_puts());
     if (kind < 7) return send(yield, any_delete());
+    if (kind < 8) return ask_whether_unchanged(yield);
     if (kind < 12) return send(yield, likely_valid_txn());
     if (kind < 16) return send(yield, any_range());
     if (kind < 18) return read_next_pages(yield);
@@ -193,7 +194,7 @@ class RequestsClient : public JudgingLoop {
   KvRequest any_txn(int depth, bool writes) {
     KvRequest txn{.kind = RequestKind::kTxn};
     for (auto left = roll(3); left > 0; --left) txn.compares.push_back(any_compare());
-    txn.then = any_branch(1 + roll(4), depth, writes);
+    txn.then = any_branch(roll(5), depth, writes);
     txn.otherwise = any_branch(roll(4), depth, writes);
     return txn;
   }
@@ -223,6 +224,15 @@ class RequestsClient : public JudgingLoop {
     expect(!is_unfounded, kRefusal, "has refused a valid request with \"" + error + '"');
     if (request.kind == RequestKind::kPut && needs_key && !error.empty())
       put_if_present(yield, request);
+  }
+
+  // The smallest transaction only compares. Another member may not have applied the put yet.
+  void ask_whether_unchanged(Yield& yield) {
+    const KvRequest written = put_of(any_key());
+    send(yield, written);
+    move_to_any_server();
+    send(yield, {.kind = RequestKind::kTxn,
+                 .compares = {{Target::kValue, Relation::kEqual, written.keys, written.value}}});
   }
 
   void put_if_present(Yield& yield, KvRequest request) {

@@ -6,6 +6,7 @@
 
 #include "network/etcd/admin.pb.h"
 #include "network/etcd/auth.pb.h"
+#include "scenarios/stores/etcd/clients/judged_calls.h"
 #include "scenarios/stores/etcd/clients/store_client.h"
 #include "scenarios/stores/etcd/workloads/workloads.h"
 #include "scenarios/stores/raft/unauthorised_loop.h"
@@ -116,8 +117,9 @@ class UnauthorisedEtcdClient final : public UnauthorisedLoop {
       : UnauthorisedLoop(context), member_(context.world, server().address) {
     for (const std::string method : kGuardedMethods) {
       methods_.push_back({method, [this, method](Yield& yield, const std::string& token) {
-                            http2::ClientCall call = member_.begin(
-                                yield, path_of_method(method), {deadline(), {{"token", token}}});
+                            http2::ClientCall call =
+                                member_.begin(yield, path_of_method(method),
+                                              {attempt_deadline(), {{"token", token}}});
                             return finish_is_obeyed(yield, call, method);
                           }});
     }
@@ -178,7 +180,7 @@ class UnauthorisedEtcdClient final : public UnauthorisedLoop {
   bool add_root(Yield& yield, const std::string& name) {
     pb::AuthUserAddRequest user;
     user.set_name(name);
-    user.set_password(name);
+    user.set_password(kRootPassword);
     ask(yield, "Auth/UserAdd", user);
     pb::AuthUserGrantRoleRequest role;
     role.set_user(name);
@@ -189,7 +191,7 @@ class UnauthorisedEtcdClient final : public UnauthorisedLoop {
   std::string sign_in(Yield& yield, const std::string& name) {
     pb::AuthenticateRequest request;
     request.set_name(name);
-    request.set_password(name);
+    request.set_password(kRootPassword);
     pb::AuthenticateResponse response;
     response.ParseFromString(ask(yield, "Auth/Authenticate", request).message);
     return response.token();
@@ -197,13 +199,13 @@ class UnauthorisedEtcdClient final : public UnauthorisedLoop {
 
   http2::Reply ask(Yield& yield, const char* method, const google::protobuf::MessageLite& request) {
     return member_.call(yield, path_of_method(method), request.SerializeAsString(),
-                        {deadline(), {{"token", root_}}});
+                        {attempt_deadline(), {{"token", root_}}});
   }
 
   http2::GrpcStatus put(Yield& yield, http2::Metadata metadata) {
     return member_
         .call(yield, path_of_method("KV/Put"), harmless_request("KV/Put"),
-              {deadline(), std::move(metadata)})
+              {attempt_deadline(), std::move(metadata)})
         .status;
   }
 

@@ -100,8 +100,7 @@ class WatchClient : public StoreLoop {
     // No compaction may have succeeded during the faults.
     store_.compact(yield, past(kWatchPastMax));
     StoreLoop::end(yield);
-    World& world = context_.world;
-    world.tasks.sleep_until(yield, world.clock.now() + kLastEvents);
+    sleep(yield, kLastEvents);
     watches_.end();
   }
 

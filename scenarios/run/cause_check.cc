@@ -1,0 +1,170 @@
+#include "scenarios/run/cause_check.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "nodes/base/quote_json.h"
+#include "scenarios/run/sim_run.h"
+#include "scenarios/spec/timeouts.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+using marks::Answer;
+
+constexpr std::size_t kUnluckyInARow = 5;
+constexpr int kStepsOfRequest = 20;
+constexpr Duration kLookAtServiceEvery = milliseconds(100);
+
+bool has_any_of(const std::string& text, const std::vector<std::string>& parts) {
+  return parts.empty() || std::ranges::any_of(parts, [&](const std::string& part) {
+           return text.find(part) != std::string::npos;
+         });
+}
+
+// The model may refuse the other functions: a comparison fails, or a lock is taken.
+bool has_no_refusal(checker::Function function) {
+  using enum checker::Function;
+  constexpr checker::Function kAll[] = {kRead,   kWrite,   kPut, kGet,     kDelete,
+                                        kAppend, kEnqueue, kAdd, kGenerate};
+  return std::ranges::count(kAll, function) != 0;
+}
+
+const ClientSlot& client_of(const SimCluster& cluster, const sim::Request& request) {
+  return cluster.clients().at(request.client.value - SimCluster::kFirstClient);
+}
+
+// As at the last attempt of an operation, which gets what is left of its time.
+bool has_hardly_waited(const sim::Request& failed, const Scenario& scenario) {
+  const Duration step = microseconds(scenario.network.latency_us.high + scenario.disk.sync_us.high +
+                                     scenario.cluster.apply_pause_us.low);
+  return has_any_of(failed.detail, {"in time", "time limit", "timed out"}) &&
+         failed.ended - failed.began < milliseconds(100) + step * kStepsOfRequest;
+}
+
+// The attempts, and then the operations that have succeeded or that no attempt explains.
+std::vector<sim::Request> requests_of(const SimCluster& cluster) {
+  const std::vector<sim::Request>& attempts = cluster.simulation().ledger().requests();
+  std::vector<sim::Request> all = attempts;
+  for (const checker::Operation& one : cluster.recorder().history().operations) {
+    sim::Request whole{NodeId(SimCluster::kFirstClient + one.process - 1),
+                       NodeId(),
+                       std::string(one.name()),
+                       TrueTime{one.invoked_at},
+                       TrueTime{one.returned_at},
+                       Answer::kServed};
+    // A refusal within an answer is for the workload's model to judge.
+    const auto explains = [&](const sim::Request& attempt) {
+      return attempt.client == whole.client && attempt.answer != Answer::kNone &&
+             (attempt.answer != Answer::kServed || one.outcome == checker::Outcome::kFail) &&
+             attempt.ended >= whole.began && attempt.began <= whole.ended;
+    };
+    if (one.outcome != checker::Outcome::kOk) {
+      const bool is_refused = one.outcome == checker::Outcome::kFail;
+      whole.answer = Answer::kFailed;
+      whole.detail = one.note().str();
+      if (whole.detail == "the client ended" || whole.detail == "the run ended") continue;
+      if ((is_refused && !has_no_refusal(one.function)) || std::ranges::any_of(attempts, explains))
+        continue;
+      if (whole.detail.empty()) whole.detail = is_refused ? "refused" : "outcome unknown";
+    }
+    all.push_back(std::move(whole));
+  }
+  return all;
+}
+
+}  // namespace
+
+void CauseCheck::after_event() {
+  if (cluster_.now() < next_look_) return;
+  next_look_ = cluster_.now() + kLookAtServiceEvery;
+  std::set<NodeId> absent;
+  for (const NodeId node : cluster_.nodes()) {
+    // Other checks demand a cause for a halt, and for the loss of a member's data.
+    if (!cluster_.is_up(node) || !cluster_.is_in_service(node)) absent.insert(node);
+  }
+  if (absent_.empty() || absent_.rbegin()->second != absent) absent_[cluster_.now()] = absent;
+}
+
+// A node that comes or goes may have led, so for a time that explains failures at all nodes.
+bool CauseCheck::was_out_of_service(const sim::Request& failed) const {
+  const auto after = absent_.upper_bound(failed.ended + kLookAtServiceEvery);
+  if (after == absent_.begin()) return true;
+  const auto& [since, absent] = *std::prev(after);
+  return absent.contains(failed.server) ||
+         failed.began <= since + settling_time(cluster_.scenario());
+}
+
+bool CauseCheck::is_allowed(const sim::Request& failed, const Allowance& allowance) const {
+  if (!has_any_of(failed.form, allowance.forms) || !has_any_of(failed.detail, allowance.answers))
+    return false;
+  if (allowance.applies && !allowance.applies(cluster_.scenario())) return false;
+  // A failed request explains no failure of its own form. Otherwise all of them could fail.
+  const auto is_cause = [&](const sim::Request& one) {
+    return one.began <= failed.ended &&
+           failed.began - one.ended <= settling_time(cluster_.scenario()) &&
+           one.answer != Answer::kDeclined &&
+           (one.form != failed.form || one.answer == Answer::kServed) &&
+           has_any_of(one.form, allowance.causes);
+  };
+  return allowance.causes.empty() ||
+         std::ranges::any_of(cluster_.simulation().ledger().requests(), is_cause);
+}
+
+// Until the faults end, the network of most seeds loses or delays some messages, and some clients
+// stall. That explains single failures, but not a form that keeps failing.
+bool CauseCheck::is_chance(const sim::Request& failed) {
+  const Scenario& scenario = cluster_.scenario();
+  const TrueTime end = TrueTime{} + final_phase_of(scenario);
+  if (client_of(cluster_, failed).spec.stall_ppm.low != 0)
+    return failed.began < end + settling_time(scenario);
+  // What was delayed before the end may still be on its way.
+  if (failed.began > end + microseconds(scenario.network.slow_latency_us.low)) return false;
+  if (scenario.network.loss_ppm.low == 0 && scenario.network.slow_ppm.low == 0) return false;
+  std::vector<TrueTime>& row = failures_in_a_row_[failed.form];
+  row.push_back(failed.began);
+  return row.size() <= kUnluckyInARow || failed.began < row.front() + settling_time(scenario);
+}
+
+bool CauseCheck::has_cause(const sim::Request& failed) {
+  Excuses& excuses = cluster_.excuses();
+  const auto count = [&](const std::string& excuse) {
+    excuses.count(excuse);
+    return true;
+  };
+  if (excuses.excuses_between(Excuse::kFailedRequest, NodeId(), failed.began, failed.ended))
+    return true;
+  if (was_out_of_service(failed)) return count("a request fails because a node is out of service");
+  for (const Allowance& allowance : cluster_.system().allowances) {
+    if (is_allowed(failed, allowance)) return count(allowance.name);
+  }
+  if (has_hardly_waited(failed, cluster_.scenario()))
+    return count("a client gives up within a few round trips");
+  return is_chance(failed) && count("a request fails by a chance loss, delay or stall");
+}
+
+std::optional<Violation> CauseCheck::judge() {
+  if (cluster_.has_stopped_for_damage()) {
+    cluster_.excuses().skip("failed requests, because a majority of the disks is damaged");
+    return std::nullopt;
+  }
+  for (const sim::Request& one : requests_of(cluster_)) {
+    // The testbed's operator is a fault, and no client.
+    if (one.client.value >= SimCluster::kFirstClient + cluster_.clients().size()) continue;
+    if (one.answer == Answer::kServed) failures_in_a_row_.erase(one.form);
+    if (one.answer != Answer::kFailed || has_cause(one)) continue;
+    const sim::Simulation& simulation = cluster_.simulation();
+    return Violation{.property = "failure-has-cause",
+                     .sentence = simulation.name(one.client) + " sent " + one.form +
+                                 (one.server ? " to " + simulation.name(one.server) : "") + " at " +
+                                 seconds_text(one.began) + ", and it failed at " +
+                                 seconds_text(one.ended) + " with " + quote_json(one.detail) +
+                                 ", although no fault explains that",
+                     .at = one.ended,
+                     .event = cluster_.event_recorded_at(one.ended),
+                     .stuck = one.form + " fails without a cause"};
+  }
+  return std::nullopt;
+}
+
+}  // namespace plumbline::scenarios

@@ -1,0 +1,120 @@
+#include "scenarios/run/excuses.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "scenarios/run/sim_cluster.h"
+#include "scenarios/spec/fault_kinds.h"
+#include "scenarios/spec/timeouts.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+constexpr Duration kTimeForLastOperations = seconds(3);
+
+// A fault excuses only what its nodes do while it lasts.
+struct Terms {
+  const char* name;
+  bool (*is_cause)(FaultKind);
+  bool lingers;  // also for the settling time after its end
+};
+
+bool can_hinder_requests(FaultKind kind) {
+  return kind != FaultKind::kDuplicate && kind != FaultKind::kClientRestart;
+}
+
+bool fails_disk_calls(FaultKind kind) {
+  using enum FaultKind;
+  return kind == kDiskReadError || kind == kDiskWriteError || kind == kDiskSyncError;
+}
+
+bool fills_the_disk(FaultKind kind) { return kind == FaultKind::kDiskFull; }
+
+// The judges of halts ask from the node's last start on, so a restart uses those excuses up.
+Terms terms_of(Excuse excuse) {
+  switch (excuse) {
+    case Excuse::kFailedRequest: return {"a request fails near a fault", can_hinder_requests, true};
+    case Excuse::kHaltForDiskError:
+      return {"a node halts after a failed disk call", fails_disk_calls, false};
+    case Excuse::kHaltForSpace: return {"a node halts on a full disk", fills_the_disk, false};
+    case Excuse::kNoSpace: break;
+  }
+  return {"a write is refused for a full disk", fills_the_disk, true};
+}
+
+// The connections of a machine that has lost its power stay silent until they time out.
+TrueTime last_effect_of(const FaultPeriod& period) {
+  using enum FaultKind;
+  const FaultKind kind = period.fault.kind;
+  if (kind != kPowerLoss && kind != kPowerLossAll && kind != kZoneOutage) return period.ended;
+  return std::max(period.ended, period.started + sim::Options().dead_peer_timeout);
+}
+
+bool strikes_node(const Fault& fault, NodeId node) {
+  return !node || fault.nodes.empty() || std::ranges::count(fault.nodes, node.value) != 0;
+}
+
+}  // namespace
+
+bool Excuses::excuses(Excuse excuse, NodeId node, TrueTime since) {
+  return excuses_between(excuse, node, since, cluster_.now());
+}
+
+bool Excuses::excuses_between(Excuse excuse, NodeId node, TrueTime from, TrueTime to) {
+  const Terms terms = terms_of(excuse);
+  if (terms.lingers) from = TrueTime{from.ns - settling_time(cluster_.scenario()).ns};
+  for (const FaultPeriod& period : cluster_.fault_periods()) {
+    if (period.started > to || (terms.lingers ? last_effect_of(period) : period.ended) < from)
+      continue;
+    if (!terms.is_cause(period.fault.kind) || !strikes_node(period.fault, node)) continue;
+    count(std::string(terms.name) + (period.fault.stays ? " (the fault stays)" : ""));
+    return true;
+  }
+  const auto handling = handlings_.lower_bound(from);
+  if (excuse != Excuse::kFailedRequest || handling == handlings_.end() || *handling >= to)
+    return false;
+  count("a request fails near a start, a stop or a change of members");
+  return true;
+}
+
+void Excuses::note_handling() { handlings_.insert(cluster_.now()); }
+
+void Excuses::note_start(NodeId node) { starts_[node] = cluster_.now(); }
+
+TrueTime Excuses::last_round() {
+  const Scenario& scenario = cluster_.scenario();
+  if (!scenario.strict || last_round_ != TrueTime::never()) return last_round_;
+  TrueTime calm = *handlings_.rbegin();
+  for (const FaultPeriod& period : cluster_.fault_periods())
+    calm = std::max(calm, std::min(period.ended, cluster_.now()));
+  const Duration settling = settling_time(scenario);
+  if (scenario.mode == Mode::kSafety ||
+      settling + kTimeForLastOperations > milliseconds(scenario.quiet_ms) ||
+      std::ranges::any_of(scenario.faults, &Fault::stays)) {
+    skip("the last round of a client");
+    return TrueTime::never();
+  }
+  return last_round_ = std::max(
+             calm + settling, cluster_.now() + microseconds(scenario.network.slow_latency_us.low));
+}
+
+bool Excuses::has_forms_left(std::uint32_t client) {
+  std::map<std::string_view, bool> is_repeated;
+  for (const sim::Request& one : cluster_.simulation().ledger().requests()) {
+    if (one.client.value != SimCluster::kFirstClient + client - 1) continue;
+    const bool is_valid =
+        one.answer == marks::Answer::kServed || one.answer == marks::Answer::kFailed;
+    if (is_valid || one.began > last_round_) is_repeated[one.form] = one.began > last_round_;
+  }
+  for (const checker::Operation& one : cluster_.recorder().history().operations) {
+    if (one.process == client) is_repeated[one.name()] = one.invoked_at > last_round_.ns;
+  }
+  return std::ranges::any_of(is_repeated, [](const auto& form) { return !form.second; });
+}
+
+void Excuses::add_to(RunResult& result) const {
+  result.excuses = used_;
+  result.skipped = skipped_;
+}
+
+}  // namespace plumbline::scenarios

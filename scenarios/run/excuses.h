@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+#include "scenarios/client/umpire.h"
+#include "scenarios/run/run_result.h"
+
+namespace plumbline::scenarios {
+
+class SimCluster;
+
+// Decides what the faults of a run excuse, and counts each use. It knows only what the testbed has
+// done, and never asks a node.
+class Excuses final : public Umpire {
+ public:
+  explicit Excuses(const SimCluster& cluster) : cluster_(cluster) {}
+
+  bool excuses(Excuse excuse, NodeId node, TrueTime since) override;
+  bool excuses_between(Excuse excuse, NodeId node, TrueTime from, TrueTime to);
+  void skip(const std::string& check) override { ++skipped_[check]; }
+  TrueTime last_round() override;
+  bool has_forms_left(std::uint32_t client) override;
+
+  // A node was started or stopped, or members have changed. That explains failures as a fault does.
+  void note_handling();
+  void note_start(NodeId node);
+  TrueTime last_start_of(NodeId node) const { return starts_.at(node); }
+  // For an excuse whose terms are not about a fault, such as an Allowance.
+  void count(const std::string& excuse) { ++used_[excuse]; }
+  void add_to(RunResult& result) const;
+
+ private:
+  const SimCluster& cluster_;
+  std::set<TrueTime> handlings_;
+  std::map<NodeId, TrueTime> starts_;
+  TrueTime last_round_ = TrueTime::never();
+  std::map<std::string, std::uint64_t> used_;
+  std::map<std::string, std::uint64_t> skipped_;
+};
+
+}  // namespace plumbline::scenarios

@@ -1,0 +1,129 @@
+#include "scenarios/run/rest_check.h"
+
+#include <algorithm>
+#include <string>
+
+namespace plumbline::scenarios {
+namespace {
+
+constexpr Duration kLookAtBooksEvery = milliseconds(100);
+constexpr std::uint64_t kSpareTimers = 24;
+constexpr const char* kOfClients = "connections of clients";
+constexpr const char* kOfNodes = "connections of nodes";
+constexpr const char* kOnlyForClients[] = {kOfClients, "bytes of memory for clients",
+                                           "waiters for memory"};
+
+sim::Holdings read_books(const SimCluster& cluster, NodeId node) {
+  const sim::Simulation& simulation = cluster.simulation();
+  sim::Holdings held = simulation.holdings(node);
+  held[kOfNodes] = 0;
+  for (const NodeId peer : simulation.connections_of(node))
+    ++held[peer.value >= SimCluster::kFirstClient && !simulation.is_up(peer) ? kOfClients
+                                                                             : kOfNodes];
+  return held;
+}
+
+// What a node may hold beyond twice of what it holds after a restart. A leak grows with the
+// operations of the run, and soon exceeds this.
+std::uint64_t spare_of(const std::string& name, const sim::Holdings& held, std::size_t nodes) {
+  // A node opens connections and tables when it needs them. Each connection has its tasks, also the
+  // few from a node to itself.
+  if (name == kOfNodes) return 4 * nodes;
+  if (name.starts_with("tasks ")) return 8 + held.at(kOfNodes);
+  if (name == "open files") return held.at("files");
+  if (name == "timers") return kSpareTimers;
+  return name == "bytes on its disk" ? 256 << 10 : 2;
+}
+
+Violation violation_at_rest(const SimCluster& cluster, const char* property, NodeId node,
+                            const std::string& deed) {
+  return {.property = property,
+          .sentence = "without clients and faults, " + name_of(node) + " " + deed,
+          .at = cluster.now(),
+          .event = cluster.simulation().events()};
+}
+
+}  // namespace
+
+void RestCheck::after_event() {
+  if (cluster_.now() < next_look_) return;
+  next_look_ = cluster_.now() + kLookAtBooksEvery;
+  for (const NodeId node : cluster_.nodes()) {
+    if (!cluster_.is_up(node) || cluster_.simulation().node(node) == nullptr ||
+        cluster_.has_open_mistake(node))
+      continue;
+    for (const Duty& duty : cluster_.system().duties) {
+      const auto deed = duty.find_needless ? duty.find_needless(cluster_, node) : std::nullopt;
+      if (!deed || !cluster_.is_in_service(node)) continue;
+      cluster_.recorder().object("work-has-cause",
+                                 name_of(node) + " " + *deed + " (" + duty.name + ")");
+    }
+  }
+}
+
+void RestCheck::begin(const std::set<NodeId>& outside) {
+  has_begun_ = true;
+  for (const NodeId node : cluster_.nodes()) {
+    if (outside.contains(node)) {
+      cluster_.excuses().skip("the books of a node whose fault stays");
+    } else if (cluster_.is_in_service(node)) {
+      books_[node];
+    }
+  }
+  for (const ClientSlot& client : cluster_.clients())
+    cluster_.simulation().kill(NodeId(SimCluster::kFirstClient + client.id - 1));
+  look(cluster_.now() + kRestWithin);
+}
+
+void RestCheck::read_all_books() {
+  std::erase_if(books_, [this](const auto& one) { return !cluster_.is_up(one.first); });
+  for (auto& [node, books] : books_)
+    books = {cluster_.simulation().incarnation(node), read_books(cluster_, node)};
+}
+
+void RestCheck::look(TrueTime until) {
+  read_all_books();
+  std::optional<Violation> unrest;
+  bool has_many_timers = false;  // those of answered requests may still run out
+  for (auto& [node, books] : books_) {
+    if (!unrest) unrest = find_unrest(node, books.held);
+    has_many_timers =
+        has_many_timers || (cluster_.scenario().reload && books.held["timers"] > kSpareTimers);
+  }
+  if ((unrest || has_many_timers) && cluster_.now() < until)
+    return cluster_.at(cluster_.now() + kLookAtBooksEvery, [this, until] { look(until); });
+  violation_ = unrest;
+  is_done_ = true;
+}
+
+std::optional<Violation> RestCheck::find_unrest(NodeId node, const sim::Holdings& held) const {
+  for (const char* const name : kOnlyForClients) {
+    const auto found = held.find(name);
+    if (found == held.end() || found->second == 0) continue;
+    return violation_at_rest(cluster_, "books-balance", node,
+                             "still has " + std::to_string(found->second) + " " + name);
+  }
+  for (const Duty& duty : cluster_.system().duties) {
+    if (const auto left = duty.find_undone ? duty.find_undone(cluster_, node) : std::nullopt)
+      return violation_at_rest(cluster_, "work-is-done", node, *left + " (" + duty.name + ")");
+  }
+  return std::nullopt;
+}
+
+void RestCheck::compare_with_restart() {
+  for (auto& [node, books] : books_) {
+    if (!cluster_.is_up(node) || cluster_.simulation().incarnation(node) == books.start) continue;
+    sim::Holdings fresh = read_books(cluster_, node);
+    for (const auto& [name, count] : books.held) {
+      if (violation_ ||
+          count <= 2 * fresh[name] + spare_of(name, books.held, cluster_.nodes().size()))
+        continue;
+      violation_ =
+          violation_at_rest(cluster_, "books-balance", node,
+                            "had " + std::to_string(count) + " " + name + ", but needs only " +
+                                std::to_string(fresh[name]) + " after a restart");
+    }
+  }
+}
+
+}  // namespace plumbline::scenarios

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+
+#include "scenarios/run/sim_cluster.h"
+
+namespace plumbline::scenarios {
+
+// The checks `work-has-cause`, `work-is-done` and `books-balance` of a strict run. The last two
+// follow its last operation:
+//
+// 1. The clients end. The nodes must then come to rest: they hold nothing for clients, and no Duty
+//    of their system is left to do.
+// 2. If the run restarts them (ReloadCheck), no node may have held much more than it holds now.
+class RestCheck {
+ public:
+  // Longer than any store keeps a request of a client that has gone.
+  static constexpr Duration kRestWithin = seconds(20);
+
+  explicit RestCheck(SimCluster& cluster) : cluster_(cluster) {}
+
+  // Until begin(), it looks for needless work.
+  void after_event();
+  // Nodes that are `outside` need not rest.
+  void begin(const std::set<NodeId>& outside);
+  bool has_begun() const { return has_begun_; }
+  bool is_done() const { return is_done_; }
+  // Before and after that restart.
+  void read_all_books();
+  void compare_with_restart();
+  const std::optional<Violation>& violation() const { return violation_; }
+
+ private:
+  struct Books {
+    Incarnation start;
+    sim::Holdings held;
+  };
+
+  void look(TrueTime until);
+  std::optional<Violation> find_unrest(NodeId node, const sim::Holdings& held) const;
+
+  SimCluster& cluster_;
+  TrueTime next_look_;
+  bool has_begun_ = false;
+  bool is_done_ = false;
+  std::map<NodeId, Books> books_;
+  std::optional<Violation> violation_;
+};
+
+}  // namespace plumbline::scenarios

@@ -1,0 +1,45 @@
+#include "scenarios/stores/etcd/duties.h"
+
+#include "nodes/etcd/state/machine.h"
+#include "scenarios/stores/raft/duties.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+Finding find_compacted_changes(SimCluster& /*cluster*/, NodeId /*node*/, replica::Group& group) {
+  const etcd::Machine& machine = etcd::machine_of(group);
+  if (!machine.store().has_compacted_changes() || !machine.alarms().all().empty()) return {};
+  return "keeps changes from before revision " + std::to_string(machine.compacted());
+}
+
+Finding find_unpublished_member(SimCluster& /*cluster*/, NodeId /*node*/, replica::Group& group) {
+  const auto* const own = etcd::machine_of(group).members().find(group.options().self);
+  return own == nullptr || own->clienturls().empty() ? "has no URL for clients" : Finding();
+}
+
+// The workload `alarms` and ComparedCluster judge the alarms of the other runs.
+Finding find_false_alarm(SimCluster& cluster, NodeId /*node*/, replica::Group& group) {
+  const Scenario& drawn = cluster.scenario();
+  const auto& alarms = etcd::machine_of(group).alarms().all();
+  if (alarms.empty() || drawn.option("quota_kib") != 0 || drawn.option("forgery") != 0 ||
+      std::ranges::count(drawn.workloads, "alarms", &WorkloadSpec::kind) != 0 ||
+      may_have_been_full(cluster, NodeId()))
+    return {};
+  return "has the alarm " + etcd::text_of(*alarms.begin());
+}
+
+}  // namespace
+
+std::vector<Duty> mvcc_duties() {
+  std::vector<Duty> all = {
+      {"a sweep follows a compaction", in_each_group(find_compacted_changes)},
+      {"a member publishes its URLs", in_each_group(find_unpublished_member)},
+      {"an alarm follows a lack of space, or different states",
+       {},
+       in_each_group(find_false_alarm)},
+  };
+  for (Duty& duty : replica_duties()) all.push_back(std::move(duty));
+  return all;
+}
+
+}  // namespace plumbline::scenarios

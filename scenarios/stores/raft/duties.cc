@@ -1,0 +1,99 @@
+#include "scenarios/stores/raft/duties.h"
+
+#include <algorithm>
+
+#include "nodes/replica/replica.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+Finding find_due_snapshot(SimCluster& /*cluster*/, NodeId /*node*/, replica::Group& group) {
+  const std::uint64_t most = group.options().snapshot_log_entries;
+  const LogIndex last = group.core()->snapshot().index;
+  if (most == 0 || group.applied() < last.plus(most)) return {};
+  return "has applied " + std::to_string(group.applied().value - last.value) +
+         " entries since its last snapshot";
+}
+
+// Entries that were not durable yet at a snapshot stay until the next one.
+Finding find_long_log(SimCluster& /*cluster*/, NodeId /*node*/, replica::Group& group) {
+  const raft::Raft& core = *group.core();
+  const replica::ReplicaOptions& options = group.options();
+  const std::uint64_t kept = core.snapshot().index.value - core.base().index.value;
+  if (kept <=
+      options.raft.trailing_entries + options.raft.catch_up_entries + options.snapshot_log_entries)
+    return {};
+  return "keeps " + std::to_string(kept) + " entries that its snapshot covers";
+}
+
+// The first leader has received no snapshot, which would replace its log.
+Finding find_short_log(SimCluster& cluster, NodeId node, replica::Group& group) {
+  const raft::Raft& core = *group.core();
+  const std::uint64_t kept = core.last_index().value - core.base().index.value;
+  if (core.term() != Term(1) || core.leading() == nullptr || !core.base().index ||
+      kept >= group.options().raft.trailing_entries || may_have_been_full(cluster, node))
+    return {};
+  return "keeps only " + std::to_string(kept) + " entries";
+}
+
+Finding find_waiters(SimCluster& /*cluster*/, NodeId /*node*/, replica::Group& group) {
+  const std::size_t open = group.requests().waiting_commands() + group.requests().waiting_reads();
+  return open == 0 ? Finding() : "has " + std::to_string(open) + " open commands and reads";
+}
+
+Finding find_refused_writes(SimCluster& cluster, NodeId /*node*/, replica::Group& group) {
+  const bool has_space = cluster.scenario().disk.capacity_kib.low == 0;
+  return has_space && group.disk_is_full() ? "takes its disk for full" : Finding();
+}
+
+Finding find_false_lack(SimCluster& cluster, NodeId node, replica::Group& group) {
+  return may_have_been_full(cluster, node) ? Finding() : find_refused_writes(cluster, node, group);
+}
+
+// The testbed waits for these records before a mistake. So a store must not withhold them.
+Finding find_unrecorded_start(SimCluster& cluster, NodeId /*node*/, replica::Group& group) {
+  const raft::Configuration& members = group.core()->configuration();
+  if (group.options().group != GroupId(1) || members.voters.size() < 2 ||
+      std::ranges::any_of(cluster.scenario().faults, &Fault::stays))
+    return {};
+  if (group.protocol() < replica::kLatestProtocol) return "uses an earlier protocol";
+  const auto seat = std::ranges::find(members.seats, group.options().self, &raft::Seat::id);
+  return seat != members.seats.end() && seat->start ? Finding() : "has no recorded start";
+}
+
+}  // namespace
+
+Duty::Find in_each_group(Finding (*find)(SimCluster&, NodeId, replica::Group&)) {
+  return [find](SimCluster& cluster, NodeId node) -> Finding {
+    const auto* const member = dynamic_cast<replica::Replica*>(cluster.simulation().node(node));
+    if (member == nullptr) return {};
+    for (const auto& [id, group] : member->fixed_groups()) {
+      if (group->core() == nullptr) continue;
+      if (Finding found = find(cluster, node, *group)) return found;
+    }
+    return {};
+  };
+}
+
+bool may_have_been_full(const SimCluster& cluster, NodeId node) {
+  const Scenario& drawn = cluster.scenario();
+  return drawn.disk.capacity_kib.low != 0 || drawn.cluster.log_segments_max.low != 0 ||
+         std::ranges::any_of(cluster.fault_periods(), [node](const FaultPeriod& period) {
+           return period.fault.kind == FaultKind::kDiskFull &&
+                  (!node || std::ranges::count(period.fault.nodes, node.value) != 0);
+         });
+}
+
+std::vector<Duty> replica_duties() {
+  return {
+      {"a snapshot follows snapshot_entries", in_each_group(find_due_snapshot)},
+      {"a snapshot shortens the log to trailing_entries", in_each_group(find_long_log),
+       in_each_group(find_short_log)},
+      {"each request ends", in_each_group(find_waiters)},
+      {"writes pause while the disk is full", in_each_group(find_refused_writes),
+       in_each_group(find_false_lack)},
+      {"the group records the starts of its members", in_each_group(find_unrecorded_start)},
+  };
+}
+
+}  // namespace plumbline::scenarios

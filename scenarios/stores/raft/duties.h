@@ -1,0 +1,21 @@
+#pragma once
+
+#include <vector>
+
+#include "nodes/replica/group.h"
+#include "scenarios/run/sim_cluster.h"
+#include "scenarios/system/system.h"
+
+namespace plumbline::scenarios {
+
+using Finding = std::optional<std::string>;
+
+// Asks `find` about each running group that a node has from its start. Other nodes have none.
+Duty::Find in_each_group(Finding (*find)(SimCluster&, NodeId, replica::Group&));
+// Whether the testbed has filled or limited this node's disk, or any disk for node zero.
+bool may_have_been_full(const SimCluster& cluster, NodeId node);
+
+// What each member of a Raft group does by itself.
+std::vector<Duty> replica_duties();
+
+}  // namespace plumbline::scenarios

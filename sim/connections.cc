@@ -135,6 +135,11 @@ TrueTime Connections::arrival(Connection& connection, int side, const Key& key) 
 void Connections::send_control(const Shared& connection, int side, Duration silence,
                                UniqueFunction<void()> arrive) {
   const TrueTime when = arrival(*connection, side, control_key(*connection, side)) + silence;
+  // A timeout is no packet. On a clogged link, all later packets would have to wait for it.
+  if (silence.ns > 0) {
+    engine_.queue.push(when, connection->ends[other(side)].owner, std::move(arrive), engine_.events);
+    return;
+  }
   send_packet(*connection, side, when, std::move(arrive));
 }
 

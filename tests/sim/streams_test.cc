@@ -188,6 +188,20 @@ TEST(SimStreams, ResetConnectionsBreaksBothEnds) {
   EXPECT_TRUE(pair.server_broken);
 }
 
+TEST(SimStreams, TheTimeoutOfADeadConnectionDelaysNoOther) {
+  Pair pair(Options{}, [](Yield& yield, World&, Stream& stream) { send_all(yield, stream, "a"); });
+  pair.simulation.set_link(kServer, kClient, {.clogged = true});
+  pair.start_client();
+  pair.simulation.run_for(seconds(1));
+  pair.simulation.crash(kServer, CrashKind::kPower);
+  pair.simulation.start(kServer);
+  pair.simulation.set_link(kServer, kClient, {});
+  pair.simulation.kill(kClient);
+  pair.start_client();
+  pair.simulation.run_for(seconds(1));
+  EXPECT_EQ(pair.received, "a");
+}
+
 TEST(SimStreams, AKillIsNoticedSoonAndAPowerLossLate) {
   for (const CrashKind kind : {CrashKind::kProcess, CrashKind::kPower}) {
     TrueTime noticed;

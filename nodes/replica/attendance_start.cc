@@ -150,7 +150,9 @@ bool Attendance::record_start(Yield& yield) {
   next.add_start(static_cast<std::uint32_t>(random), log_.records_synced());
   Status written = write_member_file(yield, world_.disk, next);
   const auto lacks_space = [&] { return !written && written.error().code == Errc::kNoSpace; };
-  while (lacks_space() && has_forgotten()) {
+  // A new member has nothing to serve, and without a first start its peers could not notice a loss.
+  const bool is_new = past_.starts == 0 && !past_.is_inherited;
+  while (lacks_space() && (has_forgotten() || is_new)) {
     log_.wait_to_begin(yield);
     written = write_member_file(yield, world_.disk, next);
   }

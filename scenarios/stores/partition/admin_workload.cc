@@ -80,6 +80,9 @@ class PartitionAdmin final : public DrawingLoop {
     while (fill_gap(yield, store_.list_ranges(yield, deadline()))) {
     }
     call(yield, mkv::ListPartRequest());
+    const std::string method = pick({"Drain", "Merge", "Move", "Promote", "Snapshot", "Split"});
+    expect(!store_.control(yield, method, {}, deadline()).status.ok(), "changes follow the model",
+           "the store accepts an empty request of " + method);
     context_.world.tasks.spawn("fill gaps", [this](Yield& own) {
       for (;;) {
         context_.world.tasks.sleep_until(own, after_ms(kGapsEveryMs));
@@ -227,6 +230,9 @@ class PartitionAdmin final : public DrawingLoop {
     const std::size_t kind = below(12);
     if (kind < 2) {
       call(yield, mkv::ListPartRequest());
+      const std::string method = pick({"Drain", "Merge", "Move", "Promote", "Snapshot", "Split"});
+      expect(!store_.control(yield, method, {}, deadline()).status.ok(), "changes follow the model",
+             "the store accepts an empty request of " + method);
     } else if (kind < 4 && has_logs(scenario_)) {
       take_snapshot(yield, one, name);
     } else if (kind == 4) {

@@ -51,12 +51,21 @@ Finding find_false_lack(SimCluster& cluster, NodeId node, replica::Group& group)
 }
 
 // The testbed waits for these records before a mistake. So a store must not withhold them.
-Finding find_unrecorded_start(SimCluster& cluster, NodeId /*node*/, replica::Group& group) {
+Finding find_unrecorded_start(SimCluster& cluster, NodeId node, replica::Group& group) {
   const raft::Configuration& members = group.core()->configuration();
   if (group.options().group != GroupId(1) || members.voters.size() < 2 ||
       std::ranges::any_of(cluster.scenario().faults, &Fault::stays))
     return {};
+  // The protocol is raised only when all members have shown that they know it.
+  for (const raft::Seat& one : members.seats) {
+    if (std::ranges::count(cluster.nodes(), one.node) == 0 || !cluster.is_up(one.node)) return {};
+  }
   if (group.protocol() < replica::kLatestProtocol) return "uses an earlier protocol";
+  // An upgraded member serves reads, although its full disk cannot record its first start.
+  const Scenario& drawn = cluster.scenario();
+  if (drawn.options.contains("upgrade") && drawn.option("upgrade") != 0 &&
+      may_have_been_full(cluster, node))
+    return {};
   const auto seat = std::ranges::find(members.seats, group.options().self, &raft::Seat::id);
   return seat != members.seats.end() && seat->start ? Finding() : "has no recorded start";
 }

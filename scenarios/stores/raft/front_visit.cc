@@ -80,8 +80,6 @@ std::vector<std::string> methods_that_need_a_field(const std::string& store) {
   }
   if (store == "mvcc") add("etcdserverpb.Lease", {"LeaseRevoke"});
   if (store == "controller") add("KVService", {"Get", "Put"});
-  if (store == "partition")
-    add("mkv.ControlPlane", {"Drain", "Merge", "Move", "Promote", "Snapshot", "Split"});
   return all;
 }
 

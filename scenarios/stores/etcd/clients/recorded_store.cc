@@ -86,6 +86,7 @@ bool RecordedStore::record(std::size_t index, const CallResult& result,
 }
 
 std::optional<KvAnswer> RecordedStore::ask(Yield& yield, const KvRequest& request) {
+  if (meets_large_commands_ && request.revision > 0) return ask_past(yield, request);
   return send(yield, request, request);
 }
 

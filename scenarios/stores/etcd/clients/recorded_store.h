@@ -36,6 +36,9 @@ class RecordedStore {
   // Whether later ranges and states use RangeStream, which no limit of responses refuses.
   void stream_ranges(bool streams) { streams_ranges_ = streams; }
 
+  // Whether ask() treats each range that names a revision as ask_past() does.
+  void expect_large_commands(bool expects) { meets_large_commands_ = expects; }
+
   StoreClient& client() { return client_; }
   // Ends an operation of the recorder. True when the answer has results.
   bool record(std::size_t index, const CallResult& result,
@@ -51,6 +54,7 @@ class RecordedStore {
   Recorder& recorder_;
   std::int64_t process_;
   bool streams_ranges_ = false;
+  bool meets_large_commands_ = false;
 };
 
 }  // namespace plumbline::scenarios

@@ -24,6 +24,7 @@ StoreLoop::StoreLoop(ClientContext context)
   for (std::int64_t number = 1; number <= context.slot.spec.keys.low; ++number) {
     keys_.push_back(key_name(static_cast<std::uint64_t>(number)));
   }
+  store_.expect_large_commands(context.scenario.option("slices") != 0);
   // A restarted client asks another server first.
   store_.client().move_to(context.slot.id + context.world.incarnation.value);
 }

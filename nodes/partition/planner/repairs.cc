@@ -4,6 +4,7 @@
 #include <set>
 #include <tuple>
 
+#include "nodes/partition/placement/members.h"
 #include "nodes/partition/placement/policy.h"
 #include "nodes/partition/planner/board.h"
 

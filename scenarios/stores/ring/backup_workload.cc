@@ -110,7 +110,10 @@ std::optional<Violation> check_ring_backups(SimCluster& cluster) {
 
 Restorable restorable_ring() {
   const auto back_up = [](Yield& yield, World& world, const Scenario& scenario,
-                          const Address& server) {
+                          const Address& server) -> std::optional<Bytes> {
+    for (std::uint32_t node = 1; node <= scenario.option("discovery"); ++node) {
+      if (server.host == name_of(NodeId(node))) return std::nullopt;
+    }
     return fetch_backup(yield, world, server, ring_headers(scenario));
   };
   const auto describe = [](Yield& yield, World& world, const Scenario& scenario,

@@ -182,6 +182,10 @@ void RingCluster::fail(const char* property, std::string sentence) {
   simulation().abort_run(std::string("violation of ") + property);
 }
 
+bool RingCluster::is_in_service(NodeId node) {
+  return node.value <= scenario().option("discovery") || SimCluster::is_in_service(node);
+}
+
 bool RingCluster::may_start(NodeId node) const {
   if (operator_ != nullptr) return operator_->is_in_service(node);
   return node.value <= scenario().cluster.nodes.low;

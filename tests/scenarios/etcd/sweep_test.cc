@@ -24,7 +24,7 @@ constexpr std::uint64_t kFirstSweptRound = 100;
 struct Trial {
   std::string name;
   Sabotage sabotage;
-  std::vector<std::string> users;  // runs of the survey that have used the part
+  std::vector<std::string> users;  // runs that have used the part; those with most parts first
 };
 
 std::vector<JobEnd> run_forked(const std::vector<ForkPool::Job>& jobs) {
@@ -50,11 +50,14 @@ std::vector<Trial> list_trials() {
   std::vector<ForkPool::Job> jobs;
   for (const std::string& run : runs) jobs.emplace_back([run] { return survey_run(run); });
   std::map<std::string, std::vector<std::string>> users;
+  std::map<std::string, int> breadth;
   auto run = runs.begin();
   for (const JobEnd& end : run_forked(jobs)) {
     for (const std::string& line : lines_in(std::istringstream(end.answer))) {
       std::vector<std::string>& own = users[line.substr(1)];
-      if (line.front() == '+') own.push_back(*run);
+      if (line.front() != '+') continue;
+      own.push_back(*run);
+      ++breadth[*run];
     }
     ++run;
   }
@@ -65,8 +68,9 @@ std::vector<Trial> list_trials() {
       "(GET|OPTIONS)|Get|List|/Range|Status|Hash|Watch|Observe|/"
       "Leader|TimeToLive|Leases|Scan|Locate|Binlog|/Plan|/grpc[.]");
   std::vector<Trial> trials;
-  for (const auto& [name, its_users] : users) {
+  for (auto& [name, its_users] : users) {
     if (!std::regex_match(name, is_part)) continue;
+    std::ranges::stable_sort(its_users, {}, [&](const std::string& one) { return -breadth[one]; });
     const std::string part = name.substr(name.find(' ') + 1);
     if (!part.starts_with("task ")) trials.push_back({name + " refuses", {part, true}, its_users});
     if (!std::regex_search(part, only_reads))
@@ -75,11 +79,14 @@ std::vector<Trial> list_trials() {
   return trials;
 }
 
-// First the runs that have used the part, spread over all suites; then new seeds of them.
+// Half of the seeds go to the first users, and half are spread over the others. A part with few
+// users then gets new seeds of them.
 std::string run_for(const Trial& trial, std::size_t seed) {
   const std::size_t count = trial.users.size();
-  const std::string& user =
-      trial.users[count > kSweptSeeds ? seed * count / kSweptSeeds : seed % count];
+  constexpr std::size_t kHalf = kSweptSeeds / 2;
+  if (count > kSweptSeeds)
+    return trial.users[seed % 2 == 0 ? seed / 2 : kHalf + seed / 2 * (count - kHalf) / kHalf];
+  const std::string& user = trial.users[seed % count];
   return seed < count ? user : *runs_of_round({user}, kFirstSweptRound + seed).begin();
 }
 

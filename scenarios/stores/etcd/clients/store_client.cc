@@ -121,8 +121,11 @@ http2::Metadata StoreClient::number_call(Yield& yield, const std::string& method
     return {};
   if (client_id_ == 0) {
     etcdserverpb::OpenClientResponse opened;
-    opened.ParseFromString(call(yield, "/plumbline.Retries/OpenClient", {}, true).message);
+    const CallResult result = call(yield, "/plumbline.Retries/OpenClient", {}, true);
+    opened.ParseFromString(result.message);
     client_id_ = opened.client_id();
+    if (client_id_ == 0 && result.fate == CallResult::Fate::kOk && options_.recorder != nullptr)
+      options_.recorder->object("client-ids", "OpenClient has succeeded, but gave no id");
     if (client_id_ == 0) return {};
   }
   const std::string sequence = std::to_string(++sequence_);

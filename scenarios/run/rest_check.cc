@@ -8,6 +8,9 @@ namespace {
 
 constexpr Duration kLookAtBooksEvery = milliseconds(100);
 constexpr std::uint64_t kSpareTimers = 24;
+constexpr std::uint64_t kSpareObjects = 2;
+// For a backup whose end a node has missed.
+constexpr Duration kPinsKeptFor = seconds(120);
 constexpr const char* kOfClients = "connections of clients";
 constexpr const char* kOfNodes = "connections of nodes";
 constexpr const char* kOnlyForClients[] = {kOfClients, "bytes of memory for clients",
@@ -32,7 +35,7 @@ std::uint64_t spare_of(const std::string& name, const sim::Holdings& held, std::
   if (name.starts_with("tasks ")) return 8 + held.at(kOfNodes);
   if (name == "open files") return held.at("files");
   if (name == "timers") return kSpareTimers;
-  return name == "bytes on its disk" ? 256 << 10 : 2;
+  return name == "bytes on its disk" ? 256 << 10 : kSpareObjects;
 }
 
 Violation violation_at_rest(const SimCluster& cluster, const char* property, NodeId node,
@@ -84,13 +87,14 @@ void RestCheck::read_all_books() {
 void RestCheck::look(TrueTime until) {
   read_all_books();
   std::optional<Violation> unrest;
-  bool has_many_timers = false;  // those of answered requests may still run out
+  bool may_run_out = false;  // what the nodes keep for a time after a request
   for (auto& [node, books] : books_) {
     if (!unrest) unrest = find_unrest(node, books.held);
-    has_many_timers =
-        has_many_timers || (cluster_.scenario().reload && books.held["timers"] > kSpareTimers);
+    may_run_out |= books.held["timers"] > kSpareTimers && cluster_.now() < until;
+    may_run_out |= books.held["snapshots of its engine"] > kSpareObjects &&
+                   cluster_.now() < until + kPinsKeptFor;
   }
-  if ((unrest || has_many_timers) && cluster_.now() < until)
+  if (unrest ? cluster_.now() < until : may_run_out && cluster_.scenario().reload)
     return cluster_.at(cluster_.now() + kLookAtBooksEvery, [this, until] { look(until); });
   violation_ = unrest;
   is_done_ = true;

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "scenarios/spec/fault_kinds.h"
 #include "scenarios/stores/partition/audit.h"
 #include "scenarios/stores/partition/contract.h"
 #include "scenarios/stores/partition/workloads.h"
@@ -75,6 +76,14 @@ class PartitionAdmin final : public DrawingLoop {
       fill_gap(yield, store_.list_ranges(yield, deadline()));
   }
 
+  // A replica that is listed as INIT for ever fails the run's liveness.
+  void wait_for_roles(Yield& yield) {
+    const auto begins = [](const mkv::Partition& one) { return one.state() == mkv::INIT; };
+    while (nodes_with_staying_faults(context_.scenario).empty() &&
+           std::ranges::any_of(store_.list(yield, deadline()), begins))
+      sleep(yield, milliseconds(kGapsEveryMs));
+  }
+
   // A removal that has timed out can take effect at any later time.
   void end(Yield& yield) override {
     while (fill_gap(yield, store_.list_ranges(yield, deadline()))) {
@@ -83,6 +92,7 @@ class PartitionAdmin final : public DrawingLoop {
     const std::string method = pick({"Drain", "Merge", "Move", "Promote", "Snapshot", "Split"});
     expect(!store_.control(yield, method, {}, deadline()).status.ok(), "changes follow the model",
            "the store accepts an empty request of " + method);
+    wait_for_roles(yield);
     context_.world.tasks.spawn("fill gaps", [this](Yield& own) {
       for (;;) {
         context_.world.tasks.sleep_until(own, after_ms(kGapsEveryMs));

@@ -1,5 +1,9 @@
 #include "scenarios/stores/partition/duties.h"
 
+#include <algorithm>
+#include <optional>
+
+#include "nodes/replica/hosted_groups.h"
 #include "scenarios/stores/partition/partition_cluster.h"
 #include "scenarios/stores/raft/duties.h"
 
@@ -23,12 +27,44 @@ Finding find_expired_rows(SimCluster& cluster, NodeId node) {
   return stored->has_expired_rows() ? "keeps expired rows" : Finding();
 }
 
+std::optional<std::ptrdiff_t> count_led_groups(SimCluster& cluster, NodeId node) {
+  const auto* const own = dynamic_cast<const partition::Node*>(cluster.simulation().node(node));
+  if (own == nullptr || own->registry().is_draining(own->options().self.value)) return {};
+  return std::ranges::count_if(own->hosted()->running(), [own](GroupId group) {
+    return own->group(group)->core()->leading() != nullptr;
+  });
+}
+
+Finding find_uneven_leaders(SimCluster& cluster, NodeId node) {
+  const auto* const own = dynamic_cast<const partition::Node*>(cluster.simulation().node(node));
+  const auto led = count_led_groups(cluster, node);
+  if (!led || own->registry().state().planner() != mkv::ON ||
+      own->group(placement::kRegistryGroup)->protocol() == raft::kFirstProtocol ||
+      !std::ranges::all_of(
+          cluster.nodes(),
+          [&](NodeId one) { return cluster.is_up(one) || !cluster.is_in_service(one); }) ||
+      std::ranges::any_of(cluster.scenario().faults, &Fault::stays))
+    return {};
+  for (const auto& [start, one] : own->registry().placements()) {
+    const replica::Group* const group = own->group(GroupId(one.shape().group()));
+    if (group == nullptr || group->core() == nullptr || group->core()->leading() == nullptr ||
+        one.shape().id() == 0 || one.shape().policy() != mkv::RAFT)
+      continue;
+    for (const mkv::Replica& other : one.replicas()) {
+      if (count_led_groups(cluster, NodeId(other.node())).value_or(*led) + 2 < *led)
+        return "leads many more partitions than " + name_of(NodeId(other.node()));
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 std::vector<Duty> partition_duties() {
   std::vector<Duty> all = {
       {"garbage is erased", find_garbage},
       {"a sweep erases expired rows", find_expired_rows},
+      {"the planner spreads the leaders", find_uneven_leaders},
   };
   for (Duty& duty : replica_duties()) all.push_back(std::move(duty));
   return all;

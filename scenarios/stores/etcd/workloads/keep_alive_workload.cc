@@ -90,8 +90,9 @@ class KeepAliveClient : public StoreLoop {
       request.set_id(lease);
       call.write(yield, request.SerializeAsString());
     }
-    call.finish_writing();
-    while (const std::optional<Bytes> message = call.read(yield)) {
+    // Most clients keep the stream open while they wait.
+    if (context_.slot.id % 2 == 0) call.finish_writing();
+    for (std::optional<Bytes> message; !due.empty() && (message = call.read(yield));) {
       etcdserverpb::LeaseKeepAliveResponse renewed;
       renewed.ParseFromString(*message);
       PLUMB_ASSERT(renewed.ttl() == kHeldSeconds, "lease " + std::to_string(renewed.id()) +

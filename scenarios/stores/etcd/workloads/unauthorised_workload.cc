@@ -123,7 +123,8 @@ class UnauthorisedEtcdClient final : public UnauthorisedLoop {
                             return finish_is_obeyed(yield, call, method);
                           }});
     }
-    add_frames({"name a user", "user name is empty", "invalid auth token", "permission denied"});
+    add_frames({"name a user", "user name is empty", "invalid auth token", "permission denied",
+                "auth store is old"});
   }
 
  private:
@@ -149,7 +150,16 @@ class UnauthorisedEtcdClient final : public UnauthorisedLoop {
       record_use(name, kDelayedMethods[i],
                  [&] { return finish_is_obeyed(yield, delayed[i], kDelayedMethods[i]); });
     }
+    change_members_without_role(yield);
     return {{"no token", ""}, {name, token}};
+  }
+
+  void change_members_without_role(Yield& yield) {
+    add_user(yield, "guest");
+    const std::string token = sign_in(yield, "guest");
+    const Method& change = *std::ranges::find(methods_, "members remove", &Method::name);
+    record_use("a user without a role", change.name,
+               [&] { return change.is_obeyed(yield, token); });
   }
 
   // The call has had an effect if it makes the store refuse the next write of root.
@@ -177,11 +187,15 @@ class UnauthorisedEtcdClient final : public UnauthorisedLoop {
     return false;
   }
 
-  bool add_root(Yield& yield, const std::string& name) {
+  void add_user(Yield& yield, const std::string& name) {
     pb::AuthUserAddRequest user;
     user.set_name(name);
     user.set_password(kRootPassword);
     ask(yield, "Auth/UserAdd", user);
+  }
+
+  bool add_root(Yield& yield, const std::string& name) {
+    add_user(yield, name);
     pb::AuthUserGrantRoleRequest role;
     role.set_user(name);
     role.set_role("root");

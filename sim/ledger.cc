@@ -17,7 +17,8 @@ void Ledger::end(const void* handle, TrueTime now, marks::Answer answer, std::st
   Request& request = requests_[found.mapped()];
   request.ended = now;
   request.answer = answer;
-  if (answer == marks::Answer::kFailed) request.detail = detail.substr(0, kDetailBytes);
+  if (answer == marks::Answer::kFailed || answer == marks::Answer::kNone)
+    request.detail = detail.substr(0, kDetailBytes);
 }
 
 void Ledger::note_end_of(NodeId client, TrueTime now) {

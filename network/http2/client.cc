@@ -133,7 +133,7 @@ ClientCall Client::begin(Yield& yield, const std::string& method, const CallOpti
   }
   if (connection != nullptr && connection->session().accepts_calls()) {
     marks::name_call(server_.host, method);
-    marks::end_request(&problem, marks::Answer::kNone);
+    marks::end_request(&problem, marks::Answer::kNone, "has a connection");
     ClientCall call(connection->begin(method, server_.host + ":" + std::to_string(server_.port),
                                       options.metadata.empty() ? credentials_ : options.metadata,
                                       options.deadline));

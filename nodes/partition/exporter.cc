@@ -73,7 +73,7 @@ mkv::Reply Exporter::begin_writing(Yield& yield, Reading at, const std::string& 
     return make_reply(mkv::Reply::EXHAUSTED, node + " is writing " + std::to_string(kExportsMax) +
                                                  " snapshots; try again");
   if (open_.contains(name) || context_.world.disk.list(yield, export_path(name)) ||
-      !open_.insert(name).second) {
+      !open_.emplace(name, marks::hold("open exports")).second) {
     return make_reply(mkv::Reply::INVALID, node + " has a snapshot " + placement::quote(name) +
                                                " already; choose another name");
   }

@@ -1,8 +1,9 @@
 #pragma once
 
-#include <set>
+#include <map>
 #include <string>
 
+#include "nodes/base/ledger_marks.h"
 #include "nodes/partition/client/backup.h"
 #include "nodes/partition/reads.h"
 
@@ -26,7 +27,7 @@ class Exporter {
 
   Context& context_;
   Reads& reads_;
-  std::set<std::string> open_;
+  std::map<std::string, marks::Holding> open_;
   fiber::Mutex writing_;
 };
 

@@ -101,7 +101,9 @@ bool CauseCheck::is_allowed(const sim::Request& failed, const Allowance& allowan
   if (allowance.applies && !allowance.applies(cluster_.scenario())) return false;
   // A failed request explains no failure of its own form. Otherwise all of them could fail.
   const auto is_cause = [&](const sim::Request& one) {
-    return one.began <= failed.ended &&
+    // Nor does one without an effect: it was declined, or has only led to another attempt.
+    const bool leads_on = one.answer == Answer::kNone && !one.detail.empty();
+    return !leads_on && one.began < failed.ended &&
            failed.began - one.ended <= settling_time(cluster_.scenario()) &&
            one.answer != Answer::kDeclined &&
            (one.form != failed.form || one.answer == Answer::kServed) &&

@@ -14,7 +14,7 @@ constexpr Duration kPinsKeptFor = seconds(120);
 constexpr const char* kOfClients = "connections of clients";
 constexpr const char* kOfNodes = "connections of nodes";
 constexpr const char* kOnlyForClients[] = {kOfClients, "bytes of memory for clients",
-                                           "waiters for memory"};
+                                           "waiters for memory", "open exports"};
 
 sim::Holdings read_books(const SimCluster& cluster, NodeId node) {
   const sim::Simulation& simulation = cluster.simulation();

@@ -6,6 +6,7 @@
 #include "nodes/log/snapshot_store.h"
 #include "nodes/raft/describe.h"
 #include "nodes/replica/defaults.h"
+#include "nodes/replica/replay.h"
 #include "nodes/world/log.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/stores/raft/operator_workload.h"
@@ -133,7 +134,24 @@ bool RaftCluster::may_start(NodeId node) const {
 }
 
 void RaftCluster::wind_down(NodeId node, UniqueFunction<void()> done) {
-  replica::replica_in(simulation().node(node))->wind_down(std::move(done));
+  replica::Replica& member = *replica::replica_in(simulation().node(node));
+  const auto delays = [node, began = now()](const FaultPeriod& period) {
+    using enum FaultKind;
+    const FaultKind kind = period.fault.kind;
+    const bool is_local = kind == kPause || kind == kDiskSlow || kind == kSlowProcessor;
+    return period.ended >= TrueTime{began.ns - seconds(2).ns} &&
+           (kind == kStall ||
+            (is_local && std::ranges::count(period.fault.nodes, node.value) != 0));
+  };
+  member.wind_down([this, node, &member, delays, done = std::move(done)]() mutable {
+    replica::Group& first = *member.group(GroupId(1));
+    if (scenario().strict && first.core() != nullptr && !first.replay().note_stop()) {
+      excuses().count("a slow node stops without noting its commit index");
+      if (std::ranges::none_of(fault_periods(), delays))
+        fail("work-is-done", name_of(node) + " stops without noting its commit index");
+    }
+    done();
+  });
 }
 
 const replica::Replica* RaftCluster::replica_on(NodeId node) const {

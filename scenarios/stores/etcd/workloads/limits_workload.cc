@@ -280,7 +280,8 @@ class LimitsClient : public JudgingLoop {
         open_stream(yield, context_.world, server().address, "/etcdserverpb.Watch/Watch",
                     call_options(wait), wait == Duration() ? store_.client().json_style() : 0);
     WatcherTable table(limits_.watches.stream_bytes);
-    for (int left = 12; left > 0; --left)
+    // A wait for reports needs a watcher that wants them.
+    for (int sent = 0; sent < (wait != Duration() && table.reported.empty() ? 200 : 12); ++sent)
       stream->write(yield, any_watch_request(table).SerializeAsString());
     sleep(yield, wait);
     pb::WatchRequest last;

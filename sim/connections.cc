@@ -137,7 +137,8 @@ void Connections::send_control(const Shared& connection, int side, Duration sile
   const TrueTime when = arrival(*connection, side, control_key(*connection, side)) + silence;
   // A timeout is no packet. On a clogged link, all later packets would have to wait for it.
   if (silence.ns > 0) {
-    engine_.queue.push(when, connection->ends[other(side)].owner, std::move(arrive), engine_.events);
+    const Owner waiting = connection->ends[other(side)].owner;
+    engine_.queue.push(when, waiting, std::move(arrive), engine_.events);
     return;
   }
   send_packet(*connection, side, when, std::move(arrive));

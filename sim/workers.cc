@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/ledger_marks.h"
 #include "sim/machine.h"
 #include "sim/simulated_code.h"
 
@@ -30,7 +31,8 @@ void SimWorkers::run(Yield& yield, UniqueFunction<void()> call) {
 }
 
 void SimWorkers::post(const void* owner, UniqueFunction<void()> job) {
-  jobs_.push_back({owner, std::move(job)});
+  jobs_.push_back(
+      {owner, [job = std::move(job), counted = marks::hold("waiting jobs")]() mutable { job(); }});
   arm();
 }
 

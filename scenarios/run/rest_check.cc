@@ -3,13 +3,15 @@
 #include <algorithm>
 #include <string>
 
+#include "sim/disk_state.h"
+
 namespace plumbline::scenarios {
 namespace {
 
 constexpr Duration kLookAtBooksEvery = milliseconds(100);
 constexpr std::uint64_t kSpareTimers = 24;
 constexpr std::uint64_t kSpareObjects = 2;
-// For a backup whose end a node has missed.
+// For a backup whose end a node has missed. The jobs that a slow disk has delayed get as long.
 constexpr Duration kPinsKeptFor = seconds(120);
 constexpr const char* kOfClients = "connections of clients";
 constexpr const char* kOfNodes = "connections of nodes";
@@ -24,6 +26,14 @@ sim::Holdings read_books(const SimCluster& cluster, NodeId node) {
     ++held[peer.value >= SimCluster::kFirstClient && !simulation.is_up(peer) ? kOfClients
                                                                              : kOfNodes];
   return held;
+}
+
+std::string last_segment_of(const SimCluster& cluster, NodeId node) {
+  std::string last;
+  for (const auto& [path, name] : cluster.simulation().disk(node).names()) {
+    if (path.ends_with(".wal")) last = path;
+  }
+  return last;
 }
 
 // What a node may hold beyond twice of what it holds after a restart. A leak grows with the
@@ -81,7 +91,8 @@ void RestCheck::begin(const std::set<NodeId>& outside) {
 void RestCheck::read_all_books() {
   std::erase_if(books_, [this](const auto& one) { return !cluster_.is_up(one.first); });
   for (auto& [node, books] : books_)
-    books = {cluster_.simulation().incarnation(node), read_books(cluster_, node)};
+    books = {cluster_.simulation().incarnation(node), read_books(cluster_, node),
+             last_segment_of(cluster_, node)};
 }
 
 void RestCheck::look(TrueTime until) {
@@ -91,8 +102,9 @@ void RestCheck::look(TrueTime until) {
   for (auto& [node, books] : books_) {
     if (!unrest) unrest = find_unrest(node, books.held);
     may_run_out |= books.held["timers"] > kSpareTimers && cluster_.now() < until;
-    may_run_out |= books.held["snapshots of its engine"] > kSpareObjects &&
-                   cluster_.now() < until + kPinsKeptFor;
+    may_run_out |=
+        (books.held["snapshots of its engine"] > kSpareObjects || books.held["waiting jobs"] > 0) &&
+        cluster_.now() < until + kPinsKeptFor;
   }
   if (unrest ? cluster_.now() < until : may_run_out && cluster_.scenario().reload)
     return cluster_.at(cluster_.now() + kLookAtBooksEvery, [this, until] { look(until); });
@@ -118,6 +130,11 @@ void RestCheck::compare_with_restart() {
   for (auto& [node, books] : books_) {
     if (!cluster_.is_up(node) || cluster_.simulation().incarnation(node) == books.start) continue;
     sim::Holdings fresh = read_books(cluster_, node);
+    // With that segment, a log may reach its limit, and drop many others at once.
+    if (last_segment_of(cluster_, node) != books.last_segment) {
+      cluster_.excuses().skip("the disk of a node whose log has a new segment after the restart");
+      for (const char* const name : {"files", "bytes on its disk"}) fresh[name] = books.held[name];
+    }
     for (const auto& [name, count] : books.held) {
       if (violation_ ||
           count <= 2 * fresh[name] + spare_of(name, books.held, cluster_.nodes().size()))

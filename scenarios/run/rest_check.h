@@ -3,6 +3,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 
 #include "scenarios/run/sim_cluster.h"
 
@@ -36,6 +37,7 @@ class RestCheck {
   struct Books {
     Incarnation start;
     sim::Holdings held;
+    std::string last_segment;
   };
 
   void look(TrueTime until);

@@ -166,7 +166,7 @@ void Repair::conclude(Yield& yield) {
   if (!state.whole) return warn_of_lack();
   const bool has_lost = std::exchange(accepts_loss_, false);
   has_warned_ = false;
-  if (!was_whole && (was_old || fetched() > 0)) {
+  if (!was_whole && (was_old || fetched() > 0 || !local_.abandoned().empty())) {
     world_.trace.reached(kRefilled);
     const std::string folder = local_.abandoned();
     options_.notice(

@@ -46,7 +46,7 @@ def total(node, name):
 def series_of(node, before, after, growing):
     for (name, labels), value in after.items():
         grows = name.endswith(("_total", "_bucket", *growing))
-        step = value - before.get((name, labels), 0) if grows else 0
+        step = max(0, value - before.get((name, labels), 0)) if grows else 0
         if name in USED_WORDS:
             yield {"series": f'{name}{{job="plumbd",instance="{node.name}",{labels}}}',
                    "values": f"{value:f}+{step:f}x100"}

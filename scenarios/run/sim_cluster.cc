@@ -49,6 +49,8 @@ SimCluster::SimCluster(const System& system, const Scenario& scenario, sim::Opti
     const auto ports = std::make_shared<std::optional<PeerPorts>>();
     simulation_.add_node(node, name_of(node), [this, ports](World& world) {
       excuses_.note_start(world.self);
+      // A node may find its damage long after the fault, and then restarts by itself.
+      if (disk_was_damaged(world.self)) excuses_.note_handling();
       if (keeps_identity(system_, scenario_)) {
         open_directory(world, *simulation_.current_image(world.self), system_.name);
       }

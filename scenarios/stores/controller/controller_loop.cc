@@ -15,7 +15,7 @@ constexpr std::uint32_t kClientsPerPoller = 4;
 }  // namespace
 
 ControllerLoop::ControllerLoop(ClientContext context, const char* model)
-    : DrawingLoop(context, Pace::kSchedule) {
+    : ChoosingLoop(context, Pace::kSchedule) {
   context.recorder.history().meta.semantics = model;
   manage_own_token(context_, space_name());
 }

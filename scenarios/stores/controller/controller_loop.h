@@ -6,12 +6,12 @@
 #include "nodes/controller/cache_client/cached_namespace.h"
 #include "scenarios/stores/controller/http_store.h"
 #include "scenarios/stores/controller/own_token.h"
-#include "scenarios/workload/drawing_loop.h"
+#include "scenarios/workload/choosing_loop.h"
 
 namespace plumbline::scenarios {
 
 // What the workloads of the controller share.
-class ControllerLoop : public DrawingLoop {
+class ControllerLoop : public ChoosingLoop {
  protected:
   using Function = checker::Function;
   using Value = checker::Value;

@@ -15,8 +15,8 @@
 #include "scenarios/spec/scenario.h"
 #include "scenarios/stores/map/workloads.h"
 #include "scenarios/stores/raft/frames.h"
+#include "scenarios/workload/choosing_loop.h"
 #include "scenarios/workload/dead_handles.h"
-#include "scenarios/workload/drawing_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -113,10 +113,10 @@ bool may_last(const Fault& fault) {
          fault.kind == FaultKind::kKillInDiskCall;
 }
 
-class OwnKeysClient : public DrawingLoop {
+class OwnKeysClient : public ChoosingLoop {
  public:
   explicit OwnKeysClient(ClientContext context)
-      : DrawingLoop(context),
+      : ChoosingLoop(context),
         keys_(static_cast<std::size_t>(context.slot.spec.keys.low)),
         idle_entries_(
             static_cast<std::uint64_t>(context.scenario.cluster.session_idle_entries.low)),

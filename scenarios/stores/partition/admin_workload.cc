@@ -12,7 +12,7 @@
 #include "scenarios/stores/partition/audit.h"
 #include "scenarios/stores/partition/contract.h"
 #include "scenarios/stores/partition/workloads.h"
-#include "scenarios/workload/drawing_loop.h"
+#include "scenarios/workload/choosing_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -52,10 +52,10 @@ partition::Client::Options with_token(const ClientContext& context, const char* 
 }
 
 // Sends each form of each call of the control service, also about partitions that it saw long ago.
-class PartitionAdmin final : public DrawingLoop {
+class PartitionAdmin final : public ChoosingLoop {
  public:
   explicit PartitionAdmin(ClientContext context)
-      : DrawingLoop(context),
+      : ChoosingLoop(context),
         scenario_(context.scenario),
         store_(context.world, with_token(context, kControlToken)),
         stranger_(context.world, with_token(context, context.slot.id % 2 == 0 ? "" : "simulated")) {

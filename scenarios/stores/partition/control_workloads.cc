@@ -9,7 +9,7 @@
 #include "nodes/partition/placement/range.h"
 #include "nodes/world/address.h"
 #include "scenarios/stores/partition/workloads.h"
-#include "scenarios/workload/drawing_loop.h"
+#include "scenarios/workload/choosing_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -19,10 +19,10 @@ constexpr std::uint64_t kBoundariesPerKey = 3;
 constexpr Duration kLookForGapsEvery = milliseconds(200);
 
 // Acts on what any node knows, whether or not another change is in progress.
-class ControlLoop : public DrawingLoop {
+class ControlLoop : public ChoosingLoop {
  public:
   explicit ControlLoop(ClientContext context)
-      : DrawingLoop(context), store_(context.world, client_options(context)) {}
+      : ChoosingLoop(context), store_(context.world, client_options(context)) {}
 
  protected:
   void call(Yield& yield, const char* method, const google::protobuf::MessageLite& request) {
@@ -132,10 +132,10 @@ class ExportClient : public ControlLoop {
 
 // R-mkv-9: calls the control service of one node without a pause, whatever the answers are. An
 // operation lasts for `timeout_ms`, so the flood continues for a while after the last fault.
-class FloodClient : public DrawingLoop {
+class FloodClient : public ChoosingLoop {
  public:
   explicit FloodClient(ClientContext context)
-      : DrawingLoop(context),
+      : ChoosingLoop(context),
         server_(client_options(context).servers.front()),
         connections_(context.world) {}
 

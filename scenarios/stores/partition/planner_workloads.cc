@@ -4,7 +4,7 @@
 
 #include "scenarios/stores/partition/audit.h"
 #include "scenarios/stores/partition/workloads.h"
-#include "scenarios/workload/drawing_loop.h"
+#include "scenarios/workload/choosing_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -19,10 +19,10 @@ partition::Client::Options options_with_token(const ClientContext& context) {
   return options;
 }
 
-class Steerer final : public DrawingLoop {
+class Steerer final : public ChoosingLoop {
  public:
   explicit Steerer(ClientContext context)
-      : DrawingLoop(context), store_(context.world, options_with_token(context)) {}
+      : ChoosingLoop(context), store_(context.world, options_with_token(context)) {}
 
  private:
   using Steer = mkv::SteerRequest;
@@ -77,10 +77,10 @@ class Steerer final : public DrawingLoop {
 };
 
 // Like plumbctl binlog, which is often killed, and resumed from its output.
-class RangeFollower final : public DrawingLoop {
+class RangeFollower final : public ChoosingLoop {
  public:
   explicit RangeFollower(ClientContext context)
-      : DrawingLoop(context), store_(context.world, client_options(context)) {}
+      : ChoosingLoop(context), store_(context.world, client_options(context)) {}
 
  private:
   void operate(Yield& yield, std::uint64_t) override {

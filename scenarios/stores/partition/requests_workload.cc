@@ -13,8 +13,8 @@
 
 #include "scenarios/stores/partition/audit.h"
 #include "scenarios/stores/partition/workloads.h"
+#include "scenarios/workload/choosing_loop.h"
 #include "scenarios/workload/dead_handles.h"
-#include "scenarios/workload/drawing_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -63,10 +63,10 @@ auto with_request(const DataCall& call, const auto& use) {
 
 // Sends each form of each call of the data service: by a current map, by an outdated one, or to any
 // node. It comes back with old etags and cursors.
-class RequestsClient final : public DrawingLoop {
+class RequestsClient final : public ChoosingLoop {
  public:
   explicit RequestsClient(ClientContext context)
-      : DrawingLoop(context),
+      : ChoosingLoop(context),
         store_(context.world, client_options(context)),
         outdated_(context.world, client_options(context)),
         connections_(context.world),

@@ -9,7 +9,7 @@
 #include "network/http1/message.h"
 #include "scenarios/run/sim_cluster.h"
 #include "scenarios/stores/raft/replica_system.h"
-#include "scenarios/workload/drawing_loop.h"
+#include "scenarios/workload/choosing_loop.h"
 
 // A backup has each write that was acknowledged before it began, or is refused.
 namespace plumbline::scenarios {
@@ -21,9 +21,9 @@ inline constexpr const char* kSiblingPrefix = "!with-";
 inline constexpr const char* kDeletedPrefix = "!deleted-";
 
 // Writes new keys, each with its name as its value, and asks any member for a backup in between.
-class BackupLoop : public DrawingLoop {
+class BackupLoop : public ChoosingLoop {
  public:
-  explicit BackupLoop(ClientContext context) : DrawingLoop(context) {}
+  explicit BackupLoop(ClientContext context) : ChoosingLoop(context) {}
 
  protected:
   virtual checker::Outcome write(Yield& yield, const std::string& key) = 0;

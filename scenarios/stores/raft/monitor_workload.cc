@@ -11,7 +11,7 @@
 #include "nodes/client/channel.h"
 #include "scenarios/stores/raft/frames.h"
 #include "scenarios/stores/raft/front_visit.h"
-#include "scenarios/workload/drawing_loop.h"
+#include "scenarios/workload/choosing_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -66,9 +66,9 @@ std::map<std::string, wire::ClientRequest> impossible_changes(const wire::Member
   return all;
 }
 
-class MonitorClient : public DrawingLoop {
+class MonitorClient : public ChoosingLoop {
  public:
-  explicit MonitorClient(ClientContext context) : DrawingLoop(context) {}
+  explicit MonitorClient(ClientContext context) : ChoosingLoop(context) {}
 
  private:
   // What the members of one group have shown so far.

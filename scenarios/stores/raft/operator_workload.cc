@@ -8,16 +8,16 @@
 
 #include "nodes/client/admin.h"
 #include "scenarios/cluster/cluster.h"
-#include "scenarios/workload/drawing_loop.h"
+#include "scenarios/workload/choosing_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
 
 constexpr char kOperatorWorkload[] = "operator";
 
-class OperatorClient : public DrawingLoop {
+class OperatorClient : public ChoosingLoop {
  public:
-  explicit OperatorClient(ClientContext context) : DrawingLoop(context) {}
+  explicit OperatorClient(ClientContext context) : ChoosingLoop(context) {}
 
  private:
   using Change = client::MemberChange;

@@ -16,7 +16,7 @@ constexpr std::uint32_t kNoSuchReplica = 999'999;
 
 }  // namespace
 
-UnauthorisedLoop::UnauthorisedLoop(ClientContext context) : DrawingLoop(context) {
+UnauthorisedLoop::UnauthorisedLoop(ClientContext context) : ChoosingLoop(context) {
   context.recorder.history().meta.semantics = "guarded-key-value";
 }
 

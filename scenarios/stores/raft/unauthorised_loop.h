@@ -6,14 +6,14 @@
 #include <vector>
 
 #include "network/wire/messages.pb.h"
-#include "scenarios/workload/drawing_loop.h"
+#include "scenarios/workload/choosing_loop.h"
 
 namespace plumbline::scenarios {
 
 // Calls the methods of one member without the right to do so. In the history, the key is the name
 // of a token, and each call that the member has obeyed is a successful write. checker/namespaces
 // refuses such a write without a grant, or after a revocation.
-class UnauthorisedLoop : public DrawingLoop {
+class UnauthorisedLoop : public ChoosingLoop {
  public:
   explicit UnauthorisedLoop(ClientContext context);
 

@@ -14,7 +14,7 @@ void OwnValue::note_write(const Value& value, const http1::Reply& reply) {
 
 JudgingClient::JudgingClient(ClientContext context, std::span<const Server> servers,
                              std::string api_key)
-    : DrawingLoop(context, Pace::kSchedule), servers_(servers), api_key_(std::move(api_key)) {}
+    : ChoosingLoop(context, Pace::kSchedule), servers_(servers), api_key_(std::move(api_key)) {}
 
 void JudgingClient::operate(Yield& yield, std::uint64_t /*n*/) {
   if (servers_.empty()) return;

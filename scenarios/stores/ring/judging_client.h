@@ -10,7 +10,7 @@
 #include "network/http1/client.h"
 #include "nodes/base/json/json.h"
 #include "scenarios/cluster/cluster.h"
-#include "scenarios/workload/drawing_loop.h"
+#include "scenarios/workload/choosing_loop.h"
 
 namespace plumbline::scenarios {
 
@@ -31,7 +31,7 @@ class OwnValue {
 };
 
 // A client of HTTP routes that judges the answers itself, under the property "http-answers".
-class JudgingClient : public DrawingLoop {
+class JudgingClient : public ChoosingLoop {
  protected:
   JudgingClient(ClientContext context, std::span<const Server> servers, std::string api_key);
 

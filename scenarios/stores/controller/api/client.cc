@@ -6,7 +6,7 @@
 
 #include "scenarios/stores/controller/api/judged_cache.h"
 #include "scenarios/stores/controller/api/operations.h"
-#include "scenarios/workload/drawing_loop.h"
+#include "scenarios/workload/choosing_loop.h"
 
 namespace plumbline::scenarios::api {
 namespace {
@@ -18,9 +18,9 @@ constexpr Duration kSettlesWithin = seconds(15);
 constexpr Duration kShortHistoryMax = seconds(3);
 constexpr std::int64_t kLongestWaitMs = 300'000;
 
-class Client final : public DrawingLoop {
+class Client final : public ChoosingLoop {
  public:
-  explicit Client(ClientContext context) : DrawingLoop(context) {
+  explicit Client(ClientContext context) : ChoosingLoop(context) {
     for (const Server& server : context.servers) {
       context.world.tasks.spawn("stream", [this, server](Yield& yield) { follow(yield, server); });
     }

@@ -24,7 +24,7 @@ RefereedLoop::Request::Request(const std::string& method,
       bytes(message.SerializeAsString()) {}
 
 RefereedLoop::RefereedLoop(ClientContext context)
-    : DrawingLoop(context),
+    : ChoosingLoop(context),
       referee_(referee_of(context)),
       client_(context.world, store_client_options(context)),
       position_(context.slot.id) {

@@ -11,7 +11,7 @@
 
 #include "scenarios/stores/etcd/clients/store_client.h"
 #include "scenarios/stores/etcd/referee/referee.h"
-#include "scenarios/workload/drawing_loop.h"
+#include "scenarios/workload/choosing_loop.h"
 
 namespace plumbline::scenarios {
 
@@ -22,7 +22,7 @@ std::unique_ptr<Node> make_election_client(ClientContext context);
 
 // A client that only draws requests, because the referee judges all answers. It may look at the
 // referee's ledger to aim them. It writes only refereed keys, and attaches them to its own leases.
-class RefereedLoop : public DrawingLoop {
+class RefereedLoop : public ChoosingLoop {
  public:
   // REQUIRES: the run is simulated.
   explicit RefereedLoop(ClientContext context);

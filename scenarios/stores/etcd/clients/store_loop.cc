@@ -18,7 +18,7 @@ std::string end_of_prefix(std::string prefix) {
 }  // namespace
 
 StoreLoop::StoreLoop(ClientContext context)
-    : DrawingLoop(context),
+    : ChoosingLoop(context),
       store_(context.world, store_client_options(context), context.recorder, context.slot.id),
       end_(end_of_prefix(context.slot.key_prefix)) {
   for (std::int64_t number = 1; number <= context.slot.spec.keys.low; ++number) {

@@ -9,13 +9,13 @@
 #include "checker/mvcc/request.h"
 #include "checker/mvcc/response.h"
 #include "scenarios/stores/etcd/clients/recorded_store.h"
-#include "scenarios/workload/drawing_loop.h"
+#include "scenarios/workload/choosing_loop.h"
 
 namespace plumbline::scenarios {
 
 // A client loop with a recorded client of an MVCC store. At the end it reads all keys, and what
 // each server holds.
-class StoreLoop : public DrawingLoop {
+class StoreLoop : public ChoosingLoop {
  public:
   explicit StoreLoop(ClientContext context);
 

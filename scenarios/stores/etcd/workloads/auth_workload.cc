@@ -8,7 +8,7 @@
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/stores/etcd/clients/store_client.h"
 #include "scenarios/stores/etcd/workloads/workloads.h"
-#include "scenarios/workload/drawing_loop.h"
+#include "scenarios/workload/choosing_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -23,10 +23,10 @@ constexpr Duration kWatchLasts = seconds(2);
 // An operation is the life of one user, which has a role and two keys of its own name, and a
 // permission for one of them. Root takes the permission away in one of five ways while the user
 // watches. checker/namespaces judges the history, as for the tokens of the controller.
-class AuthClient final : public DrawingLoop {
+class AuthClient final : public ChoosingLoop {
  public:
   explicit AuthClient(ClientContext context)
-      : DrawingLoop(context, Pace::kSchedule),
+      : ChoosingLoop(context, Pace::kSchedule),
         root_(context.world, options_of(context)),
         user_(context.world, options_of(context)) {
     context.recorder.history().meta.semantics = "guarded-key-value";

@@ -13,7 +13,7 @@
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/stores/etcd/clients/store_client.h"
 #include "scenarios/stores/raft/operator_workload.h"
-#include "scenarios/workload/drawing_loop.h"
+#include "scenarios/workload/choosing_loop.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -36,14 +36,14 @@ std::string peer_url_of(NodeId node, std::uint64_t port = 2380) {
 }
 
 // Each list of members must agree with all answers that this client has received before.
-class MembersClient : public DrawingLoop {
+class MembersClient : public ChoosingLoop {
  public:
   explicit MembersClient(ClientContext context)
-      : DrawingLoop(context), client_(context.world, store_client_options(context)) {}
+      : ChoosingLoop(context), client_(context.world, store_client_options(context)) {}
 
  private:
   void expect(bool holds, const std::string& sentence) const {
-    DrawingLoop::expect(holds, "members", sentence);
+    ChoosingLoop::expect(holds, "members", sentence);
   }
 
   void operate(Yield& yield, std::uint64_t /*n*/) override {

@@ -1,4 +1,4 @@
-#include "scenarios/workload/drawing_loop.h"
+#include "scenarios/workload/choosing_loop.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,15 +7,15 @@
 
 namespace plumbline::scenarios {
 
-std::uint64_t DrawingLoop::operation() const {
+std::uint64_t ChoosingLoop::operation() const {
   return std::max<std::uint64_t>(context_.slot.next_operation, 1) - 1;
 }
 
-std::uint64_t DrawingLoop::draw(const char* purpose, std::uint64_t bound) const {
+std::uint64_t ChoosingLoop::draw(const char* purpose, std::uint64_t bound) const {
   return context_.random.below(key_for(purpose, operation()), bound);
 }
 
-std::uint64_t DrawingLoop::below(std::uint64_t bound) {
+std::uint64_t ChoosingLoop::below(std::uint64_t bound) {
   if (std::exchange(drawn_for_, operation()) != operation()) {
     const Key key = key_for("workload.choices", operation()).with(context_.world.incarnation.value);
     bits_ = context_.random.bits(key);
@@ -24,15 +24,15 @@ std::uint64_t DrawingLoop::below(std::uint64_t bound) {
   return bits_ % bound;
 }
 
-Instant DrawingLoop::after_ms(std::int64_t time) const {
+Instant ChoosingLoop::after_ms(std::int64_t time) const {
   return context_.world.clock.now() + milliseconds(time);
 }
 
-void DrawingLoop::sleep(Yield& yield, Duration time) const {
+void ChoosingLoop::sleep(Yield& yield, Duration time) const {
   context_.world.tasks.sleep_until(yield, context_.world.clock.now() + time);
 }
 
-void DrawingLoop::expect(bool holds, const char* property, const std::string& sentence) const {
+void ChoosingLoop::expect(bool holds, const char* property, const std::string& sentence) const {
   if (!holds) context_.recorder.object(property, sentence);
 }
 

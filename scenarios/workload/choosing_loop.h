@@ -13,9 +13,9 @@ namespace plumbline::scenarios {
 
 // A ClientLoop with the tools of most workloads: random choices, times and objections. The choices
 // of one operation do not depend on other operations, so a shrunk run can leave those out.
-class DrawingLoop : public ClientLoop {
+class ChoosingLoop : public ClientLoop {
  public:
-  explicit DrawingLoop(ClientContext context, Pace pace = Pace::kAfterAnswer)
+  explicit ChoosingLoop(ClientContext context, Pace pace = Pace::kAfterAnswer)
       : ClientLoop(context, pace) {}
 
  protected:

@@ -123,7 +123,12 @@ rocksdb::Status Recovery::wait_for_compactions() {
     if (is_stopped_) return still_stopped();
     if (failed_compactions_ != failed_before)
       return rocksdb::Status::NoSpace("a compaction has failed");
-    if (const rocksdb::Status waited = wait_for_jobs(); !waited.ok()) return waited;
+    // RocksDB forgets a compaction that gave way to a manual one, if that one fails. Only the next
+    // flush would remind it, and that flush waits here. The range has no table.
+    const rocksdb::Slice none;
+    rocksdb::Status done = rocks_->SuggestCompactRange(rocks_->DefaultColumnFamily(), &none, &none);
+    if (done.ok()) done = wait_for_jobs();
+    if (!done.ok()) return done;
   }
   return {};
 }

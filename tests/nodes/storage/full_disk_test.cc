@@ -245,11 +245,11 @@ TEST(FullDisk, ASuccessfulFlushIsDurable) {
   }
 }
 
-TEST(FullDisk, NoCallWaitsForACompactionThatLacksSpace) {
+void add_tables_without_space_for_a_compaction(std::uint64_t seed, bool rewrites) {
   sim::Options options;
   options.disk.capacity_bytes = 1 << 20;
-  OneEngine one(1, options);
-  EXPECT_TRUE(one.run([](Yield& yield, World& world) {
+  OneEngine one(seed, options);
+  EXPECT_TRUE(one.run([rewrites](Yield& yield, World& world) {
     EngineOptions with_one_level = kSmall;
     with_one_level.table_bytes = 1 << 20;
     const auto engine = Engine::open(yield, world, "kv", with_one_level);
@@ -258,6 +258,7 @@ TEST(FullDisk, NoCallWaitsForACompactionThatLacksSpace) {
       (*engine)->put("a", value);
       (*engine)->put("z", "");
       const Status committed = (*engine)->commit(yield);
+      if (rewrites && !value.empty()) static_cast<void>((*engine)->rewrite_tables(yield, ""));
       return committed ? (*engine)->flush(yield) : committed;
     };
     expect_ok(store(""));  // otherwise the next table would go straight to the last level
@@ -280,6 +281,15 @@ TEST(FullDisk, NoCallWaitsForACompactionThatLacksSpace) {
     expect_ok(store("last"));
     expect_eq((*engine)->get("m") == large, true);
   }));
+}
+
+TEST(FullDisk, NoCallWaitsForACompactionThatLacksSpace) {
+  add_tables_without_space_for_a_compaction(1, /*rewrites=*/false);
+}
+
+TEST(FullDisk, CompactionsGoOnAfterARewriteHasLackedSpace) {
+  for (std::uint64_t seed = 1; seed <= 5; ++seed)
+    add_tables_without_space_for_a_compaction(seed, /*rewrites=*/true);
 }
 
 using FullDiskWithThreads = real::RealTest;

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -101,8 +102,18 @@ Status sync_names(const Descriptor& directory) {
   return sync_failed("sync directory", directory, errno);
 }
 
+// A file system without a size reports no blocks.
+static bool cannot_fit(const Descriptor& file, std::uint64_t size) {
+  struct statvfs volume = {};
+  const auto has = size_of(file);
+  if (!has || ::fstatvfs(file.number(), &volume) != 0 || volume.f_blocks == 0) return false;
+  return size > *has + (::geteuid() == 0 ? volume.f_bfree : volume.f_bavail) * volume.f_frsize;
+}
+
 Status reserve(const Descriptor& file, std::uint64_t size) {
   if (size == 0) return {};
+  // fallocate() takes all free space before it fails, and other writes fail meanwhile.
+  if (cannot_fit(file, size)) return failed("allocate", file, ENOSPC);
   const auto length = static_cast<off_t>(size);
   if (uninterrupted([&] { return ::fallocate(file.number(), 0, 0, length); }) == 0) return {};
   if (errno != EOPNOTSUPP && errno != ENOSYS) return failed("allocate", file, errno);

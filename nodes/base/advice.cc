@@ -19,6 +19,8 @@ std::string sentence_of(const Advice& advice) {
         return "start a node with " + advice.subject + " on an empty directory";
       return "stop it, keep its present directory elsewhere, and start it on its former directory "
              "or on an empty directory";
+    case Action::kJoinAgain:
+      return sentence_of({Action::kStartEmpty}) + ", with --join-to " + advice.subject;
     case Action::kStopFormer:
       return "start it without " + advice.subject +
              ", or first stop all members of that store if you want to replace it";

@@ -19,6 +19,7 @@ struct Advice {
     kRemove,
     kPutBack,     // the directory that the node had before
     kStartEmpty,  // and keep the present directory
+    kJoinAgain,   // the same, but through the server `subject`
     kStopFormer,  // members, or leave the flag `subject` out
     kDropFlag,
     kRepeatRestore,

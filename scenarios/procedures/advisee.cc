@@ -151,6 +151,7 @@ bool Advisee::carry_out(const Advice& advice, Machine* machine) {
       if (!machine->other_disk) return false;
       site_.exchange_disks(*machine);
       break;
+    case Action::kJoinAgain: hands_.enlist(*machine); [[fallthrough]];
     case Action::kStartEmpty: site_.empty(*machine); break;
     case Action::kDropFlag:
     case Action::kStopFormer: hands_.take_back_flags(*machine); break;

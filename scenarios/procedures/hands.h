@@ -28,6 +28,7 @@ class Hands {
   bool has_destroyed_all() const { return destroyed_.size() == members_.size(); }
   // Gives the machine the flags that it had before --restore or --force-new-cluster.
   void take_back_flags(Machine& machine);
+  void enlist(Machine& machine);
   void restore(Machine& machine);
   // The operator knows what the command may lose.
   void accept_loss_at(const Machine& machine);
@@ -37,7 +38,6 @@ class Hands {
   void start(const Step& step);
   void empty(Machine& machine);
   void remove(const Machine& machine);
-  void enlist(Machine& machine);
   void rename(Machine& machine);
   void clone(const Machine& original);
   void await();

@@ -121,15 +121,23 @@ class Doctor {
     return found == one.unheard.end() ? NodeId() : *found;
   }
 
+  Advice way_back(const Report& stray) const {
+    if (!is_member(stray.node) || has_double(stray)) return {Action::kStop, stray.node};
+    // No member calls it at its present address, so an empty node would found a store again.
+    if (!stray.is_of_ring && side_.has_quorum && misses(best(), stray))
+      return {Action::kJoinAgain, stray.node, best().server};
+    return {Action::kStartEmpty, stray.node};
+  }
+
   void examine(const Report& one) {
     const auto find = [&](const std::string& problem, Action action) {
       add({name_of(one.node) + " " + problem, one.server, {action, one.node}});
     };
     if (one.store != 0 && one.store != result_.store) {
       result_.is_one = false;
-      find("has the data of another store (" + hex16(one.store) + " at " + one.server + ", not " +
-               hex16(result_.store) + ")",
-           is_member(one.node) && !has_double(one) ? Action::kStartEmpty : Action::kStop);
+      add({name_of(one.node) + " has the data of another store (" + hex16(one.store) + " at " +
+               one.server + ", not " + hex16(result_.store) + ")",
+           one.server, way_back(one)});
     } else if (result_.store != 0 && !is_member(one.node)) {
       const bool may_join = one.data == Data::kFilling || !side_.has_quorum;
       find("is no member of this store",

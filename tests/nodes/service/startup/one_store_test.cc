@@ -120,6 +120,15 @@ TEST(Diagnosis, SecondStoreIsBlamedEvenIfOnlyItServes) {
   EXPECT_EQ(diagnosis::choose_store(reports), 7U);
 }
 
+TEST(Diagnosis, SecondStoreAtAnUnknownAddressMustJoin) {
+  std::vector reports{member_of(8, kOne, {kOne}, true),
+                      member_of(7, kTwo, {kOne, kTwo, kThree}, true)};
+  reports[0].addresses[kOne] = "new:1";
+  reports[1].addresses[kOne] = "old:1";
+  EXPECT_EQ(diagnosis::diagnose(reports).findings.at(0).advice,
+            (Advice{Action::kJoinAgain, kOne, "n2"}));
+}
+
 TEST(Diagnosis, RingMemberIsNotRemovedWhileARefillWaitsForIt) {
   std::vector reports{member_of(7, kOne, {kOne, kTwo, kThree}, true),
                       member_of(7, kTwo, {kOne, kTwo, kThree}, true)};

@@ -61,10 +61,12 @@ struct Frames {
 
   static int begin_headers(nghttp2_session*, const nghttp2_frame* frame, void* self) {
     const CallId id = frame->hd.stream_id;
+    if (Session::Call* const known = call_of(self, id)) known->has_open_headers = true;
     if (frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
     if (id > of(self).last_call_.value_or(id)) return 0;
     auto call = std::make_unique<Session::Call>(id, of(self).limits_.message_bytes);
     call->headers.reserve(kUsualHeaders);
+    call->has_open_headers = true;
     of(self).calls_.emplace(id, std::move(call));
     return 0;
   }
@@ -94,6 +96,7 @@ struct Frames {
     Session::Call* const call = call_of(self, frame->hd.stream_id);
     if (frame->hd.type == NGHTTP2_HEADERS) {
       session.headers_by_ = Instant::never();
+      if (call != nullptr) call->has_open_headers = false;
       if (call != nullptr) session.read_headers(*call, last);
     } else if (frame->hd.type == NGHTTP2_DATA) {
       if (call != nullptr && last) session.read_end(*call);

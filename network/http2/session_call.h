@@ -25,6 +25,7 @@ struct Session::Call {
 
   Metadata headers;  // as they arrive
   std::size_t header_bytes = 0;
+  bool has_open_headers = false;
   MessageReader reader;
   std::size_t window = NGHTTP2_INITIAL_WINDOW_SIZE;  // bytes that the peer may send
   std::size_t untaken = 0;                           // received bytes, without the long message

@@ -119,6 +119,22 @@ TEST(Session, CancellingACallEndsItAtBothEnds) {
   EXPECT_FALSE(pair.server.session.has_output());
 }
 
+TEST(Session, TheLateAnswerOfACancelledCallEndsNoOtherCall) {
+  Pair pair;
+  pair.ask("/Watch", "request");
+  const CallId call = pair.ask(kPut, "request");
+  pair.run();
+  pair.server.session.finish(call, {});
+  Bytes answer;
+  pair.server.session.take_output(answer, SIZE_MAX);
+  pair.client.session.abort(call, {GrpcCode::kCancelled, ""});
+  pair.run();
+  pair.client.session.receive(pair.now, answer);
+  pair.advance(Limits().header_wait);
+  pair.run();
+  EXPECT_EQ(pair.client.all(Kind::kOver).size(), 1U) << pair.client.text();
+}
+
 TEST(Session, ACallThatIsCancelledBeforeItLeavesIsForgotten) {
   Pair pair({.calls = 1});
   pair.run();

@@ -39,11 +39,10 @@ struct Frames {
     }
     switch (frame->type) {
       case NGHTTP2_HEADERS:
-        session.headers_by_ = session.now_ + session.limits_.header_wait;
         if (frame->stream_id > session.last_call_.value_or(frame->stream_id)) {
           session.count_idle_frame();
         }
-        return 0;
+        break;
       case NGHTTP2_CONTINUATION: session.count_idle_frame(); return 0;
       case NGHTTP2_RST_STREAM: break;
       case NGHTTP2_DATA:
@@ -59,14 +58,20 @@ struct Frames {
     return 0;
   }
 
+  // Only for an open call: nghttp2 drops other headers, and does not report their end.
+  static void await_headers(Session& session, Session::Call& call) {
+    session.headers_by_ = session.now_ + session.limits_.header_wait;
+    call.has_open_headers = true;
+  }
+
   static int begin_headers(nghttp2_session*, const nghttp2_frame* frame, void* self) {
     const CallId id = frame->hd.stream_id;
-    if (Session::Call* const known = call_of(self, id)) known->has_open_headers = true;
+    if (Session::Call* const known = call_of(self, id)) await_headers(of(self), *known);
     if (frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
     if (id > of(self).last_call_.value_or(id)) return 0;
     auto call = std::make_unique<Session::Call>(id, of(self).limits_.message_bytes);
     call->headers.reserve(kUsualHeaders);
-    call->has_open_headers = true;
+    await_headers(of(self), *call);
     of(self).calls_.emplace(id, std::move(call));
     return 0;
   }

@@ -92,9 +92,7 @@ void Session::tick(Instant now) {
   }
   if (now >= headers_by_) {
     headers_by_ = Instant::never();
-    // nghttp2 drops the headers of a cancelled or refused call, and does not report their end.
-    if (std::ranges::any_of(calls_, [](const auto& one) { return one.second->has_open_headers; }))
-      end_connection(NGHTTP2_ENHANCE_YOUR_CALM, "the headers are incomplete for too long");
+    end_connection(NGHTTP2_ENHANCE_YOUR_CALM, "the headers are incomplete for too long");
   }
   if (end_by_ && now >= *end_by_) broken_ = true;
   if (ping_answer_by_ && now >= *ping_answer_by_) {

@@ -222,6 +222,7 @@ void Session::close(Call& call, std::uint32_t error) {
                 ? status_of_reset(error)
                 : GrpcStatus{GrpcCode::kCancelled, "the client has cancelled the call"});
   unread_ -= call.unread;
+  if (call.has_open_headers) headers_by_ = Instant::never();
   calls_.erase(call.id);
 }
 

@@ -291,7 +291,8 @@ void Feed::follow(const namespaces::Changes& changes) {
       bytes += events.back().bytes();
     }
     if (events.size() < commit.writes.size()) {
-      watches_.changed_up_to(commit.revision);
+      watches_.changed_up_to(commit.revision,
+                             watched_range(commit.space, namespaces::names_with("")));
     } else {
       watches_.changed(std::move(events));
     }

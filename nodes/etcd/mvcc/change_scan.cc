@@ -1,8 +1,33 @@
 #include "nodes/etcd/mvcc/change_scan.h"
 
+#include <algorithm>
+
 #include "nodes/etcd/mvcc/key_scan.h"
 
 namespace plumbline::mvcc {
+
+std::optional<Position> find_next_change(const Backend& backend, const KeyRange& keys,
+                                         Position from, Position otherwise, int keys_max) {
+  const auto is_before = [](Position a, Position b) {
+    return a.revision != b.revision ? a.revision < b.revision : a.sub < b.sub;
+  };
+  const Span versions = versions_in(keys);
+  const std::unique_ptr<Cursor> cursor = backend.cursor();
+  Position first = otherwise;
+  for (cursor->seek(versions.begin); cursor->valid() && cursor->key() < versions.end;) {
+    if (--keys_max < 0) return std::nullopt;
+    const Bytes key = key_of_group(group_of(cursor->key()));
+    // The versions of a key begin with the newest.
+    if (!is_before(position_of(cursor->key()), from)) {
+      cursor->seek_before(version_key(key, from) + '\0');
+      if (!cursor->valid() || cursor->key() < first_version_key(key))
+        return std::nullopt;  // the backend has failed
+      first = std::min(first, position_of(cursor->key()), is_before);
+    }
+    cursor->seek(versions_in({key, {}}).end);
+  }
+  return first;
+}
 
 ChangeScan::ChangeScan(const Backend& backend, Position from)
     : backend_(backend), cursor_(backend.cursor_for_changes(from.revision)) {
@@ -13,6 +38,16 @@ bool ChangeScan::next() {
   if (began_) cursor_->next();
   began_ = true;
   return cursor_->valid() && cursor_->key().starts_with(kChanges);
+}
+
+void ChangeScan::skip_to(Position from) {
+  cursor_->seek(change_key(from));
+  began_ = false;
+}
+
+int ChangeScan::added_keys() const {
+  const Change change = decode_change(cursor_->value());
+  return (change.deletes ? 0 : 1) - (change.before ? 1 : 0);
 }
 
 KeyValue ChangeScan::key_value() const {

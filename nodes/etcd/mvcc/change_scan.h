@@ -19,10 +19,14 @@ class ChangeScan {
 
   // Goes to the next change; false when there is none.
   bool next();
+  // next() then goes to the first change from there on. REQUIRES: it is not before position().
+  void skip_to(Position from);
 
   // REQUIRES: next() has returned true, as for all below.
   Position position() const { return position_of_change(cursor_->key()); }
   BytesView key() const { return decode_change(cursor_->value()).key; }
+  // 1 if the change has created its key, -1 if it has deleted it, otherwise 0.
+  int added_keys() const;
 
   // The key after the change. Of a delete, only the key and mod_revision are set, and no version.
   KeyValue key_value() const;
@@ -37,5 +41,11 @@ class ChangeScan {
   std::unique_ptr<Cursor> cursor_;
   bool began_ = false;
 };
+
+// The first change of one of these keys from `from` on, or `otherwise` if that is earlier. It reads
+// no changes of other keys. Nothing if more than `keys_max` keys have versions.
+// REQUIRES: `from` is after the compacted revision, whose deletes may have no version any more.
+std::optional<Position> find_next_change(const Backend& backend, const KeyRange& keys,
+                                         Position from, Position otherwise, int keys_max);
 
 }  // namespace plumbline::mvcc

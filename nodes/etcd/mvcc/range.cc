@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "nodes/etcd/mvcc/change_scan.h"
 #include "nodes/etcd/mvcc/key_scan.h"
 #include "nodes/etcd/mvcc/store.h"
 
@@ -148,6 +149,16 @@ std::uint64_t Store::count(const KeyRange& keys, Revision at) const {
   if (at == present()) return counts_.count(keys);
   if (const auto known = pages_.find(keys, at)) return *known;
   if (const auto known = known_ ? known_->find(keys, at) : std::nullopt) return *known;
+  // Takes the later changes back, unless there are more of them than keys to walk over.
+  const std::uint64_t now = counts_.count(keys);
+  if (present().value - at.value <= now) {
+    std::int64_t added = 0;
+    ChangeScan later(backend_, {at.next(), 0});
+    for (std::uint64_t read = 0; read <= now; ++read) {
+      if (!later.next()) return now - added;
+      if (keys.contains(later.key())) added += later.added_keys();
+    }
+  }
   return KeyScan(backend_, keys, at).count();
 }
 

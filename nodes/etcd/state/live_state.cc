@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "nodes/base/marks.h"
+#include "nodes/etcd/mvcc/change_scan.h"
 #include "nodes/etcd/watch/events.h"
 
 namespace plumbline::etcd {
@@ -15,6 +16,17 @@ constexpr std::size_t kSharedRevisionBytes = 1 << 20;
 
 Revision compacted_by(const mvcc::Store& store) {
   return Revision(static_cast<std::uint64_t>(std::max<std::int64_t>(store.compacted(), 0)));
+}
+
+// The smallest range that has them all.
+KeyRange keys_changed_from(const mvcc::Backend& backend, Revision first) {
+  KeyRange keys;
+  for (mvcc::ChangeScan scan(backend, {first, 0}); scan.next();) {
+    if (keys.key.empty() || scan.key() < keys.key) keys.key = scan.key();
+    if (scan.key() > keys.end) keys.end = scan.key();
+  }
+  keys.end.push_back('\0');
+  return keys;
 }
 
 }  // namespace
@@ -52,6 +64,7 @@ LiveState::Change LiveState::read_change(const mvcc::Store& store, const mvcc::B
            .splits_revisions = true});
     }
     change.is_in_history = page.events.empty() || page.ends_within_revision();
+    if (change.is_in_history && is_watched) change.keys_in_history = keys_changed_from(backend, at);
     if (change.is_in_history) break;
     change.events.push_back(std::move(page.events));
   }
@@ -68,7 +81,7 @@ void LiveState::count_command(const mvcc::Tally& before, const mvcc::Tally& afte
 void LiveState::follow(Change change) {
   watches.compacted(change.compacted);
   for (std::vector<watch::Event>& events : change.events) watches.changed(std::move(events));
-  if (change.is_in_history) watches.changed_up_to(change.revision);
+  if (change.is_in_history) watches.changed_up_to(change.revision, change.keys_in_history);
   if (watches.has_watchers()) watches_woken.set();
   for (const auto& [lease, ttl] : change.leases) {
     ++(ttl ? counts.granted_leases : counts.revoked_leases);

@@ -88,6 +88,8 @@ class Watches {
   // The store has changed up to this revision, and its events are only in its history: nobody
   // watches, or the state was replaced by a snapshot.
   void changed_up_to(Revision revision);
+  // The same, if all these changes are within `keys`. Watchers of other keys stay up to date.
+  void changed_up_to(Revision revision, const KeyRange& keys);
   // The history before this revision is gone.
   void compacted(Revision revision);
   bool has_watchers() const { return !watchers_.empty(); }

@@ -12,6 +12,8 @@
 
 #include "nodes/etcd/mvcc/memory_backend.h"
 #include "nodes/etcd/mvcc/store.h"
+#include "nodes/etcd/state/live_state.h"
+#include "nodes/etcd/watch/events.h"
 
 namespace plumbline::mvcc {
 namespace {
@@ -130,6 +132,49 @@ TEST_F(Pages, OfThePresentCostLittleAnywhere) {
     erase(i);
     put(i, "new");
   }
+}
+
+TEST_F(Pages, OfARecentRevisionCostLittle) {
+  const std::int64_t before = number_of(store_.revision());
+  erase(1), erase(2), put(2, "new"), put(3, "new"), put(kKeys, "new"), erase(4), put(-1, "other");
+  backend_.take_visited();
+  EXPECT_EQ(get({.keys = {"0", ":"}, .limit = 1, .revision = before}).count, kKeys);
+  EXPECT_LT(backend_.take_visited(), kKeys / 10);
+}
+
+TEST_F(Pages, OfEventsPassFewChangesOfOtherKeys) {
+  store_.apply({DeleteRequest{.keys = {"0", ":"}}});
+  put(30'001, "new");
+  for (const auto& [keys, count] :
+       {std::pair(KeyRange{"30001", {}}, 3U), std::pair(KeyRange{"3000", "3001"}, 23U),
+        std::pair(KeyRange{"none", {}}, 0U)}) {
+    backend_.take_visited();
+    watch::Reading reading{{keys}, {Revision(2)}, store_.revision(), 1 << 20};
+    std::size_t events = 0;
+    while (reading.from.revision <= reading.until) {
+      const watch::Page page = etcd::read_events(backend_, -1, reading);
+      EXPECT_FALSE(page.ends_within_revision());
+      events += page.events.size();
+      reading.from = page.next;
+    }
+    EXPECT_EQ(events, count) << keys.key;
+    EXPECT_LT(backend_.take_visited(), kKeys / 20) << keys.key;
+  }
+}
+
+TEST_F(Pages, ALargeDeleteLeavesOtherWatchersUpToDate) {
+  const Revision before = store_.revision();
+  store_.apply({DeleteRequest{.keys = {"1", "3"}}});
+  const auto change = etcd::LiveState::read_change(store_, backend_, before, {}, true);
+  ASSERT_TRUE(change.is_in_history);
+  const auto lags = [&](const KeyRange& keys) {
+    watch::Watches watches({}, before);
+    watches.create(watches.open(), {.selection = {keys}});
+    watches.changed_up_to(change.revision, change.keys_in_history);
+    return watches.count_lagging() != 0;
+  };
+  EXPECT_FALSE(lags({"0", "1"}) || lags({"3", ""}) || lags({"3", Bytes(1, '\0')}));
+  EXPECT_TRUE(lags({"1", ""}) && lags({"29999", ""}) && lags({"0", ":"}) && lags({"2", "4"}));
 }
 
 // R-etcd-19: what a compaction has made unreadable disappears as requests go on.

@@ -40,9 +40,9 @@ Maintenance::Maintenance(World& world, replica::Group& group, LiveState& live, E
       executor_(executor),
       options_(options),
       space_(world, group, options),
-      quota_(world, group, executor, options.quota_bytes),
+      quota_(world, group, executor, options.quota_bytes, &sweeper_),
       compactor_(world, group, executor, options),
-      sweeper_(world, group, live, executor),
+      sweeper_(world, group, live, executor, &space_),
       comparison_(world, group, live, executor, server, options) {
   const auto add = [&](const std::string& name, auto answer) {
     server.add("/etcdserverpb.Maintenance/" + name,

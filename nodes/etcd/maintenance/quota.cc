@@ -17,14 +17,16 @@ constexpr Duration kLookAtSizeEvery = milliseconds(500);
 
 }  // namespace
 
-Quota::Quota(World& world, const replica::Group& group, Executor& executor, std::uint64_t bytes)
-    : world_(world), group_(group), executor_(executor), bytes_(bytes) {
+Quota::Quota(World& world, const replica::Group& group, Executor& executor, std::uint64_t bytes,
+             Sweeper* sweeper)
+    : world_(world), group_(group), executor_(executor), bytes_(bytes), sweeper_(sweeper) {
   if (bytes_ != 0) world.tasks.spawn("quota", [this](Yield& yield) { follow_size(yield); });
 }
 
 void Quota::check(Yield& yield, const Request& request, Instant deadline) {
   const bool may_grow = bytes_ != 0 && request.method != Method::kRange;
-  if (may_grow && needs_alarm(request.message.size()) && may_add_data(request)) {
+  if (may_grow && needs_alarm(request.message.size()) && may_add_data(request) &&
+      stays_full(yield, request.message.size(), deadline)) {
     raise(yield, deadline);
   }
 }
@@ -36,13 +38,21 @@ void Quota::follow_size(Yield& yield) {
     world_.tasks.sleep_until(yield, world_.clock.now() + kLookAtSizeEvery);
     if (group_.core() == nullptr) continue;
     const Revision before = std::exchange(seen, group_.state().revision());
-    if (before && before != seen && needs_alarm(0)) raise(yield, Instant::never());
+    if (before && before != seen && needs_alarm(0) && stays_full(yield, 0, Instant::never()))
+      raise(yield, Instant::never());
   }
 }
 
 bool Quota::needs_alarm(std::uint64_t more_bytes) const {
   const auto& machine = machine_of(group_);
   return !machine.alarms().has(etcdserverpb::NOSPACE) && machine.bytes() + more_bytes > bytes_;
+}
+
+// What a compaction has removed is no reason for an alarm. While it is being freed, writes wait for
+// a part of their time and then pass.
+bool Quota::stays_full(Yield& yield, std::uint64_t more_bytes, Instant deadline) {
+  return (sweeper_ == nullptr || sweeper_->free_garbage(yield, deadline)) &&
+         needs_alarm(more_bytes);
 }
 
 // After a failure, the next write tries again.

@@ -15,13 +15,15 @@ constexpr Duration kLookForGarbageEvery = seconds(1);
 constexpr Duration kPhysicalWaitMax = seconds(300);
 // A read passes fewer within a millisecond.
 constexpr std::uint64_t kErasedForRewrite = 1'000;
+constexpr std::uint64_t kUnusedBytesForRewrite = 1 << 20;
 // Rewrites take at most about 5 % of the time.
 constexpr std::int64_t kRestPerRewrite = 20;
 
 }  // namespace
 
-Sweeper::Sweeper(World& world, replica::Group& group, LiveState& live, Executor& executor)
-    : world_(world), group_(group), live_(live), executor_(executor) {
+Sweeper::Sweeper(World& world, replica::Group& group, LiveState& live, Executor& executor,
+                 Space* space)
+    : world_(world), group_(group), live_(live), executor_(executor), space_(space) {
   world.tasks.spawn("sweep", [this](Yield& yield) { run(yield); });
 }
 
@@ -49,6 +51,14 @@ void Sweeper::finish(Yield& yield, Instant deadline) {
   }
 }
 
+bool Sweeper::free_garbage(Yield& yield, Instant deadline) {
+  if (machine_of(group_).compacted() <= swept_ && live_.erased.count == 0 && !is_rewriting_)
+    return true;
+  const std::uint64_t earlier = asked_;
+  finish(yield, deadline);
+  return finished_ > earlier;
+}
+
 void Sweeper::run(Yield& yield) {
   for (;;) {
     const bool is_asked =
@@ -59,19 +69,25 @@ void Sweeper::run(Yield& yield) {
     if (group_.core() != nullptr && !group_.disk_is_full()) {
       const bool has_garbage = machine_of(group_).compacted() > swept_;
       if (has_garbage && (is_asked || executor_.leads())) sweep(yield, {});
-      if (is_rewrite_due() || is_asked) rewrite(yield);
+      is_rewriting_ = is_rewrite_due() || is_asked;
+      if (is_rewriting_) rewrite(yield);
+      is_rewriting_ = false;
     }
     finished_ = asked;
     has_finished_.set();
   }
 }
 
-// While versions are still being erased, RocksDB's own compactions are at work too.
 bool Sweeper::is_rewrite_due() {
   const std::uint64_t erased = live_.erased.count;
-  if (std::exchange(erased_before_, erased) != erased || erased == 0) return false;
-  return (erased >= kErasedForRewrite || marks::unusual("etcd.early_rewrite")) &&
-         world_.clock.now() >= rests_until_;
+  // While versions are still being erased, RocksDB's own compactions are at work too.
+  const bool has_ended = std::exchange(erased_before_, erased) == erased;
+  if (erased == 0 || world_.clock.now() < rests_until_) return false;
+  if (has_ended && (erased >= kErasedForRewrite || marks::unusual("etcd.early_rewrite")))
+    return true;
+  // Such a rewrite frees at least as much as it writes.
+  const Space::Sizes sizes = space_ != nullptr ? space_->sizes() : Space::Sizes();
+  return sizes.all - sizes.in_use >= std::max(sizes.in_use, kUnusedBytesForRewrite);
 }
 
 void Sweeper::rewrite(Yield& yield) {

@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "nodes/etcd/executor.h"
+#include "nodes/etcd/maintenance/space.h"
 #include "nodes/etcd/state/live_state.h"
 #include "nodes/fiber/sync.h"
 #include "nodes/replica/group.h"
@@ -14,16 +15,20 @@ namespace plumbline::etcd {
 //
 //  1. The leader erases the unreadable records through the log.
 //  2. Each member rewrites its tables where many were erased, because reads pass them one by one.
+//     It also does that for few records that take much space.
 class Sweeper {
  public:
   // REQUIRES: all live as long as the node, as this does.
-  Sweeper(World& world, replica::Group& group, LiveState& live, Executor& executor);
+  Sweeper(World& world, replica::Group& group, LiveState& live, Executor& executor,
+          Space* space = nullptr);
 
   // Erases all unreadable records. Returns the last reply, which may be a failure or a denial.
   replica::Reply sweep(Yield& yield, const Bytes& origin);
   // For a physical compaction: takes both steps at once. The compaction has succeeded in any case,
   // so this returns well before the deadline, while the steps go on.
   void finish(Yield& yield, Instant deadline);
+  // The same, if there is anything to free. False: the steps have not ended in time.
+  bool free_garbage(Yield& yield, Instant deadline);
 
  private:
   void run(Yield& yield);
@@ -34,6 +39,8 @@ class Sweeper {
   replica::Group& group_;
   LiveState& live_;
   Executor& executor_;
+  Space* space_;
+  bool is_rewriting_ = false;
   std::int64_t swept_ = 0;  // a compacted revision
   std::uint64_t erased_before_ = 0;
   Instant rests_until_;

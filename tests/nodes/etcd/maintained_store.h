@@ -105,10 +105,13 @@ struct MaintainedStore {
     request.set_ttl(1000);
     return call("Lease/LeaseGrant", request).status;
   }
-  void compact_and_defragment() {
+  void compact() {
     pb::CompactionRequest request;
     request.set_revision(mvcc::number_of(machine(server).revision()));
     ask<pb::CompactionResponse>("KV/Compact", request);
+  }
+  void compact_and_defragment() {
+    compact();
     ask<pb::DefragmentResponse>("Maintenance/Defragment", pb::DefragmentRequest());
   }
   pb::AlarmResponse change_alarm(pb::AlarmRequest::AlarmAction action, const Alarm& alarm) {

@@ -52,6 +52,25 @@ TEST(Quota, RefusesWritesEverywhereUntilSpaceIsReturnedAndTheAlarmIsCleared) {
   EXPECT_TRUE(store.put("k", "small").ok());
 }
 
+TEST(Quota, DoesNotCountWhatACompactionHasRemoved) {
+  MaintainedStore store({.quota_bytes = 100 << 10});
+  for (int round = 0; round < 10 && !HasFailure(); ++round) {
+    store.fill(3, 10 << 10);
+    store.compact();
+  }
+  store.cluster.simulation.run_for(seconds(2));
+  EXPECT_TRUE(store.alarms().empty());
+}
+
+TEST(Sweeper, FreesFewLargeValues) {
+  MaintainedStore store;
+  store.fill(3, 500 << 10);
+  ASSERT_TRUE(store.erase_all().ok());
+  store.compact();
+  store.cluster.simulation.run_for(seconds(10));
+  for (const NodeId node : store.cluster.nodes) EXPECT_LT(store.machine(node).bytes(), 100U << 10);
+}
+
 TEST(Quota, AlsoStopsTheClientsOfTheMap) {
   MaintainedStore store({.quota_bytes = 20 << 10});
   store.cluster.call([](Yield& yield, World& world, client::KvClient& client) {

@@ -118,7 +118,8 @@ spec:
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /readyz, port: clients}
+            # A store at its quota must stay in reach of the clients that free space.
+            httpGet: {path: "/readyz?exclude=quota", port: clients}
             periodSeconds: 5
             timeoutSeconds: 5
           resources:

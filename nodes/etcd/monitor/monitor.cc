@@ -33,10 +33,13 @@ void report_counts(const LiveState::Counts& counts, MetricsText& text) {
 
 std::shared_ptr<service::RaftFront> make_front(World& world, replica::Group& group,
                                                const Options& options) {
-  const service::FrontOptions front{.http = http_limits_for(options.requests),
-                                    .grpc = {.limits = options.connections},
-                                    .health = service::ServerHealth::kAlwaysServing,
-                                    .checks = state_checks(group)};
+  service::FrontOptions front{.http = http_limits_for(options.requests),
+                              .grpc = {.limits = options.connections},
+                              .health = service::ServerHealth::kAlwaysServing,
+                              .checks = state_checks(group)};
+  // As in etcd, whose /readyz is the startup probe of kubeadm. A restart would not end the alarm.
+  for (service::Check& check : front.checks)
+    check.is_apart = check.name == "quota" && !options.members.named.empty();
   return std::make_shared<service::RaftFront>(world, group, front, kErrorPrefix);
 }
 

@@ -7,7 +7,7 @@ namespace plumbline::service {
 namespace {
 
 Probes::Choice checks_of(Probe probe) {
-  return [probe](const Check& check) { return check.probe <= probe; };
+  return [probe](const Check& check) { return check.probe <= probe && !check.is_apart; };
 }
 
 }  // namespace
@@ -30,7 +30,7 @@ void Probes::add_routes(http1::Server& http) const {
     const std::string path = probe == Probe::kLive ? "/livez" : "/readyz";
     add_route(path, checks_of(probe));
     for (const Check& one : checks_) {
-      if (!checks_of(probe)(one)) continue;
+      if (one.probe > probe) continue;
       add_route(path + "/" + one.name,
                 [name = one.name](const Check& check) { return check.name == name; });
     }

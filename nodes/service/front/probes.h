@@ -26,6 +26,8 @@ struct Check {
   Probe probe = Probe::kReady;
   // An answer lists it only when it fails.
   bool is_quiet = false;
+  // Only its own path runs it.
+  bool is_apart = false;
 };
 
 // Whether the query has this parameter, with this value if one is given.

@@ -60,7 +60,7 @@ Status use_self_signed(SSL_CTX* context) {
   return Error{Errc::kInvalid, "OpenSSL refuses the automatic certificate; use files instead"};
 }
 
-// A version of TLS is off if the list has no suite for it.
+// As in etcd, a list without suites of TLS 1.3 leaves that version as it is.
 Status set_cipher_suites(SSL_CTX* context, const std::vector<std::string>& names) {
   if (std::ranges::all_of(names, [](const std::string& name) { return name.empty(); })) return {};
   std::string of_tls12;
@@ -78,7 +78,6 @@ Status set_cipher_suites(SSL_CTX* context, const std::vector<std::string>& names
     (known.starts_with("TLS_") ? of_tls13 : of_tls12) += known + ":";
   }
   if (of_tls12.empty()) SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
-  if (of_tls13.empty()) SSL_CTX_set_max_proto_version(context, TLS1_2_VERSION);
   const bool is_set =
       !(of_tls12.empty() && of_tls13.empty()) &&
       (of_tls12.empty() || SSL_CTX_set_cipher_list(context, of_tls12.c_str()) == 1) &&
@@ -97,6 +96,20 @@ Status limit_versions(SSL_CTX* context, const Versions& versions) {
   return Error{Errc::kInvalid,
                "--tls-min-version, --tls-max-version and --cipher-suites allow no version of TLS "
                "together; remove one of them"};
+}
+
+// Each suite of TLS 1.3 fits each key. The older ones name the kind of their key.
+Status check_suites_fit_key(SSL_CTX* context) {
+  const EVP_PKEY* const key = SSL_CTX_get0_privatekey(context);
+  if (key == nullptr || SSL_CTX_get_max_proto_version(context) != TLS1_2_VERSION) return {};
+  const bool is_rsa = EVP_PKEY_is_a(key, "RSA") == 1 || EVP_PKEY_is_a(key, "RSA-PSS") == 1;
+  const STACK_OF(SSL_CIPHER)* const suites = SSL_CTX_get_ciphers(context);
+  for (int i = 0; i < sk_SSL_CIPHER_num(suites); ++i) {
+    const int kind = SSL_CIPHER_get_auth_nid(sk_SSL_CIPHER_value(suites, i));
+    if (kind == (is_rsa ? NID_auth_rsa : NID_auth_ecdsa)) return {};
+  }
+  return Error{Errc::kInvalid, std::string("--cipher-suites has no suite for a key of the kind ") +
+                                   (is_rsa ? "RSA" : "ECDSA") + "; add one, or allow TLS 1.3"};
 }
 
 // A common name may have a comma itself.
@@ -141,6 +154,7 @@ Result<std::shared_ptr<Credentials>> Credentials::read(const Context::Setup& set
   Status done = set_cipher_suites(made->context_.get(), setup.cipher_suites);
   if (done) done = limit_versions(made->context_.get(), setup.versions);
   if (done) done = made->read_certificate(setup.flags);
+  if (done) done = check_suites_fit_key(made->context_.get());
   if (done) done = made->read_authorities(setup.flags.trusted_ca);
   if (done) done = made->read_revocations(setup.flags.crl);
   ERR_clear_error();

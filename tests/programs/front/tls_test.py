@@ -218,6 +218,8 @@ class Clients(tls_nodes.Nodes):
         self.start("mvcc", *self.client_tls, "--cipher-suites",
                    "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305,TLS_RSA_WITH_3DES_EDE_CBC_SHA")
         context = self.ca.client_context(self.client)
+        self.assertEqual(self.connect_with_tls(context).version(), "TLSv1.3")
+        context.maximum_version = ssl.TLSVersion.TLSv1_2
         for offered, chosen in [(["h2"], "h2"), (["h2", "http/1.1"], "http/1.1"), (["x"], None)]:
             context.set_alpn_protocols(offered)
             connection = self.connect_with_tls(context)
@@ -297,6 +299,8 @@ class Starts(tls_nodes.Nodes):
                 ("needs --peer-cert-file", "--peer-auto-tls", *requiring(self.ca, "--peer-")),
                 ("has no certificates in PEM", "--auto-tls", "--trusted-ca-file", key),
                 ("has no revocation list", *self.client_tls, "--client-crl-file", cert),
+                ("of the kind ECDSA", "--auto-tls", "--tls-max-version=TLS1.2", "--cipher-suites",
+                 "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"),
                 ("there is no suite TLS_X", "--auto-tls", "--cipher-suites", "TLS_X")]:
             self.assert_refused(text, "map", *flags)
         self.assert_refused("--key-file needs --cert-file", "ring", "--key-file", key)

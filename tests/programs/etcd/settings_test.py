@@ -5,7 +5,7 @@ import re
 import ssl
 import unittest
 
-from support import PATIENT_CTL, ROOT, Cluster, ask_http, certificates, etcd, insist, main
+from support import PATIENT_CTL, ROOT, Cluster, ask_http, certificates, etcd, insist, main, until
 from support.etcd_json import Gateway
 
 CONFIG = """\
@@ -88,6 +88,13 @@ class Flags(OneMember):
         self.assertEqual(Gateway(other).call("kv/range", key=b"k")["count"], "1")
         self.assertNotIn(other, str(self.store.call("cluster/member/list")))
 
+    def test_a_member_at_its_quota_stays_ready(self):
+        self.node.start()
+        self.store.call("maintenance/alarm", action="ACTIVATE", alarm="NOSPACE", memberID=1)
+        until(lambda: ask_http(self.node.address, "GET", "/readyz")[0] == 200)
+        for path in ("/readyz/quota", "/health"):
+            self.assertEqual(ask_http(self.node.address, "GET", path)[0], 503)
+
     def test_a_socket_replaces_no_other_file(self):
         file = self.place.path / "notes"
         file.write_text("kept")
@@ -159,12 +166,31 @@ class ConfigFile(OneMember):
                                     f"https://{self.node.address}/version")
             self.assertEqual(answer.stdout[-3:], status)
 
+    def test_numbers_and_merges_of_templates(self):
+        for quota in ("8.589934592e+09", "8_589_934_592"):
+            self.launch(self.text + f"""\
+  <<: [{{cert-file: absent}}, {{auto-tls: false}}]
+  cert-file: ""
+<<: {{quota-backend-bytes: {quota}, name: merged}}
+snapshot-count: 1e+06
+max-concurrent-streams: 0
+auth-token-ttl: 0
+bcrypt-cost: 0
+""").await_ready()
+            self.assertEqual(self.store.call("maintenance/status")["dbSizeQuota"], str(8 << 30))
+            self.node.await_line("Name:from-file")
+
     def test_mistakes_are_refused_with_their_line(self):
         for added, reason in (("datadir: x", "line 20: there is no setting datadir, did you mean"),
                               ("\tauto-tls: true", "tab"), ("name: {a: b}", "line 20"),
                               ("name: [a", "no valid YAML"), ("name: " + 9000 * "[", "no valid"),
                               ("discovery-config: {discovery-token: t}", "no discovery service"),
-                              ("snapshot-count: many", "snapshot-count")):
+                              ("client-transport-security: {max-txn-ops: 1}", "its indentation"),
+                              ("  ca-file: a", "write trusted-ca-file"),
+                              ("<<: &a {<<: *a}", "merges"),
+                              ("auth-token: jwt,sign-method=HS256,priv-key=/dev/zero", "1 MiB"),
+                              ("snapshot-count: 1.5", "line 20: snapshot-count must be a whole"),
+                              ("snapshot-count: many", "line 20: snapshot-count")):
             self.assert_refused(self.launch(self.text + added), reason)
         self.assert_refused(self.launch("ETCD_NAME=a\nETCD_DATA_DIR=b\n"), "NAME: VALUE")
         self.assert_refused(self.launch(""), "no settings")

@@ -63,11 +63,11 @@ void add_flags(CLI::App& command, AccountFlags& flags) {
       ->capture_default_str();
   as_in_etcd(command.add_option("--auth-token-ttl", flags.token_ttl,
                                 "seconds without use after which a simple token expires"))
-      ->check(CLI::Range(std::int64_t{1}, kTokenSecondsMax))
+      ->check(CLI::Range(std::int64_t{0}, kTokenSecondsMax))
       ->capture_default_str();
   as_in_etcd(command.add_option("--bcrypt-cost", flags.bcrypt_cost,
                                 "each step doubles the time to check a password"))
-      ->check(CLI::Range(access::kCostMin, access::kCostMax))
+      ->check(CLI::Range(access::kCostMax))
       ->capture_default_str();
 }
 
@@ -75,8 +75,9 @@ Result<ReplicaSettings> with_accounts(Result<ReplicaSettings> settings, const Ac
   if (!settings) return settings;
   etcd::AccountOptions& options = settings->mvcc.accounts;
   options.draw_secret = draw_secret;
-  options.bcrypt_cost = flags.bcrypt_cost;
-  options.token_ttl = seconds(flags.token_ttl);
+  // etcd takes its defaults for lower values.
+  if (flags.bcrypt_cost >= access::kCostMin) options.bcrypt_cost = flags.bcrypt_cost;
+  if (flags.token_ttl > 0) options.token_ttl = seconds(flags.token_ttl);
   const Status understood = understand_token(flags.token, options);
   if (!understood) return invalid("--auth-token " + flags.token + ": " + understood.error().detail);
   return settings;

@@ -3,7 +3,12 @@
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
+#include <cstdlib>
+#include <list>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "nodes/base/lower_case.h"
@@ -17,6 +22,8 @@ namespace {
 
 // Aliases can make a list much longer than its file.
 constexpr std::size_t kConfigValueBytesMax = 64 << 10;
+// A map can merge itself.
+constexpr int kConfigMergesMax = 32;
 
 constexpr char kClientSection[] = "client-transport-security";
 constexpr char kPeerSection[] = "peer-transport-security";
@@ -39,6 +46,8 @@ std::string name_in_section(const std::string& section, const std::string& key) 
 }
 
 Error unknown_key(const YAML::Node& key, const std::string& name) {
+  if (name == "ca-file" || name == "peer-ca-file")
+    return bad_config(key.Mark(), "etcd no longer has ca-file; write trusted-ca-file");
   std::vector<std::string> names{kClientSection, kPeerSection, kSocketSection};
   for (const EtcdSetting& setting : etcd_settings()) names.emplace_back(setting.name);
   const std::string shown = name.substr(0, 100);
@@ -67,31 +76,77 @@ Result<std::string> text_of_value(const YAML::Node& key, const YAML::Node& value
   return text;
 }
 
-Status add_config_value(const YAML::Node& key, const std::string& name, const YAML::Node& value,
+// Templates write 1e+06, and people write 1_000_000. Nothing if it is no whole number.
+std::optional<std::string> digits_of_number(std::string text) {
+  std::erase(text, '_');
+  if (parse_number<std::uint64_t>(text)) return text;
+  char* end = nullptr;
+  const double number = std::strtod(text.c_str(), &end);
+  if (text.empty() || *end != '\0' || number != std::trunc(number) || std::abs(number) > 1e18)
+    return std::nullopt;
+  return std::to_string(static_cast<std::int64_t>(number));
+}
+
+// The names in the other sections get a prefix, which no other setting has.
+bool belongs_in(const std::string& section, const EtcdSetting& setting) {
+  if (section == kDiscoverySection) return setting.name.starts_with("discovery");
+  return section != kClientSection || setting.reason.starts_with("TLS") || !setting.works();
+}
+
+Status add_config_value(const YAML::Node& key, const std::string& section, const YAML::Node& value,
                         ConfigFlags& flags) {
-  const Result<std::string> text = text_of_value(key, value);
-  if (text && text->empty()) return {};
+  using enum EtcdSetting::Type;
+  const std::string name = name_in_section(section, lower_case(key.Scalar()));
+  Result<std::string> text = text_of_value(key, value);
   const EtcdSetting* const setting = find_etcd_setting("--" + name);
+  if (text && text->empty()) {
+    if (setting != nullptr && belongs_in(section, *setting)) flags.erase(setting->flags().front());
+    return {};
+  }
   if (setting == nullptr || name == "config-file") return unknown_key(key, name);
   if (!text) return text.error();
+  if (!belongs_in(section, *setting))
+    return bad_config(key.Mark(), name + " is not part of " + section + "; remove its indentation");
+  const std::optional<std::string> digits = digits_of_number(*text);
+  if (setting->type == kNumber && !digits)
+    return bad_config(key.Mark(), name + " must be a whole number, not " + text->substr(0, 100));
+  if (setting->type == kNumber) text = *digits;
   // Go stores a duration as its nanoseconds.
-  const bool is_in_nanoseconds =
-      setting->type == EtcdSetting::Type::kDuration && parse_number<std::uint64_t>(*text);
-  flags[setting->flags().front()] = *text + (is_in_nanoseconds ? "ns" : "");
+  if (setting->type == kDuration && digits) text = *digits + "ns";
+  flags[setting->flags().front()] = *text;
   return {};
 }
 
+// The maps after `<<`. Of a list the first counts most, so it comes last here.
+std::list<YAML::Node> merged_into(const YAML::Node& map) {
+  std::list<YAML::Node> merged;
+  const YAML::Node named = map["<<"];
+  if (!named) return merged;
+  if (!named.IsSequence()) return {named};
+  for (const YAML::Node& one : named) merged.push_front(one);
+  return merged;
+}
+
 // As in etcd, the case of a key does not matter, and of two equal keys the last one counts.
-Status add_config_section(const YAML::Node& map, const std::string& section, ConfigFlags& flags) {
+Status add_config_section(const YAML::Node& map, const std::string& section, ConfigFlags& flags,
+                          int& merges) {
   if (map.IsNull()) return {};
   if (!map.IsMap()) return bad_config(map.Mark(), "write each setting as NAME: VALUE");
+  for (const YAML::Node& merged : merged_into(map)) {
+    if (++merges > kConfigMergesMax)
+      return bad_config(map.Mark(), "the file has more than 32 merges; write some of them out");
+    if (Status added = add_config_section(merged, section, flags, merges); !added) return added;
+  }
+  bool has_merged = false;
   for (const auto& entry : map) {
     const std::string key = lower_case(entry.first.Scalar());
+    if (key == "<<" && std::exchange(has_merged, true))
+      return bad_config(entry.first.Mark(), "this is a second <<; write one with a list");
+    if (key == "<<") continue;
     const bool is_section = section.empty() && (key == kClientSection || key == kPeerSection ||
                                                 key == kSocketSection || key == kDiscoverySection);
-    Status added = is_section ? add_config_section(entry.second, key, flags)
-                              : add_config_value(entry.first, name_in_section(section, key),
-                                                 entry.second, flags);
+    Status added = is_section ? add_config_section(entry.second, key, flags, merges)
+                              : add_config_value(entry.first, section, entry.second, flags);
     if (!added) return added;
   }
   return {};
@@ -104,7 +159,8 @@ Result<ConfigFlags> parse_etcd_config(std::string text) {
   if (text.find('\n') == text.npos) std::ranges::replace(text, '\r', '\n');
   ConfigFlags flags;
   try {
-    if (const Status read = add_config_section(YAML::Load(text), "", flags); !read)
+    int merges = 0;
+    if (const Status read = add_config_section(YAML::Load(text), "", flags, merges); !read)
       return read.error();
   } catch (const YAML::Exception& error) {
     const bool has_tabs = text.find("\n\t") != text.npos;

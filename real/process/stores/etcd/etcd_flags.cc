@@ -124,7 +124,7 @@ void add_etcd_limit_flags(CLI::App& command, EtcdFlags& flags) {
       ->capture_default_str();
   add("--max-concurrent-streams", flags.max_concurrent_streams,
       "maximum number of open calls on one connection")
-      ->check(CLI::Range(std::int64_t{1}, std::int64_t{UINT32_MAX}))
+      ->check(CLI::Range(std::int64_t{0}, std::int64_t{UINT32_MAX}))
       ->capture_default_str();
   const auto add_duration = [&](const char* name, std::string& value, const char* what) {
     add(name, value, what)->capture_default_str()->check([](const std::string& text) {
@@ -168,7 +168,8 @@ void set_etcd_limits(const EtcdFlags& etcd, ReplicaSettings& settings) {
   options.has_gateway = etcd.enable_grpc_gateway;
   options.requests = {.txn_operations = etcd.max_txn_ops, .bytes = etcd.max_request_bytes};
   http2::Limits& limits = options.connections;
-  limits.calls = std::min(etcd.max_concurrent_streams, kEtcdStreamsMax);
+  if (etcd.max_concurrent_streams != 0)
+    limits.calls = std::min(etcd.max_concurrent_streams, kEtcdStreamsMax);
   limits.message_bytes = etcd.max_request_bytes + kBytesAroundRequest;
   limits.silence = duration(etcd.grpc_keepalive_interval);
   limits.ping_wait = duration(etcd.grpc_keepalive_timeout);

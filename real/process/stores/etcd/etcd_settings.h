@@ -15,7 +15,7 @@ struct EtcdSetting {
     kIgnored,
     kRefused,
   };
-  enum class Type : std::uint8_t { kText, kSwitch, kDuration, kGate };
+  enum class Type : std::uint8_t { kText, kSwitch, kDuration, kGate, kNumber };
 
   std::string_view name;  // of the flag without its dashes, or of a feature gate
   Type type = Type::kText;

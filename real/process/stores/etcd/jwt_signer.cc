@@ -9,7 +9,6 @@
 #include <fstream>
 #include <memory>
 #include <optional>
-#include <sstream>
 
 #include "nodes/service/access/secrets.h"
 
@@ -75,9 +74,12 @@ Result<JwtKey> read_jwt_key(const JwtAlgorithm& algorithm, const std::string& pa
   if (path.empty()) return JwtKey();
   std::ifstream file(path, std::ios::binary);
   if (!file) return Error{Errc::kInvalid, "cannot read " + path};
-  std::ostringstream text;
-  text << file.rdbuf();
-  const JwtKey key(parse_jwt_key(algorithm, text.str(), is_private), EVP_PKEY_free);
+  constexpr std::size_t kKeyFileBytesMax = 1 << 20;
+  std::string text(kKeyFileBytesMax + 1, '\0');
+  if (file.read(text.data(), std::ssize(text)))
+    return Error{Errc::kInvalid, path + " has more than 1 MiB; name the file of a key"};
+  text.resize(static_cast<std::size_t>(file.gcount()));
+  const JwtKey key(parse_jwt_key(algorithm, text, is_private), EVP_PKEY_free);
   ERR_clear_error();
   if (key && is_key_for(algorithm, key.get())) return key;
   return Error{Errc::kInvalid,

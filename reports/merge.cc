@@ -35,8 +35,10 @@ std::string replay_in(const std::string& out, const std::string& command) {
   const std::size_t verb = command.find(kReplay);
   const std::size_t run = command.rfind("/runs/");
   if (verb == std::string::npos || run == std::string::npos || run < verb) return command;
-  return command.substr(0, verb + kReplay.size()) + out.substr(0, out.find_last_not_of('/') + 1) +
-         command.substr(run);
+  // The part after the former folder has no character that needs quotes.
+  const std::string within = command.substr(run, command.find('\'', run) - run);
+  return command.substr(0, verb + kReplay.size()) +
+         shell_word(out.substr(0, out.find_last_not_of('/') + 1) + within);
 }
 
 std::vector<std::string> LineMerger::add(std::string_view text, const std::string& file_name) {

@@ -204,7 +204,7 @@ checker::Result<RunFiles> load_run_files(const std::string& directory) {
   if (!json.is_object()) return malformed(file, "is not a JSON object");
   RunFiles run;
   take_run(json, run);
-  if (run.replay.empty()) run.replay = "plumbline replay " + file;
+  if (run.replay.empty()) run.replay = "plumbline replay " + shell_word(file);
   read_verdict(directory + "/verdict.json", run);
   read_history(directory + "/history.jsonl", run);
   read_trace(directory + "/trace.bin", run);

@@ -1,20 +1,9 @@
 #include "real/ctl/text.h"
 
+#include "nodes/base/for_terminal.h"
 #include "nodes/base/utf8.h"
 
 namespace plumbline::ctl {
-namespace {
-
-// C0 but for tab and line end, DEL, and C1, whose first byte in UTF-8 is 0xc2.
-bool is_control(BytesView character) {
-  const auto first = static_cast<unsigned char>(character[0]);
-  if (character.size() == 2) {
-    return first == 0xc2 && static_cast<unsigned char>(character[1]) < 0xa0;
-  }
-  return first == 0x7f || (first < 0x20 && first != '\n' && first != '\t');
-}
-
-}  // namespace
 
 std::optional<Bytes> from_hex(std::string_view text) {
   std::string digits(text);
@@ -22,20 +11,7 @@ std::optional<Bytes> from_hex(std::string_view text) {
   return plumbline::from_hex(digits);
 }
 
-std::string printable(BytesView bytes) {
-  std::string text;
-  while (!bytes.empty()) {
-    const std::size_t length = character_bytes(bytes);
-    const BytesView character = bytes.substr(0, length == 0 ? 1 : length);
-    if (length == 0 || is_control(character)) {
-      for (const char c : character) text += "\\x" + to_hex({&c, 1});
-    } else {
-      text += character;
-    }
-    bytes.remove_prefix(character.size());
-  }
-  return text;
-}
+std::string printable(BytesView bytes) { return for_terminal(bytes); }
 
 Result<Bytes> decode(const std::string& text, bool hex, const char* what) {
   if (!hex) return text;

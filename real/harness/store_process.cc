@@ -7,6 +7,7 @@
 #include <iterator>
 #include <utility>
 
+#include "nodes/base/for_terminal.h"
 #include "scenarios/cluster/cluster.h"
 
 namespace plumbline::harness {
@@ -24,7 +25,7 @@ std::string text_from(const std::string& path, std::uint64_t offset) {
 std::string last_line(std::string text) {
   while (!text.empty() && text.back() == '\n') text.pop_back();
   const std::size_t newline = text.rfind('\n');
-  return newline == text.npos ? text : text.substr(newline + 1);
+  return for_terminal(newline == text.npos ? text : text.substr(newline + 1));
 }
 
 }  // namespace

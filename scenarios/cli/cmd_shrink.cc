@@ -92,7 +92,7 @@ Exit run_shrink(const Program& program, const ShrinkArguments& arguments) {
     complain("this run passes with this build, so there is nothing to shrink");
     return Exit::kNothingRan;
   }
-  end.smallest.replay = program.systems.program() + " replay " + out;
+  end.smallest.replay = program.systems.program() + " replay " + reports::shell_word(out);
   if (const Status saved = scenarios::save_run(end.smallest, out); !saved) {
     complain(saved.error().message());
     return Exit::kInfrastructure;

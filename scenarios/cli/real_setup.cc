@@ -7,6 +7,7 @@
 #include "real/harness/node_process.h"
 #include "real/harness/server/server_system.h"
 #include "reports/json_fields.h"
+#include "reports/text.h"
 #include "scenarios/cli/suite_files.h"
 
 namespace plumbline::cli {
@@ -87,7 +88,8 @@ harness::ProcessClusterOptions RealSetup::cluster_options(scenarios::System& sys
 
 std::string RealSetup::check_command(const scenarios::Systems& systems,
                                      const std::string& run) const {
-  return systems.program() + " check " + (fs::path(run) / "history.jsonl").string() +
+  return systems.program() + " check " +
+         reports::shell_word((fs::path(run) / "history.jsonl").string()) +
          (level.empty() ? "" : " --level " + level);
 }
 

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 
+#include "reports/text.h"
 #include "scenarios/explore/rerun.h"
 #include "scenarios/explore/swarm.h"
 #include "scenarios/spec/run_file.h"
@@ -54,7 +55,7 @@ std::string SeedJob::run_directory() const { return "runs/" + run_name(request);
 
 std::string SeedJob::replay_command() const {
   return program + " replay " +
-         (std::filesystem::path(out) / run_directory() / "run.json").string();
+         reports::shell_word((std::filesystem::path(out) / run_directory() / "run.json").string());
 }
 
 Recording SeedJob::recording() const {

@@ -2,6 +2,7 @@
 #include <set>
 
 #include "scenarios/spec/fault_kinds.h"
+#include "nodes/base/for_terminal.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/timeouts.h"
 
@@ -16,7 +17,8 @@ std::string number(std::int64_t value) { return std::to_string(value); }
 Problem check_name(const std::string& name) {
   constexpr const char* kAllowed = "abcdefghijklmnopqrstuvwxyz0123456789-";
   if (!name.empty() && name.find_first_not_of(kAllowed) == std::string::npos) return {};
-  return "/name: \"" + name + "\" must consist of lower case letters, digits and dashes";
+  return "/name: \"" + for_terminal(name) +
+         "\" must consist of lower case letters, digits and dashes";
 }
 
 Problem check_cluster(const ClusterSpec& cluster) {

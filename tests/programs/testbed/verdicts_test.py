@@ -30,6 +30,16 @@ class Case(explorer_test.Case):
         return result.stdout + result.stderr
 
 
+class Terminal(Case):
+    def test_a_printed_command_survives_the_shell(self):
+        told = self.register("sim", "--seeds=30", "--out", "my runs", code=1,
+                             options={"wait_for_backup": 0}, faults=[fault("partition")])
+        self.assertRegex(told, "replay 'my runs/runs/[^ ]+/run.json'")
+
+    def test_a_refused_name_is_escaped(self):
+        self.assertIn(r"\x1b[2J", self.register("sim", code=2, name="\x1b[2J"))
+
+
 class ImpossibleFaults(Case):
     def test_sim_refuses_them(self):
         kinds = ["leader-hunt", "add-member", "transfer-leadership"]

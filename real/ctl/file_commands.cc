@@ -45,6 +45,24 @@ Remote::Json batch_of(std::span<const ImportLine> lines) {
   return {{"writes", std::move(writes)}};
 }
 
+Failure at_line(const ImportLine& line, const Failure& failure) {
+  return {failure.outcome, line.place() + ": " + failure.message + "; nothing was imported"};
+}
+
+// If the server refuses a whole request, shorter ones lead to the line that is to blame.
+Remote::Json compare_lines(Remote& remote, std::span<const ImportLine> lines) {
+  try {
+    return remote.read("compare", batch_of(lines));
+  } catch (const Failure& failure) {
+    if (failure.outcome != Outcome::kRefused && failure.outcome != Outcome::kUsage) throw;
+    if (lines.size() > 1) return compare_lines(remote, lines.first(1));
+    // This throws if the cause is not in the line, such as a lack of rights.
+    const ImportLine plain{.key = lines.front().key.substr(0, 100)};
+    remote.read("compare", batch_of({&plain, 1}));
+    throw at_line(lines.front(), failure);
+  }
+}
+
 // The server checks all lines before the first one is written.
 ImportPlan plan_import(Remote& remote, std::vector<ImportLine> lines) {
   ImportPlan plan;
@@ -52,12 +70,10 @@ ImportPlan plan_import(Remote& remote, std::vector<ImportLine> lines) {
   for (std::size_t next = 0; next < lines.size();) {
     progress.show("checked " + std::to_string(next) + " of " + std::to_string(lines.size()) +
                   " keys");
-    const Remote::Json answer = remote.read("compare", batch_of(std::span(lines).subspan(next)));
+    const Remote::Json answer = compare_lines(remote, std::span(lines).subspan(next));
     if (answer.contains("invalid")) {
-      const std::size_t number = lines.at(next + answer["invalid"].get<std::size_t>()).number;
-      throw Failure{Outcome::kRefused, "line " + std::to_string(number) + ": " +
-                                           printable(answer.value("message", "")) +
-                                           "; nothing was imported"};
+      throw at_line(lines.at(next + answer["invalid"].get<std::size_t>()),
+                    {Outcome::kRefused, printable(answer.value("message", ""))});
     }
     std::vector<ImportLine> batch;
     for (const Remote::Json& item : answer.at("items")) {

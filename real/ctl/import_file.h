@@ -12,10 +12,13 @@ struct ImportLine {
   Bytes key;
   Bytes value;
   entries::Options options;
+  bool is_element = false;  // `number` counts the elements of a list
+
+  std::string place() const { return (is_element ? "element " : "line ") + std::to_string(number); }
 };
 
-// Reads JSON lines as `plumbctl export` writes them; "-" is standard input. Throws a Failure that
-// names the first wrong line.
+// Reads JSON objects as `plumbctl export` writes them, or lists of them; "-" is standard input.
+// Throws a Failure that names the first wrong line.
 std::vector<ImportLine> read_import_file(const std::string& path);
 
 }  // namespace plumbline::ctl

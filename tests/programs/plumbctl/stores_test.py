@@ -1,6 +1,7 @@
 """One script of plumbctl commands on each kind of store: stores_test.py PROGRAMS."""
 
 import contextlib
+import gzip
 import json
 import socket
 import sqlite3
@@ -139,14 +140,28 @@ class WithHistory(EachStore):
         self.assertEqual(self.ctl("list", "e/"), b"e/001\ne/002\n")
         self.ctl("import", "-", input=exported)
         self.assertEqual(self.ctl("export", "e/"), exported)
+        listed = self.lines("list", "--values", "e/")
+        for text in ("\n".join(json.dumps(one, indent=2) for one in listed), json.dumps(listed)):
+            self.assertIn(b" 401 unchanged", self.ctl("import", "-", input=text.encode()))
 
     def test_a_wrong_line_imports_nothing(self):
         good = b'{"key": "bad/1", "value": ""}\n'
-        for data, message in ((good + b"{", "line 2: expected"), (good * 2, "the same key"),
+        for data, message in ((good + b"{", "line 2, column 2"), (good * 2, "the same key"),
+                              (good.strip() + b"\0\0" + good, "line 1: it has zero bytes"),
+                              (b'{"key":"a","value":"","key":"b"}', "key stands twice"),
+                              (b"[\n" + good + b",\n]", "line 4, column 1"),
+                              (b"[" + good + b", 7]", "element 2: expected a JSON object"),
+                              (good + b'{"key": "caf\xe9"}', "not in UTF-8"),
+                              (good + rb'{"key": "C:\Users"}', "after backslash"),
+                              (good + b'{"ttl": 1e999}', "line 2: a number is too large"),
+                              (gzip.compress(good), "gzip"),
                               (good + b'{"key": "k", "value": 1}', "value must be a JSON string"),
                               (good + b'{"key": "k", "vaule": ""}', "unexpected member vaule"),
                               (good.decode().encode("utf-16"), "UTF-16")):
             self.assertIn(message, self.ctl("import", "-", input=data, code=2))
+        for wrong in ({"value": "v" * 9_000_000}, {"value": "", "ttl": 10**17}):
+            data = good + json.dumps({"key": "bad/2"} | wrong).encode()
+            self.assertIn("line 2: ", self.ctl("import", "-", input=data, code=1))
         self.assertIn("No such file", self.ctl("import", "missing", code=2))
         self.assertEqual(self.ctl("list", "bad/"), b"")
 

@@ -49,9 +49,9 @@ class TypedFiles(unittest.TestCase):
 
     def test_imports(self):
         with Store("controller") as store:
-            store.found().do("put", "--hex", "61", "00ff")
+            store.found().do("put", "--hex", "61", "00ff", "--ttl=900")
             exported = store.do("export")
-            listed = ask_http(store.address(1), "GET", "/v1/kv/app", None,
+            listed = ask_http(store.address(1), "GET", "/v1/kv/app?details=1", None,
                               {"Authorization": f"Bearer {SECRET}"})[1].decode()
             for lines in (["", exported.strip()], ["[", listed.strip()[1:]]):
                 for _ in self.each(store, "keys", lines,

@@ -7,6 +7,7 @@
 #include "nodes/base/assert.h"
 #include "scenarios/explore/swarm_faults.h"
 #include "scenarios/explore/swarm_moments.h"
+#include "scenarios/run/excuses.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
 
@@ -91,6 +92,18 @@ void remove_faults(Scenario& drawn) {
   for (WorkloadSpec& workload : drawn.workloads) workload.stall_ppm = 0;
 }
 
+// Among many faults, each request is near one on a node that it needs. Beside a single one, the
+// other nodes must serve.
+void keep_one_fault(Scenario& drawn) {
+  const auto last = std::find_if(drawn.faults.rbegin(), drawn.faults.rend(), [](const Fault& one) {
+    return spares_other_nodes(one.kind) && one.nodes.size() == 1 && !one.at_leader && !one.trigger;
+  });
+  if (last == drawn.faults.rend()) return;
+  const Fault kept = *last;
+  remove_faults(drawn);
+  drawn.faults = {kept};
+}
+
 }  // namespace
 
 std::vector<FaultKind> allowed_kinds(const Scenario& scenario) {
@@ -134,9 +147,10 @@ Scenario draw(const Scenario& suite_scenario, KeyedRandom& random) {
     drawn.faults.push_back(std::move(fault));
   }
   std::sort(drawn.faults.begin(), drawn.faults.end(), by_time);
-  if (drawn.strict && suite_scenario.faults.empty() &&
-      random.chance(Key("swarm.no_fault"), kMillion / 8))
-    remove_faults(drawn);
+  if (drawn.strict && suite_scenario.faults.empty()) {
+    if (random.chance(Key("swarm.no_fault"), kMillion / 8)) remove_faults(drawn);
+    if (random.chance(Key("swarm.one_fault"), kMillion / 16)) keep_one_fault(drawn);
+  }
   drawn.swarm.reset();
   drawn.probes.clear();
   return drawn;

@@ -84,6 +84,27 @@ void CauseCheck::after_event() {
     if (!cluster_.is_up(node) || !cluster_.is_in_service(node)) absent.insert(node);
   }
   if (absent_.empty() || absent_.rbegin()->second != absent) absent_[cluster_.now()] = absent;
+  const Needs needs = cluster_.needs();
+  if (needs_.empty() || needs_.rbegin()->second != needs) needs_[cluster_.now()] = needs;
+}
+
+// Its server and all that it needs were healthy, also in the settling time before.
+bool CauseCheck::was_spared(const sim::Request& failed) const {
+  const TrueTime from{failed.began.ns - settling_time(cluster_.scenario()).ns};
+  const TrueTime to = failed.ended + kLookAtServiceEvery * 2;  // includes the next look
+  const auto after = needs_.upper_bound(from);
+  if (!failed.server || after == needs_.begin() || after != needs_.upper_bound(to)) return false;
+  const Needs& needs = std::prev(after)->second;
+  std::set<NodeId> touched = cluster_.excuses().touched_between(failed.began, failed.ended);
+  for (auto one = std::prev(absent_.upper_bound(from)); one != absent_.upper_bound(to); ++one)
+    touched.insert(one->second.begin(), one->second.end());
+  return touched.size() <= needs.dispensable && !touched.contains(failed.server) &&
+         std::ranges::find_first_of(touched, needs.each) == touched.end();
+}
+
+bool CauseCheck::is_near_fault(const sim::Request& request) const {
+  return !cluster_.excuses().touched_between(request.began, request.ended).empty() ||
+         was_out_of_service(request);
 }
 
 // A node that comes or goes may have led, so for a time that explains failures at all nodes.
@@ -99,15 +120,20 @@ bool CauseCheck::is_allowed(const sim::Request& failed, const Allowance& allowan
   if (!has_any_of(failed.form, allowance.forms) || !has_any_of(failed.detail, allowance.answers))
     return false;
   if (allowance.applies && !allowance.applies(cluster_.scenario())) return false;
-  // A failed request explains no failure of its own form. Otherwise all of them could fail.
+  if (allowance.needs_fault && !is_near_fault(failed)) return false;
+  // Failed requests must not explain each other. Otherwise all of them could fail.
+  const auto is_circular = [&](const sim::Request& one) {
+    if (one.form == failed.form) return one.answer != Answer::kServed;
+    return one.answer == Answer::kFailed && has_any_of(failed.form, allowance.causes) &&
+           !is_near_fault(one);
+  };
   const auto is_cause = [&](const sim::Request& one) {
-    // Nor does one without an effect: it was declined, or has only led to another attempt.
+    // A request has no effect if it was declined, or has only led to another attempt.
     const bool leads_on = one.answer == Answer::kNone && !one.detail.empty();
     return !leads_on && one.began < failed.ended &&
            failed.began - one.ended <= settling_time(cluster_.scenario()) &&
-           one.answer != Answer::kDeclined &&
-           (one.form != failed.form || one.answer == Answer::kServed) &&
-           has_any_of(one.form, allowance.causes);
+           one.answer != Answer::kDeclined && has_any_of(one.form, allowance.causes) &&
+           !is_circular(one);
   };
   return allowance.causes.empty() ||
          std::ranges::any_of(cluster_.simulation().ledger().requests(), is_cause);
@@ -134,9 +160,12 @@ bool CauseCheck::has_cause(const sim::Request& failed) {
     excuses.count(excuse);
     return true;
   };
-  if (excuses.excuses_between(Excuse::kFailedRequest, NodeId(), failed.began, failed.ended))
-    return true;
-  if (was_out_of_service(failed)) return count("a request fails because a node is out of service");
+  if (!was_spared(failed)) {
+    if (excuses.excuses_between(Excuse::kFailedRequest, NodeId(), failed.began, failed.ended))
+      return true;
+    if (was_out_of_service(failed))
+      return count("a request fails because a node is out of service");
+  }
   for (const Allowance& allowance : cluster_.system().allowances) {
     if (is_allowed(failed, allowance)) return count(allowance.name);
   }

@@ -56,6 +56,19 @@ bool strikes_node(const Fault& fault, NodeId node) {
 
 }  // namespace
 
+bool spares_other_nodes(FaultKind kind) {
+  const FaultShape& shape = shape_of(kind);
+  switch (shape.family) {
+    case FaultFamily::kProcess:
+    case FaultFamily::kClock:
+    case FaultFamily::kDisk: return shape.targets == Targets::kNodes;
+    case FaultFamily::kNetwork:
+      return kind != FaultKind::kLeaderHunt &&
+             (shape.targets == Targets::kSide || shape.targets == Targets::kPair);
+    default: return false;
+  }
+}
+
 bool Excuses::excuses(Excuse excuse, NodeId node, TrueTime since) {
   return excuses_between(excuse, node, since, cluster_.now());
 }
@@ -71,20 +84,38 @@ bool Excuses::excuses_between(Excuse excuse, NodeId node, TrueTime from, TrueTim
     return true;
   }
   const auto handling = handlings_.lower_bound(from);
-  if (excuse != Excuse::kFailedRequest || handling == handlings_.end() || *handling >= to)
+  if (excuse != Excuse::kFailedRequest || handling == handlings_.end() || handling->first >= to)
     return false;
   count("a request fails near a start, a stop or a change of members");
   return true;
 }
 
-void Excuses::note_handling() { handlings_.insert(cluster_.now()); }
+void Excuses::note_handling(NodeId node) { handlings_.emplace(cluster_.now(), node); }
+
+std::set<NodeId> Excuses::touched_between(TrueTime from, TrueTime to) const {
+  from = TrueTime{from.ns - settling_time(cluster_.scenario()).ns};
+  std::set<NodeId> touched;
+  for (const FaultPeriod& period : cluster_.fault_periods()) {
+    const Fault& fault = period.fault;
+    if (period.started > to || last_effect_of(period) < from || !can_hinder_requests(fault.kind))
+      continue;
+    for (const NodeId node : cluster_.nodes()) {
+      if (!spares_other_nodes(fault.kind) || strikes_node(fault, node)) touched.insert(node);
+    }
+  }
+  for (auto one = handlings_.lower_bound(from); one != handlings_.end() && one->first < to; ++one) {
+    if (!one->second) return {cluster_.nodes().begin(), cluster_.nodes().end()};
+    touched.insert(one->second);
+  }
+  return touched;
+}
 
 void Excuses::note_start(NodeId node) { starts_[node] = cluster_.now(); }
 
 TrueTime Excuses::last_round() {
   const Scenario& scenario = cluster_.scenario();
   if (!scenario.strict || last_round_ != TrueTime::never()) return last_round_;
-  TrueTime calm = *handlings_.rbegin();
+  TrueTime calm = handlings_.rbegin()->first;
   for (const FaultPeriod& period : cluster_.fault_periods())
     calm = std::max(calm, std::min(period.ended, cluster_.now()));
   const Duration settling = settling_time(scenario);

@@ -12,6 +12,9 @@ namespace plumbline::scenarios {
 
 class SimCluster;
 
+// The nodes that the fault does not name, their links and the clients stay as they were.
+bool spares_other_nodes(FaultKind kind);
+
 // Decides what the faults of a run excuse, and counts each use. It knows only what the testbed has
 // done, and never asks a node.
 class Excuses final : public Umpire {
@@ -25,7 +28,9 @@ class Excuses final : public Umpire {
   bool has_forms_left(std::uint32_t client) override;
 
   // A node was started or stopped, or members have changed. That explains failures as a fault does.
-  void note_handling();
+  void note_handling(NodeId node = {});  // by default, all nodes
+  // The nodes that faults and handlings have touched in this time, or in the settling time before.
+  std::set<NodeId> touched_between(TrueTime from, TrueTime to) const;
   void note_start(NodeId node);
   TrueTime last_start_of(NodeId node) const { return starts_.at(node); }
   // For an excuse whose terms are not about a fault, such as an Allowance.
@@ -34,7 +39,7 @@ class Excuses final : public Umpire {
 
  private:
   const SimCluster& cluster_;
-  std::set<TrueTime> handlings_;
+  std::multimap<TrueTime, NodeId> handlings_;
   std::map<NodeId, TrueTime> starts_;
   TrueTime last_round_ = TrueTime::never();
   std::map<std::string, std::uint64_t> used_;

@@ -50,7 +50,7 @@ SimCluster::SimCluster(const System& system, const Scenario& scenario, sim::Opti
     simulation_.add_node(node, name_of(node), [this, ports](World& world) {
       excuses_.note_start(world.self);
       // A node may find its damage long after the fault, and then restarts by itself.
-      if (disk_was_damaged(world.self)) excuses_.note_handling();
+      if (disk_was_damaged(world.self)) excuses_.note_handling(world.self);
       if (keeps_identity(system_, scenario_)) {
         open_directory(world, *simulation_.current_image(world.self), system_.name);
       }
@@ -115,7 +115,7 @@ void SimCluster::at(TrueTime when, UniqueFunction<void()> call) {
 
 void SimCluster::terminate(NodeId node) {
   if (!simulation_.is_up(node) || !ending_.insert(node).second) return;
-  excuses_.note_handling();
+  excuses_.note_handling(node);
   wind_down(node, [this, node] { simulation_.kill(node); });
 }
 
@@ -208,7 +208,7 @@ void SimCluster::start(NodeId node) {
   // One that is still about to end is not waited for.
   if (ending_.erase(node) > 0) simulation_.kill(node);
   if (!may_start(node)) return;
-  if (!simulation_.is_up(node)) excuses_.note_handling();
+  if (!simulation_.is_up(node)) excuses_.note_handling(node);
   simulation_.start(node);
 }
 

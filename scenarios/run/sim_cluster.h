@@ -97,6 +97,7 @@ class SimCluster : public Cluster {
 
   // For strict runs: false for a spare, and for a node that joins or has left.
   virtual bool is_in_service(NodeId node);
+  virtual Needs needs() const { return system_.needs; }
 
   // The kind of state that the nodes are in (System::signature). By default: how many are up.
   virtual std::uint64_t signature() const;

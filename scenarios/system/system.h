@@ -13,6 +13,7 @@
 #include "nodes/world/world.h"
 #include "scenarios/cluster/group.h"
 #include "scenarios/spec/scenario.h"
+#include "scenarios/system/needs.h"
 #include "scenarios/workload/workload.h"
 
 namespace plumbline {
@@ -124,6 +125,7 @@ struct Allowance {
   // If there are any: a request of such a form was open within the settling time before.
   std::vector<std::string> causes = {};
   std::function<bool(const Scenario& drawn)> applies = {};  // absent: always
+  bool needs_fault = false;  // on any node, for a request that needs all of them
 };
 
 // Work that a node does by itself when a condition holds. The functions get a node that is up and
@@ -217,6 +219,7 @@ struct System {
   std::function<void(Scenario& drawn)> keep_contract = {};
 
   // -- For strict runs.
+  Needs needs = {};  // SimCluster::needs() may let them change during a run
   std::vector<Allowance> allowances = {};
   std::vector<Duty> duties = {};
   std::optional<Restorable> restorable = {};

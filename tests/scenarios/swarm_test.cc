@@ -160,6 +160,16 @@ TEST(Swarm, OneStrictSeedInEightHasNoFault) {
   EXPECT_NEAR(calm, 100, 30);
 }
 
+TEST(Swarm, SomeStrictSeedsHaveOneFaultOnOneNode) {
+  const Scenario scenario = suite("default/general");
+  int single = 0;
+  for (std::uint64_t seed = 0; seed < 800; ++seed) {
+    const Scenario one = drawn(scenario, seed);
+    if (one.faults.size() == 1 && one.network.loss_ppm.high == 0) ++single;
+  }
+  EXPECT_NEAR(single, 40, 20);
+}
+
 TEST(Swarm, AtAMillionEveryKindIsOnAndStrikes) {
   Scenario scenario = lenient_suite("smoke/three");
   scenario.swarm->moments = 0;

@@ -80,6 +80,30 @@ TEST_F(StrictRuns, AFaultExcusesRefusalsUntilTheSystemHasSettled) {
   EXPECT_EQ(result().property, "failure-has-cause");
 }
 
+TEST_F(StrictRuns, AFaultExcusesOnlyRequestsThatNeedItsNodes) {
+  succeeds_at = [this](Duration now) {
+    if (now < seconds(5) || now > seconds(6)) return true;
+    marks::begin_request(this, "n2", "PUT /k");
+    marks::end_request(this, marks::Answer::kFailed, "busy");
+    return true;
+  };
+  const auto passes_with_pause_of = [&](const std::vector<std::uint32_t>& nodes) {
+    scenario.faults = {fault(1, FaultKind::kPause, seconds(4), seconds(2), nodes)};
+    return result().verdict == RunVerdict::kPass;
+  };
+  scenario.cluster.nodes = 4;
+  EXPECT_TRUE(passes_with_pause_of({3}));
+  system.needs = {.each = {NodeId(1)}, .dispensable = 1};
+  EXPECT_FALSE(passes_with_pause_of({3}));
+  EXPECT_TRUE(passes_with_pause_of({1}));
+  EXPECT_TRUE(passes_with_pause_of({2}));
+  EXPECT_TRUE(passes_with_pause_of({3, 4}));
+  system.allowances = {{.name = "a put asks all nodes", .needs_fault = true}};
+  EXPECT_TRUE(passes_with_pause_of({3}));
+  scenario.faults = {};
+  EXPECT_EQ(result().property, "failure-has-cause");
+}
+
 TEST_F(StrictRuns, AnAllowanceCoversOnlyItsForms) {
   refuse_in_the_sixth_second();
   system.allowances = {{.name = "a rest", .forms = {"read"}}};

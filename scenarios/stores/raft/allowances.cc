@@ -21,6 +21,10 @@ std::vector<Allowance> allowed_in_all() {
       {.name = "a client has changed the members or the leader",
        .causes = {"change-members", "transfer-leadership", "MemberAdd", "MemberRemove",
                   "MemberPromote", "MoveLeader"}},
+      {.name = "a change or a backup needs a further node, which has a fault",
+       .forms = {"change-members", "transfer-leadership", "MemberAdd", "MemberRemove",
+                 "MemberPromote", "MoveLeader", "mkv.ControlPlane/", "/backup"},
+       .needs_fault = true},
       {.name = "a small disk or log is full",
        .answers = {"NO_SPACE", "507 ", "database space exceeded", "disk is full"},
        .applies =

@@ -67,6 +67,7 @@ class RaftCluster : public SimCluster, public Group {
   std::vector<MemoryPart> memory_of(NodeId node) const override;
   bool save_memory(NodeId node) override;
   bool must_serve(const std::set<NodeId>& healthy) const override;
+  Needs needs() const override;
 
   bool may_halt(NodeId node, const std::string& reason) const override;
   bool has_recovered(const std::set<NodeId>& outside) const override;

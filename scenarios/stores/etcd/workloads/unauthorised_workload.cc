@@ -6,6 +6,7 @@
 
 #include "network/etcd/admin.pb.h"
 #include "network/etcd/auth.pb.h"
+#include "nodes/base/ledger_marks.h"
 #include "scenarios/stores/etcd/clients/judged_calls.h"
 #include "scenarios/stores/etcd/clients/store_client.h"
 #include "scenarios/stores/etcd/workloads/workloads.h"
@@ -103,7 +104,12 @@ bool finish_is_obeyed(Yield& yield, http2::ClientCall& call, const std::string& 
   if (call.write(yield, harmless_request(method))) call.finish_writing();
   if (const auto message = call.read(yield)) {
     pb::WatchResponse watch;
-    return method != "Watch/Watch" || !watch.ParseFromString(*message) || !watch.canceled();
+    if (method != "Watch/Watch" || !watch.ParseFromString(*message) || !watch.canceled())
+      return true;
+    // The connection cannot see a refusal within a message.
+    marks::begin_request(&watch, "", path_of_method(method));
+    marks::end_request(&watch, marks::Answer::kDeclined, watch.cancel_reason());
+    return false;
   }
   const http2::GrpcStatus status = call.wait_for_status(yield);
   if (status.code == kInvalidArgument) return status.message != "etcdserver: user name is empty";

@@ -51,16 +51,18 @@ Failure at_line(const ImportLine& line, const Failure& failure) {
 
 // If the server refuses a whole request, shorter ones lead to the line that is to blame.
 Remote::Json compare_lines(Remote& remote, std::span<const ImportLine> lines) {
+  Failure refusal{};
   try {
     return remote.read("compare", batch_of(lines));
   } catch (const Failure& failure) {
     if (failure.outcome != Outcome::kRefused && failure.outcome != Outcome::kUsage) throw;
-    if (lines.size() > 1) return compare_lines(remote, lines.first(1));
-    // This throws if the cause is not in the line, such as a lack of rights.
-    const ImportLine plain{.key = lines.front().key.substr(0, 100)};
-    remote.read("compare", batch_of({&plain, 1}));
-    throw at_line(lines.front(), failure);
+    refusal = failure;
   }
+  if (lines.size() > 1) return compare_lines(remote, lines.first(1));
+  // This throws if the cause is not in the line, such as a lack of rights.
+  const ImportLine plain{.key = lines.front().key.substr(0, 100)};
+  remote.read("compare", batch_of({&plain, 1}));
+  throw at_line(lines.front(), refusal);
 }
 
 // The server checks all lines before the first one is written.

@@ -10,6 +10,8 @@ import unittest
 from support import enter_namespaces, main, until
 from support.slipping_store import PAIRS, SlippingStore
 
+VALUES_THAT_FIT = 50  # half of the volume; the other half is the reserve
+
 
 class SmallVolumes(unittest.TestCase):
     def setUp(self):
@@ -39,8 +41,9 @@ class SmallVolumes(unittest.TestCase):
         def put(key, *flags):
             return store.ctl("put", key, "-", "--timeout=2", *flags, input=os.urandom(900_000))
 
+        # On a slow machine keys expire meanwhile, so more are written than fit at one time.
         for n in itertools.count():
-            if put(f"event{n:04}", "--ttl=25").returncode != 0:
+            if put(f"event{n:04}", "--ttl=25").returncode != 0 or n > VALUES_THAT_FIT:
                 if "its disk is full" in store.nodes[1].log():
                     break
 
@@ -50,7 +53,7 @@ class SmallVolumes(unittest.TestCase):
 
         until(is_empty, store.nodes[1].log)
         self.assertEqual(store.do("list"), "")
-        for later in range(n // 2):
+        for later in range(min(n, VALUES_THAT_FIT) // 2):
             until(lambda: put(f"later{later}").returncode == 0, store.nodes[1].log)
 
 

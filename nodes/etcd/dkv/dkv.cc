@@ -150,7 +150,11 @@ GrpcStatus Dkv::describe(Yield& /*yield*/, const v0::StatusRequest& /*request*/,
     node.set_id(member == nullptr ? std::to_string(id.value) : member->name());
     if (const auto address = members.client_address_of(id)) node.set_addr(text_of(*address));
     if (id == group_.options().self) reply.set_node_id(node.id());
-    if (id == core.leader()) {
+    // A node that heals has two numbers for a time. As in MemberList, only the first is shown.
+    const auto& seats = core.configuration().seats;
+    const NodeId host = raft::node_of(core.configuration(), id);
+    if (std::ranges::find(seats, host, &raft::Seat::node)->id != id) continue;
+    if (host == raft::node_of(core.configuration(), core.leader())) {
       *reply.mutable_cluster()->mutable_leader() = std::move(node);
     } else {
       v0::Follower& follower = *reply.mutable_cluster()->add_followers();

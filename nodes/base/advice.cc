@@ -33,7 +33,7 @@ std::string sentence_of(const Advice& advice) {
              " to `GET /ring` to the discovery with `PUT /ring/SERVICE?restore=true`";
     case Action::kUseEmptyDiscovery:
       return "if no node of that ring runs any more, start this one with another --service or an "
-             "empty discovery";
+             "empty discovery; otherwise start it on an empty directory without --restore";
     case Action::kNameAddresses:
       return "check the network, or restart the members with --node and a --peer that has all "
              "present addresses";

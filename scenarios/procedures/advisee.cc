@@ -40,6 +40,11 @@ bool Advisee::settle() {
         return has_exited(site_, *one) && one->advice;
       };
       if (round == 0 && std::ranges::any_of(site_.in_service(), advises)) break;
+      // Nor can it know a stopped one. An operator who misses all keys starts such machines.
+      if (round == 0 && judge.keys_at(*overview.best).empty()) {
+        for (Machine* const one : site_.in_service()) site_.start(*one);
+        break;
+      }
       verify(overview);
       return !judge.has_objected();
     }
@@ -143,7 +148,11 @@ bool Advisee::carry_out(const Advice& advice, Machine* machine) {
     case Action::kStart: site_.start(*machine); return true;
     case Action::kRestoreRecord: console_.send(advice); return true;
     case Action::kUseEmptyDiscovery:
-      if (has_running_node(site_)) return false;
+      if (has_running_node(site_)) {
+        site_.empty(*machine);
+        hands_.take_back_flags(*machine);
+        break;
+      }
       site_.empty(*site_.discovery);
       site_.start(*site_.discovery);
       break;
@@ -164,7 +173,11 @@ bool Advisee::carry_out(const Advice& advice, Machine* machine) {
       for (Machine* const one : site_.in_service()) hands_.restore(*one);
       return true;
     case Action::kNameAddresses:
-      for (Machine* const one : site_.in_service()) restart(*one);
+      for (Machine* const one : site_.in_service()) {
+        if (one->unit.peers.contains(advice.node))
+          one->unit.peers[advice.node].host = machine->unit.name;
+        restart(*one);
+      }
       return true;
     default:
       for (const Machine& one : site_.machines) {

@@ -79,6 +79,8 @@ class RaftProcess final : public Process {
     const auto start = directory::decide_start(
         place(), {options_.log.identity.node, options_.self, 1, site_.kind.name},
         /*accepts_later_replica=*/true);
+    if (!start && start.error().detail.ends_with("run `plumbd recover` on it again"))
+      advice()({Advice::Action::kRecover, options_.log.identity.node});
     if (!start) return start.error();
     Yield& yield = Yield::never();
     const auto file = world_.disk.open(yield, directory::kIdentityFile, OpenMode::kCreate);

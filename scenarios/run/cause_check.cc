@@ -103,8 +103,14 @@ bool CauseCheck::was_spared(const sim::Request& failed) const {
 }
 
 bool CauseCheck::is_near_fault(const sim::Request& request) const {
-  return !cluster_.excuses().touched_between(request.began, request.ended).empty() ||
-         was_out_of_service(request);
+  if (!cluster_.excuses().touched_between(request.began, request.ended).empty() ||
+      was_out_of_service(request))
+    return true;
+  // Such a fault lasts until its node is back.
+  return std::ranges::any_of(
+      std::prev(absent_.upper_bound(request.ended))->second, [this](NodeId one) {
+        return cluster_.disk_was_wiped(one) || cluster_.disk_was_damaged(one);
+      });
 }
 
 // A node that comes or goes may have led, so for a time that explains failures at all nodes.

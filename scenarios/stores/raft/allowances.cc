@@ -31,6 +31,14 @@ std::vector<Allowance> allowed_in_all() {
            [](const Scenario& drawn) {
              return drawn.disk.capacity_kib.low != 0 || drawn.cluster.log_segments_max.low != 0;
            }},
+      // Such a segment holds two or three records, and takes four syncs.
+      {.name = "a burst of writes waits for tiny segments on a slow disk",
+       .forms = {"command"},
+       .answers = {"in time"},
+       .applies =
+           [](const Scenario& drawn) {
+             return drawn.cluster.segment_kib.low < 12 && drawn.disk.sync_us.high > 5'000;
+           }},
       {.name = "a small limit on open proposals is reached",
        .answers = {"OVERLOADED", "too many requests"},
        .applies =

@@ -15,14 +15,17 @@ Finding find_due_snapshot(SimCluster& /*cluster*/, NodeId /*node*/, replica::Gro
          " entries since its last snapshot";
 }
 
-// Entries that were not durable yet at a snapshot stay until the next one.
-Finding find_long_log(SimCluster& /*cluster*/, NodeId /*node*/, replica::Group& group) {
+// Entries that were not durable yet at a snapshot stay until the next one. So do all since the
+// snapshot before, if the node has crashed before it could cut its log.
+Finding find_long_log(SimCluster& cluster, NodeId node, replica::Group& group) {
   const raft::Raft& core = *group.core();
   const replica::ReplicaOptions& options = group.options();
   const std::uint64_t kept = core.snapshot().index.value - core.base().index.value;
-  if (kept <=
-      options.raft.trailing_entries + options.raft.catch_up_entries + options.snapshot_log_entries)
-    return {};
+  // A snapshot waits for the end of a batch.
+  const bool has_restarted = cluster.simulation().incarnation(node).value > 1;
+  const std::uint64_t interval = options.snapshot_log_entries +
+                                 (has_restarted ? cluster.scenario().cluster.apply_batch.low : 0);
+  if (kept <= options.raft.trailing_entries + options.raft.catch_up_entries + interval) return {};
   return "keeps " + std::to_string(kept) + " entries that its snapshot covers";
 }
 

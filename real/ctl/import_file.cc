@@ -77,21 +77,20 @@ std::string read_whole(const std::string& path) {
 // `text` is valid JSON that begins in line `number`. Unlike ordered_json, this type of JSON copies
 // no member, so deep nesting cannot exhaust the stack.
 void add_records(BytesView text, std::size_t number, std::vector<ImportLine>& lines) {
-  using enum nlohmann::json::parse_event_t;
+  using Event = nlohmann::json::parse_event_t;
   const bool is_list = text.starts_with('[');
   ImportLine next{.number = is_list ? 1 : number, .is_element = is_list};
   std::set<std::string> members;
-  parse_json_or_throw(
-      text, [&](int depth, nlohmann::json::parse_event_t event, nlohmann::json& parsed) {
-        if (is_list) --depth;
-        if (depth == 1 && event == key && !members.insert(parsed.get<std::string>()).second)
-          refuse_import(next.place(), parsed.get<std::string>() + " stands twice; remove one");
-        if (depth != 0 || event == object_start) return true;
-        lines.push_back(parse_record(parsed, next));
-        ++next.number;
-        members.clear();
-        return false;
-      });
+  parse_json_or_throw(text, [&](int depth, Event event, nlohmann::json& parsed) {
+    if (is_list) --depth;
+    if (depth == 1 && event == Event::key && !members.insert(parsed.get<std::string>()).second)
+      refuse_import(next.place(), parsed.get<std::string>() + " stands twice; remove one");
+    if (depth != 0 || event == Event::object_start) return true;
+    lines.push_back(parse_record(parsed, next));
+    ++next.number;
+    members.clear();
+    return false;
+  });
 }
 
 // The library's message has the place, the reason, and the last token, which may be long.

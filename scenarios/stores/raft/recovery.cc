@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "nodes/raft/describe.h"
+#include "nodes/raft/membership.h"
 #include "scenarios/invariants/majority.h"
 #include "scenarios/stores/raft/raft_cluster.h"
 

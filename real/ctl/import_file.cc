@@ -84,7 +84,7 @@ void add_records(BytesView text, std::size_t number, std::vector<ImportLine>& li
   parse_json_or_throw(text, [&](int depth, Event event, nlohmann::json& parsed) {
     if (is_list) --depth;
     if (depth == 1 && event == Event::key && !members.insert(parsed.get<std::string>()).second)
-      refuse_import(next.place(), parsed.get<std::string>() + " stands twice; remove one");
+      refuse_import(next.place(), parsed.get<std::string>() + " appears twice; remove one");
     if (depth != 0 || event == Event::object_start) return true;
     lines.push_back(parse_record(parsed, next));
     ++next.number;

@@ -180,6 +180,11 @@ bcrypt-cost: 0
             self.assertEqual(self.store.call("maintenance/status")["dbSizeQuota"], str(8 << 30))
             self.node.await_line("Name:from-file")
 
+    def test_an_empty_key_of_a_template_takes_no_setting_back(self):
+        self.launch("quota-backend-bytes: 5000000\n" + self.text + "quota-backend-bytes:\n")
+        self.node.await_ready()
+        self.assertEqual(self.store.call("maintenance/status")["dbSizeQuota"], "5000000")
+
     def test_mistakes_are_refused_with_their_line(self):
         for added, reason in (("datadir: x", "line 20: there is no setting datadir, did you mean"),
                               ("\tauto-tls: true", "tab"), ("name: {a: b}", "line 20"),

@@ -148,7 +148,7 @@ class WithHistory(EachStore):
         good = b'{"key": "bad/1", "value": ""}\n'
         for data, message in ((good + b"{", "line 2, column 2"), (good * 2, "the same key"),
                               (good.strip() + b"\0\0" + good, "line 1: it has zero bytes"),
-                              (b'{"key":"a","value":"","key":"b"}', "key stands twice"),
+                              (b'{"key":"a","value":"","key":"b"}', "key appears twice"),
                               (b"[\n" + good + b",\n]", "line 4, column 1"),
                               (b"[" + good + b", 7]", "element 2: expected a JSON object"),
                               (good + b'{"key": "caf\xe9"}', "not in UTF-8"),

@@ -94,13 +94,15 @@ bool belongs_in(const std::string& section, const EtcdSetting& setting) {
 }
 
 Status add_config_value(const YAML::Node& key, const std::string& section, const YAML::Node& value,
-                        ConfigFlags& flags) {
+                        bool is_beside_merge, ConfigFlags& flags) {
   using enum EtcdSetting::Type;
   const std::string name = name_in_section(section, lower_case(key.Scalar()));
   Result<std::string> text = text_of_value(key, value);
   const EtcdSetting* const setting = find_etcd_setting("--" + name);
   if (text && text->empty()) {
-    if (setting != nullptr && belongs_in(section, *setting)) flags.erase(setting->flags().front());
+    // Templates list all keys. So an empty one takes a value back only in a map with `<<`.
+    if (is_beside_merge && setting != nullptr && belongs_in(section, *setting))
+      flags.erase(setting->flags().front());
     return {};
   }
   if (setting == nullptr || name == "config-file") return unknown_key(key, name);
@@ -132,7 +134,8 @@ Status add_config_section(const YAML::Node& map, const std::string& section, Con
                           int& merges) {
   if (map.IsNull()) return {};
   if (!map.IsMap()) return bad_config(map.Mark(), "write each setting as NAME: VALUE");
-  for (const YAML::Node& merged : merged_into(map)) {
+  const std::list<YAML::Node> merged_maps = merged_into(map);
+  for (const YAML::Node& merged : merged_maps) {
     if (++merges > kConfigMergesMax)
       return bad_config(map.Mark(), "the file has more than 32 merges; write some of them out");
     if (Status added = add_config_section(merged, section, flags, merges); !added) return added;
@@ -146,7 +149,8 @@ Status add_config_section(const YAML::Node& map, const std::string& section, Con
     const bool is_section = section.empty() && (key == kClientSection || key == kPeerSection ||
                                                 key == kSocketSection || key == kDiscoverySection);
     Status added = is_section ? add_config_section(entry.second, key, flags, merges)
-                              : add_config_value(entry.first, section, entry.second, flags);
+                              : add_config_value(entry.first, section, entry.second,
+                                                 !merged_maps.empty(), flags);
     if (!added) return added;
   }
   return {};

@@ -1,4 +1,4 @@
-# What shortens the build of all targets that are defined by now (docs/internals/building.md).
+# What shortens the build of all targets that are defined by now (docs/internals/contributing.md).
 
 # Stores and seeded runs spend little time in these targets. They are still optimised a little,
 # because the linker may take their copy of a template for the whole program.

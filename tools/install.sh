@@ -42,7 +42,7 @@ install_missing() {
   for names in "$@"; do first_that is_installed "$names" >/dev/null || missing+=("$names"); done
   [ ${#missing[@]} = 0 ] && return
   if ! command -v apt-get >/dev/null; then
-    echo "./dev needs apt-get, which this system lacks; docs/internals/building.md shows how to build without it" >&2 && exit 2
+    echo "./dev needs apt-get, which this system lacks; docs/internals/contributing.md shows how to build without it" >&2 && exit 2
   fi
   echo "missing packages: ${missing[*]//|/ or }" >&2
   # sudo asks for the password now, before the line of progress can overwrite its prompt.

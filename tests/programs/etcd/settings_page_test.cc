@@ -40,7 +40,7 @@ std::string make_lists() {
 }
 
 TEST(SettingsPage, ListsTheTable) {
-  constexpr char kPage[] = "docs/stores/etcd-settings.md";
+  constexpr char kPage[] = "docs/operating/etcd.md";
   std::ifstream file(kPage);
   const std::string page(std::istreambuf_iterator<char>(file), {});
   const std::string due = page.substr(0, page.find("## Settings that work")) + make_lists();

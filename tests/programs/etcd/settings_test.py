@@ -46,7 +46,7 @@ class Flags(OneMember):
     def test_the_manual_and_the_program_know_each_flag_of_etcd(self):
         program = self.node.command(kind="etcd")[1]
         theirs = re.findall(r"(?m)^  (--[\w-]+)", self.place.run(program, "-h", text=True).stdout)
-        page = (ROOT / "docs/stores/etcd-settings.md").read_text("utf-8")
+        page = (ROOT / "docs/operating/etcd.md").read_text("utf-8")
         table = page[page.index("## Settings that work"):]
         listed = {*re.findall(r"`(--[\w-]+)`", table),
                   *(f"--experimental-{name}" for name in re.findall(r"`--([\w-]+)`¹", table))}

@@ -34,7 +34,7 @@ EVENT_SOURCE = {"Accept": "text/event-stream", "Origin": "http://localhost:5173"
 FALSE_503 = """location ~ ^/(plumbctl|kv) { mirror /passed; proxy_pass http://%s/busy$is_args; }
     location = /passed { proxy_pass http://%s$request_uri; }
     location = /busy { add_header Retry-After 1 always; return 503; }"""
-# As in docs/operating/proxies.md.
+# As in docs/operating/cluster.md.
 RETRY_WHILE_DOWN = """location = /v1/stream { proxy_pass http://%s; error_page 502 504 = @retry; }
     location @retry {
       if ($http_accept !~ text/event-stream) { return 502; }

@@ -8,6 +8,8 @@
 #include <optional>
 #include <string>
 
+#include "nodes/base/control_groups.h"
+
 namespace plumbline::scenarios {
 namespace {
 
@@ -32,22 +34,8 @@ std::optional<double> quota_in(const std::filesystem::path& folder) {
 unsigned within_quota(unsigned processors, const std::filesystem::path& root) {
   double least = processors;
   std::ifstream groups(root / "proc/self/cgroup");
-  for (std::string line; std::getline(groups, line);) {
-    // hierarchy:controllers:path, for version 2 "0::path".
-    const std::size_t first = line.find(':');
-    const std::size_t second = line.find(':', first + 1);
-    if (second == std::string::npos) continue;
-    const std::string controllers = line.substr(first + 1, second - first - 1);
-    const bool is_cpu = ("," + controllers + ",").find(",cpu,") != std::string::npos;
-    if (!controllers.empty() && !is_cpu) continue;
-    const std::filesystem::path top = root / "sys/fs/cgroup" / controllers;
-    // The groups above it have quotas too.
-    std::filesystem::path group = std::filesystem::path(line.substr(second + 1)).relative_path();
-    while (true) {
-      least = std::min(least, quota_in(top / group).value_or(least));
-      if (group.empty()) break;
-      group = group.parent_path();
-    }
+  for (const std::string& folder : parse_control_groups(groups, "cpu")) {
+    least = std::min(least, quota_in(root / folder).value_or(least));
   }
   return std::max(1U, static_cast<unsigned>(std::ceil(least)));
 }

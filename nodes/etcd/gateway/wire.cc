@@ -19,11 +19,6 @@ std::optional<std::uint64_t> take_varint(BytesView& bytes) {
   return std::nullopt;
 }
 
-void append_varint(Bytes& bytes, std::uint64_t number) {
-  for (; number >= 0x80; number >>= 7) bytes += static_cast<char>(number | 0x80);
-  bytes += static_cast<char>(number);
-}
-
 }  // namespace
 
 std::optional<Piece> take_piece(BytesView& message) {
@@ -49,13 +44,13 @@ std::optional<std::vector<Piece>> split_message(BytesView message) {
 }
 
 void append_number(Bytes& message, std::uint64_t field, std::uint64_t number) {
-  append_varint(message, field << kEncodingBits | kVarint);
-  append_varint(message, number);
+  FieldWriter out{&message};
+  out.varint(field << kEncodingBits | kVarint);
+  out.varint(number);
 }
 
 void append_bytes(Bytes& message, std::uint64_t field, BytesView bytes) {
-  append_varint(message, field << kEncodingBits | kWithLength);
-  append_varint(message, bytes.size());
+  FieldWriter{&message}.length(field, bytes.size());
   message.append(bytes);
 }
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <bit>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -21,6 +23,36 @@ std::optional<Piece> take_piece(BytesView& message);
 // Nothing when the bytes are no message.
 std::optional<std::vector<Piece>> split_message(BytesView message);
 
+// Writes the fields of a Protobuf message, or only counts their bytes. Fields with the default
+// value are left out.
+struct FieldWriter {
+  Bytes* into = nullptr;
+  std::size_t size = 0;
+
+  void varint(std::uint64_t value) {
+    size += (static_cast<std::size_t>(std::bit_width(value | 1)) + 6) / 7;
+    if (into == nullptr) return;
+    for (; value >= 0x80; value >>= 7) into->push_back(static_cast<char>(value | 0x80));
+    into->push_back(static_cast<char>(value));
+  }
+  void number(std::uint64_t field, std::uint64_t value) {
+    if (value == 0) return;
+    varint(field << 3);
+    varint(value);
+  }
+  void length(std::uint64_t field, std::size_t bytes) {
+    varint(field << 3 | 2);
+    varint(bytes);
+  }
+  void bytes(std::uint64_t field, BytesView value) {
+    if (value.empty()) return;
+    length(field, value.size());
+    size += value.size();
+    if (into != nullptr) into->append(value);
+  }
+};
+
+// These write a default value too, as a repeated field or a member of a oneof needs.
 void append_number(Bytes& message, std::uint64_t field, std::uint64_t number);
 void append_bytes(Bytes& message, std::uint64_t field, BytesView bytes);
 

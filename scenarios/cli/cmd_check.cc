@@ -20,6 +20,7 @@
 #include "reports/text.h"
 #include "scenarios/cli/check_manifest.h"
 #include "scenarios/cli/commands.h"
+#include "scenarios/cli/edn_export.h"
 #include "scenarios/cli/terminal.h"
 
 namespace plumbline::cli {
@@ -39,6 +40,7 @@ struct CheckArguments {
   std::uint64_t memory = std::uint64_t{8} << 30;
   std::string format = "text";
   std::string html;
+  std::string edn;
   std::string own_program;  // the name of a user's program, which may have rules of its own
   TerminalOptions terminal;
 };
@@ -124,19 +126,23 @@ Exit check_one(const CheckArguments& arguments, const std::string& path) {
     complain(path + ": " + used.problem().text());
     return Exit::kUsage;
   }
+  // The export comes first, because the check may take long or run out of memory.
+  const Exit exported =
+      arguments.edn.empty() ? Exit::kPassed : export_edn(history.value(), path, arguments.edn);
   if (history.value().operations.size() >= kOperationsWorthALine) {
     tell(arguments,
          path + ": checking " + std::to_string(history.value().operations.size()) + " operations");
   }
   const checker::CheckResult result = checker::check_history(history.value(), arguments.options);
   print(arguments, path, result, history.value());
+  const Exit exit = worst(exit_of(result.verdict), exported);
   if (!arguments.html.empty()) {
     if (const auto problem = write_page(arguments, path, result, history.value())) {
       complain(*problem);
-      return worst(exit_of(result.verdict), Exit::kInfrastructure);
+      return worst(exit, Exit::kInfrastructure);
     }
   }
-  return exit_of(result.verdict);
+  return exit;
 }
 
 std::optional<std::string> fault_of(CheckArguments& arguments) {
@@ -145,6 +151,10 @@ std::optional<std::string> fault_of(CheckArguments& arguments) {
   }
   if (!arguments.html.empty() && arguments.histories.size() != 1) {
     return "--html needs exactly one HISTORY";
+  }
+  if (!arguments.edn.empty() && arguments.histories.size() != 1) {
+    return "--export-edn needs exactly one HISTORY, not " +
+           std::to_string(arguments.histories.size());
   }
   if (const auto named = checker::check_names(arguments.options); !named) {
     return named.problem().text();
@@ -202,6 +212,8 @@ void add_options(CLI::App& command, CheckArguments& arguments) {
   command.add_option("--format", arguments.format, "text or json")
       ->check(CLI::IsMember({"text", "json"}));
   command.add_option("--html", arguments.html, "write a report on the history to this file");
+  command.add_option("--export-edn", arguments.edn,
+                     "also write the history to this file in Jepsen's EDN, for Elle or Knossos");
   command.add_option(
       "--manifest", arguments.manifest,
       "check the histories that this table lists, and compare the verdicts with the expected ones");

@@ -7,10 +7,12 @@ import json
 import random
 import subprocess
 import sys
+import tempfile
 import unittest
+from pathlib import Path
 
 PLUMBLINE = sys.argv.pop(1)
-VALID, INVALID, REFUSED, UNKNOWN = 0, 1, 2, 4
+VALID, INVALID, REFUSED, UNWRITTEN, UNKNOWN = 0, 1, 2, 3, 4
 EXCERPT = ("--params", "excerpt")
 LINEARIZABLE = ("--level", "linearizable")
 
@@ -137,6 +139,49 @@ class Check(unittest.TestCase):
                 level = () if model == "rw-register" else LINEARIZABLE
                 history = "; ".join([*writes, f"c40 {read} [1..20]"])
                 self.expect(INVALID, history, "--model", model, *level, "--budget", "1")
+
+
+class ExportEdn(unittest.TestCase):
+    expect = Check.expect
+
+    def setUp(self):
+        self.file = Path(self.enterContext(tempfile.TemporaryDirectory())) / "h.edn"
+        self.export = ("--export-edn", self.file)
+
+    def test_exported_history_has_the_same_verdict(self):
+        for status, history in ((VALID, "c1 ax1; c2 rx1"), (INVALID, "c1 ax1 fail; c2 rx1")):
+            self.expect(status, history, *self.export)
+            self.assertIn(':f :txn, :value [[:append "x" 1]]', self.file.read_text())
+            self.expect(status, self.file.read_text())
+
+    def test_unwritable_file_is_named_and_hides_no_violation(self):
+        path = self.file / "below"
+        for status, history in ((UNWRITTEN, "c1 ax1; c2 rx1"), (INVALID, "c1 ax1 fail; c2 rx1")):
+            self.expect(status, history, "--export-edn", path, says=f"{path}: cannot be created")
+
+    def test_history_without_invocations_is_refused(self):
+        self.expect(REFUSED, entry(1, [["w", 1, 1]]), *self.export, says="record the invocations")
+        self.assertFalse(self.file.exists())
+
+    def test_own_function_is_refused(self):
+        history = (
+            '{"plumbline_history":1}\n'
+            '{"type":"call","index":0,"process":1,"time":0,"function":"own","key":"",'
+            '"name":"sell"}\n'
+            '{"plumbline_history_end":1,"operations":1,"checksum":"07ea98127e8fbc76"}\n'
+        )
+        self.expect(REFUSED, history, *self.export, says='lacks the function "sell"')
+        self.assertFalse(self.file.exists())
+
+    def test_two_histories_and_standard_output_are_refused(self):
+        self.expect(REFUSED, "", "other", *self.export, says="exactly one HISTORY, not 2")
+        self.expect(REFUSED, "c1 ax1", "--export-edn=-", says="name a file")
+
+    def test_history_is_not_overwritten(self):
+        self.file.write_text("c1 ax1")
+        done = subprocess.run([PLUMBLINE, "check", self.file, *self.export], capture_output=True)
+        self.assertEqual((done.returncode, self.file.read_text()), (REFUSED, "c1 ax1"))
+        self.assertIn(b"would overwrite the history", done.stderr)
 
 
 if __name__ == "__main__":

@@ -71,6 +71,7 @@ std::optional<KeyValue> ChangeScan::before(const KeyValue& changed, std::int64_t
   const bool is_new = changed.create_revision == changed.mod_revision;
   if (is_new || number_of(before) < compacted) return std::nullopt;
   const Position replaced = decode_change(cursor_->value()).before;
+  // A transaction may change a key twice. The replaced version is then too new, so a scan follows.
   if (replaced && replaced.revision <= before) return version_at(replaced);
   KeyScan scan(backend_, KeyRange{changed.key, {}}, before);
   if (!scan.next()) return std::nullopt;

@@ -12,6 +12,9 @@ namespace plumbline::mvcc {
 
 // The changes of a store in their order, as watches report them. Like a cursor, it must not be used
 // after a write.
+//
+// If revision 7 puts "b" and then deletes "a", a scan from {7, 0} returns "b" at that position and
+// "a" at {7, 1}. A watcher whose page has ended between the two continues from {7, 1}.
 class ChangeScan {
  public:
   // Begins at `from`. REQUIRES: its revision is not compacted.

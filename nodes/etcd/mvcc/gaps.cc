@@ -59,6 +59,7 @@ std::optional<Bytes> GapWalk::pass(const Bytes& group) {
   if (std::exchange(within_, &*gap) != &*gap) exceptions_ = find_exceptions(*gap);
   if (!exceptions_) return std::nullopt;
   open_.keys = std::max(open_.keys, gap->keys);
+  // The jump must end at the next key that may be present, or the scan would omit that key.
   const auto next = std::ranges::upper_bound(*exceptions_, group);
   return next == exceptions_->end() ? gap->versions.end : *next;
 }
@@ -73,7 +74,8 @@ void GapWalk::arrive(const Bytes& end) {
 std::optional<std::vector<Bytes>> GapWalk::find_exceptions(const Gap& gap) const {
   const auto [from, until] = std::minmax(gap.before, before_);
   std::uint64_t changes_left = kChangesPerKey * gap.keys + kGapKeysMin;
-  // A snapshot may be older than the gap, and lack the changes in between.
+  // A gap is usable only with all changes between its moment and that of the scan. A snapshot that
+  // is older than the gap lacks some of them, and a compaction may have removed some.
   if (until > memory_.next_change || number_of(from.revision) <= memory_.compacted ||
       until.revision.value - from.revision.value > changes_left) {
     return std::nullopt;

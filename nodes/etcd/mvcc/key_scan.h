@@ -11,6 +11,10 @@ namespace plumbline::mvcc {
 
 // The keys of a range as they were at one revision, in their order. Like a cursor, it must not be
 // used after a write.
+//
+// The versions of one key form a group, which begins with the newest. Suppose that "a" was put in
+// revisions 3 and 8, and "b" was put in 4 and deleted in 6. A scan at revision 5 returns "a" of 3
+// and "b" of 4. A scan at 7 returns only "a" of 3, because the first version of "b" is a delete.
 class KeyScan {
  public:
   static constexpr Revision kNewest{~std::uint64_t{0}};

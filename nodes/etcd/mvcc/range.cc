@@ -161,16 +161,20 @@ std::uint64_t read_sorted(const RangeRequest& request, KeyScan scan, std::uint64
 }
 
 // A walk reads the values, however large they are. The changes since an earlier count have none.
+// If the range had 100 keys at revision 50, and revisions 51 to 53 have created two of its keys and
+// deleted one, it has 101 at revision 53.
 std::uint64_t Store::count(const KeyRange& keys, Revision at) {
   const PageCounts::Page* known = pages_.find_latest(keys, at);
   if (known == nullptr && known_ != nullptr) known = known_->find_latest(keys, at);
   if (known != nullptr && known->at == at) return known->keys;
   std::optional<std::int64_t> added;
+  // An earlier count helps only if no compaction has removed changes after it.
   if (known != nullptr && number_of(known->at) >= compacted_) {
     added = count_added(backend_, keys, known->at, at,
                         std::min(known->keys, 2 * KeyCounts::kSegmentKeys));
   }
   const std::uint64_t all = added ? known->keys + *added : count_anew(keys, at);
+  // The count of an unfinished revision is not kept, because its transaction may still change it.
   if (at <= revision_ && all > 1) pages_.remember(keys, at, all);
   return all;
 }

@@ -96,6 +96,7 @@ std::optional<mkv::Job> plan_rebuild(const mkv::Placement& group, const Members&
       if (members.nodes.at(member) == replica.node())
         return exchange_replica(group, replica.node(), replica_on(members, member));
     }
+    // While the node has a member that cannot take replicas yet, such as a learner, the job waits.
     const auto is_its_node = [&](const auto& member) { return member.second == replica.node(); };
     if (std::none_of(members.nodes.begin(), members.nodes.end(), is_its_node)) homeless = &replica;
   }

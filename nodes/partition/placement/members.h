@@ -15,6 +15,10 @@ namespace plumbline::placement {
 
 // The committed members of the registry's group. A member stands for one disk of one node, so the
 // members decide which replicas still exist.
+//
+// For example, node 3 is member 3, loses its disk, and returns as member 4. While both members are
+// listed, the replicas of member 3 are missing. Once member 3 has left, they are lost, and
+// plan_rebuild() moves each of them to member 4.
 struct Members {
   // Its member has left the store, and never returns.
   bool is_lost(const mkv::Replica& replica) const;
@@ -57,6 +61,7 @@ mkv::Job plan_drain(const mkv::Placement& group, std::uint32_t node, const Membe
 // The groups that have a replica on the member, or whose unfinished job will make one there.
 std::vector<const mkv::Placement*> groups_on(const Registry& registry, std::uint32_t member);
 // Whether fewer than half of some group's replicas would be left without the member's disk.
+// With replicas on members 1, 2 and 3, that holds for member 2 once the replica on 3 is missing.
 bool depends_on(const Registry& registry, const Members& members, std::uint32_t member);
 
 // For people: "partition 3", or the number and range of a vacant group.

@@ -1,5 +1,9 @@
 // Moves that the safety of the data needs. Each adds a replica on a live node before it removes
 // one, so none lowers the number of live copies.
+//
+// For example, node 3 is dead and node 4 is being drained. Partition P is on nodes 1, 2 and 3, and
+// Q is on 1, 2 and 4. P comes first, because it has only two live copies: its replica on node 3 is
+// rebuilt on node 5. Q moves from node 4 to node 5 when the limits on jobs and copying allow it.
 
 #include <set>
 #include <tuple>
@@ -43,6 +47,7 @@ Host* find_crowded(const Piece& piece, std::size_t zones) {
 std::optional<Repair> find_repair(const Board& board, Piece& piece, std::size_t zones) {
   Host* draining = nullptr;
   for (Host* const host : piece.hosts()) {
+    // A group gets one repair at a time, and a dead replica comes before all other reasons.
     if (host->health == Health::kDead) return Repair{Reason::kRebuild, &piece, host};
     if (host->is_draining) draining = host;
   }
@@ -109,6 +114,7 @@ void plan_repairs(Board& board) {
   for (Piece& piece : board.pieces) {
     if (piece.is_taken) continue;
     const std::optional<Repair> repair = find_repair(board, piece, zones.size());
+    // A move changes the group's members, which needs a log and a leader.
     if (repair && piece.is_ready()) {
       repairs.push_back(*repair);
     } else if (repair && !(piece.has_log && piece.has_majority())) {

@@ -24,6 +24,11 @@ void drop_excess_results(mkv::Reply& vote, std::size_t& bytes);
 // Takes one transaction through two-phase commit, in rounds of calls. Votes and decision are in the
 // logs of the groups, so a coordinator may vanish at any time: participants then resume its work.
 //
+// For example, a transaction puts "a" in group 1 and "z" in group 2. They vote yes with the etags
+// 40 and 45, so group 1 logs a commit with 45. If the coordinator now crashes, group 2 proposes an
+// abort to group 1, receives that commit as the answer, and writes "z". After a crash before the
+// decision, the abort would have won, and neither key would change.
+//
 // Calls go by key, because locks and decisions move with splits and merges. The sender must not
 // repeat a PREPARE that may have taken effect.
 class Coordinator {

@@ -23,9 +23,11 @@ std::set<NodeId> Founding::awaited(const std::set<NodeId>& greeted) const {
   const auto has_answered = [this](NodeId node) { return answered_.contains(node); };
   std::set<NodeId> nodes = options_.others;
   std::erase_if(nodes, has_answered);
+  // A majority of the first members is enough. This node is one of them.
   if (!options_.needs_all && 2 * nodes.size() <= options_.others.size()) nodes.clear();
   nodes.insert(greeted.begin(), greeted.end());
   std::erase_if(nodes, has_answered);
+  // A node that knows of an existing store holds back the vote even after its answer.
   nodes.insert(know_store_.begin(), know_store_.end());
   return nodes;
 }

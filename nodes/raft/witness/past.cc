@@ -13,6 +13,7 @@ raft::Start Past::latest() const {
 }
 
 bool Past::includes(const Mark& mark, std::uint64_t synced) const {
+  // The disk was copied before that start, or emptied after it.
   if (mark.start.number > starts) return false;
   const std::size_t later = starts - mark.start.number;
   if (later >= recent.size()) return true;

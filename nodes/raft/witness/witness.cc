@@ -91,6 +91,7 @@ Verdict Witness::receive(NodeId from, const Stamp& stamp, const Local& local) {
   }
   if (std::exchange(peer.life, stamp.life) != stamp.life) peer.compared_in = {};
   if (!takes_part_) return await_seat(stamp);
+  // The leader may have judged the claim of an earlier start, which had another disk.
   if (stamp.contradicts && stamp.heard_life == options_.life) {
     takes_part_ = false;
     return Verdict::kContradicted;
@@ -131,6 +132,7 @@ bool Witness::has_forgotten(const Stamp& stamp, const Local& local) const {
   const bool is_replaced = options_.founds && stamp.seat != past_.replica;
   if (is_empty && past_.replica < stamp.next_id && (is_replaced || stamp.lacks_starts)) return true;
   return std::any_of(stamp.marks.begin(), stamp.marks.end(), [&](const Mark& mark) {
+    // A higher number shows that the node has had a later replica than the one on this disk.
     if (mark.replica != past_.replica) return mark.replica > past_.replica;
     return !past_.includes(mark, local.synced) && !is_overruled(mark, stamp, local);
   });

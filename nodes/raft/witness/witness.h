@@ -10,50 +10,66 @@
 
 namespace plumbline::witness {
 
-// What one node knows of the disks of the others, and what follows from their knowledge of its own.
-// README.md has the rules.
+// Notices that this node's disk has gone back in time, before Raft can break a promise.
+//
+// Node 2 has synced 90 records, and its stamps show that to node 1. An operator then starts node 2
+// on a copy that has only 70. The next stamp from node 1 carries the mark with 90. Node 2 does not
+// find that state in its past, so receive() returns kForgotten. The node sets its data aside, and
+// asks for a new replica. When that is committed, receive() returns kSeated.
+//
+// README.md has the rules, and a table of all verdicts.
 class Witness {
  public:
   struct Options {
-    std::uint32_t protocol = raft::kFirstProtocol;
-    std::uint32_t life = 0;  // random, and not zero
-    bool founds = false;     // with an empty disk, it takes itself for one of the first members
-    // For so long a node must ask for a new replica, while its old replica is silent.
+    std::uint32_t protocol = raft::kFirstProtocol;  // The node supports protocols up to this one.
+    std::uint32_t life = 0;  // Each start draws this number anew. It is not zero.
+    bool founds = false;     // With an empty disk, the node acts as one of the first members.
+    // A leader replaces a replica only after its node has asked for this duration, without a
+    // message from the old replica in between.
     Duration silence;
   };
-  // The node at the time of a call.
+  // The caller passes the present state of this node with each call.
   struct Local {
-    const raft::Raft& core;
-    raft::GroupIdentity identity;
-    std::uint64_t synced = 0;
-    Instant now;
+    const raft::Raft& core;        // This core belongs to the node's first group.
+    raft::GroupIdentity identity;  // It is zero until the node has the identity of its store.
+    std::uint64_t synced = 0;      // The node's log has synced this number of records.
+    Instant now;                   // The time measures how long a peer has asked.
   };
-  // Only after kDeliver may the message that follows the stamp reach a Raft core.
   enum class Verdict : std::uint8_t {
+    // The message after the stamp may reach a Raft core. All other verdicts drop it.
     kDeliver,
+    // The sender or this node does not take part. The caller has nothing more to do.
     kDrop,
-    kSenderReturns,       // the first stamp that says so
-    kSenderContradicted,  // the same
-    kForgotten,           // this node; store past(), and start again
-    kSeated,              // this node is a new replica; store past(), and start again
-    kContradicted,        // this node must halt
+    // The sender has begun to ask for a new replica. Its further requests get kDrop.
+    kSenderReturns,
+    // The sender has committed entries that this leader lacks. Its further messages get kDrop,
+    // until the term changes or the sender restarts.
+    kSenderContradicted,
+    // This node has lost votes or entries. The caller must store past(), and restart the node.
+    kForgotten,
+    // This node has received its new replica. The caller must store past(), and restart the node.
+    kSeated,
+    // The leader lacks entries that this node has committed. The node must halt, to preserve them.
+    kContradicted,
   };
+  // This node keeps these facts about each other node, in memory only.
   struct Peer {
-    std::uint32_t life = 0;
-    std::uint32_t protocol = 0;  // zero: not announced
-    // Of its last two starts, the later one first: a late message may still raise the earlier one.
+    std::uint32_t life = 0;      // The peer's last stamp had this Stamp::life.
+    std::uint32_t protocol = 0;  // It is zero until the peer has announced its protocol.
+    // These are the highest marks of the peer's last two starts. The earlier one is kept because a
+    // late message may still raise it.
     Mark latest;
     Mark earlier;
-    // Its request for a new replica: the start that asks, and its first and last message.
-    raft::Start asking;
-    Term asked_in;  // that this node led meanwhile; otherwise another leader may have answered
-    Instant asked_first;
-    Instant asked_last;
-    // What this node has compared with its log, as the leader of `compared_in`.
-    Claim compared;
-    Term compared_in;
-    bool is_contradicted = false;
-    ReplicaId asked_for = {};  // the node's latest replica during that request
+    raft::Start asking;  // This start of the peer asks for a new replica. It is empty if none does.
+    // This node led this term at the last request; it is zero otherwise. When it changes, the wait
+    // begins again, because another leader may have answered.
+    Term asked_in;
+    Instant asked_first;  // The wait of Options::silence began at this time.
+    Instant asked_last;   // The last request arrived at this time.
+    Claim compared;       // This node has last compared this claim of the peer with its own log.
+    Term compared_in;     // This node led this term then. The result holds in no other.
+    bool is_contradicted = false;  // This node's log lacked what that claim calls committed.
+    ReplicaId asked_for = {};      // This was the peer's latest replica at its last request.
   };
 
   // `past` is durable, and ends with the present start.
@@ -67,7 +83,7 @@ class Witness {
   std::optional<raft::ChangeMembers> next_change(
       const raft::Raft& core, const std::function<bool(ReplicaId)>& is_needed = {}) const;
 
-  // Otherwise no message of its Raft cores may leave.
+  // While this is false, the caller must send no message of the node's Raft cores.
   bool takes_part() const { return takes_part_; }
   const Past& past() const { return past_; }
   // The nodes from which a message has arrived since the start.

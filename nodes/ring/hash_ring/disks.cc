@@ -37,6 +37,7 @@ Lack find_lack(const Layout& layout, const Disks& disks, NodeId self,
       return owners.count(
           [&](NodeId one) { return reports.contains(one) && reports.at(one).*has; });
     };
+    // Any N - W + 1 whole owners include one from the quorum of each acknowledged write.
     if (!range.plan.has(self) || count(&Report::whole) >= owners.meeting_writes()) continue;
     if (owners.count([&](NodeId one) { return !reports.contains(one); }) > 0) return Lack::kAnswers;
     // A write is lost only with all W disks that have acknowledged it. One of these was whole at
@@ -46,6 +47,7 @@ Lack find_lack(const Layout& layout, const Disks& disks, NodeId self,
     if (others >= owners.quorums.write && count(&Report::is_back) < others) {
       worst = std::max(worst, Lack::kData);
     } else if (is_restored && others + count(&Report::whole) + count(&Report::is_restored) == 0) {
+      // All owners are new and empty, so they would serve this range without the restored keys.
       worst = Lack::kBackup;
     }
   }

@@ -32,6 +32,8 @@ enum class Lack : std::uint8_t {
 };
 
 // What the ranges of `self` lack, if only the nodes of `reports` count. These include `self`.
+// With N = 3 and W = 2, one replaced disk beside two whole ones gives kNothing. Two replaced disks
+// give kAnswers until all owners have reported, and then kData: a write may be on just those two.
 Lack find_lack(const Layout& layout, const Disks& disks, NodeId self,
                const std::map<NodeId, Report>& reports);
 

@@ -24,6 +24,10 @@ enum class Outcome : std::uint8_t {
 // 2. A write makes a version greater than those; a read joins them. Both send the result to the
 //    owners until a write quorum has it. A read skips that when these owners have it already.
 //
+// For example, A, B and C own a key, and R = W = 2. A write has stored version 8 only on A. A read
+// receives 8 from A and 7 from B. It sends 8 to B and C, and returns it when one of them has stored
+// it. Otherwise the next read could ask B and C, and return 7.
+//
 // A write keeps its version for ever. With a second one, its value could return after it was
 // replaced. The same goes for what a read sends on.
 class Operation {

@@ -13,6 +13,10 @@
 namespace plumbline::watch {
 
 // The newest events of a store, which all watchers share.
+//
+// Suppose that revisions 5 to 7 are here, and revision 8 exceeds the limit by one byte. All events
+// of revision 5 are dropped, and first() becomes 6. A watcher at 5 must now read the store's
+// history. If a part of revision 5 stayed, that watcher could take it for the whole revision.
 class RecentEvents {
  public:
   // `bytes_max`: older events are dropped when all exceed this.

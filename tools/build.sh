@@ -78,3 +78,22 @@ build_tuned() {
   fi
   build tuned plumbd plumbctl
 }
+
+# Makes the system's RocksDB again, in build/rocksdb-tsan/lib. ThreadSanitizer must see its atomic operations: they
+# order the accesses to each object of ours that RocksDB hands from one thread to another.
+build_rocksdb_for_tsan() {
+  local folder=build/rocksdb-tsan clang version
+  install_missing "${PACKAGES[@]}" "$CLANGS" dpkg-dev liblz4-dev
+  clang=$(first_that is_installed "$CLANGS")
+  install_missing "libclang-rt-${clang#clang-}-dev"
+  version=$(dpkg-query -W -f='${source:Upstream-Version}' librocksdb-dev)
+  if [ ! -d "$folder/rocksdb-$version" ]; then
+    rm -rf "$folder"
+    fetch_from_debian "$folder" deb-src "$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)" source rocksdb
+  fi
+  { cmake -G Ninja -S "$folder/rocksdb-$version" -B "$folder/lib" "-DCMAKE_CXX_COMPILER=${clang/clang/clang++}" \
+    -DCMAKE_BUILD_TYPE=Release "-DCMAKE_CXX_FLAGS_RELEASE=-DNDEBUG -w -fsanitize=thread" -DCMAKE_UNITY_BUILD_BATCH_SIZE=40 \
+    -D{CMAKE_UNITY_BUILD,PORTABLE,USE_RTTI,WITH_LZ4}=ON -DWITH_{GFLAGS,LIBURING}=OFF &&
+    run_ninja -C "$folder/lib" rocksdb-shared; } 2>&1 | tools/progress "building RocksDB (tsan)" "$folder.log" ||
+    refuse "the build of RocksDB failed; its output is in $folder.log"
+}

@@ -58,16 +58,22 @@ install_missing() {
 # install_program PROGRAM PACKAGE: Node.js from another source brings an npm that Debian's package would conflict with.
 install_program() { command -v "$1" >/dev/null || install_missing "$2"; }
 
-# unpack_from_unstable PACKAGE: into build/unstable/PACKAGE, from this system's mirror of Debian. Nothing is installed.
-unpack_from_unstable() {
-  local folder=$PWD/build/unstable mirror
-  [ ! -d "$folder/$1" ] || return 0
+# fetch_from_debian FOLDER deb|deb-src SUITE ARGS of apt-get: from this system's mirror. Nothing is installed.
+fetch_from_debian() {
+  local folder=$PWD/$1 mirror
   # shellcheck disable=SC2016
   mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
   [ -n "$mirror" ] || { echo "apt knows no mirror of Debian; run apt-get update" >&2 && return 1; }
   mkdir -p "$folder/lists/partial"
-  echo "deb $mirror unstable main" >"$folder/sources.list"
+  echo "$2 $mirror $3 main" >"$folder/sources.list"
   local apt=(apt-get -qq -o "Dir::Etc::SourceList=$folder/sources.list" -o Dir::Etc::SourceParts=-
     -o "Dir::State::Lists=$folder/lists" -o "Dir::Cache=$folder" -o "APT::Sandbox::User=$(id -un)")
-  (cd "$folder" && "${apt[@]}" update && "${apt[@]}" download "$1/unstable" && dpkg-deb -x "$1"_*.deb "$1") >&2
+  (cd "$folder" && "${apt[@]}" update && "${apt[@]}" "${@:4}") >&2
+}
+
+# unpack_from_unstable PACKAGE: into build/unstable/PACKAGE.
+unpack_from_unstable() {
+  [ ! -d "build/unstable/$1" ] || return 0
+  fetch_from_debian build/unstable deb unstable download "$1/unstable" &&
+    dpkg-deb -x "build/unstable/$1"_*.deb "build/unstable/$1"
 }

@@ -29,10 +29,11 @@ def run_labelled(preset: str, label: str) -> Step:
 
 def run_threads(runner: Runner) -> None:
     """Tests kill their nodes, so an exit status would not show a race. Each report is a file."""
-    allowed = Path("tests/schedule/races_allowed.txt").resolve()
+    dev("build", "rocksdb-tsan")
     with tempfile.TemporaryDirectory() as folder:
         runner.run_tests("tsan", labelled(configure("tsan"), "threads"),
-                         TSAN_OPTIONS=f"log_path={folder}/report suppressions='{allowed}'")
+                         TSAN_OPTIONS=f"log_path={folder}/report",
+                         LD_LIBRARY_PATH=str(Path("build/rocksdb-tsan/lib").resolve()))
         reports = sorted(Path(folder).iterdir())
         for report in reports:
             print(report.read_text("utf-8", "replace"))

@@ -56,6 +56,16 @@ Bytes IndexedBackend::known_version_of(BytesView key) const {
   return head ? mvcc::version_key(key, head->position) : Bytes();
 }
 
+// Hot values displace blocks from the cache. So a command that searched for such a value would wait
+// for a worker, and all later commands with it. A write forgets the head at once, so this is also
+// right during an attempt.
+std::optional<KnownRecord> IndexedBackend::find_hot(BytesView group) const {
+  Bytes version = known_version_of(mvcc::key_of_group(group));
+  const Bytes* const record = version.empty() ? nullptr : values_.find(version);
+  if (record == nullptr) return std::nullopt;
+  return KnownRecord{std::move(version), *record};
+}
+
 void IndexedBackend::learn_head(BytesView key, const KnownRecord& newest) {
   const std::optional<mvcc::Version> version = mvcc::decode_version(newest.value);
   if (version && !knows_head_of(key)) heads_.put(key, {mvcc::position_of(newest.key), *version});

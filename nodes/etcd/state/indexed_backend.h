@@ -52,6 +52,7 @@ class IndexedBackend final : public BatchBackend {
   };
   using Segments = std::map<Bytes, KnownSegment, std::less<>>;  // by their first keys
 
+  std::optional<KnownRecord> find_hot(BytesView group) const override;
   void share_memory();
   void note_version(BytesView key, BytesView record);
   void note_count(BytesView first, std::uint64_t keys);

@@ -26,11 +26,9 @@ class BatchBackend::KnownCursor final : public mvcc::Cursor {
   explicit KnownCursor(const BatchBackend& backend) : backend_(backend) {}
 
   void seek(BytesView key) override {
-    const auto found = backend_.newest_.find(mvcc::group_in(key));
-    const bool known =
-        found != backend_.newest_.end() && (!found->second || key <= BytesView(found->second->key));
-    newest_ = known ? &found->second : nullptr;
-    if (!known) searched().seek(key);
+    newest_ = find_known(mvcc::group_in(key));
+    if (newest_ != nullptr && *newest_ && key > BytesView((*newest_)->key)) newest_ = nullptr;
+    if (newest_ == nullptr) searched().seek(key);
   }
   void seek_before(BytesView key) override {
     newest_ = nullptr;
@@ -51,6 +49,12 @@ class BatchBackend::KnownCursor final : public mvcc::Cursor {
   }
 
  private:
+  const std::optional<KnownRecord>* find_known(BytesView group) {
+    const auto found = backend_.newest_.find(group);
+    if (found != backend_.newest_.end()) return &found->second;
+    hot_ = group.empty() ? std::nullopt : backend_.find_hot(group);
+    return hot_ ? &hot_ : nullptr;
+  }
   mvcc::Cursor& searched() {
     if (cursor_ == nullptr) cursor_ = backend_.EngineBackend::cursor_in_group();
     return *cursor_;
@@ -58,11 +62,11 @@ class BatchBackend::KnownCursor final : public mvcc::Cursor {
 
   const BatchBackend& backend_;
   const std::optional<KnownRecord>* newest_ = nullptr;
+  std::optional<KnownRecord> hot_;
   std::unique_ptr<mvcc::Cursor> cursor_;
 };
 
 std::unique_ptr<mvcc::Cursor> BatchBackend::cursor_in_group() const {
-  if (newest_.empty()) return EngineBackend::cursor_in_group();
   return std::make_unique<KnownCursor>(*this);
 }
 

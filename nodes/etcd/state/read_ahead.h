@@ -41,6 +41,8 @@ class BatchBackend : public EngineBackend {
 
  private:
   class KnownCursor;
+  // The newest version of a key, if a derived class has it in memory.
+  virtual std::optional<KnownRecord> find_hot(BytesView /*group*/) const { return std::nullopt; }
   void forget(BytesView written);
 
   NewestVersions newest_;

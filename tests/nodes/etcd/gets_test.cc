@@ -42,6 +42,7 @@ Bytes put_of(const Bytes& key, const Bytes& value) {
   pb::PutRequest put;
   put.set_key(key);
   put.set_value(value);
+  put.set_prev_kv(true);
   return encode({Method::kPut, put.SerializeAsString()});
 }
 
@@ -76,8 +77,8 @@ void compare_gets(Yield& yield, World& world, std::uint64_t cache_bytes) {
   int open = 0;
   for (std::uint64_t index = 1; index <= 500; ++index) {
     const Bytes command = command_from(mix(index), memory.revision());
-    expect_ok(memory.apply(yield, LogIndex(index), command));
-    expect_ok(disk.apply(yield, LogIndex(index), command));
+    const auto applied = disk.apply(yield, LogIndex(index), command);
+    expect_eq(applied && *applied == *memory.apply(yield, LogIndex(index), command), true);
     expect_ok(memory.end_batch(yield, LogIndex(index)));
     expect_ok(disk.end_batch(yield, LogIndex(index)));
     for (std::uint64_t i = 0; i < 6; ++i, ++open) {
@@ -154,6 +155,10 @@ TEST(Gets, ShareOneVisitAfterARestartAndThenNeedNone) {
       expect_eq(found, 25);
       expect_eq(workers.visits, visits);
     }
+    // Commands use the hot values too.
+    for (int i = 1; i <= 25; ++i)
+      expect_ok(disk.apply(yield, LogIndex(2'000 + i), put_of(std::to_string(1'000 + 40 * i), "")));
+    expect_eq(workers.visits, 0);
   }));
 }
 

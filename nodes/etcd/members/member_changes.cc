@@ -79,6 +79,18 @@ std::vector<std::string> urls_in_flags(const replica::Group& group, const Member
   return {"http://" + address};
 }
 
+// A healed member is listed with the name and URLs of its former replica until it has a record. An
+// update would make a record without them. This command has no effect if the member's own is first.
+void store_inherited_record(replica::Group& group, ReplicaId id) {
+  if (records_of(group).find(id) != nullptr) return;
+  for (const etcdserverpb::Member& listed :
+       list_for_clients(group, group.core()->configuration())) {
+    if (listed.id() != id.value || listed.name().empty()) continue;
+    group.propose(Blob(encode({Method::kIntroduceMember, listed.SerializeAsString()})),
+                  [](const replica::Reply&) {});
+  }
+}
+
 }  // namespace
 
 MemberChanges::MemberChanges(World& world, replica::Group& group, Executor& executor,
@@ -203,6 +215,7 @@ membership::Outcome MemberChanges::carry_out(Yield& yield, const membership::Cha
   raft::MemberChange step{.kind = raft_kind_of(change.kind()),
                           .id = ReplicaId(static_cast<std::uint32_t>(change.member()))};
   if (change.kind() == membership::Change::UPDATE) {
+    store_inherited_record(group_, step.id);
     return outcome_of_change(store_record(yield, Method::kUpdateMember, step.id, change, deadline));
   }
   const Term term = group_.core()->term();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -77,6 +78,8 @@ class Call {
     Room room;                 // of the message that was read last
     std::vector<fiber::Waker> waiting_for_room;
     UniqueFunction<GrpcStatus(Yield&, ServerCall&)> step;  // until its server takes it
+    enum class Pause : std::uint8_t { kNone, kAsked, kWithoutTask };
+    Pause pause = Pause::kNone;
   };
 
   Call(std::shared_ptr<Connection> connection, std::shared_ptr<State> state)

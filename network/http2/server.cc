@@ -40,12 +40,23 @@ GrpcStatus ServerCall::continue_with(Step step) {
   return {};
 }
 
+GrpcStatus ServerCall::pause_before(Step step) {
+  state_->step = std::move(step);
+  state_->pause = State::Pause::kAsked;
+  return {};
+}
+
+void ServerCall::resume() {
+  if (std::exchange(state_->pause, State::Pause::kNone) == State::Pause::kWithoutTask)
+    server_->schedule(*this);
+}
+
 const Stream& ServerCall::stream() const { return connection_->stream(); }
 
 Server::Server(World& world, ServerOptions options) : world_(world), options_(options) {}
 
 void Server::add(std::string method, Method run) {
-  const bool added = methods_.emplace(std::move(method), Offered{std::move(run)}).second;
+  const bool added = methods_.emplace(std::move(method), OfferedMethod{std::move(run)}).second;
   PLUMB_ASSERT(added, "a method has two implementations");
 }
 
@@ -62,26 +73,55 @@ void Server::serve(std::unique_ptr<Stream> stream, Bytes received, Place place) 
   }
   const std::shared_ptr<Connection> connection = Connection::open(
       world_, Session::Side::kServer, options_.limits, std::move(stream), std::move(received),
-      [this](Call call) { begin(ServerCall(std::move(call))); }, std::move(place));
+      [this](Call call) { begin(ServerCall(std::move(call), *this)); }, std::move(place));
   connections_.push_back(connection);
   if (stopping_) connection->shut_down();
 }
 
 void Server::begin(ServerCall call) {
   const auto found = methods_.find(call.method());
-  Offered* const method = found == methods_.end() ? nullptr : &found->second;
+  OfferedMethod* const method = found == methods_.end() ? nullptr : &found->second;
   if (GrpcStatus refusal = admit(call, method); !refusal.ok()) {
     world_.tasks.spawn("grpc call", [call, refusal](Yield&) mutable { call.finish(refusal); });
     return;
   }
   ++method->open_calls;
-  world_.tasks.spawn("grpc call", [this, call = std::move(call), method,
-                                   step = std::unique_ptr<ServerCall::Step>()](
-                                      Yield& yield) mutable { run(yield, call, *method, step); });
+  call.offered_ = method;
+  schedule(std::move(call));
+}
+
+void Server::schedule(ServerCall call) {
+  ready_.push(std::move(call));
+  keep_spare_task();
+}
+
+// A task runs one ready call after the other. If a call suspends or rests, it keeps that task, and
+// the spare task takes the following calls. So calls that never wait share one fiber.
+void Server::keep_spare_task() {
+  if (ready_.empty() || std::exchange(has_spare_task_, true)) return;
+  world_.tasks.spawn("grpc call", [this, turn = std::optional<Turn>()](Yield& yield) mutable {
+    if (!turn) {
+      has_spare_task_ = false;
+      turn = next_turn();
+    }
+    for (; turn; turn = next_turn()) {
+      run(yield, *turn);
+      // Calls that wait for a stack get this one before any later call.
+      if (yield.rests() || yield.rivals() != 0) return;
+    }
+  });
+}
+
+std::optional<Server::Turn> Server::next_turn() {
+  std::optional<ServerCall> call = ready_.try_pop();
+  if (!call) return std::nullopt;
+  keep_spare_task();
+  ServerCall::Step step = std::exchange(call->state_->step, {});
+  return Turn{std::move(*call), std::move(step)};
 }
 
 // Each method has its own limit, so that no number of watches keeps a put or a probe out.
-GrpcStatus Server::admit(ServerCall& call, const Offered* method) {
+GrpcStatus Server::admit(ServerCall& call, const OfferedMethod* method) {
   if (method == nullptr) return {GrpcCode::kUnimplemented, "unknown method " + call.method()};
   ClientPlace* const place = call.connection_->place();
   if (place == nullptr) return {};
@@ -98,20 +138,25 @@ GrpcStatus Server::admit(ServerCall& call, const Offered* method) {
   return {GrpcCode::kResourceExhausted, "the server " + why};
 }
 
-void Server::run(Yield& yield, ServerCall& call, Offered& method,
-                 std::unique_ptr<ServerCall::Step>& step) {
+void Server::run(Yield& yield, Turn& turn) {
+  using Pause = ServerCall::State::Pause;
+  ServerCall& call = turn.call;
   if (!yield.enter(call.method())) return world_.trace.reached(kCallWaited);
-  if (!step) {
-    GrpcStatus status = answer(yield, call, method.run);
-    if (call.state_->step) step = std::make_unique<ServerCall::Step>(std::move(call.state_->step));
-    if (!step || !status.ok()) call.finish(std::move(status));
+  if (!turn.step) {
+    GrpcStatus status = answer(yield, call, call.offered_->run);
+    if (!call.state_->step || !status.ok()) call.finish(std::move(status));
+    if (call.state_->pause == Pause::kAsked) {
+      call.state_->pause = Pause::kWithoutTask;
+      return;
+    }
+    turn.step = std::exchange(call.state_->step, {});
   }
-  if (step) {
-    GrpcStatus status = (*step)(yield, call);
+  if (turn.step) {
+    GrpcStatus status = turn.step(yield, call);
     if (yield.rests()) return;
     call.finish(std::move(status));
   }
-  --method.open_calls;
+  --call.offered_->open_calls;
 }
 
 GrpcStatus Server::answer(Yield& yield, ServerCall& call, Method& method) {

@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,9 @@
 #include "nodes/world/world.h"
 
 namespace plumbline::http2 {
+
+class Server;
+struct OfferedMethod;
 
 // A call as its method sees it.
 class ServerCall : public Call {
@@ -30,6 +34,9 @@ class ServerCall : public Call {
   // which may rest (Yield::rest). The first step that does not rest returns the status of the call.
   using Step = UniqueFunction<GrpcStatus(Yield&, ServerCall&)>;
   GrpcStatus continue_with(Step step);
+  // The same, but the call has no task until resume(), which must follow even if the call is over.
+  GrpcStatus pause_before(Step step);
+  void resume();
   // For a wrapper that has got `status` from `next`, and returns this. It calls `ended(call,
   // status)` now, or after the last step. That function may change the status.
   template <class Ended>
@@ -48,7 +55,15 @@ class ServerCall : public Call {
 
  private:
   friend class Server;
-  explicit ServerCall(Call call) : Call(std::move(call)) {}
+  ServerCall(Call call, Server& server) : Call(std::move(call)), server_(&server) {}
+
+  Server* server_;
+  OfferedMethod* offered_ = nullptr;
+};
+
+struct OfferedMethod {
+  UniqueFunction<GrpcStatus(Yield&, ServerCall)> run;
+  std::size_t open_calls = 0;
 };
 
 struct ServerOptions {
@@ -64,8 +79,9 @@ struct ServerOptions {
 // Life cycle: add the methods, then serve connections. The server must live as long as its node.
 class Server {
  public:
-  // Runs in a fiber of its own for each call, which ends when it returns. When the call is over
-  // before that, nothing that the method does has an effect, and read() returns nothing.
+  // Runs in a fiber for each call, which ends when it returns. It may suspend without delaying
+  // others. When the call is over before that, nothing that the method does has an effect, and
+  // read() returns nothing.
   //
   //   server.add("/etcdserverpb.KV/Put", [&](Yield& yield, ServerCall call) -> GrpcStatus {
   //     const std::optional<Bytes> request = call.read(yield);
@@ -99,25 +115,31 @@ class Server {
   std::size_t connections() const;
 
  private:
-  struct Offered {
-    Method run;
-    std::size_t open_calls = 0;
+  friend class ServerCall;
+
+  // The call that a task works on.
+  struct Turn {
+    ServerCall call;
+    ServerCall::Step step = {};
   };
 
   void begin(ServerCall call);
-  GrpcStatus admit(ServerCall& call, const Offered* method);
-  // `step` is null at first.
-  void run(Yield& yield, ServerCall& call, Offered& method,
-           std::unique_ptr<ServerCall::Step>& step);
+  GrpcStatus admit(ServerCall& call, const OfferedMethod* method);
+  void schedule(ServerCall call);
+  void keep_spare_task();
+  std::optional<Turn> next_turn();
+  void run(Yield& yield, Turn& turn);
   GrpcStatus answer(Yield& yield, ServerCall& call, Method& method);
   // Runs the method within the first `wrappers` wrappers.
   GrpcStatus run_wrapped(Yield& yield, ServerCall& call, Method& method, std::size_t wrappers);
 
   World& world_;
   ServerOptions options_;
-  std::map<std::string, Offered, std::less<>> methods_;
+  std::map<std::string, OfferedMethod, std::less<>> methods_;
   std::vector<Wrapper> wrappers_;
   std::vector<std::weak_ptr<Connection>> connections_;
+  fiber::Channel<ServerCall> ready_;
+  bool has_spare_task_ = false;  // one that will take from ready_, and has not begun yet
   bool stopping_ = false;
 };
 

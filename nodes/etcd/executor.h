@@ -25,7 +25,22 @@ class Executor : public forward::Executor {
   // Executes the request of a client, or refuses it as etcd does.
   Answer answer(Yield& yield, const Request& request, Instant deadline);
 
+  // A request whose first attempt runs while its call pauses.
+  struct Pending {
+    Review reviewed;
+    Begun begun = {};  // null: the request cannot begin in this way
+    std::shared_ptr<const HistoryPin> pin = {};
+    Blob command = {};
+  };
+  // See begin_command(). The step of the call passes the result to finish(), instead of answer().
+  Pending begin(Yield& yield, const http2::ServerCall& call, const Request& request);
+  Answer finish(Yield& yield, const Request& request, Instant deadline, Pending pending);
+
  private:
+  http2::GrpcStatus check_write(Yield& yield, const Request& request, const Review& reviewed,
+                                Instant deadline);
+  void prepare_write(Yield& yield, const Request& request, Pending& pending);
+
   const replica::Group& member_;
   const RequestLimits limits_;
   const WriteResponses responses_;

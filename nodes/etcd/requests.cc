@@ -34,6 +34,7 @@ struct Parsed {
 void set_level(const pb::RangeRequest& range, Review& review) {
   review.read_only = true;
   review.serializable = range.serializable();
+  review.names_revision = range.revision() > 0;
 }
 
 // As in etcd, a transaction with another one in it is not read-only.

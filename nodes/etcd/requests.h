@@ -58,9 +58,10 @@ std::optional<Request> decode(BytesView bytes);
 struct Review {
   // Why no state could execute the request. It must then not enter the log (R-raft-23).
   std::optional<http2::GrpcStatus> refusal;
-  bool read_only = false;      // it needs no place in the log
-  bool serializable = false;   // any member may answer it from what it has
-  std::uint64_t keys_max = 0;  // stored keys that it may return or copy
+  bool read_only = false;       // it needs no place in the log
+  bool serializable = false;    // any member may answer it from what it has
+  std::uint64_t keys_max = 0;   // stored keys that it may return or copy
+  bool names_revision = false;  // it is a range at a given revision
 };
 // The limit is that of the member which a client has asked. A request in the log has none.
 Review review(const Request& request, std::size_t txn_operations_max = SIZE_MAX);

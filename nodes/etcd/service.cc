@@ -34,9 +34,9 @@ access::OriginPolicy policy_of_dkv(const replica::ReplicaOptions& replica, const
   return policy;
 }
 
-bool is_physical(const Bytes& compaction) {
+bool is_physical(BytesView compaction) {
   etcdserverpb::CompactionRequest request;
-  return request.ParseFromString(compaction) && request.physical();
+  return request.ParseFromString(Bytes(compaction)) && request.physical();
 }
 
 }  // namespace
@@ -112,21 +112,37 @@ GrpcStatus Service::open_client(Yield& yield, http2::ServerCall& call) {
 }
 
 GrpcStatus Service::answer(Yield& yield, http2::ServerCall& call, Method method) {
-  const std::optional<Bytes> message = call.read(yield);
+  std::optional<Bytes> message = call.read(yield);
   if (!message) return {GrpcCode::kInternal, "the call has no request"};
-  const auto ask = [&](BytesView request) {
+  if (call.method() == kRangeStream) return respond(yield, call, {method, *message}, std::nullopt);
+  maintenance_.quota().check(yield, {method, *message}, call.deadline());
+  Executor::Pending pending =
+      executor_.begin(yield, call, {method, *message, origin_in(call.metadata())});
+  if (!pending.begun) return respond(yield, call, {method, *message}, std::move(pending));
+  return call.pause_before(
+      [this, method, message = std::move(*message), pending = std::move(pending)](
+          Yield& later, http2::ServerCall& resumed) mutable {
+        return respond(later, resumed, {method, message}, std::move(pending));
+      });
+}
+
+// The responder may ask several times, with other limits. `pending` serves the first time.
+GrpcStatus Service::respond(Yield& yield, http2::ServerCall& call, const Request& request,
+                            std::optional<Executor::Pending> pending) {
+  const Method method = request.method;
+  const auto ask = [&](BytesView message) {
+    const Request asked{method, message, origin_in(call.metadata())};
     Executor::Answer answer =
-        executor_.answer(yield, {method, request, origin_in(call.metadata())}, call.deadline());
-    if (method == Method::kCompact && answer.status.ok() && is_physical(*message))
+        pending ? executor_.finish(yield, asked, call.deadline(), *std::exchange(pending, {}))
+                : executor_.answer(yield, asked, call.deadline());
+    if (method == Method::kCompact && answer.status.ok() && is_physical(request.message))
       maintenance_.sweeper().finish(yield, call.deadline());
     if (method == Method::kLeaseLeases && answer.status.ok()) leases_.sort_by_end(answer.response);
     return answer;
   };
-  if (call.method() == kRangeStream) {
-    return responder_.stream(yield, call, *message, std::cref(ask));
-  }
-  maintenance_.quota().check(yield, {method, *message}, call.deadline());
-  return responder_.respond(yield, call, {method, *message}, std::cref(ask));
+  return call.method() == kRangeStream
+             ? responder_.stream(yield, call, request.message, std::cref(ask))
+             : responder_.respond(yield, call, request, std::cref(ask));
 }
 
 }  // namespace plumbline::etcd

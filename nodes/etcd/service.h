@@ -45,6 +45,8 @@ class Service {
 
  private:
   http2::GrpcStatus answer(Yield& yield, http2::ServerCall& call, Method method);
+  http2::GrpcStatus respond(Yield& yield, http2::ServerCall& call, const Request& request,
+                            std::optional<Executor::Pending> pending);
   http2::GrpcStatus open_client(Yield& yield, http2::ServerCall& call);
 
   const Options options_;

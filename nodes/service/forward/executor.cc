@@ -8,6 +8,7 @@
 #include "nodes/fiber/sync.h"
 #include "nodes/raft/membership.h"
 #include "nodes/replica/attempts.h"
+#include "nodes/service/forward/paused_calls.h"
 #include "nodes/world/address.h"
 #include "nodes/world/node_streams.h"
 
@@ -67,7 +68,10 @@ http2::GrpcStatus only_for_members() {
 }
 
 Executor::Executor(World& world, replica::Group& group, http2::Server& server, Options options)
-    : world_(world), group_(group), options_(std::move(options)) {
+    : world_(world),
+      group_(group),
+      options_(std::move(options)),
+      paused_(std::make_shared<PausedCalls>(world)) {
   server.add(kMethod,
              [this](Yield& yield, http2::ServerCall call) { return answer_member(yield, call); });
 }
@@ -80,14 +84,51 @@ Duration Executor::time_max() const {
   return is_outside ? std::min(options_.time_max, kTimeMaxOutside) : options_.time_max;
 }
 
+Executor::Begun Executor::pause(const http2::ServerCall& call) {
+  const Instant now = world_.clock.now();
+  const bool has_time = limit_of(now, call.deadline(), time_max()) > now + PausedCalls::kPauseMax;
+  return has_time && leader() ? paused_->add(call, term()) : nullptr;
+}
+
+Executor::Begun Executor::begin_command(const http2::ServerCall& call, const Blob& command) {
+  Begun begun = pause(call);
+  if (begun)
+    submit(command,
+           [this, begun](replica::Reply reply) { paused_->end(*begun, std::move(reply)); });
+  return begun;
+}
+
+Executor::Begun Executor::begin_read(const http2::ServerCall& call) {
+  if (leads() && group_.core()->leading()->peers.empty()) return nullptr;  // it need not wait
+  Begun begun = pause(call);
+  if (!begun) return nullptr;
+  if (to_catch_up_.empty())
+    world_.tasks.spawn("read index", [this](Yield&) { catch_up_for_waiting(); });
+  return to_catch_up_.emplace_back(std::move(begun));
+}
+
+// One read index serves all reads that have arrived before it was asked for, and no later one.
+void Executor::catch_up_for_waiting() {
+  group_.catch_up(/*from_here=*/false,
+                  [this, waiting = std::exchange(to_catch_up_, {})](const replica::Reply& reply) {
+                    for (const Begun& begun : waiting) paused_->end(*begun, reply);
+                  });
+}
+
+replica::Reply Executor::wait_for_first(Yield& yield, FirstAttempt& attempt, Instant limit) {
+  attempt.ended.wait_until(yield, world_.tasks, limit);
+  return std::move(attempt.reply).value_or(replica::Reply{.how = replica::Ended::kUnknown});
+}
+
 replica::Reply Executor::execute(Yield& yield, const Blob& command, Instant deadline,
-                                 replica::Repeat repeat) {
-  const Instant limit = limit_of(world_.clock.now(), deadline, time_max());
-  const Term first = term();
+                                 replica::Repeat repeat, Begun begun) {
+  const Instant limit = limit_of(begun ? begun->began : world_.clock.now(), deadline, time_max());
+  const Term first = begun ? begun->term : term();
+  const auto begin = [&](replica::Done done) { submit(command, std::move(done)); };
   std::optional<replica::Reply> unknown;  // of an earlier attempt
   replica::Reply last = try_until(yield, world_, limit, [&] {
-    replica::Reply reply =
-        leads() ? propose(yield, command, limit) : forward(yield, command, limit);
+    replica::Reply reply = begun ? wait_for_first(yield, *std::exchange(begun, nullptr), limit)
+                                 : wait_for(yield, world_, limit, begin);
     if (reply.how != replica::Ended::kUnknown || repeat == replica::Repeat::kUnsafe) return reply;
     unknown = std::move(reply);
     return replica::Reply{.how = replica::Ended::kNotLeader};
@@ -96,15 +137,21 @@ replica::Reply Executor::execute(Yield& yield, const Blob& command, Instant dead
   return with_cause(std::move(last), first, limit);
 }
 
-replica::Reply Executor::read(Yield& yield, const Bytes& request, bool from_here,
-                              Instant deadline) {
-  const Instant limit = limit_of(world_.clock.now(), deadline, time_max());
-  const Instant long_limit = limit_of(world_.clock.now(), deadline, kLongReadMax);
-  const Term first = term();
+replica::Reply Executor::read(Yield& yield, const Bytes& request, bool from_here, Instant deadline,
+                              Begun begun) {
+  const Instant began = begun ? begun->began : world_.clock.now();
+  const Instant limit = limit_of(began, deadline, time_max());
+  const Instant long_limit = limit_of(began, deadline, kLongReadMax);
+  const Term first = begun ? begun->term : term();
   replica::Reply last = try_until(yield, world_, limit, [&] {
+    const bool has_caught_up = begun != nullptr;
+    if (begun) {
+      replica::Reply reply = wait_for_first(yield, *std::exchange(begun, nullptr), limit);
+      if (reply.how != replica::Ended::kDone) return reply;
+    }
     const auto wait = std::make_shared<ReadWait>();
     group_.read(
-        request, from_here,
+        request, from_here || has_caught_up,
         [wait](replica::Reply reply) {
           wait->reply = std::move(reply);
           wait->ended.set();
@@ -155,9 +202,9 @@ replica::Reply Executor::catch_up(Yield& yield, Instant deadline) {
   return read(yield, options_.empty_read, false, deadline);
 }
 
-replica::Reply Executor::propose(Yield& yield, const Blob& command, Instant deadline) {
-  return wait_for(yield, world_, deadline,
-                  [&](replica::Done done) { propose_soon(command, std::move(done)); });
+void Executor::submit(const Blob& command, replica::Done done) {
+  if (leads()) return propose_soon(command, std::move(done));
+  forward_soon(command, std::move(done));
 }
 
 // With all others that arrive in this turn of the event loop.
@@ -212,18 +259,11 @@ bool Executor::leads() const {
   return group_.core() != nullptr && group_.core()->role() == raft::Role::kLeader;
 }
 
-replica::Reply Executor::forward(Yield& yield, const Blob& command, Instant deadline) {
-  const replica::Reply reply = wait_for(yield, world_, deadline, [&](replica::Done done) {
-    if (to_forward_.empty()) {
-      world_.tasks.spawn("forward", [this](Yield& own) { forward_waiting(own); });
-    }
-    to_forward_.push_back({command, std::move(done)});
-  });
-  if (reply.how != replica::Ended::kDone) return reply;
-  const replica::Reply applied = wait_for(yield, world_, deadline, [&](replica::Done done) {
-    group_.wait_until_applied(reply.index, std::move(done));
-  });
-  return applied.how == replica::Ended::kDone ? reply : applied;
+void Executor::forward_soon(Blob command, replica::Done done) {
+  if (to_forward_.empty()) {
+    world_.tasks.spawn("forward", [this](Yield& own) { forward_waiting(own); });
+  }
+  to_forward_.push_back({std::move(command), std::move(done)});
 }
 
 Commands Executor::no_commands() const {
@@ -251,7 +291,22 @@ void Executor::forward_waiting(Yield& yield) {
     world_.tasks.spawn("forward", [this](Yield& own) { forward_waiting(own); });
   }
   std::vector<replica::Reply> replies = send_commands(yield, message);
-  for (std::size_t i = 0; i < waiting.size(); ++i) waiting[i](std::move(replies[i]));
+  LogIndex last;
+  for (std::size_t i = 0; i < waiting.size(); ++i) {
+    if (replies[i].how == replica::Ended::kDone) {
+      last = std::max(last, replies[i].index);
+    } else {
+      std::exchange(waiting[i], {})(replies[i]);
+    }
+  }
+  // A client must see its command also with a serializable read at this member.
+  group_.wait_until_applied(last, [waiting = std::move(waiting), replies = std::move(replies)](
+                                      const replica::Reply& applied) mutable {
+    for (std::size_t i = 0; i < waiting.size(); ++i) {
+      if (applied.how != replica::Ended::kDone) replies[i] = applied;
+      if (waiting[i]) waiting[i](std::move(replies[i]));
+    }
+  });
 }
 
 std::vector<replica::Reply> Executor::send_commands(Yield& yield, const Commands& message) {

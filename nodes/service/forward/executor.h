@@ -17,6 +17,9 @@
 
 namespace plumbline::forward {
 
+struct FirstAttempt;
+class PausedCalls;
+
 // What differs between stores.
 struct Options {
   // For a request without a time limit of the client, or with a longer one.
@@ -51,13 +54,22 @@ class Executor {
   // and server live as long as the node, as this does.
   Executor(World& world, replica::Group& group, http2::Server& server, Options options);
 
+  // These begin the first attempt of execute() or read(), and resume the call when that has ended
+  // or takes long. So the method must return ServerCall::pause_before() without suspending, and its
+  // step passes the result to execute() or read(). Null: nothing has begun, and the call must not
+  // pause.
+  using Begun = std::shared_ptr<FirstAttempt>;
+  Begun begin_command(const http2::ServerCall& call, const Blob& command);
+  Begun begin_read(const http2::ServerCall& call);
+
   // Ends when this member has applied the command too: its client then sees the effect also with
   // serializable reads. `deadline` is that of the client; it is answered before, and in any case
   // within some seconds. A command of a session is safe to repeat.
   replica::Reply execute(Yield& yield, const Blob& command, Instant deadline,
-                         replica::Repeat repeat = replica::Repeat::kUnsafe);
+                         replica::Repeat repeat = replica::Repeat::kUnsafe, Begun begun = {});
   // `from_here`: see Group::read. Once the state machine has begun, it may take up to an hour.
-  replica::Reply read(Yield& yield, const Bytes& request, bool from_here, Instant deadline);
+  replica::Reply read(Yield& yield, const Bytes& request, bool from_here, Instant deadline,
+                      Begun begun = {});
   // Ends when this member has applied all commands that were answered before the call.
   replica::Reply catch_up(Yield& yield, Instant deadline);
   // Ends when Group::has_replayed(). After a crash, that needs a leader once.
@@ -96,12 +108,15 @@ class Executor {
   std::shared_ptr<http2::Client> client_of(ReplicaId member);
 
  private:
-  replica::Reply propose(Yield& yield, const Blob& command, Instant deadline);
+  Begun pause(const http2::ServerCall& call);
+  replica::Reply wait_for_first(Yield& yield, FirstAttempt& attempt, Instant limit);
+  void catch_up_for_waiting();
+  void submit(const Blob& command, replica::Done done);
   void propose_soon(Blob command, replica::Done done);
   void propose_waiting();
   void announce_commit_soon();
   Duration time_max() const;
-  replica::Reply forward(Yield& yield, const Blob& command, Instant deadline);
+  void forward_soon(Blob command, replica::Done done);
   void forward_waiting(Yield& yield);
   // As many replies as there are commands.
   std::vector<replica::Reply> send_commands(Yield& yield, const Commands& message);
@@ -115,6 +130,8 @@ class Executor {
   Options options_;
   std::vector<replica::Proposal> to_propose_;
   std::deque<replica::Proposal> to_forward_;
+  std::shared_ptr<PausedCalls> paused_;
+  std::vector<Begun> to_catch_up_;
   TimerId announcement_;
   bool tests_route_ = false;
   std::optional<std::string> problem_;

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <set>
 
 #include "tests/network/http2/network.h"
@@ -60,6 +61,43 @@ TEST(Server, AnswersManyCallsOnOneConnection) {
     EXPECT_EQ(network.server().connections(), 1U);
   }));
   EXPECT_EQ(answered, 2'000U);
+}
+
+TEST(Server, PausedCallsHaveNoTasksAndShareOneWhenResumed) {
+  constexpr std::size_t kCalls = 100;
+  std::vector<ServerCall> paused;
+  std::set<std::uint64_t> fibers;
+  std::size_t ended = 0;
+  Network network([&](World&, Server& server) {
+    server.wrap([&](Yield&, ServerCall& call, const std::function<GrpcStatus()>& next) {
+      return call.when_ended(next(), [&](ServerCall&, GrpcStatus&) { ++ended; });
+    });
+    server.add("/Pause", [&](Yield&, ServerCall call) {
+      const bool is_first = paused.empty();
+      paused.push_back(call);
+      return call.pause_before([&, is_first](Yield& yield, ServerCall& resumed) -> GrpcStatus {
+        fibers.insert(yield.waker().fiber);
+        if (is_first) resumed.wait_until_over(yield);
+        return {};
+      });
+    });
+    server.add("/Resume", [&](Yield& yield, const ServerCall&) -> GrpcStatus {
+      EXPECT_LT(yield.scheduler().fiber_count(), kCalls / 10);
+      EXPECT_EQ(ended, 0U);
+      for (ServerCall& call : std::exchange(paused, {})) call.resume();
+      return {};
+    });
+  });
+  EXPECT_TRUE(network.run([&](Yield& yield, World& world, Client& client) {
+    std::deque<ClientCall> calls;
+    while (calls.size() < kCalls) calls.push_back(client.begin(yield, "/Pause"));
+    world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
+    calls[1].cancel();
+    client.call(yield, "/Resume", "");
+    EXPECT_TRUE(calls.back().wait_for_status(yield).ok());
+    EXPECT_EQ(ended, kCalls) << "all but the first, which still waits, and /Resume";
+  }));
+  EXPECT_EQ(fibers.size(), 2U);
 }
 
 // Writes until the client leaves, and counts.

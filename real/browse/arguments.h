@@ -11,7 +11,7 @@
 
 namespace plumbline::browse {
 
-// The members of a request's body, as docs/operating/console.md lists them.
+// The members of a request's body, as real/browse/README.md lists them.
 struct Arguments {
   std::string space;
   Bytes key;

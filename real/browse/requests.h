@@ -8,7 +8,7 @@
 #include "real/browse/json_text.h"
 #include "real/browse/store.h"
 
-// The requests of docs/operating/console.md. Each does a bounded amount of work.
+// The requests of real/browse/README.md. Each does a bounded amount of work.
 namespace plumbline::browse {
 
 using Answer = std::variant<Object, Refusal>;

@@ -1,6 +1,7 @@
 plumbline_script(campaign $<TARGET_FILE:plumbline>)
 plumbline_script(coverage)
 plumbline_script(dev)
+plumbline_script(figures)
 plumbline_script(mutants ${CMAKE_CXX_COMPILER})
 plumbline_script(outdated)
 plumbline_script(tiers ${plumbline_BINARY_DIR})

@@ -1,4 +1,4 @@
-// The server's interface (docs/operating/console.md), and the user's token.
+// The server's interface (real/browse/README.md), and the user's token.
 import { signal } from "@preact/signals";
 import type { Bytes } from "./bytes";
 import { remembered } from "./settings";

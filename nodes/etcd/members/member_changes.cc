@@ -196,7 +196,10 @@ membership::Outcome MemberChanges::check(Yield& yield, const membership::Change&
   const Rounds rounds = send_heartbeats();
   const Instant until = std::min(deadline, world_.clock.now() + patience());
   while (leads_in(term)) {
-    if (core.configuration_index() > group_.applied() || core.configuration().joint()) {
+    // An update that has timed out may still be committed, and then takes its URLs.
+    const bool has_open_record = std::min(last_record_, core.last_index()) > group_.applied();
+    if (has_open_record || core.configuration_index() > group_.applied() ||
+        core.configuration().joint()) {
       return outcome_to_repeat(replica::Ended::kChangePending);
     }
     if (auto refusal = check_caller(group_, change); refusal.code() != 0) return refusal;
@@ -252,6 +255,7 @@ replica::Reply MemberChanges::store_record(Yield& yield, Method method, ReplicaI
   const Term term = executor_.term();
   const replica::Reply stored = replica::wait_for(yield, world_, deadline, [&](replica::Done done) {
     group_.propose(Blob(encode({method, record.SerializeAsString()})), std::move(done));
+    last_record_ = group_.core()->last_index();
   });
   return executor_.with_cause(stored, term, deadline);
 }

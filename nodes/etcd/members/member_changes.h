@@ -53,6 +53,7 @@ class MemberChanges {
   Executor& executor_;
   const MemberOptions& options_;
   bool is_changing_ = false;
+  LogIndex last_record_;  // that this member has proposed, whether or not it was committed
 };
 
 }  // namespace plumbline::etcd

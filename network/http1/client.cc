@@ -187,7 +187,9 @@ Reply Client::ask(Yield& yield, const Request& request, Instant deadline) {
   {
     const TimeLimit limit(world_.tasks, deadline, *connection_->stream);
     if (!connection_->stream->write(yield, encode(request, server_))) {
-      return fail(std::move(reply), "the connection has broken");
+      const bool is_late = world_.clock.now() >= deadline;
+      return fail(std::move(reply),
+                  is_late ? "the request was not sent in time" : "the connection has broken");
     }
   }
   return read_head(yield, deadline);

@@ -28,6 +28,7 @@ void Hands::deploy(std::size_t count, bool has_list) {
 void Hands::carry_out(const Plan& plan) {
   members_.clear();
   destroyed_.clear();
+  restored_before_ = last_restored_;
   settled_ = console_.judge.present_keys();
   console_.sleep(seconds(1));
   for (Machine& one : site_.machines) {
@@ -120,7 +121,11 @@ void Hands::accept_loss_at(const Machine& machine) {
 void Hands::restore(Machine& machine) {
   if (!backup_ || site_.is_up(machine)) return;
   if (!site_.kind.is_ring()) machine.unit = {machine.unit.name};
-  machine.unit.restore = backup_;
+  machine.unit.restore = last_restored_ = backup_;
+  // Members of a ring restore independently, so they derive its identity from the backup. A second
+  // restore of that backup gives up the later keys, although the judge sees no new store.
+  if (site_.kind.is_ring() && restored_before_ == backup_ && may_have_lost_writes())
+    console_.judge.give_up_except(backup_->keys);
   console_.judge.allow_new_store(backup_->keys);
   site_.start(machine);
 }

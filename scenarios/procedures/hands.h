@@ -48,7 +48,9 @@ class Hands {
   const Draw draw_;
   std::uint32_t last_number_ = 0;  // of a node of a ring, or of a name
   std::shared_ptr<const Backup> backup_;
+  std::shared_ptr<const Backup> last_restored_;
   // Of the present procedure.
+  std::shared_ptr<const Backup> restored_before_;
   std::map<NodeId, Unit> members_;  // by machine, as they were at its beginning
   std::set<NodeId> destroyed_;
   Judge::Keys settled_;  // all members had these at its beginning

@@ -79,6 +79,7 @@ std::optional<Bytes> RestoreCheck::insist(Yield& yield, World& world, const Rest
 void RestoreCheck::save_and_compare(Yield& yield, World& world) {
   const std::optional<Bytes> saved = insist(yield, world, store_.describe, former_);
   if (!saved) return fail("at rest, no node shows its data");
+  operations_before_ = cluster_.recorder().history().operations.size();
   backup_ = insist(yield, world, store_.back_up, former_);
   if (!backup_) return fail("at rest, no node gives a backup");
   step_ = Step::kSaved;
@@ -95,6 +96,9 @@ void RestoreCheck::save_and_compare(Yield& yield, World& world) {
 }
 
 void RestoreCheck::let_clients_go_on() {
+  // A referee records what expires in the former store. The backup lacks that part of the history.
+  if (cluster_.recorder().history().operations.size() != operations_before_)
+    return skip("the store has changed");
   step_ = Step::kGoingOn;
   for (const NodeId node : cluster_.nodes()) cluster_.simulation().kill(node);
   // Both follow the former nodes.

@@ -43,6 +43,7 @@ class RestoreCheck {
   const std::vector<Server> restored_;
   std::vector<Server> former_;
   std::optional<Bytes> backup_;
+  std::size_t operations_before_ = 0;  // in the history, when the backup began
   Step step_ = Step::kIdle;
 };
 

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "scenarios/spec/timeouts.h"
 #include "scenarios/stores/partition/audit.h"
 #include "scenarios/stores/partition/workloads.h"
 #include "scenarios/workload/choosing_loop.h"
@@ -343,9 +344,10 @@ class RequestsClient final : public ChoosingLoop {
   partition::Outcome ask(Yield& yield, const Server& server, const std::string& method,
                          Bytes request) {
     using enum partition::Outcome::Fate;
+    const Duration sending = sending_time(context_.scenario, request.size());
     const http2::Reply reply =
         connections_.call(yield, server.address, "/mkv.DataPlane/" + method, std::move(request),
-                          {.deadline = after_ms(context_.slot.spec.attempt_ms.low)});
+                          {.deadline = after_ms(context_.slot.spec.attempt_ms.low) + sending});
     partition::Outcome outcome;
     outcome.server = server.address;
     outcome.detail = reply.status.message;

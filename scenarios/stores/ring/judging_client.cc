@@ -4,6 +4,7 @@
 
 #include "network/http1/effect.h"
 #include "nodes/ring/http/answers.h"
+#include "scenarios/spec/timeouts.h"
 
 namespace plumbline::scenarios {
 
@@ -33,7 +34,9 @@ http1::Reply JudgingClient::expect(Yield& yield, http1::Request request,
   if (ring::header_of(request, "x-api-key").empty()) {
     request.headers.emplace_back("x-api-key", api_key_);
   }
-  http1::Reply reply = http1::ask(yield, context_.world, server().address, request, deadline());
+  http1::Reply reply =
+      http1::ask(yield, context_.world, server().address, request,
+                 deadline() + sending_time(context_.scenario, request.body.size()));
   last_answer_ = name_of(server().node) + " answers " + request.method + " " +
                  request.path.substr(0, kShownBytes) + " with " + std::to_string(reply.status) +
                  " " + dump_json_lossy(nlohmann::json(reply.body.substr(0, kShownBytes)));

@@ -7,6 +7,7 @@
 #include "network/http1/path.h"
 #include "nodes/base/base64.h"
 #include "nodes/base/parse_number.h"
+#include "scenarios/spec/timeouts.h"
 #include "scenarios/stores/controller/grpc_requests.h"
 
 namespace plumbline::scenarios::api {
@@ -169,8 +170,9 @@ void Caller::prepare(Exchange& exchange) {
 bool Caller::send(Exchange& exchange) {
   prepare(exchange);
   const auto ask = exchange.by_grpc ? ask_by_grpc : http1::ask;
-  exchange.reply =
-      ask(yield, context.world, server.address, exchange.request, deadline() + exchange.wait);
+  const Duration sending = sending_time(context.scenario, exchange.request.body.size());
+  exchange.reply = ask(yield, context.world, server.address, exchange.request,
+                       deadline() + sending + exchange.wait);
   const int status = exchange.reply.status;
   if (status == 500 && !audit.has_disk_faults())
     object(kAnswers, exchange, "reports damage, but no disk has a fault");

@@ -41,9 +41,8 @@ std::string difference_of_programs(const std::string& first, const std::string& 
 }
 
 // Runs it again elsewhere; on a difference the result says so, and both traces are beside the run.
-void check_determinism(const std::filesystem::path& directory, const Scenario& scenario,
-                       RunResult& result) {
-  const std::string run_json = (directory / "run.json").string();
+void check_determinism(const std::string& run_json, const Scenario& scenario, RunResult& result) {
+  const std::filesystem::path directory = std::filesystem::path(run_json).parent_path();
   const Rerun again = rerun_in_new_process(run_json, "");
   if (again.ran && again.trace_hash == result.trace_hash && again.events == result.events) return;
   if (again.is_fault_of_machine) {
@@ -149,8 +148,11 @@ std::string finish_seed(const SeedJob& job, SimRun& run) {
   if (job.check_determinism || (file.scenario.program && !kind_of_failure(result).empty())) {
     std::error_code ignored;
     std::filesystem::create_directories(directory, ignored);
-    if (save_run(file, (directory / "run.json").string()))
-      check_determinism(directory, file.scenario, result);
+    // The directory may have this seed's failure from before a fix, which `retest` still needs.
+    const std::string again = (directory / "again.json").string();
+    if (save_run(file, again)) check_determinism(again, file.scenario, result);
+    std::filesystem::remove(again, ignored);
+    std::filesystem::remove(directory, ignored);  // only if it is empty
   }
   const bool failed = result.verdict != RunVerdict::kPass;
   if (failed) {
@@ -161,9 +163,6 @@ std::string finish_seed(const SeedJob& job, SimRun& run) {
       result.property = "files";
       result.sentence = written.error().message();
     }
-  } else if (job.check_determinism) {
-    std::error_code ignored;
-    std::filesystem::remove_all(directory, ignored);
   }
   return to_json(ResultLine{.request = job.request,
                             .result = result,

@@ -139,7 +139,9 @@ Result<ReportContext> prepare_reports(const Program& program, const ReportArgume
   }
   if (!arguments.accept.empty()) {
     const auto text = reports::file_content(arguments.accept);
-    if (!text) return Error{Errc::kInvalid, "--accept " + arguments.accept + ": cannot be read"};
+    if (!text)
+      return Error{Errc::kInvalid, "--accept " + arguments.accept +
+                                       ": cannot be read; create the file, which may be empty"};
     auto acceptances = reports::parse_acceptances(*text, arguments.accept);
     if (!acceptances) return Error{Errc::kInvalid, acceptances.problem().text()};
     context.acceptances = std::move(acceptances.value());

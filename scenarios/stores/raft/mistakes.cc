@@ -146,9 +146,14 @@ void RaftCluster::follow_healing(NodeId node) {
   if (running->has_forgotten()) {
     // Healing also repairs what a bug has lost, and would hide that bug. So it needs a cause.
     // A founder that was removed before its first entry cannot tell that from an emptied disk.
-    const raft::Raft* const best = best_informed();
-    const bool is_too_late = !identity.has_had_entries && best != nullptr &&
-                             !raft::is_member(best->configuration(), identity.replica);
+    // Any log may show the removal, because a restarted node does not know its commit index.
+    const auto has_removed_it = [&](NodeId other) {
+      if (replica_on(other) == nullptr) return false;
+      const raft::Configuration& latest = replica_on(other)->core()->configuration();
+      return identity.replica < latest.next_id && !raft::is_member(latest, identity.replica);
+    };
+    const bool is_too_late =
+        !identity.has_had_entries && std::ranges::any_of(nodes(), has_removed_it);
     // Nor can a founder without an identity tell the marks of another store from those of its own.
     const bool is_misled = !running->group(GroupId(1))->identity() &&
                            std::ranges::any_of(nodes(), [this](NodeId other) {

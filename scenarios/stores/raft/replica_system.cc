@@ -19,6 +19,23 @@ namespace {
 
 constexpr std::int64_t kWindowKibMax = 8 * 1024;  // that plumbd takes
 
+// A leader that keeps no entries for a lagging follower sends one snapshot after the other. After
+// the last write, it finishes its present snapshot, writes the last one, and sends that, each at
+// the drawn rate. The run gets the time that it lacks for those three, at most its quiet time
+// again.
+void leave_time_for_snapshots(Scenario& drawn) {
+  const std::int64_t rate = drawn.cluster.snapshot_kib_per_second.low * 1024;
+  if (drawn.mode != Mode::kLiveness || rate == 0 || drawn.cluster.catch_up_entries.low != 0) return;
+  std::int64_t bytes = 0;
+  for (const auto& one : drawn.workloads) bytes += one.keys.low * one.value_bytes.low;
+  if (bytes == 0) return;
+  const std::int64_t needed_ms = settling_time(drawn).ns / 1'000'000 + 3 * bytes * 1'000 / rate;
+  const std::int64_t lacking_ms =
+      std::clamp<std::int64_t>(needed_ms - drawn.quiet_ms, 0, drawn.quiet_ms);
+  drawn.quiet_ms += lacking_ms;
+  drawn.duration_ms += lacking_ms;
+}
+
 std::int64_t kib(std::int64_t bytes) { return std::max<std::int64_t>(1, bytes / 1024); }
 
 // The settings of the scenario, as flags of plumbd.
@@ -173,6 +190,7 @@ System replica_system(std::string name, MakeReplicaOf make_replica,
   system.keep_contract = [](Scenario& drawn) {
     keep_majority(drawn);
     order_waiting_faults(drawn);
+    leave_time_for_snapshots(drawn);
   };
   system.labels = {{"pre-vote", "term {a}, last entry {b}"},
                    {"pre-vote-reply", "term {a}"},

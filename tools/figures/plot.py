@@ -1,30 +1,43 @@
 """Draws the throughput and the p99 latency of three nodes, beside those of etcd."""
 
+import subprocess
 from pathlib import Path
-
-from matplotlib.figure import Figure  # type: ignore[import]
 
 from tools.figures.tables import Load, Work, number
 
-COLOURS = {"plumbd": "#1f6feb", "etcd": "#a8b0ba"}
-PANELS = {"per_second": "operations per second (more is better)",
-          "p99_ms": "p99 latency in ms (less is better)"}
+STYLE = """
+set terminal pngcairo size 960,400 font "sans,10" noenhanced
+set multiplot
+set style fill solid noborder
+set border 2
+unset xtics
+set ytics scale 0
+"""
+SERVERS = (("plumbd", -0.2, "#1f6feb"), ("etcd", 0.2, "#a8b0ba"))
+
+
+def make_panel(works: list[dict[str, Work]], field: str, title: str, left: float) -> str:
+    most = max(getattr(work[server], field) for work in works for server, _, _ in SERVERS)
+    lines = [f'set title "{title}"', f"set xrange [0:{most * 1.25}]",
+             f"set lmargin at screen {left}; set rmargin at screen {left + 0.37}"]
+    plots = []
+    for server, shift, colour in SERVERS:
+        values = [getattr(work[server], field) for work in works]
+        lines += [f"${server} << END",
+                  *(f'{one} {i + shift} "{number(one)}"' for i, one in enumerate(values)), "END"]
+        plots += [f'${server} using ($1/2):2:($1/2):(0.18) with boxxy lc "{colour}" t "{server}"',
+                  f"${server} using 1:2:3 with labels left offset 0.5,0 notitle"]
+    return "\n".join([*lines, "plot " + ", ".join(plots)])
 
 
 def draw(loads: dict[Load, dict[str, Work]], file: Path) -> None:
     shown = [load for load in loads if load.nodes == 3 and load.clients > 1]
-    figure = Figure(figsize=(9, 3.8), layout="constrained")
-    for axes, (field, title) in zip(figure.subplots(1, 2, sharey=True), PANELS.items()):
-        for shift, (server, colour) in zip((-0.2, 0.2), COLOURS.items()):
-            values = [getattr(loads[load][server], field) for load in shown]
-            bars = axes.barh([row + shift for row in range(len(shown))], values, 0.38,
-                             color=colour, label=server)
-            axes.bar_label(bars, list(map(number, values)), padding=3, fontsize=9)
-        axes.set_title(title, loc="left", fontsize=11)
-        axes.set_xticks([])
-        axes.margins(x=0.15)
-        axes.spines[["top", "right", "bottom"]].set_visible(False)
-    axes.set_yticks(range(len(shown)), [f"{one.name}, {one.clients:,} clients" for one in shown])
-    axes.invert_yaxis()
-    axes.legend(title="three nodes", frameon=False)
-    figure.savefig(file, dpi=110, metadata={"Software": None})
+    works = [loads[load] for load in shown]
+    names = ", ".join(f'"{one.name}, {one.clients:,} clients" {i}' for i, one in enumerate(shown))
+    script = [STYLE, f"set yrange [{len(shown) - 0.5}:-0.5]; set ytics ({names}); unset key",
+              make_panel(works, "per_second", "operations per second (more is better)", 0.21),
+              'unset ytics; set key top right title "three nodes"',
+              make_panel(works, "p99_ms", "p99 latency in ms (less is better)", 0.61),
+              "unset multiplot"]
+    file.write_bytes(subprocess.run(["gnuplot"], input="\n".join(script).encode(), check=True,
+                                    stdout=subprocess.PIPE).stdout)

@@ -8,6 +8,9 @@
 namespace plumbline::http2 {
 namespace {
 
+// A call that waits is counted when it ends, and many others may end before it.
+constexpr std::size_t kTurnsBeforeSharing = 1024;
+
 const trace::Probe kCallRefused{"clients.call_refused", trace::Probe::Need::kOptional};
 const trace::Probe kCallWaited{"clients.call_waited_for_stack", trace::Probe::Need::kOptional};
 
@@ -90,22 +93,29 @@ void Server::begin(ServerCall call) {
   schedule(std::move(call));
 }
 
+// A method that suspends often collects calls for a task that it has spawned, such as one read of
+// the disk. Spare tasks that begin one after the other would come too late for that batch. So the
+// calls of such a method get their tasks when they arrive.
 void Server::schedule(ServerCall call) {
+  const bool may_wait = call.offered_->turns_without_waiting < kTurnsBeforeSharing;
   ready_.push(std::move(call));
-  keep_spare_task();
+  if (may_wait || spare_tasks_ == 0) add_spare_task();
 }
 
 // A task runs one ready call after the other. If a call suspends or rests, it keeps that task, and
-// the spare task takes the following calls. So calls that never wait share one fiber.
-void Server::keep_spare_task() {
-  if (ready_.empty() || std::exchange(has_spare_task_, true)) return;
+// a spare task takes the following calls. So calls that never wait share one fiber.
+void Server::add_spare_task() {
+  ++spare_tasks_;
   world_.tasks.spawn("grpc call", [this, turn = std::optional<Turn>()](Yield& yield) mutable {
     if (!turn) {
-      has_spare_task_ = false;
+      --spare_tasks_;
       turn = next_turn();
     }
     for (; turn; turn = next_turn()) {
+      const std::uint64_t waits = yield.waker().suspension;
       run(yield, *turn);
+      std::size_t& row = turn->call.offered_->turns_without_waiting;
+      row = yield.waker().suspension == waits ? row + 1 : 0;
       // Calls that wait for a stack get this one before any later call.
       if (yield.rests() || yield.rivals() != 0) return;
     }
@@ -115,7 +125,7 @@ void Server::keep_spare_task() {
 std::optional<Server::Turn> Server::next_turn() {
   std::optional<ServerCall> call = ready_.try_pop();
   if (!call) return std::nullopt;
-  keep_spare_task();
+  if (!ready_.empty() && spare_tasks_ == 0) add_spare_task();
   ServerCall::Step step = std::exchange(call->state_->step, {});
   return Turn{std::move(*call), std::move(step)};
 }

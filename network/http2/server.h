@@ -64,6 +64,7 @@ class ServerCall : public Call {
 struct OfferedMethod {
   UniqueFunction<GrpcStatus(Yield&, ServerCall)> run;
   std::size_t open_calls = 0;
+  std::size_t turns_without_waiting = 0;  // in a row
 };
 
 struct ServerOptions {
@@ -126,7 +127,7 @@ class Server {
   void begin(ServerCall call);
   GrpcStatus admit(ServerCall& call, const OfferedMethod* method);
   void schedule(ServerCall call);
-  void keep_spare_task();
+  void add_spare_task();
   std::optional<Turn> next_turn();
   void run(Yield& yield, Turn& turn);
   GrpcStatus answer(Yield& yield, ServerCall& call, Method& method);
@@ -139,7 +140,7 @@ class Server {
   std::vector<Wrapper> wrappers_;
   std::vector<std::weak_ptr<Connection>> connections_;
   fiber::Channel<ServerCall> ready_;
-  bool has_spare_task_ = false;  // one that will take from ready_, and has not begun yet
+  std::size_t spare_tasks_ = 0;  // they will take from ready_, and have not begun yet
   bool stopping_ = false;
 };
 

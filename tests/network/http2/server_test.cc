@@ -100,6 +100,25 @@ TEST(Server, PausedCallsHaveNoTasksAndShareOneWhenResumed) {
   EXPECT_EQ(fibers.size(), 2U);
 }
 
+TEST(Server, CallsThatArriveTogetherBeginBeforeTheTaskOfTheirBatch) {
+  std::size_t open = 0;
+  std::size_t largest = 0;
+  Network network([&](World& world, Server& server) {
+    server.add("/Join", [&](Yield& yield, ServerCall call) -> GrpcStatus {
+      const auto close = [&](Yield&) { largest = std::max(largest, std::exchange(open, 0)); };
+      if (++open == 1) world.tasks.spawn("batch", close);
+      call.wait_until_over(yield);
+      return {};
+    });
+  });
+  EXPECT_TRUE(network.run([&](Yield& yield, World& world, Client& client) {
+    std::deque<ClientCall> calls;
+    while (calls.size() < 100) calls.push_back(client.begin(yield, "/Join"));
+    world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
+  }));
+  EXPECT_GE(largest, 20U) << "the network may cut them into a few pieces";
+}
+
 // Writes until the client leaves, and counts.
 Server::Method pour(std::size_t& written) {
   return [&written](Yield& yield, ServerCall call) -> GrpcStatus {

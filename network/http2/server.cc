@@ -93,7 +93,7 @@ void Server::begin(ServerCall call) {
   schedule(std::move(call));
 }
 
-// A method that suspends often collects calls for a task that it has spawned, such as one read of
+// A method that suspends may collect calls for a task that it has spawned, such as one read of
 // the disk. Spare tasks that begin one after the other would come too late for that batch. So the
 // calls of such a method get their tasks when they arrive.
 void Server::schedule(ServerCall call) {

@@ -64,7 +64,7 @@ TEST(Server, AnswersManyCallsOnOneConnection) {
 }
 
 TEST(Server, PausedCallsHaveNoTasksAndShareOneWhenResumed) {
-  constexpr std::size_t kCalls = 100;
+  constexpr std::size_t kCalls = 2'000;  // after so many, the server keeps only one spare task
   std::vector<ServerCall> paused;
   std::set<std::uint64_t> fibers;
   std::size_t ended = 0;
@@ -82,7 +82,7 @@ TEST(Server, PausedCallsHaveNoTasksAndShareOneWhenResumed) {
       });
     });
     server.add("/Resume", [&](Yield& yield, const ServerCall&) -> GrpcStatus {
-      EXPECT_LT(yield.scheduler().fiber_count(), kCalls / 10);
+      EXPECT_LT(yield.scheduler().fiber_count(), 10U);
       EXPECT_EQ(ended, 0U);
       for (ServerCall& call : std::exchange(paused, {})) call.resume();
       return {};

@@ -4,6 +4,7 @@
 
 #include "network/http2/connection.h"
 #include "nodes/base/assert.h"
+#include "nodes/base/marks.h"
 
 namespace plumbline::http2 {
 namespace {
@@ -99,7 +100,8 @@ void Server::begin(ServerCall call) {
 void Server::schedule(ServerCall call) {
   const bool may_wait = call.offered_->turns_without_waiting < kTurnsBeforeSharing;
   ready_.push(std::move(call));
-  if (may_wait || spare_tasks_ == 0) add_spare_task();
+  if (spare_tasks_ == 0 || (may_wait && !marks::unusual("grpc.single_spare_task")))
+    add_spare_task();
 }
 
 // A task runs one ready call after the other. If a call suspends or rests, it keeps that task, and

@@ -82,7 +82,7 @@ Executor::Answer Executor::finish(Yield& yield, const Request& request, Instant 
                                   Pending pending) {
   const Review& reviewed = pending.reviewed;
   if (reviewed.refusal) return {.status = *reviewed.refusal};
-  if (!reviewed.read_only && !pending.begun) {
+  if (!reviewed.read_only && pending.command.empty()) {  // begin() has not prepared it
     if (auto checked = check_write(yield, request, reviewed, deadline); !checked.ok())
       return {std::move(checked)};
     prepare_write(yield, request, pending);

@@ -16,6 +16,7 @@ using marks::Answer;
 constexpr std::size_t kUnluckyInARow = 5;
 constexpr int kStepsOfRequest = 20;
 constexpr Duration kLookAtServiceEvery = milliseconds(100);
+constexpr Duration kRestartMax = milliseconds(100);
 
 bool has_any_of(const std::string& text, const std::vector<std::string>& parts) {
   return parts.empty() || std::ranges::any_of(parts, [&](const std::string& part) {
@@ -53,6 +54,14 @@ bool has_crossed_a_closing(const sim::Request& failed, const SimCluster& cluster
         return one.client == failed.client && one.server == failed.server &&
                one.began < failed.began && failed.ended - one.began < kStallMax;
       });
+}
+
+// The request that finds old damage is answered first, and then its server restarts by itself.
+bool has_found_damage(const sim::Request& failed, SimCluster& cluster) {
+  return failed.server && cluster.disk_was_damaged(failed.server) &&
+         cluster.excuses()
+             .touched_between(failed.ended, failed.ended + kRestartMax)
+             .contains(failed.server);
 }
 
 // The attempts, and then the operations that have succeeded or that no attempt explains.
@@ -188,6 +197,7 @@ bool CauseCheck::has_cause(const sim::Request& failed) {
   for (const Allowance& allowance : cluster_.system().allowances) {
     if (is_allowed(failed, allowance)) return count(allowance.name);
   }
+  if (has_found_damage(failed, cluster_)) return count("a request finds damage on a disk");
   if (has_crossed_a_closing(failed, cluster_))
     return count("a full node closes an idle connection");
   if (has_hardly_waited(failed, cluster_.scenario()))

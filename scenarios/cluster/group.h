@@ -37,6 +37,7 @@ struct Members {
   // No voter has the disk of another store, and all that are up can distinguish this group from
   // others. Those of a new group cannot yet.
   bool know_their_group = true;
+  std::vector<NodeId> asked_about = {};  // the nodes of the changes that may still be made
 };
 
 // What a cluster can do besides, whose nodes are the members of a group.

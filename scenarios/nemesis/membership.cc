@@ -170,13 +170,16 @@ std::optional<NodeId> pick(const Torment& torment, const Fault& fault, Fits fits
   return std::nullopt;
 }
 
-// While those that know are down, a member that is down too looks like a spare.
+// While those that know are down, a member that is down too looks like a spare. So does a node
+// that is down while its addition is on its way: with a new identity, it could never cast that
+// vote.
 std::optional<NodeId> pick_spare(Torment& torment, const Fault& fault) {
   const Members members = torment.cluster().group()->members();
   if (!members.settled) return std::nullopt;
   return pick(torment, fault, [&](NodeId node) {
     return !is_member(members, node) && !torment.cluster().is_up(node) &&
-           !torment.is_doomed(node) && !torment.is_reserved(node);
+           !torment.is_doomed(node) && !torment.is_reserved(node) &&
+           !has(members.asked_about, node);
   });
 }
 

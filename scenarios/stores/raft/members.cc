@@ -72,6 +72,7 @@ Members RaftCluster::members() const {
     // be no member, never learns of that.
     const bool open = replica != nullptr && replica->core()->configuration_index() > best->commit();
     members.settled &= !open;
+    if (may_yet_add(node)) members.asked_about.push_back(node);
   }
   // A member that has forgotten something has no vote, and its leader is about to replace it.
   members.settled &= !find_unhealed({});

@@ -36,12 +36,20 @@ const ClientSlot& client_of(const SimCluster& cluster, const sim::Request& reque
   return cluster.clients().at(request.client.value - SimCluster::kFirstClient);
 }
 
+bool has_timed_out(const sim::Request& failed) {
+  return has_any_of(failed.detail, {"in time", "time limit", "timed out"});
+}
+
 // As at the last attempt of an operation, which gets what is left of its time.
 bool has_hardly_waited(const sim::Request& failed, const Scenario& scenario) {
   const Duration step = microseconds(scenario.network.latency_us.high + scenario.disk.sync_us.high +
                                      scenario.cluster.apply_pause_us.low);
-  return has_any_of(failed.detail, {"in time", "time limit", "timed out"}) &&
+  return has_timed_out(failed) &&
          failed.ended - failed.began < milliseconds(100) + step * kStepsOfRequest;
+}
+
+bool has_timed_out_connecting(const sim::Request& failed) {
+  return has_any_of(failed.detail, {"no connection"}) && has_timed_out(failed);
 }
 
 // At its limit, a node closes the connection that has been idle longest, and a request may cross
@@ -177,6 +185,7 @@ bool CauseCheck::is_chance(const sim::Request& failed) {
   // What was delayed before the end may still be on its way.
   if (failed.began > end + microseconds(scenario.network.slow_latency_us.low)) return false;
   if (scenario.network.loss_ppm.low == 0 && scenario.network.slow_ppm.low == 0) return false;
+  if (has_timed_out_connecting(failed)) return true;  // no server has seen its form
   std::vector<TrueTime>& row = failures_in_a_row_[failed.form];
   row.push_back(failed.began);
   return row.size() <= kUnluckyInARow || failed.began < row.front() + settling_time(scenario);

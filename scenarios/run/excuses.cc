@@ -1,6 +1,7 @@
 #include "scenarios/run/excuses.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <string_view>
 
 #include "scenarios/run/sim_cluster.h"
@@ -51,6 +52,10 @@ TrueTime last_effect_of(const FaultPeriod& period, const Scenario& scenario) {
     const Duration call = microseconds(scenario.disk.sync_us.high * period.fault.amount);
     return period.ended + std::min(call, kSlowWorkerCallMax);
   }
+  // A message that is sent at the end of the fault arrives this much later.
+  const bool delays = kind == kDelay || kind == kSlowLink || kind == kOneWayDelay;
+  if (delays && period.ended != TrueTime::never())
+    return period.ended + microseconds(std::abs(period.fault.amount));
   // The connections of a machine that has lost its power stay silent until they time out.
   if (kind != kPowerLoss && kind != kPowerLossAll && kind != kZoneOutage) return period.ended;
   return std::max(period.ended, period.started + sim::Options().dead_peer_timeout);

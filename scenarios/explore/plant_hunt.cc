@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <optional>
+#include <utility>
 
 #include "nodes/base/hex.h"
 #include "nodes/base/json/json.h"
@@ -65,6 +67,27 @@ std::string hunted_seed(const SeedJob& job) {
 bool is_find(const std::string& verdict) {
   return verdict == "violation" || verdict == "liveness" || verdict == "crash" ||
          verdict == "nondeterminism";
+}
+
+bool must_be_found(const PlantInfo& plant) {
+  return plant.kind == PlantKind::kPlant || plant.kind == PlantKind::kDeterminism;
+}
+
+Json line_of(const SeedJob& job, const JobEnd& end) {
+  return parse_json_text<Json>(end.has_answer() ? end.answer
+                                                : Campaign::line_of_dead_job(job, end));
+}
+
+bool fails_without_plant(SeedJob job, const HuntOptions& options) {
+  job.plant.clear();
+  job.out = (std::filesystem::path(options.out) / "clean").string();
+  std::optional next(std::pair(std::uint64_t{0}, ForkPool::Job([&] { return run_seed(job); })));
+  Json line;
+  ForkPool(options.pool)
+      .run([&] { return std::exchange(next, std::nullopt); },
+           [&](std::uint64_t, const JobEnd& end) { line = line_of(job, end); },
+           [] { return false; }, [] {});
+  return line.is_object() && is_find(line.value("verdict", ""));
 }
 
 std::uint64_t median(std::vector<std::uint64_t> numbers) {
@@ -142,8 +165,7 @@ Hunt PlantHunt::hunt(const PlantInfo& plant, std::uint64_t start,
                          ForkPool::Job([job = job_of(number)] { return hunted_seed(job); }));
       },
       [&](std::uint64_t number, const JobEnd& end) {
-        const Json line = parse_json_text<Json>(
-            end.has_answer() ? end.answer : Campaign::line_of_dead_job(job_of(number), end));
+        const Json line = line_of(job_of(number), end);
         hunt.cpu_us += end.cpu_us;
         if (!line.is_object()) return;
         hunt.virtual_ms += line.value("virtual_ms", std::uint64_t{0});
@@ -157,6 +179,10 @@ Hunt PlantHunt::hunt(const PlantInfo& plant, std::uint64_t start,
       },
       interrupted, [] {});
   hunt.seeds = hunt.found ? lowest + 1 : next;
+  if (hunt.found && must_be_found(plant) && fails_without_plant(job_of(lowest), options_)) {
+    hunt.found = false;
+    hunt.property += " (also fails without the plant)";
+  }
   return hunt;
 }
 
@@ -171,9 +197,7 @@ Status PlantHunt::run(const std::function<bool()>& interrupted,
         std::find(options_.only.begin(), options_.only.end(), plant.id) != options_.only.end();
     // A reversal may be far too rare for a hunt. Its regression shows it.
     if (!chosen || plant.kind == PlantKind::kReversal) continue;
-    const bool must_be_found =
-        plant.kind == PlantKind::kPlant || plant.kind == PlantKind::kDeterminism;
-    const std::uint64_t starts = must_be_found ? options_.starts : 1;
+    const std::uint64_t starts = must_be_found(plant) ? options_.starts : 1;
     for (std::uint64_t start = 0; start < starts && !interrupted(); ++start) {
       Hunt one;
       if (!known(plant, start, one)) {
@@ -245,9 +269,8 @@ std::string hunts_json(const std::vector<PlantInfo>& plants, const PlantHunt& hu
 
 bool all_as_expected(const std::vector<PlantInfo>& plants, const PlantHunt& hunt) {
   for (const PlantInfo& plant : plants) {
-    const bool should = plant.kind == PlantKind::kPlant || plant.kind == PlantKind::kDeterminism;
     for (const Hunt& one : hunt.hunts_of(plant)) {
-      if (one.found != should) return false;
+      if (one.found != must_be_found(plant)) return false;
     }
   }
   return true;

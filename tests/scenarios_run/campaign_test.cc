@@ -53,6 +53,26 @@ class CampaignTest : public ::testing::Test {
       std::filesystem::path(::testing::TempDir()) / "plumbline-campaign-test";
 };
 
+TEST_F(CampaignTest, ASeedThatFailsWithoutThePlantHasNotFoundIt) {
+  Scenario scenario = small_scenario();
+  scenario.recovery_timeouts = 1;  // too short for an election
+  scenario.faults = {fault(1, FaultKind::kKillAll, seconds(23), seconds(1), {})};
+  for (WorkloadSpec& spec : scenario.workloads) spec.operations = 1'000;
+  const PlantInfo clean = woven_plants().front();
+  const PlantInfo plant{.id = "without-effect", .title = "", .suite = clean.suite};
+  PlantHunt hunt({.systems = &map_only(),
+                  .plants = {clean, plant},
+                  .suites = {{clean.suite, {scenario}}},
+                  .out = folder_.string(),
+                  .seeds_max = kSeeds,
+                  .starts = 1});
+  ASSERT_TRUE(hunt.run([] { return false; }, [](const PlantInfo&, const Hunt&) {}).ok());
+  EXPECT_TRUE(hunt.hunts_of(clean).at(0).found);
+  EXPECT_FALSE(hunt.hunts_of(plant).at(0).found);
+  EXPECT_EQ(hunt.hunts_of(plant).at(0).seed, hunt.hunts_of(clean).at(0).seed);
+  EXPECT_FALSE(all_as_expected({plant}, hunt));
+}
+
 TEST_F(CampaignTest, RunsSeedsAgainWhenTheirScenarioWasEdited) {
   Scenario scenario = small_scenario();
   run_seeds(scenario);

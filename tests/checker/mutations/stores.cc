@@ -68,12 +68,16 @@ std::optional<Blame> swap_store_revisions(History& history, Dice& dice) {
 }
 
 // A reader asks what an earlier one asked, and is answered as that one was, although a change was
-// acknowledged in between.
+// acknowledged in between. A later put must show that the store has not lost that change.
 std::optional<Blame> delay_range(History& history, Dice& dice) {
   const auto later = some_pair(history, dice, [](const Operation& read, const Operation& put) {
     return asks(read, "range") && asks(put, "put") && precedes(put, read);
   });
   if (!later) return std::nullopt;
+  const bool goes_on = std::ranges::any_of(history.operations, [&](const Operation& op) {
+    return asks(op, "put") && precedes(history.operations[later->first], op);
+  });
+  if (!goes_on) return std::nullopt;
   const auto before = some_index(history, dice, [&](const Operation& op) {
     return asks(op, "range") && precedes(op, history.operations[later->second]);
   });

@@ -2,6 +2,7 @@
 #include <compare>
 #include <type_traits>
 
+#include "nodes/base/assert.h"
 #include "nodes/etcd/mvcc/key_scan.h"
 #include "nodes/etcd/mvcc/store.h"
 

@@ -10,6 +10,7 @@
 
 #include "nodes/base/assert.h"
 #include "nodes/base/ledger_marks.h"
+#include "nodes/partition/placement/members.h"
 #include "nodes/partition/placement/shape.h"
 
 namespace plumbline::placement {

@@ -36,7 +36,7 @@ debian_package(plumbd database plumbd)
 debian_package(libplumbline-dev libdevel libraries plumkv)
 
 set(CPACK_DEBIAN_PLUMBLINE_PACKAGE_SUGGESTS
-  "plumbd, libplumbline-dev, e2fsprogs, iproute2, nftables")
+  "plumbd, libplumbline-dev, e2fsprogs, iproute2, nftables, nodejs, python3")
 set(CPACK_DEBIAN_PLUMBD_PACKAGE_DEPENDS adduser)
 set(CPACK_DEBIAN_PLUMBD_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_LIST_DIR}/postinst
   ${CMAKE_CURRENT_LIST_DIR}/prerm ${CMAKE_CURRENT_LIST_DIR}/postrm)

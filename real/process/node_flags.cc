@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <cstring>
 
+#include "nodes/base/lower_case.h"
 #include "nodes/service/access/rights.h"
 #include "real/asio/address.h"
 #include "real/asio/typed_file.h"
@@ -13,7 +14,6 @@
 #include "real/process/log_line.h"
 
 #ifdef PLUMBLINE_PLANTS
-#include "nodes/base/lower_case.h"
 #include "plumbline_plants.h"
 #endif
 

@@ -130,7 +130,7 @@ std::vector<Allowance> allowances_of(const std::string& store) {
   // Rights are checked for each page, and the status has left with the first.
   if (store == "controller")
     all = {{.name = "a token changes while a long list is sent",
-            .forms = {"GET /v1/kv"},
+            .forms = {"GET /v1/kv", "GET /v1/stats"},
             .answers = {"is incomplete"},
             .causes = {"PUT /v1/tokens", "DELETE /v1/tokens"}}};
   if (store == "ring")

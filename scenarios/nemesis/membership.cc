@@ -171,8 +171,8 @@ std::optional<NodeId> pick(const Torment& torment, const Fault& fault, Fits fits
 }
 
 // While those that know are down, a member that is down too looks like a spare. So does a node
-// that is down while its addition is on its way: with a new identity, it could never cast that
-// vote.
+// that is down while its addition is on its way. If it were wiped and renewed, the group would get
+// a voter that no longer exists.
 std::optional<NodeId> pick_spare(Torment& torment, const Fault& fault) {
   const Members members = torment.cluster().group()->members();
   if (!members.settled) return std::nullopt;

@@ -73,7 +73,8 @@ Answer Processor::run(Yield& yield, const Bytes& key, Operation operation) {
   const Instant begin = world_.clock.now();
   const Done done = listener_ ? listener_(key, operation.writes()) : Done();
   bool has_space = true;
-  if (open_.size() < options_.requests_max) has_space = coordinate(yield, key, operation);
+  const bool is_overloaded = open_.size() >= options_.requests_max;
+  if (!is_overloaded) has_space = coordinate(yield, key, operation);
   // An operation that is still open fails here, or its outcome is unknown if it may be stored.
   operation.give_up();
   const std::optional<Bytes>& value = operation.copy().value;
@@ -85,7 +86,7 @@ Answer Processor::run(Yield& yield, const Bytes& key, Operation operation) {
     if (done) done(operation.copy());
   }
   counts_.time = counts_.time + (world_.clock.now() - begin);
-  return {operation.outcome(), operation.copy(), !has_space};
+  return {operation.outcome(), operation.copy(), !has_space, is_overloaded};
 }
 
 bool Processor::coordinate(Yield& yield, const Bytes& key, Operation& operation) {

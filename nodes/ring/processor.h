@@ -17,6 +17,7 @@ struct Answer {
   quorum::Outcome outcome = quorum::Outcome::kUnknown;  // never kOpen
   quorum::Copy copy;                                    // when done: what was read or written
   bool lacks_space = false;                             // why a write was not done
+  bool is_overloaded = false;  // it has failed at the limit of open requests
 };
 
 // Reads and writes keys for clients on the nodes that have their copies. Each node can do it for

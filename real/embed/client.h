@@ -19,7 +19,7 @@ namespace plumbline::embed {
 enum class Outcome {
   kDone,
   kKeyNotFound,
-  kNoQuorum,  // too few nodes have answered; nothing was changed
+  kNoQuorum,  // too few nodes have answered, or too many calls are open; nothing was changed
   kUnknown,   // the write may have taken effect, or may yet
   kStopped,   // the client does not run; nothing was changed
   kInvalid,   // an empty key, more than 4 KiB of key or 1 MiB of value, or a value of another type

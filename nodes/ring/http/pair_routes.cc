@@ -14,8 +14,13 @@ namespace {
 using nlohmann::json;
 
 // Nothing when the operation was done.
-std::optional<Response> refusal_of(quorum::Outcome outcome) {
-  switch (outcome) {
+std::optional<Response> refusal_of(const Answer& answer) {
+  if (answer.is_overloaded) {
+    return refuse(503,
+                  "this node has too many open requests; nothing was changed. Ask another node, or "
+                  "repeat the request later");
+  }
+  switch (answer.outcome) {
     case quorum::Outcome::kDone: return std::nullopt;
     case quorum::Outcome::kFailed:
       return refuse(503, "too few of the key's nodes have answered; nothing was changed");
@@ -66,7 +71,7 @@ Response get_pair(Yield& yield, Node& node, const Request& request) {
   const Bytes& key = request.arguments[0];
   if (auto refusal = check_request(request, node, key)) return *refusal;
   const Answer answer = node.processor().get(yield, key);
-  if (auto refusal = refusal_of(answer.outcome)) return *refusal;
+  if (auto refusal = refusal_of(answer)) return *refusal;
   return answer_with(request, answer.copy);
 }
 
@@ -90,13 +95,13 @@ Response put_pair(Yield& yield, Node& node, const Request& request) {
         507,
         "the disks of the key's nodes are full; nothing was changed. Delete keys, or free space");
   }
-  return refusal_of(answer.outcome).value_or(Response());
+  return refusal_of(answer).value_or(Response());
 }
 
 Response remove_pair(Yield& yield, Node& node, const Request& request) {
   const Bytes& key = request.arguments[0];
   if (auto refusal = check_request(request, node, key)) return *refusal;
-  return refusal_of(node.processor().remove(yield, key).outcome).value_or(Response());
+  return refusal_of(node.processor().remove(yield, key)).value_or(Response());
 }
 
 Response get_copy(Yield& yield, Node& node, const Request& request) {

@@ -16,6 +16,12 @@ auto with_workload(const char* kind) {
   };
 }
 
+bool has_more_clients_than_requests(const Scenario& drawn) {
+  std::int64_t clients = 0;
+  for (const WorkloadSpec& workload : drawn.workloads) clients += workload.clients.low;
+  return clients > std::int64_t{1} << drawn.option("requests_log2");
+}
+
 std::vector<Allowance> allowed_in_all() {
   return {
       {.name = "a client has changed the members or the leader",
@@ -136,7 +142,10 @@ std::vector<Allowance> allowances_of(const std::string& store) {
   if (store == "ring")
     all = {{.name = "a client sends a request in a cycle",
             .answers = {"508 "},
-            .applies = with_workload("routes")}};
+            .applies = with_workload("routes")},
+           {.name = "clients exceed a small limit on open requests",
+            .answers = {"too many open requests"},
+            .applies = has_more_clients_than_requests}};
   std::ranges::move(allowed_in_all(), std::back_inserter(all));
   return all;
 }

@@ -373,7 +373,9 @@ TEST_F(RingNodes, RequestsBeyondTheLimitFailAtOnce) {
   std::vector<quorum::Outcome> outcomes;
   for (int i = 0; i < 3; ++i) {
     begin(1, [&](Yield& yield) {
-      outcomes.push_back(node(1).processor().remove(yield, "k").outcome);
+      const Answer answer = node(1).processor().remove(yield, "k");
+      EXPECT_EQ(answer.is_overloaded, answer.outcome == kFailed);
+      outcomes.push_back(answer.outcome);
     });
   }
   pass(1);

@@ -32,13 +32,6 @@ struct Alias {
 };
 constexpr std::array kAliases = {Alias{"counter-bounds", "counter"}, Alias{"total-queue", "queue"}};
 
-const GuaranteeInfo* guarantee_behind(std::string_view name) {
-  for (const Alias& alias : kAliases) {
-    if (alias.name == name) return guarantee_named(alias.guarantee);
-  }
-  return guarantee_named(name);
-}
-
 template <typename... Lists>
 std::vector<std::string_view> joined(const Lists&... lists) {
   std::vector<std::string_view> names;
@@ -178,6 +171,13 @@ Result<Subject> subject_of(const History& history, const CheckOptions& options) 
   if (model_named(subject.model) != nullptr) return by_linear_model(history, std::move(subject));
   if (subject.model.empty()) return cannot("no model has all functions of the history");
   return cannot("of an " + unknown_name("model", subject.model, known_models()));
+}
+
+const GuaranteeInfo* guarantee_behind(std::string_view name) {
+  for (const Alias& alias : kAliases) {
+    if (alias.name == name) return guarantee_named(alias.guarantee);
+  }
+  return guarantee_named(name);
 }
 
 std::string misfit_of_level(const std::string& model, const std::string& level) {

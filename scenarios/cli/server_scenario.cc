@@ -41,10 +41,21 @@ Result<Fault> fault_named(const std::string& name, const harness::ServerFile& fi
   return Error{Errc::kInvalid, "--faults: " + checker::unknown_name("fault", name, known)};
 }
 
+// Empty if the level can judge this workload.
+std::string misfit_of(const scenarios::GeneratorInfo& workload, const std::string& level) {
+  const checker::GuaranteeInfo* const guarantee = checker::guarantee_behind(level);
+  if (guarantee == nullptr) return checker::misfit_of_level(workload.model, level);
+  const scenarios::GeneratorInfo* const other = scenarios::generator_named(guarantee->name);
+  if (other != nullptr && other->make != workload.make) return "it is the check of another one";
+  checker::History calls;
+  for (const checker::Function function : workload.functions)
+    calls.operations.emplace_back().function = function;
+  if (checker::applies(*guarantee, calls)) return {};
+  return "it judges operations that this workload never sends; choose another level";
+}
+
 Status check_level(const scenarios::GeneratorInfo& workload, const std::string& level) {
-  std::string reason = checker::misfit_of_level(workload.model, level);
-  const scenarios::GeneratorInfo* const other = scenarios::generator_named(level);
-  if (other != nullptr && other->make != workload.make) reason = "it is the check of another one";
+  const std::string reason = misfit_of(workload, level);
   if (reason.empty()) return {};
   return Error{Errc::kInvalid, fmt::format("--level {} does not fit the workload {}: {}", level,
                                            workload.name, reason)};

@@ -213,26 +213,33 @@ std::unique_ptr<Generator> make_generator(const ClientContext& context) {
 }
 
 using Reads = GeneratorInfo::Reads;
-constexpr GeneratorInfo kGenerators[] = {
-    {"register", "cas-register", Reads::kAlways, make_generator<RegisterGenerator>},
-    {"set", "set", Reads::kAtTheEnd, make_generator<SetGenerator>},
-    {"counter", "counter", Reads::kAlways, make_generator<CounterGenerator>},
-    {"list-append", "list-append", Reads::kAlways, make_generator<TxnGenerator<true>>},
-    {"bank", "bank", Reads::kAlways, make_generator<BankGenerator>},
-    {"set-full", "set-full", Reads::kAlways, make_generator<SetGenerator>},
-    {"rw-register", "rw-register", Reads::kAlways, make_generator<TxnGenerator<false>>},
-    {"queue", "queue", Reads::kAlways, make_generator<QueueGenerator>},
-    {"log", "log", Reads::kAlways, make_generator<LogGenerator>},
-    {"lock", "believed-lock", Reads::kNever, make_generator<LockGenerator>},
-    {"unique-ids", "unique-ids", Reads::kNever, make_generator<IdGenerator>},
-};
 
 }  // namespace
 
-std::span<const GeneratorInfo> generators() { return kGenerators; }
+std::span<const GeneratorInfo> generators() {
+  using enum checker::Function;
+  static const GeneratorInfo kAll[] = {
+      {"register",
+       "cas-register",
+       Reads::kAlways,
+       make_generator<RegisterGenerator>,
+       {kRead, kWrite, kCas}},
+      {"set", "set", Reads::kAtTheEnd, make_generator<SetGenerator>, {kRead, kAdd}},
+      {"counter", "counter", Reads::kAlways, make_generator<CounterGenerator>, {kRead, kAdd}},
+      {"list-append", "list-append", Reads::kAlways, make_generator<TxnGenerator<true>>, {kTxn}},
+      {"bank", "bank", Reads::kAlways, make_generator<BankGenerator>, {kRead, kTransfer}},
+      {"set-full", "set-full", Reads::kAlways, make_generator<SetGenerator>, {kRead, kAdd}},
+      {"rw-register", "rw-register", Reads::kAlways, make_generator<TxnGenerator<false>>, {kTxn}},
+      {"queue", "queue", Reads::kAlways, make_generator<QueueGenerator>, {kEnqueue, kDequeue}},
+      {"log", "log", Reads::kAlways, make_generator<LogGenerator>, {kSend, kPoll}},
+      {"lock", "believed-lock", Reads::kNever, make_generator<LockGenerator>, {kAcquire, kRelease}},
+      {"unique-ids", "unique-ids", Reads::kNever, make_generator<IdGenerator>, {kGenerate}},
+  };
+  return kAll;
+}
 
 const GeneratorInfo* generator_named(std::string_view name) {
-  for (const GeneratorInfo& info : kGenerators) {
+  for (const GeneratorInfo& info : generators()) {
     if (name == info.name) return &info;
   }
   return nullptr;

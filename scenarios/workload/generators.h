@@ -49,6 +49,7 @@ struct GeneratorInfo {
   const char* model;  // of the checker
   Reads reads;
   std::unique_ptr<Generator> (*make)(const ClientContext&);
+  std::vector<checker::Function> functions = {};  // of its calls
 };
 
 std::span<const GeneratorInfo> generators();

@@ -57,6 +57,9 @@ class Untested(ToyCase):
 
     def test_wrong_options_are_refused_before_the_run(self):
         for option, reason in (("--level=serializable", "does not fit the workload register"),
+                               ("--level=convergence", "never sends"),
+                               ("--level=long-fork", "never sends"),
+                               ("--level=counter-bounds", "the check of another one"),
                                ("--workload=sett", "nearest known one is 'set'"),
                                ("--faults=partiton", "nearest known one is 'partition'"),
                                ("--faults=remove-member", "add_member()"),

@@ -1,7 +1,10 @@
 #include "nodes/etcd/members/member_list.h"
 
 #include <algorithm>
+#include <array>
+#include <string>
 
+#include "nodes/etcd/members/url.h"
 #include "nodes/etcd/state/machine.h"
 #include "nodes/raft/membership.h"
 
@@ -31,6 +34,13 @@ const etcdserverpb::Member* find_former(const replica::Group& group,
   return nullptr;
 }
 
+bool is_of_another(const std::string& url, const etcdserverpb::Member& member,
+                   const std::vector<etcdserverpb::Member>& members) {
+  return std::ranges::any_of(members, [&](const etcdserverpb::Member& other) {
+    return other.id() != member.id() && share_an_address(other.peerurls(), std::array{url});
+  });
+}
+
 }  // namespace
 
 const Members& records_of(const replica::Group& group) { return machine_of(group).members(); }
@@ -49,13 +59,19 @@ std::vector<etcdserverpb::Member> list_members(const replica::Group& group,
   for (const ReplicaId id : raft::members_of(configuration)) {
     etcdserverpb::Member& member = members.emplace_back();
     if (const etcdserverpb::Member* known = records_of(group).find(id)) member = *known;
-    if (const etcdserverpb::Member* former = find_former(group, configuration, id)) {
-      member.set_name(former->name());
-      *member.mutable_peerurls() = former->peerurls();
-    }
     member.set_id(id.value);
     const raft::Learner* const learner = raft::find_learner(configuration, id);
     member.set_islearner(learner != nullptr && !learner->promote);
+  }
+  for (etcdserverpb::Member& member : members) {
+    const ReplicaId id(static_cast<std::uint32_t>(member.id()));
+    const etcdserverpb::Member* const former = find_former(group, configuration, id);
+    if (former == nullptr) continue;
+    member.set_name(former->name());
+    // While the node was no member, its URLs were free for others.
+    for (const std::string& url : former->peerurls()) {
+      if (!is_of_another(url, member, members)) member.add_peerurls(url);
+    }
   }
   return members;
 }

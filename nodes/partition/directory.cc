@@ -135,9 +135,13 @@ void Directory::set_state(GroupId group, mkv::State state) {
     return context_.warn("keeps its state in group " + std::to_string(group.value) + ": " +
                          changed.error().detail);
   }
+  // A replica may return and leave again. Its new proxy then gets the whole time.
+  if (const auto former = retirements_.extract(group))
+    context_.world.tasks.cancel_timer(former.mapped());
   if (state == mkv::RETIRED) states_.erase(group);
   if (state != mkv::PROXY) return;
-  context_.world.tasks.call_at(context_.after(context_.options.proxy_time), [this, group] {
+  const Instant end = context_.after(context_.options.proxy_time);
+  retirements_[group] = context_.world.tasks.call_at(end, [this, group] {
     if (state_of(group) == mkv::PROXY) set_state(group, mkv::RETIRED);
   });
 }

@@ -44,6 +44,7 @@ class Directory {
   Context& context_;
   placement::Map map_;
   std::map<GroupId, mkv::State> states_;
+  std::map<GroupId, TimerId> retirements_;  // of the proxies
 };
 
 }  // namespace plumbline::partition

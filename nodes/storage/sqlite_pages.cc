@@ -1,5 +1,7 @@
 #include "nodes/storage/sqlite_pages.h"
 
+#include <sqlite3.h>
+
 #include <algorithm>
 
 #include "nodes/base/hash.h"
@@ -68,13 +70,44 @@ Status SqliteFile::sync() {
 
 Result<std::uint64_t> SqliteFile::size() { return file_->size(Yield::never()); }
 
+WrittenPages::WrittenPages() : mutex_(sqlite3_mutex_alloc(SQLITE_MUTEX_FAST), sqlite3_mutex_free) {
+  PLUMB_ASSERT(mutex_ != nullptr);
+}
+
+void WrittenPages::note(std::uint64_t offset, BytesView page) {
+  const std::size_t number = offset / kSqlitePageBytes;
+  sqlite3_mutex_enter(mutex_.get());
+  if (number >= hashes_.size()) hashes_.resize(number + 1);
+  hashes_[number] = page.empty() ? 0 : number_at<std::uint32_t>(page, kHashedBytes);
+  sqlite3_mutex_leave(mutex_.get());
+}
+
+bool WrittenPages::is_outdated(std::uint64_t offset, BytesView page) const {
+  const std::size_t number = offset / kSqlitePageBytes;
+  sqlite3_mutex_enter(mutex_.get());
+  const std::uint32_t hash = number < hashes_.size() ? hashes_[number] : 0;
+  sqlite3_mutex_leave(mutex_.get());
+  return hash != 0 && hash != number_at<std::uint32_t>(page, kHashedBytes);
+}
+
+// An outdated page is read as zeros. It then fails its check wherever it is used, also in an image.
+Result<std::size_t> PageFile::read_latest(std::uint64_t offset, std::span<char> pages) {
+  auto count = SqliteFile::read(offset, pages);
+  for (std::size_t at = 0; count && at < pages.size(); at += kSqlitePageBytes) {
+    const std::span<char> page = pages.subspan(at, kSqlitePageBytes);
+    if (written_.is_outdated(offset + at, {page.data(), page.size()}))
+      std::ranges::fill(page, '\0');
+  }
+  return count;
+}
+
 // Some versions of SQLite read long values in parts of pages.
 Result<std::size_t> PageFile::read(std::uint64_t offset, std::span<char> into) {
   const std::size_t skipped = offset % kSqlitePageBytes;
   const std::size_t pages = (skipped + into.size() + kSqlitePageBytes - 1) / kSqlitePageBytes;
   Bytes around(pages * kSqlitePageBytes == into.size() ? 0 : pages * kSqlitePageBytes, '\0');
   const std::span<char> whole = around.empty() ? into : std::span<char>(around);
-  auto count = SqliteFile::read(offset - skipped, whole);
+  auto count = read_latest(offset - skipped, whole);
   if (!count) return count;
   const Status intact = check_pages(path_, offset - skipped, {whole.data(), whole.size()});
   if (intact) return around.empty() ? *count : around.copy(into.data(), into.size(), skipped);
@@ -129,7 +162,9 @@ Status PageFile::write(std::uint64_t offset, BytesView bytes) {
   if (Status begun = begin_change(); !begun) return begun;
   Bytes page(bytes);
   seal_page(offset, page.data());
-  return SqliteFile::write(offset, page);
+  Status done = SqliteFile::write(offset, page);
+  written_.note(offset, done ? BytesView(page) : BytesView());
+  return done;
 }
 
 Status PageFile::keep_page(Image& image, std::uint64_t offset) {
@@ -140,7 +175,7 @@ Status PageFile::keep_page(Image& image, std::uint64_t offset) {
     image.old_pages = std::move(*file);
   }
   Bytes page(kSqlitePageBytes, '\0');
-  if (const auto count = SqliteFile::read(offset, page); !count) return count.error();
+  if (const auto count = read_latest(offset, page); !count) return count.error();
   const std::uint64_t place = image.places.size() * kSqlitePageBytes;
   Status written = image.old_pages->write(Yield::never(), place, page);
   if (written) image.places[offset] = place;
@@ -161,7 +196,7 @@ Result<Bytes> PageFile::read_image(const Image& image, std::uint64_t offset, std
   const std::uint64_t end = offset + std::min<std::uint64_t>(most, image.bytes - offset);
   const std::uint64_t first = offset - offset % kSqlitePageBytes;
   Bytes pages((end - first + kSqlitePageBytes - 1) / kSqlitePageBytes * kSqlitePageBytes, '\0');
-  auto count = SqliteFile::read(first, pages);
+  auto count = read_latest(first, pages);
   const auto after = image.places.lower_bound(end);
   for (auto old = image.places.lower_bound(first); count && old != after; ++old) {
     count = image.old_pages->read(Yield::never(), old->second,

@@ -13,6 +13,8 @@
 #include "nodes/base/result.h"
 #include "nodes/world/disk.h"
 
+struct sqlite3_mutex;
+
 namespace plumbline::storage {
 
 inline constexpr std::size_t kSqlitePageBytes = 4096;
@@ -54,7 +56,23 @@ class SqliteFile {
   bool name_is_durable_ = false;
 };
 
-// The database file, which changes only in a checkpoint. A damaged page is an error.
+// A write that the disk loses leaves an older page with a valid hash. To notice that, this keeps a
+// part of the hash of each page that was written since the file was opened. Any threads may call
+// it.
+class WrittenPages {
+ public:
+  WrittenPages();
+
+  // An empty `page`: its content is unknown.
+  void note(std::uint64_t offset, BytesView page);
+  bool is_outdated(std::uint64_t offset, BytesView page) const;
+
+ private:
+  std::unique_ptr<sqlite3_mutex, void (*)(sqlite3_mutex*)> mutex_;
+  std::vector<std::uint32_t> hashes_;  // 0: unknown
+};
+
+// The database file, which changes only in a checkpoint. A damaged or outdated page is an error.
 class PageFile final : public SqliteFile {
  public:
   // The file as it was at one time. A page is copied only before it is overwritten, so the cost of
@@ -76,10 +94,12 @@ class PageFile final : public SqliteFile {
   Result<Bytes> read_image(const Image& image, std::uint64_t offset, std::size_t most);
 
  private:
+  Result<std::size_t> read_latest(std::uint64_t offset, std::span<char> pages);
   Status begin_change();
   Status keep_page(Image& image, std::uint64_t offset);
 
   std::vector<std::weak_ptr<Image>> images_;
+  WrittenPages written_;
   bool is_changing_ = false;
 };
 

@@ -48,5 +48,24 @@ TEST(SqlitePages, EachPartOfADamagedPageIsRefused) {
   }));
 }
 
+TEST(SqlitePages, APageWhoseWriteWasLostIsNeitherReadNorSent) {
+  EXPECT_TRUE(OneEngine().run([](Yield& yield, World& world) {
+    PageFile file(world.disk, "db", std::move(*world.disk.open(yield, "db", OpenMode::kCreate)));
+    expect_ok(file.write(0, Bytes(kSqlitePageBytes, 'a')));
+    const Bytes older = *read_file(world.disk, "db");
+    expect_ok(file.write(0, Bytes(kSqlitePageBytes, 'b')));
+    expect_ok((*world.disk.open(yield, "db", OpenMode::kWrite))->write(yield, 0, older));
+
+    Bytes page(kSqlitePageBytes, '\0');
+    expect_eq(file.read(0, page).error().code, Errc::kCorrupt);
+    const auto image = *file.make_image();
+    expect_eq(file.read_image(*image, 0, 1).error().code, Errc::kCorrupt);
+
+    expect_ok(file.write(0, Bytes(kSqlitePageBytes, 'c')));
+    expect_ok(file.read(0, page));
+    expect_eq(file.read_image(*image, 0, 1).error().code, Errc::kCorrupt);
+  }));
+}
+
 }  // namespace
 }  // namespace plumbline::storage

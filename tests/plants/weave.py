@@ -179,7 +179,8 @@ def check_switch(path, edit):
 
 
 def is_balanced(text):
-    bare = re.sub(r'//[^\n]*|"(?:\\.|[^"\\])*"|(?<=\d)\'(?=\d)|\'(?:\\.|[^\'\\])*\'', " ", text)
+    bare = re.sub(r'\bR"(\w*)\([\s\S]*?\)\1"|'
+                  r'//[^\n]*|"(?:\\.|[^"\\])*"|(?<=\d)\'(?=\d)|\'(?:\\.|[^\'\\])*\'', " ", text)
     closing, stack = {")": "(", "]": "[", "}": "{"}, []
     for char in bare:
         if char in closing.values():

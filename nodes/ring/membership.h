@@ -36,6 +36,7 @@ class Membership {
   bool is_displaced() const;
   // The discovery may have a new record.
   void refresh();
+  Instant next_fetch() const { return next_fetch_; }
   // There may be something to propose.
   void wake() { woken_.set(); }
   // Begins the change in which a member leaves; if `epoch` is given, only from that epoch. Errors:

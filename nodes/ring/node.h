@@ -32,6 +32,7 @@ class Node final : public plumbline::Node {
   const LocalKVRepo& local() const { return local_; }
   const RemoteKVRepo& remote() const { return remote_; }
   Membership& membership() { return membership_; }
+  const Membership& membership() const { return membership_; }
   Repair& repair() { return repair_; }
   const Repair& repair() const { return repair_; }
   const Peers& peers() const { return peers_; }

@@ -145,6 +145,7 @@ void RaftCluster::wind_down(NodeId node, UniqueFunction<void()> done) {
            (kind == kStall ||
             (is_local && std::ranges::count(period.fault.nodes, node.value) != 0));
   };
+  were_terminated_.insert(node);
   member.wind_down([this, node, &member, delays, done = std::move(done)]() mutable {
     replica::Group& first = *member.group(GroupId(1));
     if (scenario().strict && first.core() != nullptr && !first.replay().note_stop()) {
@@ -236,6 +237,17 @@ void RaftCluster::after_event(NodeId node) {
   follow_healing(node);
   invariants_.after_event(node);
   if (planned_cost_ && !failure_) check_planned_cost(node);
+  if (scenario().strict && were_terminated_.contains(node)) check_stop_note(node);
+}
+
+// A fault may delay the note, or end the node first. Until then, the node must be writing it.
+void RaftCluster::check_stop_note(NodeId node) {
+  if (replica_on(node) == nullptr) return;
+  replica::Replay& replay =
+      replica::replica_in(simulation().node(node))->group(GroupId(1))->replay();
+  if (replay.stops_at() && !replay.note_stop() &&
+      simulation().holdings(node)[R"(tasks "note stop")"] == 0)
+    fail("work-is-done", name_of(node) + " stops without noting its commit index");
 }
 
 void RaftCluster::check_planned_cost(NodeId node) {

@@ -130,6 +130,7 @@ class RaftCluster : public SimCluster, public Group {
   void provide_spares();
   void follow_members();
   void check_planned_cost(NodeId node);
+  void check_stop_note(NodeId node);
   void fail(const char* property, std::string sentence);
 
   // mistakes.cc
@@ -164,7 +165,8 @@ class RaftCluster : public SimCluster, public Group {
   std::uint32_t fixed_groups_;
   AllGroups invariants_;
   std::optional<PlannedCost> planned_cost_;  // of the first group, where the limits apply
-  std::optional<Violation> failure_;         // of the checks of this class
+  std::set<NodeId> were_terminated_;
+  std::optional<Violation> failure_;                         // of the checks of this class
   std::map<std::pair<std::uint32_t, NodeId>, Copy> copies_;  // by fault and node
   std::set<NodeId> outdated_;                                // they know only the first protocol
   // The first leader after the last fault that must lead on, and the term that it led then.

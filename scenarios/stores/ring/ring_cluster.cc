@@ -207,6 +207,9 @@ const ring::Node* RingCluster::ring_node(NodeId node) const {
 
 void RingCluster::after_event(NodeId node) {
   const ring::Node* const running = ring_node(node);
+  const Instant next = running == nullptr ? Instant::never() : running->membership().next_fetch();
+  if (auto& known = fetches_[node]; known.empty() || known.rbegin()->second != next)
+    known[now()] = next;
   if (running == nullptr || violation_ || !simulation().has_own_disk(node)) return;
   check_health(node, running->local());
   const hash_ring::Record& record = running->local().record();
@@ -221,6 +224,18 @@ void RingCluster::after_event(NodeId node) {
   if (!wrong) return;
   fail("same-owners",
        "in epoch " + std::to_string(record.epoch) + ", " + name_of(node) + " " + *wrong);
+}
+
+// The node also asks at intervals, so no client would notice a push without effect.
+void RingCluster::at_end() {
+  for (const sim::Request& one : simulation().ledger().requests()) {
+    if (one.form != "POST /updateMe" || one.answer != marks::Answer::kServed) continue;
+    const std::map<TrueTime, Instant>& known = fetches_[one.server];
+    if (known.lower_bound(one.began) == known.upper_bound(one.ended)) {
+      fail("work-is-done", name_of(one.server) + " answers POST /updateMe at " +
+                               seconds_text(one.ended) + ", but does not ask its discovery sooner");
+    }
+  }
 }
 
 std::string RingCluster::status_of(NodeId node) const {

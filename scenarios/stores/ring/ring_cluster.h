@@ -24,6 +24,7 @@ class RingCluster : public SimCluster {
   void wipe(NodeId node) override;
 
   void after_event(NodeId node) override;
+  void at_end() override;
   std::optional<Violation> violation() const override { return violation_; }
   std::string describe(NodeId node) const override;
   std::string status_of(NodeId node) const override;
@@ -53,6 +54,8 @@ class RingCluster : public SimCluster {
   std::set<NodeId> were_whole_;
   std::set<NodeId> may_refill_;  // an operator has taken data from their disks
   std::map<NodeId, std::uint64_t> checked_epochs_;
+  // From each time on: when the node will next ask its discovery.
+  std::map<NodeId, std::map<TrueTime, Instant>> fetches_;
   std::map<std::uint64_t, hash_ring::Record> records_;  // by epoch
   std::optional<Violation> violation_;
 };

@@ -141,9 +141,8 @@ void Directory::set_state(GroupId group, mkv::State state) {
   if (state == mkv::RETIRED) states_.erase(group);
   if (state != mkv::PROXY) return;
   const Instant end = context_.after(context_.options.proxy_time);
-  retirements_[group] = context_.world.tasks.call_at(end, [this, group] {
-    if (state_of(group) == mkv::PROXY) set_state(group, mkv::RETIRED);
-  });
+  retirements_[group] =
+      context_.world.tasks.call_at(end, [this, group] { set_state(group, mkv::RETIRED); });
 }
 
 }  // namespace plumbline::partition

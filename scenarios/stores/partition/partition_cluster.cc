@@ -236,7 +236,7 @@ void PartitionCluster::check_resets(const placement::Registry& registry) {
   }
 }
 
-// Any removal allows this answer to fail a request, so its truth is checked here.
+// An allowance excuses this answer after any removal. This checks that the answer was true.
 void PartitionCluster::check_claims_of_no_partition() {
   for (const sim::Request& one : simulation().ledger().requests()) {
     if (one.detail.find("the store has no partitions") == std::string::npos) continue;

@@ -145,7 +145,6 @@ void RaftCluster::wind_down(NodeId node, UniqueFunction<void()> done) {
            (kind == kStall ||
             (is_local && std::ranges::count(period.fault.nodes, node.value) != 0));
   };
-  were_terminated_.insert(node);
   member.wind_down([this, node, &member, delays, done = std::move(done)]() mutable {
     replica::Group& first = *member.group(GroupId(1));
     if (scenario().strict && first.core() != nullptr && !first.replay().note_stop()) {
@@ -237,7 +236,7 @@ void RaftCluster::after_event(NodeId node) {
   follow_healing(node);
   invariants_.after_event(node);
   if (planned_cost_ && !failure_) check_planned_cost(node);
-  if (scenario().strict && were_terminated_.contains(node)) check_stop_note(node);
+  if (scenario().strict && identities_.contains(node) && !is_up(node)) check_stop_note(node);
 }
 
 // A fault may delay the note, or end the node first. Until then, the node must be writing it.

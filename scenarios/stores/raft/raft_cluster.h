@@ -165,8 +165,7 @@ class RaftCluster : public SimCluster, public Group {
   std::uint32_t fixed_groups_;
   AllGroups invariants_;
   std::optional<PlannedCost> planned_cost_;  // of the first group, where the limits apply
-  std::set<NodeId> were_terminated_;
-  std::optional<Violation> failure_;                         // of the checks of this class
+  std::optional<Violation> failure_;         // of the checks of this class
   std::map<std::pair<std::uint32_t, NodeId>, Copy> copies_;  // by fault and node
   std::set<NodeId> outdated_;                                // they know only the first protocol
   // The first leader after the last fault that must lead on, and the term that it led then.

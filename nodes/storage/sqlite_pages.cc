@@ -1,7 +1,5 @@
 #include "nodes/storage/sqlite_pages.h"
 
-#include <sqlite3.h>
-
 #include <algorithm>
 
 #include "nodes/base/hash.h"
@@ -70,32 +68,12 @@ Status SqliteFile::sync() {
 
 Result<std::uint64_t> SqliteFile::size() { return file_->size(Yield::never()); }
 
-WrittenPages::WrittenPages() : mutex_(sqlite3_mutex_alloc(SQLITE_MUTEX_FAST), sqlite3_mutex_free) {
-  PLUMB_ASSERT(mutex_ != nullptr);
-}
-
-void WrittenPages::note(std::uint64_t offset, BytesView page) {
-  const std::size_t number = offset / kSqlitePageBytes;
-  sqlite3_mutex_enter(mutex_.get());
-  if (number >= hashes_.size()) hashes_.resize(number + 1);
-  hashes_[number] = page.empty() ? 0 : number_at<std::uint32_t>(page, kHashedBytes);
-  sqlite3_mutex_leave(mutex_.get());
-}
-
-bool WrittenPages::is_outdated(std::uint64_t offset, BytesView page) const {
-  const std::size_t number = offset / kSqlitePageBytes;
-  sqlite3_mutex_enter(mutex_.get());
-  const std::uint32_t hash = number < hashes_.size() ? hashes_[number] : 0;
-  sqlite3_mutex_leave(mutex_.get());
-  return hash != 0 && hash != number_at<std::uint32_t>(page, kHashedBytes);
-}
-
 // An outdated page is read as zeros. It then fails its check wherever it is used, also in an image.
 Result<std::size_t> PageFile::read_latest(std::uint64_t offset, std::span<char> pages) {
   auto count = SqliteFile::read(offset, pages);
   for (std::size_t at = 0; count && at < pages.size(); at += kSqlitePageBytes) {
     const std::span<char> page = pages.subspan(at, kSqlitePageBytes);
-    if (written_.is_outdated(offset + at, {page.data(), page.size()}))
+    if (hashes_.is_outdated((offset + at) / kSqlitePageBytes, {page.data(), page.size()}))
       std::ranges::fill(page, '\0');
   }
   return count;
@@ -121,6 +99,7 @@ Result<std::size_t> PageFile::read(std::uint64_t offset, std::span<char> into) {
 
 Status PageFile::begin_change() {
   if (is_changing_) return {};
+  if (Status stored = hashes_.store_list(); !stored) return stored;
   const auto made = disk_.open(Yield::never(), path_ + kChangingSuffix, OpenMode::kCreate);
   if (!made && made.error().code != Errc::kExists) return made.error();
   Status synced = disk_.sync_directory(Yield::never(), parent_of(path_));
@@ -131,7 +110,9 @@ Status PageFile::begin_change() {
 Status PageFile::sync() {
   Status done = SqliteFile::sync();
   if (!done || !std::exchange(is_changing_, false)) return done;
-  done = disk_.remove(Yield::never(), path_ + kChangingSuffix);
+  const auto bytes = size();
+  done = bytes ? hashes_.store_sum_and_list(*bytes / kSqlitePageBytes) : bytes.error();
+  if (done) done = disk_.remove(Yield::never(), path_ + kChangingSuffix);
   return done ? disk_.sync_directory(Yield::never(), parent_of(path_)) : done;
 }
 
@@ -162,9 +143,8 @@ Status PageFile::write(std::uint64_t offset, BytesView bytes) {
   if (Status begun = begin_change(); !begun) return begun;
   Bytes page(bytes);
   seal_page(offset, page.data());
-  Status done = SqliteFile::write(offset, page);
-  written_.note(offset, done ? BytesView(page) : BytesView());
-  return done;
+  hashes_.note(offset / kSqlitePageBytes, page);
+  return SqliteFile::write(offset, page);
 }
 
 Status PageFile::keep_page(Image& image, std::uint64_t offset) {

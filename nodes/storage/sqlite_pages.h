@@ -11,9 +11,8 @@
 
 #include "nodes/base/bytes.h"
 #include "nodes/base/result.h"
+#include "nodes/storage/sqlite_hashes.h"
 #include "nodes/world/disk.h"
-
-struct sqlite3_mutex;
 
 namespace plumbline::storage {
 
@@ -56,22 +55,6 @@ class SqliteFile {
   bool name_is_durable_ = false;
 };
 
-// A write that the disk loses leaves an older page with a valid hash. To notice that, this keeps a
-// part of the hash of each page that was written since the file was opened. Any threads may call
-// it.
-class WrittenPages {
- public:
-  WrittenPages();
-
-  // An empty `page`: its content is unknown.
-  void note(std::uint64_t offset, BytesView page);
-  bool is_outdated(std::uint64_t offset, BytesView page) const;
-
- private:
-  std::unique_ptr<sqlite3_mutex, void (*)(sqlite3_mutex*)> mutex_;
-  std::vector<std::uint32_t> hashes_;  // 0: unknown
-};
-
 // The database file, which changes only in a checkpoint. A damaged or outdated page is an error.
 class PageFile final : public SqliteFile {
  public:
@@ -84,6 +67,8 @@ class PageFile final : public SqliteFile {
   };
 
   using SqliteFile::SqliteFile;
+  // Call it before the first read. See StoredHashes::load().
+  Status load_hashes(bool is_foreign) { return hashes_.load(*this, is_foreign); }
   Result<std::size_t> read(std::uint64_t offset, std::span<char> into) override;
   Status write(std::uint64_t offset, BytesView bytes) override;
   Status sync() override;
@@ -99,7 +84,7 @@ class PageFile final : public SqliteFile {
   Status keep_page(Image& image, std::uint64_t offset);
 
   std::vector<std::weak_ptr<Image>> images_;
-  WrittenPages written_;
+  StoredHashes hashes_{disk_, path_};
   bool is_changing_ = false;
 };
 

@@ -161,10 +161,14 @@ int open_once(NodeVfs& vfs, const char* path, std::shared_ptr<Kind>& kept, sqlit
     }
     if (!file) return vfs.note(file.error(), SQLITE_CANTOPEN);
     const auto made = std::make_shared<Kind>(disk, path, std::move(*file));
+    Status intact;
     if constexpr (std::is_same_v<Kind, WalFile>) {
-      const Status intact = made->check_synced_frames();
-      if (!intact) return vfs.note(intact, SQLITE_IOERR_READ);
+      intact = made->check_synced_frames();
+    } else if constexpr (std::is_same_v<Kind, PageFile>) {
+      const Result<bool> is_own = has_own_log(disk, path);
+      intact = is_own ? made->load_hashes(/*is_foreign=*/!*is_own) : is_own.error();
     }
+    if (!intact) return vfs.note(intact, SQLITE_IOERR_READ);
     kept = made;
   }
   new (into) OpenFile{{&kMethods}, kept, &vfs};

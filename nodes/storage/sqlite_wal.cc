@@ -1,17 +1,21 @@
 #include "nodes/storage/sqlite_wal.h"
 
+#include <algorithm>
 #include <array>
 #include <string>
 
+#include "nodes/base/hex.h"
 #include "nodes/base/little_endian.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/fiber/fiber.h"
-#include "nodes/storage/states.h"
 
 namespace plumbline::storage {
 namespace {
 
 constexpr std::size_t kWalHeaderBytes = 32;
+// SQLite counts its checkpoints here, and accepts any number.
+constexpr std::size_t kMarkInHeader = 12;
+constexpr BytesView kOwnMark = "plum";
 constexpr std::size_t kSaltInHeader = 16;
 constexpr std::size_t kSumInHeader = 24;
 // A frame begins with the number of its page.
@@ -22,14 +26,32 @@ constexpr std::size_t kSumInFrame = 16;
 constexpr std::size_t kPageInFrame = 24;
 constexpr std::size_t kFrameBytes = kPageInFrame + kSqlitePageBytes;
 constexpr std::size_t kUnwrittenBytesMax = 256 << 10;
-constexpr const char* kSyncedInfix = "-synced-";
 
 // Of the frame's page in the database. SQLite's numbers are big-endian.
 std::uint64_t page_offset_of(const char* frame) {
   return (__builtin_bswap32(load<std::uint32_t>(frame)) - 1) * std::uint64_t{kSqlitePageBytes};
 }
 
+std::size_t frame_number_at(std::uint64_t offset) {
+  return (offset - kWalHeaderBytes) / kFrameBytes;
+}
+
+bool has_own_mark(BytesView header) { return header.substr(kMarkInHeader).starts_with(kOwnMark); }
+
+Bytes with_own_mark(BytesView header) {
+  return Bytes(header).replace(kMarkInHeader, kOwnMark.size(), kOwnMark);
+}
+
 }  // namespace
+
+Result<bool> has_own_log(Disk& disk, const std::string& path) {
+  const auto file = disk.open(Yield::never(), path + "-wal", OpenMode::kRead);
+  if (!file && file.error().code == Errc::kNotFound) return false;
+  if (!file) return file.error();
+  Bytes header(kWalHeaderBytes, '\0');
+  if (const auto count = (*file)->read(Yield::never(), 0, header); !count) return count.error();
+  return has_own_mark(header);
+}
 
 void WalFile::End::add_to_sum(BytesView bytes) {
   // The compiler cannot keep members in registers, because `bytes` might overlap them.
@@ -47,8 +69,12 @@ void WalFile::End::pass(char* frame) {
   add_to_sum({frame, kSaltInFrame});
   add_to_sum({frame + kPageInFrame, kSqlitePageBytes});
   offset += kFrameBytes;
-  store(frame + kSumInFrame, __builtin_bswap32(first));
-  store(frame + kSumInFrame + 4, __builtin_bswap32(second));
+  store_sum(frame + kSumInFrame);
+}
+
+void WalFile::End::store_sum(char* into) const {
+  store(into, __builtin_bswap32(first));
+  store(into + 4, __builtin_bswap32(second));
 }
 
 Result<std::size_t> WalFile::read(std::uint64_t offset, std::span<char> into) {
@@ -57,28 +83,47 @@ Result<std::size_t> WalFile::read(std::uint64_t offset, std::span<char> into) {
   if (in_frame < kPageInFrame) {
     // SQLite recovers the log, and checks these bytes itself.
     const auto count = OverflowingFile::read(offset, into);
-    if (count && offset == 0 && into.size() == kWalHeaderBytes)
-      salt_ = load<std::uint64_t>(&into[kSaltInHeader]);
+    if (!count || offset != 0 || into.size() != kWalHeaderBytes) return count;
+    if (is_dropped_) std::ranges::fill(into, '\0');
+    salt_ = load<std::uint64_t>(&into[kSaltInHeader]);
     return count;
   }
   std::array<char, kFrameBytes> frame;
   if (auto count = OverflowingFile::read(offset - in_frame, frame); !count) return count;
-  const BytesView page(&frame[kPageInFrame], kSqlitePageBytes);
-  if (load<std::uint64_t>(&frame[kSaltInFrame]) != salt_ ||
-      !check_pages(path_, page_offset_of(frame.data()), page)) {
-    const std::string number = std::to_string((offset - in_frame) / kFrameBytes + 1);
-    return Error{Errc::kCorrupt, "page " + number + " of " + path_ + " is damaged", true};
+  if (Status intact = check_frame(offset, frame.data()); !intact) return intact.error();
+  return BytesView(frame.data(), frame.size()).copy(into.data(), into.size(), in_frame);
+}
+
+// For both, `offset` is anywhere in the frame.
+void WalFile::seal_frame(std::uint64_t offset, char* frame) {
+  seal_page(page_offset_of(frame), frame + kPageInFrame);
+  frames_.note(frame_number_at(offset), {frame + kPageInFrame, kSqlitePageBytes});
+}
+
+// A new head does not prove a new page: the log before may have had the same page in this place.
+Status WalFile::check_frame(std::uint64_t offset, const char* frame) const {
+  const BytesView page(frame + kPageInFrame, kSqlitePageBytes);
+  const std::size_t number = frame_number_at(offset);
+  if (load<std::uint64_t>(frame + kSaltInFrame) == salt_ && !frames_.is_outdated(number, page) &&
+      check_pages(path_, page_offset_of(frame), page)) {
+    return {};
   }
-  return page.copy(into.data(), into.size(), in_frame - kPageInFrame);
+  const std::string name = "page " + std::to_string(number + 1) + " of " + path_;
+  return Error{Errc::kCorrupt, name + " is damaged", true};
+}
+
+Status WalFile::begin_log(BytesView header) {
+  Bytes marked = with_own_mark(header);
+  salt_ = number_at<std::uint64_t>(header, kSaltInHeader);
+  is_dropped_ = false;
+  committed_ = {.offset = kWalHeaderBytes};
+  committed_.add_to_sum({marked.data(), kSumInHeader});
+  committed_.store_sum(&marked[kSumInHeader]);
+  return is_spilling_ ? write_in_place(0, marked) : OverflowingFile::write(0, marked);
 }
 
 Status WalFile::write(std::uint64_t offset, BytesView bytes) {
-  if (offset == 0) {
-    salt_ = number_at<std::uint64_t>(bytes, kSaltInHeader);
-    committed_ = {.offset = kWalHeaderBytes};
-    committed_.add_to_sum(bytes.substr(0, kSumInHeader));
-    return is_spilling_ ? write_in_place(offset, bytes) : OverflowingFile::write(offset, bytes);
-  }
+  if (offset == 0) return begin_log(bytes);
   if (committed_.offset == 0) {
     if (Status found = continue_at(offset); !found) return found;
   }
@@ -117,23 +162,11 @@ Status WalFile::sync() {
   return end ? note_synced(*end) : end.error();
 }
 
-// SQLite syncs frames only before it copies them into the database. Their end is noted in the name
-// of an empty file, which needs no space. Zero removes the note.
+// The note names the current log by its salt. SQLite syncs frames only before it copies them into
+// the database, and the note has their end. Before the first such copy, no note is needed.
 Status WalFile::note_synced(std::uint64_t bytes) {
-  if (bytes == noted_bytes_) return {};
-  const std::string old_name = path_ + kSyncedInfix + std::to_string(noted_bytes_);
-  const std::string new_name = path_ + kSyncedInfix + std::to_string(bytes);
-  Status done;
-  if (bytes == 0) {
-    done = disk_.remove(Yield::never(), old_name);
-  } else if (noted_bytes_ != 0) {
-    done = disk_.rename(Yield::never(), old_name, new_name);
-  } else if (const auto made = disk_.open(Yield::never(), new_name, OpenMode::kCreate); !made) {
-    done = made.error();
-  }
-  if (!done) return done;
-  noted_bytes_ = bytes;
-  return disk_.sync_directory(Yield::never(), parent_of(path_));
+  if (bytes == 0 && note_.text().empty()) return {};
+  return note_.write(hex16(salt_) + "-" + std::to_string(bytes));
 }
 
 // Returns the end of the last commit that SQLite would recover, or zero.
@@ -158,26 +191,28 @@ Result<std::uint64_t> WalFile::find_last_commit() {
 }
 
 Status WalFile::check_synced_frames() {
-  const auto names = disk_.list(Yield::never(), parent_of(path_));
-  if (!names) return names.error();
-  const std::string prefix = path_.substr(path_.rfind('/') + 1) + kSyncedInfix;
-  for (const std::string& name : *names) {
-    if (name.starts_with(prefix))
-      noted_bytes_ = parse_number<std::uint64_t>(name.substr(prefix.size())).value_or(noted_bytes_);
-  }
-  if (noted_bytes_ == 0) return {};
-  const Result<std::uint64_t> end = find_last_commit();
+  if (Status found = note_.read(); !found || note_.text().empty()) return found;
+  const std::string& note = note_.text();
+  Bytes header(kWalHeaderBytes, '\0');
+  if (const auto count = read(0, header); !count) return count.error();
+  // Lost writes can leave the first part of an earlier log.
+  is_dropped_ = has_own_mark(header) && !note.starts_with(hex16(salt_));
+
+  const auto synced = parse_number<std::uint64_t>(note.substr(note.find('-') + 1)).value_or(0);
+  if (synced == 0) return {};
+  const Result<std::uint64_t> end = is_dropped_ ? std::uint64_t{0} : find_last_commit();
   if (!end) return end.error();
-  if (*end >= noted_bytes_) return {};
+  if (*end >= synced) return {};
+  is_dropped_ = true;
   // The database has none of these frames or all of them, so it is whole without the log.
-  if (!is_half_copied(disk_, path_.substr(0, path_.rfind('-')))) return truncate(0);
+  if (!is_half_copied(disk_, path_.substr(0, path_.rfind('-')))) return {};
   return Error{Errc::kCorrupt, path_ + " is damaged after byte " + std::to_string(*end), true};
 }
 
 // The hash changes the page, so SQLite's checksum is computed again.
 Status WalFile::finish_frame() {
   char* const frame = &unwritten_[unwritten_.size() - kFrameBytes];
-  seal_page(page_offset_of(frame), frame + kPageInFrame);
+  seal_frame(end_.offset, frame);
   end_.pass(frame);
   const std::uint32_t pages = __builtin_bswap32(load<std::uint32_t>(frame + kCommitInFrame));
   const bool commits = pages != 0;
@@ -198,23 +233,25 @@ Status WalFile::begin_spilling() {
 
 // The frames have no checksums until the commit, so no recovery takes one with an outdated page.
 Status WalFile::spill(std::uint64_t offset, BytesView bytes) {
-  // After the commit, SQLite writes the same checksums as commit_spilled() has.
+  // After the commit, SQLite writes its checksums, but those of commit_spilled() count.
   if (offset < committed_.offset) return {};
   const std::size_t in_frame = (offset - kWalHeaderBytes) % kFrameBytes;
-  std::array<char, kFrameBytes> frame{};
+  const std::size_t number = frame_number_at(offset);
   if (in_frame == 0 && bytes.size() == kPageInFrame) {
-    bytes.copy(frame.data(), kSaltInFrame);
-    store(&frame[kSaltInFrame], salt_);
-    return write_in_place(offset, {frame.data(), kPageInFrame});
+    spilled_heads_.resize(number);
+    spilled_heads_.push_back(number_at<std::uint64_t>(bytes, 0));
+    return {};
   }
-  if (in_frame != kPageInFrame || bytes.size() != kSqlitePageBytes) {
+  if (in_frame != kPageInFrame || bytes.size() != kSqlitePageBytes ||
+      number >= spilled_heads_.size()) {
     return Error{Errc::kUnsupported, "SQLite writes a part of a frame of " + path_};
   }
-  const auto head = OverflowingFile::read(offset - in_frame, {frame.data(), kPageInFrame});
-  if (!head) return head.error();
+  std::array<char, kFrameBytes> frame{};
+  store(frame.data(), spilled_heads_[number]);
+  store(&frame[kSaltInFrame], salt_);
   bytes.copy(&frame[kPageInFrame], bytes.size());
-  seal_page(page_offset_of(frame.data()), &frame[kPageInFrame]);
-  Status written = write_in_place(offset, {&frame[kPageInFrame], kSqlitePageBytes});
+  seal_frame(offset, frame.data());
+  Status written = write_in_place(offset - in_frame, {frame.data(), frame.size()});
   const std::uint32_t pages = __builtin_bswap32(load<std::uint32_t>(&frame[kCommitInFrame]));
   return written && pages != 0 ? commit_spilled(offset + bytes.size(), pages) : written;
 }
@@ -224,6 +261,8 @@ Status WalFile::commit_spilled(std::uint64_t end, std::uint32_t pages) {
   for (end_ = committed_; end_.offset < end;) {
     const std::uint64_t offset = end_.offset;
     if (const auto count = OverflowingFile::read(offset, frame); !count) return count.error();
+    store(frame.data(), spilled_heads_[frame_number_at(offset)]);
+    if (Status intact = check_frame(offset, frame.data()); !intact) return intact;
     end_.pass(frame.data());
     if (Status done = write_in_place(offset, {frame.data(), kPageInFrame}); !done) return done;
   }
@@ -238,8 +277,9 @@ Status WalFile::commit_spilled(std::uint64_t end, std::uint32_t pages) {
 Status WalFile::truncate(std::uint64_t /*size*/) {
   const auto bytes = size();
   if (!bytes) return bytes.error();
+  salt_ = 0;
   if (*bytes < kWalHeaderBytes) return note_synced(0);
-  Status erased = OverflowingFile::write(0, Bytes(kWalHeaderBytes, '\0'));
+  Status erased = OverflowingFile::write(0, with_own_mark(Bytes(kWalHeaderBytes, '\0')));
   if (erased) erased = OverflowingFile::sync();
   return erased ? note_synced(0) : erased;
 }

@@ -3,10 +3,18 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <string>
+#include <vector>
 
+#include "nodes/storage/name_note.h"
+#include "nodes/storage/sqlite_hashes.h"
 #include "nodes/storage/sqlite_overflow.h"
 
 namespace plumbline::storage {
+
+// Whether the header of the log of the database `path` has the mark of WalFile. It has not after
+// the program `sqlite3` or a release before 0.4.0 has made a checkpoint.
+Result<bool> has_own_log(Disk& disk, const std::string& path);
 
 // SQLite's write-ahead log: a header, and then frames, each a head and a page
 // (https://sqlite.org/fileformat.html#the_write_ahead_log).
@@ -44,10 +52,14 @@ class WalFile final : public OverflowingFile {
     void add_to_sum(BytesView bytes);
     // Goes to the end of this frame, and stores the checksum in it.
     void pass(char* frame);
+    void store_sum(char* into) const;
   };
 
   Result<std::uint64_t> find_last_commit();
   Status note_synced(std::uint64_t bytes);
+  Status begin_log(BytesView header);
+  Status check_frame(std::uint64_t offset, const char* frame) const;
+  void seal_frame(std::uint64_t offset, char* frame);
   Status continue_at(std::uint64_t offset);
   Status finish_frame();
   Status spill(std::uint64_t offset, BytesView bytes);
@@ -55,11 +67,15 @@ class WalFile final : public OverflowingFile {
 
   std::uint64_t salt_ = 0;  // distinguishes frames from those of earlier logs in this file
   End committed_;
-  std::uint64_t noted_bytes_ = 0;      // by note_synced()
+  NameNote note_{disk_, path_ + "-synced-"};
+  bool is_dropped_ = false;            // SQLite must not recover what the file had at the start
+  PageHashes frames_;                  // SQLite's checksums cover those of earlier starts
   std::uint32_t committed_pages_ = 0;  // of the database
   End end_;
   Bytes unwritten_;
   bool is_spilling_ = false;
+  // By frame, the bytes before its salt. They are not read back, because a write may be lost.
+  std::vector<std::uint64_t> spilled_heads_;
 };
 
 }  // namespace plumbline::storage

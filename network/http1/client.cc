@@ -76,13 +76,12 @@ std::string form_of(const Request& request) {
          (path.starts_with("/v3") ? path : path.substr(0, path.find('/', has_version ? 4 : 1)));
 }
 
-void mark_end(const Client* client, const Reply& reply) {
+void mark_end(const Client* client, int status, const Bytes& body) {
   if (!marks::are_read()) return;
   // 501 and 505 answer a request that the server does not know.
-  const int status = reply.status;
   const bool has_failed = status == 429 || (status >= 500 && status != 501 && status != 505);
   if (has_failed)
-    marks::end_request(client, marks::Answer::kFailed, std::to_string(status) + " " + reply.body);
+    marks::end_request(client, marks::Answer::kFailed, std::to_string(status) + " " + body);
   marks::end_request(client, status < 400 ? marks::Answer::kServed : marks::Answer::kDeclined);
 }
 
@@ -167,9 +166,10 @@ Reply Client::fail(Reply reply, std::string problem) {
 Reply Client::begin(Yield& yield, const Request& request, Instant deadline) {
   drop();
   Reply reply = ask(yield, request, deadline);
-  mark_end(this, reply);
+  if (reply.status == 0) return reply;
+  mark_end(this, reply.status, connection_->received);  // the reason of a refusal follows its head
   const SizeLimits endless{limits_.head_bytes, std::numeric_limits<std::size_t>::max()};
-  if (reply.status == 0 || expect_body(request, reply, endless, connection_->body)) return reply;
+  if (expect_body(request, reply, endless, connection_->body)) return reply;
   return fail(std::move(reply), "the length of the answer is malformed");
 }
 
@@ -222,7 +222,7 @@ Reply Client::call(Yield& yield, const Request& request, Instant deadline) {
       !read_body(yield, reply, deadline)) {
     return fail(std::move(reply), "the answer is incomplete");
   }
-  mark_end(this, reply);
+  mark_end(this, reply.status, reply.body);
   if (lists(reply.headers, "connection", "close")) drop();
   return reply;
 }

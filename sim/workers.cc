@@ -25,9 +25,37 @@ void SimWorkers::run(Yield& yield, UniqueFunction<void()> call) {
   }
   engine_.interception.stall_at_port(yield, machine_, "before a worker call");
   const TrueTime done = engine_.now + time_of(call);
-  engine_.post(done, machine_.owner(), [waker = yield.waker()] { waker.wake(); });
+  const End end{done, machine_.disk_faults.slow_percent};
+  post_end(waits_.insert(waits_.end(), Wait{end, yield.waker()}));
   yield.suspend();
   engine_.interception.stall_at_port(yield, machine_, "after a worker call");
+}
+
+void SimWorkers::post_end(std::list<Wait>::iterator wait) {
+  wait->event = engine_.post(wait->end.at, machine_.owner(), [this, wait] {
+    const fiber::Waker waker = wait->waker;
+    waits_.erase(wait);
+    waker.wake();
+  });
+}
+
+bool SimWorkers::bring_forward(End& end) const {
+  const std::uint64_t percent = machine_.disk_faults.slow_percent;
+  if (end.at <= engine_.now || end.slow_percent <= percent) return false;
+  const Duration per_percent = (end.at - engine_.now) / static_cast<std::int64_t>(end.slow_percent);
+  end = {engine_.now + per_percent * static_cast<std::int64_t>(percent), percent};
+  return true;
+}
+
+void SimWorkers::speed_changed() {
+  for (auto wait = waits_.begin(); wait != waits_.end(); ++wait) {
+    if (!bring_forward(wait->end)) continue;
+    engine_.queue.cancel(wait->event);
+    post_end(wait);
+  }
+  if (!bring_forward(last_job_) || !armed_ || !engine_.queue.cancel(*armed_)) return;
+  armed_.reset();
+  arm();
 }
 
 void SimWorkers::post(const void* owner, UniqueFunction<void()> job) {
@@ -45,7 +73,7 @@ bool SimWorkers::run_next() {
   Job job = std::move(jobs_.front());
   jobs_.pop_front();
   const Duration time = time_of(job.run);
-  free_at_ = std::max(engine_.now, free_at_) + time;
+  last_job_ = {std::max(engine_.now, last_job_.at) + time, machine_.disk_faults.slow_percent};
   return true;
 }
 
@@ -56,10 +84,9 @@ std::uint64_t SimWorkers::unique_bits() {
 
 void SimWorkers::arm() {
   if (armed_ || jobs_.empty()) return;
-  armed_ = true;
-  engine_.post(std::max(engine_.now, free_at_), machine_.owner(), [this] {
-    armed_ = false;
-    if (engine_.now >= free_at_) run_next();
+  armed_ = engine_.post(std::max(engine_.now, last_job_.at), machine_.owner(), [this] {
+    armed_.reset();
+    if (engine_.now >= last_job_.at) run_next();
     arm();
   });
 }

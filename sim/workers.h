@@ -2,7 +2,10 @@
 
 #include <cstdint>
 #include <deque>
+#include <list>
+#include <optional>
 
+#include "nodes/fiber/fiber.h"
 #include "nodes/world/workers.h"
 #include "sim/engine.h"
 
@@ -24,6 +27,8 @@ class SimWorkers final : public Workers {
   // Runs the oldest posted job now, for a call that cannot go on before another thread has done
   // something. False when there is none. Also works while the node ends.
   bool run_next();
+  // A disk that has become faster does the rest of each call and job at its new speed.
+  void speed_changed();
   // For libraries that draw ids from the machine: never the same again.
   std::uint64_t unique_bits();
   // For libraries whose threads have a random generator each.
@@ -35,6 +40,19 @@ class SimWorkers final : public Workers {
     UniqueFunction<void()> run;
   };
 
+  // When some work ends, if the disk stays so slow.
+  struct End {
+    TrueTime at;
+    std::uint64_t slow_percent = 0;
+  };
+  struct Wait {
+    End end;
+    fiber::Waker waker;
+    EventHandle event = {};
+  };
+
+  bool bring_forward(End& end) const;
+  void post_end(std::list<Wait>::iterator wait);
   template <class Call>
   Duration time_of(Call&& call);
   void arm();
@@ -42,8 +60,9 @@ class SimWorkers final : public Workers {
   Engine& engine_;
   Machine& machine_;
   std::deque<Job> jobs_;
-  TrueTime free_at_;  // the time of the last job has passed
-  bool armed_ = false;
+  std::list<Wait> waits_;
+  End last_job_;
+  std::optional<EventHandle> armed_;
   std::uint64_t ids_ = 0;
   std::uint32_t generator_ = 1;
 };

@@ -11,6 +11,7 @@
 #include "sim/simulated_code.h"
 #include "sim/trace_details.h"
 #include "sim/vitals.h"
+#include "sim/workers.h"
 
 namespace plumbline::sim {
 namespace {
@@ -290,7 +291,9 @@ void Simulation::set_disk_faults(NodeId id, const DiskFaults& faults) {
                 faults.sync_error_ppm, faults.slow_percent << 8 | flags);
   const bool other_speed = m.disk_faults.slow_percent != faults.slow_percent;
   m.disk_faults = faults;
-  if (other_speed && m.up()) m.runtime->disk().speed_changed();
+  if (!other_speed || !m.up()) return;
+  m.runtime->disk().speed_changed();
+  m.runtime->workers().speed_changed();
 }
 
 const DiskFaults& Simulation::disk_faults(NodeId id) const { return machine(id).disk_faults; }

@@ -12,7 +12,6 @@ namespace plumbline::scenarios {
 namespace {
 
 constexpr Duration kTimeForLastOperations = seconds(3);
-constexpr Duration kSlowWorkerCallMax = seconds(3);
 
 // A fault excuses only what its nodes do while it lasts.
 struct Terms {
@@ -44,14 +43,9 @@ Terms terms_of(Excuse excuse) {
   return {"a write is refused for a full disk", fills_the_disk, true};
 }
 
-TrueTime last_effect_of(const FaultPeriod& period, const Scenario& scenario) {
+TrueTime last_effect_of(const FaultPeriod& period) {
   using enum FaultKind;
   const FaultKind kind = period.fault.kind;
-  // The simulator fixes the time of a worker's whole call at its start, here as 100 slow syncs.
-  if (kind == kDiskSlow && period.ended != TrueTime::never()) {
-    const Duration call = microseconds(scenario.disk.sync_us.high * period.fault.amount);
-    return period.ended + std::min(call, kSlowWorkerCallMax);
-  }
   // A message that is sent at the end of the fault arrives this much later.
   const bool delays = kind == kDelay || kind == kSlowLink || kind == kOneWayDelay;
   if (delays && period.ended != TrueTime::never())
@@ -88,8 +82,7 @@ bool Excuses::excuses_between(Excuse excuse, NodeId node, TrueTime from, TrueTim
   const Terms terms = terms_of(excuse);
   if (terms.lingers) from = TrueTime{from.ns - settling_time(cluster_.scenario()).ns};
   for (const FaultPeriod& period : cluster_.fault_periods()) {
-    if (period.started > to ||
-        (terms.lingers ? last_effect_of(period, cluster_.scenario()) : period.ended) < from)
+    if (period.started > to || (terms.lingers ? last_effect_of(period) : period.ended) < from)
       continue;
     if (!terms.is_cause(period.fault.kind) || !strikes_node(period.fault, node)) continue;
     count(std::string(terms.name) + (period.fault.stays ? " (the fault stays)" : ""));
@@ -109,8 +102,7 @@ std::set<NodeId> Excuses::touched_between(TrueTime from, TrueTime to) const {
   std::set<NodeId> touched;
   for (const FaultPeriod& period : cluster_.fault_periods()) {
     const Fault& fault = period.fault;
-    if (period.started > to || last_effect_of(period, cluster_.scenario()) < from ||
-        !can_hinder_requests(fault.kind))
+    if (period.started > to || last_effect_of(period) < from || !can_hinder_requests(fault.kind))
       continue;
     for (const NodeId node : cluster_.nodes()) {
       if (!spares_other_nodes(fault.kind) || strikes_node(fault, node)) touched.insert(node);

@@ -354,6 +354,25 @@ TEST(DiskFault, ADiskThatIsWellAgainEndsSoonWhatItBeganSlowly) {
   EXPECT_GT(done, TrueTime{} + seconds(10));
 }
 
+TEST(DiskFault, ADiskThatIsWellAgainEndsSoonWhatWorkersBeganSlowly) {
+  Simulation simulation(Options{});
+  int done = 0;
+  add(simulation, 1, task([&](Yield& yield, World& world) {
+        const auto sync = [&world] { world.disk.sync_directory(Yield::never(), "").ok(); };
+        simulation.set_disk_faults(kOne, {.slow_percent = 100'000'000});
+        world.workers.post(nullptr, sync);
+        world.workers.post(nullptr, [&done] { ++done; });
+        world.workers.run(yield, sync);
+        ++done;
+      }));
+  simulation.start(kOne);
+  simulation.run_for(seconds(10));
+  EXPECT_EQ(done, 0);
+  simulation.set_disk_faults(kOne, {});
+  simulation.run_for(milliseconds(20));
+  EXPECT_EQ(done, 2);
+}
+
 TEST(DiskFault, RotFlipsOneDurableBitAndIsRemembered) {
   std::set<std::size_t> places;
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {

@@ -1,5 +1,7 @@
 #include "nodes/log/spare.h"
 
+#include "nodes/world/open_or_create.h"
+
 namespace plumbline::log {
 namespace {
 
@@ -20,10 +22,7 @@ Status keep_spare(Yield& yield, Disk& disk, const std::string& directory, std::u
   if (Status back = unless_lacking(disk.rename(yield, directory + kOfferedSpare, path)); !back) {
     return back;
   }
-  auto file = disk.open(yield, path, OpenMode::kWrite);
-  if (!file && file.error().code == Errc::kNotFound) {
-    file = disk.open(yield, path, OpenMode::kCreate);
-  }
+  auto file = open_or_create(yield, disk, path);
   return unless_lacking(file ? (*file)->allocate(yield, bytes) : file.error());
 }
 

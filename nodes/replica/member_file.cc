@@ -11,6 +11,7 @@
 
 #include "nodes/base/crc32c.h"
 #include "nodes/base/little_endian.h"
+#include "nodes/world/open_or_create.h"
 
 namespace plumbline::replica {
 namespace {
@@ -79,10 +80,7 @@ Result<std::optional<Past>> read_member_file(Yield& yield, Disk& disk) {
 }
 
 Status write_member_file(Yield& yield, Disk& disk, const Past& past) {
-  auto file = disk.open(yield, kMemberFile, OpenMode::kWrite);
-  if (!file && file.error().code == Errc::kNotFound) {
-    file = disk.open(yield, kMemberFile, OpenMode::kCreate);
-  }
+  auto file = open_or_create(yield, disk, kMemberFile);
   if (!file) return file.error();
   // An earlier call may have been killed before its last sync.
   Status done = (*file)->allocate(yield, kPastOffsets.back() + kPastBytes);

@@ -12,6 +12,7 @@
 #include "nodes/fiber/fiber.h"
 #include "nodes/storage/sqlite_pages.h"
 #include "nodes/storage/states.h"
+#include "nodes/world/open_or_create.h"
 
 namespace plumbline::storage {
 namespace {
@@ -80,10 +81,7 @@ Status StoredHashes::load(SqliteFile& database, bool is_foreign) {
 Status StoredHashes::store_list() {
   if (list_is_durable_ || sum_.text().empty()) return {};
   const std::string path = path_ + kListSuffix;
-  auto file = disk_.open(Yield::never(), path, OpenMode::kWrite);
-  if (!file && file.error().code == Errc::kNotFound) {
-    file = disk_.open(Yield::never(), path, OpenMode::kCreate);
-  }
+  auto file = open_or_create(Yield::never(), disk_, path);
   if (!file) return file.error();
   Status done = (*file)->write(Yield::never(), 0, hashes_);
   if (done) done = (*file)->truncate(Yield::never(), hashes_.size());

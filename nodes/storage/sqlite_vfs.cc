@@ -15,6 +15,7 @@
 #include "nodes/storage/sqlite_pages.h"
 #include "nodes/storage/sqlite_wal.h"
 #include "nodes/storage/states.h"
+#include "nodes/world/open_or_create.h"
 
 namespace plumbline::storage {
 
@@ -155,10 +156,7 @@ template <class Kind>
 int open_once(NodeVfs& vfs, const char* path, std::shared_ptr<Kind>& kept, sqlite3_file* into) {
   if (!kept) {
     Disk& disk = vfs.world.disk;
-    auto file = disk.open(Yield::never(), path, OpenMode::kWrite);
-    if (!file && file.error().code == Errc::kNotFound) {
-      file = disk.open(Yield::never(), path, OpenMode::kCreate);
-    }
+    auto file = open_or_create(Yield::never(), disk, path);
     if (!file) return vfs.note(file.error(), SQLITE_CANTOPEN);
     const auto made = std::make_shared<Kind>(disk, path, std::move(*file));
     Status intact;

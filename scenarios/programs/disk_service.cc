@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "nodes/world/open_or_create.h"
+
 namespace plumbline::programs {
 namespace {
 
@@ -29,9 +31,7 @@ Status write_file(Yield& yield, Disk& disk, const std::string& path, const Json&
   const bool appends = member(request, "offset").is_null();
   Result<std::uint64_t> offset = position_in(request, "offset");
   if (!appends && !offset) return offset.error();
-  auto file = disk.open(yield, path, OpenMode::kWrite);
-  if (!file && file.error().code == Errc::kNotFound)
-    file = disk.open(yield, path, OpenMode::kCreate);
+  auto file = open_or_create(yield, disk, path);
   if (!file) return file.error();
   if (appends) offset = (*file)->size(yield);
   if (!offset) return offset.error();

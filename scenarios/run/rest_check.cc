@@ -95,8 +95,24 @@ void RestCheck::read_all_books() {
              last_segment_of(cluster_, node)};
 }
 
+bool RestCheck::note_slowed_steps() {
+  const std::size_t known = slowed_steps_.size();
+  for (const auto& [node, books] : books_) {
+    for (const Duty& duty : cluster_.system().duties) {
+      const auto step =
+          duty.find_slowed_step ? duty.find_slowed_step(cluster_, node) : std::nullopt;
+      if (step) slowed_steps_.insert(name_of(node) + " " + *step);
+    }
+  }
+  return slowed_steps_.size() > known;
+}
+
 void RestCheck::look(TrueTime until) {
   read_all_books();
+  if (note_slowed_steps()) {
+    cluster_.excuses().count("the scenario slows down the work of a node at rest");
+    until = cluster_.now() + kRestWithin;
+  }
   std::optional<Violation> unrest;
   bool may_run_out = false;  // what the nodes keep for a time after a request
   for (auto& [node, books] : books_) {

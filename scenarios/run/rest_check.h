@@ -40,6 +40,8 @@ class RestCheck {
     std::string last_segment;
   };
 
+  // Returns whether one is new.
+  bool note_slowed_steps();
   void look(TrueTime until);
   std::optional<Violation> find_unrest(NodeId node, const sim::Holdings& held) const;
 
@@ -48,6 +50,7 @@ class RestCheck {
   bool has_begun_ = false;
   bool is_done_ = false;
   std::map<NodeId, Books> books_;
+  std::set<std::string> slowed_steps_;
   std::optional<Violation> violation_;
 };
 

@@ -151,6 +151,9 @@ struct Duty {
   std::string name;
   Find find_undone;         // is asked at rest, when the condition must be false; may be absent
   Find find_needless = {};  // is asked during the run, for work that lacked its condition
+  // Only if the scenario slows this work down: how far it is. Each new answer restarts the time in
+  // which the nodes must come to rest.
+  Find find_slowed_step = {};
 };
 
 // How a run saves the system at rest, and goes on with a restored node (Scenario::restore).

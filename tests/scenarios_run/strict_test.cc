@@ -158,6 +158,21 @@ TEST_F(StrictRuns, ADutyIsJudgedBothWays) {
   EXPECT_EQ(result().property, "work-has-cause");
 }
 
+TEST_F(StrictRuns, SlowedWorkGetsMoreTimeOnlyWhileItAdvances) {
+  const auto second = [](SimCluster& cluster) { return (cluster.now() - TrueTime{}) / seconds(1); };
+  const auto undone = [&](SimCluster& cluster, NodeId) {
+    return second(cluster) < 60 ? std::optional<std::string>("is odd") : std::nullopt;
+  };
+  int steps = 60;
+  const auto step = [&](SimCluster& cluster, NodeId) {
+    return std::to_string(second(cluster) % steps);
+  };
+  system.duties = {{"a chore", undone, {}, step}};
+  EXPECT_EQ(result().verdict, RunVerdict::kPass);
+  steps = 3;  // in a circle
+  EXPECT_EQ(result().property, "work-is-done");
+}
+
 TEST_F(StrictRuns, AFullDiskExcusesNoHaltForAnotherReason) {
   each_second = [left = 5](World& world, Hoarder&) mutable {
     if (world.self == NodeId(1) && --left == 0) world.tasks.halt("a bug");

@@ -103,6 +103,8 @@ class Store {
   std::int64_t compacted() const { return compacted_; }
   // Whether sweep() would find changes from before the compacted revision.
   bool has_compacted_changes() const { return number_of(dropped_.revision) < compacted_; }
+  // The changes before it are removed.
+  Position dropped() const { return dropped_; }
   // Of all changes and compactions in their order.
   std::uint64_t digest() const { return digest_; }
   // Of the versions that this store has written.

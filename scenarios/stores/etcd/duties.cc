@@ -12,6 +12,14 @@ Finding find_compacted_changes(SimCluster& /*cluster*/, NodeId /*node*/, replica
   return "keeps changes from before revision " + std::to_string(machine.compacted());
 }
 
+// With the pauses of `slices`, each command of a sweep takes seconds.
+Finding find_slowed_sweep(SimCluster& cluster, NodeId node, replica::Group& group) {
+  if (cluster.scenario().option("slices") == 0 || !find_compacted_changes(cluster, node, group))
+    return {};
+  const mvcc::Position next = etcd::machine_of(group).store().dropped();
+  return "has swept to " + std::to_string(next.revision.value) + "." + std::to_string(next.sub);
+}
+
 Finding find_unpublished_member(SimCluster& /*cluster*/, NodeId /*node*/, replica::Group& group) {
   const auto* const own = etcd::machine_of(group).members().find(group.options().self);
   return own == nullptr || own->clienturls().empty() ? "has no URL for clients" : Finding();
@@ -32,7 +40,10 @@ Finding find_false_alarm(SimCluster& cluster, NodeId /*node*/, replica::Group& g
 
 std::vector<Duty> mvcc_duties() {
   std::vector<Duty> all = {
-      {"a sweep follows a compaction", in_each_group(find_compacted_changes)},
+      {"a sweep follows a compaction",
+       in_each_group(find_compacted_changes),
+       {},
+       in_each_group(find_slowed_sweep)},
       {"a member publishes its URLs", in_each_group(find_unpublished_member)},
       {"an alarm follows a lack of space, or different states",
        {},

@@ -257,6 +257,9 @@ Outcome Client::call(Yield& yield, const char* method, const Bytes& key, const B
     if (outcome.is_invalid) return {Retry::kRefused};
     const auto verdict = outcome.fate == Fate::kUnknown ? Retry::kUnknown : Retry::kFailed;
     knows_another = server_for(key) != outcome.server;
+    // Nodes may disagree on the replicas. If the turn stayed, two could name each other for good.
+    const mkv::Partition* const known = map_.find(key);
+    if (knows_another && known != nullptr && known->leader() == 0) return {verdict};
     if (knows_another || outcome.response.status() == mkv::TRY_AGAIN) return {verdict, next_};
     map_.forget_leader(key);
     return {verdict};

@@ -27,6 +27,13 @@ Service::Answer has_replica(const mkv::Shape& shape, const std::string& node) {
                           " --accept-loss`");
 }
 
+// Another reset or a promotion gives the keys to a new group, which the survey has not seen.
+bool is_overtaken(const placement::Registry& registry, const mkv::Shape& surveyed) {
+  const mkv::Job* const job = registry.find_job(surveyed.start());
+  return registry.find(surveyed.start())->shape().version() != surveyed.version() ||
+         (job != nullptr && job->step().kind() == mkv::Step::PROMOTE);
+}
+
 }  // namespace
 
 // The node is asked first, because a promotion that has begun cannot be given up.
@@ -91,6 +98,12 @@ Service::Answer ControlRescue::reset(Yield& yield, mkv::ResetRequest& request, I
     return Service::failure_of(make_reply(mkv::Reply::ELSEWHERE));
   mkv::Job job = placement::job_about(mkv::Job::RESET, shape);
   choose_running(yield, job, placement::is_unlogged(shape) ? 1 : context_.options.replicas);
+  if (is_overtaken(context_.registry(), shape)) {
+    return {GrpcCode::kResourceExhausted,
+            "another change is in progress, or has just changed " + name + "; try again"};
+  }
+  // With this number, the registry refuses the job if it is overtaken on its way.
+  job.set_planned_at(context_.registry().state().last_number());
   return jobs_.run(yield, std::move(job), deadline);
 }
 

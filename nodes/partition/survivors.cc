@@ -107,7 +107,12 @@ std::vector<mkv::Call> survey_of(const Context& context, GroupId group) {
 mkv::Standing Survivors::standing_in(GroupId group) const {
   mkv::Standing standing;
   const replica::Group* const own = context_.node.group(group);
-  if (own == nullptr) return standing;
+  const std::shared_ptr<Part> part = context_.parts->find(group);
+  if (own == nullptr) {
+    // A new replica has its rows before its group runs.
+    standing.set_has_range(part != nullptr && context_.parts->has_group(group));
+    return standing;
+  }
   const raft::Raft& core = *own->core();
   standing.set_replica(core.self().value);
   standing.set_term(core.term().value);
@@ -117,7 +122,6 @@ mkv::Standing Survivors::standing_in(GroupId group) const {
   standing.set_is_learner(raft::find_learner(core.configuration(), core.self()) != nullptr);
   standing.set_has_leader(static_cast<bool>(core.leader()));
   standing.set_is_in_doubt(static_cast<bool>(core.hard_state().doubt));
-  const std::shared_ptr<Part> part = context_.parts->find(group);
   const mkv::Placement* const listed = context_.registry().find(group);
   if (part == nullptr || listed == nullptr) return standing;
   const mkv::Shape shape = shape_after_log(*part, core);

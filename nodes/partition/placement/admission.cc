@@ -134,7 +134,7 @@ mkv::Ending Registry::begin(mkv::Job job) {
   return begun;
 }
 
-// The planner has chosen the job for groups that another job has changed since.
+// The planner or a reset has chosen the job for groups that another job has changed since.
 bool Registry::is_outdated(const mkv::Job& job) const {
   const auto is_later = [&](const mkv::Ending& other) {
     return other.number() > job.planned_at() && range_of(other.shape()).overlaps(range_of(job));

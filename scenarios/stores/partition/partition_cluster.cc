@@ -334,7 +334,7 @@ void PartitionCluster::after_event(NodeId node) {
     check_departures(*own);
     planner_.check_jobs(own->registry(), now());
     // A step of the planner changes the members of a group, or holds back its requests.
-    if (std::ranges::any_of(own->registry().state().jobs(), &mkv::Job::planned_at))
+    if (std::ranges::any_of(own->registry().state().jobs(), is_of_planner))
       excuses().note_handling();
     check_resets(own->registry());
     follow_promotions(own->registry());

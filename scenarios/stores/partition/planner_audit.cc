@@ -31,8 +31,7 @@ std::string zone_name(const Scenario& scenario, NodeId node) {
 
 void PlannerAudit::check_jobs(const placement::Registry& registry, TrueTime now) {
   for (const mkv::Job& job : registry.state().jobs()) {
-    if (job.planned_at() != 0 && job.number() > numbered_at_.rbegin()->first)
-      check_job(registry, job);
+    if (is_of_planner(job) && job.number() > numbered_at_.rbegin()->first) check_job(registry, job);
   }
   if (numbered_at_.try_emplace(registry.state().last_number(), now).second) changed_at_ = now;
 }

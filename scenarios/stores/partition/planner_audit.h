@@ -17,6 +17,10 @@ planner::Limits planner_limits(const Scenario& scenario);
 // Empty in a scenario without zones.
 std::string zone_name(const Scenario& scenario, NodeId node);
 
+inline bool is_of_planner(const mkv::Job& job) {
+  return job.planned_at() != 0 && job.kind() != mkv::Job::RESET;
+}
+
 // Judges the planner by what is true in the simulation, and not by what the nodes have reported.
 class PlannerAudit {
  public:

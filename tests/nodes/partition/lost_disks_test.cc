@@ -120,6 +120,23 @@ TEST_F(LostDisks, AResetEndsTheChangeThatWaitsForTheOnlyReplica) {
   EXPECT_EQ(get("a") + get("n") + get("z"), "13NOT_FOUND");
 }
 
+TEST_F(LostDisks, ASlowerResetSparesWhatWasWrittenAfterTheFirst) {
+  start();
+  ASSERT_EQ(move(2, {4}), GrpcCode::kOk);
+  cluster_.simulation.pause(NodeId(4));  // each reset waits for its answer
+  wait(seconds(2));
+  auto request = about<mkv::ResetRequest>(2);
+  request.set_accept_loss(true);
+  const auto first = begin_call(NodeId(1), "ControlPlane/Reset", request);
+  wait(milliseconds(700));
+  const auto second = begin_call(NodeId(2), "ControlPlane/Reset", request);
+  ASSERT_EQ(end_call(first).status.code, GrpcCode::kOk);
+  ASSERT_EQ(ask(NodeId(1), "DataPlane/Upsert", items({{"z", "1"}})).status(), mkv::SUCCESS);
+  EXPECT_EQ(end_call(second).status.code, GrpcCode::kResourceExhausted);
+  cluster_.simulation.kill(NodeId(4));
+  EXPECT_EQ(get("z"), "1");
+}
+
 TEST(Timestamps, OneWrongClockIsOutvotedAndOfTwoTheEarlierCounts) {
   constexpr std::uint64_t kNow = 1'000'000'000;
   EXPECT_EQ(pipeline::agreed_time(2 * kNow, {kNow, kNow}), kNow);

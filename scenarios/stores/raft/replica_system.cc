@@ -19,17 +19,30 @@ namespace {
 
 constexpr std::int64_t kWindowKibMax = 8 * 1024;  // that plumbd takes
 
+// In bytes a second: one window for each round trip, unless the limit is lower.
+std::int64_t snapshot_rate_of(const Scenario& drawn) {
+  const Range& latency_us = drawn.network.latency_us;
+  const std::int64_t window = drawn.cluster.window_chunks.low * drawn.cluster.chunk_bytes.low;
+  const std::int64_t rate = 1 + window * 1'000'000 / (1 + latency_us.low + latency_us.high);
+  const std::int64_t limit = drawn.cluster.snapshot_kib_per_second.low * 1024;
+  return limit == 0 ? rate : std::min(rate, limit);
+}
+
 // A leader that keeps no entries for a lagging follower sends one snapshot after the other. After
 // the last write, it finishes its present snapshot, writes the last one, and sends that, each at
 // the drawn rate. The run gets the time that it lacks for those three, at most its quiet time
 // again.
 void leave_time_for_snapshots(Scenario& drawn) {
-  const std::int64_t rate = drawn.cluster.snapshot_kib_per_second.low * 1024;
-  if (drawn.mode != Mode::kLiveness || rate == 0 || drawn.cluster.catch_up_entries.low != 0) return;
+  if (drawn.mode != Mode::kLiveness || drawn.cluster.catch_up_entries.low != 0) return;
   std::int64_t bytes = 0;
-  for (const auto& one : drawn.workloads) bytes += one.keys.low * one.value_bytes.low;
-  if (bytes == 0) return;
-  const std::int64_t needed_ms = settling_time(drawn).ns / 1'000'000 + 3 * bytes * 1'000 / rate;
+  for (const auto& one : drawn.workloads) {
+    const std::int64_t writes = one.clients.low * one.operations.low / 2;
+    bytes += (one.kind == "append-session" ? writes : one.keys.low) * one.value_bytes.low;
+  }
+  const std::int64_t sending_ms =
+      3 * std::min(bytes, std::int64_t{1} << 40) * 1'000 / snapshot_rate_of(drawn);
+  if (sending_ms < 1'000) return;  // only slow transfers get more time
+  const std::int64_t needed_ms = settling_time(drawn).ns / 1'000'000 + sending_ms;
   const std::int64_t lacking_ms =
       std::clamp<std::int64_t>(needed_ms - drawn.quiet_ms, 0, drawn.quiet_ms);
   drawn.quiet_ms += lacking_ms;

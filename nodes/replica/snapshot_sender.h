@@ -67,6 +67,7 @@ class SnapshotSender {
   // Since the last progress it went back because of such answers. What is sent again is answered
   // again, so a second time is for the clock: else each answer would bring forth several.
   bool went_back_ = false;
+  std::optional<std::uint64_t> repeated_to_;  // how far it had sent when it last went back
   Instant sent_at_;
   Instant progress_at_;
   Instant may_send_at_;  // the throttle

@@ -116,6 +116,20 @@ TEST(SnapshotSender, AnswersToRepeatsBringForthNoFurtherRepeats) {
   EXPECT_EQ(offsets_sent(sender, kStart + kOptions.retry), (Offsets{0, 10, 20}));
 }
 
+TEST(SnapshotSender, OneLateAnswerCostsOneWindow) {
+  SnapshotSender sender(kOptions, 1, 1000, kStart);
+  Offsets link = offsets_sent(sender, kStart);
+  const Instant late = kStart + kOptions.retry;
+  sender.look_at_clock(late);
+  std::uint64_t received = 0;
+  for (std::size_t next = 0; received < 1000; ++next) {
+    for (const std::uint64_t offset : offsets_sent(sender, late)) link.push_back(offset);
+    if (link.at(next) == received) received += 10;
+    sender.acknowledged(ack(received), late);
+  }
+  EXPECT_EQ(link.size(), 103U);
+}
+
 TEST(SnapshotSender, GivesUpWithoutProgress) {
   SnapshotSender sender(kOptions, 1, 100, kStart);
   offsets_sent(sender, kStart);

@@ -8,7 +8,7 @@
 
 // After a start, a member serves reads only when it has logged an election. Other processes may
 // take all space that the reserve frees. So a file of zeros keeps space for one segment, and
-// becomes that segment without being freed.
+// becomes that segment without being freed. It is also the last place for the record of a snapshot.
 namespace plumbline::log {
 
 // Makes the spare file, or takes an offer back. Errors: those of the disk, except for kNoSpace.

@@ -88,6 +88,11 @@ bool Group::receive(NodeId from, PeerMessage&& got) {
   contacts_.heard_at[sender] = world_.clock.now();
   if (got.identity && !*got.identity) identity_.unaware[sender] = leading_;
   if (auto* const message = std::get_if<raft::Message>(&got.message)) {
+    // The log is compacted only up to its last complete flush. If that flush kept growing, it would
+    // take all space that becomes free. The leader repeats these entries, or sends a snapshot.
+    const std::uint64_t lot =
+        std::max<std::uint64_t>(options_.raft.inflight_bytes_max, 2 * options_.log.segment_bytes);
+    if (!message->entries.empty() && log_.backlog_bytes() > lot) return true;
     // A snapshot's message comes with its state, and not by itself.
     if (message->kind != raft::MessageKind::kSnapshot) drive(raft::Receive{std::move(*message)});
   } else if (auto* const chunk = std::get_if<SnapshotChunk>(&got.message)) {

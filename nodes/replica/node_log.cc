@@ -116,10 +116,17 @@ Status NodeLog::flush(Yield& yield) {
   bool base = std::exchange(base_written_, false);
   Status done = log_->flush(yield);
   while (!done && log_->is_full()) {
+    backlog_bytes_ = log_->bytes_buffered();
     if (const Status waited = wait_for_space(yield); !waited) return waited;
     base = std::exchange(base_written_, false) || base;
+    // The log itself may have used up the reserve. Without a place for the base, it stays full.
+    if (base && segments_created() > segments_at_reserve_) {
+      if (Status offered = log::offer_spare(yield, world_.disk, directory_); !offered)
+        return offered;
+    }
     done = log_->flush(yield);
   }
+  backlog_bytes_ = 0;
   if (!done || !base) return done;
   marks::may_stall(yield, "log.base_durable");
   // Each removal takes a sync, so the flushes that wait get their turns in between.

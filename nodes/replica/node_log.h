@@ -65,6 +65,8 @@ class NodeLog {
   bool has_space_for_deletes() const { return has_some_space_ && !waits_for_space(); }
   // What was appended waits for space.
   bool waits_for_space() const { return log_->is_full(); }
+  // The bytes that found no space in the last attempt of the present flush.
+  std::uint64_t backlog_bytes() const { return backlog_bytes_; }
   // A log on the disk; otherwise one in memory, for tests.
   bool is_on_disk() const { return !options_.in_memory; }
   std::uint64_t bytes() const { return log_ ? log_->counters().bytes_on_disk : 0; }
@@ -99,6 +101,7 @@ class NodeLog {
   bool has_some_space_ = false;
   bool space_wanted_ = false;
   Instant ask_for_space_at_;
+  std::uint64_t backlog_bytes_ = 0;
   // Segments that had been created when the reserve was last checked.
   std::uint64_t segments_at_reserve_ = UINT64_MAX;
 };

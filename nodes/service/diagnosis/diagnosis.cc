@@ -27,15 +27,22 @@ struct Side {
     has_quorum = has_quorum || report.has_quorum;
     is_named = is_named || report.is_named;
     nodes.insert(report.node);
+    reports.push_back(&report);
   }
-  bool has_run_any_of(const Side& other) const {
-    return std::ranges::any_of(other.nodes,
-                               [&](NodeId one) { return best->have_run.contains(one); });
+  bool has_run_any_of(const Side& other, bool at_same_address) const {
+    return std::ranges::any_of(other.reports, [&](const Report* one) {
+      return best->have_run.contains(one->node) && !(at_same_address && misses(*best, *one));
+    });
   }
   // Its nodes have lost their data, and have founded it without the members that still have theirs.
+  // A node that has joined it since may have the number of such a member, but not its address.
   bool is_second_to(const Side& other) const {
+    const auto has_left = [&](bool at_same_address) {
+      return other.has_run_any_of(*this, at_same_address) &&
+             !has_run_any_of(other, at_same_address);
+    };
     return origin.cause() == wire::Origin::BY_DEFAULT && other.origin.since() <= origin.since() &&
-           other.has_run_any_of(*this) && !has_run_any_of(other);
+           (has_left(/*at_same_address=*/false) || has_left(/*at_same_address=*/true));
   }
 
   const Report* best = nullptr;
@@ -43,6 +50,7 @@ struct Side {
   bool has_quorum = false;
   bool is_named = false;
   std::set<NodeId> nodes;
+  std::vector<const Report*> reports;
 };
 
 class Doctor {

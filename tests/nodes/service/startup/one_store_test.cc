@@ -120,6 +120,18 @@ TEST(Diagnosis, SecondStoreIsBlamedEvenIfOnlyItServes) {
   EXPECT_EQ(diagnosis::choose_store(reports), 7U);
 }
 
+TEST(Diagnosis, SecondStoreIsBlamedAfterItHasGivenAwayTheNumberOfASurvivor) {
+  std::vector reports{member_of(8, kOne, {kOne, kTwo}, true),
+                      member_of(7, kTwo, {kOne, kTwo, kThree}, false)};
+  reports[0].addresses = {{kOne, "a:1"}, {kTwo, "c:1"}};
+  reports[1].addresses = {{kOne, "a:1"}, {kTwo, "b:1"}, {kThree, "c:1"}};
+  EXPECT_EQ(diagnosis::choose_store(reports), 7U);
+  reports[1].addresses = {{kOne, "x:1"}, {kTwo, "y:1"}, {kThree, "z:1"}};
+  EXPECT_EQ(diagnosis::choose_store(reports), 8U) << "the older store is a stranger";
+  reports[1].addresses = reports[0].addresses;
+  EXPECT_EQ(diagnosis::choose_store(reports), 8U) << "a member runs on a stranger's directory";
+}
+
 TEST(Diagnosis, SecondStoreAtAnUnknownAddressMustJoin) {
   std::vector reports{member_of(8, kOne, {kOne}, true),
                       member_of(7, kTwo, {kOne, kTwo, kThree}, true)};

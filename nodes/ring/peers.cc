@@ -202,10 +202,14 @@ void Peers::begin_anew(NodeId witness, const hash_ring::Moment& lost) {
 
 void Peers::renew(const std::string& reason, const Key& key, bool is_back) {
   if (std::exchange(has_forgotten_, true)) return;
-  world_.trace.reached(kOldCopyNoticed);
   // The node stops answering at once, because the new disk number is durable only later.
   local_.set_trusted(false);
-  options_.notice({.text = reason + ". It counts in no quorum until it is refilled"});
+  // A node that restarts while it joins cannot tell whether the other disks of its number are
+  // earlier or later ones. It renews to be safe, but its directory has had no keys to lose.
+  if (local_.state().joined) {
+    world_.trace.reached(kOldCopyNoticed);
+    options_.notice({.text = reason + ". It counts in no quorum until it is refilled"});
+  }
   const std::uint64_t disk = world_.random.bits(key);
   world_.tasks.spawn("ring.renew", [this, disk, is_back](Yield& yield) {
     marks::may_stall(yield, "ring.renew_disk");

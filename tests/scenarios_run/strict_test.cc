@@ -159,7 +159,9 @@ TEST_F(StrictRuns, ADutyIsJudgedBothWays) {
 }
 
 TEST_F(StrictRuns, SlowedWorkGetsMoreTimeOnlyWhileItAdvances) {
-  const auto second = [](SimCluster& cluster) { return (cluster.now() - TrueTime{}) / seconds(1); };
+  const auto second = [](SimCluster& cluster) {
+    return (cluster.now() - TrueTime{}).ns / seconds(1).ns;
+  };
   const auto undone = [&](SimCluster& cluster, NodeId) {
     return second(cluster) < 60 ? std::optional<std::string>("is odd") : std::nullopt;
   };

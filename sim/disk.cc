@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "nodes/base/ledger_marks.h"
 #include "nodes/base/hash.h"
+#include "nodes/base/ledger_marks.h"
 #include "sim/machine.h"
 #include "sim/runtime.h"
 
@@ -189,7 +189,12 @@ bool SimDisk::full(const Inode& file, std::uint64_t end) const {
   if (end <= file.reserved()) return false;
   if (machine_.disk_faults.full) return true;
   const std::uint64_t capacity = engine_.options.disk.capacity_bytes;
-  return capacity != UINT64_MAX && machine_.disk.reserved() + end - file.reserved() > capacity;
+  const auto fits = [&] { return machine_.disk.reserved() + end - file.reserved() <= capacity; };
+  if (capacity == UINT64_MAX || fits()) return false;
+  // A removed file keeps its space until its removal is durable. Before ext4 refuses a write, it
+  // commits its journal to get such space.
+  machine_.disk.lose_names(/*survives=*/[](const NameChange&) { return true; });
+  return !fits();
 }
 
 bool SimDisk::full_for_names() const { return machine_.disk_faults.full; }

@@ -288,6 +288,19 @@ TEST(DiskFault, CapacityIsALimitOfItsOwn) {
   EXPECT_TRUE(one.open("f")->write(one.never(), 0, "z").ok());
 }
 
+TEST(DiskFault, ARemovedFileGivesUpItsSpaceWithoutASync) {
+  Options options;
+  options.disk.capacity_bytes = 16 * 1024;
+  OneDisk one(1, options);
+  const std::string most(12 * 1024, 'x');
+  one.put("old", most);
+  one.put("new", "");
+  ASSERT_TRUE(one.disk().remove(one.never(), "old").ok());
+  EXPECT_TRUE(one.open("new")->write(one.never(), 0, most).ok());
+  // No loss of power can bring it back now.
+  EXPECT_FALSE(one.simulation.disk(kOne).durable_names().contains("old"));
+}
+
 TEST(DiskFault, FailedReadsAndWritesComeAsOftenAsTheySay) {
   OneDisk one;
   one.put("f", std::string(512, 'x'));

@@ -7,12 +7,25 @@
 
 #include "nodes/raft/membership.h"
 #include "nodes/replica/hosting.h"
+#include "nodes/world/space.h"
 
 namespace plumbline::replica {
 namespace {
 
 // Groups of a node that send snapshots at a time.
 constexpr std::size_t kSendingMax = 8;
+
+// A full node has given up its reserve. Half a snapshot in the engine could use that up, and
+// erasing it takes space too. So the file and its rows must both fit, and leave space for the flush
+// after which the file can go.
+Status check_space_for_snapshot(Yield& yield, Hosting& node, GroupId group, std::uint64_t bytes) {
+  // Rows of a failed attempt may still be in memory.
+  const auto saved = std::make_shared<fiber::Event>();
+  node.saver.save([saved] { saved->set(); });
+  saved->wait(yield);
+  return check_space(yield, node.world.disk, Group::snapshot_directory(group),
+                     2 * bytes + node.host.flush_bytes() / 2);
+}
 
 }  // namespace
 
@@ -102,9 +115,11 @@ void HostedGroup::open_inbox(const SnapshotChunk& chunk) {
   files_ = Files::kSome;
   node_.saver.include(options().group);
   SnapshotInbox::Ports ports = snapshots().inbox_ports();
-  ports.prepare = [this](Yield& yield) {
-    const Status opened = snapshots().store().open(yield);
-    return opened ? snapshots().store().remove_partial(yield) : opened;
+  ports.prepare = [this, bytes = chunk.content.bytes](Yield& yield) {
+    Status ready = snapshots().store().open(yield);
+    if (ready) ready = snapshots().store().remove_partial(yield);
+    if (!ready || !node_.log.is_full()) return ready;
+    return check_space_for_snapshot(yield, node_, options().group, bytes);
   };
   snapshots().open_inbox(std::move(ports));
 }

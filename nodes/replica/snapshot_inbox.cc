@@ -165,6 +165,11 @@ Status SnapshotInbox::finish(Yield& yield) {
   marks::may_stall(yield, "snapshot.before_load");
   // The log will begin behind it, so it is read back first.
   if (done) done = ports_.load(yield, id);
+  if (!done && done.error().code == Errc::kNoSpace) {
+    // Nothing rests on the file yet, and it would keep the space that the next attempt needs.
+    const Status removed = store_.remove(yield, id);
+    if (!removed && removed.error().code != Errc::kNotFound) return removed;
+  }
   if (!done) return done;
   durable_ = true;
   world_.trace.emit(kCame, receiver_.content()->index.value, receiver_.content()->bytes);

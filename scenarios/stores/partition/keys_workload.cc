@@ -1,3 +1,4 @@
+#include "nodes/base/hash.h"
 #include "scenarios/stores/partition/recorded_partitions.h"
 #include "scenarios/stores/partition/workloads.h"
 #include "scenarios/workload/client_loop.h"
@@ -7,6 +8,7 @@ namespace {
 
 constexpr std::uint64_t kRemovePpm = 100'000;  // of the writes
 constexpr std::uint64_t kTooMuchPpm = 5'000;
+constexpr double kBallastTtlSeconds = 4;
 
 // R-mkv-1, R-mkv-12, R-mkv-30: each key is a register.
 class KeysClient : public ClientLoop {
@@ -69,7 +71,33 @@ class ExpiryClient : public ClientLoop {
   RecordedPartitions store_;
 };
 
+// Fills small disks. Another workload shows whether writes succeed again after these rows expire.
+class BallastClient : public ClientLoop {
+ public:
+  explicit BallastClient(ClientContext context)
+      : ClientLoop(context, Pace::kAfterAnswer), client_(context.world, client_options(context)) {}
+
+ private:
+  void operate(Yield& yield, std::uint64_t n) override {
+    const WorkloadSpec& spec = context_.slot.spec;
+    mkv::UpsertRequest request;
+    mkv::Item& row = *request.add_items();
+    row.set_key("ballast" + std::to_string(unique_value(n)));
+    row.set_ttl_seconds(kBallastTtlSeconds);
+    // The engine would compress the padding of the other workloads to nothing.
+    for (std::int64_t i = 0; i < spec.value_bytes.low; ++i)
+      row.mutable_value()->push_back(static_cast<char>(combine(unique_value(n), i)));
+    client_.upsert(yield, request, context_.world.clock.now() + milliseconds(spec.timeout_ms));
+  }
+
+  partition::Client client_;
+};
+
 }  // namespace
+
+std::unique_ptr<Node> make_partition_ballast_client(ClientContext context) {
+  return std::make_unique<BallastClient>(context);
+}
 
 std::unique_ptr<Node> make_partition_expiry_client(ClientContext context) {
   return std::make_unique<ExpiryClient>(context);

@@ -129,6 +129,8 @@ System partition_system() {
        make_partition_keys_client},
       {"partition-expiry", "writes with a short time to live, which must be gone a second later",
        make_partition_expiry_client},
+      {"partition-ballast", "rows of random bytes that fill a small disk, and expire after 4 s",
+       make_partition_ballast_client},
       {"partition-batches", "atomic writes of several keys, some by etag, and reads of single keys",
        make_partition_batches_client},
       {"partition-append", "transactions that read lists and append to them",

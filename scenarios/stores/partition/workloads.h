@@ -38,6 +38,7 @@ PartitionAudit* audit_of(const ClientContext& context);
 std::unique_ptr<Node> make_unauthorised_control_client(ClientContext context);
 std::unique_ptr<Node> make_partition_keys_client(ClientContext context);
 std::unique_ptr<Node> make_partition_expiry_client(ClientContext context);
+std::unique_ptr<Node> make_partition_ballast_client(ClientContext context);
 std::unique_ptr<Node> make_partition_batches_client(ClientContext context);
 std::unique_ptr<Node> make_partition_append_client(ClientContext context);
 std::unique_ptr<Node> make_partition_bank_client(ClientContext context);

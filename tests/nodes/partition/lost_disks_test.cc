@@ -50,6 +50,11 @@ class LostDisks : public Partitions {
     request.set_accept_loss(true);
     return control("Reset", request);
   }
+  auto begin_reset(NodeId node, std::uint64_t id) {
+    auto request = about<mkv::ResetRequest>(id);
+    request.set_accept_loss(true);
+    return begin_call(node, "ControlPlane/Reset", request);
+  }
   void begin_split(std::uint64_t id, const Bytes& key) {
     auto request = about<mkv::SplitRequest>(id);
     request.add_keys(key);
@@ -125,15 +130,36 @@ TEST_F(LostDisks, ASlowerResetSparesWhatWasWrittenAfterTheFirst) {
   ASSERT_EQ(move(2, {4}), GrpcCode::kOk);
   cluster_.simulation.pause(NodeId(4));  // each reset waits for its answer
   wait(seconds(2));
-  auto request = about<mkv::ResetRequest>(2);
-  request.set_accept_loss(true);
-  const auto first = begin_call(NodeId(1), "ControlPlane/Reset", request);
+  const auto first = begin_reset(NodeId(1), 2);
   wait(milliseconds(700));
-  const auto second = begin_call(NodeId(2), "ControlPlane/Reset", request);
+  const auto second = begin_reset(NodeId(2), 2);
   ASSERT_EQ(end_call(first).status.code, GrpcCode::kOk);
   ASSERT_EQ(ask(NodeId(1), "DataPlane/Upsert", items({{"z", "1"}})).status(), mkv::SUCCESS);
   EXPECT_EQ(end_call(second).status.code, GrpcCode::kResourceExhausted);
   cluster_.simulation.kill(NodeId(4));
+  EXPECT_EQ(get("z"), "1");
+}
+
+TEST_F(LostDisks, TheRegistryRefusesAResetThatIsOvertakenOnItsWay) {
+  start();
+  ASSERT_EQ(move(2, {4}), GrpcCode::kOk);
+  cluster_.simulation.pause(NodeId(4));  // each reset waits for its answer
+  wait(seconds(2));
+  const NodeId leader = *cluster_.leader();
+  const NodeId other(leader.value % 3 + 1);
+  const auto overtaken = begin_reset(other, 2);
+  wait(milliseconds(50));
+  const auto faster = begin_reset(leader, 2);
+  wait(options_.patience - milliseconds(60));
+  network::LinkState clog;
+  clog.clogged = true;
+  cluster_.simulation.set_link(other, leader, clog);
+  wait(milliseconds(80));
+  cluster_.simulation.resume(NodeId(4));  // the registry needs its vote now
+  ASSERT_EQ(end_call(faster).status.code, GrpcCode::kOk);
+  ASSERT_EQ(ask(leader, "DataPlane/Upsert", items({{"z", "1"}})).status(), mkv::SUCCESS);
+  cluster_.simulation.set_link(other, leader, {});
+  EXPECT_EQ(end_call(overtaken).status.code, GrpcCode::kResourceExhausted);
   EXPECT_EQ(get("z"), "1");
 }
 

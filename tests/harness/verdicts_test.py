@@ -2,6 +2,7 @@
 
 The expected words are those of the table in the manual."""
 
+import json
 import re
 import unittest
 from concurrent import futures
@@ -22,17 +23,34 @@ def read_table():
 TABLE = read_table()
 WORKLOADS = sorted({kind for kind, _ in TABLE})
 
+ANSWERS_MIN = 10  # of each client after the restart, so that both sides of a split write
+SECONDS_MAX = 32
 
-def find_surprise(kind, bug, seed=1):
+
+def count_answers_after_fault(place):
+    """Of the client with the fewest. Later clients only read in the ending."""
+    [run] = place.path.glob("out/runs/*")
+    [loss] = json.loads((run / "verdict.json").read_bytes())["faults"]
+    events = map(json.loads, (run / "history.jsonl").read_bytes().splitlines())
+    clients = [event["process"] for event in events
+               if event.get("type") == "ok" and event["time"] > loss["end_ms"] * 10**6]
+    return min(map(clients.count, (1, 2, 3)))
+
+
+def find_surprise(kind, bug, seed=1, seconds=4):
     words = TABLE.get((kind, bug))
     with Place() as place:
         place.environment["BUG"] = bug
         # Nothing later hides what a register has lost.
         at = 3.5 if (kind, bug) == ("register", "loses-tail") else 1.5
-        scenario = write_scenario(place, 4, [fault("power-loss-all", at, nodes=())],
+        scenario = write_scenario(place, seconds, [fault("power-loss-all", at, nodes=())],
                                   20_000 if words else 90_000,
                                   workloads=[workload(kind, think_ms=[0, 30])])
         ran = place.plumbline("real", f"--server={TOY}/server.sh", scenario, f"--seed={seed}")
+        is_short = bug == "diverges" and count_answers_after_fault(place) < ANSWERS_MIN
+    # On a slow machine, the restart takes all the time. The verdict has no say in this repetition.
+    if is_short and seconds < SECONDS_MAX:
+        return find_surprise(kind, bug, seed, 2 * seconds)
     told = re.findall("(?m)^anomalies: .*", ran.stdout) + ran.stdout.splitlines()[-1:]
     print(kind, bug, *(line[:120] for line in told), sep=" | ")
     if ran.returncode == (VIOLATION if words else PASSED) and re.search(words or "", str(told)):

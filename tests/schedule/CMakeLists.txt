@@ -71,7 +71,7 @@ foreach(test file IN ZIP_LISTS tests files)
     " SKIP_RETURN_CODE 77 ENVIRONMENT_MODIFICATION"
     " \"PYTHONPATH=set:${plumbline_SOURCE_DIR}:${plumbline_SOURCE_DIR}/tests"
     ";PLUMBLINE_EXPLAIN=set:0\"") # a test that wants explanations asks for them
-  if(test MATCHES "_Long$")
+  if("release" IN_LIST labels)
     string(APPEND script " TIMEOUT 7200")
   elseif(NOT "fuzz" IN_LIST labels) # a fuzzer runs for as long as the build asks
     string(APPEND script " TIMEOUT 1200") # this only ends a test that hangs

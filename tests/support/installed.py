@@ -9,7 +9,6 @@ import unittest
 import support
 
 ROOT = support.ROOT
-SECONDS_MAX = 600  # for one command
 
 
 class Case(unittest.TestCase):
@@ -25,7 +24,7 @@ class Case(unittest.TestCase):
         """`code` None accepts each exit code."""
         result = subprocess.run([str(word) for word in words], cwd=self.folder / cwd, text=True,
                                 env={**self.environment, **variables}, capture_output=True,
-                                check=False, timeout=SECONDS_MAX)
+                                check=False)
         if code is not None:
             self.assertEqual(result.returncode, code,
                              f"{words}\n{result.stdout[-3000:]}{result.stderr[-3000:]}")

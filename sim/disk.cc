@@ -193,7 +193,7 @@ bool SimDisk::full(const Inode& file, std::uint64_t end) const {
   if (capacity == UINT64_MAX || fits()) return false;
   // A removed file keeps its space until its removal is durable. Before ext4 refuses a write, it
   // commits its journal to get such space.
-  machine_.disk.lose_names(/*survives=*/[](const NameChange&) { return true; });
+  machine_.disk.sync_all_names();
   return !fits();
 }
 

@@ -170,6 +170,10 @@ void DiskState::sync_directory(std::string_view path, std::uint64_t up_to) {
   });
 }
 
+void DiskState::sync_all_names() {
+  lose_names(/*survives=*/[](const NameChange&) { return true; });
+}
+
 std::vector<std::shared_ptr<Inode>> DiskState::files() const {
   std::map<std::uint64_t, std::shared_ptr<Inode>> found;
   const auto add = [&](const Name& name) {
@@ -225,13 +229,13 @@ DiskState DiskState::copy() const {
 Name DiskState::take_out(const std::string& path) {
   Name file = names_.at(path);
   change({0, path, "", {}});
-  lose_names([](const NameChange&) { return true; });
+  sync_all_names();
   return file;
 }
 
 void DiskState::put_back(const std::string& path, const Name& file) {
   if (may_add(path) && !names_.contains(path)) change({0, "", path, file});
-  lose_names([](const NameChange&) { return true; });
+  sync_all_names();
 }
 
 void DiskState::wipe(std::string_view prefix) {

@@ -178,6 +178,7 @@ class DiskState {
   // A directory's sync makes the changes durable that were made before it began.
   std::uint64_t last_change() const { return next_change_ - 1; }
   void sync_directory(std::string_view path, std::uint64_t up_to);
+  void sync_all_names();
 
   // Files that hold something unsynced or could, oldest first.
   std::vector<std::shared_ptr<Inode>> files() const;

@@ -27,6 +27,16 @@ Finding find_expired_rows(SimCluster& cluster, NodeId node) {
   return stored->has_expired_rows() ? "keeps expired rows" : Finding();
 }
 
+Finding find_stale_tables(SimCluster& cluster, NodeId node) {
+  const auto* const own = dynamic_cast<const partition::Node*>(cluster.simulation().node(node));
+  const StoreMirror* const stored = mirror_on(cluster, node);
+  if (own == nullptr || stored == nullptr || !own->is_full()) return {};
+  // Even an empty engine reserves space for its flushes.
+  std::uint64_t bytes = kSmallPartitionEngine.flush_bytes;
+  for (const auto& [key, value] : stored->content) bytes += key.size() + value.size();
+  return find_unfreed_space(cluster, node, bytes);
+}
+
 std::optional<std::ptrdiff_t> count_led_groups(SimCluster& cluster, NodeId node) {
   const auto* const own = dynamic_cast<const partition::Node*>(cluster.simulation().node(node));
   if (own == nullptr || own->registry().is_draining(own->options().self.value)) return {};
@@ -64,6 +74,7 @@ std::vector<Duty> partition_duties() {
   std::vector<Duty> all = {
       {"garbage is erased", find_garbage},
       {"a sweep erases expired rows", find_expired_rows},
+      {"a full node frees the space of erased rows", find_stale_tables},
       {"the planner spreads the leaders", find_uneven_leaders},
   };
   for (Duty& duty : replica_duties()) all.push_back(std::move(duty));

@@ -20,9 +20,6 @@ namespace plumbline::scenarios {
 namespace {
 
 constexpr std::uint16_t kControlPort = 6001;
-// Flushes, compactions and reads from tables occur in short runs too.
-constexpr storage::EngineOptions kSmallEngine{
-    .flush_bytes = 32 << 10, .cache_bytes = 64 << 10, .table_bytes = 32 << 10};
 constexpr Duration kSlowStageMax = milliseconds(30);
 constexpr Duration kPatience = milliseconds(400);
 constexpr Duration kPlannerSampleEvery = milliseconds(50);
@@ -30,10 +27,11 @@ constexpr Duration kPlannerSampleEvery = milliseconds(50);
 std::unique_ptr<state_store::StateStore> make_store(World& world, const Scenario& scenario) {
   const std::int64_t kind = scenario.option("store");
   if (kind == 0) return state_store::make_memory_store(world);
-  auto engine = state_store::make_engine_store(world, kSmallEngine);
+  auto engine = state_store::make_engine_store(world, kSmallPartitionEngine);
   if (kind == 1) return engine;
   const auto cache_bytes = static_cast<std::uint64_t>(scenario.option("cache_kib")) << 10;
-  return state_store::make_cached_store(world, std::move(engine), cache_bytes, kSmallEngine);
+  return state_store::make_cached_store(world, std::move(engine), cache_bytes,
+                                        kSmallPartitionEngine);
 }
 
 // Follows the advice of a refused removal.

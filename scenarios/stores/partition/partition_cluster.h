@@ -8,12 +8,17 @@
 #include <string>
 
 #include "nodes/partition/node.h"
+#include "nodes/storage/engine.h"
 #include "scenarios/stores/partition/audit.h"
 #include "scenarios/stores/partition/planner_audit.h"
 #include "scenarios/stores/partition/watched_store.h"
 #include "scenarios/stores/raft/raft_cluster.h"
 
 namespace plumbline::scenarios {
+
+// Flushes, compactions and reads from tables occur in short runs too.
+inline constexpr storage::EngineOptions kSmallPartitionEngine{
+    .flush_bytes = 32 << 10, .cache_bytes = 64 << 10, .table_bytes = 32 << 10};
 
 // Simulated nodes of a partitioned store, with the invariants of partitions beside those of Raft.
 class PartitionCluster : public RaftCluster {

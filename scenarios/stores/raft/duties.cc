@@ -1,8 +1,10 @@
 #include "scenarios/stores/raft/duties.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "nodes/replica/replica.h"
+#include "sim/disk_state.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -46,9 +48,23 @@ Finding find_waiters(SimCluster& /*cluster*/, NodeId /*node*/, replica::Group& g
   return open == 0 ? Finding() : "has " + std::to_string(open) + " open commands and reads";
 }
 
-Finding find_refused_writes(SimCluster& cluster, NodeId /*node*/, replica::Group& group) {
-  const bool has_space = cluster.scenario().disk.capacity_kib.low == 0;
-  return has_space && group.disk_is_full() ? "takes its disk for full" : Finding();
+// Only for states in memory is the size known here. Files may also hold what has been deleted.
+std::optional<std::uint64_t> bytes_of_states(const replica::Replica& member) {
+  if (member.hosted() != nullptr) return {};
+  std::uint64_t bytes = 0;
+  for (const auto& [id, group] : member.fixed_groups()) {
+    if (group->state().durable()) return {};
+    bytes += group->snapshot_bytes();
+  }
+  return bytes;
+}
+
+Finding find_refused_writes(SimCluster& cluster, NodeId node, replica::Group& group) {
+  if (!group.disk_is_full()) return {};
+  if (cluster.scenario().disk.capacity_kib.low == 0) return "takes its disk for full";
+  const auto bytes =
+      bytes_of_states(dynamic_cast<const replica::Replica&>(*cluster.simulation().node(node)));
+  return bytes ? find_unfreed_space(cluster, node, *bytes) : Finding();
 }
 
 Finding find_false_lack(SimCluster& cluster, NodeId node, replica::Group& group) {
@@ -96,6 +112,24 @@ bool may_have_been_full(const SimCluster& cluster, NodeId node) {
            return period.fault.kind == FaultKind::kDiskFull &&
                   (!node || std::ranges::count(period.fault.nodes, node.value) != 0);
          });
+}
+
+// A node needs its data, an older version of it and a reserve of that size. Of segments, it needs
+// two in the log, two in the reserve and a spare one.
+Finding find_unfreed_space(SimCluster& cluster, NodeId node, std::uint64_t data_bytes) {
+  constexpr std::uint64_t kSmallFilesBytes = 32 << 10;
+  const Scenario& drawn = cluster.scenario();
+  std::uint64_t needed =
+      3 * data_bytes + 5 * (drawn.cluster.segment_kib.low << 10) + kSmallFilesBytes;
+  // Only an operator removes other files, such as exports and the copies of a damaged log.
+  for (const auto& [path, name] : cluster.simulation().disk(node).names()) {
+    const bool is_own =
+        path.starts_with("log/") || path.starts_with("state/") || path.starts_with("snapshots");
+    if (!is_own && !name.is_directory()) needed += name.file->reserved();
+  }
+  if (std::cmp_greater(needed, drawn.disk.capacity_kib.low << 10)) return {};
+  return "stays full, although it needs at most " + std::to_string(needed >> 10) + " of its " +
+         std::to_string(drawn.disk.capacity_kib.low) + " KiB";
 }
 
 std::vector<Duty> replica_duties() {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
 #include "nodes/replica/group.h"
@@ -14,6 +15,8 @@ using Finding = std::optional<std::string>;
 Duty::Find in_each_group(Finding (*find)(SimCluster&, NodeId, replica::Group&));
 // Whether the testbed has filled or limited this node's disk, or any disk for node zero.
 bool may_have_been_full(const SimCluster& cluster, NodeId node);
+// About a full node at rest: whether the capacity of its disk is enough for so much data.
+Finding find_unfreed_space(SimCluster& cluster, NodeId node, std::uint64_t data_bytes);
 
 // What each member of a Raft group does by itself.
 std::vector<Duty> replica_duties();

@@ -19,7 +19,6 @@ class NodeStore final : public replica::Store {
   Traits traits() override {
     return {.name = "mvcc",
             .state_folders = {Node::kDirectory},
-            .rewritten_bytes_max = options_.engine ? options_.engine->rewritten_bytes_max() : 0,
             .gives_reasons = true,
             .checks_rights = true,
             .speaks_http = true};

@@ -124,6 +124,8 @@ class Machine {
   virtual std::uint64_t capture_bytes() const = 0;
   // The size of the state, for people.
   virtual std::uint64_t bytes() const { return capture_bytes(); }
+  // The disk space that it needs now in order to free space. The node reserves that too.
+  virtual std::uint64_t compaction_bytes() const { return 0; }
 };
 
 // For small states: a capture that holds a copy of the whole state.

@@ -9,6 +9,19 @@
 #include "nodes/replica/fixed_scheduler.h"
 
 namespace plumbline::replica {
+namespace {
+
+// The log is compacted only up to its last complete flush. If a flush on a full disk kept growing,
+// it would take the reserve and all space that becomes free. The leader repeats the entries that
+// are cut off here, or sends a snapshot.
+void cut_to_backlog(raft::Entries& entries, const NodeLog& log, std::uint64_t bytes_max) {
+  std::size_t kept = 0;
+  for (std::uint64_t bytes = log.backlog_bytes(); kept < entries.size() && bytes < bytes_max;)
+    bytes += entries[kept++].payload.size();
+  entries.truncate(kept);
+}
+
+}  // namespace
 
 std::string Group::snapshot_directory(GroupId group) {
   const std::string first = "snapshots";
@@ -34,8 +47,9 @@ void Group::propose(Blob command, Done done) {
 }
 
 std::uint64_t Group::reserve_bytes() const {
-  if (options_.rewritten_bytes_max == 0) return snapshot_bytes();
-  return std::max(snapshot_bytes(), std::min(machine_->bytes(), options_.rewritten_bytes_max));
+  const std::uint64_t needed = std::max(snapshot_bytes(), machine_->compaction_bytes());
+  if (options_.rewritten_bytes_max == 0) return needed;
+  return std::max(needed, std::min(machine_->bytes(), options_.rewritten_bytes_max));
 }
 
 // Groups that write a lot take their snapshots before that.
@@ -88,11 +102,13 @@ bool Group::receive(NodeId from, PeerMessage&& got) {
   contacts_.heard_at[sender] = world_.clock.now();
   if (got.identity && !*got.identity) identity_.unaware[sender] = leading_;
   if (auto* const message = std::get_if<raft::Message>(&got.message)) {
-    // The log is compacted only up to its last complete flush. If that flush kept growing, it would
-    // take all space that becomes free. The leader repeats these entries, or sends a snapshot.
-    const std::uint64_t lot =
-        std::max<std::uint64_t>(options_.raft.inflight_bytes_max, 2 * options_.log.segment_bytes);
-    if (!message->entries.empty() && log_.backlog_bytes() > lot) return true;
+    if (log_.is_full() && !message->entries.empty()) {
+      // A machine in memory applies entries that are not durable here, so reads gain from more.
+      const std::uint64_t segment = options_.log.segment_bytes;
+      const auto lot = std::max<std::uint64_t>(options_.raft.inflight_bytes_max, 2 * segment);
+      cut_to_backlog(message->entries, log_, machine_->durable() ? segment : lot);
+      if (message->entries.empty()) return true;
+    }
     // A snapshot's message comes with its state, and not by itself.
     if (message->kind != raft::MessageKind::kSnapshot) drive(raft::Receive{std::move(*message)});
   } else if (auto* const chunk = std::get_if<SnapshotChunk>(&got.message)) {

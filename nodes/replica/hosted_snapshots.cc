@@ -15,6 +15,11 @@ namespace {
 // Groups of a node that send snapshots at a time.
 constexpr std::size_t kSendingMax = 8;
 
+Status check_space_beside_flush(Yield& yield, Hosting& node, GroupId group, std::uint64_t bytes) {
+  return check_space(yield, node.world.disk, Group::snapshot_directory(group),
+                     bytes + node.host.flush_bytes() / 2);
+}
+
 // A full node has given up its reserve. Half a snapshot in the engine could use that up, and
 // erasing it takes space too. So the file and its rows must both fit, and leave space for the flush
 // after which the file can go.
@@ -23,8 +28,7 @@ Status check_space_for_snapshot(Yield& yield, Hosting& node, GroupId group, std:
   const auto saved = std::make_shared<fiber::Event>();
   node.saver.save([saved] { saved->set(); });
   saved->wait(yield);
-  return check_space(yield, node.world.disk, Group::snapshot_directory(group),
-                     2 * bytes + node.host.flush_bytes() / 2);
+  return check_space_beside_flush(yield, node, group, 2 * bytes);
 }
 
 }  // namespace
@@ -120,6 +124,15 @@ void HostedGroup::open_inbox(const SnapshotChunk& chunk) {
     if (ready) ready = snapshots().store().remove_partial(yield);
     if (!ready || !node_.log.is_full()) return ready;
     return check_space_for_snapshot(yield, node_, options().group, bytes);
+  };
+  // The node may have become full only during the transfer, and have loaded into its reserve.
+  ports.load = [this, load = std::move(ports.load)](Yield& yield, log::SnapshotId id) mutable {
+    Status done = load(yield, id);
+    if (done && node_.log.is_full()) {
+      done = check_space_beside_flush(yield, node_, options().group, 0);
+      if (!done) snapshots().drop_loaded();
+    }
+    return done;
   };
   snapshots().open_inbox(std::move(ports));
 }

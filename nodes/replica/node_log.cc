@@ -81,6 +81,7 @@ void NodeLog::append(const log::Record& record) {
   if (record.kind == log::RecordKind::kBase) base_written_ = true;
   if (record.doubt_until) doubt_appended_ = true;
   appended_ = true;
+  if (backlog_bytes_ != 0) backlog_bytes_ += record.payload.size();
   log_->append(record);
 }
 
@@ -116,7 +117,7 @@ Status NodeLog::flush(Yield& yield) {
   bool base = std::exchange(base_written_, false);
   Status done = log_->flush(yield);
   while (!done && log_->is_full()) {
-    backlog_bytes_ = log_->bytes_buffered();
+    backlog_bytes_ = backlog_bytes();
     if (const Status waited = wait_for_space(yield); !waited) return waited;
     base = std::exchange(base_written_, false) || base;
     // The log itself may have used up the reserve. Without a place for the base, it stays full.

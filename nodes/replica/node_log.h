@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -65,8 +66,8 @@ class NodeLog {
   bool has_space_for_deletes() const { return has_some_space_ && !waits_for_space(); }
   // What was appended waits for space.
   bool waits_for_space() const { return log_->is_full(); }
-  // The bytes that found no space in the last attempt of the present flush.
-  std::uint64_t backlog_bytes() const { return backlog_bytes_; }
+  // The buffered bytes. While a flush waits for space, also those that it has written since.
+  std::uint64_t backlog_bytes() const { return std::max(backlog_bytes_, bytes_buffered()); }
   // A log on the disk; otherwise one in memory, for tests.
   bool is_on_disk() const { return !options_.in_memory; }
   std::uint64_t bytes() const { return log_ ? log_->counters().bytes_on_disk : 0; }

@@ -19,8 +19,6 @@ constexpr const char* kAppliedRow = "applied";  // the index of the last entry i
 constexpr GroupId kGroup{1};
 constexpr Term kTerm{1};  // which this log does not need
 constexpr Duration kAskForSpaceEvery = milliseconds(100);
-// One compaction writes about this many tables before it removes the old ones.
-constexpr std::uint64_t kReservedTablesMax = 8;
 
 bool lacks_space(const Status& status) { return !status && status.error().code == Errc::kNoSpace; }
 
@@ -204,9 +202,7 @@ class DiskStorage final : public Storage {
   std::uint64_t segment_bytes() const {
     return std::max<std::uint64_t>(options_.flush_bytes / 4, 64 << 10);
   }
-  std::uint64_t reserve_bytes() const {
-    return segment_bytes() + std::min(engine_->bytes(), kReservedTablesMax * options_.table_bytes);
-  }
+  std::uint64_t reserve_bytes() const { return segment_bytes() + engine_->compaction_bytes(); }
 
   // Passes on any other status.
   Status accept_no_space(Yield& yield, const Status& status) {

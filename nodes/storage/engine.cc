@@ -1,6 +1,8 @@
 #include "nodes/storage/engine.h"
 
 #include <algorithm>
+#include <map>
+#include <string>
 #include <utility>
 
 #include "nodes/base/marks.h"
@@ -261,6 +263,19 @@ std::uint64_t Engine::bytes() const {
     return parts_->rocks().GetIntProperty(rocksdb::DB::Properties::kTotalSstFilesSize, &tables);
   });
   return tables + parts_->database()->layers.bytes();
+}
+
+std::uint64_t Engine::compaction_bytes() const {
+  const std::uint64_t all = bytes();
+  const std::uint64_t usual = parts_->options.rewritten_bytes_max();
+  if (all <= usual) return all;
+  std::map<std::string, std::string> new_tables{{"data_size", "0"}};
+  parts_->database()->run([&] {
+    return parts_->rocks().GetMapProperty(
+        rocksdb::DB::Properties::kAggregatedTablePropertiesAtLevel + "0", &new_tables);
+  });
+  // One compaction merges all new tables with the first level, which is half of the usual amount.
+  return std::clamp<std::uint64_t>(std::stoull(new_tables.at("data_size")) + usual / 2, usual, all);
 }
 
 void Engine::lend_cache(std::uint64_t bytes) {

@@ -80,7 +80,7 @@ struct EngineOptions {
   // Zero: all writes stay in memory until their commit.
   std::uint64_t large_commit_bytes = 0;
 
-  // A compaction writes about this much at most before it removes the old tables.
+  // A timely compaction writes about this much at most before it removes the old tables.
   std::uint64_t rewritten_bytes_max() const { return 8 * table_bytes; }
 };
 
@@ -135,6 +135,9 @@ class Engine final : public Reader {
   std::unique_ptr<Snapshot> snapshot_with_writes() const;
   // The size of its tables and of what waits to be written to them.
   std::uint64_t bytes() const;
+  // About the free space that its next compaction needs. That exceeds rewritten_bytes_max() of the
+  // options if new tables have piled up, as they do while compactions lack space.
+  std::uint64_t compaction_bytes() const;
   // The caller now uses this much of EngineOptions::cache_bytes itself.
   void lend_cache(std::uint64_t bytes);
 

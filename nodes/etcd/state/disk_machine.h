@@ -54,6 +54,7 @@ class DiskMachine final : public Machine {
   // A capture writes only what is not in tables yet.
   std::uint64_t capture_bytes() const override { return 2 * options_.flush_bytes; }
   std::uint64_t bytes() const override { return engine_->bytes(); }
+  std::uint64_t compaction_bytes() const override { return engine_->compaction_bytes(); }
   storage::Engine* engine() const override { return engine_.get(); }
   Revision revision_beside_large_command() const override {
     const bool is_large = backend_->writes() >= slicing_.records || engine_->is_in_large_commit();

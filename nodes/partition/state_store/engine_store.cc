@@ -81,8 +81,7 @@ class EngineStore final : public StateStore {
   }
   Status flush(Yield& yield) override { return engine_->flush(yield); }
   std::uint64_t flush_bytes() const override {
-    const std::uint64_t tables = engine_ ? engine_->bytes() : 0;
-    return std::max(2 * options_.flush_bytes, std::min(tables, options_.rewritten_bytes_max()));
+    return std::max(2 * options_.flush_bytes, engine_ ? engine_->compaction_bytes() : 0);
   }
 
   void free_space(const std::function<bool()>& is_wanted) override {

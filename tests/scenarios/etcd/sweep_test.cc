@@ -24,19 +24,33 @@ constexpr std::uint64_t kFirstSweptRound = 100;
 struct Trial {
   std::string name;
   Sabotage sabotage;
-  std::vector<std::string> users;  // runs that have used the part; those with most parts first
+  std::vector<std::string> users;  // runs that have used the part; see choose_varied()
 };
 
 std::vector<JobEnd> run_forked(const std::vector<ForkPool::Job>& jobs) {
   return ForkPool({.jobs = usable_processors(), .wall_seconds_max = 20}).run_all(jobs);
 }
 
+RunResult run_and_judge(const RunRequest& request) {
+  SimRun one(request);
+  one.run();
+  return one.judge();
+}
+
 // Lines such as "+mvcc task quota" for what the run uses, and with "-" for what it only serves.
+// Lines with "=" name its probes and faults.
 std::string survey_run(const std::string& run) {
   const RunRequest request = request_named(run);
-  RequestParts parts = tap_requests([&] { SimRun(request).run(); });
+  RunResult result;
+  RequestParts parts = tap_requests([&] { result = run_and_judge(request); });
   parts.sent.merge(parts.tasks_and_frames);
   Names lines;
+  for (const auto& [probe, count] : result.probes) {
+    if (count > 0) lines.insert("=" + probe);
+  }
+  for (const auto& [kind, tally] : result.faults) {
+    if (tally.struck > 0) lines.insert("=" + std::string(name_of(kind)));
+  }
   for (const std::string& part : parts.served)
     lines.insert("-" + request.scenario.system + " " + part);
   for (const std::string& part : parts.sent)
@@ -44,33 +58,53 @@ std::string survey_run(const std::string& run) {
   return as_text(lines);
 }
 
+// Each run adds the most parts, probes and faults to those before it, so that a narrow scenario
+// with a rare condition gets its turn. When no run adds any, the count begins anew.
+std::vector<std::string> choose_varied(std::vector<std::string> runs,
+                                       const std::map<std::string, Names>& traits) {
+  std::vector<std::string> chosen;
+  Names seen;
+  const auto count_new = [&](const std::string& run) {
+    return std::ranges::count_if(traits.at(run),
+                                 [&](const std::string& one) { return !seen.contains(one); });
+  };
+  while (!runs.empty() && chosen.size() < kSweptSeeds) {
+    if (std::ranges::none_of(runs, count_new)) seen.clear();
+    const auto best = std::ranges::max_element(runs, {}, count_new);
+    seen.insert(traits.at(*best).begin(), traits.at(*best).end());
+    chosen.push_back(*best);
+    runs.erase(best);
+  }
+  return chosen;
+}
+
 std::vector<Trial> list_trials() {
   Names runs = runs_of_round(scenario_files(), 0);
   runs.merge(lines_in(std::ifstream("senders.txt")));
   std::vector<ForkPool::Job> jobs;
   for (const std::string& run : runs) jobs.emplace_back([run] { return survey_run(run); });
+  // Fields are no parts of their own. The routes of etcd's gateway share one handler.
+  const std::regex is_part(R"(\w+ ((method|task|frame) .*|route \w+ (?!/v3/\w)(\(.*|\S+)))");
   std::map<std::string, std::vector<std::string>> users;
-  std::map<std::string, int> breadth;
+  std::map<std::string, Names> traits;
   auto run = runs.begin();
   for (const JobEnd& end : run_forked(jobs)) {
     for (const std::string& line : lines_in(std::istringstream(end.answer))) {
+      if (line.front() != '=' && !std::regex_match(line.substr(1), is_part)) continue;
+      if (line.front() != '-') traits[*run].insert(line);
+      if (line.front() == '=') continue;
       std::vector<std::string>& own = users[line.substr(1)];
-      if (line.front() != '+') continue;
-      own.push_back(*run);
-      ++breadth[*run];
+      if (line.front() == '+') own.push_back(*run);
     }
     ++run;
   }
-  // Fields are no parts of their own. The routes of etcd's gateway share one handler.
-  const std::regex is_part(R"(\w+ ((method|task|frame) .*|route \w+ (?!/v3/\w)(\(.*|\S+)))");
   const std::regex only_reads(
       "route "
       "(GET|OPTIONS)|Get|List|/Range|Status|Hash|Watch|Observe|/"
       "Leader|TimeToLive|Leases|Scan|Locate|Binlog|/Plan|/grpc[.]");
   std::vector<Trial> trials;
   for (auto& [name, its_users] : users) {
-    if (!std::regex_match(name, is_part)) continue;
-    std::ranges::stable_sort(its_users, {}, [&](const std::string& one) { return -breadth[one]; });
+    its_users = choose_varied(its_users, traits);
     const std::string part = name.substr(name.find(' ') + 1);
     if (!part.starts_with("task ")) trials.push_back({name + " refuses", {part, true}, its_users});
     if (!std::regex_search(part, only_reads))
@@ -79,13 +113,9 @@ std::vector<Trial> list_trials() {
   return trials;
 }
 
-// Half of the seeds go to the first users, and half are spread over the others. A part with few
-// users then gets new seeds of them.
+// A part with few users then gets new seeds of their scenarios.
 std::string run_for(const Trial& trial, std::size_t seed) {
   const std::size_t count = trial.users.size();
-  constexpr std::size_t kHalf = kSweptSeeds / 2;
-  if (count > kSweptSeeds)
-    return trial.users[seed % 2 == 0 ? seed / 2 : kHalf + seed / 2 * (count - kHalf) / kHalf];
   const std::string& user = trial.users[seed % count];
   return seed < count ? user : *runs_of_round({user}, kFirstSweptRound + seed).begin();
 }
@@ -93,13 +123,7 @@ std::string run_for(const Trial& trial, std::size_t seed) {
 std::string verdict_with(const std::string& run, const Sabotage& sabotage) {
   const RunRequest request = request_named(run);
   RunVerdict verdict{};
-  tap_requests(
-      [&] {
-        SimRun one(request);
-        one.run();
-        verdict = one.judge().verdict;
-      },
-      sabotage);
+  tap_requests([&] { verdict = run_and_judge(request).verdict; }, sabotage);
   return name_of(verdict);
 }
 

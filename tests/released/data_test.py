@@ -1,4 +1,4 @@
-"""Data directories and backups of 0.2.0 and 0.3.0 open whole: data_test.py PROGRAMS."""
+"""Data directories and backups of each release since 0.2.0 open whole: data_test.py PROGRAMS."""
 
 import contextlib
 import json
@@ -135,6 +135,10 @@ class Third(AnyRelease, unittest.TestCase):
             members.empty(1, 2, 3)
             members.restore("backup.db")
             self.check_lease_and_accounts(members[2])
+
+
+class Fourth(Third):
+    commit = "3476e84"
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""The programs still have the commands, flags and variables of 0.3.0: flags_test.py PROGRAMS."""
+"""The programs still have all released commands, flags and variables: flags_test.py PROGRAMS."""
 
 import configparser
 import unittest
@@ -9,11 +9,12 @@ from write_interface import all_flags
 
 class Flags(unittest.TestCase):
     def test_none_is_lost(self):
-        release = configparser.ConfigParser()
-        release.read(ROOT / "tests/released/testdata/interface-ce5c361.ini")
         today = all_flags(given.programs)
-        self.assertEqual([(command, flag) for command, flags in release["flags"].items()
-                          for flag in flags.split() if flag not in today.get(command, [])], [])
+        for commit in ("ce5c361", "3476e84"):
+            release = configparser.ConfigParser()
+            release.read(ROOT / f"tests/released/testdata/interface-{commit}.ini")
+            self.assertEqual([(command, flag) for command, flags in release["flags"].items()
+                              for flag in flags.split() if flag not in today.get(command, [])], [])
 
 
 if __name__ == "__main__":

@@ -1,0 +1,54 @@
+"""A ledger and a run of `sim --bin` of 0.4.0 still work: testbed_test.py PROGRAMS.
+
+The archive has that release's examples/programs/node.py, and what this wrote, without its pages:
+
+    plumbline sim --bin ./node.py -w broadcast --seeds 1 --explain 0 --ledger ledger.db --out night
+"""
+
+import json
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+from support import ROOT, given, main
+
+RUN = "night/runs/broadcast-0x1"
+IDENTITY = "program/violation/diverged/divergence"
+
+
+class Fourth(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.unpack_archive(ROOT / "tests/released/testdata/bin-3476e84.tar.gz", self.folder)
+
+    def plumbline(self, line, code):
+        done = subprocess.run([given.programs / "plumbline", *line.split()], cwd=self.folder,
+                              capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stdout
+
+    def failure_in(self, out):
+        (failure,) = json.loads((self.folder / out / "suite.json").read_bytes())["failures"]
+        self.assertEqual(failure["identity"], IDENTITY)
+        return failure
+
+    def test_the_run_is_reported_and_fails_again(self):
+        """Its trace hash depends on the version of Python."""
+        self.assertIn(IDENTITY, self.plumbline("report night", code=1))
+        self.assertIn("n2 lacks 1 of 84", (self.folder / RUN / "report.html").read_text("utf-8"))
+        self.assertIn("broadcast", self.plumbline(f"trace {RUN}", code=0))
+        self.assertIn("the nodes have diverged", self.plumbline(f"replay {RUN}", code=1))
+
+    def test_the_ledger_knows_the_failure_in_the_next_campaign(self):
+        self.plumbline("sim night/broadcast.json --seeds 2 --explain 0 --ledger ledger.db "
+                       "--out next", code=1)
+        failure = self.failure_in("next")
+        self.assertEqual(failure["status"], "known")
+        self.assertEqual(failure["first"], self.failure_in("night")["first"])
+        self.assertEqual([rate["seeds"] for rate in failure["rates"]], [1, 2])
+
+
+if __name__ == "__main__":
+    main("programs")

@@ -1,7 +1,7 @@
 # Finds RocksDB, and refuses a version that nodes/storage/rocksdb_version.h does not know.
 
 find_path(ROCKSDB_INCLUDE rocksdb/db.h REQUIRED)
-# The shared library: sim/rocksdb replaces functions of it.
+# Programs that simulate nodes use the static library in its place (sim/rocksdb).
 find_library(ROCKSDB_LIBRARY librocksdb.so REQUIRED)
 
 file(STRINGS ${ROCKSDB_INCLUDE}/rocksdb/version.h version REGEX "^#define ROCKSDB_M(AJ|IN)OR ")

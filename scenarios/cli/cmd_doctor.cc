@@ -1,20 +1,20 @@
 // plumbline doctor: whether this machine can do what the other commands need.
 
+#include <link.h>
 #include <sys/resource.h>
 #include <sys/statvfs.h>
-#include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <filesystem>
-#include <fstream>
 
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
+#include "scenarios/explore/campaign.h"
 #include "scenarios/explore/processors.h"
-#include "scenarios/explore/rerun.h"
 #include "scenarios/explore/seed_job.h"
-#include "scenarios/spec/run_file.h"
+#include "scenarios/explore/temporary_folder.h"
 
 namespace plumbline::cli {
 namespace {
@@ -38,23 +38,58 @@ struct Doctor {
   }
 };
 
-// The shortest possible proof that a run is the same in another process of this machine.
-bool repeats_itself(const scenarios::Systems& systems) {
-  scenarios::Scenario scenario;
-  scenario.name = "doctor";
-  scenario.duration_ms = 3'000;
-  scenario.quiet_ms = 1'000;
-  scenario.workloads = {{.kind = "register", .clients = 2, .operations = 10}};
-  scenarios::RunRequest request = scenarios::draw_request(systems, scenario, 1);
-  scenarios::SimRun run(request);
-  run.run();
-  const fs::path path =
-      fs::temp_directory_path() / ("plumbline-doctor-" + std::to_string(::getpid()) + ".json");
-  if (!scenarios::save_run(scenarios::run_file(request, ""), path.string())) return false;
-  const scenarios::Rerun again = scenarios::rerun_in_new_process(path.string(), "");
-  std::error_code ignored;
-  fs::remove(path, ignored);
-  return again.ran && again.trace_hash == run.simulation().trace().hash();
+// Its path, or nothing if this program contains the static library (sim/rocksdb/README.md).
+std::string shared_rocksdb() {
+  std::string path;
+  const auto look = [](dl_phdr_info* library, std::size_t, void* found) {
+    if (fs::path(library->dlpi_name).filename().string().starts_with("librocksdb.so"))
+      *static_cast<std::string*>(found) = library->dlpi_name;
+    return 0;
+  };
+  ::dl_iterate_phdr(look, &path);
+  return path;
+}
+
+void judge_seed(Doctor& doctor, const scenarios::SeedJob& job, const scenarios::JobEnd& end) {
+  const reports::Json line = reports::parsed(
+      end.has_answer() ? end.answer : scenarios::Campaign::line_of_dead_job(job, end));
+  const std::string verdict = reports::text_in(line, "verdict");
+  const std::string& store = job.request.scenario.system;
+  if (verdict == "pass" || verdict == "indeterminate") {
+    doctor.say(true, store + ": a run has the same trace in another process", "");
+    return;
+  }
+  std::string advice = "see it again with " + job.program + " sim --seed " +
+                       std::to_string(job.request.seed) + " --check-determinism 100%";
+  if (const std::string library = shared_rocksdb();
+      verdict == "nondeterminism" && !library.empty()) {
+    advice += ". If this store uses RocksDB, the simulator probably cannot replace functions of " +
+              library + "; build again with librocksdb.a installed, or after ./dev toolchain conda";
+  }
+  doctor.say(false, store + ": " + verdict + " (" + reports::text_in(line, "sentence") + ")",
+             advice);
+}
+
+// Runs the first seeds of a bare `sim`, which are one for each store, each in two processes.
+Status try_each_store(Doctor& doctor, const Program& program) {
+  const scenarios::TemporaryFolder folder;
+  if (!folder.path()) return folder.path().error();
+  const auto files = named_or_all_stores(program, {});
+  if (!files) return files.error();
+  const auto suite = load_suite(program, *files, "default");
+  if (!suite) return suite.error();
+  const scenarios::CampaignOptions campaign{.systems = &program.systems,
+                                            .suite = *suite,
+                                            .out = *folder.path(),
+                                            .determinism_percent = 100};
+  std::vector<scenarios::ForkPool::Job> jobs(std::max<std::size_t>(program.store_suites.size(), 1));
+  const auto seed = [&](std::size_t i) { return scenarios::job_of_seed(campaign, i + 1); };
+  for (std::size_t i = 0; i < jobs.size(); ++i)
+    jobs[i] = [job = seed(i)] { return scenarios::run_seed(job); };
+  std::fflush(stdout);
+  const auto ends = scenarios::ForkPool({.jobs = scenarios::usable_processors()}).run_all(jobs);
+  for (std::size_t i = 0; i < ends.size(); ++i) judge_seed(doctor, seed(i), ends[i]);
+  return {};
 }
 
 Exit run_doctor(const Program& program, const std::string& format) {
@@ -73,9 +108,8 @@ Exit run_doctor(const Program& program, const std::string& format) {
   const std::string suite = find_in_tree("scenarios/suites/default");
   doctor.say(!suite.empty(), "the default suite" + (suite.empty() ? "" : " is " + suite),
              "was not found; start plumbline in the source directory, or name scenario files");
-  doctor.say(repeats_itself(program.systems), "a run has the same trace in another process",
-             "this machine or build is not deterministic; find out more with plumbline sim "
-             "--check-determinism 100");
+  if (const Status tried = try_each_store(doctor, program); !tried)
+    doctor.say(false, "no seed has run", tried.error().detail);
   if (doctor.is_json) print_json({{"healthy", doctor.healthy}, {"checks", doctor.checks}});
   return doctor.healthy ? Exit::kPassed : Exit::kInfrastructure;
 }

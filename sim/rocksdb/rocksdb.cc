@@ -1,7 +1,6 @@
 // RocksDB takes threads, ids and random numbers from the machine in places that its Env does not
-// reach. This file replaces those functions of librocksdb.so by definitions of the same names.
-// While code of a node runs, they use the simulated node. At all other times they call RocksDB's
-// own.
+// reach. This file replaces those functions by definitions of the same names. While code of a node
+// runs, they use the simulated node. At all other times they call RocksDB's own.
 //
 // Each is declared as a free function with the symbol of the original. A member function receives
 // its object as the first argument.
@@ -38,9 +37,11 @@ bool run_job_instead(const Condition& waiting) {
   return ran;
 }
 
+// `renamed` is the function in the static library (make_replaceable.sh). It is null in a program
+// that uses the shared library.
 template <class Function>
-Function* original(const char* symbol) {
-  return reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, symbol));
+Function* original(Function* renamed, const char* symbol) {
+  return renamed != nullptr ? renamed : reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, symbol));
 }
 
 // RocksDB makes this once for each process, and asks the machine for its processors. So that no
@@ -51,12 +52,13 @@ Function* original(const char* symbol) {
 
 }  // namespace
 
-#define PLUMB_REPLACE(RESULT, NAME, SYMBOL, PARAMETERS, ARGUMENTS)     \
-  RESULT NAME PARAMETERS __asm__(SYMBOL);                              \
-  static RESULT original_##NAME PARAMETERS {                           \
-    static auto* const function = original<RESULT PARAMETERS>(SYMBOL); \
-    return function ARGUMENTS;                                         \
-  }                                                                    \
+#define PLUMB_REPLACE(RESULT, NAME, SYMBOL, PARAMETERS, ARGUMENTS)            \
+  RESULT NAME PARAMETERS __asm__(SYMBOL);                                     \
+  [[gnu::weak]] RESULT renamed_##NAME PARAMETERS __asm__("original_" SYMBOL); \
+  static RESULT original_##NAME PARAMETERS {                                  \
+    static auto* const function = original(&renamed_##NAME, SYMBOL);          \
+    return function ARGUMENTS;                                                \
+  }                                                                           \
   RESULT NAME PARAMETERS
 
 PLUMB_REPLACE(void, wait, "_ZN7rocksdb4port7CondVar4WaitEv", (Condition * self), (self)) {

@@ -4,5 +4,9 @@ if(TARGET test_nodes_storage)
   set_target_properties(test_nodes_storage PROPERTIES ENABLE_EXPORTS ON)
 endif()
 
-plumbline_script(library ${ROCKSDB_LIBRARY} $<TARGET_OBJECTS:sim_rocksdb>
-  NAME nodes_storage_library)
+set(simulated ${ROCKSDB_LIBRARY})
+if(ROCKSDB_STATIC_LIBRARY)
+  set(simulated ${ROCKSDB_STATIC_LIBRARY})
+endif()
+plumbline_script(library ${simulated} $<TARGET_OBJECTS:sim_rocksdb> NAME nodes_storage_library)
+plumbline_script(linking ${ROCKSDB_LIBRARY} $<TARGET_FILE:plumbline> NAME nodes_storage_linking)

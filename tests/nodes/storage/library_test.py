@@ -1,5 +1,5 @@
 """What the build assumes about RocksDB: library_test.py LIBRARY OBJECT, where LIBRARY is
-librocksdb.so and OBJECT the object file of sim/rocksdb.
+the one that the simulator uses, and OBJECT the object file of sim/rocksdb.
 """
 
 import pathlib
@@ -14,14 +14,14 @@ LIBRARY, OBJECT = sys.argv[1:3]
 
 
 class Library(unittest.TestCase):
-    def test_rocksdb_calls_each_replaced_function_through_the_dynamic_linker(self):
+    def test_rocksdb_calls_each_replaced_function_through_its_symbol(self):
         """A function that was renamed, inlined everywhere or bound early has no relocation."""
         defined = subprocess.check_output(["nm", OBJECT], text=True)
         replaced = set(re.findall(r" T (_ZN7rocksdb\w+)", defined))
         source = (ROOT / "sim/rocksdb/rocksdb.cc").read_text()
         self.assertEqual(len(replaced), source.count("\nPLUMB_REPLACE("))
         relocations = subprocess.check_output(["readelf", "--relocs", "--wide", LIBRARY], text=True)
-        self.assertEqual(replaced - set(re.findall(r"\w+", relocations)), set(),
+        self.assertEqual(replaced - set(re.findall(r"_ZN7rocksdb\w+", relocations)), set(),
                          f"sim/rocksdb replaces these symbols, but {LIBRARY} does not use them")
 
     def test_cmake_refuses_an_unknown_version_in_one_line(self):

@@ -205,6 +205,10 @@ nghttp2_session* open_http2(Session& session, Session::Side side) {
   // Session has its own limits. The library counts a frame again for each piece of it.
   nghttp2_option_set_max_continuations(option, SIZE_MAX);
   nghttp2_option_set_stream_reset_rate_limit(option, UINT64_MAX, UINT64_MAX);
+#ifdef PLUMBLINE_NGHTTP2_COUNTS_GLITCHES
+  // With its clock stopped, the library would never forgive data for a call that we have ended.
+  nghttp2_option_set_glitch_rate_limit(option, UINT64_MAX, UINT64_MAX);
+#endif
   nghttp2_session* opened = nullptr;
   const auto open =
       side == Session::Side::kServer ? nghttp2_session_server_new2 : nghttp2_session_client_new2;

@@ -76,6 +76,18 @@ TEST(Limits, ATooLongMessageIsRefusedBeforeItHasArrived) {
   EXPECT_EQ(client.events.back().message.size(), 1'000U) << "the other call goes on";
 }
 
+TEST(Limits, LateDataOfRefusedCallsNeverEndsTheConnection) {
+  RawClient client({.message_bytes = 1'000});
+  for (CallId call = 1; call < 2 * 600; call += 2) {
+    client.begin(call);
+    client.send({.type = Type::kData, .call = call, .payload = message_prefix(2'000)});
+    ASSERT_NE(client.last(Type::kHeaders, call), nullptr) << call;
+    for (int i = 0; i < 3; ++i) client.send({.type = Type::kData, .call = call, .payload = "late"});
+    client.advance(seconds(1));
+  }
+  EXPECT_EQ(client.last(Type::kGoAway), nullptr);
+}
+
 TEST(Limits, AnUnreadMessageHoldsUpItsOwnCallOnly) {
   Pair pair;
   const CallId slow = pair.client.session.begin(pair.now, "/Slow", "n1", {}, Instant::never());

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 #include "nodes/base/typed_text.h"
+#include "real/command_line/help_layout.h"
 
 namespace plumbline {
 namespace {
@@ -33,6 +34,17 @@ void trim_variables(CLI::App& app) {
   for (CLI::App* const command : app.get_subcommands({})) trim_variables(*command);
 }
 
+// From version 2.4 on, CLI11 ignores a variable whose value is invalid. This throws its error.
+void refuse_ignored_variables(CLI::App& app) {
+  for (CLI::Option* const option : app.get_options()) {
+    const std::string name = option->get_envname();
+    const char* const value = name.empty() ? nullptr : std::getenv(name.c_str());
+    if (value != nullptr && *value != '\0' && option->count() == 0)
+      option->add_result(std::string(value))->run_callback();
+  }
+  for (CLI::App* const command : app.get_subcommands()) refuse_ignored_variables(*command);
+}
+
 }  // namespace
 
 std::optional<CLI::ParseError> parse_arguments(CLI::App& app, int argc, const char* const* argv) {
@@ -43,6 +55,8 @@ std::optional<CLI::ParseError> parse_arguments(CLI::App& app, int argc, const ch
     if (word.starts_with("--")) find_overridden(app, word.substr(0, word.find('=')), overridden);
   }
   for (const auto& [option, variable] : overridden) option->envname("");
+  use_help_layout(app);
+  app.parse_complete_callback([&app] { refuse_ignored_variables(app); });
   std::optional<CLI::ParseError> ended;
   try {
     app.parse(argc, argv);

@@ -269,12 +269,14 @@ void add_member_commands(CLI::App& app, CommonFlags& flags, Report& report) {
     if (members->get_subcommands().empty()) report = with_session(flags, list_members);
   });
   CLI::App* const added = add(*members, "add", "Add a member on another node", run_add);
-  added->add_option("NODE=HOST:PORT", asked->added, "the node, and where other members reach it")
+  added
+      ->add_option("MEMBER", asked->added,
+                   "NODE=HOST:PORT: the node, and where other members reach it")
       ->required();
   added->add_flag("--learner", asked->learner, "it gets all data, and votes after `promote`");
   add_for_member(*members, "replace", "Replace a member by a new one", run_replace)
-      ->add_option("NEW=HOST:PORT", asked->added,
-                   "the new member's node (default: the same node, with an empty disk)");
+      ->add_option("NEW", asked->added,
+                   "NODE=HOST:PORT of the new member (default: the same node, with an empty disk)");
   add_for_member(*members, "remove", "Remove a member", run_remove);
   add_for_member(*members, "promote", "Let a learner vote", run_promote);
   for (CLI::App* const change : members->get_subcommands({}))

@@ -1,6 +1,7 @@
 add_subdirectory(asio)
 add_subdirectory(tls)
 add_subdirectory(meters)
+add_subdirectory(descriptors)
 add_subdirectory(browse)
 add_subdirectory(console)
 add_subdirectory(command_line)

@@ -1,6 +1,7 @@
 #include "reports/campaign_records.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

@@ -1,6 +1,7 @@
 // The words for a record of a trace: Trace::text_of() and Trace::label_of().
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

@@ -1,6 +1,7 @@
 #include "reports/traffic.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

@@ -70,7 +70,7 @@ struct Options {
   std::uint64_t stream_window_bytes = 64 * 1024;
   // A peer that lost its power says nothing; the other end of a connection notices after this long.
   Duration dead_peer_timeout = seconds(5);
-  std::size_t stack_bytes = 256 * 1024;  // of each fiber; a multiple of 4096
+  std::size_t stack_bytes = 256 * 1024;  // of each fiber; rounded up to whole pages
   // sim/tripwire answers calls of libc for random numbers and the time, from the node's ports.
   bool serve_libc = false;
 };

@@ -40,7 +40,11 @@ namespace {
 
 namespace context = boost::context;
 
+#ifdef __x86_64__
 constexpr std::size_t kPageBytes = 4096;
+#else
+constexpr std::size_t kPageBytes = 64 << 10;  // a multiple of each size that arm64 may use
+#endif
 // Further stacks are unmapped, so that the memory of a burst does not stay with the process.
 constexpr std::size_t kFreeStacksMax = 2048;
 // Tasks that last as long as their node may have one name, and must not wait for each other.
@@ -275,9 +279,8 @@ void Scheduler::end_all() {
 
 const char* Scheduler::running_name() const { return running_ == nullptr ? "" : running_->name; }
 
-StackPool::StackPool(std::size_t stack_bytes) : stack_bytes_(stack_bytes) {
-  PLUMB_ASSERT(stack_bytes % kPageBytes == 0);
-}
+StackPool::StackPool(std::size_t stack_bytes)
+    : stack_bytes_((stack_bytes + kPageBytes - 1) / kPageBytes * kPageBytes) {}
 
 StackPool::~StackPool() {
   for (const Stack& stack : free_) unmap(stack);

@@ -1,17 +1,19 @@
 #include "real/harness/child_process.h"
 
 #include <fcntl.h>
-#include <filesystem>
 #include <sched.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <filesystem>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <string_view>
+
+#include "real/descriptors/close_from.h"
 
 extern char** environ;
 
@@ -71,7 +73,7 @@ void report_and_leave(const Prepared& prepared) {
   ::dup2(prepared.output, STDERR_FILENO);
   const int report = ::dup2(prepared.report, 3);
   ::fcntl(report, F_SETFD, FD_CLOEXEC);
-  ::close_range(4, ~0U, 0);
+  real::close_from(4);
   ::execve(program, prepared.arguments.data(), prepared.environment.data());
   Prepared failed = prepared;
   failed.report = report;

@@ -1,6 +1,7 @@
 // plumbline list: all that a scenario file may name.
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstdio>

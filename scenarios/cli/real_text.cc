@@ -1,6 +1,7 @@
 #include "scenarios/cli/real_text.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>

@@ -1,2 +1,2 @@
 plumbline_room(scenarios_programs
-  DEPS nodes_json scenarios_run scenarios_supervisor plumbline_reports)
+  DEPS nodes_json scenarios_run scenarios_supervisor plumbline_reports real_descriptors)

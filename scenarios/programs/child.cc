@@ -12,6 +12,7 @@
 #include <cstring>
 #include <utility>
 
+#include "real/descriptors/close_from.h"
 #include "scenarios/programs/process_tree.h"
 #include "scenarios/programs/supervisor/environment.h"
 #include "sim/simulated_code.h"
@@ -119,7 +120,7 @@ Child::Child(const scenarios::ProgramSpec& program) : is_supervised_(!program.lo
     ::dup2(input_[0], STDIN_FILENO);
     ::dup2(output_[1], STDOUT_FILENO);
     ::dup2(log_[1], STDERR_FILENO);
-    ::close_range(3, ~0U, 0);
+    real::close_from(3);
     execute(program);
   }
   close_end(output_[1]);

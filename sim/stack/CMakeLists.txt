@@ -1,10 +1,13 @@
-# libbacktrace comes with GCC. Clang links from GCC's folder too, but does not search its headers,
-# most of which would conflict with its own. So the one header is copied.
-execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libbacktrace.a
-  OUTPUT_VARIABLE library OUTPUT_STRIP_TRAILING_WHITESPACE)
-cmake_path(GET library PARENT_PATH folder)
-find_file(PLUMBLINE_BACKTRACE_HEADER backtrace.h HINTS ${folder}/include REQUIRED)
-configure_file(${PLUMBLINE_BACKTRACE_HEADER} include/backtrace.h COPYONLY)
+# Debian's GCC comes with libbacktrace. Elsewhere, libstdc++ has a copy of it from version 14 on.
+include(CheckLibraryExists)
+check_library_exists(backtrace backtrace_create_state "" PLUMBLINE_HAS_LIBBACKTRACE)
+if(PLUMBLINE_HAS_LIBBACKTRACE)
+  set(library -lbacktrace)
+  set(prefix backtrace_)
+else()
+  set(library -lstdc++exp)
+  set(prefix __glibcxx_backtrace_)
+endif()
 
-plumbline_room(sim_stack LIBS -lbacktrace ${CMAKE_DL_LIBS})
-target_include_directories(sim_stack SYSTEM PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/include)
+plumbline_room(sim_stack LIBS ${library} ${CMAKE_DL_LIBS})
+target_compile_definitions(sim_stack PRIVATE PLUMBLINE_BACKTRACE_PREFIX="${prefix}")

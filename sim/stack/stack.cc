@@ -1,11 +1,12 @@
 #include "sim/stack/stack.h"
 
-#include <backtrace.h>
 #include <cxxabi.h>
 #include <dlfcn.h>
 
 #include <algorithm>
 #include <cstdlib>
+
+#include "sim/stack/libbacktrace.h"
 
 namespace plumbline::sim {
 namespace {
@@ -36,21 +37,21 @@ bool is_library(const Frame& frame, std::string_view object) {
 }
 
 std::vector<Frame> frames_of(std::uintptr_t address) {
-  static auto* const state = ::backtrace_create_state(nullptr, 0, ignore_error, nullptr);
+  static auto* const state = libbacktrace::create_state(nullptr, 0, ignore_error, nullptr);
   std::vector<Frame> frames;
   const auto add = [](void* data, std::uintptr_t, const char* file, int line, const char* symbol) {
     static_cast<std::vector<Frame>*>(data)->push_back(
         {function_of(symbol), file == nullptr ? "" : file, line});
     return 0;
   };
-  ::backtrace_pcinfo(state, address, add, ignore_error, &frames);
+  libbacktrace::pcinfo(state, address, add, ignore_error, &frames);
   if (frames.empty()) frames.emplace_back();
   // Unlike a table of lines, the symbol also has the class and the namespace.
   const auto name = [](void* data, std::uintptr_t, const char* symbol, std::uintptr_t,
                        std::uintptr_t) {
     if (symbol != nullptr) static_cast<Frame*>(data)->function = function_of(symbol);
   };
-  ::backtrace_syminfo(state, address, name, ignore_error, &frames.back());
+  libbacktrace::syminfo(state, address, name, ignore_error, &frames.back());
   Dl_info info{};
   ::dladdr(reinterpret_cast<void*>(address), &info);  // NOLINT(performance-no-int-to-ptr)
   const std::string_view object = info.dli_fname == nullptr ? "" : info.dli_fname;

@@ -28,6 +28,7 @@
 #include <unistd.h>
 
 #include <string>
+#include <type_traits>
 
 #include "sim/simulated_code.h"
 #include "sim/stack/stack.h"
@@ -121,6 +122,23 @@ void check_unserved(const char* function) {
     return next ARGUMENTS;                                           \
   }
 
+// Checked, and then answered by CALL: some versions of glibc have no symbol NAME.
+#define PLUMB_TRIPWIRE_CALLING(RESULT, NAME, PARAMETERS, CALL) \
+  RESULT checked_##NAME PARAMETERS __asm__(#NAME);             \
+  RESULT checked_##NAME PARAMETERS {                           \
+    check(#NAME);                                              \
+    return static_cast<RESULT>(CALL);                          \
+  }
+
+// Code that was compiled for a glibc before 2.33 calls OLD_NAME.
+#define PLUMB_TRIPWIRE_STAT(NAME, OLD_NAME, FLAGS)                               \
+  PLUMB_TRIPWIRE_CALLING(int, NAME, (const char* path, struct stat* result),     \
+                         ::fstatat(AT_FDCWD, path, result, FLAGS))               \
+  int old_##NAME(int, const char* path, struct stat* result) __asm__(#OLD_NAME); \
+  int old_##NAME(int, const char* path, struct stat* result) {                   \
+    return checked_##NAME(path, result);                                         \
+  }
+
 // Clocks and waiting.
 extern "C" int clock_gettime(clockid_t id, timespec* time) noexcept {
   if (served::has_clock()) return *time = served::read_clock(id), 0;
@@ -134,7 +152,8 @@ extern "C" time_t time(time_t* result) noexcept {
   static auto* const next = next_of<time_t(time_t*)>("time");
   return next(result);
 }
-PLUMB_TRIPWIRE_SERVED(int, gettimeofday, (timeval * time, void* zone), (time, zone), noexcept,
+using Zone = std::conditional_t<__GLIBC_PREREQ(2, 31), void, struct timezone>;
+PLUMB_TRIPWIRE_SERVED(int, gettimeofday, (timeval * time, Zone* zone), (time, zone), noexcept,
                       (*time = served::time_of_day(), 0))
 PLUMB_TRIPWIRE_SERVED(clock_t, clock, (), (), noexcept, served::clock_ticks())
 PLUMB_TRIPWIRE_SERVED(tm*, localtime, (const time_t* time), (time), noexcept, ::gmtime(time))
@@ -185,7 +204,7 @@ PLUMB_TRIPWIRE(int, sched_getcpu, (), (), noexcept)
 PLUMB_TRIPWIRE_ANSWERED(int, get_nprocs, (), (), noexcept, 1)
 PLUMB_TRIPWIRE(pid_t, getpid, (), (), noexcept)
 PLUMB_TRIPWIRE(pid_t, getppid, (), (), noexcept)
-PLUMB_TRIPWIRE(pid_t, gettid, (), (), noexcept)
+PLUMB_TRIPWIRE_CALLING(pid_t, gettid, (), ::syscall(SYS_gettid))
 PLUMB_TRIPWIRE(pid_t, fork, (), (), noexcept)
 PLUMB_TRIPWIRE(int, gethostname, (char* name, size_t size), (name, size), noexcept)
 
@@ -209,10 +228,11 @@ PLUMB_TRIPWIRE(int, bind, (int fd, const sockaddr* address, socklen_t size), (fd
 PLUMB_TRIPWIRE(FILE*, fopen, (const char* path, const char* mode), (path, mode), )
 PLUMB_TRIPWIRE(FILE*, fopen64, (const char* path, const char* mode), (path, mode), )
 PLUMB_TRIPWIRE(int, access, (const char* path, int mode), (path, mode), noexcept)
-PLUMB_TRIPWIRE(int, stat, (const char* path, struct stat* result), (path, result), noexcept)
-PLUMB_TRIPWIRE(int, stat64, (const char* path, struct stat64* result), (path, result), noexcept)
-PLUMB_TRIPWIRE(int, lstat, (const char* path, struct stat* result), (path, result), noexcept)
-PLUMB_TRIPWIRE(int, lstat64, (const char* path, struct stat64* result), (path, result), noexcept)
+static_assert(sizeof(struct stat) == sizeof(struct stat64));
+PLUMB_TRIPWIRE_STAT(stat, __xstat, 0)
+PLUMB_TRIPWIRE_STAT(stat64, __xstat64, 0)
+PLUMB_TRIPWIRE_STAT(lstat, __lxstat, AT_SYMLINK_NOFOLLOW)
+PLUMB_TRIPWIRE_STAT(lstat64, __lxstat64, AT_SYMLINK_NOFOLLOW)
 PLUMB_TRIPWIRE(int, statx,
                (int directory, const char* path, int flags, unsigned mask, struct statx* result),
                (directory, path, flags, mask, result), noexcept)

@@ -15,13 +15,17 @@
 #include <vector>
 
 #include "nodes/base/parse_number.h"
+#include "real/descriptors/close_from.h"
 #include "real/harness/child_process.h"
 
 namespace plumbline::harness {
 namespace {
 
 // Unlike its id, the descriptor of a process never stands for another one.
-Handle open_process(pid_t id) { return Handle(static_cast<int>(::syscall(SYS_pidfd_open, id, 0))); }
+// SYS_pidfd_open, which the archive's old headers lack. It is the same on x86-64 and arm64.
+constexpr long kPidfdOpen = 434;
+
+Handle open_process(pid_t id) { return Handle(static_cast<int>(::syscall(kPidfdOpen, id, 0))); }
 
 bool ends_within(int process, int milliseconds) {
   pollfd end{.fd = process, .events = POLLIN, .revents = 0};
@@ -31,7 +35,7 @@ bool ends_within(int process, int milliseconds) {
 [[noreturn]] void hold_until_end_of(int harness) {
   ::signal(SIGCHLD, SIG_IGN);  // the kernel then removes the orphans that end
   ::dup2(harness, 0);
-  ::close_range(1, ~0U, 0);
+  real::close_from(1);
   while (!ends_within(0, -1)) {
   }
   ::_exit(0);

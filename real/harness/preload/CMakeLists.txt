@@ -5,3 +5,5 @@ target_compile_features(wrong_clock PRIVATE cxx_std_20)
 target_compile_options(wrong_clock PRIVATE -O2 -fno-exceptions -Wall -Wextra)
 target_link_options(wrong_clock PRIVATE -s LINKER:--as-needed)
 target_link_libraries(wrong_clock PRIVATE ${CMAKE_DL_LIBS})
+# It is loaded on other machines, which must not search a folder of this build.
+set_target_properties(wrong_clock PROPERTIES SKIP_BUILD_RPATH ON)

@@ -20,6 +20,7 @@
 #include <cstdarg>
 #include <cstdlib>
 #include <ctime>
+#include <type_traits>
 
 #include "real/harness/preload/clock_page.h"
 
@@ -143,7 +144,8 @@ int timespec_get(timespec* time, int base) noexcept {
   return base;
 }
 
-int gettimeofday(timeval* time, void* zone) noexcept {
+using Zone = std::conditional_t<__GLIBC_PREREQ(2, 31), void, struct timezone>;
+int gettimeofday(timeval* time, Zone* zone) noexcept {
   if (zone != nullptr) call_kernel(SYS_gettimeofday, {0, word_of(zone)});
   const timespec now = to_timespec(read_host(CLOCK_REALTIME));
   *time = {now.tv_sec, now.tv_nsec / 1000};

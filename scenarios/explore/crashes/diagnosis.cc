@@ -5,6 +5,7 @@
 
 #include <cxxabi.h>
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <initializer_list>
 #include <string_view>
@@ -83,12 +84,21 @@ Symptom symptom_of_abort(const std::string& errors) {
   return {"abort", with_last_output("abort() was called", errors)};
 }
 
+// glibc has sigabbrev_np() only from version 2.32 on.
+std::string name_of_signal(int signal) {
+  constexpr std::array kNames = {
+      "HUP",  "INT",  "QUIT", "ILL",    "TRAP",   "ABRT",  "BUS",  "FPE",  "KILL", "USR1", "SEGV",
+      "USR2", "PIPE", "ALRM", "TERM",   "STKFLT", "CHLD",  "CONT", "STOP", "TSTP", "TTIN", "TTOU",
+      "URG",  "XCPU", "XFSZ", "VTALRM", "PROF",   "WINCH", "POLL", "PWR",  "SYS"};
+  static_assert(SIGHUP == 1 && SIGBUS == 7 && SIGSYS == kNames.size());
+  if (signal < SIGHUP || signal > SIGSYS) return "signal " + std::to_string(signal);
+  return std::string("SIG") + kNames[signal - SIGHUP];
+}
+
 Symptom symptom_of_signal(int signal, const BlackBox& box, const DeathStack& stack,
                           const std::string& errors) {
   if (signal == SIGABRT) return symptom_of_abort(errors);
-  const char* const known = ::sigabbrev_np(signal);
-  const std::string name =
-      known == nullptr ? "signal " + std::to_string(signal) : std::string("SIG") + known;
+  const std::string name = name_of_signal(signal);
   if (signal == SIGFPE) return {name, "division by zero, or its overflow (SIGFPE)"};
   if (signal != SIGSEGV) return {name, "died of " + name + " (" + ::strsignal(signal) + ")"};
   if (stack.is_in_allocator) return corrupt_heap("the allocator crashed (SIGSEGV)");

@@ -1,6 +1,6 @@
 #include "scenarios/programs/supervisor/lines.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <cerrno>

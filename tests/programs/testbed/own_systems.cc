@@ -15,6 +15,12 @@
 
 using namespace plumbline;
 
+#if !__GLIBC_PREREQ(2, 36)  // the testbed defines them all the same
+extern "C" std::uint32_t arc4random();
+extern "C" std::uint32_t arc4random_uniform(std::uint32_t bound);
+extern "C" void arc4random_buf(void* into, std::size_t size);
+#endif
+
 namespace {
 
 constexpr trace::Kind kDrawn{"test.drawn", "draws {a}"};

@@ -1,6 +1,6 @@
 #include "scenarios/programs/supervisor/traced/children.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sys/prctl.h>
 #include <sys/time.h>
 #include <sys/wait.h>

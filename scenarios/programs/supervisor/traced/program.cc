@@ -1,6 +1,6 @@
 #include "scenarios/programs/supervisor/traced/program.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sched.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>

@@ -1,7 +1,7 @@
 #include "scenarios/programs/supervisor/traced/streams.h"
 
 #include <fcntl.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
 

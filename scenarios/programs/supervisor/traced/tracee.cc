@@ -1,6 +1,6 @@
 #include "scenarios/programs/supervisor/traced/tracee.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sys/ptrace.h>
 #include <sys/uio.h>
 #include <sys/wait.h>

@@ -1,5 +1,6 @@
 // A grow-only set with a thread for each message, and one that gossips.
 
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -24,8 +25,8 @@ unsigned draw() { return std::random_device("/dev/urandom")(); }
 void send(const json& src, const json& dest, json body) {
   const std::lock_guard lock(mutex);
   body["value"] = elements;
-  body["chance"] = {draw(), std::chrono::system_clock::now().time_since_epoch().count(), ::gettid(),
-                    reinterpret_cast<std::uintptr_t>(&body)};
+  body["chance"] = {draw(), std::chrono::system_clock::now().time_since_epoch().count(),
+                    ::syscall(SYS_gettid), reinterpret_cast<std::uintptr_t>(&body)};
   std::cout << json{{"src", src}, {"dest", dest}, {"body", body}} << std::endl;
 }
 

@@ -52,6 +52,18 @@ std::vector<scenarios::PlantInfo> hunted(const std::vector<std::string>& given,
   return plants;
 }
 
+// The program without a bug runs only if it is named, because it takes all the seeds. A find needs
+// no such control: it counts only if the same seed passes without the plant.
+std::vector<std::string> ids_to_hunt(std::vector<std::string> named,
+                                     const std::vector<scenarios::PlantInfo>& plants) {
+  std::ranges::replace(named, std::string("clean"), std::string());
+  if (!named.empty()) return named;
+  for (const scenarios::PlantInfo& plant : plants) {
+    if (scenarios::must_be_found(plant)) named.push_back(plant.id);
+  }
+  return named;
+}
+
 Status load_suites(const Program& program, const std::vector<std::string>& given,
                    scenarios::HuntOptions& options) {
   options.systems = &program.systems;
@@ -100,8 +112,7 @@ Exit run_plants(const Program& program, const PlantsArguments& arguments) {
     return Exit::kUsage;
   }
   options.out = arguments.out;
-  options.only = arguments.only;
-  std::replace(options.only.begin(), options.only.end(), std::string("clean"), std::string());
+  options.only = ids_to_hunt(arguments.only, plants);
   options.seeds_max = arguments.seeds;
   options.starts = arguments.starts;
   options.pool.jobs = arguments.jobs;
@@ -141,7 +152,8 @@ void add_plants(CLI::App& app, Program& program) {
       "SCENARIO", arguments->scenarios,
       "scenario files, or folders of them (default: the suite that each plant names)");
   command->add_option("--plant", arguments->only,
-                      "only this plant, repeatable; clean is the program without a plant");
+                      "only this plant, repeatable; clean is the program without a plant "
+                      "(default: each bug)");
   command->add_option("--seeds", arguments->seeds, "maximum number of seeds from each start")
       ->capture_default_str();
   command

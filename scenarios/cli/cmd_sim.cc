@@ -141,18 +141,9 @@ std::vector<std::string> all_probes() {
   return names;
 }
 
-// Unless the user names the folder, only the shrunk runs are played: the first command of a new
-// user must be quick.
 Result<Regressions> choose_regressions(const Program& program, const SimArguments& arguments) {
-  if (!arguments.regressions.empty())
-    return load_whole_regressions(program, arguments.regressions, arguments.out);
-  const bool has_own = arguments.scenarios.empty() && !program.suites.empty() &&
-                       arguments.seed.empty() && arguments.plant.empty();
-  const std::string folder = has_own ? find_in_tree("scenarios/regressions") : "";
-  if (folder.empty()) return Regressions{};
-  auto jobs = load_regressions(program, folder, arguments.out);
-  if (!jobs) return jobs.error();
-  return Regressions{std::move(*jobs)};
+  if (arguments.regressions.empty()) return Regressions{};
+  return load_whole_regressions(program, arguments.regressions, arguments.out);
 }
 
 Status choose_scenarios(const Program& program, const std::vector<std::string>& paths,

@@ -69,10 +69,6 @@ bool is_find(const std::string& verdict) {
          verdict == "nondeterminism";
 }
 
-bool must_be_found(const PlantInfo& plant) {
-  return plant.kind == PlantKind::kPlant || plant.kind == PlantKind::kDeterminism;
-}
-
 Json line_of(const SeedJob& job, const JobEnd& end) {
   return parse_json_text<Json>(end.has_answer() ? end.answer
                                                 : Campaign::line_of_dead_job(job, end));
@@ -96,6 +92,10 @@ std::uint64_t median(std::vector<std::uint64_t> numbers) {
 }
 
 }  // namespace
+
+bool must_be_found(const PlantInfo& plant) {
+  return plant.kind == PlantKind::kPlant || plant.kind == PlantKind::kDeterminism;
+}
 
 std::vector<PlantInfo> woven_plants() {
   std::vector<PlantInfo> plants = {{"", "clean control", PlantKind::kClean, "default"}};

@@ -26,6 +26,9 @@ struct PlantInfo {
   std::string suite;  // where it is hunted
 };
 
+// False for the controls, and for reversals, which their regressions show.
+bool must_be_found(const PlantInfo& plant);
+
 // One hunt from one first seed.
 struct Hunt {
   std::string plant;

@@ -334,14 +334,16 @@ class AllStores(Case):
         self.assertEqual(self.rows(told), {"power": 1})
         self.assertEqual(self.rows(self.sim("--seed", 4).stdout), {"map": 1, "ring": 1, "all": 2})
 
-    def test_the_default_is_75_seeds_after_the_regressions(self):
+    def test_the_default_is_75_seeds_without_the_regressions(self):
         (self.folder / "scenarios/regressions").mkdir(parents=True)
         shutil.copy(ROOT / "scenarios/regressions/power-0x1ec0.json",
                     self.folder / "scenarios/regressions")
         told = self.sim("--shard", "1/75").stdout
-        self.assertEqual(self.rows(told), {"(regressions)": 1, "map": 1, "all": 2})
+        self.assertEqual(self.rows(told), {"map": 1})
         self.assertIn("the 75 seeds", self.read("out/campaigns.jsonl"))
         self.assertIn("To test more, add --seeds", told)
+        told = self.sim("--shard", "1/75", "--regressions", "scenarios/regressions").stdout
+        self.assertEqual(self.rows(told), {"(regressions)": 1, "map": 1, "all": 2})
 
     def test_a_store_without_scenarios_is_not_skipped(self):
         (self.folder / "scenarios/suites/controller").mkdir(parents=True)

@@ -106,8 +106,7 @@ endfunction()
 
 # All presets except `debug` compile the sources of a folder as one file, in half the time. Names in
 # unnamed namespaces must therefore be unique within a folder: otherwise Unity/unity_0_cxx.cxx
-# reports a redefinition. `debug` compiles each file by itself, and so reports missing includes;
-# `./dev lint` builds it.
+# reports a redefinition. `./dev test includes` finds the missing includes that this hides.
 
 # plumbline_room(name [DEPS room...] [LIBS third-party target...])
 # The library of the folder this is called in. A room without sources is header-only.
@@ -177,5 +176,12 @@ function(plumbline_use_jemalloc program)
   find_library(JEMALLOC_LIBRARY jemalloc)
   if(JEMALLOC_LIBRARY AND NOT PLUMBLINE_SANITIZE)
     target_link_libraries(${program} PRIVATE ${JEMALLOC_LIBRARY})
+    # conda-forge's jemalloc lacks this function, so its free() would get a block of glibc from Asio.
+    set(source ${plumbline_BINARY_DIR}/generated/aligned_alloc.cc)
+    file(CONFIGURE OUTPUT ${source} CONTENT [[
+#include <malloc.h>
+extern "C" void* aligned_alloc(size_t to, size_t size) noexcept { return memalign(to, size); }
+]])
+    target_sources(${program} PRIVATE ${source})
   endif()
 endfunction()

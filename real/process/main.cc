@@ -3,10 +3,12 @@
 #include <string>
 #include <string_view>
 
+#include "nodes/base/quick_build.h"
 #include "real/command_line/manual.h"
 #include "real/command_line/parse.h"
 #include "real/command_line/refusal.h"
 #include "real/process/log_flags.h"
+#include "real/process/log_line.h"
 #include "real/process/node_flags.h"
 #include "real/process/salvage_commands.h"
 #include "real/process/signals.h"
@@ -63,5 +65,6 @@ int main(int argc, char** argv) {
   if (salvage.command != plumbline::process::SalvageFlags::Command::kNone)
     return static_cast<int>(run_salvage(salvage));
   plumbline::process::warn_of_unknown_variables(app, "PLUMBLINE_");
+  if (plumbline::kIsQuickBuild) plumbline::process::log_line("warning", plumbline::kQuickBuildNote);
   return static_cast<int>(line.runs.at(app.get_subcommands().front())());
 }

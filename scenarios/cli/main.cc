@@ -1,7 +1,9 @@
+#include <cstdio>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "nodes/base/quick_build.h"
 #include "scenarios/cli/bin_options.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/procedures/system.h"
@@ -9,8 +11,8 @@
 #include "scenarios/programs/program_system.h"
 #include "scenarios/programs/supervisor/supervisor.h"
 #include "scenarios/stores/controller/controller_system.h"
-#include "scenarios/stores/map/map_system.h"
 #include "scenarios/stores/etcd/mvcc_system.h"
+#include "scenarios/stores/map/map_system.h"
 #include "scenarios/stores/partition/partition_system.h"
 #include "scenarios/stores/ring/ring_system.h"
 
@@ -19,6 +21,9 @@ int main(int argc, char** argv) {
   using namespace plumbline::scenarios;
   if (argc > 2 && argv[1] == plumbline::programs::kSuperviseCommand)
     return plumbline::programs::supervise({argv + 2, argv + argc});
+  // The standard error of `rerun` becomes part of a verdict.
+  if (plumbline::kIsQuickBuild && argc > 1 && std::string(argv[1]) != "rerun")
+    std::fprintf(stderr, "note: %s\n", plumbline::kQuickBuildNote);
   // Each store, with the suites that test it when the command line names none.
   const std::vector<std::pair<System, std::vector<std::string>>> stores = {
       {map_system(), {"default"}},

@@ -214,6 +214,9 @@ std::string build_id() {
 #ifdef PLUMBLINE_PLANTS
   id += " plants";
 #endif
+#ifdef PLUMBLINE_QUICK
+  id += " quick";
+#endif
 #ifdef PLUMBLINE_SANITIZED
   id += " sanitized";
 #endif

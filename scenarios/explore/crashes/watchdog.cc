@@ -11,10 +11,12 @@
 #include <string>
 #include <utility>
 
+#include "nodes/base/quick_build.h"
+
 namespace plumbline::scenarios {
 namespace {
 
-constexpr std::int64_t kSanitizerFactor = 10;
+constexpr std::int64_t kSlowBuildFactor = 10;
 constexpr Duration kLastWordsMax = seconds(10);
 // The kernel may charge a process for the time in which its virtual machine was stopped.
 constexpr Duration kChargedAtOnceMax = milliseconds(200);
@@ -43,7 +45,9 @@ std::optional<ProcessUse> use_of(pid_t process) {
                     state == 'S' && !is_output_full()};
 }
 
-Duration scaled(Duration limit) { return limit * (runs_under_sanitizer() ? kSanitizerFactor : 1); }
+Duration scaled(Duration limit) {
+  return limit * (kIsQuickBuild || runs_under_sanitizer() ? kSlowBuildFactor : 1);
+}
 
 }  // namespace
 

@@ -18,7 +18,8 @@ if(NOT PLUMBLINE_CHECKER_ONLY)
   list(REMOVE_ITEM scripts ${added})
   list(TRANSFORM scripts REPLACE "_test.py$" "")
   # `./dev test release` makes what these need, and runs them.
-  list(FILTER scripts EXCLUDE REGEX "/(packaging/(build|debian)|etcd/kubernetes|released/upgrade)$")
+  list(FILTER scripts EXCLUDE REGEX
+    "/(packaging/(archive|build|debian)|etcd/kubernetes|released/upgrade)$")
   foreach(script IN LISTS scripts)
     plumbline_script(${script} PROGRAMS)
   endforeach()

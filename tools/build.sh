@@ -1,7 +1,5 @@
 # Part of ./dev: configures and builds a preset of CMakePresets.json.
 
-CLANGS="clang-16|clang-19|clang-18"
-
 # Checkouts in different folders share ccache's objects.
 export CCACHE_BASEDIR=${CCACHE_BASEDIR:-$PWD} CCACHE_NOHASHDIR=${CCACHE_NOHASHDIR:-1}
 
@@ -9,34 +7,46 @@ export CCACHE_BASEDIR=${CCACHE_BASEDIR:-$PWD} CCACHE_NOHASHDIR=${CCACHE_NOHASHDI
 needs_npm() {
   local target
   for target in "${@:-all}"; do
-    case "$target" in plumbline | plumbctl | generated_headers) ;; *) return 0 ;; esac
+    case "$target" in plumbline | plumbctl | *_headers) ;; *) return 0 ;; esac
   done
   return 1
 }
 
 # configure PRESET COMPILER: only when the settings have changed. Ninja runs CMake when one of its files has.
 configure() {
-  local options=("-DCMAKE_CXX_COMPILER=$2" "-DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold -Wl,--as-needed ${LDFLAGS:-}")
-  # Other compilers may know warnings that this code has not met.
-  case "$(g++ -dumpversion) $2" in "12 g++" | "12 clang++-16") options+=(-DPLUMBLINE_WERROR=ON) ;; esac
+  local options=("-DCMAKE_CXX_COMPILER=$2") linking="-fuse-ld=mold -Wl,--as-needed ${LDFLAGS:-}"
+  if [ "$IN_USE" = conda ]; then
+    options+=("-DCMAKE_PROJECT_INCLUDE=$PWD/cmake/conda.cmake")
+  else
+    # Other compilers may know warnings that this code has not met.
+    case "$(g++ -dumpversion) $2" in "12 g++" | "12 clang++-16") options+=(-DPLUMBLINE_WERROR=ON) ;; esac
+  fi
+  options+=("-DCMAKE_EXE_LINKER_FLAGS=$linking")
   local stamp="build/$1/configured" settings="$PWD ${options[*]} $(<CMakePresets.json)"
   [[ -f build/$1/build.ninja && -f $stamp && $(<"$stamp") == "$settings" ]] && return
   # Without --fresh, CMake forgets the preset's variables when the compiler changes.
   rm -f "$stamp" && cmake --fresh --preset "$1" "${options[@]}" && echo "$settings" >"$stamp"
 }
 
-# With this allocator and huge pages, clang needs about a tenth less time.
-run_ninja() { LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always NINJA_STATUS='[%f/%t] ' ninja -j "$JOBS" "$@"; }
+# With huge pages and this allocator, clang needs about a tenth less time. That of conda-forge would crash CMake.
+run_ninja() {
+  local allocator=(GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
+  [ "$IN_USE" = conda ] || allocator=(LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always)
+  env "${allocator[@]}" NINJA_STATUS='[%f/%t] ' ninja -j "$JOBS" "$@"
+}
 
-# build PRESET [TARGET...]: prints nothing when there is nothing to build.
-build() {
-  local preset=$1 log="build/$1.log" clang compiler
-  shift
-  install_missing "${PACKAGES[@]}" "$CLANGS"
-  if needs_npm "$@"; then install_program node nodejs && install_program npm npm; fi
+# choose_compiler PRESET: sets `compiler`, and installs what it needs for this preset.
+choose_compiler() {
+  case "$1" in
+    portable) use_conda ;;
+    coverage | training | tuned | mutants | gcc) need_apt "the preset $1" ;;
+    *) use_toolchain ;;
+  esac
+  if [ "$IN_USE" = conda ]; then compiler=$CXX && return; fi
+  local clang
   clang=$(first_that is_installed "$CLANGS")
   compiler=${clang/clang/clang++}
-  case "$preset" in
+  case "$1" in
     asan | fuzz | tsan) install_missing "libclang-rt-${clang#clang-}-dev" ;;
     coverage | training | tuned) install_missing "libclang-rt-${clang#clang-}-dev" "llvm-${clang#clang-}" ;;
     clang) ;;
@@ -45,6 +55,14 @@ build() {
     gcc) compiler=g++ ;;
     *) compiler=${CXX:-$compiler} ;;
   esac
+}
+
+# build PRESET [TARGET...]: prints nothing when there is nothing to build.
+build() {
+  local preset=$1 log="build/$1.log" compiler
+  shift
+  choose_compiler "$preset"
+  if needs_npm "$@"; then install_program node nodejs && install_program npm npm; fi
   local what=${*:-all}
   [ $# -le 3 ] || what="$# targets"
   mkdir -p build
@@ -59,6 +77,15 @@ build() {
   grep -E -m8 -A8 'error|Error|FAILED' "$log" >&2 || tail -40 "$log" >&2
   echo "the build failed; all of its output is in $log" >&2
   exit 2
+}
+
+# build_to_run TARGET...: sets PROGRAMS to their folder. Until a checkout has a program of the release build, it gets
+# those of the quick build.
+build_to_run() {
+  local preset=quick
+  if compgen -G 'build/release/bin/plumb*' >/dev/null; then preset=release; fi
+  build $preset "$@"
+  PROGRAMS=build/$preset/bin PATH=$PATH_FOR_PROGRAMS
 }
 
 # Makes build/tuned/bin/plumbd, which is optimised as a whole with a profile of all five stores. The profile comes from
@@ -83,7 +110,8 @@ build_tuned() {
 # order the accesses to each object of ours that RocksDB hands from one thread to another.
 build_rocksdb_for_tsan() {
   local folder=build/rocksdb-tsan clang version
-  install_missing "${PACKAGES[@]}" "$CLANGS" dpkg-dev liblz4-dev
+  need_apt "RocksDB for ThreadSanitizer"
+  install_missing dpkg-dev liblz4-dev
   clang=$(first_that is_installed "$CLANGS")
   install_missing "libclang-rt-${clang#clang-}-dev"
   version=$(dpkg-query -W -f='${source:Upstream-Version}' librocksdb-dev)

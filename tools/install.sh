@@ -36,24 +36,28 @@ run_apt() {
   exit 2
 }
 
-install_missing() {
+# try_to_install PACKAGE...: fails, with the reason in APT_PROBLEM, if apt cannot serve on this system. A failure of
+# apt-get itself may be temporary, and ends ./dev.
+try_to_install() {
   local missing=() wanted=() names
   read_installed "$@"
   for names in "$@"; do first_that is_installed "$names" >/dev/null || missing+=("$names"); done
   [ ${#missing[@]} = 0 ] && return
-  if ! command -v apt-get >/dev/null; then
-    echo "./dev needs apt-get, which this system lacks; docs/internals/contributing.md shows how to build without it" >&2 && exit 2
-  fi
+  command -v apt-get >/dev/null || { APT_PROBLEM="this system has no apt-get" && return 1; }
+  APT_PROBLEM="apt needs root to install the missing packages"
+  [ "$(id -u)" = 0 ] || command -v sudo >/dev/null || return 1
   echo "missing packages: ${missing[*]//|/ or }" >&2
   # sudo asks for the password now, before the line of progress can overwrite its prompt.
-  as_root true || { echo "installing them needs root; ask an administrator to install them" >&2 && exit 2; }
+  as_root true || return 1
   run_apt "reading the lists of packages" update
   for names in "${missing[@]}"; do
-    wanted+=("$(first_that is_offered "$names")") || { echo "apt offers none of: ${names//|/, }" >&2 && exit 2; }
+    wanted+=("$(first_that is_offered "$names")") || { APT_PROBLEM="apt offers no ${names//|/ or }" && return 1; }
   done
   run_apt installing install -y -o APT::Status-Fd=3 "${wanted[@]}"
   read_installed "$@"
 }
+
+install_missing() { try_to_install "$@" || refuse "$APT_PROBLEM; this command needs: ${*//|/ or }"; }
 
 # install_program PROGRAM PACKAGE: Node.js from another source brings an npm that Debian's package would conflict with.
 install_program() { command -v "$1" >/dev/null || install_missing "$2"; }

@@ -7,6 +7,9 @@ on:
   workflow_dispatch:
 
 env:
+  # Set the variable PLUMBLINE_ARCHIVE of your repository to the URL of Plumbline's archive. Without it, the folder
+  # packages/ must have the Debian packages, or the image must have libplumbline-dev.
+  PLUMBLINE_ARCHIVE: ${{ vars.PLUMBLINE_ARCHIVE }}
   BUILD: apt-get update && ./dev build release plumbline
   PROGRAM: build/release/bin/plumbline
   SCENARIOS: ""
@@ -23,7 +26,7 @@ jobs:
     container: debian:12
     steps:
       - uses: actions/checkout@v4
-      # Without this folder, the image must have libplumbline-dev, or BUILD must install it.
+      - run: if [ -n "$PLUMBLINE_ARCHIVE" ]; then apt-get update && apt-get install -y --no-install-recommends ca-certificates cmake curl g++ make && curl -fsSL "$PLUMBLINE_ARCHIVE" | tar -xz -C /usr/local --strip-components=1; fi
       - run: if [ -d packages ]; then apt-get update && apt-get install -y ./packages/*.deb; fi
       - run: sh -c "$BUILD"
       - uses: actions/cache/restore@v4

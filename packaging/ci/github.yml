@@ -3,6 +3,9 @@ name: plumbline
 on: [push, pull_request]
 
 env:
+  # Set the variable PLUMBLINE_ARCHIVE of your repository to the URL of Plumbline's archive. Without it, the folder
+  # packages/ must have the Debian packages, or the image must have libplumbline-dev.
+  PLUMBLINE_ARCHIVE: ${{ vars.PLUMBLINE_ARCHIVE }}
   PROGRAM: build/lock-service
   SEEDS: 10000
 
@@ -19,7 +22,7 @@ jobs:
       OUT: out/shard-${{ matrix.shard }}
     steps:
       - uses: actions/checkout@v4
-      # Without this folder, the image must have libplumbline-dev.
+      - run: if [ -n "$PLUMBLINE_ARCHIVE" ]; then apt-get update && apt-get install -y --no-install-recommends ca-certificates cmake curl g++ make && curl -fsSL "$PLUMBLINE_ARCHIVE" | tar -xz -C /usr/local --strip-components=1; fi
       - run: if [ -d packages ]; then apt-get update && apt-get install -y ./packages/*.deb; fi
       - run: cmake -B build -DCMAKE_BUILD_TYPE=Release && cmake --build build
       # Whether enough was tested (status 4) is for the merge to say.
@@ -45,6 +48,7 @@ jobs:
         with:
           pattern: shard-*
           path: out
+      - run: if [ -n "$PLUMBLINE_ARCHIVE" ]; then apt-get update && apt-get install -y --no-install-recommends ca-certificates cmake curl g++ make && curl -fsSL "$PLUMBLINE_ARCHIVE" | tar -xz -C /usr/local --strip-components=1; fi
       - run: if [ -d packages ]; then apt-get update && apt-get install -y ./packages/*.deb; fi
       - run: cmake -B build -DCMAKE_BUILD_TYPE=Release && cmake --build build
       # It also appends suite.md to the summary of the job.

@@ -8,8 +8,10 @@ variables:
 
 default:
   image: debian:12
+  # Set the variable PLUMBLINE_ARCHIVE of your repository to the URL of Plumbline's archive. Without it, the folder
+  # packages/ must have the Debian packages, or the image must have libplumbline-dev.
   before_script:
-    # Without this folder, the image must have libplumbline-dev.
+    - if [ -n "$PLUMBLINE_ARCHIVE" ]; then apt-get update && apt-get install -y --no-install-recommends ca-certificates cmake curl g++ make && curl -fsSL "$PLUMBLINE_ARCHIVE" | tar -xz -C /usr/local --strip-components=1; fi
     - if [ -d packages ]; then apt-get update && apt-get install -y ./packages/*.deb; fi
     - cmake -B build -DCMAKE_BUILD_TYPE=Release && cmake --build build
 

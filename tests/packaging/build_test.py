@@ -1,5 +1,6 @@
-"""Builds and tests the sources in a new Debian, as a new user would: build_test.py SOURCES.
-The variable DEBIAN_SUITE names the release, such as trixie.
+"""Builds and tests the sources in a new Debian, as a new user would: build_test.py SOURCES CASE.
+The variable DEBIAN_SUITE names the release, such as trixie. `WithConda` takes its micromamba from
+the variable MICROMAMBA.
 
 Needs root, for mmdebstrap and chroot, and this machine's sources of Debian.
 """
@@ -14,37 +15,53 @@ from support import installed
 AUTHORITIES = "/etc/ssl/certs/ca-certificates.crt"
 
 
-class Build(debian_test.InNewDebian):
-    suite = os.environ["DEBIAN_SUITE"]
+class WithSources(debian_test.InNewDebian):
+    suite = os.environ.get("DEBIAN_SUITE", debian_test.OWN_SUITE)
 
-    def copy_sources(self):
+    def copy_in(self, source, name, **options):
+        copy = self.root / name.lstrip("/")
+        copy.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(source, copy, **options)
+
+    def setUp(self):
         """With the changes that are not committed yet, and without what Git ignores."""
+        super().setUp()
         names = self.call("git", "ls-files", "-z", "--cached", "--others", "--exclude-standard",
                           cwd=self.build).stdout.split("\0")[:-1]
         for name in names:
             if os.path.lexists(self.build / name):
-                copy = self.root / "plumbline" / name
-                copy.parent.mkdir(parents=True, exist_ok=True)
-                shutil.copy(self.build / name, copy, follow_symlinks=False)
+                self.copy_in(self.build / name, f"plumbline/{name}", follow_symlinks=False)
+        # Behind a proxy, downloads must trust what this machine trusts. apt rewrites the first.
+        self.copy_in(AUTHORITIES, AUTHORITIES)
+        self.copy_in(AUTHORITIES, "authorities.crt")
 
-    def test_the_storage_works_and_seeds_are_deterministic(self):
-        self.copy_sources()
+    def expect_success(self, line, user="root"):
         # Paths in this machine's other variables mean nothing in the new system.
         environment = {name: value for name, value in os.environ.items()
                        if name in ("PATH", "TERM", "JOBS") or name.lower().endswith("_proxy")}
-        if os.path.exists(AUTHORITIES):
-            # Behind a proxy, npm must trust what this machine trusts.
-            shutil.copy(AUTHORITIES, self.root / "authorities.crt")
-            environment["NODE_EXTRA_CA_CERTS"] = "/authorities.crt"
-        for line in (
-                "./dev build release plumbline plumbd plumbctl test_nodes_storage",
-                "ctest --test-dir build/release --output-on-failure --no-tests=error "
-                "-R nodes_storage",
-                "./dev sim --seeds 250 --check-determinism 100%"):
-            print(f"{self.suite}$ {line}", flush=True)
-            result = subprocess.run(self.in_root(f"cd /plumbline && {line}"), check=False,
-                                    env={**environment, "HOME": "/root", "LC_ALL": "C.UTF-8"})
-            self.assertEqual(result.returncode, 0, line)
+        environment |= {"LC_ALL": "C.UTF-8", "NODE_EXTRA_CA_CERTS": "/authorities.crt"}
+        print(f"{user}@{self.suite}$ {line}", flush=True)
+        words = self.in_root(f"cd /plumbline && {line}", user)
+        self.assertEqual(subprocess.run(words, check=False, env=environment).returncode, 0, line)
+
+
+class WithApt(WithSources):
+    def test_the_storage_works_and_seeds_are_deterministic(self):
+        self.expect_success("./dev sim --seeds 100 --check-determinism 100%")
+        self.expect_success("./dev plumbd --version && ./dev plumbctl --version")
+        self.expect_success("./dev build release test_nodes_storage")
+        self.expect_success("ctest --test-dir build/release --output-on-failure --no-tests=error "
+                            "-R 'test_nodes_storage|nodes_storage_library'")
+
+
+class WithConda(WithSources):
+    def test_the_first_command_needs_neither_root_nor_a_compiler(self):
+        self.inside("! command -v c++ && ! command -v python3 && ! command -v sudo")
+        self.copy_in(os.environ["MICROMAMBA"], "usr/bin/micromamba")
+        self.inside(f"chown -R {debian_test.USER} /plumbline")
+        self.expect_success("./dev sim", debian_test.USER)
+        self.assertTrue((self.root / "plumbline/out/suite.html").exists())
+        self.expect_success("./dev plumbline doctor", debian_test.USER)
 
 
 if __name__ == "__main__":

@@ -20,6 +20,7 @@ from support import Cluster, installed
 from support.pages import commands_in, missing_line
 
 OWN_SUITE = platform.freedesktop_os_release()["VERSION_CODENAME"]
+USER = "newcomer"
 
 
 def debian_sources(suite):
@@ -55,12 +56,14 @@ class InNewDebian(installed.Case):
         self.call("unshare", "--mount", "mmdebstrap", "--variant=apt", "--dpkgopt=force-unsafe-io",
                   self.suite, self.root, *(self.folder / name for name in sources))
         (self.root / "empty").mkdir()
-        self.inside("apt-get update")
+        self.inside(f"echo {USER}:x:1500:100::/home/{USER}:/bin/sh >>/etc/passwd && "
+                    f"install -d -o {USER} /home/{USER} && apt-get update")
 
-    def in_root(self, line):
+    def in_root(self, line, user="root"):
         """The words of a command that runs the line in the new system, with a /proc of its own."""
-        return ["unshare", f"--mount-proc={self.root}/proc", "chroot", self.root, "sh", "-c",
-                f"export PATH=/usr/sbin:/usr/bin; cd /empty; {line}"]
+        return ["unshare", f"--mount-proc={self.root}/proc", "chroot", f"--userspec={user}",
+                self.root, "sh", "-c",
+                f"export PATH=/usr/sbin:/usr/bin HOME=~{user}; cd /empty; {line}"]
 
     def inside(self, line, code=0):
         return self.call(*self.in_root(line), code=code)

@@ -44,7 +44,7 @@ class Nights(installed.Case):
         """Returns the failures by identity. Only the first seed differs from the template."""
         self.nights += 1
         shutil.rmtree(self.folder / "project/out", ignore_errors=True)
-        *preparing, seeds = lines or shell_lines(TEMPLATE, "jobs:", None)[1:]
+        *preparing, seeds = lines or shell_lines(TEMPLATE, "jobs:", None)
         variables = {**variables_of(TEMPLATE.read_text("utf-8")), "SEEDS": "150"}
         for line in preparing:
             self.call("sh", "-c", line, cwd="project", **variables)

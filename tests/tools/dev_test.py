@@ -53,7 +53,7 @@ class Dev(InProject):
                          "plumbctl")
 
     def test_an_unknown_argument_is_refused_before_any_build(self):
-        for command in ("bench", "install", "measure", "test", "test release"):
+        for command in ("bench", "install", "measure", "test", "test release", "toolchain"):
             result = self.call("./dev", *command.split(), "fly")
             self.assertEqual(result.returncode, 2, command)
             self.assertIn("fly", result.stderr)
@@ -67,7 +67,7 @@ class Dev(InProject):
     def test_the_build_leaves_input_and_output_to_the_program(self):
         result = self.call("./dev", "plumbctl", given="blue")
         self.assertEqual(result.stdout, "blue")
-        self.assertIn("building plumbctl (release): 1 of 1 steps", result.stderr)
+        self.assertIn("building plumbctl (quick): 1 of 1 steps", result.stderr)
 
     def test_only_other_settings_configure_again(self):
         for compiler in ("one", "one", "other"):
@@ -78,7 +78,7 @@ class Dev(InProject):
         result = self.call("./dev", "sim")
         self.assertEqual(result.returncode, 2)
         self.assertIn("error: no such type", result.stderr)
-        self.assertIn("build/release.log", result.stderr)
+        self.assertIn("build/quick.log", result.stderr)
 
 
 class Progress(InProject):

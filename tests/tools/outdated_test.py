@@ -65,7 +65,7 @@ class Upgrade(InProject):
 
     def test_a_header_that_the_precompiled_one_includes(self):
         self.expect("1 1 1")
-        self.assertIn("ninja: no work to do.", self.lines_of("build/release.log"))
+        self.assertIn("ninja: no work to do.", self.lines_of("build/quick.log"))
         self.install("system/packaged.h", "const int kHeader = 2;\n")
         self.expect("2 1 1")
         # clang refuses the former precompiled header for a source that has changed too.

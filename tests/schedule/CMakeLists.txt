@@ -4,8 +4,8 @@
 set(tiers release tidy first more)
 set(release .*_from_source sweep harness_gallery_.* harness_verdicts_All .*_Long)
 set(tidy "tidy_(banned_calls|dependencies|requirements|style|wording)" test_plants)
-set(first test_.* unsent_requests nodes_storage_library suite_.*
-  "released(_data|_flags|_manual)?" operating_day)
+set(first test_.* unsent_requests nodes_storage_.* suite_.*
+  "released(_data_Fourth|_flags|_manual)?" operating_day)
 set(more .*)
 
 # These run again under the sanitizers for addresses and undefined behaviour. Seeds and fuzzers
@@ -16,13 +16,16 @@ set(sanitized test_.* fuzz_.* console_interface controller
   released ring ring_discovery sdk tools_support)
 set(sanitized_except "test_(checker|reports).*" "test_scenarios(_defaults|_model|_run)?"
   test_harness_slow test_nodes_log_version_3 test_plants)
+# CI has time only for those that need no store, and the release tier runs all.
+set(sanitized_in_ci "test_nodes_(base|fiber)" "test_network_http[12]" "fuzz_(http[12]|text)")
 # These run under ThreadSanitizer.
 set(threads test_real test_embed.* test_nodes_storage operating_day)
 set(fuzz fuzz_.*)
-set(packages consumers_from_source)
+# This runs with the programs of g++. `./dev test builds` compares its seeds.
+set(gcc operating_day)
 
 # These start servers or browsers, and wait for most of their time.
-set(processes .*_in_a_browser controller released released_data sdk grpcio ring .*_bench
+set(processes .*_in_a_browser controller released released_data_.* sdk grpcio ring .*_bench
   "(console|etcd|front|harness|operating|partition|plumbctl|ring)_.*"
   "test_(bench_load|embed.*|harness.*|real)")
 # A cluster that is starved elects all the time, so these have the machine for themselves.
@@ -31,7 +34,7 @@ set(serial test_harness_slow .*_bench)
 set(installs packaging_.* consumers_.* released_interface etcd_dkv)
 
 # In a new build ctest knows no durations, and a long test that starts last leaves cores idle.
-set(long "test_nodes_(etcd|log|storage)" released_data operating_day testbed_explorer tidy_readme
+set(long "test_nodes_(etcd|log|storage)" released_data_.* operating_day testbed_explorer tidy_readme
   "operating_(alerts|full_volume|healing|last_copy|missing_files|one_store)"
   "etcd_(long_commands|move)" harness_servers
   packaging_recipes check_pages_in_a_browser suite_everything)
@@ -50,7 +53,7 @@ function(labels_of out test)
       break()
     endif()
   endforeach()
-  foreach(label sanitized threads fuzz packages processes serial installs long)
+  foreach(label sanitized sanitized_in_ci threads fuzz gcc processes serial installs long)
     is_in(matches ${test} ${${label}})
     is_in(is_excepted ${test} ${${label}_except})
     if(matches AND NOT is_excepted)

@@ -78,20 +78,24 @@ def tidy(root, build, number, entry, files):
     return "" if done.returncode == 0 else done.stdout.replace(f"{root}/", "") or done.stderr
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
+def read_arguments(description):
+    parser = argparse.ArgumentParser(description=description)
     parser.add_argument("build", type=pathlib.Path)
     parser.add_argument("--commits", type=int)
     parser.add_argument("--root", type=pathlib.Path, default=tree.ROOT)
     options = parser.parse_args()
-    root, build = options.root.resolve(), options.build.resolve()
+    return options.root.resolve(), options.build.resolve(), options.commits
+
+
+def main():
+    root, build, commits = read_arguments(__doc__)
     files = linted(root)
     if not files:
         return 0
     failed = subprocess.run(["clang-format", "--dry-run", "-Werror", *files], cwd=root,
                             check=False).returncode != 0
-    if options.commits is not None:
-        recent = changed(root, options.commits)
+    if commits is not None:
+        recent = changed(root, commits)
         files = [path for path in files if path in recent]
     with concurrent.futures.ThreadPoolExecutor(int(os.environ.get("JOBS", os.cpu_count()))) as pool:
         for report in pool.map(lambda job: tidy(root, build, job[0], *job[1]),

@@ -16,6 +16,8 @@ CARELESS = "int {name}(int x) {{\n  if (x == 0)\n    ;\n  return x;\n}}\n"
 
 
 class Repository(unittest.TestCase):
+    script, source = "lint.py", "a/old.cc"
+
     def setUp(self):
         self.root = pathlib.Path(tempfile.mkdtemp())
         self.addCleanup(shutil.rmtree, self.root)
@@ -39,12 +41,12 @@ class Repository(unittest.TestCase):
         self.git("commit", "-qm", path)
 
     def lint(self, *arguments):
-        source = self.root / "a/old.cc"
+        source = self.root / self.source
         entry = {"directory": str(self.root), "file": str(source),
                  "command": f"g++ -I. -Wall -o a/a.dir/old.cc.o -c {source}"}
         self.write("build/compile_commands.json", json.dumps([entry]))
         done = subprocess.run(
-            [sys.executable, "-B", f"{tree.ROOT}/{tree.HERE}/lint.py", f"{self.root}/build",
+            [sys.executable, "-B", f"{tree.ROOT}/{tree.HERE}/{self.script}", f"{self.root}/build",
              "--root", str(self.root), *arguments], capture_output=True, text=True, check=False)
         return done.returncode, done.stdout + done.stderr
 
@@ -66,6 +68,25 @@ class Repository(unittest.TestCase):
         self.expect(found=["a/wide.cc:3:5: error: potentially unintended semicolon"])
         self.write("a/wide.cc", '#include "a/gone.h"\n')
         self.expect(found=["'a/gone.h' file not found"])
+
+    def test_a_changed_file_must_include_what_it_uses(self):
+        self.script = "lint_includes.py"
+        self.commit("a/first.cc", "#include <cstddef>\n")
+        self.commit("a/old.cc", "std::size_t f();\n")
+        self.commit("a/one.h", "#pragma once\n#include <cstddef>\nstd::size_t g();\n")
+        self.expect("--commits", "1", found=[])
+        self.expect("--commits", "3", found=["a/old.cc does not compile by itself"])
+        self.expect(found=["a/old.cc does not compile by itself"])
+        self.write("a/one.h", "#pragma once\nstd::size_t g();\n")
+        self.expect("--commits", "1", found=["a/one.h does not compile by itself"])
+
+    def test_a_name_must_not_collide_in_a_merged_unit(self):
+        self.script, self.source = "lint_merged.py", "build/merged_x/unit.cc"
+        self.write(self.source, f'#include "{self.root}/a/f.cc"\n#include "{self.root}/b/f.cc"\n')
+        for folder in "abc":
+            self.commit(f"{folder}/f.cc", "static int twice = 1;\n")
+        self.expect("--commits", "1", found=[])
+        self.expect("--commits", "2", found=["redefinition"])
 
     def test_clang_tidy_checks_recent_changes(self):
         self.commit("a/old.cc", "")

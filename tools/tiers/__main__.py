@@ -10,7 +10,7 @@ from pathlib import Path
 
 from tools.tiers import release
 from tools.tiers.catalog import Test, labelled, tests_of_path
-from tools.tiers.runner import FAILED, Runner, configure, dev, targets_of
+from tools.tiers.runner import FAILED, Runner, build_meanwhile, configure, dev, targets_of
 
 USAGE, INTERRUPTED = 2, 130
 
@@ -31,21 +31,24 @@ def run_first(runner: Runner) -> None:
 def run_more(runner: Runner) -> None:
     dev("install", "more")
     runner.run_command("lint --commits 5")
+    runner.run_command("test-includes --commits 20")
     dev("build", "release")
-    sanitized = labelled(configure("asan"), "sanitized")
-    # This build takes the time that the tests spend waiting. If it fails, it fails again below.
-    with subprocess.Popen(["nice", "-n19", "./dev", "build", "asan", *targets_of(sanitized)],
-                          env=os.environ | {"TERM": "dumb"}):
+    sanitized = labelled(configure("asan"), "sanitized_in_ci")
+    with build_meanwhile(" ".join(["asan", *targets_of(sanitized)])):
         runner.run_tests("release", labelled(configure("release"), "more"))
-    # Few cases of each property: the first tier has tried the others.
-    runner.run_tests("asan", sanitized, RC_PARAMS=os.environ["RC_PARAMS"] + " max_success=20")
+    runner.run_sanitized(sanitized)
 
 
 def run_release(runner: Runner, names: list[str]) -> None:
     for name in names:
         if name not in release.STEPS:
             raise UsageError(f"there is no step {name}; the steps are {', '.join(release.STEPS)}")
-    release.run_steps(runner, {name: release.STEPS[name] for name in names or release.STEPS})
+    if names:
+        release.run_steps(runner, {name: release.STEPS[name] for name in names})
+        return
+    dev("install", "release")
+    with build_meanwhile(*release.LATER_BUILDS):
+        release.run_steps(runner, release.STEPS)
 
 
 def run_paths(runner: Runner, paths: list[str]) -> None:

@@ -40,21 +40,34 @@ def run_threads(runner: Runner) -> None:
     runner.results.append(Result("no report of ThreadSanitizer", FAILED if reports else PASSED, 0))
 
 
+def run_sanitizers(runner: Runner) -> None:
+    dev("install", "more")
+    runner.run_sanitized(labelled(configure("asan"), "sanitized"))
+
+
+# The first steps mostly wait for processes, so these builds run beside them.
+LATER_BUILDS = ("quick plumbline", "plants plumbline", "gcc plumbline plumbd plumbctl",
+                "asan plumbline plumbd plumbctl fuzzers")
 STEPS = {
-    "threads": run_threads,
-    "sources": run_labelled("release", "release"),
-    "gcc": run_labelled("gcc", "first"),
-    "lint": run_commands("lint"),
-    "builds": run_commands("builds"),
-    "upgrade": run_commands("test-upgrade ce5c361", "test-upgrade 1ec4098"),
     "hosts": run_commands("test-hosts"),
+    # The last release, and the last one with the former protocol.
+    "upgrade": run_commands("test-upgrade 3476e84", "test-upgrade 1ec4098"),
     "kubernetes": run_commands("test-kubernetes"),
+    "sources": run_labelled("release", "release"),
     "workflows": run_commands("test-workflows"),
-    "regressions": run_commands("sim scenarios/suites/smoke --seeds 1 --out out/regressions"
+    "regressions": run_commands("build release plumbline",
+                                "sim scenarios/suites/smoke --seeds 1 --out out/regressions"
                                 " --regressions scenarios/regressions"),
-    "packages": run_commands("test-packages"),
-    "debian": run_commands("test-debian trixie"),
+    "builds": run_commands("builds"),
+    "gcc": run_labelled("gcc", "gcc"),
     "plants": run_commands("plants --starts 1 --seeds 5000"),
+    "sanitizers": run_sanitizers,
+    "threads": run_threads,
+    "lint": run_commands("lint"),
+    "packages": run_commands("test-packages"),
+    "archive": run_commands("test-archive"),
+    "conda": run_commands("test-conda"),
+    "debian": run_commands("test-debian trixie"),
 }
 
 

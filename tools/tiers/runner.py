@@ -28,6 +28,13 @@ def dev(*words: str) -> None:
     subprocess.run(["./dev", *words], check=True)
 
 
+def build_meanwhile(*builds: str) -> subprocess.Popen[bytes]:
+    """Uses the time that tests spend waiting. Each of `builds` has the arguments of `./dev build`.
+    One that fails here fails again when a test needs it."""
+    script = "; ".join(f"./dev build {words}" for words in builds)
+    return subprocess.Popen(["nice", "-n19", "sh", "-c", script], env=os.environ | {"TERM": "dumb"})
+
+
 def configure(preset: str) -> list[Test]:
     dev("build", preset, "generated_headers")
     return read_catalog(Path("build", preset))
@@ -71,6 +78,10 @@ class Runner:
         self.results += results
         if all(result.outcome != FAILED for result in results):
             done.check_returncode()
+
+    def run_sanitized(self, tests: list[Test]) -> None:
+        """Few cases of each property: the first tier has tried the others."""
+        self.run_tests("asan", tests, RC_PARAMS=os.environ["RC_PARAMS"] + " max_success=20")
 
     def run_command(self, line: str) -> None:
         """A command of ./dev counts as one test."""

@@ -32,7 +32,7 @@ run_apt() {
   as_root env DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 "${@:2}" </dev/null 3>&1 2>&1 |
     tools/progress "$1" build/apt.log && return
   tail -20 build/apt.log >&2
-  echo "apt-get $2 failed; all of its output is in build/apt.log" >&2
+  echo "apt-get $2 failed; all of its output is in build/apt.log. To build without apt, run ./dev toolchain conda" >&2
   exit 2
 }
 
@@ -60,7 +60,9 @@ try_to_install() {
 install_missing() { try_to_install "$@" || refuse "$APT_PROBLEM; this command needs: ${*//|/ or }"; }
 
 # install_program PROGRAM PACKAGE: Node.js from another source brings an npm that Debian's package would conflict with.
-install_program() { command -v "$1" >/dev/null || install_missing "$2"; }
+install_program() {
+  command -v "$1" >/dev/null || try_to_install "$2" || refuse "$APT_PROBLEM; install $2, or run ./dev toolchain conda"
+}
 
 # fetch_from_debian FOLDER deb|deb-src SUITE ARGS of apt-get: from this system's mirror. Nothing is installed.
 fetch_from_debian() {

@@ -3,6 +3,7 @@
 
 import contextlib
 import io
+import os
 import pathlib
 import re
 import subprocess
@@ -81,7 +82,8 @@ class Tree(unittest.TestCase):
         # Beside the sources an #include in quotes would find the original.
         self.source("caller/main.cc", '#include <cstdio>\n#include "a.h"\nint main() {\n' + calls + "}\n")
         program = self.root / "program"
-        subprocess.run(["c++", "-std=c++20", "-Wall", "-Wextra", "-Wpedantic", "-Werror", "-I", self.root / "woven",
+        compiler = os.environ.get("CXX", "c++")
+        subprocess.run([compiler, "-std=c++20", "-Wall", "-Wextra", "-Wpedantic", "-Werror", "-I", self.root / "woven",
                         "-o", program, self.root / "caller/main.cc"], check=True)
         output = subprocess.run([program], check=True, capture_output=True, text=True)
         return [int(number) for number in output.stdout.split()]

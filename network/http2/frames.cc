@@ -64,11 +64,16 @@ struct Frames {
     call.has_open_headers = true;
   }
 
-  static int begin_headers(nghttp2_session*, const nghttp2_frame* frame, void* self) {
+  static int begin_headers(nghttp2_session* http2, const nghttp2_frame* frame, void* self) {
     const CallId id = frame->hd.stream_id;
     if (Session::Call* const known = call_of(self, id)) await_headers(of(self), *known);
     if (frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
     if (id > of(self).last_call_.value_or(id)) return 0;
+    if (kMustAskForTurns) {
+      const nghttp2_extpri in_turns{.urgency = NGHTTP2_EXTPRI_DEFAULT_URGENCY, .inc = 1};
+      nghttp2_session_change_extpri_stream_priority(http2, id, &in_turns,
+                                                    /*ignore_client_signal=*/1);
+    }
     auto call = std::make_unique<Session::Call>(id, of(self).limits_.message_bytes);
     call->headers.reserve(kUsualHeaders);
     await_headers(of(self), *call);

@@ -27,10 +27,11 @@ Session::Session(Side side, const Limits& limits, Instant now)
   const std::array<nghttp2_settings_entry, 3> settings = {{
       {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, limits.calls},
       {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, static_cast<std::uint32_t>(limits.header_bytes)},
-      {NGHTTP2_SETTINGS_ENABLE_PUSH, 0},
+      // Only clients may speak of pushes.
+      side == Side::kClient ? nghttp2_settings_entry{NGHTTP2_SETTINGS_ENABLE_PUSH, 0}
+                            : nghttp2_settings_entry{NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1},
   }};
-  // Only clients may speak of pushes.
-  const std::size_t count = settings.size() - (side == Side::kServer ? 1 : 0);
+  const std::size_t count = settings.size() - (side == Side::kServer && !kMustAskForTurns ? 1 : 0);
   nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings.data(), count);
   nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, kConnectionWindowBytes);
 }

@@ -16,6 +16,10 @@ inline constexpr std::size_t kWindowBytes = NGHTTP2_INITIAL_WINDOW_SIZE;
 // A longer message does not fit into the window of its call.
 inline constexpr std::size_t kShortBytes = kWindowBytes - kPrefixBytes;
 
+// From version 1.65 on, nghttp2 sends all data of the oldest call first, so a snapshot or a busy
+// watch would hold up the other answers of its connection. A server must ask it for turns.
+inline constexpr bool kMustAskForTurns = NGHTTP2_VERSION_NUM >= 0x014100;
+
 struct Session::Call {
   Call(CallId call, std::size_t message_max) : id(call), reader(message_max) {}
 

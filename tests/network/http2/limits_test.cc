@@ -88,6 +88,17 @@ TEST(Limits, LateDataOfRefusedCallsNeverEndsTheConnection) {
   EXPECT_EQ(client.last(Type::kGoAway), nullptr);
 }
 
+TEST(Limits, AShortAnswerDoesNotWaitForTheLongOneOfAnEarlierCall) {
+  Pair pair;
+  const CallId earlier = pair.ask("/Long", "");
+  const CallId later = pair.ask("/Short", "");
+  pair.server.session.send(earlier, Bytes(60'000, 'x'));
+  pair.server.session.send(later, "short");
+  pair.run();
+  ASSERT_EQ(pair.client.all(Kind::kMessage).size(), 2U);
+  EXPECT_EQ(pair.client.last(Kind::kMessage).call, earlier);
+}
+
 TEST(Limits, AnUnreadMessageHoldsUpItsOwnCallOnly) {
   Pair pair;
   const CallId slow = pair.client.session.begin(pair.now, "/Slow", "n1", {}, Instant::never());

@@ -23,6 +23,11 @@ class ServerMemory : public ::testing::Test {
         call.write(yield, Bytes(kLong, 'x'), std::move(room));
       return {};
     });
+    server.add("/Slow", [&world](Yield& yield, ServerCall call) -> GrpcStatus {
+      call.read(yield);
+      pause(yield, world, 1);
+      return {};
+    });
     server.add("/Shared", [this](Yield& yield, ServerCall call) -> GrpcStatus {
       call.write_shared(yield, {std::make_shared<HeldBytes>(HeldBytes{"head"}), shared_});
       return {};
@@ -180,8 +185,9 @@ TEST_F(ServerMemory, AnAnnouncedMessageTakesNoRoom) {
 TEST_F(ServerMemory, CallsWhoseFirstBytesFindNoRoomAreRefused) {
   EXPECT_TRUE(network_.run([&](Yield& yield, World&, Client& client) {
     std::vector<ClientCall> calls;
+    // The first calls keep their room, in whichever order the client sends its frames.
     for (int i = 0; i < 40; ++i) {
-      calls.push_back(client.begin(yield, "/Long"));
+      calls.push_back(client.begin(yield, "/Slow"));
       calls.back().write(yield, Bytes(kLong, 'r'));
     }
     std::map<GrpcCode, int> ends;

@@ -153,16 +153,18 @@ std::string bash_completion(const CLI::App& app) {
 }  // namespace
 
 void add_manual_options(CLI::App& app, Manual manual) {
-  const auto print = [](const std::string& text) {
-    std::fputs(text.c_str(), stdout);
-    throw CLI::Success();
+  const auto add = [&app](const char* name, const char* help, auto make_text) {
+    const auto print = [make_text] {
+      std::fputs(make_text().c_str(), stdout);
+      throw CLI::Success();
+    };
+    // At once, because later versions of CLI11 would first miss the subcommand.
+    app.add_flag_callback(name, print, help)->trigger_on_parse();
   };
-  app.add_flag_callback(
-      "--man-page", [&app, manual = std::move(manual), print] { print(man_page(app, manual)); },
-      "Print the man page, and exit");
-  app.add_flag_callback(
-      "--bash-completion", [&app, print] { print(bash_completion(app)); },
-      "Print the completion for Bash, and exit");
+  add("--man-page", "Print the man page, and exit",
+      [&app, manual = std::move(manual)] { return man_page(app, manual); });
+  add("--bash-completion", "Print the completion for Bash, and exit",
+      [&app] { return bash_completion(app); });
 }
 
 std::string first_steps(const CLI::App& app, const Manual& manual) {

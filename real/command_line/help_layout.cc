@@ -34,7 +34,8 @@ class HelpLayout final : public CLI::Formatter {
     // Without a name, each version begins the line with "Usage:".
     std::string usage(trimmed(make_usage(command, "")));
     usage.insert(usage.find(':') + 1, " " + name);
-    std::string text = make_description(command) + usage + "\n" + describe_options(*command);
+    std::string text =
+        command->get_description() + "\n" + usage + "\n" + describe_options(*command);
     std::string rows;
     for (const CLI::App* const below : command->get_subcommands({})) {
       if (!below->get_group().empty())

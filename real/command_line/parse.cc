@@ -45,6 +45,19 @@ void refuse_ignored_variables(CLI::App& app) {
   for (CLI::App* const command : app.get_subcommands()) refuse_ignored_variables(*command);
 }
 
+// Later versions of CLI11 read the value [[11]] as an escaped [1]. This escapes such values, so
+// that they arrive as they were given.
+std::string with_escaped_brackets(const std::string& word) {
+  const std::size_t start = word.starts_with("--") ? word.find('=') + 1 : 0;
+  const std::string value = word.substr(start);
+  if (!value.starts_with("[[")) return word;
+  CLI::App trial;
+  if (trial.add_option("value")->add_result(value)->results().front() == value) return word;
+  std::string escaped = word.substr(0, start);
+  for (const char letter : value) escaped.append(2, letter);
+  return escaped;
+}
+
 }  // namespace
 
 std::optional<CLI::ParseError> parse_arguments(CLI::App& app, int argc, const char* const* argv) {
@@ -58,8 +71,11 @@ std::optional<CLI::ParseError> parse_arguments(CLI::App& app, int argc, const ch
   use_help_layout(app);
   app.parse_complete_callback([&app] { refuse_ignored_variables(app); });
   std::optional<CLI::ParseError> ended;
+  std::vector<std::string> last_first;
+  for (int i = argc - 1; i > 0; --i) last_first.push_back(with_escaped_brackets(argv[i]));
+  if (app.get_name().empty()) app.name(argv[0]);
   try {
-    app.parse(argc, argv);
+    app.parse(last_first);
   } catch (const CLI::ParseError& error) {
     ended = error;
   }

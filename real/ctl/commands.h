@@ -6,6 +6,7 @@
 #include <string>
 
 #include "nodes/base/result.h"
+#include "real/command_line/text_option.h"
 #include "real/ctl/report.h"
 #include "real/ctl/session.h"
 #include "real/ctl/tls_flags.h"

@@ -96,7 +96,7 @@ void add_common_flags(CLI::App& command, CommonFlags& flags) {
 
 void add_namespace_flag(CLI::App& command, CommonFlags& flags) {
   // An empty name, as from a variable that a script has not set, must not count as no flag.
-  command.add_option("-n,--namespace", flags.space, kNamespaceHelp)
+  add_text_option(command, "-n,--namespace", flags.space, kNamespaceHelp)
       ->check([](const std::string& name) { return name.empty() ? "the name is empty" : ""; });
 }
 

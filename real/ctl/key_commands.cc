@@ -227,7 +227,7 @@ void add_key_commands(CLI::App& app, CommonFlags& flags, Report& report) {
 
   CLI::App& cas = add("cas", "Compare and swap: store a value if the key has another", run_cas);
   add_value_flags(cas, *asked);
-  cas.add_option("--old", asked->old, "the value that the key must have; - reads it too");
+  add_text_option(cas, "--old", asked->old, "the value that the key must have; - reads it too");
   cas.add_flag("--absent", asked->absent, "the key must have no value");
 
   add("increment", kIncrementHelp, run_increment)

@@ -5,9 +5,11 @@ Needs root, for mmdebstrap and chroot, and this machine's sources of Debian.
 """
 
 import json
+import os
 import re
 import shlex
 import shutil
+import sys
 
 import debian_test
 from recipes_test import shell_lines
@@ -121,6 +123,17 @@ class OldestGlibc(WithArchive, OnlyGlibc):
         # SQLite is in the public domain.
         self.assertEqual([name for name in listed if not any(folder.glob(f"{name}/*"))],
                          ["libsqlite"])
+
+
+class OtherLibraries(installed.Case):
+    def test_the_programs_pass_the_tests_of_command_lines_and_protocols(self):
+        """Versions of CLI11, nghttp2 and OpenSSL differ in more than their interfaces."""
+        self.call("tar", "-xf", *self.build.glob("plumbline-*.tar.gz"), "--strip-components=1")
+        for name in ("operating/defaults", "operating/flags_page", "etcd/settings", "etcd/etcdctl",
+                     "plumbctl/ctl", "plumbctl/stores", "plumbctl/typed_files", "front/tls"):
+            with self.subTest(name):
+                self.call(sys.executable, "-B", installed.ROOT / f"tests/programs/{name}_test.py",
+                          self.folder / "bin", PYTHONPATH=os.environ["PYTHONPATH"])
 
 
 if __name__ == "__main__":

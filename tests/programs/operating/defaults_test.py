@@ -32,6 +32,19 @@ class Defaults(unittest.TestCase):
                 self.assertLess(len(first), 10)
                 self.assertTrue(groups[-1].lstrip().startswith("Tuning"), groups[-1])
 
+    def test_a_wrong_variable_or_an_empty_name_is_not_taken_for_the_default(self):
+        with Place() as place:
+            for command, flag in (("partition", "--admin-token-file"), ("replica", "--restore"),
+                                  ("controller", "--admin-token-file"),
+                                  ("replica", "--join-token-file")):
+                refused = place.plumbd(command, flag, "", text=True)
+                self.assertEqual(refused.returncode, 2, refused.stderr)
+                self.assertIn("a file without a name", refused.stderr)
+            place.environment["PLUMBLINE_LOG_FORMAT"] = "xml"
+            refused = place.plumbd("replica", text=True)
+            self.assertEqual(refused.returncode, 2, refused.stderr)
+            self.assertIn("xml", refused.stderr)
+
     def test_all_missing_flags_are_named_at_once(self):
         with Place() as place:
             refused = place.plumbd("replica", "--peer=1=127.0.0.1:1,2=127.0.0.1:2", text=True)

@@ -78,6 +78,12 @@ class Keys(WithStore):
         os.close(terminal)
         self.assertEqual(os.read(reader, 1000).decode(), "red \\x1b[31m\tgrößer\\xff\r\n")
 
+    def test_a_value_that_looks_like_a_list_stays_as_it_is(self):
+        for value in ("[[]]", "[[11]]", "[[1],[2]]", "[a,b]", "{}", "%%", '"quoted"'):
+            self.ctl("put", "json", value)
+            self.assertEqual(self.ctl("get", "json").stdout.decode(), value)
+            self.ctl("cas", "json", "other", f"--old={value}")
+
     def test_compare_and_swap(self):
         self.ctl("cas", "new", "1", "--absent")
         self.ctl("cas", "new", "2", "--absent", code=1)

@@ -238,7 +238,7 @@ struct PartitionCommands {
     return command;
   }
   CLI::App* ranged(CLI::App* command) const {
-    command->add_option("--start", words->start, "the first key of the range");
+    add_text_option(*command, "--start", words->start, "the first key of the range");
     command->add_option("--end", words->end, "the first key after it (default: it has no end)");
     return command;
   }
@@ -304,7 +304,7 @@ void PartitionCommands::add_all() const {
   command->add_option("name", words->path, "of a new directory in DATA/store/exports")->required();
   command = add(all, "restore", "Write the keys of a snapshot to the store", restore_partition);
   command->add_option("directory", words->path, "of the snapshot")->required();
-  command->add_option("--binlog", words->binlog, "a file with the output of plumbctl binlog");
+  add_text_option(*command, "--binlog", words->binlog, "a file with the output of plumbctl binlog");
   add_planner(all);
   add_binlog();
 }
@@ -329,8 +329,8 @@ void PartitionCommands::add_binlog() const {
   CLI::App* const command =
       ranged(add(app, "binlog", "Print the changes of a range of keys as JSON lines", show_binlog));
   command->add_flag("--follow", words->follow, "wait for further changes");
-  command->add_option("--resume", words->resume,
-                      "continue after the earlier output in this file, or - for standard input");
+  add_text_option(*command, "--resume", words->resume,
+                  "continue after the earlier output in this file, or - for standard input");
   CLI::Option* const partition = id(command)
                                      ->description("only the changes of this partition")
                                      ->excludes("--start", "--end", "--resume");

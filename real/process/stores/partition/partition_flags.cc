@@ -104,8 +104,8 @@ void add_flags(CLI::App& command, PartitionFlags& flags) {
   add_host_flag(command, options.origins);
   add_restore_flag(command, flags.restore);
   add("--listen-control", flags.listen_control, "host:port where this node listens for operators");
-  adder(command)("--admin-token-file", flags.admin_token_file,
-                 "has the secret for changes of partitions and members, the same for all nodes");
+  add_file_flag(command, "--admin-token-file", flags.admin_token_file,
+                "has the secret for changes of partitions and members, the same for all nodes");
   command
       .add_option(
           "--split-at", options.split_at,

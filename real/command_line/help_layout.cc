@@ -57,7 +57,8 @@ class HelpLayout final : public CLI::Formatter {
   std::string describe_options(const CLI::App& command) const {
     std::vector<std::string> groups = command.get_groups();
     std::erase(groups, "");  // hidden options
-    std::ranges::stable_partition(groups, [](const auto& group) { return group != kTuningGroup; });
+    std::stable_partition(groups.begin(), groups.end(),
+                          [](const auto& group) { return group != kTuningGroup; });
     std::string positionals;
     std::string sections;
     for (const std::string& group : groups) {

@@ -343,7 +343,7 @@ class AllStores(Case):
         self.assertIn("the 75 seeds", self.read("out/campaigns.jsonl"))
         self.assertIn("To test more, add --seeds", told)
         told = self.sim("--shard", "1/75", "--regressions", "scenarios/regressions").stdout
-        self.assertEqual(self.rows(told), {"(regressions)": 1, "map": 1, "all": 2})
+        self.assertEqual(self.rows(told), {"(regressions)": 12, "map": 1, "all": 13})
 
     def test_a_store_without_scenarios_is_not_skipped(self):
         (self.folder / "scenarios/suites/controller").mkdir(parents=True)

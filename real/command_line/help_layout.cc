@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <string>
+#include <typeinfo>
 #include <vector>
 
 #include "nodes/base/typed_text.h"
@@ -29,6 +30,8 @@ std::string help_section(const std::string& title, const std::string& rows) {
 
 class HelpLayout final : public CLI::Formatter {
  public:
+  explicit HelpLayout(const CLI::Formatter& with_labels) : CLI::Formatter(with_labels) {}
+
   std::string make_help(const CLI::App* command, std::string name,
                         CLI::AppFormatMode /*mode*/) const override {
     // Without a name, each version begins the line with "Usage:".
@@ -77,7 +80,11 @@ class HelpLayout final : public CLI::Formatter {
 }  // namespace
 
 void use_help_layout(CLI::App& command) {
-  command.formatter(std::make_shared<HelpLayout>());
+  const CLI::FormatterBase& present = *command.get_formatter();
+  const bool is_default = typeid(present) == typeid(CLI::Formatter) &&
+                          present.get_column_width() == kDescriptionColumn;
+  if (is_default)
+    command.formatter(std::make_shared<HelpLayout>(static_cast<const CLI::Formatter&>(present)));
   for (CLI::App* const below : command.get_subcommands({})) use_help_layout(*below);
 }
 

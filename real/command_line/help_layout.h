@@ -9,6 +9,7 @@ inline constexpr const char* kTuningGroup = "Tuning and debugging";
 
 // Gives --help of this command and of those below it one layout with each version of CLI11. The
 // manual's page of flags is made from it, and later versions would also rewrap our examples.
+// A command with a formatter of its own keeps that.
 void use_help_layout(CLI::App& command);
 
 }  // namespace plumbline

@@ -1,6 +1,7 @@
 #include "real/command_line/parse.h"
 
 #include <cstdlib>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -23,13 +24,17 @@ void find_overridden(CLI::App& app, const std::string& flag, Variables& found) {
   for (CLI::App* const command : app.get_subcommands({})) find_overridden(*command, flag, found);
 }
 
+// Empty if the option has no variable, or if that is not set.
+std::string variable_of(const CLI::Option& option) {
+  const char* const value = std::getenv(option.get_envname().c_str());
+  return value == nullptr ? "" : value;
+}
+
 // A file of variables may have been saved with CR LF.
 void trim_variables(CLI::App& app) {
   for (const CLI::Option* const option : app.get_options()) {
-    const std::string name = option->get_envname();
-    const char* const value = name.empty() ? nullptr : std::getenv(name.c_str());
-    if (value != nullptr && std::string_view(value).ends_with('\r'))
-      ::setenv(name.c_str(), std::string(trimmed(value)).c_str(), /*replace=*/1);
+    if (const std::string value = variable_of(*option); value.ends_with('\r'))
+      ::setenv(option->get_envname().c_str(), std::string(trimmed(value)).c_str(), /*replace=*/1);
   }
   for (CLI::App* const command : app.get_subcommands({})) trim_variables(*command);
 }
@@ -37,13 +42,18 @@ void trim_variables(CLI::App& app) {
 // From version 2.4 on, CLI11 ignores a variable whose value is invalid. This throws its error.
 void refuse_ignored_variables(CLI::App& app) {
   for (CLI::Option* const option : app.get_options()) {
-    const std::string name = option->get_envname();
-    const char* const value = name.empty() ? nullptr : std::getenv(name.c_str());
-    if (value != nullptr && *value != '\0' && option->count() == 0)
-      option->add_result(std::string(value))->run_callback();
+    if (const std::string value = variable_of(*option); !value.empty() && option->count() == 0)
+      option->add_result(value)->run_callback();
   }
   for (CLI::App* const command : app.get_subcommands()) refuse_ignored_variables(*command);
 }
+
+// CLI11 can set this callback, but not return it.
+struct ParseComplete : CLI::App {
+  static std::function<void()> of(const CLI::App& app) {
+    return app.*&ParseComplete::parse_complete_callback_;
+  }
+};
 
 // Later versions of CLI11 read the value [[11]] as an escaped [1]. This escapes such values, so
 // that they arrive as they were given.
@@ -69,7 +79,11 @@ std::optional<CLI::ParseError> parse_arguments(CLI::App& app, int argc, const ch
   }
   for (const auto& [option, variable] : overridden) option->envname("");
   use_help_layout(app);
-  app.parse_complete_callback([&app] { refuse_ignored_variables(app); });
+  const std::function<void()> of_caller = ParseComplete::of(app);
+  app.parse_complete_callback([&] {
+    refuse_ignored_variables(app);
+    if (of_caller) of_caller();
+  });
   std::optional<CLI::ParseError> ended;
   std::vector<std::string> last_first;
   for (int i = argc - 1; i > 0; --i) last_first.push_back(with_escaped_brackets(argv[i]));
@@ -79,6 +93,7 @@ std::optional<CLI::ParseError> parse_arguments(CLI::App& app, int argc, const ch
   } catch (const CLI::ParseError& error) {
     ended = error;
   }
+  app.parse_complete_callback(of_caller);
   for (const auto& [option, variable] : overridden) option->envname(variable);
   if (ended && ended->get_exit_code() == 0) app.exit(*ended);
   return ended;

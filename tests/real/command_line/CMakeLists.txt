@@ -1,0 +1,1 @@
+plumbline_tests(test_command_line DEPS real_command_line)

@@ -65,7 +65,7 @@ bool feed(BodyReader& body, Bytes& received) {
 
 // A user can correct a failure of TLS only with its reason.
 std::string describe(const Error& error, const std::string& otherwise) {
-  return error.detail.starts_with("TLS ") ? error.detail : otherwise;
+  return error.reason == Error::Reason::kTls ? error.detail : otherwise;
 }
 
 // After a version and a name, the rest of a path may be a key. etcd's paths have none.

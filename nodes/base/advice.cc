@@ -2,8 +2,39 @@
 
 namespace plumbline {
 
+namespace {
+
+using Action = Advice::Action;
+
+// These need neither a node nor a subject, so an Error can have them.
+const char* plain_sentence_of(Action action) {
+  switch (action) {
+    case Action::kInit:
+      return "if the cluster exists, check the mounts, and start its members; otherwise run "
+             "`plumbd init` on one node";
+    case Action::kRepeatInit: return "run `plumbd init` again";
+    case Action::kRepeatRecovery: return "run `plumbd recover` on it again";
+    case Action::kExpectCluster:
+      return "give it the identity of its own cluster with --expect-cluster";
+    case Action::kNameCluster: return "name only the servers of the cluster that you mean";
+    case Action::kConfirm:
+      return "if this cluster is to serve all the same, run `plumbd confirm` on the data directory";
+    case Action::kReplace: return "replace this node as a new member";
+    case Action::kRepairFiles:
+      return "put back what is missing or damaged and start the node again, or replace this node "
+             "as a new member; if it is the only member, run `plumbd recover` on its data "
+             "directory instead";
+    case Action::kRemoveIdentityFile:
+      return "remove this file and start the node with its usual flags, so that it writes the file "
+             "again";
+    case Action::kMoveFileOut: return "move this file out of the directory";
+    default: return "";
+  }
+}
+
+}  // namespace
+
 std::string sentence_of(const Advice& advice) {
-  using Action = Advice::Action;
   const std::string number = std::to_string(advice.node.value);
   const std::string node = advice.node ? "node " + number : "a survivor";
   switch (advice.action) {
@@ -48,8 +79,8 @@ std::string sentence_of(const Advice& advice) {
              " --accept-loss`, which may lose the latest writes";
     case Action::kReset:
       return "`plumbctl partition reset " + advice.subject + "` lets it begin empty";
+    default: return plain_sentence_of(advice.action);
   }
-  return "";
 }
 
 std::string advise(const TakeAdvice& take, const std::string& problem, const Advice& advice) {

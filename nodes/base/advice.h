@@ -8,31 +8,43 @@
 
 namespace plumbline {
 
+enum class AdviceAction : std::uint8_t {
+  kWait,
+  kStart,
+  kRestart,
+  kStop,
+  kRemove,
+  kPutBack,     // the directory that the node had before
+  kStartEmpty,  // and keep the present directory
+  kJoinAgain,   // the same, but through the server `subject`
+  kStopFormer,  // members, or leave the flag `subject` out
+  kDropFlag,
+  kRepeatRestore,
+  kRestoreAll,
+  kRestoreRecord,  // of a ring, from `node` to the discovery
+  kUseEmptyDiscovery,
+  kNameAddresses,
+  kInit,
+  kRepeatInit,
+  kRepeatRecovery,
+  kExpectCluster,  // for an empty node that finds several
+  kNameCluster,    // for `status`, which was given the servers of several
+  kConfirm,
+  kReplace,
+  kRepairFiles,
+  kRemoveIdentityFile,
+  kMoveFileOut,
+  kRecover,
+  kRecoverAside,
+  kRefill,
+  kPromote,  // the replica of partition `subject` on `node`
+  kReset,    // partition `subject`
+};
+
 // What an operator should do. Logs and `plumbctl status` make their sentences from this value, and
 // the simulator's operator carries it out. Only the actions that accepts_loss() give up data.
 struct Advice {
-  enum class Action : std::uint8_t {
-    kWait,
-    kStart,
-    kRestart,
-    kStop,
-    kRemove,
-    kPutBack,     // the directory that the node had before
-    kStartEmpty,  // and keep the present directory
-    kJoinAgain,   // the same, but through the server `subject`
-    kStopFormer,  // members, or leave the flag `subject` out
-    kDropFlag,
-    kRepeatRestore,
-    kRestoreAll,
-    kRestoreRecord,  // of a ring, from `node` to the discovery
-    kUseEmptyDiscovery,
-    kNameAddresses,
-    kRecover,
-    kRecoverAside,
-    kRefill,
-    kPromote,  // the replica of partition `subject` on `node`
-    kReset,    // partition `subject`
-  };
+  using Action = AdviceAction;
 
   bool accepts_loss() const { return action >= Action::kRecover; }
   friend bool operator==(const Advice&, const Advice&) = default;

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -38,16 +40,28 @@ constexpr const char* name_of(Errc code) {
   return "unknown error";
 }
 
+enum class AdviceAction : std::uint8_t;  // advice.h
+
+// Code decides by `code`, `reason` and `advice`. The texts are only for people.
 struct Error {
+  // Narrows the code down, where a caller must distinguish two errors with the same one.
+  enum class Reason : std::uint8_t {
+    kNone,
+    kNewestSegmentLost,  // of a log, whose end is therefore unknown
+    kTls,
+  };
+
   Errc code = Errc::kIo;
-  std::string detail;  // file, position, what to do; may be empty
+  std::string detail;  // file, position, value; may be empty
   // The detail ends with the reason that the operating system gave, which says more than the code.
   bool by_system = false;
+  Reason reason = Reason::kNone;
+  std::optional<AdviceAction> advice = {};
 
-  std::string message() const {
-    if (detail.empty()) return name_of(code);
-    return by_system ? detail : detail + ": " + name_of(code);
-  }
+  // The detail and the advice. Where these are no whole sentence, it adds the name of the code.
+  std::string message() const;
+  // The same for a refusal, whose detail is a whole sentence.
+  std::string sentence() const;
 };
 
 // A value or the reason why there is none. Reading the value of a failed result is a programmer's

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "nodes/base/advice.h"
 #include "nodes/log/frame.h"
 
 namespace plumbline::log {
@@ -41,11 +42,17 @@ Status check_newest_segment(Yield& yield, Disk& disk, const std::string& directo
   const std::string& name = is_missing ? newest->recorded.back() : newest->found;
   if (name.empty()) return {};
   const std::string path = directory + "/" + name + std::string(kSegmentSuffix);
-  if (is_missing) return Error{Errc::kCorrupt, path + ", the newest segment, is missing"};
+  const auto lost = [&path](const char* how) {
+    return Error{.code = Errc::kCorrupt,
+                 .detail = path + ", the newest segment, is " + how,
+                 .reason = Error::Reason::kNewestSegmentLost,
+                 .advice = AdviceAction::kReplace};
+  };
+  if (is_missing) return lost("missing");
   const auto file = disk.open(yield, path, OpenMode::kRead);
   const auto size = file ? (*file)->size(yield) : file.error();
   if (!size) return size.error();
-  if (*size == 0) return Error{Errc::kCorrupt, path + ", the newest segment, is empty"};
+  if (*size == 0) return lost("empty");
   return {};
 }
 

@@ -12,7 +12,7 @@ namespace plumbline::log {
 
 inline constexpr std::string_view kNewestPrefix = "newest-";
 
-// Changes nothing. Errors: kCorrupt, with the words "newest segment" and its path, if that segment
+// Changes nothing. Errors: kCorrupt, with the reason kNewestSegmentLost, if that segment
 // is missing or empty; those of the disk.
 Status check_newest_segment(Yield& yield, Disk& disk, const std::string& directory);
 

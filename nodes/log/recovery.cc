@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/advice.h"
 #include "nodes/log/claim_chain.h"
 #include "nodes/log/history.h"
 #include "nodes/log/newest.h"
@@ -11,8 +12,6 @@
 
 namespace plumbline::log {
 namespace {
-
-constexpr const char* kAdvice = "; replace this node as a new member";
 
 // The segments in a directory, in order. Errors: kCorrupt for a file that looks like one and cannot
 // be.
@@ -26,9 +25,9 @@ Result<std::vector<SegmentName>> list_segments(Yield& yield, Disk& disk,
     if (!name.ends_with(kSegmentSuffix)) continue;
     const std::optional<SegmentName> segment = parse_segment_name(name);
     if (!segment)
-      return Error{Errc::kCorrupt,
-                   directory + "/" + name +
-                       ": invalid name of a log segment; move this file out of the directory"};
+      return Error{.code = Errc::kCorrupt,
+                   .detail = directory + "/" + name + ": invalid name of a log segment",
+                   .advice = AdviceAction::kMoveFileOut};
     segments.push_back(*segment);
   }
   return segments;
@@ -74,7 +73,9 @@ class Reader {
   // `where` begins the sentence that the rule ends.
   Error refuse(Fact fact, const std::string& where) {
     facts().add(fact);
-    return {Errc::kCorrupt, where + std::string(facts().rule().meaning) + kAdvice};
+    return {.code = Errc::kCorrupt,
+            .detail = where + std::string(facts().rule().meaning),
+            .advice = AdviceAction::kReplace};
   }
 
   // One that restarts has taken the place of all before it; a crash may have left some of those.
@@ -317,10 +318,8 @@ Result<Found> recover(Yield& yield, Disk& disk, const std::string& directory,
 Result<Recovered> recover_all(Yield& yield, Disk& disk, const std::string& directory,
                               const Options& options) {
   if (options.in_memory) return Recovered{};
-  if (const Status found = check_newest_segment(yield, disk, directory); !found) {
-    if (found.error().code != Errc::kCorrupt) return found.error();
-    return Error{Errc::kCorrupt, found.error().detail + kAdvice};
-  }
+  if (const Status found = check_newest_segment(yield, disk, directory); !found)
+    return found.error();
   return Reader(disk, directory, options).read(yield);
 }
 

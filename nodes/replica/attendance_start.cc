@@ -84,7 +84,7 @@ Status Attendance::set_data_aside(Yield& yield) {
   return write_member_file(yield, world_.disk, past_);
 }
 
-void Attendance::give_up_log(Yield& yield, const std::string& reason) {
+void Attendance::give_up_log(Yield& yield, const Error& why) {
   if (past_.replica && options().heals && knows_other_nodes(options())) {
     const Duration timeout = options().raft.election_timeout;
     const Instant now = world_.clock.now();
@@ -97,10 +97,10 @@ void Attendance::give_up_log(Yield& yield, const std::string& reason) {
                           now + kConnectWithin + timeout * kLeaderIsDueAfter)) {
       past_.stage = Stage::kForgetful;
       // Its advice is for a node that halts.
-      return store_and_restart(yield, reason.substr(0, reason.find(';')));
+      return store_and_restart(yield, why.detail);
     }
   }
-  halt(reason);
+  halt(why.sentence());
 }
 
 void Attendance::store_and_restart(Yield& yield, const std::string& reason) {

@@ -72,10 +72,10 @@ Status check_log_exists(Yield& yield, Disk& disk, const std::string& directory, 
     return name.ends_with(log::kSegmentSuffix) || name.starts_with(log::kNewestPrefix);
   };
   if (names && std::any_of(names->begin(), names->end(), shows_log)) return {};
-  return Error{Errc::kCorrupt,
-               "the log is missing: " + directory + "/ has no segment, but " + snapshots +
-                   "/ shows that it had one" + kAnyMemberAdvice,
-               true};
+  return Error{.code = Errc::kCorrupt,
+               .detail = "the log is missing: " + directory + "/ has no segment, but " + snapshots +
+                         "/ shows that it had one",
+               .advice = AdviceAction::kRepairFiles};
 }
 
 Status copy_log_aside(Yield& yield, Disk& disk, const std::string& directory) {

@@ -25,9 +25,8 @@ constexpr std::uint64_t kRemovedPerFlush = 2;
 
 // The log does not know that there may be no other member.
 Error with_advice(Error error) {
-  const std::size_t advice = error.detail.find("; replace this node");
-  if (advice == std::string::npos) return error;
-  return {error.code, error.detail.substr(0, advice) + kAnyMemberAdvice, true};
+  if (error.advice == AdviceAction::kReplace) error.advice = AdviceAction::kRepairFiles;
+  return error;
 }
 
 }  // namespace

@@ -216,9 +216,11 @@ bool Replica::recover_groups(Yield& yield) {
     };
   });
   if (!opened) {
-    const std::string reason = "cannot recover the log: " + opened.error().message();
-    if (reason.find("newest segment") == std::string::npos) return halt(reason);
-    attendance_->give_up_log(yield, reason);
+    Error why = opened.error();
+    if (why.reason != Error::Reason::kNewestSegmentLost)
+      return halt("cannot recover the log: " + why.message());
+    why.detail.insert(0, "cannot recover the log: ");
+    attendance_->give_up_log(yield, why);
     return false;
   }
   bool is_empty = true;

@@ -176,7 +176,7 @@ std::string CipherStream::peer_name() const {
 Error CipherStream::fail(const std::string& reason) {
   ciphers_->report(peer_.side, peer_.address, reason);
   return failure_.emplace(Error{Errc::kReset, "TLS with " + text_of(peer_.address) + ": " + reason,
-                                /*by_system=*/true});
+                                /*by_system=*/true, Error::Reason::kTls});
 }
 
 }  // namespace plumbline::real

@@ -169,7 +169,10 @@ Result<std::unique_ptr<Stream>> AsioStreams::connect(Yield& yield, const Address
 
 Result<std::unique_ptr<Stream>> AsioStreams::connect_with_tls(Yield& yield,
                                                               const Address& address) {
-  if (!encryption_.servers) return Error{Errc::kUnsupported, "TLS with " + text_of(address)};
+  if (!encryption_.servers)
+    return Error{.code = Errc::kUnsupported,
+                 .detail = "TLS with " + text_of(address),
+                 .reason = Error::Reason::kTls};
   return open(yield, address, encryption_.servers);
 }
 

@@ -81,8 +81,8 @@ class HelpLayout final : public CLI::Formatter {
 
 void use_help_layout(CLI::App& command) {
   const CLI::FormatterBase& present = *command.get_formatter();
-  const bool is_default = typeid(present) == typeid(CLI::Formatter) &&
-                          present.get_column_width() == kDescriptionColumn;
+  const bool is_default =
+      typeid(present) == typeid(CLI::Formatter) && present.get_column_width() == kDescriptionColumn;
   if (is_default)
     command.formatter(std::make_shared<HelpLayout>(static_cast<const CLI::Formatter&>(present)));
   for (CLI::App* const below : command.get_subcommands({})) use_help_layout(*below);

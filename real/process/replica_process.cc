@@ -40,11 +40,9 @@ void tell(NodeId self, const std::string& what, Notice::Level level = Notice::Le
   log_notice(self, {level, what});
 }
 
-// The detail of a refusal, or one with advice, is a whole sentence; of other errors it says where.
 std::string line_of(const Error& error) {
-  const bool refusal = error.code == Errc::kInvalid || error.code == Errc::kExists ||
-                       error.detail.find(';') != std::string::npos;
-  return refusal && !error.detail.empty() ? error.detail : error.message();
+  const bool is_refusal = error.code == Errc::kInvalid || error.code == Errc::kExists;
+  return is_refusal ? error.sentence() : error.message();
 }
 
 class ReplicaProcess {

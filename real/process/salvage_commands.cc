@@ -207,7 +207,7 @@ Exit run_salvage(const SalvageFlags& flags) {
   const Status done = open_and_run(flags);
   if (done) return Exit::kStopped;
   const Error& why = done.error();
-  log_refusal(why.detail.empty() ? why.message() : why.detail);
+  log_refusal(why.sentence());
   return why.code == Errc::kCorrupt ? Exit::kHalted : exit_of(why);
 }
 

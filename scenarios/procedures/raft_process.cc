@@ -79,7 +79,7 @@ class RaftProcess final : public Process {
     const auto start = directory::decide_start(
         place(), {options_.log.identity.node, options_.self, 1, site_.kind.name},
         /*accepts_later_replica=*/true);
-    if (!start && start.error().detail.ends_with("run `plumbd recover` on it again"))
+    if (!start && start.error().advice == AdviceAction::kRepeatRecovery)
       advice()({Advice::Action::kRecover, options_.log.identity.node});
     if (!start) return start.error();
     Yield& yield = Yield::never();

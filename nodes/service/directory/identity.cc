@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "nodes/base/advice.h"
 #include "nodes/base/crc32c.h"
 
 namespace plumbline::directory {
@@ -54,9 +55,9 @@ Result<Identity> decode_identity(const std::string& text, const std::string& nam
   }
   // Each version has added one field.
   if (fields - 3 != version || !is_sealed) {
-    return Error{Errc::kCorrupt, name +
-                                     " is damaged; remove this file and start the node with its "
-                                     "usual flags, so that it writes the file again"};
+    return Error{.code = Errc::kCorrupt,
+                 .detail = name + " is damaged",
+                 .advice = AdviceAction::kRemoveIdentityFile};
   }
   return Identity{{NodeId(node), ReplicaId(replica), cluster, store}, Incarnation(incarnation)};
 }

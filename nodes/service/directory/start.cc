@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <vector>
 
+#include "nodes/base/advice.h"
 #include "nodes/fiber/fiber.h"
 #include "nodes/service/directory/layout.h"
 
@@ -118,8 +119,9 @@ Result<Start> decide_start(const Place& place, const Owner& wanted, bool accepts
     owner.replica = last.owner.replica;
   if (const Status same = check_owner(place.name, last.owner, owner); !same) return same.error();
   if (found->is_being_recovered) {
-    return Error{Errc::kInvalid, "the recovery of data directory " + place.name +
-                                     " was interrupted; run `plumbd recover` on it again"};
+    return Error{.code = Errc::kInvalid,
+                 .detail = "the recovery of data directory " + place.name + " was interrupted",
+                 .advice = AdviceAction::kRepeatRecovery};
   }
   Start start{{owner, last.incarnation.next()}, ""};
   if (!found->identity) {

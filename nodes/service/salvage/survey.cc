@@ -139,9 +139,7 @@ log::SnapshotStore snapshots_of(World& world, const Survey& survey, GroupId grou
           survey.log_options.identity};
 }
 
-std::string without_advice(const Error& error) {
-  return error.detail.substr(0, error.detail.find(';'));
-}
+std::string without_advice(const Error& error) { return error.detail; }
 
 Result<Survey> take_survey(Yield& yield, World& world, const directory::Owner& owner,
                            const Engine& engine) {

@@ -228,7 +228,7 @@ Exit run_ring(const RingFlags& given) {
     log_line("error", "node " + std::to_string(flags.options.node) + " halts: " + error.detail);
     return Exit::kHalted;
   }
-  log_line("error", error.detail.empty() ? error.message() : error.detail);
+  log_line("error", error.sentence());
   return exit_of(error);
 }
 

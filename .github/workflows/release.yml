@@ -23,7 +23,7 @@ jobs:
           init-shell: none
           micromamba-binary-path: /usr/local/bin/micromamba
       - run: ./dev packages
-      - run: tar -xf out/packages/*.tar.gz -C /tmp && cd /tmp && ./plumbline-*-linux-*/bin/plumbline doctor
+      - run: tar -xf out/packages/*.tar.gz -C /tmp && cd /tmp/plumbline-*-linux-* && bin/plumbline doctor
       - env:
           GH_TOKEN: ${{ github.token }}
         run: |

@@ -27,6 +27,7 @@ struct Machine {
   MachineClock clock;
   DiskState disk;
   std::uint64_t disk_serial = 0;  // of its own disk
+  std::uint64_t disk_capacity = UINT64_MAX;
   DiskFaults disk_faults;
   std::vector<PlannedDamage> planned_damage;
   Incarnation disk_lost_in;  // the last incarnation whose unsynced data was decided about

@@ -92,6 +92,7 @@ void Simulation::add_node(NodeId id, std::string name, NodeFactory factory) {
   machine->factory = std::move(factory);
   machine->disk_serial = combine(engine_->options.seed, id.value);
   machine->disk = DiskState(machine->disk_serial);
+  machine->disk_capacity = engine_->options.disk.capacity_bytes;
   const ClockSettings& clock = engine_->options.clock;
   KeyedRandom& random = engine_->random;
   // Drawn as a distance from the slowest, for a decision's outcome is a number from 0.
@@ -313,6 +314,10 @@ void Simulation::spare(NodeId id, const Key& which) {
 }
 
 const std::vector<Damage>& Simulation::damages() const { return engine_->damages; }
+
+void Simulation::set_disk_capacity(NodeId id, std::uint64_t bytes) {
+  machine(id).disk_capacity = bytes;
+}
 
 void Simulation::wipe_disk(NodeId id, std::string_view prefix) {
   PLUMB_ASSERT(!is_up(id), "only the disk of a node that is down can be wiped");

@@ -113,6 +113,8 @@ class Simulation {
 
   // -- Disks.
   void set_disk_faults(NodeId id, const DiskFaults& faults);
+  // In place of DiskSettings::capacity_bytes. Files that exceed it stay, but cannot grow.
+  void set_disk_capacity(NodeId id, std::uint64_t bytes);
   const DiskFaults& disk_faults(NodeId id) const;
   // Flips one bit of a durable sector in the area; `which` decides where, under purposes of its own
   // (disk.rot_sector, disk.rot_bit). False when there is no byte to rot.

@@ -11,6 +11,7 @@
 #include "nodes/log/directory.h"
 #include "nodes/log/newest.h"
 #include "nodes/log/segment.h"
+#include "nodes/world/space.h"
 
 namespace plumbline::log {
 namespace {
@@ -349,7 +350,13 @@ Status Log::reserve(Yield& yield, std::uint64_t bytes) {
   if (failed_) return *failed_;
   if (options_.in_memory || (reserve_ == Reserve::kKept && bytes <= reserve_bytes_)) return {};
   flushing_ = true;
-  const Status made = make_reserve(yield, disk_, directory_, bytes);
+  const std::uint64_t held = reserve_ == Reserve::kKept ? reserve_bytes_ : 0;
+  Status made = check_space(yield, disk_, bytes - held);
+  if (made) {
+    made = make_reserve(yield, disk_, directory_, bytes);
+  } else if (Status removed = remove_reserve(yield, disk_, directory_); !removed) {
+    made = removed;
+  }
   flushing_ = false;
   if (!made && made.error().code != Errc::kNoSpace) return remember(made);
   if (made) {

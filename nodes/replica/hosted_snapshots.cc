@@ -15,20 +15,19 @@ namespace {
 // Groups of a node that send snapshots at a time.
 constexpr std::size_t kSendingMax = 8;
 
-Status check_space_beside_flush(Yield& yield, Hosting& node, GroupId group, std::uint64_t bytes) {
-  return check_space(yield, node.world.disk, Group::snapshot_directory(group),
-                     bytes + node.host.flush_bytes() / 2);
+Status check_space_beside_flush(Yield& yield, Hosting& node, std::uint64_t bytes) {
+  return check_space(yield, node.world.disk, bytes + node.host.flush_bytes() / 2);
 }
 
 // A full node has given up its reserve. Half a snapshot in the engine could use that up, and
 // erasing it takes space too. So the file and its rows must both fit, and leave space for the flush
 // after which the file can go.
-Status check_space_for_snapshot(Yield& yield, Hosting& node, GroupId group, std::uint64_t bytes) {
+Status check_space_for_snapshot(Yield& yield, Hosting& node, std::uint64_t bytes) {
   // Rows of a failed attempt may still be in memory.
   const auto saved = std::make_shared<fiber::Event>();
   node.saver.save([saved] { saved->set(); });
   saved->wait(yield);
-  return check_space_beside_flush(yield, node, group, 2 * bytes);
+  return check_space_beside_flush(yield, node, 2 * bytes);
 }
 
 }  // namespace
@@ -123,13 +122,13 @@ void HostedGroup::open_inbox(const SnapshotChunk& chunk) {
     Status ready = snapshots().store().open(yield);
     if (ready) ready = snapshots().store().remove_partial(yield);
     if (!ready || !node_.log.is_full()) return ready;
-    return check_space_for_snapshot(yield, node_, options().group, bytes);
+    return check_space_for_snapshot(yield, node_, bytes);
   };
   // The node may have become full only during the transfer, and have loaded into its reserve.
   ports.load = [this, load = std::move(ports.load)](Yield& yield, log::SnapshotId id) mutable {
     Status done = load(yield, id);
     if (done && node_.log.is_full()) {
-      done = check_space_beside_flush(yield, node_, options().group, 0);
+      done = check_space_beside_flush(yield, node_, 0);
       if (!done) snapshots().drop_loaded();
     }
     return done;

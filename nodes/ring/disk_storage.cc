@@ -10,6 +10,7 @@
 #include "nodes/log/segment.h"
 #include "nodes/ring/codec.h"
 #include "nodes/ring/storage.h"
+#include "nodes/world/space.h"
 
 namespace plumbline::ring {
 namespace {
@@ -163,6 +164,7 @@ class DiskStorage final : public Storage {
 
   bool is_durable() const override { return true; }
   bool is_full() const override { return is_full_; }
+  std::size_t spare_bytes() const override { return segment_bytes() / 2; }
 
   Status make_space(Yield& yield) override {
     Status done = engine_->commit(yield);
@@ -202,7 +204,9 @@ class DiskStorage final : public Storage {
   std::uint64_t segment_bytes() const {
     return std::max<std::uint64_t>(options_.flush_bytes / 4, 64 << 10);
   }
-  std::uint64_t reserve_bytes() const { return segment_bytes() + engine_->compaction_bytes(); }
+  std::uint64_t reserve_bytes() const {
+    return space_mark(engine_->compaction_bytes(), segment_bytes());
+  }
 
   // Passes on any other status.
   Status accept_no_space(Yield& yield, const Status& status) {

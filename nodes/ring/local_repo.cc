@@ -234,7 +234,8 @@ bool LocalKVRepo::admit(Yield& yield, const Entry& entry, quorum::Origin origin,
 bool LocalKVRepo::has_space_for(const quorum::Copy& copy, quorum::Origin origin) {
   if (!is_full()) bytes_while_full_ = 0;
   if (!is_full() || !copy.value) return true;
-  if (origin == quorum::Origin::kWriter || bytes_while_full_ >= kBytesWhileFullMax) return false;
+  const std::size_t most = std::min(kBytesWhileFullMax, storage_.spare_bytes());
+  if (origin == quorum::Origin::kWriter || bytes_while_full_ >= most) return false;
   bytes_while_full_ += kKeyBytesMax + copy.value->size();
   return true;
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -44,6 +45,8 @@ class Storage {
   virtual std::string abandoned() const { return {}; }
   // True while there is space only for small writes. The node then stores no new values.
   virtual bool is_full() const { return false; }
+  // How much of its reserve the values may take that a full node still stores for reads.
+  virtual std::size_t spare_bytes() const { return SIZE_MAX; }
   // Called at intervals while is_full(), between two writes.
   virtual Status make_space(Yield& /*yield*/) { return {}; }
   // Whether rows outlive a restart. A ring then refuses keys whose quorum has started empty, until

@@ -38,7 +38,7 @@ Status LargeCommit::make_fallback() {
 Status LargeCommit::fill_fallback() {
   Disk& disk = database_->world.disk;
   // After a flush has failed, the engine would refuse an ordinary commit too.
-  Status done = check_space(Yield::never(), disk, fallback_, 2 * database_->options.flush_bytes);
+  Status done = check_space(Yield::never(), disk, 2 * database_->options.flush_bytes);
   if (done) done = mark_loaded(Yield::never(), disk, fallback_);
   if (!done) return done;
   const rocksdb::Status ran = database_->recovery->with_space([&] {

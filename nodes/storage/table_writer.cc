@@ -10,6 +10,7 @@
 #include "nodes/storage/database.h"
 #include "nodes/storage/keep_tables.h"
 #include "nodes/storage/next_table.h"
+#include "nodes/world/space.h"
 
 namespace plumbline::storage {
 namespace {
@@ -103,6 +104,7 @@ rocksdb::Status TableWriter::store(const Layers::Piece& piece, bool may_wait) {
   if (done.ok()) done = uses_buffer ? write_and_flush(piece) : ingest(piece);
   has_failed_ = !done.ok();
   if (done.IsNoSpace()) return done;
+  failed_bytes_ = 0;
   has_stored_ = true;
   broken_ = done;
   if (done.ok()) database_->layers.note_stored(piece);
@@ -110,6 +112,9 @@ rocksdb::Status TableWriter::store(const Layers::Piece& piece, bool may_wait) {
 }
 
 rocksdb::Status TableWriter::ingest(const Layers::Piece& piece) {
+  // An attempt that cannot fit would take the last space from the log, again and again.
+  if (failed_bytes_ != 0 && !check_space(Yield::never(), database_->world.disk, failed_bytes_))
+    return rocksdb::Status::NoSpace("the next table does not fit");
   rocksdb::DB& rocks = *database_->rocks;
   const std::string path = database_->path + kNextTable;
   rocksdb::SstFileWriter writer({}, options_);
@@ -117,6 +122,7 @@ rocksdb::Status TableWriter::ingest(const Layers::Piece& piece) {
   rocksdb::Status done = writer.Open(path);
   if (done.ok()) done = copy_to(writer, piece);
   if (done.ok()) done = writer.Finish(&table);
+  failed_bytes_ = done.IsNoSpace() ? writer.FileSize() : 0;
   if (done.ok()) {
     rocksdb::IngestExternalFileArg file;
     file.column_family = rocks.DefaultColumnFamily();

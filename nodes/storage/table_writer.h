@@ -44,7 +44,8 @@ class TableWriter : public std::enable_shared_from_this<TableWriter> {
   std::mutex storing_;
   Database* database_;  // null after close()
   const rocksdb::Options options_;
-  rocksdb::Status broken_;  // an error other than a lack of space is final
+  rocksdb::Status broken_;          // an error other than a lack of space is final
+  std::uint64_t failed_bytes_ = 0;  // of the last table, if that did not fit
   std::atomic<int> waiting_calls_ = 0;
   std::atomic<bool> has_job_ = false;
   std::atomic<bool> has_stored_ = false;  // or is broken; until then, kFrozenMaxAtStart applies

@@ -69,6 +69,9 @@ class Disk {
   virtual Status sync_directory(Yield& yield, std::string_view path) = 0;
   // The names in a directory, in the order of their bytes. Errors: kNotFound.
   virtual Result<std::vector<std::string>> list(Yield& yield, std::string_view path) = 0;
+  // By how much files can still grow; the greatest number if that is not known. A smaller write may
+  // fail nevertheless, because of a quota or another writer.
+  virtual std::uint64_t free_bytes(Yield& /*yield*/) { return UINT64_MAX; }
 };
 
 }  // namespace plumbline

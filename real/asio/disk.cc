@@ -187,6 +187,12 @@ Result<std::unique_ptr<File>> AsioDisk::open(Yield& yield, std::string_view path
   });
 }
 
+std::uint64_t AsioDisk::free_bytes(Yield& yield) {
+  const auto bytes =
+      calls_->run(yield, [&]() -> Result<std::uint64_t> { return free_bytes_beside(*root_); });
+  return bytes ? *bytes : UINT64_MAX;
+}
+
 Status AsioDisk::remove(Yield& yield, std::string_view path) {
   return calls_->run(yield, [&]() -> Status {
     const auto name = confined(path);

@@ -60,6 +60,7 @@ class AsioDisk : public Disk {
   Status make_directory(Yield& yield, std::string_view path) override;
   Status sync_directory(Yield& yield, std::string_view path) override;
   Result<std::vector<std::string>> list(Yield& yield, std::string_view path) override;
+  std::uint64_t free_bytes(Yield& yield) override;
 
  private:
   AsioDisk(std::shared_ptr<Descriptor> root, std::shared_ptr<Life> life);

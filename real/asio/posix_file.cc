@@ -102,12 +102,17 @@ Status sync_names(const Descriptor& directory) {
   return sync_failed("sync directory", directory, errno);
 }
 
-// A file system without a size reports no blocks.
-static bool cannot_fit(const Descriptor& file, std::uint64_t size) {
+// Root does not go by f_bfree, because ext4 withholds some of those blocks from root too.
+std::uint64_t free_bytes_beside(const Descriptor& file) {
   struct statvfs volume = {};
+  // A file system without a size reports no blocks.
+  if (::fstatvfs(file.number(), &volume) != 0 || volume.f_blocks == 0) return UINT64_MAX;
+  return std::uint64_t{volume.f_bavail} * volume.f_frsize;
+}
+
+static bool cannot_fit(const Descriptor& file, std::uint64_t size) {
   const auto has = size_of(file);
-  if (!has || ::fstatvfs(file.number(), &volume) != 0 || volume.f_blocks == 0) return false;
-  return size > *has + (::geteuid() == 0 ? volume.f_bfree : volume.f_bavail) * volume.f_frsize;
+  return has && size > *has && size - *has > free_bytes_beside(file);
 }
 
 Status reserve(const Descriptor& file, std::uint64_t size) {

@@ -88,6 +88,7 @@ class Meters : private Disk, private Transport {
   Result<std::vector<std::string>> list(Yield& yield, std::string_view path) override {
     return disk_.list(yield, path);
   }
+  std::uint64_t free_bytes(Yield& yield) override { return disk_.free_bytes(yield); }
 
   void send(NodeId to, MessageLabel label, Bytes payload) override;
   void set_receiver(Receiver receiver) override;

@@ -206,8 +206,11 @@ Status WriteBehind::end(Status executed) {
 }
 
 Status WriteBehind::shorten_log(Yield& yield) {
-  if (store_->sizes().log_pages < kLogPagesMax && !marks::unusual("controller.checkpoint"))
-    return {};
+  // A checkpoint may need as much space as the log has. Deletes must not take that on a full disk.
+  const std::uint64_t pages = store_->sizes().log_pages;
+  const bool is_due = pages >= kLogPagesMax ||
+                      world_.disk.free_bytes(yield) < 2 * pages * storage::kSqlitePageBytes;
+  if (!is_due && !marks::unusual("controller.checkpoint")) return {};
   world_.trace.reached(kCheckpointBegins);
   const LogIndex written = written_.applied;
   const Status copied = store_->checkpoint(yield);

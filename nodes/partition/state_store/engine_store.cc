@@ -99,7 +99,7 @@ class EngineStore final : public StateStore {
   // The next commit or flush reports an error other than a lack of space.
   bool rewrite_next_table(Yield& yield) {
     // This may flush, and a flush that fails would stop all commits.
-    if (!check_space(yield, world_.disk, kEngineFolder, options_.flush_bytes)) return false;
+    if (!check_space(yield, world_.disk, options_.flush_bytes)) return false;
     if (!rewrite_from_) has_erased_ = false;
     const Bytes from = rewrite_from_.value_or(Bytes());
     const auto next = engine_->rewrite_tables(yield, from);

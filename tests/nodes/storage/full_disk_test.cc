@@ -34,6 +34,7 @@ class ScarceDisk final : public Disk {
   Result<std::vector<std::string>> list(Yield& yield, std::string_view path) override {
     return disk_.list(yield, path);
   }
+  std::uint64_t free_bytes(Yield& yield) override { return disk_.free_bytes(yield); }
 
   std::atomic<std::uint64_t> refused_percent = 0;
 

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/base/assert.h"
 #include "nodes/base/marks.h"
 #include "nodes/replica/group.h"
 
@@ -97,6 +98,9 @@ Status Group::end_batch(Yield& yield, LogIndex last) {
 }
 
 Result<Applied> Group::apply(Yield& yield, LogIndex index) {
+  PLUMB_ASSERT(index > applied_, describe());
+  PLUMB_ASSERT(index <= core_->commit(), describe());
+  PLUMB_ASSERT(!machine_->durable() || index <= core_->durable_index(), describe());
   Applied applied{.index = index, .entry = core_->entry(index)};
   const raft::GroupIdentity identity = raft::identity_in(applied.entry);
   if (identity && !is_final(identity_.origin.identity)) learn_identity(identity);
@@ -115,6 +119,7 @@ Result<Applied> Group::apply(Yield& yield, LogIndex index) {
 }
 
 void Group::publish(const Applied& applied) {
+  PLUMB_ASSERT(applied.index == applied_.next(), describe());
   const raft::Entry& entry = applied.entry;
   applied_ = applied.index;
   replay_.note_applied(applied_, entry.term);
@@ -134,6 +139,8 @@ void Group::publish(const Applied& applied) {
 // False when this node is to stop.
 bool Group::replace_machine(Yield& yield) {
   const raft::SnapshotMeta wanted = core_->snapshot();
+  PLUMB_ASSERT(applied_ < wanted.index, describe());
+  PLUMB_ASSERT(wanted.index <= core_->commit(), describe());
   auto machine = snapshots_.state_of(yield, {wanted.index, wanted.term});
   if (core_->snapshot() != wanted) {
     world_.trace.reached(kOvertaken);
@@ -168,6 +175,7 @@ Status Group::replace_state_in_engine(Yield& yield) {
   // Reads of later entries wait until the engine has the new state.
   const LogIndex loaded = std::exchange(applied_, before);
   Status ended = end_batch(yield, loaded);
+  PLUMB_ASSERT(applied_ == before, describe());
   applied_ = loaded;
   return ended;
 }

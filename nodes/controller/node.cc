@@ -84,12 +84,10 @@ class NodeStore final : public replica::Store {
   // No bytes of a frame may become a command, which names its own caller. The machine refuses this.
   Blob encode_command(replica::Command&&) const override { return {}; }
 
-  // A client may need a session for its deletes. A tick removes expired keys and old history.
   bool frees_space(BytesView bytes) const override {
     using Kind = namespaces::Command::Kind;
     const auto command = namespaces::decode_command(bytes);
-    return command && (command->kind == Kind::kOpenSession || command->kind == Kind::kTick ||
-                       namespaces::only_deletes(*command));
+    return command && (command->kind != Kind::kWrite || namespaces::only_deletes(*command));
   }
 
   // Frames change members and leadership.

@@ -32,7 +32,7 @@ Timekeeper::Timekeeper(World& world, replica::Group& group, forward::Executor& e
   world.tasks.spawn("controller.tick", [this](Yield& yield) {
     for (;;) {
       world_.tasks.sleep_until(yield, world_.clock.now() + kLookEvery);
-      drops_history_ = drops_history_ && group_.disk_is_full() && executor_.leads();
+      drops_history_ = drops_history_ && group_.lacks_space() && executor_.leads();
       // One step at a time, so that it ends as soon as the disk has space.
       if (drops_history_ && live_.summary().oldest_change) tick_if_due(yield, Duration());
       while (executor_.leads() && has_work()) {
@@ -88,7 +88,7 @@ replica::Reply Timekeeper::tick_if_due(Yield& yield, Duration deadline) {
 
 std::optional<Blob> Timekeeper::prepare(BytesView command) {
   const Duration time = now();
-  if (group_.disk_is_full() && !drops_history_) {
+  if (group_.lacks_space() && !drops_history_) {
     const auto decoded = namespaces::decode_command(command);
     drops_history_ = decoded && namespaces::only_deletes(*decoded);
   }

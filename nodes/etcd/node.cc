@@ -47,17 +47,9 @@ class NodeStore final : public replica::Store {
   bool frees_space(BytesView command) const override {
     const std::optional<Request> request = decode(command);
     if (!request) return false;
-    switch (request->method) {
-      case Method::kMapCommand: return replica::map_command_frees_space(request->message);
-      case Method::kTxn: return !may_add_data(*request);
-      case Method::kDeleteRange:
-      case Method::kCompact:
-      case Method::kSweep:
-      case Method::kLeaseCheckpoint:  // a keep-alive may need it
-      case Method::kLeaseRevoke:
-      case Method::kLeaseExpire: return true;
-      default: return false;
-    }
+    if (request->method == Method::kMapCommand)
+      return replica::map_command_frees_space(request->message);
+    return !may_add_data(*request);
   }
 
   std::string reason_of(const machine::Answer& answer) const override {

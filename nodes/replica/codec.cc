@@ -202,11 +202,21 @@ Bytes encode(GroupId group, const SnapshotAck& ack, raft::GroupIdentity identity
   return message.SerializeAsString();
 }
 
+// Protobuf merges messages that follow each other.
+Bytes with_disk_full(Bytes message, bool is_full) {
+  if (!is_full) return message;
+  wire::PeerMessage flag;
+  flag.set_disk_full(true);
+  flag.AppendToString(&message);
+  return message;
+}
+
 std::optional<PeerMessage> decode_peer(BytesView bytes) {
   wire::PeerMessage in;
   if (!in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return std::nullopt;
   std::optional<PeerMessage> message = kind_from_wire(in);
   if (message) message->life = in.life();
+  if (message) message->disk_full = in.disk_full();
   if (message && in.has_group_identity()) {
     message->identity = raft::GroupIdentity(in.group_identity());
   }

@@ -31,6 +31,7 @@ struct PeerMessage {
   std::optional<raft::GroupIdentity> identity = {};
   // With an offer to sleep: the start of the node that has made it (neighbours.h).
   std::uint64_t life = 0;
+  bool disk_full = false;  // with a Raft message: that of the sender
 };
 
 // `identity`: of the group; zero while it is not known.
@@ -38,6 +39,8 @@ Bytes encode(GroupId group, const raft::Message& message, raft::GroupIdentity id
              std::uint64_t life = 0);
 Bytes encode(GroupId group, const SnapshotChunk& chunk, raft::GroupIdentity identity = {});
 Bytes encode(GroupId group, const SnapshotAck& ack, raft::GroupIdentity identity = {});
+// Sets wire::PeerMessage::disk_full in an encoded message.
+Bytes with_disk_full(Bytes message, bool is_full);
 // A chunk that is handed out has passed its checksum and lies within its content; it brings a
 // message of its content when, and only when, it is the first or the last.
 std::optional<PeerMessage> decode_peer(BytesView bytes);

@@ -102,6 +102,7 @@ bool Group::receive(NodeId from, PeerMessage&& got) {
   contacts_.heard_at[sender] = world_.clock.now();
   if (got.identity && !*got.identity) identity_.unaware[sender] = leading_;
   if (auto* const message = std::get_if<raft::Message>(&got.message)) {
+    log_.note_peer(from, got.disk_full);
     if (log_.is_full() && !message->entries.empty()) {
       // A machine in memory applies entries that are not durable here, so reads gain from more.
       const std::uint64_t segment = options_.log.segment_bytes;
@@ -191,6 +192,8 @@ void Group::flush_begins() {
 }
 
 void Group::flushed() {
+  PLUMB_ASSERT(synced_ <= flushing_);
+  PLUMB_ASSERT(flushing_ <= written_);
   synced_ = flushing_;
   if (identity_.stage == Identity::Stage::kFlushing) {
     identity_.stage = Identity::Stage::kDurable;
@@ -229,8 +232,10 @@ void Group::send(const raft::Message& message) {
 void Group::transmit(const raft::Message& message, std::uint64_t life) {
   const std::optional<NodeId> to = node_of(message.to);
   if (!to) return;
-  world_.transport.send(*to, {name_of(message.kind), message.term.value, message.index.value},
-                        encode(options_.group, message, identity_.origin.identity, life));
+  world_.transport.send(
+      *to, {name_of(message.kind), message.term.value, message.index.value},
+      with_disk_full(encode(options_.group, message, identity_.origin.identity, life),
+                     log_.is_full()));
 }
 
 void Group::send(const SnapshotChunk& chunk) {

@@ -99,6 +99,8 @@ class Group {
   // Takes a snapshot soon, because the last checkpoint keeps files that the machine has replaced.
   void renew_snapshot() { snapshots_.renew(); }
   bool disk_is_full() const { return log_.is_full(); }
+  // Writes that add data are refused: this disk is full, or it leads and no quorum has space.
+  bool lacks_space() const { return log_.is_full() || requests_.needs_full_follower(); }
   // Gives up the reserve for a moment, for work that frees space.
   void want_space() { log_.want_space(); }
   LogIndex applied() const { return applied_; }
@@ -299,6 +301,9 @@ class Group {
   std::uint64_t steps_ = 0;
   bool stopped_ = false;
   std::shared_ptr<machine::Machine> machine_;
+  // The last entry whose effect clients may see. It advances only to committed entries, and for a
+  // machine with files only to durable ones, or to a snapshot. After a start it may exceed the
+  // commit index, because the files of the machine can be newer than the hard state.
   LogIndex applied_;
   fiber::Mutex applying_;
 

@@ -102,8 +102,10 @@ bool HostedGroups::receive(NodeId from, PeerMessage&& message) {
 bool HostedGroups::receive(NodeId from, BytesView payload) {
   wire::PeerMessage message;
   if (!message.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) return false;
-  if (message.has_heartbeat()) node_->neighbours.receive(from, message.heartbeat());
-  return message.has_heartbeat();
+  if (!message.has_heartbeat()) return false;
+  node_->log.note_peer(from, message.disk_full());
+  node_->neighbours.receive(from, message.heartbeat());
+  return true;
 }
 
 // After a mere reset, no message would renew the grace of a sleeping group. It goes by Neighbours.

@@ -19,7 +19,9 @@ Hosting::Hosting(World& world, NodeLog& log, GroupHost& host, const ReplicaOptio
                    for (const auto& [id, group] : running) group->neighbour_changed(node);
                  }),
       wake_ups(*this),
-      saver(*this) {}
+      saver(*this) {
+  neighbours.report_space_of(log);
+}
 
 HostedGroup* Hosting::find(GroupId id) const {
   const auto found = running.find(id);

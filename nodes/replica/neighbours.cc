@@ -45,6 +45,7 @@ void Neighbours::send_heartbeat(NodeId to, const Neighbour& neighbour) {
   wire::PeerMessage message;
   message.mutable_heartbeat()->set_life(life_);
   message.mutable_heartbeat()->set_heard_life(neighbour.life);
+  message.set_disk_full(log_ != nullptr && log_->is_full());
   world_.transport.send(to, {"node-heartbeat", ticks_}, message.SerializeAsString());
 }
 

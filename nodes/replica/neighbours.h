@@ -5,6 +5,7 @@
 
 #include "network/wire/messages.pb.h"
 #include "nodes/raft/types.h"
+#include "nodes/replica/node_log.h"
 #include "nodes/world/world.h"
 
 namespace plumbline::replica {
@@ -21,6 +22,8 @@ class Neighbours {
 
   Neighbours(World& world, const raft::Options& timing, Changed changed);
 
+  // The heartbeats report whether this log is full.
+  void report_space_of(const NodeLog& log) { log_ = &log; }
   void start();
   void add(NodeId node);
   void receive(NodeId from, const wire::NodeHeartbeat& heartbeat);
@@ -52,6 +55,7 @@ class Neighbours {
   void report_change(NodeId node, std::uint64_t life_before);
 
   World& world_;
+  const NodeLog* log_ = nullptr;
   Duration interval_;
   Duration timeout_;
   std::int64_t grace_ticks_ = 0;  // before the timeout begins

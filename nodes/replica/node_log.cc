@@ -91,6 +91,14 @@ void NodeLog::want_space() {
   to_sync_.set();
 }
 
+void NodeLog::note_peer(NodeId peer, bool is_full) {
+  if (is_full) {
+    full_peers_.insert(peer);
+  } else {
+    full_peers_.erase(peer);
+  }
+}
+
 void NodeLog::run(Yield& yield) {
   for (;;) {
     if (const Status kept = keep_reserve(yield); !kept) {
@@ -184,15 +192,13 @@ Status NodeLog::keep_reserve(Yield& yield) {
 }
 
 std::uint64_t NodeLog::reserve_bytes() {
-  return ports_.snapshot_bytes() + 2 * options_.segment_bytes;
+  return space_mark(ports_.snapshot_bytes(), options_.segment_bytes);
 }
 
 // A delete that cannot be logged or applied would hold up all reads after it.
 Status NodeLog::look_for_some_space(Yield& yield) {
-  Status found = check_space(yield, world_.disk, directory_, reserve_bytes() / kReservePerDeletes);
-  has_some_space_ = found.ok();
-  if (found) return log_->release(yield);  // this allows one more segment
-  return found.error().code == Errc::kNoSpace ? Status() : found;
+  has_some_space_ = world_.disk.free_bytes(yield) >= reserve_bytes() / kReservePerDeletes;
+  return has_some_space_ ? log_->release(yield) : Status();  // this allows one more segment
 }
 
 // Gives up the reserve, and uses it to make the log shorter.

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -60,9 +61,13 @@ class NodeLog {
   // No space was found for a snapshot: gives up the reserve for it.
   void want_space();
 
-  // No writes are accepted: the disk has no space, or not enough for the reserve.
+  // Writes that add data are refused: less is free than space_mark().
   bool is_full() const { return full_; }
-  // It is full, but has enough space for commands that remove data.
+  // The same for another node, by its last message.
+  bool is_peer_full(NodeId peer) const { return full_peers_.contains(peer); }
+  bool has_full_peer() const { return !full_peers_.empty(); }
+  void note_peer(NodeId peer, bool is_full);
+  // It is full, but has enough space for commands that add no data.
   bool has_space_for_deletes() const { return has_some_space_ && !waits_for_space(); }
   // What was appended waits for space.
   bool waits_for_space() const { return log_->is_full(); }
@@ -99,6 +104,7 @@ class NodeLog {
   bool base_written_ = true;  // since the last flush
   bool doubt_appended_ = false;
   bool full_ = false;
+  std::set<NodeId> full_peers_;
   bool has_some_space_ = false;
   bool space_wanted_ = false;
   Instant ask_for_space_at_;

@@ -127,7 +127,7 @@ struct ReplicaOptions {
   // The machine frees space by writing its files again, at most this much at a time. The node
   // reserves the space for that.
   std::uint64_t rewritten_bytes_max = 0;
-  // Whether a command only removes data, or is needed for that. A leader accepts such commands on
+  // False for a client's write that may add data. A leader accepts all other commands even on
   // a full disk, while some of its reserve is left. Absent: those that delete keys of a map.
   std::function<bool(BytesView command)> frees_space;
   // Node, with serve_http: a new connection may stay silent for any time. Otherwise it has 10 s.

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "nodes/raft/describe.h"
+#include "nodes/raft/membership.h"
+#include "nodes/raft/quorum.h"
 #include "nodes/replica/group.h"
 
 namespace plumbline::replica {
@@ -89,6 +91,20 @@ void Requests::leadership_changed() {
     make_way_again_at_ = world_.clock.now() + options_.raft.election_timeout * kMakeWayEvery;
 }
 
+bool Requests::needs_full_follower() const {
+  if (!log_.has_full_peer() || group_.core() == nullptr || core().leading() == nullptr)
+    return false;
+  const raft::Configuration& members = core().configuration();
+  raft::Voters answering{options_.self};
+  raft::Voters with_space{options_.self};
+  for (const raft::Progress& peer : core().leading()->peers) {
+    if (peer.silent || peer.in_doubt) continue;
+    answering.push_back(peer.id);
+    if (!log_.is_peer_full(raft::node_of(members, peer.id))) with_space.push_back(peer.id);
+  }
+  return raft::is_quorum(members, answering) && !raft::is_quorum(members, with_space);
+}
+
 Reply Requests::no_space() {
   needs_space_ = true;
   return {.how = Ended::kNoSpace};
@@ -126,6 +142,9 @@ void Requests::admit(Proposal proposal, std::vector<Proposal>& admitted) {
   if (group_.core() == nullptr || core().role() != raft::Role::kLeader) return done(not_leader());
   if (log_.is_full() && !(log_.has_space_for_deletes() && frees_space(options_, command.view()))) {
     return done(no_space());
+  }
+  if (needs_full_follower() && !frees_space(options_, command.view())) {
+    return done({.how = Ended::kNoSpace});
   }
   if (group_.log_is_long()) {
     group_.snapshots().wake();
@@ -238,7 +257,7 @@ void Requests::answer_read(Read read) {
 
 void Requests::change_members(const raft::ChangeMembers& change, Done done) {
   if (group_.core() == nullptr) return done(not_leader());
-  if (log_.is_full() && core().role() == raft::Role::kLeader) return done(no_space());
+  if (log_.waits_for_space() && core().role() == raft::Role::kLeader) return done(no_space());
   raft::Update update = group_.step(change);
   if (update.accepted) {
     changes_.push_back({.index = update.accepted, .done = std::move(done)});

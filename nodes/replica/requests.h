@@ -57,6 +57,9 @@ class Requests {
   // A leader whose disk refuses writes lets another member lead.
   void disk_stays_full();
   void leadership_changed();
+  // It leads, and can commit only with a follower whose disk is full. New data would use up that
+  // follower's reserve, and then the group could commit neither deletes nor changes of members.
+  bool needs_full_follower() const;
 
   std::size_t waiting_commands() const { return proposals_.size(); }
   std::size_t waiting_reads() const { return reads_.size() + reads_at_index_.size(); }

@@ -8,6 +8,7 @@
 #include "nodes/replica/group.h"
 #include "nodes/replica/snapshot_file.h"
 #include "nodes/replica/snapshot_meta.h"
+#include "nodes/world/space.h"
 
 namespace plumbline::replica {
 namespace {
@@ -48,6 +49,13 @@ Result<Bytes> read_chunk(Yield& yield, machine::Capture& capture, std::uint64_t 
 // would vote even if its peers knew that its disk was emptied.
 bool is_empty_founder(const Group& group) {
   return group.applied() <= LogIndex(1) && !group.core()->snapshot().index;
+}
+
+// A full log waits for a snapshot, but a state in memory may have outgrown the space for its file.
+// That must not hold up an election or a change of members, which can bring a larger disk.
+bool must_log_before_snapshot(const Group& group) {
+  const raft::Raft& core = *group.core();
+  return !group.state().durable() && (!core.leader() || core.configuration_index() > core.commit());
 }
 
 }  // namespace
@@ -147,6 +155,7 @@ void Snapshots::snapshot_loop(Yield& yield) {
       inbox_->partial_removed();
       if (log_.is_full()) drop_checkpoint();
       log_.want_space();
+      if (log_.waits_for_space() && must_log_before_snapshot(group_)) for_space_ = false;
     }
     // The core was not told of a snapshot that cannot be read again: nothing rests on it yet.
     if (code == Errc::kCorrupt) {
@@ -206,6 +215,8 @@ Result<bool> Snapshots::write_file(Yield& yield, Taken& taken) {
                                 .configuration_index = meta.configuration_index,
                                 .digest = taken.digest}),
       .bytes = taken.capture->bytes()};
+  // A full node tries again and again, and must not take all space each time.
+  if (log_.is_full() && !check_space(yield, world_.disk, header.bytes)) return Errc::kNoSpace;
   // A leader's snapshot of this entry has the same partial file. Two writers would remove or rename
   // each other's. The inbox takes no further chunk of it, because the entry is committed here.
   while (inbox_->is_running() && inbox_->index() == meta.index) {

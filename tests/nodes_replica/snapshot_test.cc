@@ -429,6 +429,25 @@ TEST(FullDisk, OfALeaderMakesAnotherLead) {
   EXPECT_LT(std::stoi(told.substr(told.rfind(' ', held - 1))), 10) << told;
 }
 
+TEST(FullDisk, OfBothFollowersMakesTheLeaderRefuseWrites) {
+  Cluster cluster({.tune = small_logs});
+  const NodeId leader = cluster.elect();
+  const auto followers = cluster.followers();
+  const auto put = [&] { return cluster.ask(leader, put_request("k", "v")).result(); };
+  for (const NodeId node : followers) {
+    EXPECT_EQ(put(), wire::ClientReply::OK);
+    cluster.simulation.kill(node);
+    cluster.simulation.set_disk_faults(node, {.full = true});
+    cluster.simulation.start(node);
+    cluster.simulation.run_for(seconds(3));
+    ASSERT_TRUE(cluster.replica(node).is_full());
+  }
+  EXPECT_EQ(put(), wire::ClientReply::NO_SPACE);
+  cluster.simulation.set_disk_faults(followers.front(), {});
+  cluster.simulation.run_for(seconds(1));
+  EXPECT_EQ(put(), wire::ClientReply::OK);
+}
+
 constexpr std::uint64_t kSmallDisk = 256 * 1024;
 
 // No snapshot is ever due for its log's length, so that the log fills whatever disk there is.

@@ -254,13 +254,14 @@ void Batch::commit_or_halt(Yield& yield) {
 }
 
 bool frees_space(BytesView bytes) {
-  const std::optional<mkv::Command> command = decode_command(bytes);
-  const auto removes = [](const mkv::Operation& one) {
-    return one.kind() == mkv::Operation::REMOVE;
+  // decode_command() refuses the commands of the registry.
+  mkv::Command command;
+  if (!command.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return false;
+  const auto adds_data = [](const mkv::Operation& one) {
+    return one.kind() != mkv::Operation::REMOVE && one.kind() != mkv::Operation::GET;
   };
-  // An empty command lets rows expire.
-  return command && command->kind() == mkv::Command::TXN &&
-         std::all_of(command->operations().begin(), command->operations().end(), removes);
+  // Steps and jobs have no operations. Nor has the end of a transaction, which releases its locks.
+  return std::none_of(command.operations().begin(), command.operations().end(), adds_data);
 }
 
 }  // namespace plumbline::partition

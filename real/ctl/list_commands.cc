@@ -79,6 +79,20 @@ bool has_other_store(const Store& store, NodeId node) {
   });
 }
 
+// Whether each majority of the voters that answer has a full disk.
+bool lacks_space(const Cluster& cluster) {
+  std::size_t voters = 0;
+  std::size_t full = 0;
+  std::size_t unknown = 0;
+  for (const Member& member : cluster.members) {
+    if (std::string_view(member.kind) == "learner") continue;
+    ++voters;
+    if (!member.status) ++unknown;
+    if (member.status && member.status->disk_full()) ++full;
+  }
+  return full > 0 && 2 * (full + std::min(unknown, cluster.silent.size())) >= voters;
+}
+
 // A leader that has just lost its majority still reports that it leads. Its probe reads from one.
 std::optional<std::string> why_down(const Store& store, const Cluster& cluster) {
   if (!cluster.leader) {
@@ -86,9 +100,12 @@ std::optional<std::string> why_down(const Store& store, const Cluster& cluster) 
         has_follower(store.servers) && !ask_readiness(store.session, addresses_of(store));
     return forwards ? std::nullopt : std::optional(why_no_leader(store.servers));
   }
+  if (lacks_space(cluster)) return "the disk is full on too many members";
+  // A full leader hands over when it has to refuse a write.
   for (const Member& member : cluster.members) {
     if (member.node == cluster.leader && member.status)
-      return ask_readiness(store.session, {*real::parse_address(member.server)});
+      return ask_readiness(store.session, {*real::parse_address(member.server)},
+                           "exclude=disk_space");
   }
   return std::nullopt;
 }
@@ -101,6 +118,13 @@ std::string remarks(const Cluster& cluster) {
     const std::string node = "node " + std::to_string(member.node.value);
     if (!member.status->damage().empty()) {
       text += node + " has a damaged disk: " + member.status->damage() + "\n";
+    }
+    if (member.status->disk_full()) {
+      text +=
+          node +
+          (member.lag.value_or(0) == 0
+               ? " has a full disk; delete keys, or give it a larger one\n"
+               : " has a full disk and lags; give it more space before you stop another node\n");
     }
     if (!member.status->waits_for().empty()) {
       text += node + " waits " + member.status->waits_for() + "\n";

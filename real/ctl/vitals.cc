@@ -74,11 +74,13 @@ std::map<std::uint32_t, Address> Vitals::addresses() const {
   return all;
 }
 
-std::optional<std::string> ask_readiness(Session& session, const std::vector<Address>& servers) {
+std::optional<std::string> ask_readiness(Session& session, const std::vector<Address>& servers,
+                                         const std::string& query) {
   std::optional<std::string> reason;
   const Instant end =
       std::min(session.next_deadline(), session.world().clock.now() + kProbePatience);
-  for (const http1::Reply& reply : session.call_each(servers, {"GET", "/readyz"}, kProbePatience)) {
+  for (const http1::Reply& reply :
+       session.call_each(servers, {"GET", "/readyz", query}, kProbePatience)) {
     if (reply.status == 200) return std::nullopt;
     if (reply.status == 503) reason = reason_in(reply.body);
   }

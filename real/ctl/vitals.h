@@ -31,7 +31,8 @@ class Vitals {
 };
 
 // Why the servers are not ready. Nothing if one of them is, or if none has a probe.
-std::optional<std::string> ask_readiness(Session& session, const std::vector<Address>& servers);
+std::optional<std::string> ask_readiness(Session& session, const std::vector<Address>& servers,
+                                         const std::string& query = {});
 
 // Gives the report the outcome of a store that cannot serve, if there is a reason. Its text stays
 // on standard output.

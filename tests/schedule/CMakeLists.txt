@@ -35,7 +35,7 @@ set(installs packaging_.* consumers_.* released_interface etcd_dkv)
 
 # In a new build ctest knows no durations, and a long test that starts last leaves cores idle.
 set(long "test_nodes_(etcd|log|storage)" released_data_.* operating_day testbed_explorer tidy_readme
-  "operating_(alerts|full_volume|healing|last_copy|missing_files|one_store)"
+  "operating_(alerts|full_(store|volume)|healing|last_copy|missing_files|one_store)"
   "etcd_(long_commands|move)" harness_servers
   packaging_recipes check_pages_in_a_browser suite_everything)
 

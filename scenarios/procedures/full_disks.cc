@@ -1,0 +1,257 @@
+#include "scenarios/procedures/full_disks.h"
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "nodes/base/base64.h"
+#include "nodes/base/json/json.h"
+#include "nodes/client/channel.h"
+#include "nodes/partition/client/connections.h"
+#include "scenarios/procedures/advisee.h"
+
+namespace plumbline::procedures {
+namespace {
+
+constexpr Duration kCuredWithin = seconds(30);
+constexpr Duration kFullAfter = seconds(3);  // of refused writes
+constexpr std::uint64_t kLargeDiskFactor = 16;
+
+// Without a value, the key is deleted.
+struct Ballast {
+  std::string key;
+  std::optional<std::string> value = {};
+};
+
+http1::Reply post_json(const Call& call, const char* path, const nlohmann::json& body) {
+  return http1::ask(call.yield, call.world, call.server,
+                    {.method = "POST", .path = path, .body = dump_json(body)}, call.deadline);
+}
+
+bool succeeds(const Call& call, const http1::Request& request) {
+  const int status = http1::ask(call.yield, call.world, call.server, request, call.deadline).status;
+  return status / 100 == 2 || (status == 404 && request.method == "DELETE");
+}
+
+bool write_by_frames(const Call& call, const Ballast& ballast) {
+  wire::ClientRequest request;
+  request.set_version(1);
+  request.set_group(1);
+  request.set_id(1);
+  wire::Command& command = *request.mutable_command();
+  command.set_version(1);
+  command.set_kind(ballast.value ? wire::Command::PUT : wire::Command::DELETE);
+  command.set_key(ballast.key);
+  command.set_value(ballast.value.value_or(""));
+  client::Channel channel(call.world, {NodeId(), call.server});
+  return channel.call(call.yield, request, call.deadline).reply.result() == wire::ClientReply::OK;
+}
+
+bool write_to_partitions(const Call& call, const Ballast& ballast) {
+  mkv::TxnRequest request;
+  mkv::Operation& operation = *request.add_operations();
+  operation.set_kind(ballast.value ? mkv::Operation::PUT : mkv::Operation::REMOVE);
+  operation.set_key(ballast.key);
+  operation.set_value(ballast.value.value_or(""));
+  const http2::Reply reply = partition::Connections(call.world)
+                                 .call(call.yield, call.server, "/mkv.DataPlane/Txn",
+                                       request.SerializeAsString(), {.deadline = call.deadline});
+  mkv::Response response;
+  return reply.status.ok() && response.ParseFromString(reply.message) &&
+         (response.status() == mkv::SUCCESS || response.status() == mkv::NOT_FOUND);
+}
+
+bool write_ballast(const StoreKind& kind, const Call& call, const Ballast& ballast) {
+  const auto& [key, value] = ballast;
+  if (kind.has_partitions()) return write_to_partitions(call, ballast);
+  if (kind.is_ring()) {
+    if (!value) return succeeds(call, {"DELETE", "/kv/" + key});
+    return post_json(call, "/kv", {{"key", key}, {"value", encode_base64(*value)}}).status / 100 ==
+           2;
+  }
+  if (std::string_view(kind.name) != "controller") return write_by_frames(call, ballast);
+  return succeeds(call, {.method = value ? "PUT" : "DELETE",
+                         .path = "/v1/kv/app/" + key,
+                         .body = value ? dump_json(nlohmann::json{{"value", *value}}) : ""});
+}
+
+// A second compaction at the same revision is refused with 400.
+bool compact_and_defragment(const Call& call) {
+  const http1::Reply read = post_json(call, "/v3/kv/range", {{"key", encode_base64("none")}});
+  if (read.status != 200) return false;
+  const nlohmann::json revision = parse_json_text(read.body)["header"]["revision"];
+  const int compacted = post_json(call, "/v3/kv/compaction", {{"revision", revision}}).status;
+  return (compacted == 200 || compacted == 400) &&
+         post_json(call, "/v3/maintenance/defragment", nlohmann::json::object()).status == 200;
+}
+
+class FullDisks {
+ public:
+  FullDisks(Yield& yield, const scenarios::ClientContext& context, Console& console)
+      : yield_(yield), context_(context), console_(console) {}
+
+  void run() {
+    const std::uint64_t spread = draw(3) == 0 ? 1 : small_bytes_ >> draw(5);
+    for (const Machine& one : site_.machines) resize(one, small_bytes_ + draw(spread));
+    hands_.deploy(static_cast<std::size_t>(context_.scenario.cluster.nodes.low), false);
+    if (!Advisee(console_, hands_).settle()) return;
+    fill();
+    switch (draw(3)) {
+      case 0: delete_ballast(); break;
+      case 1: replace_disks(); break;
+      default: replace_nodes(); break;
+    }
+    for (const Machine* const one : site_.in_service())
+      expect(one->clients.host + " is not ready", [&] {
+        return succeeds(call(*one), {"GET", "/readyz"});
+      });
+    expect("it takes no write", [this] { return write(next_ballast()); });
+    Advisee(console_, hands_).settle();
+  }
+
+ private:
+  std::size_t draw(std::size_t below) {
+    return context_.random.below(Key("full_disks.draw").with(draws_++), below);
+  }
+  Call call(const Machine& at) const {
+    return {yield_, context_.world, at.clients, context_.world.clock.now() + seconds(1)};
+  }
+
+  bool holds_within(Duration time, const std::function<bool()>& holds) {
+    for (const TrueTime end = console_.now() + time; console_.now() < end;) {
+      if (console_.judge.has_objected()) return false;
+      if (holds()) return true;
+      console_.sleep(milliseconds(300));
+    }
+    return false;
+  }
+  void expect(const std::string& otherwise, const std::function<bool()>& holds) {
+    if (holds_within(kCuredWithin, holds) || console_.judge.has_objected()) return;
+    std::string text = "a full store does not recover: " + otherwise + ".";
+    for (const Machine* const one : site_.in_service()) text += " " + describe_disk(*one);
+    for (const diagnosis::Finding& one : console_.status().diagnosis.findings)
+      text += " " + sentence_of(one) + ".";
+    console_.judge.object("full-recovers", text);
+  }
+  std::string describe_disk(const Machine& machine) const {
+    std::map<std::string, std::uint64_t> by_ending;
+    for (const auto& [path, name] : site_.simulation.disk(machine.id).names()) {
+      if (!name.is_directory())
+        by_ending[path.substr(path.find_last_of("./") + 1)] += name.file->reserved();
+    }
+    std::string text =
+        machine.clients.host + " has " + std::to_string(capacity_.at(machine.id) >> 10) + " KiB";
+    for (const auto& [ending, bytes] : by_ending) {
+      if (bytes >= 16 << 10) text += ", " + ending + " " + std::to_string(bytes >> 10);
+    }
+    return text + ".";
+  }
+  std::vector<Machine*> smallest_first() const {
+    std::vector<Machine*> all = site_.in_service();
+    std::stable_sort(all.begin(), all.end(), [this](const Machine* a, const Machine* b) {
+      return capacity_.at(a->id) < capacity_.at(b->id);
+    });
+    return all;
+  }
+  void resize(const Machine& machine, std::uint64_t bytes) {
+    capacity_[machine.id] = bytes;
+    site_.simulation.set_disk_capacity(machine.id, bytes);
+  }
+
+  // The keys fall into all partitions.
+  static std::string key_of(std::uint64_t n) {
+    return "k" + std::to_string(n % 10) + "-ballast" + std::to_string(n);
+  }
+  // An engine would compress a regular value to nothing.
+  Ballast next_ballast() const {
+    Bytes noise;
+    for (std::int64_t i = 0; i < context_.slot.spec.value_bytes.low * 3 / 4; ++i)
+      noise.push_back(static_cast<char>(combine(written_, i)));
+    return {key_of(written_), encode_base64(noise)};
+  }
+  bool write(const Ballast& ballast) {
+    return std::ranges::any_of(site_.in_service(), [&](const Machine* one) {
+      return write_ballast(site_.kind, call(*one), ballast);
+    });
+  }
+  // Until the store refuses, or has twice as much as fits on a small disk.
+  void fill() {
+    const std::uint64_t most = 2 * small_bytes_ / (context_.slot.spec.value_bytes.low + 1);
+    while (written_ < most && holds_within(kFullAfter, [this] { return write(next_ballast()); }))
+      ++written_;
+  }
+
+  void delete_ballast() {
+    for (std::uint64_t n = 0; n <= written_; ++n)
+      expect("it refuses to delete " + key_of(n), [&] { return write({key_of(n)}); });
+    // The others have gone on without the smallest node, which may have used up its reserve.
+    const std::vector<Machine*> all = smallest_first();
+    if (capacity_.at(all[0]->id) < capacity_.at(all[1]->id))
+      resize(*all[0], kLargeDiskFactor * small_bytes_);
+    if (std::string_view(site_.kind.name) != "mvcc") return;
+    for (const Machine* const one : site_.in_service())
+      expect(one->clients.host + " cannot defragment",
+             [&] { return compact_and_defragment(call(*one)); });
+  }
+
+  void start_empty(Machine& machine, std::uint64_t bytes) {
+    if (console_.judge.has_objected()) return;
+    site_.tell(machine, "starts on an empty disk");
+    site_.empty(machine);
+    resize(machine, bytes);
+    site_.start(machine);
+    expect(machine.clients.host + " gets no copy on its new disk", [&] {
+      const Overview overview = console_.status();
+      return succeeds(call(machine), {"GET", "/readyz", "exclude=disk_space"}) &&
+             overview.diagnosis.findings.empty() && !overview.is_changing;
+    });
+  }
+
+  // Clients go on writing, which must not use up the reserves of the nodes that are still small.
+  void replace_disks() {
+    for (Machine* const one : smallest_first()) {
+      start_empty(*one, kLargeDiskFactor * small_bytes_);
+      fill();
+    }
+  }
+
+  void replace_nodes() {
+    const std::vector<Machine*> small = smallest_first();
+    for (std::size_t i = small.size(); i < 2 * small.size(); ++i) {
+      hands_.enlist(site_.machines.at(i));
+      start_empty(site_.machines.at(i), kLargeDiskFactor * small_bytes_);
+    }
+    for (Machine* const old : small) {
+      expect("it does not remove " + old->clients.host, [&] {
+        console_.remove(old->node);
+        const Overview overview = console_.status();
+        return overview.best != nullptr && !overview.members.contains(old->node);
+      });
+      if (console_.judge.has_objected()) return;
+      old->is_in_service = false;
+      site_.empty(*old);
+    }
+  }
+
+  Yield& yield_;
+  const scenarios::ClientContext& context_;
+  Console& console_;
+  Site& site_ = console_.site;
+  Hands hands_{console_, [this](std::size_t below) { return draw(below); }};
+  const std::uint64_t small_bytes_ = context_.scenario.disk.capacity_kib.low << 10;
+  std::map<NodeId, std::uint64_t> capacity_;
+  std::uint64_t draws_ = 0;
+  std::uint64_t written_ = 0;
+};
+
+}  // namespace
+
+void operate_full_disks(Yield& yield, const scenarios::ClientContext& context, Console& console) {
+  FullDisks(yield, context, console).run();
+}
+
+}  // namespace plumbline::procedures

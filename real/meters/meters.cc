@@ -4,6 +4,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <filesystem>
 #include <fstream>
@@ -18,6 +20,8 @@ const auto kSteadyStart = std::chrono::steady_clock::now();
 
 // No message of Protobuf begins with it, so a node of an earlier release ignores news.
 constexpr char kNewsMark = '\1';
+
+std::atomic<std::uint64_t> dropped_log_lines = 0;
 
 struct Memory {
   std::uint64_t address_space = 0;
@@ -65,6 +69,8 @@ void report_process(service::MetricsText& text) {
   ::getrlimit(RLIMIT_NOFILE, &descriptors);
   text.gauge("process_open_fds", "Open file descriptors.").add(count_descriptors());
   text.gauge("process_max_fds", "The limit of file descriptors.").add(descriptors.rlim_cur);
+  text.counter("plumbline_dropped_log_lines_total", "Lines that the process could not print.")
+      .add(dropped_log_lines.load());
 }
 
 void report_volume(const std::string& directory, service::MetricsText& text) {
@@ -152,14 +158,28 @@ void Meters::send_news(NodeId to, BytesView news) {
   transport_.send(to, {.kind = "news"}, kNewsMark + Bytes(news));
 }
 
+void Meters::watch_certificates(std::function<SecondsLeft()> check) {
+  certificates_ = check();
+  if (certificates_.empty()) return;
+  world_.tasks.spawn("certificates", [this, check = std::move(check)](Yield& yield) {
+    for (;;) {
+      world_.tasks.sleep_until(yield, world_.clock.now() + seconds(1));
+      certificates_ = check();
+    }
+  });
+}
+
 Meters::Usage Meters::usage() const {
+  std::optional<std::uint64_t> least;
+  for (const auto& [flag, left] : certificates_) least = std::min(left, least.value_or(left));
   std::error_code failed;
   const std::filesystem::space_info space = std::filesystem::space(directory_, failed);
   const std::chrono::nanoseconds uptime = std::chrono::steady_clock::now() - kSteadyStart;
   return {.uptime = nanoseconds(uptime.count()),
           .memory_bytes = read_memory().value_or(Memory()).resident,
           .disk_bytes = failed ? 0 : space.capacity,
-          .free_disk_bytes = failed ? 0 : space.available};
+          .free_disk_bytes = failed ? 0 : space.available,
+          .certificate_seconds_left = least};
 }
 
 void Meters::count_ping(NodeId peer, std::optional<Duration> round_trip) {
@@ -170,6 +190,8 @@ void Meters::count_ping(NodeId peer, std::optional<Duration> round_trip) {
 void Meters::report(service::MetricsText& text) const {
   report_process(text);
   report_volume(directory_, text);
+  text.gauge("plumbline_certificate_expiry_seconds", "Time until a certificate expires; then 0.");
+  for (const auto& [flag, left] : certificates_) text.add(left, service::label("flag", flag));
   const auto label_of = [](NodeId node) {
     return service::label("node", std::to_string(node.value));
   };
@@ -187,6 +209,8 @@ void Meters::report(service::MetricsText& text) const {
   text.counter("plumbline_disk_written_bytes_total", "Bytes written to files.");
   for (const auto& [labels, files] : all) text.add(files.written_bytes, labels);
 }
+
+void count_dropped_log_line() { ++dropped_log_lines; }
 
 std::uint64_t free_bytes_of(const std::string& directory) {
   std::error_code failed;

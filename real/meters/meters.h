@@ -17,6 +17,9 @@ namespace plumbline::real {
 // Of the volume that has the directory. The greatest number if it is not known.
 std::uint64_t free_bytes_of(const std::string& directory);
 
+// For the metric of the whole process. Any thread may call it.
+void count_dropped_log_line();
+
 // Measures what a node does with its disk and its peers, and what its process uses.
 class Meters : private Disk, private Transport {
  public:
@@ -46,11 +49,17 @@ class Meters : private Disk, private Transport {
   // Without a time, the ping has failed.
   void count_ping(NodeId peer, std::optional<Duration> round_trip);
 
+  // Until each certificate expires, by the flag of its file.
+  using SecondsLeft = std::map<std::string, std::uint64_t>;
+  // Calls `check` now, and once a second if the node has certificates.
+  void watch_certificates(std::function<SecondsLeft()> check);
+
   struct Usage {
     Duration uptime;
     std::uint64_t memory_bytes = 0;
     std::uint64_t disk_bytes = 0;
     std::uint64_t free_disk_bytes = 0;
+    std::optional<std::uint64_t> certificate_seconds_left = {};  // the least
   };
   Usage usage() const;
 
@@ -106,6 +115,7 @@ class Meters : private Disk, private Transport {
   SharedFiles engine_;
   SharedFiles others_;
   std::map<NodeId, Peer> peers_;
+  SecondsLeft certificates_;
   TakeNews take_news_ = [](NodeId, BytesView) {};
 };
 

@@ -20,4 +20,11 @@ bool logs_as_json();
 void log_refusal(const std::string& text, const char* program = "plumbd");
 void log_notice(NodeId self, const Notice& notice);
 
+// Print a line as it is, on standard error or standard output. Like the functions above, they queue
+// it if that stream is blocked; see line_queue.h.
+void print_to_log(const std::string& line);
+void print_to_output(const std::string& line);
+// Gives the queued lines of each stream up to 2 s. Call it before _exit(); exit() calls it itself.
+void flush_log();
+
 }  // namespace plumbline::process

@@ -5,7 +5,9 @@
 
 #include <string_view>
 
+#include "nodes/base/assert_trap.h"
 #include "real/process/exit_code.h"
+#include "real/process/line_queue.h"
 #include "real/process/log_line.h"
 #include "real/process/supervisor.h"
 
@@ -26,7 +28,8 @@ void end_now(int /*signal*/) {
   const std::string_view line =
       logs_as_json() ? "{\"level\":\"error\",\"message\":\"did not stop in time, and ends now\"}\n"
                      : "plumbd: did not stop in time, and ends now\n";
-  [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, line.data(), line.size());
+  [[maybe_unused]] const ssize_t written =
+      is_writable(STDERR_FILENO) ? ::write(STDERR_FILENO, line.data(), line.size()) : 0;
   ::_exit(static_cast<int>(Exit::kHalted));
 }
 
@@ -38,6 +41,11 @@ void mind_signals() {
     ::signal(number, [](int) { ::_exit(static_cast<int>(Exit::kStopped)); });
   }
   ::signal(SIGALRM, end_now);
+  // A failed assertion prints its line itself, which must not keep the process alive.
+  set_assert_trap([](const std::string& /*sentence*/) {
+    ::alarm(kStopLimitSeconds);
+    flush_log();
+  });
   // `systemctl reload` must not end a node that has no file to read again.
   if (is_supervised()) ::signal(SIGHUP, SIG_IGN);
   const sigset_t held = hang_up();

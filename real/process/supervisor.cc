@@ -6,7 +6,6 @@
 
 #include <cerrno>
 #include <cstddef>
-#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 
@@ -52,8 +51,7 @@ bool is_supervised() { return !notify_socket().empty(); }
 
 void announce_ready(NodeId self, const std::string& addresses) {
   const std::string text = "node " + std::to_string(self.value) + " serves clients on " + addresses;
-  std::printf("ready: %s\n", text.c_str());
-  std::fflush(stdout);
+  print_to_output("ready: " + text);
   notify_supervisor("READY=1\nSTATUS=" + text);
 }
 

@@ -46,8 +46,9 @@ void TraceLog::emit(const trace::Kind& kind, std::uint64_t a, std::uint64_t b, s
     return log_line("debug", std::string(kind.name) + ": " + text_of(kind, {a, b, c, d}));
   static const auto start = std::chrono::steady_clock::now();
   const std::chrono::duration<double> since = std::chrono::steady_clock::now() - start;
-  std::fprintf(stderr, "%10.6f %s: %s\n", since.count(), kind.name,
-               text_of(kind, {a, b, c, d}).c_str());
+  char time[32];
+  std::snprintf(time, sizeof time, "%10.6f ", since.count());
+  print_to_log(time + std::string(kind.name) + ": " + text_of(kind, {a, b, c, d}));
 }
 
 }  // namespace plumbline::process

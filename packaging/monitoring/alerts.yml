@@ -43,6 +43,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The disk of {{ $labels.instance }} is 95 % full. Free or add space."
+      - alert: CertificateExpires
+        expr: plumbline_certificate_expiry_seconds < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.flag }} of {{ $labels.instance }} has under 14 days left. Renew it."
       - alert: PartitionsLackCopies
         expr: max by (job) (plumbline_partitions_lacking_copies) > 0
         for: 15m

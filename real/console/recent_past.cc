@@ -80,6 +80,8 @@ Bytes RecentPast::describe_nodes(Instant now) const {
         .number("ageMs", ms_since(sender.heard, now));
     if (!news.client_address().empty()) one.text("address", news.client_address());
     if (news.has_pairs()) one.number("pairs", news.pairs());
+    if (news.has_certificate_seconds_left())
+      one.number("certificateSeconds", news.certificate_seconds_left());
     list.add(one);
   }
   return list.finish();

@@ -4,6 +4,7 @@
 #include "nodes/base/typed_text.h"
 #include "real/asio/address.h"
 #include "real/ctl/text.h"
+#include "real/tls/expiry.h"
 
 namespace plumbline::ctl {
 namespace {
@@ -22,6 +23,28 @@ std::string reason_in(const std::string& checks) {
   const std::size_t found = checks.find(kFailed);
   const std::size_t begin = found == checks.npos ? 0 : found + kFailed.size();
   return printable(trimmed(checks.substr(begin, checks.find('\n', begin) - begin)));
+}
+
+std::optional<std::uint64_t> certificate_seconds_in(const nlohmann::json& node) {
+  if (!node.contains("certificateSeconds")) return std::nullopt;
+  const std::uint64_t reported = number_in(node, "certificateSeconds");
+  return reported - std::min(reported, number_in(node, "ageMs") / 1000);
+}
+
+// A line for each node whose certificate expires soon, or otherwise one for all.
+std::string describe_certificates(const std::map<std::uint32_t, nlohmann::json>& nodes) {
+  std::string text;
+  std::optional<std::uint64_t> least;
+  for (const auto& [node, own] : nodes) {
+    const std::optional<std::uint64_t> left = certificate_seconds_in(own);
+    if (!left) continue;
+    least = std::min(*left, least.value_or(*left));
+    if (*left >= tls::kExpiryIsNearSeconds) continue;
+    text += "a certificate of node " + std::to_string(node) + " " + tls::describe_expiry(*left) +
+            "; renew the file that its log names\n";
+  }
+  if (!least || !text.empty()) return text;
+  return "the next certificate " + tls::describe_expiry(*least) + "\n";
 }
 
 }  // namespace
@@ -51,6 +74,7 @@ void Vitals::show(std::uint32_t node, std::vector<std::string>& row,
   json["disk_bytes"] = number_in(own, "diskBytes");
   json["free_disk_bytes"] = number_in(own, "freeBytes");
   json["memory_bytes"] = number_in(own, "memoryBytes");
+  if (const auto left = certificate_seconds_in(own)) json["certificate_expiry_seconds"] = *left;
 }
 
 std::string Vitals::remarks() const {
@@ -63,7 +87,7 @@ std::string Vitals::remarks() const {
     text += "node " + std::to_string(node) + " has only " + size_text(left) +
             " left on its disk; delete keys, or give it more space\n";
   }
-  return text;
+  return text + describe_certificates(nodes_);
 }
 
 std::map<std::uint32_t, Address> Vitals::addresses() const {

@@ -21,7 +21,7 @@ class Vitals {
 
   // Appends the cells of kColumns to the row, and the same figures to the JSON.
   void show(std::uint32_t node, std::vector<std::string>& row, nlohmann::ordered_json& json) const;
-  // A line for each disk that is nearly full.
+  // A line for each disk that is nearly full, and lines on the expiry of certificates.
   std::string remarks() const;
   // Where the nodes serve clients, if they have reported it.
   std::map<std::uint32_t, Address> addresses() const;

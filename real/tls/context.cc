@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "nodes/base/assert.h"
 #include "nodes/world/address.h"
 #include "real/tls/credentials.h"
 #include "real/tls/session.h"
@@ -17,6 +18,14 @@ constexpr auto kRetryEvery = std::chrono::seconds(1);
 
 Result<std::shared_ptr<Credentials>> Context::read() const { return Credentials::read(setup_); }
 
+Result<std::shared_ptr<Credentials>> Context::read_renewed() const {
+  PLUMB_ASSERT(credentials_ != nullptr);
+  Result<std::shared_ptr<Credentials>> renewed = read();
+  if (!renewed) return renewed;
+  if (Status good = (*renewed)->check_renewal_of(*credentials_); !good) return good.error();
+  return renewed;
+}
+
 Status Context::load() {
   Result<std::shared_ptr<Credentials>> credentials = read();
   if (!credentials) return credentials.error();
@@ -30,13 +39,15 @@ void Context::set_certificate(std::string cert_file, std::string key_file) {
 }
 
 void Context::follow_files() {
+  PLUMB_ASSERT(credentials_ != nullptr);
   std::string version = version_of_files(setup_.settings);
   if (version == credentials_->version()) return;
   const auto now = std::chrono::steady_clock::now();
   const bool is_reported = version == bad_version_;
   if (is_reported && now < retry_at_) return;
-  const Status loaded = load();
+  const Result<std::shared_ptr<Credentials>> loaded = read_renewed();
   if (loaded) {
+    use(*loaded);
     if (setup_.notice) setup_.notice({Notice::Level::kInfo, "has read its certificates again"});
     return;
   }
@@ -46,14 +57,26 @@ void Context::follow_files() {
     setup_.notice({.text = "keeps its certificates: " + loaded.error().detail});
 }
 
+const Credentials& Context::current() {
+  follow_files();
+  return *credentials_;
+}
+
+std::shared_ptr<Credentials> Context::credentials_of_nodes() const {
+  if (!setup_.nodes) return nullptr;
+  setup_.nodes->follow_files();
+  return setup_.nodes->credentials_;
+}
+
 std::unique_ptr<real::Cipher> Context::accept() {
   follow_files();
-  return std::make_unique<Session>(credentials_, credentials_->accept());
+  return std::make_unique<Session>(credentials_, credentials_->accept(), credentials_of_nodes());
 }
 
 std::unique_ptr<real::Cipher> Context::connect(const std::string& host) {
   follow_files();
-  return std::make_unique<Session>(credentials_, credentials_->connect(host));
+  return std::make_unique<Session>(credentials_, credentials_->connect(host),
+                                   credentials_of_nodes());
 }
 
 void Context::report(Side side, const Address& peer, const std::string& reason) {
@@ -65,8 +88,8 @@ void Context::report(Side side, const Address& peer, const std::string& reason) 
   const std::string what =
       side == Side::kAccepting ? "refuses the " + setup_.accepts + " at " : "has no connection to ";
   const std::string count = " (TLS failure " + std::to_string(failures.count) + " of this kind)";
-  setup_.notice(
-      {.text = what + text_of(peer) + ": " + reason + (setup_.counts_failures ? count : "")});
+  setup_.notice({.text = what + text_of(peer) + ": " + reason +
+                         (setup_.counts_failures ? count : "") + setup_.advice});
 }
 
 }  // namespace plumbline::tls

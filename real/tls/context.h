@@ -39,12 +39,22 @@ class Context final : public real::Ciphers {
     std::string accepts;          // for messages: "client" or "node"
     TakeNotice notice;            // may be absent
     Versions versions = {};
+    // The key usages that the certificate of this end needs.
+    bool needs_server_auth = false;
+    bool needs_client_auth = false;
+    // The context of the peer port, if that requires certificates. Its credentials are used for a
+    // connection whose two ends both have this.
+    std::shared_ptr<Context> nodes = {};
+    std::string advice = {};  // ends each notice of a failure
   };
 
   explicit Context(Setup setup) : setup_(std::move(setup)) {}
 
   // Reads the files, and changes nothing. Errors: kInvalid, with a line for the operator.
   Result<std::shared_ptr<Credentials>> read() const;
+  // The same, but it also refuses a certificate that would fail where the present one works.
+  // REQUIRES: it has credentials.
+  Result<std::shared_ptr<Credentials>> read_renewed() const;
   // For all later connections.
   void use(std::shared_ptr<Credentials> credentials) { credentials_ = std::move(credentials); }
   // Both.
@@ -57,6 +67,8 @@ class Context final : public real::Ciphers {
   std::unique_ptr<real::Cipher> accept() override;
   std::unique_ptr<real::Cipher> connect(const std::string& host) override;
   void report(Side side, const Address& peer, const std::string& reason) override;
+  // Reads changed files too. The result is valid until the next call of this context.
+  const Credentials& current();
 
  private:
   struct Failures {
@@ -65,6 +77,7 @@ class Context final : public real::Ciphers {
   };
 
   void follow_files();
+  std::shared_ptr<Credentials> credentials_of_nodes() const;
 
   Setup setup_;
   std::shared_ptr<Credentials> credentials_;

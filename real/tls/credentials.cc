@@ -19,6 +19,23 @@
 namespace plumbline::tls {
 namespace {
 
+// What a node that joins offers by ALPN. Proxies and releases up to 0.4.0 choose the second name.
+constexpr std::string_view kOfferOfNodes = "\x0eplumbline-node\x08http/1.1";
+constexpr std::string_view kProtocolOfNodes = kOfferOfNodes.substr(1, kOfferOfNodes[0]);
+
+std::string_view view_of(const unsigned char* bytes, std::size_t size) {
+  return {reinterpret_cast<const char*>(bytes), size};
+}
+
+// See offer_to_nodes(). May be null.
+const Credentials* nodes_of(const SSL* ssl) {
+  return static_cast<const Credentials*>(SSL_get_app_data(ssl));
+}
+
+bool takes_as_node(const SSL* ssl, std::string_view offer) {
+  return nodes_of(ssl) != nullptr && offer == kOfferOfNodes;
+}
+
 Error bad_file(const std::string& flag, const std::string& path, const std::string& problem) {
   return {Errc::kInvalid, flag + " " + path + " " + problem};
 }
@@ -34,9 +51,11 @@ Status check_readable(const std::string& flag, const std::string& path) {
 
 // Servers here speak HTTP/2 only for gRPC, and HTTP/1.1 for everything, gRPC included. So a client
 // that offers both, as curl and browsers do, gets HTTP/1.1.
-int choose_protocol(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* chosen_size,
+int choose_protocol(SSL* ssl, const unsigned char** chosen, unsigned char* chosen_size,
                     const unsigned char* offered, unsigned int offered_size, void* /*unused*/) {
-  for (const std::string_view wanted : {"http/1.1", "h2"}) {
+  const std::string_view best =
+      takes_as_node(ssl, view_of(offered, offered_size)) ? kProtocolOfNodes : "http/1.1";
+  for (const std::string_view wanted : {best, std::string_view("h2")}) {
     // OpenSSL has checked the list: each name follows its length.
     for (unsigned int at = 0; at < offered_size; at += offered[at] + 1U) {
       const unsigned char* const name = offered + at + 1;
@@ -126,6 +145,9 @@ bool allows_one(const std::string& list, const auto& matches) {
 
 Credentials::Credentials(const Context::Setup& setup)
     : settings_(setup.settings),
+      flags_(setup.flags),
+      needs_server_auth_(setup.needs_server_auth),
+      needs_client_auth_(setup.needs_client_auth),
       version_(version_of_files(settings_)),
       verifies_servers_(setup.verifies_servers),
       context_(SSL_CTX_new(TLS_method())) {
@@ -138,6 +160,7 @@ Credentials::Credentials(const Context::Setup& setup)
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return -1; });
+  SSL_CTX_set_client_hello_cb(context, read_hello, nullptr);
   SSL_CTX_set_alpn_select_cb(context, choose_protocol, nullptr);
   if (setup.offers_http2) {
     static constexpr unsigned char kHttp2[] = {2, 'h', '2'};
@@ -248,27 +271,96 @@ Ssl Credentials::connect(const std::string& host) {
   return ssl;
 }
 
+void Credentials::offer_to_nodes(SSL* ssl) {
+  PLUMB_ASSERT(settings_.requires_certificates());
+  SSL_set_app_data(ssl, this);
+  if (SSL_is_server(ssl) == 1) return;
+  SSL_set_alpn_protos(ssl, reinterpret_cast<const unsigned char*>(kOfferOfNodes.data()),
+                      kOfferOfNodes.size());
+}
+
+// In TLS 1.2, choose_protocol() runs too late to change the certificate.
+int Credentials::read_hello(SSL* ssl, int* /*alert*/, void* /*unused*/) {
+  constexpr std::size_t kLengthBytes = 2;
+  const unsigned char* offer = nullptr;
+  std::size_t size = 0;
+  SSL_client_hello_get0_ext(ssl, TLSEXT_TYPE_application_layer_protocol_negotiation, &offer, &size);
+  const bool is_node =
+      size > kLengthBytes && takes_as_node(ssl, view_of(offer, size).substr(kLengthBytes));
+  return !is_node || nodes_of(ssl)->take_over(ssl) ? SSL_CLIENT_HELLO_SUCCESS
+                                                   : SSL_CLIENT_HELLO_ERROR;
+}
+
+bool Credentials::take_over(SSL* ssl) const {
+  SSL_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+  SSL_certs_clear(ssl);
+  return SSL_use_cert_and_key(ssl, certificate(), SSL_CTX_get0_privatekey(context_.get()),
+                              issuers(), 1) == 1;
+}
+
 int Credentials::verify(X509_STORE_CTX* chain, void* self) {
   const auto& own = *static_cast<const Credentials*>(self);
+  auto* const ssl =
+      static_cast<SSL*>(X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  int result = X509_V_ERR_UNSPECIFIED;
+  if (!is_between_nodes(ssl)) {
+    result = own.check_chain(chain);
+  } else if (SSL_is_server(ssl) == 1 || nodes_of(ssl)->take_over(ssl)) {
+    result = own.check_node(chain, *nodes_of(ssl));
+  }
+  X509_STORE_CTX_set_error(chain, result);
+  return result == X509_V_OK ? 1 : 0;
+}
+
+int Credentials::check_chain(X509_STORE_CTX* chain) const {
   // OpenSSL has other rules for names, so it only carries the host here from connect().
   X509_VERIFY_PARAM* const rules = X509_STORE_CTX_get0_param(chain);
   const char* const wanted = X509_VERIFY_PARAM_get0_host(rules, 0);
   const bool has_host = wanted == nullptr || is_for_host(X509_STORE_CTX_get0_cert(chain), wanted);
   X509_VERIFY_PARAM_set1_host(rules, nullptr, 0);
-  if (X509_verify_cert(chain) != 1) return 0;
-  if (!has_host) {
-    X509_STORE_CTX_set_error(chain, X509_V_ERR_HOSTNAME_MISMATCH);
-    return 0;
+  if (X509_verify_cert(chain) != 1) {
+    const int error = X509_STORE_CTX_get_error(chain);
+    return error == X509_V_OK ? X509_V_ERR_UNSPECIFIED : error;
   }
+  if (!has_host) return X509_V_ERR_HOSTNAME_MISMATCH;
   STACK_OF(X509)* const certificates = X509_STORE_CTX_get0_chain(chain);
   for (int i = 0; i < sk_X509_num(certificates); ++i) {
-    if (!own.is_revoked(sk_X509_value(certificates, i))) continue;
-    X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REVOKED);
-    return 0;
+    if (is_revoked(sk_X509_value(certificates, i))) return X509_V_ERR_CERT_REVOKED;
   }
-  if (own.has_allowed_name(X509_STORE_CTX_get0_cert(chain))) return 1;
-  X509_STORE_CTX_set_error(chain, X509_V_ERR_APPLICATION_VERIFICATION);
-  return 0;
+  return has_allowed_name(X509_STORE_CTX_get0_cert(chain)) ? X509_V_OK
+                                                           : X509_V_ERR_APPLICATION_VERIFICATION;
+}
+
+int Credentials::check(X509* leaf, STACK_OF(X509) * untrusted, int purpose) const {
+  const Owned<X509_STORE_CTX, X509_STORE_CTX_free> chain(X509_STORE_CTX_new());
+  X509_STORE* const trusted = SSL_CTX_get_cert_store(context_.get());
+  if (!chain || X509_STORE_CTX_init(chain.get(), trusted, leaf, untrusted) != 1 ||
+      X509_STORE_CTX_set_purpose(chain.get(), purpose) != 1) {
+    return X509_V_ERR_UNSPECIFIED;
+  }
+  X509_STORE_CTX_set_flags(chain.get(), X509_V_FLAG_PARTIAL_CHAIN);
+  X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(chain.get()),
+                                   SSL_CTX_get_security_level(context_.get()));
+  ERR_set_mark();  // an error that stays in the queue would end a good handshake
+  const int result = check_chain(chain.get());
+  ERR_pop_to_mark();
+  return result;
+}
+
+// A peer certificate need not name the host for clients. Instead it must be one that the peer port
+// accepts, whose holder may do everything anyway.
+int Credentials::check_node(X509_STORE_CTX* chain, const Credentials& nodes) const {
+  X509* const leaf = X509_STORE_CTX_get0_cert(chain);
+  STACK_OF(X509)* const untrusted = X509_STORE_CTX_get0_untrusted(chain);
+  for (const int purpose : {X509_PURPOSE_SSL_CLIENT, X509_PURPOSE_SSL_SERVER}) {
+    if (const int result = nodes.check(leaf, untrusted, purpose); result != X509_V_OK)
+      return result;
+  }
+  // If both ports have the same authority, a client that is shut out must not return as a node.
+  const int as_client = check(leaf, untrusted, X509_PURPOSE_SSL_CLIENT);
+  const bool is_shut_out =
+      as_client == X509_V_ERR_CERT_REVOKED || as_client == X509_V_ERR_APPLICATION_VERIFICATION;
+  return is_shut_out ? as_client : X509_V_OK;
 }
 
 bool Credentials::is_revoked(X509* certificate) const {
@@ -283,6 +375,30 @@ bool Credentials::has_allowed_name(X509* certificate) const {
   return allows_one(settings_.allowed_cn, [&](const std::string& name) { return name == own; }) &&
          allows_one(settings_.allowed_hostname,
                     [&](const std::string& host) { return is_for_host(certificate, host); });
+}
+
+bool is_between_nodes(const SSL* ssl) {
+  const unsigned char* name = nullptr;
+  unsigned int size = 0;
+  SSL_get0_alpn_selected(ssl, &name, &size);
+  return nodes_of(ssl) != nullptr && view_of(name, size) == kProtocolOfNodes;
+}
+
+std::string problem_of_certificate(long code) {
+  switch (code) {
+    case X509_V_ERR_CERT_HAS_EXPIRED: return "has expired";
+    case X509_V_ERR_CERT_NOT_YET_VALID: return "is not valid yet";
+    case X509_V_ERR_CERT_REVOKED: return "is revoked";
+    case X509_V_ERR_CERT_SIGNATURE_FAILURE:
+    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE: return "is not from a trusted authority";
+    case X509_V_ERR_HOSTNAME_MISMATCH: return "is not for this host";
+    case X509_V_ERR_INVALID_PURPOSE: return "lacks the key usage clientAuth or serverAuth";
+    case X509_V_ERR_APPLICATION_VERIFICATION: return "does not have the allowed name";
+    default: return std::string("is not valid: ") + X509_verify_cert_error_string(code);
+  }
 }
 
 // stat() follows links, so it also notices a link that now leads to another folder.

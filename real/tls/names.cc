@@ -2,7 +2,9 @@
 
 #include <openssl/x509v3.h>
 
+#include <algorithm>
 #include <string_view>
+#include <vector>
 
 #include "nodes/base/lower_case.h"
 #include "real/tls/owned.h"
@@ -44,21 +46,45 @@ bool matches_name(std::string_view pattern, std::string_view name) {
   return dot != name.npos && name.substr(dot) == pattern.substr(1);
 }
 
+struct Host {
+  bool is_address = false;
+  std::string text;  // 16 bytes, or a name or pattern in lower case
+
+  bool covers(const Host& other) const {
+    if (is_address != other.is_address) return false;
+    return is_address ? text == other.text : matches_name(text, other.text);
+  }
+};
+
+std::vector<Host> hosts_of(const X509* certificate) {
+  const Owned<GENERAL_NAMES, GENERAL_NAMES_free> names(static_cast<GENERAL_NAMES*>(
+      X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
+  std::vector<Host> hosts;
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    const GENERAL_NAME& name = *sk_GENERAL_NAME_value(names.get(), i);
+    if (name.type == GEN_DNS) hosts.push_back({false, lower_case(bytes_in(name.d.dNSName))});
+    if (name.type == GEN_IPADD) hosts.push_back({true, as_ipv6(bytes_in(name.d.iPAddress))});
+  }
+  return hosts;
+}
+
 }  // namespace
 
 bool is_for_host(const X509* certificate, const std::string& host) {
-  const Owned<GENERAL_NAMES, GENERAL_NAMES_free> names(static_cast<GENERAL_NAMES*>(
-      X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
   const std::string address = ip_address_in(host);
-  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
-    const GENERAL_NAME& name = *sk_GENERAL_NAME_value(names.get(), i);
-    if (name.type != (address.empty() ? GEN_DNS : GEN_IPADD)) continue;
-    if (address.empty() ? matches_name(lower_case(bytes_in(name.d.dNSName)), lower_case(host))
-                        : as_ipv6(bytes_in(name.d.iPAddress)) == address) {
-      return true;
+  const Host wanted{!address.empty(), address.empty() ? lower_case(host) : address};
+  return std::ranges::any_of(hosts_of(certificate),
+                             [&](const Host& one) { return one.covers(wanted); });
+}
+
+bool keeps_a_host(const X509* renewed, const X509* former) {
+  const std::vector<Host> before = hosts_of(former);
+  for (const Host& now : hosts_of(renewed)) {
+    for (const Host& one : before) {
+      if (now.covers(one) || one.covers(now)) return true;
     }
   }
-  return false;
+  return before.empty();
 }
 
 bool is_ip_address(const std::string& host) { return !ip_address_in(host).empty(); }

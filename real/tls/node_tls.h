@@ -1,6 +1,9 @@
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,6 +30,9 @@ class NodeTls {
   real::Encryption encryption() const;
   // For later connections. If one file is bad, all stay as they were. Reports what it has done.
   void read_again();
+  // To be called regularly. Reads changed files, and warns of certificates that expire soon.
+  // Returns the seconds until each file's certificate expires, by its flag; then 0.
+  std::map<std::string, std::uint64_t> check_certificates();
 
  private:
   struct Automatic {
@@ -40,7 +46,15 @@ class NodeTls {
   std::shared_ptr<Context> clients_;
   std::shared_ptr<Context> peers_;
   std::shared_ptr<Context> servers_;
-  std::vector<Automatic> missing_;  // their certificates
+  bool servers_share_files_ = false;  // with clients_, which then reports on them
+  std::vector<Automatic> missing_;    // their certificates
+  std::set<std::string> warnings_;    // of the last check
 };
+
+// For the calls of a new node to the client ports of members. A node without a client certificate
+// uses that of its peer port, if the member agrees. `notice` gets the reasons of failed handshakes.
+// Errors: kInvalid.
+Result<std::shared_ptr<real::Ciphers>> ciphers_for_join(const Options& options,
+                                                        const TakeNotice& notice = {});
 
 }  // namespace plumbline::tls

@@ -43,10 +43,13 @@ struct Options {
   // Names of IANA, for all connections. Empty: OpenSSL's choice.
   std::vector<std::string> cipher_suites;
   Versions versions = {};
+  // The authorities of the servers that the node calls. Empty: those of its clients.
+  std::string server_ca_file = {};
 
   bool listens_with_tls() const { return clients.has_certificate() || peers.has_certificate(); }
   bool has_files() const {
-    return listens_with_tls() || !clients.trusted_ca_file.empty() || !client_cert_file.empty();
+    return listens_with_tls() || !clients.trusted_ca_file.empty() || !client_cert_file.empty() ||
+           !server_ca_file.empty();
   }
 };
 

@@ -12,23 +12,6 @@ namespace {
 // Of alerts with which OpenSSL answers what it reads. They wait for the next write.
 constexpr std::size_t kAlertBytesMax = 16u << 10;
 
-std::string problem_of_certificate(long code) {
-  switch (code) {
-    case X509_V_ERR_CERT_HAS_EXPIRED: return "has expired";
-    case X509_V_ERR_CERT_NOT_YET_VALID: return "is not valid yet";
-    case X509_V_ERR_CERT_REVOKED: return "is revoked";
-    case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
-    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE: return "is not from a trusted authority";
-    case X509_V_ERR_HOSTNAME_MISMATCH: return "is not for this host";
-    case X509_V_ERR_INVALID_PURPOSE: return "lacks the key usage clientAuth or serverAuth";
-    case X509_V_ERR_APPLICATION_VERIFICATION: return "does not have the allowed name";
-    default: return std::string("is not valid: ") + X509_verify_cert_error_string(code);
-  }
-}
-
 std::string reason_of(const SSL* ssl, unsigned long error) {
   const char* const known = ERR_reason_error_string(error);
   const std::string text = known == nullptr ? "unknown error" : known;
@@ -47,8 +30,10 @@ std::string reason_of(const SSL* ssl, unsigned long error) {
 
 }  // namespace
 
-Session::Session(std::shared_ptr<const Credentials> credentials, Ssl ssl)
-    : credentials_(std::move(credentials)), ssl_(std::move(ssl)) {
+Session::Session(std::shared_ptr<const Credentials> credentials, Ssl ssl,
+                 std::shared_ptr<Credentials> nodes)
+    : credentials_(std::move(credentials)), nodes_(std::move(nodes)), ssl_(std::move(ssl)) {
+  if (nodes_) nodes_->offer_to_nodes(ssl_.get());
   BIO* const bio = BIO_new(buffers());
   PLUMB_ASSERT(bio != nullptr);
   BIO_set_data(bio, this);
@@ -140,6 +125,7 @@ void Session::finish_writing() {
 }
 
 std::string Session::peer_name() const {
+  if (is_between_nodes(ssl_.get())) return {};  // the authority of nodes names no users
   const X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
   const bool is_verified = certificate != nullptr && SSL_get_verify_result(ssl_.get()) == X509_V_OK;
   return is_verified && credentials_->names_users() ? common_name_of(certificate) : std::string();

@@ -12,8 +12,9 @@ namespace plumbline::tls {
 // One end of a connection: OpenSSL between two buffers.
 class Session final : public real::Cipher {
  public:
-  // `ssl` comes from `credentials`.
-  Session(std::shared_ptr<const Credentials> credentials, Ssl ssl);
+  // `ssl` comes from `credentials`. For `nodes`, see Context::Setup.
+  Session(std::shared_ptr<const Credentials> credentials, Ssl ssl,
+          std::shared_ptr<Credentials> nodes = {});
 
   void receive(BytesView bytes) override;
   Bytes take_output() override;
@@ -31,6 +32,7 @@ class Session final : public real::Cipher {
   Error fail();
 
   const std::shared_ptr<const Credentials> credentials_;
+  const std::shared_ptr<Credentials> nodes_;
   Bytes input_;
   std::size_t taken_ = 0;  // of the input
   Bytes output_;

@@ -4,6 +4,7 @@ import collections
 import pathlib
 import ssl
 import subprocess
+import time
 
 LOOPBACK = "DNS:localhost,IP:127.0.0.1"
 CONFIGURATION = """\
@@ -52,14 +53,16 @@ class Authority:
                               text=True, check=False)
         assert done.returncode == 0, done.stderr
 
-    def issue(self, name, usage="serverAuth,clientAuth", hosts=LOOPBACK, expired=False):
-        """A Pair with the common name `name`."""
+    def issue(self, name, usage="serverAuth,clientAuth", hosts=LOOPBACK, expired=False, days=None):
+        """A Pair with the common name `name`. `days` are its first and last, counted from now."""
         self.issued += 1
         pair = Pair(*(self.folder / f"{self.issued}.{ending}" for ending in ("pem", "key")))
         self.openssl("req", "-new", *NEW_KEY, "-keyout", pair.key, "-out", "request.pem",
                      "-subj", f"/CN={name}", "-addext", f"extendedKeyUsage={usage}",
                      "-addext", f"subjectAltName={hosts}")
-        dates = ("-startdate", "20200101000000Z", "-enddate", "20200102000000Z") if expired else ()
+        dates = []
+        for flag, day in zip(("-startdate", "-enddate"), (-2, -1) if expired else days or ()):
+            dates += [flag, time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + day * 86400))]
         self.openssl("ca", "-batch", "-notext", "-config", "openssl.cnf", "-in", "request.pem",
                      "-out", pair.cert, *dates)
         return pair

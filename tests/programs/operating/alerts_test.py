@@ -11,7 +11,9 @@ import signal
 import unittest
 
 from support import ROOT, STORES, Cluster, ask_http, given, insist, main, until
+from support.certificates import Authority
 from support.etcd_json import Gateway
+from support.tls_nodes import serving
 
 FOLDER = ROOT / "packaging/monitoring"
 RULES = sorted(FOLDER.glob("*.yml"))
@@ -26,6 +28,7 @@ ALERTS = {
     "growth": "MvccFillsUp",
     "quota": "MvccNearlyFull MvccWritesFail MvccCallsFail MvccManyCallsFail RequestsFail",
     "compaction": "MvccUnusedSpace",
+    "old certificate": "CertificateExpires",
     "few copies": "PartitionsLackCopies PartitionsLag",
 }
 
@@ -105,6 +108,12 @@ class Alerts(unittest.TestCase):
             before = total(cluster[1], name)
             cluster.spawn("curl", "-sd{}", f"http://{store.address}/v3/maintenance/defragment")
             until(lambda: total(cluster[1], name) > before + 1)
+
+    def test_a_certificate_that_expires_soon(self):
+        cluster = self.enterContext(Cluster("map", members=(1,)))
+        pair = Authority(cluster.path / "ca").issue("peer", days=(-1, 13))
+        with self.expect_alerts(cluster, "old certificate"):
+            cluster.start(flags=serving(pair, "--peer-"))
 
     def test_partitions_that_lag_and_lack_copies(self):
         cluster = self.start("--split-at=m", kind="partition", members=(1, 2, 3))

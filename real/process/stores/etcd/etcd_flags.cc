@@ -206,17 +206,26 @@ std::string store_in(const std::string& path) {
   return store.empty() && contents->has_data ? directory::kKindsWithoutFolder : store;
 }
 
-// All stores have these two flags, but in release 0.2.0 each chose the MVCC store. They still do
-// where nothing else says which store it is. PLUMBLINE_LOG_LEVEL came later, and chooses nothing.
+// All stores have these flags, but in earlier releases each chose the MVCC store. Their variables
+// PLUMBLINE_... came later, and choose nothing.
+const char* find_former_etcd_flag(const CLI::App& command) {
+  for (const auto& [flag, variable] :
+       {std::pair("--log-level", "PLUMBLINE_LOG_LEVEL"),
+        std::pair("--client-cert-file", "PLUMBLINE_CLIENT_CERT_FILE")}) {
+    if (command.count(flag) != 0 && std::getenv(variable) == nullptr) return flag;
+  }
+  return command.count(kMemoryFlag) != 0 ? kMemoryFlag : nullptr;
+}
+
+// Such a flag still chooses the store where nothing else does.
 bool common_flag_chooses_mvcc(const CLI::App& command, const ReplicaFlags& flags) {
-  const bool has_level =
-      command.count("--log-level") != 0 && std::getenv("PLUMBLINE_LOG_LEVEL") == nullptr;
-  if (!has_level && command.count(kMemoryFlag) == 0) return false;
+  const char* const flag = find_former_etcd_flag(command);
+  if (flag == nullptr) return false;
   if (command.count("--store") != 0) return &kind_named(flags.store) == &kMvccKind;
   if (first_given(command, kFlagsOfNumbers) == nullptr) return true;
   if (const std::string store = store_in(flags.data); !store.empty())
     return store == kMvccKind.name;
-  log_line("warning", std::string(has_level ? "--log-level" : kMemoryFlag) +
+  log_line("warning", std::string(flag) +
                           " without --store makes an MVCC store; add --store mvcc, or use "
                           "--store map on an empty directory");
   return true;

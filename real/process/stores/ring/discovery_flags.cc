@@ -3,7 +3,6 @@
 #include "real/process/console_flags.h"
 #include "real/process/node_flags.h"
 #include "real/process/stores/ring/kind.h"
-#include "real/process/tls_flags.h"
 
 namespace plumbline::process {
 
@@ -17,7 +16,6 @@ void add_flags(CLI::App& command, DiscoveryFlags& flags) {
                    .listen = "127.0.0.1:6500"};
   add_flags_of_kind(command, flags.replica, kDiscoveryKind.name);
   add_host_flag(command, flags.origins);
-  add_tls_call_flags(command, flags.replica.tls);
 }
 
 Result<ReplicaSettings> understand(const DiscoveryFlags& flags) {

@@ -8,6 +8,8 @@
 #include "nodes/ring/codec.h"
 #include "nodes/ring/discovery/node.h"
 #include "nodes/ring/storage.h"
+#include "nodes/service/raft_front/raft_front.h"
+#include "real/console/routes.h"
 #include "real/process/replica_process.h"
 #include "real/process/stores/ring/discovery_flags.h"
 #include "real/process/stores/ring/ring_process.h"
@@ -89,9 +91,13 @@ struct DiscoveryDriver final : Driver {
 
   std::unique_ptr<replica::Replica> make_node(World& world,
                                               replica::ReplicaOptions options) override {
-    return discovery::make_member(
+    auto node = discovery::make_member(
         world, std::move(options),
         {settings().discovery_api_key, &host().machine.tls_world(), settings().origins()});
+    // For `plumbctl status`.
+    console::serve_site(service::front_of(*node)->http(), world, console::site_of(world, *node),
+                        {.mode = console::Mode::kOff, .logbook = settings().console.logbook});
+    return node;
   }
 };
 

@@ -194,7 +194,6 @@ void add_flags(CLI::App& command, RingFlags& flags) {
   add_memory_flag(command, flags.options.memory_mib_max);
   add_clients_flag(command, flags.clients_max);
   add_tls_flags(command, flags.options.tls);
-  add_tls_call_flags(command, flags.options.tls);
   command.add_flag("--insecure", flags.insecure,
                    "listen on addresses that other machines can reach, without any protection");
   add_local_locks(command, flags.options.allow_local_locks);

@@ -16,7 +16,10 @@ const char* plain_sentence_of(Action action) {
     case Action::kRepeatRecovery: return "run `plumbd recover` on it again";
     case Action::kExpectCluster:
       return "give it the identity of its own cluster with --expect-cluster";
-    case Action::kNameCluster: return "name only the servers of the cluster that you mean";
+    case Action::kChooseCluster:
+      return "if both clusters are to run, name the servers of only one. Otherwise decide which is "
+             "to go on, stop the nodes of the other, and move their directories away before they "
+             "join";
     case Action::kConfirm:
       return "if this cluster is to serve all the same, run `plumbd confirm` on the data directory";
     case Action::kReplace: return "replace this node as a new member";

@@ -28,7 +28,7 @@ enum class AdviceAction : std::uint8_t {
   kRepeatInit,
   kRepeatRecovery,
   kExpectCluster,  // for an empty node that finds several
-  kNameCluster,    // for `status`, which was given the servers of several
+  kChooseCluster,  // for `status`, which was given the servers of several
   kConfirm,
   kReplace,
   kRepairFiles,

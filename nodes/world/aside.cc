@@ -128,6 +128,10 @@ Result<bool> take_back(Yield& yield, Disk& disk) {
   return !newest.empty();
 }
 
+Status empty_folder(Yield& yield, Disk& disk, const std::string& path) {
+  return sync_tree(yield, disk, path, Contents::kRemove);
+}
+
 Status remove_set_aside(Yield& yield, Disk& disk) {
   if (const auto names = disk.list(yield, kAsideDirectory); !names) {
     return unless_absent(names.error());

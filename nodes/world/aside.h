@@ -26,6 +26,9 @@ Status copy_aside(Yield& yield, Disk& disk, const std::string& folder,
 // that was set aside. Returns whether there was any. What is replaced gets the prefix "replaced-".
 Result<bool> take_back(Yield& yield, Disk& disk);
 
+// Durably removes all that is in a folder. Does nothing for a file.
+Status empty_folder(Yield& yield, Disk& disk, const std::string& path);
+
 // Durably removes all that was set aside, if there is anything.
 Status remove_set_aside(Yield& yield, Disk& disk);
 

@@ -20,6 +20,9 @@
 namespace plumbline::real {
 namespace {
 
+// A peer calls again within a second.
+constexpr Duration kFailedHandshakeCounts = seconds(3);
+
 std::uint64_t seed_of_system() {
   std::uint64_t seed = 0;
   const ssize_t got = ::getrandom(&seed, sizeof seed, 0);
@@ -56,6 +59,7 @@ struct AsioWorld::Parts {
   std::optional<World> world;
   std::optional<World> tls_world;
   std::unique_ptr<Node> node;
+  std::optional<Instant> handshake_failed_at;
 
   Status open_ports(trace::Sink& trace);
   void ended(AsioTasks::End how, const std::string& reason);
@@ -73,6 +77,7 @@ AsioWorld::Parts::Parts(EventLoop& loop, AsioWorldOptions given, fiber::StackPoo
 Status AsioWorld::Parts::open_ports(trace::Sink& trace) {
   const auto takes_streams = [this] { return options.serves_nodes && streams.has_listener(); };
   const auto take_stream = [this](PeerSocket& socket) { streams.take_in(socket); };
+  const auto handshake_failed = [this] { handshake_failed_at = clock.now(); };
   auto opened = AsioTransport::open({.self = options.self,
                                      .incarnation = options.incarnation,
                                      .cluster = options.cluster,
@@ -85,7 +90,8 @@ Status AsioWorld::Parts::open_ports(trace::Sink& trace) {
                                      .takes_streams = takes_streams,
                                      .take_stream = take_stream,
                                      .store = options.store,
-                                     .greeted = options.greeted},
+                                     .greeted = options.greeted,
+                                     .handshake_failed = handshake_failed},
                                     life, trace);
   if (!opened) return opened.error();
   transport = std::move(*opened);
@@ -161,6 +167,10 @@ bool AsioWorld::has_double_at(Yield& yield, const Address& address, Duration pat
   while (!has_answered() && world().clock.now() < end)
     world().tasks.sleep_until(yield, world().clock.now() + milliseconds(10));
   return has_answered();
+}
+bool AsioWorld::has_failed_handshake() const {
+  const std::optional<Instant>& last = parts_->handshake_failed_at;
+  return last && parts_->clock.now() < *last + kFailedHandshakeCounts;
 }
 void AsioWorld::remove_peer(NodeId peer) { parts_->transport->remove_peer(peer); }
 bool AsioWorld::connected(NodeId peer) const { return parts_->transport->connected(peer); }

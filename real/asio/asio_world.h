@@ -85,7 +85,9 @@ class AsioWorld {
   void remove_peer(NodeId peer);
   // Whether messages to `peer` now have a connection to leave by.
   bool connected(NodeId peer) const;
-  // Whether another process with the number of this node answers at this address for peers.
+  // Whether a peer has called or answered within the last seconds, and has failed the handshake.
+  bool has_failed_handshake() const;
+  // Whether another process with the number and store of this node answers at this peer address.
   bool has_double_at(Yield& yield, const Address& address, Duration patience);
 
  private:

@@ -77,7 +77,9 @@ Result<directory::Start> decide(const std::string& path, const directory::Owner&
                                 const DataDirectory::Options& options) {
   const auto view = DirectoryView::open(path, options.read_log_owner);
   if (!view) return view.error();
-  return directory::decide_start(view->place(), owner, options.accepts_later_replica);
+  directory::Place place = view->place();
+  place.is_free_without_data = options.is_free_without_data;
+  return directory::decide_start(place, owner, options.accepts_later_replica);
 }
 
 }  // namespace

@@ -48,6 +48,7 @@ class DataDirectory {
     // See nodes/service/directory/start.h.
     bool accepts_later_replica = false;
     directory::ReadLogOwner read_log_owner = nullptr;
+    bool is_free_without_data = false;
   };
 
   // Locks the directory, checks that it is empty or belongs to `owner`, and makes the next

@@ -13,6 +13,7 @@ constexpr trace::Kind kRefusedHello{"asio.hello_refused",
 constexpr trace::Kind kMalformedFrame{"asio.frame_malformed",
                                       "closes the connection of n{a}: malformed frame"};
 
+constexpr BytesView kTlsHandshake = "\x16\x03";
 constexpr auto kHelloLimit = std::chrono::seconds(3);
 
 std::string describe_refusal(const Hello& hello, const TransportOptions& options) {
@@ -44,6 +45,7 @@ void Incoming::start() {
   });
   socket_->shake_hands([self = shared_from_this()](const Status& shaken) {
     if (self->closed_) return;
+    if (!shaken && !shaken.error().detail.empty()) self->core_.note_failed_handshake();
     if (!shaken) return self->fail(shaken.error().detail);
     self->await_hello();
   });
@@ -64,6 +66,7 @@ void Incoming::greeted(BytesView bytes) {
   const bool accepted = hello && hello->cluster == options.cluster && hello->to == options.self &&
                         hello->from != options.self;
   if (!accepted) core_.trace().emit(kRefusedHello);
+  if (bytes.starts_with(kTlsHandshake)) core_.note_failed_handshake();
   if (!hello) return end();
   if (hello->from == options.self && hello->to == options.self) core_.note_own_number();
   if (accepted && hello->opens_stream) {

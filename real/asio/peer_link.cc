@@ -94,7 +94,7 @@ void PeerLink::use(Tcp::socket connected) {
   });
   socket_->shake_hands([self = shared_from_this(), socket = socket_](const Status& shaken) {
     if (!self->current(socket)) return;
-    if (!shaken) return self->lost(self->describe(shaken.error()));
+    if (!shaken) return self->fail(shaken.error());
     self->greet(socket);
   });
 }
@@ -116,7 +116,7 @@ void PeerLink::await_answer(const Socket& socket) {
   socket->read_all(
       bytes, [self = shared_from_this(), socket, answer = std::move(answer)](const Status& got) {
         if (!self->current(socket)) return;
-        if (!got) return self->lost(self->describe(got.error()));
+        if (!got) return self->fail(got.error());
         self->answered(socket, BytesView(answer->data(), answer->size()));
       });
 }
@@ -129,6 +129,9 @@ void PeerLink::answered(const Socket& socket, BytesView bytes) {
     if (hello) tell_wrong_peer(describe_wrong_peer(*hello));
     return lost();
   }
+  // In a search for a double, a node of another store is none, although it has the number.
+  if (peer_ == options_.self && options_.store && !is_of_store(*hello, options_.store()))
+    return lost();
   trace_.emit(kConnected, peer_.value, hello->incarnation.value);
   if (options_.greeted) options_.greeted(peer_, hello->store != 0);
   state_ = State::kConnected;
@@ -143,8 +146,11 @@ std::string PeerLink::describe(const error_code& failed) const {
   return "connect to " + text_of(address_) + ": " + failed.message();
 }
 
-std::string PeerLink::describe(const Error& failed) const {
-  return failed.detail.empty() ? "" : "TLS with " + text_of(address_) + ": " + failed.detail;
+// A proxy before a node that is down closes the connection too, so only the cipher's errors count.
+void PeerLink::fail(const Error& failed) {
+  if (failed.reason == Error::Reason::kTls && options_.handshake_failed)
+    options_.handshake_failed();
+  lost(failed.detail.empty() ? "" : "TLS with " + text_of(address_) + ": " + failed.detail);
 }
 
 std::string PeerLink::describe_wrong_peer(const Hello& hello) const {

@@ -45,7 +45,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void await_answer(const Socket& socket);
   void answered(const Socket& socket, BytesView bytes);
   std::string describe(const boost::system::error_code& failed) const;
-  std::string describe(const Error& failed) const;
+  void fail(const Error& failed);
   std::string describe_wrong_peer(const Hello& hello) const;
   void tell_wrong_peer(const std::string& what);
   void tell(Notice::Level level, std::string text);

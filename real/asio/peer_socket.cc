@@ -14,6 +14,11 @@ namespace {
 
 constexpr std::size_t kEncryptedBytes = 64u << 10;
 
+Error of_cipher(Error error) {
+  error.reason = Error::Reason::kTls;
+  return error;
+}
+
 }  // namespace
 
 void PeerSocket::shake_hands(Done done) {
@@ -21,7 +26,7 @@ void PeerSocket::shake_hands(Done done) {
   Result<bool> complete = cipher_->shake_hands();
   send(cipher_->take_output(), [self = shared_from_this(), complete = std::move(complete),
                                 done = std::move(done)](const Status& sent) mutable {
-    if (!complete) return done(complete.error());
+    if (!complete) return done(of_cipher(complete.error()));
     if (!sent) return done(Error{Errc::kReset, kHandshakeBreaks});
     if (*complete) return done({});
     self->receive([self, done = std::move(done)](const Status& received) mutable {
@@ -41,7 +46,7 @@ void PeerSocket::read_some(std::span<char> into, Got got) {
         });
   }
   const Result<std::optional<std::size_t>> size = cipher_->read(into);
-  if (!size) return got(size.error());
+  if (!size) return got(of_cipher(size.error()));
   if (const std::optional<std::size_t> count = *size) {
     return *count == 0 ? got(Errc::kReset) : got(*count);
   }

@@ -124,6 +124,7 @@ UniqueFunction<bool()> TransportCore::look_for_double(const Address& address) {
   const auto has_answered = std::make_shared<bool>(false);
   double_options_ = options_;
   double_options_.notice = {};
+  double_options_.handshake_failed = {};
   double_options_.greeted = [has_answered](NodeId, bool) { *has_answered = true; };
   was_called_as_itself_ = false;
   auto call = std::make_unique<Call>();

@@ -37,6 +37,8 @@ struct TransportOptions {
   std::function<std::uint64_t()> store = {};
   // Called for each hello of a peer, in either direction. May be absent.
   std::function<void(NodeId peer, bool has_store)> greeted = {};
+  // Called when a peer calls or answers, and TLS then fails. May be absent.
+  std::function<void()> handshake_failed = {};
 };
 
 // Messages between nodes over TCP, one connection for each direction of each pair.

@@ -39,6 +39,9 @@ class TransportCore : public std::enable_shared_from_this<TransportCore> {
   bool closed() const { return closed_; }
   void deliver(NodeId from, BytesView payload);
   void note_own_number() { was_called_as_itself_ = true; }
+  void note_failed_handshake() const {
+    if (options_.handshake_failed) options_.handshake_failed();
+  }
   // Once: peers try again and again.
   void tell_refusal(const std::string& what);
   // `connection` has turned out to be that of `peer`, and may end an older one.

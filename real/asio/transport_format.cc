@@ -54,6 +54,10 @@ std::optional<Hello> decode_hello(BytesView bytes) {
   return hello;
 }
 
+bool is_of_store(const Hello& hello, std::uint64_t store) {
+  return store == 0 || hello.store == (static_cast<std::uint32_t>(store) | kNamesStore);
+}
+
 void append_frame(Bytes& out, BytesView payload) {
   PLUMB_ASSERT(payload.size() <= kFrameBytesMax,
                "message of " + std::to_string(payload.size()) + " bytes");

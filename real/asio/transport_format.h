@@ -42,6 +42,8 @@ struct Hello {
 Bytes encode_hello(const Hello& hello);
 // Nothing for other bytes, other versions, a wrong checksum. REQUIRES: kHelloBytes bytes.
 std::optional<Hello> decode_hello(BytesView bytes);
+// As far as a decoded hello shows. Each hello is of the store zero.
+bool is_of_store(const Hello& hello, std::uint64_t store);
 
 void append_frame(Bytes& out, BytesView payload);
 

@@ -83,6 +83,11 @@ Identity last_identity(const Contents& found, const Owner& wanted) {
 
 }  // namespace
 
+// An operator may have mounted a volume at the store or at its cache before the first start.
+bool is_data(const std::string& name) {
+  return name != "lost+found" && name != "cache" && !name.starts_with(kIdentityFile);
+}
+
 Result<Contents> read_contents(const Place& place) {
   Contents found;
   found.identity = read_identity(place, kIdentityFile);
@@ -95,10 +100,8 @@ Result<Contents> read_contents(const Place& place) {
   const auto names = place.store->list(Yield::never(), "");
   if (!names) return names.error();
   for (const std::string& name : *names) {
-    // An operator may have mounted a volume at the store or at its cache before the first start.
-    const bool is_data =
-        name != "lost+found" && name != "cache" && !name.starts_with(kIdentityFile);
-    found.has_data = found.has_data || is_data;
+    found.has_data = found.has_data || is_data(name);
+    found.has_log = found.has_log || name == "log";
     found.is_being_recovered = found.is_being_recovered || name == kRecoveredLog;
   }
   if (!found.identity && !found.spare) found.of_data = owner_of_data(place, *names);
@@ -108,11 +111,11 @@ Result<Contents> read_contents(const Place& place) {
 Result<Start> decide_start(const Place& place, const Owner& wanted, bool accepts_later_replica) {
   const Result<Contents> found = read_contents(place);
   if (!found) return found.error();
-  if (!found->identity) {
-    if (found->identity.error().code == Errc::kCorrupt) return found->identity.error();
-    // A missing file means a new directory only if no other file says otherwise.
-    if (!found->has_data) return Start{{wanted, Incarnation(1)}, ""};
-  }
+  const bool is_damaged = !found->identity && found->identity.error().code == Errc::kCorrupt;
+  if (is_damaged) return found->identity.error();
+  // A missing file means a new directory only if no other file says otherwise.
+  if ((!found->identity || place.is_free_without_data) && !found->has_data)
+    return Start{{wanted, Incarnation(1)}, ""};
   const Identity last = last_identity(*found, wanted);
   Owner owner = wanted;
   if (accepts_later_replica && last.owner.replica > owner.replica)

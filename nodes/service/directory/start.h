@@ -23,6 +23,7 @@ struct Place {
   Disk* store;       // has the node's data; null if its folder is missing
   std::string name;  // of the directory, for messages
   ReadLogOwner read_log_owner = nullptr;
+  bool is_free_without_data = false;  // an identity alone then binds it to no owner
 };
 
 struct Contents {
@@ -34,10 +35,14 @@ struct Contents {
   // What the data itself shows, if neither file is readable. Unknown fields are zero or empty. The
   // files of a map and of a discovery look alike, so their kind is unknown.
   Owner of_data = {.store = ""};
+  bool has_log = false;
 
   // By the best of these three sources.
   const Owner& owner() const { return identity ? identity->owner : spare ? spare->owner : of_data; }
 };
+
+// Whether a name in the store is that of a node's data.
+bool is_data(const std::string& name);
 
 // Errors: those of the disk; kInvalid for an identity of a later version.
 Result<Contents> read_contents(const Place& place);

@@ -11,7 +11,8 @@ Result<Revision> restore_store(World& world, const replica::ReplicaOptions& opti
   if (const Status is_new = replica::check_has_no_log(world.disk); !is_new) return is_new.error();
   const replica::FirstLog first{
       .applied = LogIndex(1),
-      .identity = raft::GroupIdentity(world.random.bits(Key("controller.identity")) | 1)};
+      .identity = replica::new_identity_or(
+          options, raft::GroupIdentity(world.random.bits(Key("controller.identity")) | 1))};
   const auto revision = namespaces::load_backup(world, Node::kDirectory, backup, first.applied);
   if (!revision) return revision.error();
   replica::ReplicaOptions alone = options;

@@ -60,11 +60,20 @@ void Attendance::set_receiver(Receiver receiver) {
 
 bool Attendance::admit(NodeId from, BytesView& payload) {
   const std::optional<witness::Stamp> stamp = take_stamp(payload);
-  // The members of a former store may still call this address.
+  // The members of another store may call this address.
   const raft::GroupIdentity joined = options().joined_store;
-  if (stamp && stamp->identity && joined && !group_->identity() && stamp->identity != joined)
+  const raft::GroupIdentity senders = stamp ? stamp->identity : raft::GroupIdentity();
+  if (joined && !group_->identity() && senders != joined && (senders || !payload.empty()))
     return false;
   if (founding_) stamp ? founding_->receive(from, *stamp) : founding_->receive_unstamped(from);
+  // A store has no claim on a member that it has removed, whose address may now be a founder's.
+  if (senders && !stamp->seat && !group_->identity() && !options().join && options().greeted)
+    return false;
+  // Only the first group can tell a stranger, and names it. Heartbeats of nodes have no identity.
+  if (group_->is_other_store(senders.value)) {
+    const std::optional<PeerMessage> message = decode_peer(payload);
+    if (!message || message->group != options().group) payload = {};
+  }
   const Verdict verdict =
       stamp ? witness_->receive(from, *stamp, local()) : witness_->receive_unstamped(from);
   heard_.set();
@@ -126,7 +135,7 @@ void Attendance::advance() {
          std::to_string(options().protocol) + "; upgrade the program");
     return;
   }
-  if (!witness_ || log_.is_full()) return;
+  if (!witness_) return;
   if (const auto change = witness_->next_change(core, is_needed_)) group_->record(*change);
 }
 
@@ -162,6 +171,8 @@ void Attendance::call_roll(Yield& yield) {
     std::erase_if(silent, [this](NodeId node) { return witness_->peers().contains(node); });
   }
   if (founding_) listen_before_founding(yield);
+  const bool is_restored = group_->is_on_purpose() && !group_->identity() && !options().join;
+  if (founding_ ? !founding_->is_late() : is_restored) witness_->begin_new_store();
   has_called_roll_ = true;
   for (auto& message : std::exchange(waiting_, {})) {
     world_.tasks.call_at(world_.clock.now(), [this, message = std::move(message)] {
@@ -182,6 +193,12 @@ void Attendance::listen_before_founding(Yield& yield) {
     const std::set<NodeId> awaited = founding_->awaited(options().greeted());
     if (world_.clock.now() < explain_at || awaited.empty()) continue;
     explain_at = Instant::never();
+    if (awaited.contains(NodeId())) {
+      notice(
+          "has an empty directory, and founds no store while the handshake with a peer fails, "
+          "because that peer may have one; correct the certificates");
+      continue;
+    }
     notice("has an empty directory, and founds no store before it knows that node " +
            std::to_string(awaited.begin()->value) +
            " has none; check that both run and reach each other. If that node belongs to another "

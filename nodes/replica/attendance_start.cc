@@ -87,11 +87,13 @@ Status Attendance::set_data_aside(Yield& yield) {
 void Attendance::give_up_log(Yield& yield, const Error& why) {
   if (past_.replica && options().heals && knows_other_nodes(options())) {
     const Duration timeout = options().raft.election_timeout;
+    const std::uint64_t own = options().origin ? read_origin_file(yield, world_.disk).store() : 0;
     const Instant now = world_.clock.now();
     world_.transport.set_receiver(
-        [this, from = now + timeout * kLeaderIsOwnAfter](NodeId, BytesView payload) {
+        [this, own, from = now + timeout * kLeaderIsOwnAfter](NodeId, BytesView payload) {
           const std::optional<witness::Stamp> stamp = take_stamp(payload);
-          if (stamp && stamp->leads && stamp->seat && world_.clock.now() >= from) heard_.set();
+          if (!stamp || (own != 0 && stamp->identity.value != own)) return;
+          if (stamp->leads && stamp->seat && world_.clock.now() >= from) heard_.set();
         });
     if (heard_.wait_until(yield, world_.tasks,
                           now + kConnectWithin + timeout * kLeaderIsDueAfter)) {

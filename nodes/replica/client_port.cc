@@ -10,6 +10,7 @@
 #include "nodes/replica/operator_changes.h"
 #include "nodes/replica/port_observer.h"
 #include "nodes/replica/relay.h"
+#include "nodes/world/stream_origin.h"
 
 namespace plumbline::replica {
 namespace {
@@ -87,6 +88,14 @@ std::optional<raft::ChangeMembers> from_wire(const wire::ChangeMembers& request)
 
 bool is_about_members(const wire::ClientRequest& request) {
   return request.has_change() || request.has_transfer();
+}
+
+// The port for peers has admitted the caller as a node, so it needs no token to join.
+bool is_join_of_node(const Stream& caller, const wire::ClientRequest& request) {
+  const auto& changes = request.change().changes();
+  return changes.size() == 1 && changes[0].kind() == wire::MemberChange::ADD_VOTER &&
+         changes[0].replaces() == 0 && !request.is_forwarded() &&
+         origin_of(caller) == StreamOrigin::kNode;
 }
 
 wire::ClientReply to_wire(std::uint64_t request, const Group& group, Reply reply) {
@@ -199,6 +208,9 @@ void ClientPort::handle(const std::shared_ptr<Connection>& client, BytesView byt
   if (request.has_status()) return handle_status(*client, request.id(), *group);
   if (group->is_other_store(request.store()))
     return client->reply(refuse_other_client(request.id(), *group));
+  // The client may have other servers, so this must not end its request.
+  if (auto why = options_.refusal ? options_.refusal() : std::nullopt)
+    return client->reply(to_wire(request.id(), {.how = Ended::kNotLeader, .detail = *why}));
   if (options_.authorize && (is_about_members(request) || !group->has_replayed())) {
     return execute_with_current_rights(client, group, std::move(request));
   }
@@ -228,7 +240,7 @@ void ClientPort::execute(const std::shared_ptr<Connection>& client, Group* group
     client->reply(invalid(request.id(), std::move(why)));
   };
   Result<Bytes> caller = Bytes();
-  if (options_.authorize) {
+  if (options_.authorize && !is_join_of_node(client->stream(), request)) {
     caller = options_.authorize(client->stream(), request.token(),
                                 is_about_members(request) ? Subject::kMembers : Subject::kKeys);
     // The leader checks a forwarded request again, but lacks the certificate of its client. That

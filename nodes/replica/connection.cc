@@ -1,3 +1,9 @@
+// A connection that waits holds no stack. When yield.rests() is true, a function here returns at
+// once, and its task runs again from the beginning after the wait. So all progress is in members.
+//
+// "Room" is a share of the node's memory budget, and a "place" is one of its limited connections.
+// A connection "owes" an answer for each request that it has read.
+
 #include "nodes/replica/connection.h"
 
 #include <array>

@@ -39,15 +39,10 @@ raft::Configuration configuration_of(std::vector<Member> members) {
 
 // The log looks as if each member had led a term of its own, and had stored its command without
 // sending it. So entries with equal terms are equal, and the first election chooses one of them.
-Status write_unfinished_log(Yield& yield, World& world, const ReplicaOptions& options,
-                            const FirstLog& first) {
-  const auto opened = log::Log::open(yield, world.disk, world.trace, kUnfinishedLog, options.log,
-                                     [](const log::Record&) {});
-  if (!opened) return opened.error();
+void append_restored(log::Log& log, const ReplicaOptions& options, const FirstLog& first) {
   const raft::SnapshotMeta base{first.applied, Term(1), configuration_of(options.members),
                                 first.applied};
   const Term last_term(1 + (first.command ? options.members.size() : 0));
-  log::Log& log = *opened->log;
   log.append(record_of(options.group, raft::HardState{.term = last_term, .commit = base.index}));
   log.append(record_of(options.group, base, /*keep_tail=*/false, {.identity = first.identity}));
   if (first.command) {
@@ -57,7 +52,18 @@ Status write_unfinished_log(Yield& yield, World& world, const ReplicaOptions& op
     log.append(record_of(options.group, base.index.next(),
                          raft::Entry{own, raft::EntryKind::kCommand, *first.command}));
   }
-  return log.flush(yield);
+}
+
+// The log has the entries that a first leader would have committed.
+void append_empty(log::Log& log, const ReplicaOptions& options) {
+  const raft::Configuration members = configuration_of(options.members);
+  raft::Entry identity = raft::make_identity_entry(options.raft.new_identity);
+  identity.term = Term(1);
+  log.append(record_of(options.group, {{}, {}, members, {}}, /*keep_tail=*/false,
+                       {.identity = options.raft.new_identity}));
+  log.append(record_of(options.group, LogIndex(1), raft::Raft::bootstrap(members).entries.front()));
+  log.append(record_of(options.group, LogIndex(2), identity));
+  log.append(record_of(options.group, raft::HardState{.term = Term(1), .commit = LogIndex(2)}));
 }
 
 // The log has one segment, so the store comes into being in one step.
@@ -72,6 +78,18 @@ Status move_unfinished_log(Yield& yield, Disk& disk) {
   if (done) done = disk.rename(yield, kUnfinishedLog + name, Replica::kLogDirectory + name);
   if (done) done = disk.sync_directory(yield, Replica::kLogDirectory);
   return done ? remove_unfinished_log(yield, disk) : done;
+}
+
+Status write_log_at_once(World& world, const log::Options& options, const auto& append) {
+  Yield& yield = Yield::never();
+  if (Status removed = remove_unfinished_log(yield, world.disk); !removed) return removed;
+  auto opened = log::Log::open(yield, world.disk, world.trace, kUnfinishedLog, options,
+                               [](const log::Record&) {});
+  if (!opened) return opened.error();
+  append(*opened->log);
+  const Status flushed = opened->log->flush(yield);
+  opened->log.reset();
+  return flushed ? move_unfinished_log(yield, world.disk) : flushed;
 }
 
 log::SnapshotStore snapshots_of(World& world, const ReplicaOptions& options) {
@@ -102,10 +120,13 @@ Status check_has_no_log(Disk& disk) {
 }
 
 Status write_first_log(World& world, const ReplicaOptions& options, const FirstLog& first) {
-  Yield& yield = Yield::never();
-  Status done = remove_unfinished_log(yield, world.disk);
-  if (done) done = write_unfinished_log(yield, world, options, first);
-  return done ? move_unfinished_log(yield, world.disk) : done;
+  return write_log_at_once(world, options.log,
+                           [&](log::Log& log) { append_restored(log, options, first); });
+}
+
+Status write_empty_log(World& world, const ReplicaOptions& options) {
+  PLUMB_ASSERT(is_final(options.raft.new_identity) && options.members.size() == 1);
+  return write_log_at_once(world, options.log, [&](log::Log& log) { append_empty(log, options); });
 }
 
 // A folder of snapshots without a log stops a node: see check_log_exists().
@@ -119,7 +140,8 @@ Result<raft::GroupIdentity> begin_restore(World& world, const ReplicaOptions& op
         "an empty one with --data"};
   }
   if (const Status made = snapshots_of(world, options).open(yield); !made) return made.error();
-  return raft::GroupIdentity(world.random.bits(Key("restore.identity")) | 1);
+  return new_identity_or(options,
+                         raft::GroupIdentity(world.random.bits(Key("restore.identity")) | 1));
 }
 
 Status end_restore(World& world, const ReplicaOptions& options, const FirstLog& first,

@@ -6,7 +6,8 @@
 #include "nodes/replica/options.h"
 #include "nodes/world/world.h"
 
-// The log of a store that starts from a backup. These functions block the thread for the disk.
+// The log of a store that starts from a backup or a command. These functions block the thread for
+// the disk.
 namespace plumbline::replica {
 
 // Errors: kInvalid when the disk has a log; those of the disk.
@@ -26,6 +27,15 @@ struct FirstLog {
 // Writes the log of one of `options.members` in one step. After an error or a crash, the call can
 // be repeated.
 Status write_first_log(World& world, const ReplicaOptions& options, const FirstLog& first);
+
+// The same for a store without data, which has the identity `options.raft.new_identity`.
+Status write_empty_log(World& world, const ReplicaOptions& options);
+
+// For a restore: `options.raft.new_identity` if `plumbd init` has set that, and otherwise `usual`.
+inline raft::GroupIdentity new_identity_or(const ReplicaOptions& options,
+                                           raft::GroupIdentity usual) {
+  return options.raft.new_identity ? options.raft.new_identity : usual;
+}
 
 // For a store whose first group keeps its state in memory. From begin_restore() until
 // end_restore() has succeeded, no node starts on the disk. Returns a new identity. Errors: as of

@@ -4,6 +4,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -137,7 +138,8 @@ struct ReplicaOptions {
   // Node: with an empty disk, it founds a store only when all first members have answered.
   bool needs_all_founders = false;
   // Node: the peers that it reaches, or that have named a store in their hello. It founds nothing
-  // while one of them has not answered. Absent: its environment has no connections.
+  // while one of them has not answered. Zero stands for a peer that fails the handshake.
+  // Absent: its environment has no connections.
   std::function<std::set<NodeId>()> greeted = {};
   // Node: the store that it has asked to join. While its disk is empty, it ignores all others.
   raft::GroupIdentity joined_store = {};
@@ -145,6 +147,10 @@ struct ReplicaOptions {
   std::function<wire::Origin()> origin = {};
   // Node: called with the advice that a notice or a halt ends with. May be absent.
   TakeAdvice advised = {};
+  // Node: why it serves no client now, if that is so. May be absent.
+  std::function<std::optional<std::string>()> refusal = {};
+  // Node: adds to its status. May be absent.
+  std::function<void(wire::Status&)> describe = {};
 };
 
 // What `log_bytes_max` asks of the core.

@@ -53,6 +53,9 @@ void begin_on_purpose(wire::OriginFile& file) {
   file.mutable_origin()->set_cause(wire::Origin::ON_PURPOSE);
   file.mutable_origin()->clear_since();
   file.clear_older_store();
+  file.clear_store();
+  file.clear_address();
+  file.set_created_at(0);
 }
 
 }  // namespace plumbline::replica

@@ -175,6 +175,7 @@ bool Replica::has_forgotten() const { return attendance_->has_forgotten(); }
 std::set<NodeId> Replica::returning_nodes() const { return attendance_->returning_nodes(); }
 
 void Replica::describe_node(wire::Status& status) const {
+  if (options().describe) options().describe(status);
   status.set_has_data_aside(attendance_->has_data_aside());
   status.set_waits_to_found(attendance_->waits_to_found());
   for (const auto& [node, entries] : hosted_lags()) {

@@ -128,9 +128,43 @@ Status restore_rows(Yield& yield, Storage& storage, const Options& options) {
   return {};
 }
 
+Result<std::uint64_t> create_ring(Yield& yield, World& world, Storage& storage,
+                                  const Options& options) {
+  if (options.expected_ring != 0 && (!options.backup || options.founders.size() <= 1))
+    return Error{Errc::kInvalid,
+                 "a new ring gets a new identity; replace --expect-cluster by --no-bootstrap here"};
+  if (find_member(founding_record(options).members, options.self.node) == nullptr)
+    return Error{Errc::kInvalid, "this node is not in --members; run this command on one that is"};
+  Status done = storage.open(yield);
+  const Result<Page> rows = done ? storage.scan(yield, kCopiesBegin, "\xff", 1) : done.error();
+  if (!rows) return rows.error();
+  if (!rows->rows.empty() || !storage.abandoned().empty())
+    return Error{
+        Errc::kInvalid,
+        "the data directory has a cluster already; start the node, or name an empty directory"};
+  const std::uint64_t ring = options.expected_ring != 0
+                                 ? options.expected_ring
+                                 : world.random.bits(Key("ring.created")) | 1;
+  if (options.backup) {
+    const auto whole = backup::read(yield, *options.backup, kStoreName,
+                                    std::bind_front(check_record, std::cref(options)));
+    done = whole ? storage.write(yield, {{kRestoredRow, ""}}) : whole.error();
+    if (done) done = write_share(yield, storage, options);
+  }
+  if (done)
+    done = storage.write(
+        yield, {{kRestoredRow, hex16(ring) + Bytes(options.backup ? "" : kWithoutBackup)}});
+  if (!done) return done.error();
+  if (options.backup && options.founders.size() > options.copies && options.expected_ring == 0)
+    options.notice({.text = "has restored only its share of the keys; run this command on each "
+                            "other member too, with --expect-cluster " +
+                            hex16(ring)});
+  return ring;
+}
+
 Result<std::uint64_t> restored_ring_in(const std::optional<Bytes>& row, const TakeAdvice& advised) {
   if (!row) return std::uint64_t{0};
-  if (const auto ring = parse_hex16(*row)) return *ring;
+  if (const auto ring = parse_hex16(row->substr(0, row->find(kWithoutBackup)))) return *ring;
   return interrupted(advised);
 }
 

@@ -191,6 +191,7 @@ Bytes encode(const State& state) {
   }
   out.set_is_back(state.is_back);
   out.set_older_ring(state.older_ring);
+  out.set_created_at(state.created_at);
   if (state.old_floor) out.set_old_floor(*state.old_floor);
   return out.SerializeAsString();
 }
@@ -211,6 +212,7 @@ std::optional<State> decode_state(BytesView bytes) {
   for (const wire::Seen& one : in.seen()) state.seen[NodeId(one.node())] = from_wire(one.moment());
   state.is_back = in.is_back();
   state.older_ring = in.older_ring();
+  state.created_at = in.created_at();
   if (in.has_old_floor()) state.old_floor = in.old_floor();
   return state;
 }

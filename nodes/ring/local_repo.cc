@@ -68,7 +68,9 @@ Status LocalKVRepo::open(Yield& yield) {
   if (options_.backup) {
     if (Status restored = restore_rows(yield, storage_, options_); !restored) return restored;
   }
-  is_restored_ = read(yield, kRestoredRow).has_value();
+  const std::optional<Bytes> begun = read(yield, kRestoredRow);
+  is_created_ = begun && begun->ends_with(kWithoutBackup);
+  is_restored_ = begun && !is_created_;
   writes_ = parse_number<std::uint64_t>(read(yield, kWritesRow).value_or("")).value_or(0);
   if (const std::optional<Bytes> stored = read(yield, kStateRow)) {
     std::optional<State> state = decode_state(*stored);

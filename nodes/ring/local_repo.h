@@ -65,6 +65,7 @@ class LocalKVRepo {
   // The ring that restored rows belong to, if the node has started on them without a state.
   std::uint64_t restored_ring() const { return restored_ring_; }
   bool is_restored() const { return is_restored_; }
+  bool is_created() const { return is_created_; }  // by `plumbd init` here, without a backup
   bool is_durable() const { return storage_.is_durable(); }
   std::uint64_t writes() const { return writes_; }
   hash_ring::Moment moment() const { return state_.past.now(writes_); }
@@ -128,6 +129,7 @@ class LocalKVRepo {
   std::uint64_t restored_ring_ = 0;
   const hash_ring::Witness* witness_ = nullptr;
   bool is_restored_ = false;
+  bool is_created_ = false;
   bool is_trusted_ = true;
   bool halts_on_damage_ = false;
   std::size_t bytes_while_full_ = 0;

@@ -58,6 +58,10 @@ Status Membership::start(Yield& yield) {
   const Record fixed = founding_record(options_);
   // Restored rows must not mix with those of the former ring, which may have the same members.
   const std::uint64_t restored = local_.restored_ring();
+  if (local_.stamp() == 0 && restored == 0 && options_.waits_for_ring) {
+    world_.tasks.spawn("ring.await", [this](Yield& own) { await_fixed_ring(own); });
+    return {};
+  }
   if (local_.stamp() == 0)
     adopt(yield, {restored != 0 ? with_new_protocol(fixed, restored) : fixed});
   if (local_.record().ring == fixed.ring) {
@@ -70,6 +74,49 @@ Status Membership::start(Yield& yield) {
   return Error{Errc::kInvalid, "the data belongs to another ring (" + describe(local_.record()) +
                                    "), not to " + describe(fixed) +
                                    "; start the node with the same members or discovery"};
+}
+
+// A member answers a report without a stamp with its view, at the address that it has for this
+// node.
+void Membership::await_fixed_ring(Yield& yield) {
+  const Record fixed = founding_record(options_);
+  std::set<NodeId> others = fixed.nodes();
+  others.erase(world_.self);
+  for (const auto& [node, addresses] : options_.book) {
+    if (node != world_.self) remote_.carrier().set_addresses(node, addresses);
+  }
+  for (std::set<std::string> told;; offers_.clear()) {
+    const Instant end = world_.clock.now() + kListenFirst;
+    do {
+      for (const NodeId node : others) remote_.send(node, {.kind = Message::Kind::kReport});
+      world_.tasks.sleep_until(yield, world_.clock.now() + options_.interval / 2);
+    } while (offers_.size() < others.size() && world_.clock.now() < end);
+    const Result<std::uint64_t> identity = choose_offer(fixed);
+    if (identity) {
+      options_.notice({Notice::Level::kInfo, "joins the ring " + hex16(*identity)});
+      return adopt(yield, {with_new_protocol(fixed, *identity)});
+    }
+    const Error& why = identity.error();
+    const std::string line = advise(options_.advised, "waits to join its ring: " + why.detail,
+                                    {why.advice.value_or(AdviceAction::kInit)});
+    if (told.insert(line).second) options_.notice({.text = line});
+  }
+}
+
+Result<std::uint64_t> Membership::choose_offer(const Record& fixed) const {
+  std::set<std::uint64_t> rings;
+  std::string found;
+  for (const auto& [node, record] : offers_) {
+    if (record.ring == fixed.ring && record.identity != 0) rings.insert(record.identity);
+    found += ", and node " + std::to_string(node.value) + " has " +
+             (record.ring == fixed.ring ? "the ring " + hex16(record.identity)
+                                        : "other members or settings (" + describe(record) + ")");
+  }
+  if (rings.contains(options_.expected_ring)) return options_.expected_ring;
+  if (rings.size() == 1 && options_.expected_ring == 0) return *rings.begin();
+  return Error{.code = Errc::kRefused,
+               .detail = "its directory is empty" + found,
+               .advice = rings.empty() ? AdviceAction::kInit : AdviceAction::kExpectCluster};
 }
 
 void Membership::raise_fixed_protocol(Yield& yield) {
@@ -167,6 +214,13 @@ Status Membership::fetch(Yield& yield) {
                                      " of this ring; correct its address, or restore the record"};
   }
   if (found->epoch == 0) return found_ring(yield);
+  if (known == 0 && options_.expected_ring != 0 && options_.expected_ring != found->ring) {
+    return Error{Errc::kRefused,
+                 advise(options_.advised,
+                        "the discovery has the ring " + hex16(found->ring) +
+                            ", but this node expects " + hex16(options_.expected_ring),
+                        {AdviceAction::kExpectCluster})};
+  }
   if (Status own = check_restored_for(*found); !own) return own;
   if (found->settings != settings_of(options_)) {
     return Error{Errc::kInvalid, "the ring has " + describe(found->settings) +
@@ -205,6 +259,15 @@ Status Membership::found_ring(Yield& yield) {
                         {Advice::Action::kRestoreRecord, caller_->first}) +
                      ". To begin a new ring, first stop all nodes of that one"};
   }
+  if (options_.waits_for_ring && local_.restored_ring() == 0)
+    return Error{Errc::kRefused,
+                 advise(options_.advised,
+                        "it waits, because its directory is empty and the discovery has no ring",
+                        {AdviceAction::kInit})};
+  if (remote_.carrier().has_failed_handshake())
+    return Error{
+        Errc::kRefused,
+        "it founds no ring while the handshake with a peer fails; correct the certificates"};
   Record first = founding_record(options_);
   first.ring = local_.restored_ring() != 0 ? local_.restored_ring() : new_disk_;
   return propose(yield, first);
@@ -236,7 +299,9 @@ Status Membership::check_restored_for(const Record& found) const {
   if (local_.restored_ring() == 0 || local_.restored_ring() == found.ring) return {};
   return Error{
       Errc::kInvalid,
-      advise(options_.advised, "a backup begins a new ring, but the discovery has one already",
+      advise(options_.advised,
+             std::string(local_.is_restored() ? "a backup begins" : "`plumbd init` has begun") +
+                 " a new ring, but the discovery has one already",
              {Advice::Action::kUseEmptyDiscovery, world_.self})};
 }
 
@@ -410,7 +475,8 @@ void Membership::adopt(Yield& yield, const View& view) {
       own.disks[new_disk_] = world_.self;
       state.past.disk = new_disk_;
       // The ring of this backup may have run for long. Then the rows are an old copy.
-      if (local_.restored_ring() != 0) state.old_floor = 0;
+      if (local_.is_restored()) state.old_floor = 0;
+      if (view.record.ring == new_disk_) state.created_at = options_.addresses.peers;
     }
     // The union of the disks and the later record do not depend on the order in which views arrive.
     // So all nodes reach the same view, and the same stamp.

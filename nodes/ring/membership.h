@@ -30,6 +30,10 @@ class Membership {
   void on_replaced(std::function<void(bool is_back)> renew) { replaced_ = std::move(renew); }
   // A node of some ring has called before this node has a view.
   void note_caller(NodeId from) { caller_ = {from, world_.clock.now()}; }
+  // The same, and it has sent its record.
+  void note_offer(NodeId from, const hash_ring::Record& record) { offers_[from] = record; }
+  // Its disk was empty at this start.
+  bool began_empty() const { return local_.state().past.disk == new_disk_; }
   // The discovery has answered, but with another ring or an earlier epoch than this node has.
   bool discovery_lacks_record() const { return lacks_record_; }
   // The record has the address of another process for this node.
@@ -53,6 +57,8 @@ class Membership {
   void follow_discovery(Yield& yield);
   Status fetch(Yield& yield);
   Status found_ring(Yield& yield);
+  void await_fixed_ring(Yield& yield);
+  Result<std::uint64_t> choose_offer(const hash_ring::Record& fixed) const;
   Status check_address_is_free(Yield& yield, const hash_ring::Record& found);
   Status check_quorums_without(Yield& yield, NodeId node);
   Status fetch_for_change(Yield& yield);
@@ -78,6 +84,7 @@ class Membership {
   fiber::Event has_views_;
   std::function<void(bool is_back)> replaced_;
   std::optional<std::pair<NodeId, Instant>> caller_;
+  std::map<NodeId, hash_ring::Record> offers_;
   bool has_listened_ = false;
   bool lacks_record_ = false;
   std::string silent_address_;  // a former one of this node

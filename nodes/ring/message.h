@@ -47,7 +47,9 @@ struct State {
   // The disk has returned after the node ran on others, none of which became whole. Until it is
   // whole again.
   bool is_back = false;
-  std::uint64_t older_ring = 0;  // the ring to which this one has given way
+  std::uint64_t older_ring = 0;  // its rival (nodes/service/directory/rival.h)
+  // Its address for peers, if a start of this node has created the ring. Release 0.4.0 stored none.
+  std::string created_at = {};
 
   friend bool operator==(const State&, const State&) = default;
 };

@@ -54,8 +54,6 @@ Status Node::start(Yield& yield) {
   if (!parts_.discovery && options_.founders.size() <= 1) local_.halt_on_damage();
   Status done = local_.open(yield);
   if (!done) return done;
-  if (const std::uint64_t older = local_.state().older_ring)
-    return describe_second_ring(options_, older);
   peers_.start();
   done = membership_.start(yield);
   if (!done) return done;
@@ -121,8 +119,9 @@ Metrics Node::metrics() const {
 void Node::receive(NodeId from, BytesView payload) {
   std::optional<Message> message = decode_message(payload);
   if (!message || from == world_.self) return world_.trace.emit(kForeignMessage, from.value);
-  if (local_.stamp() == 0) return membership_.note_caller(from);
-  dispatch(from, std::move(*message));
+  if (local_.stamp() != 0) return dispatch(from, std::move(*message));
+  membership_.note_caller(from);
+  if (message->view) membership_.note_offer(from, message->view->record);
 }
 
 void Node::dispatch(NodeId from, Message message) {

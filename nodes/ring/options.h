@@ -60,6 +60,9 @@ struct Options {
   Duration listen_first = {};
   // Called with the advice that a notice or a refusal ends with. May be absent.
   TakeAdvice advised = {};
+  // With an empty disk, it creates no ring, but waits for one that create_ring() has begun.
+  bool waits_for_ring = false;
+  std::uint64_t expected_ring = 0;  // the identity of that ring; zero: not given
 };
 
 // A line for the operator when no node can have these options.

@@ -26,6 +26,8 @@ class Carrier {
   virtual bool has_double_at(Yield& /*yield*/, const hash_ring::Addresses& /*addresses*/) {
     return false;
   }
+  // A node has lately called or answered, but has failed the handshake. It may have a ring.
+  virtual bool has_failed_handshake() const { return false; }
 };
 
 // Serves callers from outside (R-ring-7).

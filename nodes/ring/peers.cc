@@ -8,6 +8,7 @@
 
 #include "nodes/ring/peers.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <set>
 #include <utility>
@@ -24,8 +25,10 @@ const trace::Probe kStrangerIgnored{"ring.stranger_ignored", trace::Probe::Need:
 const trace::Probe kOldCopyNoticed{"ring.old_copy_noticed", trace::Probe::Need::kAfterDamage};
 
 constexpr int kIntervalsForAnswers = 2;
+// A ring sends its view to a silent member at every fifth interval.
+constexpr int kIntervalsForStrangers = 12;
 constexpr const char* kUseOwnDirectory =
-    "; start the node that has the wrong data directory with its own, or with an empty one";
+    "; correct the data directory or the addresses of the node that is in the wrong place";
 
 std::string name_node(NodeId node) { return "node " + std::to_string(node.value); }
 
@@ -50,7 +53,9 @@ void Peers::start() {
   watch_members();
   local_.on_view([this] { watch_members(); });
   local_.store_seen_from(witness_);
-  local_.set_trusted(count_others() == 0);
+  // The rival calls again only a moment after a start.
+  if (may_have_rival()) rival_.claim(local_.state().older_ring, world_.clock.now());
+  local_.set_trusted(count_others() == 0 && rival() == 0);
   world_.tasks.call_at(world_.clock.now() + options_.interval * kIntervalsForAnswers, [this] {
     has_waited_ = true;
     decide_trust();
@@ -61,7 +66,8 @@ void Peers::start() {
 // Each update stores what this node has seen; the first one also stores the token of this start.
 void Peers::run(Yield& yield) {
   for (;;) {
-    local_.update(yield, [](State&) {});
+    watch_rival(yield);
+    local_.update(yield, [this](State& state) { state.older_ring = rival(); });
     for (const NodeId node : local_.is_trusted() ? std::set<NodeId>() : local_.record().nodes()) {
       if (node != world_.self && !peers_[node].has_confirmed) remote_.send_view(node);
     }
@@ -142,39 +148,62 @@ void Peers::ignore(NodeId from, const std::string& reason) {
 
 Error describe_second_ring(const Options& options, std::uint64_t older_ring) {
   return {Errc::kInvalid,
-          advise(options.advised,
-                 "this node has a second ring, which began on an empty directory, although the "
-                 "older ring " +
-                     hex16(older_ring) + " has it as a member",
-                 {Advice::Action::kStartEmpty, options.self.node}) +
-              ". `plumbctl status` at another member shows whether the discovery needs its record "
-              "first"};
+          "this node " + directory::describe_rival(older_ring, options.self.node, {})};
 }
 
-// This node has founded its ring by default. Only this node can have put its address into the other
-// ring's record, so that ring is the older one.
-void Peers::give_way_to(NodeId from, const Message& message) {
-  const View& own = local_.state().view;
+std::set<std::uint64_t> Peers::other_rings() const {
+  std::set<std::uint64_t> rings;
+  for (const auto& [node, one] : strangers_) rings.insert(one.ring);
+  return rings;
+}
+
+// A ring that a start has created has the number of its founder's disk.
+bool Peers::may_have_rival() const {
+  const State& state = local_.state();
+  const auto founder = state.view.disks.find(state.view.record.ring);
+  return founder != state.view.disks.end() && founder->second == world_.self && !is_confirmed_ &&
+         (state.created_at.empty() || state.created_at == options_.addresses.peers);
+}
+
+void Peers::note_stranger(NodeId from, const Message& message) {
   const hash_ring::Record& theirs = message.view->record;
-  const bool is_founder =
-      own.disks.contains(own.record.ring) && own.disks.at(own.record.ring) == world_.self;
   const bool is_counted = find_member(theirs.members, world_.self) != nullptr &&
                           theirs.addresses.contains(world_.self) &&
                           theirs.addresses.at(world_.self).peers == options_.addresses.peers;
-  if (!is_founder || !is_counted || !message.report.whole || own.record.nodes().contains(from))
-    return;
-  older_members_.insert(from);
-  if (2 * older_members_.size() <= theirs.members.size() || std::exchange(has_forgotten_, true))
-    return;
-  local_.set_trusted(false);
-  world_.tasks.spawn("ring.give_way", [this, older = theirs.ring](Yield& yield) {
-    local_.update(yield, [older](State& state) { state.older_ring = older; });
-    world_.tasks.halt(describe_second_ring(options_, older).detail);
+  // If this ring has had a node of that number too, the caller is a stranger with a wrong address.
+  const bool has_had = std::ranges::any_of(
+      local_.state().view.disks, [from](const auto& disk) { return disk.second == from; });
+  const std::uint64_t ring = theirs.identity != 0 ? theirs.identity : theirs.ring;
+  strangers_[from] = {ring, world_.clock.now(), is_counted && message.report.whole && !has_had};
+  const auto callers = std::ranges::count_if(strangers_, [ring](const auto& one) {
+    return one.second.ring == ring && one.second.expects_this_node;
   });
+  if (!may_have_rival() || 2 * callers <= std::ssize(theirs.members)) return;
+  rival_.claim(ring, world_.clock.now());
+  local_.set_trusted(false);
+}
+
+void Peers::watch_rival(Yield& yield) {
+  const Instant now = world_.clock.now();
+  std::erase_if(strangers_, [&](const auto& one) {
+    return one.second.heard_at + options_.interval * kIntervalsForStrangers < now;
+  });
+  rival_.tick(now);
+  if (rival() != 0 && directory::is_confirmed(yield, world_.disk)) {
+    is_confirmed_ = true;
+    rival_ = {};
+    decide_trust();
+  }
+  if (std::exchange(has_refused_, rival() != 0) == (rival() != 0)) return;
+  if (has_refused_)
+    return options_.notice(
+        {.text = directory::describe_rival(rival(), world_.self, options_.advised)});
+  options_.notice({Notice::Level::kInfo, "serves clients again"});
+  decide_trust();
 }
 
 void Peers::ignore_stranger(NodeId from, const Message& message) {
-  give_way_to(from, message);
+  note_stranger(from, message);
   world_.trace.reached(kStrangerIgnored);
   const hash_ring::Record& own = local_.record();
   const hash_ring::Record& theirs = message.view->record;
@@ -184,13 +213,15 @@ void Peers::ignore_stranger(NodeId from, const Message& message) {
   };
   const std::string reason =
       "has another ring (" + name(theirs) + ") than this one (" + name(own) + ")" +
-      (is_alike ? kUseOwnDirectory
-                : "; start all nodes with the same members and settings, and give an empty data"
-                  " directory to a node that has had others");
+      (is_alike ? kUseOwnDirectory : "; start all nodes with the same members and settings");
   peers_[from].has_other_data = message.report.whole;
-  // A single stranger must not stop a node that the others are refilling.
-  if (local_.state().whole || !is_outnumbered()) return ignore(from, reason);
-  const Error error{Errc::kInvalid, name_node(from) + " " + reason};
+  // Only a node that has just started empty, with other flags than most members, has nothing to
+  // lose.
+  if (!membership_.began_empty() || local_.state().whole || !is_outnumbered())
+    return ignore(from, reason);
+  const Error error{Errc::kInvalid,
+                    name_node(from) + " " + reason +
+                        ", and then give an empty data directory to this node again"};
   options_.refused(error);
   world_.tasks.halt(error.detail);
 }
@@ -221,7 +252,7 @@ void Peers::renew(const std::string& reason, const Key& key, bool is_back) {
 
 // Only one other node may have seen the lost writes, so each gets the time to answer.
 void Peers::decide_trust() {
-  if (local_.is_trusted() || has_forgotten_) return;
+  if (local_.is_trusted() || has_forgotten_ || rival() != 0) return;
   const bool all_confirm = count_others(&Peer::has_confirmed) == count_others();
   if (all_confirm || (has_waited_ && !is_outnumbered())) local_.set_trusted(true);
 }

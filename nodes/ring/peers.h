@@ -10,6 +10,7 @@
 #include "nodes/ring/local_repo.h"
 #include "nodes/ring/membership.h"
 #include "nodes/ring/remote_repo.h"
+#include "nodes/service/directory/rival.h"
 
 namespace plumbline::ring {
 
@@ -28,6 +29,10 @@ class Peers {
   // The protocol that a node has announced last; 0 if it has sent nothing.
   std::uint32_t protocol_of(NodeId node) const;
   bool is_ignored(NodeId node) const { return peers_.contains(node) && peers_.at(node).is_ignored; }
+  // The ring because of which this node refuses clients, and counts in no quorum; zero: none.
+  std::uint64_t rival() const { return rival_.identity(); }
+  // The identities of the other rings whose nodes call this one.
+  std::set<std::uint64_t> other_rings() const;
 
  private:
   struct Peer {
@@ -39,6 +44,12 @@ class Peers {
     Instant next_reminder;
   };
 
+  struct Stranger {
+    std::uint64_t ring = 0;
+    Instant heard_at;
+    bool expects_this_node = false;
+  };
+
   void watch_members();
   bool check_past(NodeId from, const Message& message);
   void check_clock(NodeId from, WallTime theirs);
@@ -46,7 +57,9 @@ class Peers {
   void ignore_stranger(NodeId from, const Message& message);
   void begin_anew(NodeId witness, const hash_ring::Moment& lost);
   void renew(const std::string& reason, const Key& key, bool is_back);
-  void give_way_to(NodeId from, const Message& message);
+  bool may_have_rival() const;
+  void note_stranger(NodeId from, const Message& message);
+  void watch_rival(Yield& yield);
   void decide_trust();
   // Of the other nodes of the record.
   std::size_t count_others(bool Peer::*has = nullptr) const;
@@ -60,12 +73,15 @@ class Peers {
   Membership& membership_;
   hash_ring::Witness witness_;
   std::map<NodeId, Peer> peers_;
-  std::set<NodeId> older_members_;  // whole ones, of a ring that has this node too
-  bool has_waited_ = false;         // long enough for the answers of running nodes
-  bool has_forgotten_ = false;      // and that is not durable yet
+  std::map<NodeId, Stranger> strangers_;
+  directory::Rival rival_;
+  bool is_confirmed_ = false;
+  bool has_refused_ = false;
+  bool has_waited_ = false;     // long enough for the answers of running nodes
+  bool has_forgotten_ = false;  // and that is not durable yet
 };
 
-// The refusal of a node whose ring has given way.
+// The refusal of a node that has a rival.
 Error describe_second_ring(const Options& options, std::uint64_t older_ring);
 
 }  // namespace plumbline::ring

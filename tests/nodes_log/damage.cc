@@ -1,5 +1,7 @@
 #include "tests/nodes_log/damage.h"
 
+#include "nodes/base/advice.h"
+
 namespace plumbline::log::test {
 namespace {
 
@@ -86,7 +88,7 @@ Fate fate_of(const Victim& victim, const std::map<std::string, Bytes>& files, st
     if (found.error().code != Errc::kCorrupt) return Fate::kWrong;
     EXPECT_NE(found.error().detail.find("log/"), std::string::npos);
     EXPECT_NE(found.error().detail.find("offset"), std::string::npos);
-    EXPECT_NE(found.error().detail.find("replace this node"), std::string::npos);
+    EXPECT_EQ(found.error().advice, AdviceAction::kReplace);
     return Fate::kLoud;
   }
   if (!found->damages.empty()) return judge_doubt(victim, *found, replayed);

@@ -204,7 +204,8 @@ Result<Revision> restore_store(World& world, const replica::ReplicaOptions& repl
     restored.set_signing_key(draw(kSigningKeyBytes));
   // Members that were given different files then ignore each other. Once they have a leader, so do
   // clusters that were given the same.
-  const raft::GroupIdentity identity = replica::provisional_identity(checked->fingerprint);
+  const raft::GroupIdentity identity =
+      replica::new_identity_or(replica, replica::provisional_identity(checked->fingerprint));
   const Blob command(encode({Method::kRestored, restored.SerializeAsString()}));
   const Status done =
       replica::write_first_log(world, replica, {loaded->applied, identity, command});

@@ -83,6 +83,7 @@ std::uint32_t Witness::common_protocol(const raft::Configuration& configuration)
   for (const ReplicaId member : raft::members_of(configuration)) {
     if (member == past_.replica) continue;
     const auto peer = peers_.find(raft::node_of(configuration, member));
+    if (peer == peers_.end() && has_founded_) continue;
     common = std::min(common, peer == peers_.end() ? 0 : peer->second.protocol);
   }
   return common;

@@ -29,6 +29,7 @@ class Founding {
   // The nodes whose answer is needed. `greeted`: see ReplicaOptions.
   std::set<NodeId> awaited(const std::set<NodeId>& greeted) const;
   bool may_vote(Instant now, const std::set<NodeId>& greeted) const;
+  bool is_late() const { return is_late_; }
 
  private:
   Options options_;

@@ -83,6 +83,10 @@ class Witness {
   std::optional<raft::ChangeMembers> next_change(
       const raft::Raft& core, const std::function<bool(ReplicaId)>& is_needed = {}) const;
 
+  // This node has just founded the store, which begins with the protocol of the founders that have
+  // come. Otherwise a first member that never arrives could not be replaced.
+  void begin_new_store() { has_founded_ = true; }
+
   // While this is false, the caller must send no message of the node's Raft cores.
   bool takes_part() const { return takes_part_; }
   const Past& past() const { return past_; }
@@ -100,6 +104,7 @@ class Witness {
   Options options_;
   Past past_;
   bool takes_part_;
+  bool has_founded_ = false;
   Claim claim_;
   std::map<NodeId, Peer> peers_;
 };

@@ -63,6 +63,11 @@ void add_monitoring(service::Front& front, World& world, const Node& node) {
   front.set_identity([&node] {
     return http1::NamedStore{node.local().record().identity, node.local().is_restored()};
   });
+  const auto refusal = [&node]() -> service::Problem {
+    if (node.peers().rival() == 0) return std::nullopt;
+    return describe_second_ring(node.options(), node.peers().rival()).detail;
+  };
+  front.refuse_while(refusal, {"/status", "/ring", "/peer"});
   front.probes().add(
       {"quorum", [&world, &node](Yield& yield) { return check_quorum(yield, world, node); }});
   front.probes().add({.name = "disk_space",

@@ -63,6 +63,10 @@ void add_troubles(Node& node, json& status) {
     status["lacks"] = lack == hash_ring::Lack::kData ? "data" : "backup";
   if (node.local().state().is_back) status["back"] = true;
   if (node.local().is_restored()) status["restored"] = true;
+  if (node.local().is_created()) status["created"] = true;
+  if (node.peers().rival() != 0) status["rival"] = hex16(node.peers().rival());
+  for (const std::uint64_t ring : node.peers().other_rings())
+    status["other_rings"].push_back(hex16(ring));
   if (!node.local().abandoned().empty()) status["aside"] = node.local().abandoned();
   if (node.membership().is_displaced()) status["displaced"] = true;
   if (node.membership().discovery_lacks_record()) status["discovery_lacks_record"] = true;

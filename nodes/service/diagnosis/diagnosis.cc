@@ -10,6 +10,7 @@ namespace {
 
 using Action = Advice::Action;
 using Data = Report::Data;
+using Addresses = std::map<NodeId, std::string>;
 
 std::string name_of(NodeId node) { return "node " + std::to_string(node.value); }
 
@@ -26,6 +27,7 @@ struct Side {
     if (report.origin.cause() > origin.cause()) origin = report.origin;
     has_quorum = has_quorum || report.has_quorum;
     is_named = is_named || report.is_named;
+    rival = std::max(rival, report.rival);
     nodes.insert(report.node);
     reports.push_back(&report);
   }
@@ -41,7 +43,8 @@ struct Side {
       return other.has_run_any_of(*this, at_same_address) &&
              !has_run_any_of(other, at_same_address);
     };
-    return origin.cause() == wire::Origin::BY_DEFAULT && other.origin.since() <= origin.since() &&
+    if (rival != 0 || other.rival != 0) return rival == other.best->store;
+    return origin.cause() == wire::Origin::BY_DEFAULT &&
            (has_left(/*at_same_address=*/false) || has_left(/*at_same_address=*/true));
   }
 
@@ -49,6 +52,7 @@ struct Side {
   wire::Origin origin;
   bool has_quorum = false;
   bool is_named = false;
+  std::uint64_t rival = 0;
   std::set<NodeId> nodes;
   std::vector<const Report*> reports;
 };
@@ -57,13 +61,21 @@ class Doctor {
  public:
   explicit Doctor(const std::vector<Report>& reports) : reports_(reports) {
     result_.store = choose_store(reports);
-    for (const Report& one : reports) {
-      if (one.store == result_.store) side_.add(one);
+    side_ = side_of(result_.store);
+    // An empty node at the address of a member does not know yet that it is that member.
+    for (Report& one : reports_) {
+      for (const auto& [node, address] : one.waits_for.empty() ? Addresses() : best().addresses) {
+        if (is_member(node) && one.addresses == Addresses{{one.node, address}}) {
+          one.node = node;
+          one.data = Data::kLost;
+        }
+      }
     }
   }
 
   Diagnosis run() {
-    for (const Report& one : reports_) examine(one);
+    for (const Report& one : reports_) one.waits_for.empty() ? examine(one) : examine_waiting(one);
+    for (const Report* const one : side_.reports) examine_callers(*one);
     const auto is_in = [this](const Report& one) { return is_member(one.node); };
     result_.has_member = best().members.empty() || std::ranges::any_of(reports_, is_in);
     // A node that has left does not know where the members are now.
@@ -86,6 +98,44 @@ class Doctor {
   const Report& best() const { return *side_.best; }
   bool is_member(NodeId node) const { return best().members.contains(node); }
   void add(Finding finding) { result_.findings.push_back(std::move(finding)); }
+
+  Side side_of(std::uint64_t store) const {
+    Side side;
+    for (const Report& one : reports_) {
+      if (one.store == store) side.add(one);
+    }
+    return side;
+  }
+
+  // Otherwise only the operator knows which of the two stores is to go on.
+  bool is_surely_astray(const Report& one) const {
+    const Side other = side_of(one.store);
+    return !other.is_named || (other.rival == result_.store && side_.rival == 0);
+  }
+
+  void examine_callers(const Report& one) {
+    if (one.rival != 0) {
+      result_.is_one = false;
+      add({name_of(one.node) + " refuses clients, because a start has created its cluster " +
+               hex16(one.store) + " at an address where the cluster " + hex16(one.rival) +
+               " expects a member; to return to that one, name its servers too",
+           one.server,
+           {Action::kConfirm, one.node}});
+    }
+    for (const std::uint64_t other : one.other_stores) {
+      if (other != one.rival)
+        result_.remarks.push_back(name_of(one.node) + " of the cluster " + hex16(one.store) +
+                                  " ignores the calls of the cluster " + hex16(other));
+    }
+  }
+
+  void examine_waiting(const Report& one) {
+    if (one.data == Data::kLost && !one.needs_identity) return examine_data(one);
+    const Action otherwise = result_.store == 0 ? Action::kInit : Action::kWait;
+    add({"the node at " + one.server + " waits: " + one.waits_for,
+         one.server,
+         {one.needs_identity ? Action::kExpectCluster : otherwise, one.node}});
+  }
 
   Advice last_resort() const {
     if (best().is_of_ring) return {Action::kRefill};
@@ -145,7 +195,9 @@ class Doctor {
       result_.is_one = false;
       add({name_of(one.node) + " has the data of another store (" + hex16(one.store) + " at " +
                one.server + ", not " + hex16(result_.store) + ")",
-           one.server, way_back(one)});
+           one.server, is_surely_astray(one) ? way_back(one) : Advice{Action::kChooseCluster}});
+    } else if (result_.store != 0 && one.joined_store != 0 && one.joined_store != result_.store) {
+      find("waits for the data of the cluster " + hex16(one.joined_store), Action::kStartEmpty);
     } else if (result_.store != 0 && !is_member(one.node)) {
       const bool may_join = one.data == Data::kFilling || !side_.has_quorum;
       find("is no member of this store",
@@ -191,7 +243,7 @@ class Doctor {
     }
   }
 
-  const std::vector<Report>& reports_;
+  std::vector<Report> reports_;
   Side side_;
   Diagnosis result_;
 };
@@ -215,10 +267,8 @@ std::uint64_t choose_store(const std::vector<Report>& reports) {
     const Side& side = entry.second;
     const bool is_second = std::ranges::any_of(
         sides, [&](const auto& other) { return side.is_second_to(other.second); });
-    // The latest restore or recovery is what the operator wants. Otherwise the oldest store is.
-    const bool is_wanted = side.origin.cause() == wire::Origin::ON_PURPOSE;
-    return std::tuple(side.is_named, !is_second, side.has_quorum, is_wanted,
-                      is_wanted ? side.origin.since() : -side.origin.since(), side.nodes.size());
+    const bool is_asked_for = side.origin.cause() >= wire::Origin::ON_PURPOSE;
+    return std::tuple(side.is_named, !is_second, side.has_quorum, side.nodes.size(), is_asked_for);
   };
   return sides.empty() ? 0 : std::ranges::max_element(sides, {}, rank)->first;
 }

@@ -26,9 +26,10 @@ struct Diagnosis {
   bool is_one = true;       // no server has another store
   bool has_member = true;   // a member has answered
   std::vector<Finding> findings = {};
+  std::vector<std::string> remarks = {};  // that need no action for the store's sake
 };
 
-// The named servers decide. If they have several stores, this is the one that is to go on.
+// The named servers decide. If they have several stores, this is the likeliest one.
 std::uint64_t choose_store(const std::vector<Report>& reports);
 
 Diagnosis diagnose(const std::vector<Report>& reports);

@@ -48,6 +48,11 @@ Report report_of(std::string server, const wire::Status& status) {
   }
   if (status.last_index() <= 1 && status.group_identity() == 0) report.data = Report::Data::kNone;
   if (status.role() == "returning") report.data = Report::Data::kLost;
+  if (report.store == 0) report.joined_store = status.joined_store();
+  report.rival = status.rival();
+  report.other_stores = {status.other_stores().begin(), status.other_stores().end()};
+  if (status.role() == "waiting") report.waits_for = status.waits_for();
+  report.needs_identity = status.needs_identity();
   return report;
 }
 
@@ -65,6 +70,10 @@ std::optional<Report> report_of_ring(std::string server, std::string_view text) 
                   .progress = {false, status.at("epoch").get<std::uint64_t>(), 0}};
     report.origin.set_cause(status.contains("restored") ? wire::Origin::ON_PURPOSE
                                                         : wire::Origin::BY_DEFAULT);
+    if (status.contains("created")) report.origin.set_cause(wire::Origin::BY_COMMAND);
+    report.rival = parse_hex16(status.value("rival", "")).value_or(0);
+    for (const nlohmann::json& other : status.value("other_rings", nlohmann::json::array()))
+      report.other_stores.insert(parse_hex16(other.get<std::string>()).value_or(0));
     for (const nlohmann::json& member : status.at("members")) {
       const NodeId node(member.at("node").get<std::uint32_t>());
       report.members.insert(node);

@@ -45,6 +45,13 @@ struct Report {
   std::map<NodeId, std::string> addresses = {};  // for peers
   // The server with the greatest knows most.
   std::tuple<bool, std::uint64_t, std::uint64_t> progress = {};
+
+  std::uint64_t joined_store = 0;             // without `store`: it takes data only from this one
+  std::uint64_t rival = 0;                    // because of which it refuses clients
+  std::set<std::uint64_t> other_stores = {};  // whose nodes call it
+  // Why an empty node has not joined yet. Its `node` may be zero.
+  std::string waits_for = {};
+  bool needs_identity = false;
 };
 
 Report report_of(std::string server, const wire::Status& status);

@@ -35,6 +35,14 @@ Front::Front(World& world, std::string store, FrontOptions options)
                .is_quiet = true});
 }
 
+void Front::refuse_while(std::function<Problem()> refusal, std::vector<std::string> open_paths) {
+  PLUMB_ASSERT(!ports_.front().is_complete);
+  refusal_ = std::move(refusal);
+  open_paths_ = std::move(open_paths);
+  open_paths_.insert(open_paths_.end(), {"/metrics", "/version"});
+  probes_.add({.name = "cluster", .run = [this](Yield&) { return refusal_(); }, .is_quiet = true});
+}
+
 // This waits for the first connection. So the store's routes come first, and calls that the store's
 // wrappers refuse are counted.
 void Front::complete(Port& port) {
@@ -43,6 +51,12 @@ void Front::complete(Port& port) {
   add_grpc_health(world_, port.grpc, probes_, options_.health);
   add_reflection(port.grpc);
   add_grpc_routes(world_, port.http, port.grpc);
+  if (refusal_) {
+    port.grpc.wrap([this](Yield&, http2::ServerCall&, const auto& next) -> http2::GrpcStatus {
+      if (const Problem why = refusal_()) return {http2::GrpcCode::kUnavailable, *why};
+      return next();
+    });
+  }
   traffic_.count_calls(port.grpc);
   port.is_complete = true;
 }
@@ -74,6 +88,7 @@ http1::Response Front::answer(const http1::Request& request, std::string_view ro
   const Instant began = world_.clock.now();
   std::optional<http1::Response> refusal = refuse_origin(request);
   if (!refusal) refusal = refuse_other_store(request);
+  if (!refusal) refusal = refuse_client(request);
   return http1::when_answered(refusal ? std::move(*refusal) : next(),
                               [this, &request, &requests, began](http1::Response& response) {
                                 if (http1::names_store(request.headers))
@@ -97,6 +112,15 @@ std::optional<http1::Response> Front::refuse_other_store(const http1::Request& r
   if (named == 0 || named == identity_().identity) return std::nullopt;
   http1::Response response = refuse(503, "this server does not have the client's store " +
                                              hex16(named) + "; see `plumbctl status`");
+  http1::mark_as_not_executed(response);
+  return response;
+}
+
+std::optional<http1::Response> Front::refuse_client(const http1::Request& request) const {
+  const Problem why = refusal_ ? refusal_() : Problem();
+  if (!why || http1::is_probe(request.path) || std::ranges::count(open_paths_, request.path) != 0)
+    return std::nullopt;
+  http1::Response response = refuse(503, *why);
   http1::mark_as_not_executed(response);
   return response;
 }

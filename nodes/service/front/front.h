@@ -66,6 +66,9 @@ class Front {
   void exempt_from_origins(std::string path) { exempt_path_ = std::move(path); }
   // Requests by HTTP/1 that name another store are refused.
   void set_identity(std::function<http1::NamedStore()> own) { identity_ = std::move(own); }
+  // While `refusal` returns a problem, the node is not ready, and serves only the front's own
+  // routes and the `open_paths`. REQUIRES: no connection was served yet.
+  void refuse_while(std::function<Problem()> refusal, std::vector<std::string> open_paths = {});
   void add_metrics(Report report) { reports_.push_back(std::move(report)); }
   // Adds the probes, /version and /metrics to a server that is not one of a port.
   void add_routes(http1::Server& http);
@@ -92,6 +95,7 @@ class Front {
                          const std::function<http1::Response()>& next);
   std::optional<http1::Response> refuse_origin(const http1::Request& request) const;
   std::optional<http1::Response> refuse_other_store(const http1::Request& request) const;
+  std::optional<http1::Response> refuse_client(const http1::Request& request) const;
   http1::Response refuse(int status, const std::string& why) const;
   void accept(Yield& yield, Listener& listener, Clients& clients, Port& port);
 
@@ -104,6 +108,8 @@ class Front {
   std::list<Port> ports_;
   std::optional<std::string> exempt_path_;
   std::function<http1::NamedStore()> identity_ = [] { return http1::NamedStore(); };
+  std::function<Problem()> refusal_;
+  std::vector<std::string> open_paths_;
   bool is_stopping_ = false;
 };
 

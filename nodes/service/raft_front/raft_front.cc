@@ -16,6 +16,7 @@ constexpr Duration kLookAtLeaderEvery = milliseconds(250);
 RaftFront::RaftFront(World& world, replica::Group& group, FrontOptions options,
                      const std::string& error_prefix)
     : Front(world, group.options().store, std::move(options)), world_(world), group_(group) {
+  if (group.options().refusal) refuse_while(group.options().refusal);
   add_raft_checks(probes(), world, group, error_prefix);
   set_identity([&group] {
     return http1::NamedStore{group.identity().value, group.is_on_purpose()};

@@ -40,7 +40,7 @@ Report::Report(const directory::Contents& contents) {
   if (!contents.identity) {
     const Error& why = contents.identity.error();
     add_damage(why.code == Errc::kCorrupt
-                   ? why.detail
+                   ? why.sentence()
                    : "IDENTITY is missing or empty; the next start writes it again");
   }
   if (contents.is_being_recovered)

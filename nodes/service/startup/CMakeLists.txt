@@ -1,1 +1,1 @@
-plumbline_room(nodes_startup DEPS nodes_client nodes_directory nodes_replica)
+plumbline_room(nodes_startup DEPS nodes_client nodes_directory nodes_front nodes_replica)

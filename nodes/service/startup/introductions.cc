@@ -30,9 +30,15 @@ void Introductions::complete(replica::ReplicaOptions& options) {
   options.nodes = [this] { return nodes(); };
   options.greeted = [this] { return finder_.greeted(); };
   options.origin = [this] { return origin_.origin(); };
+  options.refusal = [this] { return origin_.refusal(); };
+  options.describe = [this, more = options.describe](wire::Status& status) {
+    origin_.describe(status);
+    if (more) more(status);
+  };
 }
 
 void Introductions::follow(replica::Group& group) {
+  group_ = &group;
   finder_.follow(group);
   origin_.follow(group);
 }
@@ -59,7 +65,7 @@ void Introductions::learn(NodeId from, BytesView payload) {
   const bool has_tls = text.starts_with(kTlsScheme);
   const auto address = parse_address(text.substr(has_tls ? kTlsScheme.size() : 0));
   const raft::GroupIdentity store(message.group_identity());
-  origin_.receive(from, store, message.origin());
+  origin_.receive(from, store, message.origin(), message.rival());
   finder_.receive({from, ReplicaId(message.replica()), store, message.peer_address()});
   for (const wire::NodeAddresses& one : message.moved())
     finder_.receive_moved(NodeId(one.node()), one.for_nodes(), store);
@@ -68,8 +74,8 @@ void Introductions::learn(NodeId from, BytesView payload) {
   const bool is_elsewhere = known_.contains(from) && listed != finder_.book().end() &&
                             known_.at(from).for_nodes == text_of(listed->second) &&
                             known_.at(from).for_nodes != message.peer_address();
-  if (address && !is_elsewhere && !origin_.is_stranger(from))
-    known_[from] = {*address, has_tls, !message.has_stamp(), message.peer_address()};
+  if (address && !is_elsewhere && !group_->is_other_store(store.value))
+    known_[from] = {*address, has_tls, !message.has_stamp(), message.peer_address(), store};
   // A node of 0.2.0 answers no ping, so its introductions count as answers.
   if (message.has_pong() || !message.has_stamp()) unanswered_.erase(from);
   if (message.has_pong() && count_ping_ && message.pong() >= 0)
@@ -100,6 +106,7 @@ void Introductions::send_own(NodeId peer, wire::PeerMessage message) {
   message.set_group_identity(announced.identity.value);
   message.set_peer_address(announced.address);
   *message.mutable_origin() = origin_.origin();
+  message.set_rival(origin_.own_rival());
   for (const auto& [node, address] : finder_.moved()) {
     wire::NodeAddresses& moved = *message.add_moved();
     moved.set_node(node.value);
@@ -112,7 +119,7 @@ std::map<NodeId, replica::NodeAddresses> Introductions::nodes() {
   std::map<NodeId, replica::NodeAddresses> all;
   for (const auto& [node, for_nodes] : finder_.book()) {
     all[node].for_nodes = text_of(for_nodes);
-    if (!known_.contains(node)) continue;
+    if (!known_.contains(node) || group_->is_other_store(known_.at(node).store.value)) continue;
     Address for_clients = known_.at(node).address;
     if (is_any_host(for_clients.host)) for_clients.host = for_nodes.host;
     all[node].for_clients = text_of(for_clients);

@@ -47,6 +47,7 @@ class Introductions : public Transport {
     bool has_tls = false;
     bool is_of_earlier_release = false;
     std::string for_nodes = {};
+    raft::GroupIdentity store = {};
   };
 
   void introduce();
@@ -59,6 +60,7 @@ class Introductions : public Transport {
   Transport& inner_;
   PeerFinder& finder_;
   OriginKeeper origin_;
+  const replica::Group* group_ = nullptr;
   std::map<NodeId, Known> known_;
   CountPing count_ping_;
   std::map<NodeId, int> unanswered_;  // pings in a row

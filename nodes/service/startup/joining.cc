@@ -2,11 +2,15 @@
 
 #include <algorithm>
 #include <memory>
+#include <tuple>
 #include <utility>
 
+#include "nodes/base/hex.h"
 #include "nodes/base/host.h"
 #include "nodes/client/admin.h"
+#include "nodes/fiber/sync.h"
 #include "nodes/service/directory/layout.h"
+#include "nodes/service/startup/cluster_choice.h"
 #include "nodes/world/address.h"
 
 namespace plumbline::startup {
@@ -14,10 +18,58 @@ namespace {
 
 constexpr Duration kJoinPause = milliseconds(200);
 constexpr Duration kStatusPatience = seconds(2);
+// A node with data needs no answer, so a machine that is down must not delay its start for long.
+constexpr Duration kHintPatience = seconds(1);
 constexpr Duration kChangePatience = seconds(5);
+
+constexpr const char* kNoLeader = "it has no leader; a majority of its members must run";
 
 Error invalid(std::string why) { return {Errc::kInvalid, std::move(why)}; }
 Error try_again(std::string why) { return {Errc::kRefused, std::move(why)}; }
+
+// The status of one server.
+struct Probed {
+  std::uint64_t cluster() const {
+    const raft::GroupIdentity identity(status ? status->group_identity() : 0);
+    return replica::is_final(identity) ? identity.value : 0;
+  }
+
+  std::string address;  // as the command has it
+  Address route;
+  Result<wire::Status> status = Errc::kRefused;
+};
+
+// All at once.
+std::vector<Probed> ask_servers(Yield& yield, World& world, std::vector<Probed> servers,
+                                Duration patience) {
+  const auto all = std::make_shared<std::vector<Probed>>(std::move(servers));
+  const auto ended = std::make_shared<fiber::Channel<bool>>();
+  for (Probed& one : *all) {
+    world.tasks.spawn("ask for status", [all, ended, &one, &world, patience](Yield& own) {
+      const client::Server server{NodeId(), one.route};
+      one.status = client::Admin(world, {.servers = {server}})
+                       .ask_status(own, server, world.clock.now() + patience);
+      ended->push(true);
+    });
+  }
+  for (std::size_t open = all->size(); open > 0; --open) ended->pop(yield);
+  return std::move(*all);
+}
+
+wire::NodeAddresses addresses_in(const wire::Status& status, std::uint32_t node) {
+  for (const wire::NodeAddresses& one : status.nodes()) {
+    if (one.node() == node) return one;
+  }
+  return {};
+}
+
+std::vector<wire::Member> members_in(const wire::Status& status) {
+  const wire::Members& all = status.members();
+  std::vector<wire::Member> found;
+  for (const auto* list : {&all.outgoing(), &all.voters(), &all.learners()})
+    found.insert(found.end(), list->begin(), list->end());
+  return found;
+}
 
 class GroupJoin {
  public:
@@ -29,9 +81,22 @@ class GroupJoin {
         own_(book.at(options.log.identity.node)) {}
 
   Status attempt(Yield& yield, World& world) {
-    Status done = find_leader(yield, world);
-    if (!done || request_.has_data) return done;
-    const std::optional<wire::Member> seat = find_seat();
+    std::vector<Probed> servers;
+    for (const Address& one : request_.servers) servers.push_back({text_of(one), one});
+    for (const auto& [node, one] : request_.peers)
+      servers.push_back({text_of(one), request_.route(node, one)});
+    servers =
+        ask_servers(yield, world, servers, request_.has_data ? kHintPatience : kStatusPatience);
+    if (request_.has_data) {
+      for (const Probed& one : servers) {
+        if (one.cluster() != 0) note_contact(*one.status);
+      }
+      return {};
+    }
+    const Result<Probed> chosen = choose_server(servers);
+    if (Status found = chosen ? find_leader(yield, world, *chosen) : chosen.error(); !found)
+      return found;
+    const std::optional<wire::Member> seat = find_seat(leader_);
     if (!seat) return add_member(yield, world);
     if (!leader_.members().committed()) return try_again("a change of its members is not complete");
     take_place(NodeId(seat->node()), ReplicaId(seat->replica()));
@@ -39,76 +104,116 @@ class GroupJoin {
   }
 
  private:
-  Status ask(Yield& yield, World& world, const Address& address) {
-    server_ = {NodeId(), address};
-    const auto status = client::Admin(world, {.servers = {server_}})
-                            .ask_status(yield, server_, world.clock.now() + kStatusPatience);
-    if (!status) {
-      return try_again(status.error().detail + "; check that a store of the kind " +
-                       request_.store + " serves clients at " + text_of(address));
-    }
-    leader_ = *status;
-    server_.node = NodeId(leader_.node());
-    return {};
+  void note_contact(const wire::Status& status) {
+    if (joined_.contact) joined_.others.push_back(*joined_.contact);
+    joined_.contact = {NodeId(status.node()), ReplicaId(status.replica()),
+                       raft::GroupIdentity(status.group_identity()),
+                       addresses_in(status, status.node()).for_nodes()};
+    joined_.origin = status.origin();
+    joined_.has_leader = status.leader() != 0;
   }
 
-  Status find_leader(Yield& yield, World& world) {
-    const std::vector<Address>& servers = request_.servers;
-    Status found = ask(yield, world, servers[turn_++ % servers.size()]);
-    // A node with data has one attempt, in which it looks for any server that knows its store.
-    while (request_.has_data && turn_ < servers.size() && (!found || leader_.group_identity() == 0))
-      found = ask(yield, world, servers[turn_++]);
-    if (!found) return found;
-    if (const std::string kind = leader_.store(); !kind.empty() && kind != request_.store) {
-      return invalid("it is of the kind " + kind + "; start this node with `" +
-                     directory::command_for(kind) + "`");
+  bool is_of_other_kind(const Probed& server) const {
+    return server.status && !server.status->store().empty() &&
+           server.status->store() != request_.store;
+  }
+
+  Contact contact_of(const Probed& server) const {
+    Contact contact{server.address, server.status.ok()};
+    if (!server.status || is_of_other_kind(server)) return contact;
+    const wire::Status& status = *server.status;
+    contact.cluster = server.cluster();
+    contact.has_leader = status.leader() != 0;
+    contact.has_seat = find_seat(status).has_value();
+    contact.knows = {status.join_to().begin(), status.join_to().end()};
+    for (const wire::NodeAddresses& one : status.nodes())
+      contact.knows.insert({one.for_nodes(), one.for_clients()});
+    return contact;
+  }
+
+  Result<Probed> choose_server(const std::vector<Probed>& servers) const {
+    std::vector<Contact> contacts;
+    for (const Probed& one : servers) {
+      const bool is_self =
+          one.status && one.cluster() == 0 &&
+          addresses_in(*one.status, one.status->node()).for_nodes() == text_of(own_);
+      if (!is_self) contacts.push_back(contact_of(one));
     }
-    const raft::GroupIdentity store(leader_.group_identity());
-    joined_.contact = {server_.node, ReplicaId(leader_.replica()), store,
-                       addresses_of(leader_.node()).for_nodes()};
-    joined_.origin = leader_.origin();
-    joined_.has_leader = leader_.leader() != 0;
-    if (request_.has_data) return {};
-    const Result<Address> leader = parse_address(addresses_of(leader_.leader()).for_clients());
-    if (leader_.role() != "leader" && leader) found = ask(yield, world, *leader);
-    if (!found) return found;
-    if (leader_.role() != "leader" || leader_.group_identity() != store.value)
-      return try_again("it has no leader; a majority of its members must run");
-    if (leader_.protocol() < 2) return try_again("not all of its members run 0.3.0; upgrade them");
+    const auto cluster = choose_cluster(contacts, request_.expected, request_.waits);
+    if (!cluster) return cluster.error();
+    if (*cluster == 0) return why_no_cluster(servers);
+    return *std::ranges::max_element(servers, {}, [&](const Probed& one) {
+      const wire::Status status = one.cluster() == *cluster ? *one.status : wire::Status();
+      return std::tuple(status.leader() != 0, status.term(), status.role() == "leader",
+                        status.node());
+    });
+  }
+
+  Error why_no_cluster(const std::vector<Probed>& servers) const {
+    if (request_.waits) {
+      std::string why = servers.empty() ? "its directory is empty, and it has no --join-to"
+                                        : "its directory is empty, and no cluster answers";
+      for (const Probed& one : servers) {
+        if (!one.status) why += " (" + one.address + ": " + one.status.error().detail + ")";
+        if (is_of_other_kind(one))
+          why += " (" + one.address + " is of the kind " + one.status->store() + ")";
+      }
+      return {.code = Errc::kRefused, .detail = why, .advice = AdviceAction::kInit};
+    }
+    PLUMB_ASSERT(!servers.empty());
+    const Probed& best =
+        *std::ranges::max_element(servers, {}, [](const Probed& one) { return one.status.ok(); });
+    if (!best.status) return describe_silence(best);
+    if (!is_of_other_kind(best)) return try_again(kNoLeader);
+    const std::string& kind = best.status->store();
+    return invalid("it is of the kind " + kind + "; start this node with `" +
+                   directory::command_for(kind) + "`");
+  }
+
+  Error describe_silence(const Probed& server) const {
+    return try_again(server.status.error().detail + "; check that a store of the kind " +
+                     request_.store + " serves clients at " + server.address);
+  }
+
+  Status find_leader(Yield& yield, World& world, Probed server) {
+    const std::uint64_t cluster = server.cluster();
+    const wire::NodeAddresses named = addresses_in(*server.status, server.status->leader());
+    const bool calls_peers = request_.servers.empty();
+    const auto address = parse_address(calls_peers ? named.for_nodes() : named.for_clients());
+    if (server.status->role() != "leader" && address) {
+      const Address route = calls_peers ? request_.route(NodeId(named.node()), *address) : *address;
+      server = ask_servers(yield, world, {{text_of(*address), route}}, kStatusPatience).front();
+      if (!server.status) return describe_silence(server);
+    }
+    if (server.status->role() != "leader" || server.cluster() != cluster)
+      return try_again(kNoLeader);
+    leader_ = *server.status;
+    server_ = {NodeId(leader_.node()), server.route};
+    address_ = server.address;
+    if (leader_.protocol() < 2)
+      return try_again(
+          "a member is older than 0.3.0, or has never run; upgrade, start or remove that member");
     const Result<Address> peer = parse_address(addresses_of(leader_.node()).for_nodes());
     if (!peer || !is_loopback_host(peer->host) || is_loopback_host(own_.host)) return {};
     return invalid("its leader listens for nodes only at " + text_of(*peer) +
                    "; start that node again with --listen-peers HOST:PORT");
   }
 
-  wire::NodeAddresses addresses_of(std::uint32_t node) const {
-    for (const wire::NodeAddresses& one : leader_.nodes()) {
-      if (one.node() == node) return one;
-    }
-    return {};
-  }
-
-  std::vector<wire::Member> members() const {
-    const wire::Members& all = leader_.members();
-    std::vector<wire::Member> found;
-    for (const auto* list : {&all.outgoing(), &all.voters(), &all.learners()})
-      found.insert(found.end(), list->begin(), list->end());
-    return found;
-  }
+  wire::NodeAddresses addresses_of(std::uint32_t node) const { return addresses_in(leader_, node); }
 
   // The node has lost its disk, or an earlier attempt has added it. If the replica has run before,
   // the group notices that, and replaces it.
-  std::optional<wire::Member> find_seat() const {
+  std::optional<wire::Member> find_seat(const wire::Status& status) const {
     std::optional<wire::Member> found;
-    for (const wire::Member& member : members()) {
-      if (addresses_of(member.node()).for_nodes() == text_of(own_)) found = member;
+    for (const wire::Member& member : members_in(status)) {
+      if (addresses_in(status, member.node()).for_nodes() == text_of(own_)) found = member;
     }
     return found;
   }
 
   Status add_member(Yield& yield, World& world) {
     std::uint32_t number = leader_.members().next_id();
-    for (const wire::Member& member : members()) {
+    for (const wire::Member& member : members_in(leader_)) {
       if (member.node() == request_.node.value) {
         return invalid("it has node " + std::to_string(member.node()) + " at " +
                        addresses_of(member.node()).for_nodes() + "; leave out --node");
@@ -149,13 +254,18 @@ class GroupJoin {
     options.members = {{ReplicaId(node.value), node}};
     options.join = true;
     options.joined_store = raft::GroupIdentity(leader_.group_identity());
-    for (const wire::Member& member : members()) {
+    for (const wire::Member& member : members_in(leader_)) {
       const Result<Address> address = parse_address(addresses_of(member.node()).for_nodes());
       if (address && book_.emplace(NodeId(member.node()), *address).second)
         joined_.learned.emplace(member.node());
     }
-    if (options.notice)
-      options.notice({Notice::Level::kInfo, "joins the store at " + text_of(server_.address)});
+    note_contact(leader_);
+    if (!options.notice) return;
+    const bool has_run =
+        std::count(leader_.have_run().begin(), leader_.have_run().end(), node.value) != 0;
+    options.notice({Notice::Level::kInfo,
+                    (has_run ? "rebuilds its data from the store at " : "joins the store at ") +
+                        address_ + " (cluster " + hex16(leader_.group_identity()) + ")"});
   }
 
   const JoinRequest request_;
@@ -163,8 +273,8 @@ class GroupJoin {
   Book& book_;
   Joined& joined_;
   const Address own_;
-  std::size_t turn_ = 0;
   client::Server server_;  // that has sent `leader_`
+  std::string address_;    // of that server, for people
   wire::Status leader_;
 };
 
@@ -177,7 +287,7 @@ Status repeat_join(Yield& yield, World& world, Duration patience, const Attempt&
     Status done = attempt(yield, world);
     if (done) return done;
     const bool may_pass = done.error().code == Errc::kRefused;
-    const std::string& why = done.error().detail;
+    const std::string why = done.error().sentence();
     if (!may_pass || world.clock.now() >= end)
       return Error{Errc::kInvalid, "cannot join the store: " + why, /*by_system=*/may_pass};
     if (reasons.insert(why).second) inform("waits to join the store: " + why);
@@ -193,18 +303,13 @@ Attempt prepare_join(JoinRequest request, replica::ReplicaOptions& options, Book
 
 Status check_joined_store(const Joined& joined, const replica::Group& group,
                           const std::string& directory) {
-  if (!joined.contact || !group.is_other_store(joined.contact->identity.value)) return {};
-  // The servers have a store that was restored or recovered after this directory was left.
-  const bool is_replaced = joined.origin.cause() == wire::Origin::ON_PURPOSE &&
-                           joined.origin.since() > group.options().origin().since();
-  // The node has begun a store alone, before it was given --join-to. A recovered node is alone too,
-  // but has the only current data.
-  const bool began_alone = group.core()->configuration().seats.size() == 1 &&
-                           !group.is_on_purpose() && joined.has_leader;
-  if (!is_replaced && !began_alone) return {};
-  return invalid(advise(group.options().advised,
-                        "data directory " + directory + " has another store than that of --join-to",
-                        {Advice::Action::kStartEmpty, group.options().log.identity.node}));
+  const auto is_other = [&](const auto& one) { return group.is_other_store(one.identity.value); };
+  if (joined.contact && is_other(*joined.contact) && std::ranges::all_of(joined.others, is_other)) {
+    group.notice("stays in the cluster " + hex16(group.identity().value) +
+                 " of its data directory " + directory + ", although --join-to leads to " +
+                 hex16(joined.contact->identity.value) + "; only an empty node joins");
+  }
+  return {};
 }
 
 }  // namespace plumbline::startup

@@ -16,8 +16,11 @@ namespace plumbline::startup {
 
 using Book = std::map<NodeId, Address>;
 using Attempt = std::function<Status(Yield&, World&)>;
+// Returns what Streams::connect() needs to call a node through its port for peers.
+using Route = std::function<Address(NodeId, const Address& for_peers)>;
 
 inline constexpr Duration kJoinPatience = seconds(30);
+inline constexpr Duration kWithoutEnd = seconds(3'000'000'000);  // with --no-bootstrap
 
 // Repeats `attempt` after kRefused, for up to `patience`. `inform` gets each new reason.
 Status repeat_join(Yield& yield, World& world, Duration patience, const Attempt& attempt,
@@ -31,6 +34,11 @@ struct JoinRequest {
   // must start also while the others are down.
   bool has_data = false;
   std::string token = {};
+  std::uint64_t expected = 0;  // --expect-cluster
+  bool waits = false;          // --no-bootstrap
+  // Without `servers`, it calls these nodes at their ports for peers.
+  Book peers = {};
+  Route route = {};
 };
 
 // What a node has learned from the servers.
@@ -39,6 +47,7 @@ struct Joined {
   wire::Origin origin = {};
   bool has_leader = false;
   std::set<NodeId> learned = {};  // their addresses in the book are not from the operator
+  std::vector<replica::AddressBook::Announcement> others = {};  // that have answered too
 };
 
 // Returns the attempt that adds the node to the Raft group. A node whose address the group has
@@ -46,8 +55,8 @@ struct Joined {
 Attempt prepare_join(JoinRequest request, replica::ReplicaOptions& options, Book& book,
                      Joined& joined);
 
-// Refuses a directory with another store than that of the servers, if the operator has evidently
-// meant theirs. REQUIRES: the group has recovered.
+// Warns if the servers have another store than the directory. It never fails, because a node with
+// data belongs to the store in its directory. REQUIRES: the group has recovered.
 Status check_joined_store(const Joined& joined, const replica::Group& group,
                           const std::string& directory);
 

@@ -47,13 +47,12 @@ class Preparation {
     Status done = occasion_.backup != nullptr ? restore_once() : Status();
     if (done) done = force_once();
     if (!done) return done.error();
+    if (file_.is_restoring() && file_.store() != 0)
+      return refuse("`plumbd init` was interrupted in this data directory", Action::kRepeatInit);
     if (file_.is_restoring())
       return refuse("a restore was interrupted in this data directory", Action::kRepeatRestore);
-    if (file_.older_store() != 0) {
-      return Error{Errc::kInvalid, "node " + std::to_string(world_.self.value) + " cannot start: " +
-                                       describe_second_store(file_, world_.self, options_.advised)};
-    }
     complete_origin();
+    record_place();
     // A member serves reads also on a full disk. But no store may grow with an unrecorded flag.
     done = save();
     if (!done && file_.was_forced()) return done.error();
@@ -131,6 +130,7 @@ class Preparation {
       return ignore("--restore, because the store of that backup runs, and has newer data");
     if (has_acted || callers.have_quorum) return refuse_fork("--restore");
     replica::begin_on_purpose(file_);
+    file_.set_created_at(here());
     is_empty_ = false;
     const Status saved = save();
     return saved ? occasion_.restore() : saved;
@@ -156,10 +156,25 @@ class Preparation {
       const bool founds = is_empty_ && !options_.join;
       origin.set_cause(founds ? wire::Origin::BY_DEFAULT : wire::Origin::UNKNOWN);
       origin.clear_since();
+      if (options_.joined_store) origin = occasion_.joined;
     }
     if (origin.cause() != wire::Origin::UNKNOWN && origin.since() == 0)
       origin.set_since(world_.clock.wall().ns);
     if (file_.has_origin() || origin.ByteSizeLong() != 0) *file_.mutable_origin() = origin;
+  }
+
+  std::uint64_t here() const { return hash_bytes(occasion_.address) | 1; }
+
+  // A store has rivals only at the address where a start has created it.
+  void record_place() {
+    if (is_empty_ || is_returning_ || !file_.has_created_at()) {
+      const bool founds = file_.origin().cause() == wire::Origin::BY_DEFAULT && !options_.join;
+      file_.set_created_at(founds ? here() : 0);
+    }
+    if (file_.created_at() != here()) file_.set_created_at(0);
+    if (file_.created_at() == 0 || is_empty_) file_.clear_older_store();
+    if (is_empty_ || is_returning_) file_.set_store(options_.joined_store.value);
+    file_.set_address(occasion_.address);
   }
 
   World& world_;
@@ -188,6 +203,7 @@ Callers listen_for_callers(Yield& yield, World& world, const replica::ReplicaOpt
     if (message.has_origin() && message.group_identity() != 0)
       callers.backup = message.origin().backup();
     if (!stamp.identity && (!message.has_origin() || message.group_identity() == 0)) return;
+    if (options.joined_store && stamp.identity && stamp.identity != options.joined_store) return;
     end = std::max(end, settled + timeout * kElectionsForCallers);
     callers.count_this_node = callers.count_this_node || counts_receiver(stamp);
     if (!stamp.leads || world.clock.now() < settled) return;

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <string>
 
 #include "nodes/machine/machine.h"
 #include "nodes/replica/options.h"
@@ -18,7 +19,8 @@ struct Callers {
   std::uint64_t backup = 0;  // see wire::Origin
 };
 
-// Takes the receiver of the world's transport, so it comes before the node starts.
+// Takes the receiver of the world's transport, so it comes before the node starts. With
+// `options.joined_store`, only the nodes of that store count.
 Callers listen_for_callers(Yield& yield, World& world, const replica::ReplicaOptions& options);
 
 struct Occasion {
@@ -26,6 +28,8 @@ struct Occasion {
   machine::Snapshot* backup = nullptr;
   std::function<Status()> restore = {};            // with `backup`
   std::function<Status()> force_new_cluster = {};  // absent without that flag
+  std::string address = {};  // of the node, for peers; empty if the kernel chooses its port
+  wire::Origin joined = {};  // of the store that the node has just joined
 };
 
 // Comes before each start of a node, and blocks the thread for the disk. Returns what the file

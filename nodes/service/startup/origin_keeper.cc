@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "nodes/base/hex.h"
 #include "nodes/raft/membership.h"
 #include "nodes/replica/origin_file.h"
 #include "nodes/replica/stamp_codec.h"
@@ -12,6 +11,8 @@ namespace plumbline::startup {
 namespace {
 
 const trace::Probe kGivesWay{"startup.second_store_stops", trace::Probe::Need::kOptional};
+
+constexpr Duration kStrangerIsGoneAfter = seconds(3);
 
 }  // namespace
 
@@ -23,30 +24,55 @@ wire::Origin join_origins(const wire::Origin& own, const wire::Origin& other) {
 
 bool must_give_way(const wire::Origin& own, const raft::Configuration& members, NodeId from,
                    const wire::Origin& other, const witness::Stamp& stamp) {
-  // If this store has had a node of that number too, the sender is a stranger with a wrong address.
-  const auto is_sender = [from](const raft::Seat& seat) { return seat.node == from && seat.start; };
-  return own.cause() == wire::Origin::BY_DEFAULT && other.since() < own.since() && stamp.leads &&
-         counts_receiver(stamp) && std::ranges::none_of(members.seats, is_sender);
+  // A --restore that was left in the command has restored the other store's backup a second time.
+  const bool is_unasked = own.cause() == wire::Origin::BY_DEFAULT ||
+                          (own.cause() == wire::Origin::ON_PURPOSE && own.backup() != 0 &&
+                           own.backup() == other.backup());
+  // If this store has had a node of that number too, the caller is a stranger with a wrong address.
+  const auto seat = std::ranges::find(members.seats, from, &raft::Seat::node);
+  const bool has_had = seat == members.seats.end() ? from.value < members.next_id.value
+                                                   : static_cast<bool>(seat->start);
+  return is_unasked && stamp.leads && counts_receiver(stamp) && !has_had;
 }
 
 std::string describe_second_store(const wire::OriginFile& file, NodeId node,
                                   const TakeAdvice& advised) {
-  return advise(advised,
-                "it has a second store, which began on an empty directory, although the older "
-                "store " +
-                    hex16(file.older_store()) + " counts this node as its member",
-                {Advice::Action::kStartEmpty, node}) +
-         ". To read what the second store has, run `plumbd recover` on the directory that you have "
-         "kept, and start it at other addresses";
+  return directory::describe_rival(file.older_store(), node, advised);
 }
 
-void OriginKeeper::receive(NodeId from, raft::GroupIdentity store, const wire::Origin& origin) {
-  strangers_.erase(from);
+// The rival calls again only a moment after a start.
+OriginKeeper::OriginKeeper(World& world, wire::OriginFile file)
+    : world_(world), file_(std::move(file)) {
+  rival_.claim(file_.older_store(), world.clock.now());
+}
+
+std::uint64_t OriginKeeper::rival() const {
+  if (origin().cause() == wire::Origin::BY_COMMAND) return 0;
+  std::uint64_t found = own_rival();
+  for (const auto& [node, one] : rivals_of_members_) found = std::max(found, one.identity());
+  return found;
+}
+
+std::optional<std::string> OriginKeeper::refusal() const {
+  if (rival() == 0) return std::nullopt;
+  return "this node " + directory::describe_rival(rival(), world_.self, {});
+}
+
+void OriginKeeper::describe(wire::Status& status) const {
+  status.set_rival(rival());
+  for (const auto& [node, one] : strangers_) status.add_other_stores(one.store.value);
+}
+
+void OriginKeeper::receive(NodeId from, raft::GroupIdentity store, const wire::Origin& origin,
+                           std::uint64_t rival) {
   if (group_->is_other_store(store.value)) {
-    if (strangers_.size() < raft::kMembersMax) strangers_[from] = origin;
+    if (strangers_.size() < raft::kMembersMax)
+      strangers_[from] = {store, origin, world_.clock.now()};
     return;
   }
   if (!store || !group_->identity()) return;
+  rivals_of_members_.erase(from);
+  if (rival != 0) rivals_of_members_[from].claim(rival, world_.clock.now());
   const wire::Origin joined = join_origins(file_.origin(), origin);
   if (joined.SerializeAsString() == file_.origin().SerializeAsString()) return;
   *file_.mutable_origin() = joined;
@@ -54,26 +80,47 @@ void OriginKeeper::receive(NodeId from, raft::GroupIdentity store, const wire::O
 }
 
 bool OriginKeeper::admit(NodeId from, BytesView payload) {
-  if (file_.older_store() != 0) return false;
   // A store that has no leader does no harm. Its directory may only be in the wrong machine.
-  if (!has_served_ || !is_stranger(from)) return true;
-  const std::optional<witness::Stamp> stamp = replica::take_stamp(payload);
-  if (!stamp || !group_->is_other_store(stamp->identity.value) ||
-      !must_give_way(origin(), group_->core()->configuration(), from, strangers_.at(from), *stamp))
-    return true;
-  world_.trace.reached(kGivesWay);
-  file_.set_older_store(stamp->identity.value);
-  save();
-  return false;
+  if (!has_served_ || file_.created_at() == 0 || !is_stranger(from)) return true;
+  const witness::Stamp stamp = replica::take_stamp(payload).value_or(witness::Stamp());
+  for (const auto& [node, one] : strangers_) {
+    if (one.store == stamp.identity &&
+        must_give_way(origin(), group_->core()->configuration(), node, one.origin, stamp))
+      rival_.claim(one.store.value, world_.clock.now());
+  }
+  return true;
 }
 
 void OriginKeeper::tick() {
   if (group_->core() == nullptr || !group_->identity()) return;
   has_served_ = has_served_ || group_->core()->leader();
   report_removal();
-  if (is_saved_ && file_.had_data()) return;
+  watch_rivals();
+  const Bytes before = file_.SerializeAsString();
   file_.set_had_data(true);
-  save();
+  file_.set_store(group_->identity().value);
+  file_.set_older_store(own_rival());
+  if (!is_saved_ || file_.SerializeAsString() != before) save();
+}
+
+void OriginKeeper::watch_rivals() {
+  const Instant now = world_.clock.now();
+  std::erase_if(strangers_, [now](const auto& one) {
+    return one.second.heard_at + kStrangerIsGoneAfter < now;
+  });
+  rival_.tick(now);
+  for (auto& [node, one] : rivals_of_members_) one.tick(now);
+  const bool refused = std::exchange(has_refused_, rival() != 0);
+  if (refused && !has_refused_) group_->notice("serves clients again", Notice::Level::kInfo);
+  if (!has_refused_) return;
+  world_.trace.reached(kGivesWay);
+  if (!refused)
+    group_->notice(directory::describe_rival(rival(), world_.self, group_->options().advised));
+  world_.tasks.spawn("look for confirmation", [this](Yield& yield) {
+    if (!directory::is_confirmed(yield, world_.disk)) return;
+    file_.mutable_origin()->set_cause(wire::Origin::BY_COMMAND);
+    save();
+  });
 }
 
 // After a failure, the next tick tries again.
@@ -86,8 +133,6 @@ void OriginKeeper::save() {
       written = replica::write_origin_file(yield, world_.disk, wire::OriginFile(file_));
     is_saved_ = written.ok();
     is_saving_ = false;
-    if (file_.older_store() != 0)
-      world_.tasks.halt(describe_second_store(file_, world_.self, group_->options().advised));
   });
 }
 

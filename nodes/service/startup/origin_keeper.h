@@ -1,9 +1,12 @@
 #pragma once
 
 #include <map>
+#include <optional>
+#include <string>
 
 #include "nodes/raft/witness/stamp.h"
 #include "nodes/replica/group.h"
+#include "nodes/service/directory/rival.h"
 
 namespace plumbline::startup {
 
@@ -15,42 +18,60 @@ inline bool counts_receiver(const witness::Stamp& stamp) {
 // What two members of one store know together. It does not depend on the order of the messages.
 wire::Origin join_origins(const wire::Origin& own, const wire::Origin& other);
 
-// Whether a store is a second one, which must give way to that of node `from`. That is so if it was
-// founded by default, and the other store is older, has a quorum, and counts this node as a member.
+// Whether the store of node `from` is a rival of this one (nodes/service/directory/rival.h).
+// `stamp` comes from any node of that store.
 bool must_give_way(const wire::Origin& own, const raft::Configuration& members, NodeId from,
                    const wire::Origin& other, const witness::Stamp& stamp);
 
-// Keeps the file `origin` up to date, and halts a node whose store must give way.
+// Keeps the file `origin` up to date, and knows which other stores call this node.
 class OriginKeeper {
  public:
-  OriginKeeper(World& world, wire::OriginFile file) : world_(world), file_(std::move(file)) {}
+  OriginKeeper(World& world, wire::OriginFile file);
 
   // The group outlives its use here.
   void follow(const replica::Group& group) { group_ = &group; }
   const wire::Origin& origin() const { return file_.origin(); }
   bool is_stranger(NodeId node) const { return strangers_.contains(node); }
+  // The store that claims this node; zero if none does.
+  std::uint64_t own_rival() const { return rival_.identity(); }
+  // See ReplicaOptions.
+  std::optional<std::string> refusal() const;
+  void describe(wire::Status& status) const;
 
-  // For each introduction.
-  void receive(NodeId from, raft::GroupIdentity store, const wire::Origin& origin);
+  // For each introduction. `rival` claims its sender.
+  void receive(NodeId from, raft::GroupIdentity store, const wire::Origin& origin,
+               std::uint64_t rival = 0);
   // For each other message. Returns whether the node is to receive it.
   bool admit(NodeId from, BytesView payload);
   void tick();
 
  private:
+  struct Stranger {
+    raft::GroupIdentity store;
+    wire::Origin origin;
+    Instant heard_at;
+  };
+
+  // Of any member.
+  std::uint64_t rival() const;
+  void watch_rivals();
   void save();
   void report_removal();
 
   World& world_;
   wire::OriginFile file_;
   const replica::Group* group_ = nullptr;
-  std::map<NodeId, wire::Origin> strangers_;
+  std::map<NodeId, Stranger> strangers_;  // a member may have the same number
+  directory::Rival rival_;
+  std::map<NodeId, directory::Rival> rivals_of_members_;
   bool has_served_ = false;  // since this start
+  bool has_refused_ = false;
   bool is_saved_ = true;
   bool is_saving_ = false;
   bool is_removed_ = false;
 };
 
-// The line with which a node halts that has given way, and with which it refuses to start again.
+// For the log of a node whose file names a rival.
 std::string describe_second_store(const wire::OriginFile& file, NodeId node,
                                   const TakeAdvice& advised);
 

@@ -8,7 +8,8 @@
 namespace plumbline::startup {
 
 PeerFinder::PeerFinder(World& world, PeerLinks& links, Book& book, const Joined& joined)
-    : world_(world), links_(links), book_(book), contact_(joined.contact) {
+    : world_(world), links_(links), book_(book), contacts_(joined.others) {
+  if (joined.contact) contacts_.push_back(*joined.contact);
   raft::Addresses learned;
   for (const auto& [node, address] : book) {
     if (joined.learned.contains(node)) {
@@ -22,6 +23,10 @@ PeerFinder::PeerFinder(World& world, PeerLinks& links, Book& book, const Joined&
 
 const raft::Configuration& PeerFinder::members() const {
   return group_->core() == nullptr ? no_members_ : group_->core()->configuration();
+}
+
+raft::GroupIdentity PeerFinder::store() const {
+  return group_->identity() ? group_->identity() : group_->options().joined_store;
 }
 
 void PeerFinder::pin(NodeId node, const Address& address) {
@@ -45,6 +50,7 @@ void PeerFinder::note_hello(NodeId peer, bool has_store) {
 
 std::set<NodeId> PeerFinder::greeted() const {
   std::set<NodeId> nodes = have_store_;
+  if (links_.has_failed_handshake()) nodes.emplace();
   for (const auto& [node, address] : book_) {
     if (links_.reaches(node)) nodes.insert(node);
   }
@@ -57,10 +63,10 @@ PeerFinder::Announcement PeerFinder::own() const {
 
 void PeerFinder::receive(const Announcement& announced) {
   if (!parse_address(announced.address)) return;
-  if (contact_ && contact_->node == announced.node) contact_.reset();
-  const raft::GroupIdentity store =
-      group_->identity() ? group_->identity() : group_->options().joined_store;
-  addresses_.receive(announced, store, members(), world_.clock.now());
+  std::erase_if(contacts_, [&](const Announcement& one) {
+    return one.node == announced.node && one.identity == announced.identity;
+  });
+  addresses_.receive(announced, store(), members(), world_.clock.now());
   if (!book_.contains(announced.node)) move_peers();
 }
 
@@ -94,11 +100,11 @@ const Book& PeerFinder::book() {
 void PeerFinder::tick() {
   receive(own());
   // If all members have moved, only --join-to shows where one of them is.
-  if (contact_) addresses_.receive(*contact_, group_->identity(), members(), world_.clock.now());
+  for (const Announcement& one : contacts_)
+    addresses_.receive(one, store(), members(), world_.clock.now());
   move_peers();
   warn_of_missing_addresses();
-  if (group_->core() == nullptr || !group_->core()->may_change_members() || group_->disk_is_full())
-    return;
+  if (group_->core() == nullptr || !group_->core()->may_change_members()) return;
   const raft::ChangeMembers record{.changes = {}, .addresses = addresses_.to_record(members())};
   if (!record.addresses.empty()) group_->record(record);
 }

@@ -1,7 +1,7 @@
 #pragma once
 
-#include <optional>
 #include <set>
+#include <vector>
 
 #include "nodes/replica/address_book.h"
 #include "nodes/replica/group.h"
@@ -45,6 +45,7 @@ class PeerFinder {
 
  private:
   const raft::Configuration& members() const;
+  raft::GroupIdentity store() const;
   void move_peers();
   void warn_of_missing_addresses();
 
@@ -54,7 +55,7 @@ class PeerFinder {
   replica::Group* group_ = nullptr;
   const raft::Configuration no_members_ = {};
   replica::AddressBook addresses_;
-  std::optional<Announcement> contact_;  // of --join-to, until that node announces itself
+  std::vector<Announcement> contacts_;  // of --join-to, until each announces itself
   bool has_roster_ = false;
   std::set<NodeId> pinned_;
   std::set<NodeId> missed_;

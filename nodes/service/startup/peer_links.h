@@ -17,8 +17,10 @@ class PeerLinks {
   virtual void remove_peer(NodeId peer) = 0;
   // The peer has answered the hello, and the connection is still open.
   virtual bool reaches(NodeId peer) const = 0;
-  // Whether another process with the number of this node answers there, within kCallPauseMax.
+  // Whether another process with the number and the store of this node answers there in time.
   virtual bool has_double_at(Yield& yield, const Address& address) = 0;
+  // A peer has lately called or answered, but has failed the handshake. It may have a store.
+  virtual bool has_failed_handshake() const { return false; }
 };
 
 // The links of a machine that has the functions of real::AsioWorld. The machine outlives their use.
@@ -32,6 +34,11 @@ class LinksOf final : public PeerLinks {
   bool reaches(NodeId peer) const override { return machine_.connected(peer); }
   bool has_double_at(Yield& yield, const Address& address) override {
     return machine_.has_double_at(yield, address, kCallPauseMax);
+  }
+  bool has_failed_handshake() const override {
+    if constexpr (requires { machine_.has_failed_handshake(); })
+      return machine_.has_failed_handshake();
+    return false;
   }
 
  private:

@@ -119,7 +119,7 @@ TEST_F(RingMistakes, EmptyNodeDoesNotJoinTwoRingsTogether) {
   EXPECT_EQ(get(2, "k"), "failed");
   insert(own);
   start({3});
-  EXPECT_THAT(simulation_.halted(NodeId(2)), HasSubstr("or with an empty one"));
+  EXPECT_THAT(simulation_.halted(NodeId(2)), HasSubstr("give an empty data directory"));
   wipe(2);
   start({2});
   expect_everywhere("k", "own");

@@ -64,7 +64,10 @@ TEST(SecondStore, GivesWayOnlyIfEachConditionHolds) {
   without_start.marks = {};
   const raft::Configuration with_sender{.seats = {{ReplicaId(2), kTwo, {1, 1}}}};
   EXPECT_TRUE(must_give_way(own, {}, kTwo, older, leader));
-  EXPECT_FALSE(must_give_way(origin_of(wire::Origin::BY_DEFAULT, 5), {}, kTwo, older, leader));
+  EXPECT_TRUE(must_give_way(older, {}, kTwo, own, leader)) << "no clock decides";
+  EXPECT_FALSE(must_give_way(origin_of(wire::Origin::BY_COMMAND, 20), {}, kTwo, older, leader));
+  EXPECT_FALSE(must_give_way(own, {.next_id = ReplicaId(6)}, kTwo, older, leader))
+      << "it has removed its own node 2";
   EXPECT_FALSE(must_give_way(origin_of(wire::Origin::ON_PURPOSE, 20), {}, kTwo, older, leader));
   EXPECT_FALSE(must_give_way({}, {}, kTwo, older, leader));
   EXPECT_FALSE(must_give_way(own, {}, kTwo, older, follower));
@@ -110,14 +113,16 @@ TEST(Diagnosis, SecondStoreIsBlamedEvenIfOnlyItServes) {
   const diagnosis::Diagnosis found = diagnosis::diagnose(reports);
   EXPECT_FALSE(found.is_one);
   ASSERT_EQ(found.findings.size(), 2U);
-  EXPECT_EQ(found.findings[0].advice, (Advice{Action::kStartEmpty, kOne}));
+  EXPECT_EQ(found.findings[0].advice.action, Action::kChooseCluster);
   // A removal would need a leader.
   EXPECT_EQ(found.findings[1].if_gone, (Advice{Action::kRecover, kTwo}));
   reports[0].origin.set_cause(wire::Origin::ON_PURPOSE);
   reports[1].has_quorum = true;
-  EXPECT_EQ(diagnosis::choose_store(reports), 8U);
-  reports[0].is_named = false;
-  EXPECT_EQ(diagnosis::choose_store(reports), 7U);
+  EXPECT_EQ(diagnosis::diagnose(reports).findings[0].advice.action, Action::kChooseCluster);
+  reports[0].rival = 7;
+  EXPECT_EQ(diagnosis::diagnose(reports).findings[0].advice, (Advice{Action::kStartEmpty, kOne}));
+  reports[1].is_named = false;
+  EXPECT_EQ(diagnosis::diagnose(reports).findings.back().advice.action, Action::kConfirm);
 }
 
 TEST(Diagnosis, SecondStoreIsBlamedAfterItHasGivenAwayTheNumberOfASurvivor) {
@@ -135,6 +140,7 @@ TEST(Diagnosis, SecondStoreIsBlamedAfterItHasGivenAwayTheNumberOfASurvivor) {
 TEST(Diagnosis, SecondStoreAtAnUnknownAddressMustJoin) {
   std::vector reports{member_of(8, kOne, {kOne}, true),
                       member_of(7, kTwo, {kOne, kTwo, kThree}, true)};
+  reports[0].is_named = false;
   reports[0].addresses[kOne] = "new:1";
   reports[1].addresses[kOne] = "old:1";
   EXPECT_EQ(diagnosis::diagnose(reports).findings.at(0).advice,

@@ -1,0 +1,61 @@
+#include "nodes/service/startup/cluster_choice.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "nodes/base/advice.h"
+#include "nodes/base/hex.h"
+
+namespace plumbline::startup {
+namespace {
+
+Error doubt(std::string why) {
+  return {.code = Errc::kRefused, .detail = std::move(why), .advice = AdviceAction::kExpectCluster};
+}
+
+std::map<std::uint64_t, Contact> by_cluster(const std::vector<Contact>& contacts) {
+  std::map<std::uint64_t, Contact> clusters;
+  for (const Contact& one : contacts) {
+    if (one.cluster == 0) continue;
+    Contact& all = clusters.emplace(one.cluster, one).first->second;
+    all.has_leader = all.has_leader || one.has_leader;
+    all.has_seat = all.has_seat || one.has_seat;
+    all.knows.insert(one.knows.begin(), one.knows.end());
+  }
+  return clusters;
+}
+
+}  // namespace
+
+Result<std::uint64_t> choose_cluster(const std::vector<Contact>& contacts, std::uint64_t expected,
+                                     bool is_cautious) {
+  const std::map<std::uint64_t, Contact> clusters = by_cluster(contacts);
+  if (clusters.empty()) return std::uint64_t{0};
+  if (clusters.contains(expected)) return expected;
+  std::string found;
+  std::vector<const Contact*> seating;
+  for (const auto& [identity, one] : clusters) {
+    found += (found.empty() ? "it finds the cluster " : ", and ") + hex16(identity) + " at " +
+             one.address;
+    if (one.has_seat) seating.push_back(&one);
+  }
+  if (expected != 0) return doubt(found + ", but expects " + hex16(expected));
+  // Without a leader, the seat may be in what is left of a cluster that was restored or recovered.
+  if (seating.size() == 1 && (seating.front()->has_leader || clusters.size() == 1))
+    return seating.front()->cluster;
+  if (clusters.size() > 1) return doubt(found);
+  const Contact& only = clusters.begin()->second;
+  if (!is_cautious) return only.cluster;
+  std::size_t unknown = 0;
+  for (const Contact& one : contacts) {
+    if (one.cluster != 0 || only.knows.contains(one.address)) continue;
+    if (!one.answers)
+      return doubt(found + ", but " + one.address + " does not answer, and may have another");
+    if (2 * ++unknown >= contacts.size())
+      return doubt(found + ", but that does not know the node at " + one.address);
+  }
+  return only.cluster;
+}
+
+}  // namespace plumbline::startup

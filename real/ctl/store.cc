@@ -73,6 +73,10 @@ Store ask_servers(Session& session, Need need, Duration patience) {
                                              : session.ask_all(yield, patience);
               })};
   store.reports = reports_of(store.servers);
+  const auto waits = [](const diagnosis::Report& one) { return !one.waits_for.empty(); };
+  if (!store.reports.empty() && std::ranges::all_of(store.reports, waits))
+    throw Failure{Outcome::kUnreachable,
+                  sentence_of(diagnosis::diagnose(store.reports).findings.front())};
   store.servers = of_own_store(std::move(store.servers));
   // If the list mixes kinds, the earliest row counts.
   for (const ServerStatus& server : store.servers) {

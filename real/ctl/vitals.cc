@@ -129,6 +129,8 @@ std::optional<std::string> show_diagnosis(const diagnosis::Diagnosis& found, Rep
     if (one.if_gone) fields["if_gone"] = sentence_of(*one.if_gone);
     report.fields["findings"].push_back(std::move(fields));
   }
+  for (const std::string& one : found.remarks) report.text += one + "\n";
+  if (!found.remarks.empty()) report.fields["remarks"] = found.remarks;
   if (!found.is_one) return "its servers have different stores";
   if (!found.has_member) return "none of these servers is a member; name another one";
   return std::nullopt;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "nodes/log/owner.h"
+#include "nodes/ring/backup.h"
 #include "nodes/ring/node.h"
 #include "nodes/world/memory_budget.h"
 #include "real/asio/address.h"
@@ -33,7 +34,40 @@ Outcome outcome_of(quorum::Outcome outcome) {
 
 bool is_key(const std::string& key) { return !key.empty() && key.size() <= ring::kKeyBytesMax; }
 
+Result<std::unique_ptr<real::DataDirectory>> open_ring_directory(const Options& options) {
+  return real::DataDirectory::open(
+      options.data,
+      {.node = NodeId(options.node),
+       .replica = ReplicaId(options.node),
+       .cluster = options.cluster,
+       .store = "ring"},
+      {.allow_local_locks = options.allow_local_locks, .read_log_owner = log::read_owner});
+}
+
 }  // namespace
+
+Result<std::uint64_t> create_ring(const Options& options) {
+  Result<Setup> setup = understand(options);
+  const auto directory = setup ? open_ring_directory(options) : setup.error();
+  if (!directory) return directory.error();
+  setup->ring.backup = options.backup;
+  real::EventLoop loop;
+  trace::NullSink silent;
+  const auto machine = real::AsioWorld::open(
+      loop, {.self = NodeId(options.node), .directory = (*directory)->store()}, silent);
+  if (!machine) return machine.error();
+  World& world = (*machine)->world();
+  const auto storage =
+      options.make_storage ? options.make_storage(world) : ring::make_disk_storage(world);
+  Result<std::uint64_t> identity = Errc::kCrashed;
+  world.tasks.spawn("ring.create", [&](Yield& yield) {
+    identity = ring::create_ring(yield, world, *storage, setup->ring);
+    loop.stop();
+  });
+  loop.run();
+  (*machine)->stop();
+  return identity;
+}
 
 const char* name_of(Outcome outcome) {
   switch (outcome) {
@@ -129,6 +163,7 @@ real::AsioWorldOptions Client::Parts::world_options(const real::DataDirectory& d
   result.cluster = options.cluster;
   result.directory = directory.store();
   result.notice = options.notice;
+  result.store = [this] { return node == nullptr ? 0 : node->local().record().identity; };
   result.encryption = tls.encryption();
   if (!options.peers_by_http && !options.make_carrier) result.listen = setup->listen_peers;
   const auto end = [this](const std::string& reason) {
@@ -144,13 +179,7 @@ real::AsioWorldOptions Client::Parts::world_options(const real::DataDirectory& d
 }
 
 Status Client::Parts::run_once() {
-  const auto directory = real::DataDirectory::open(
-      options.data,
-      {.node = NodeId(options.node),
-       .replica = ReplicaId(options.node),
-       .cluster = options.cluster,
-       .store = "ring"},
-      {.allow_local_locks = options.allow_local_locks, .read_log_owner = log::read_owner});
+  const auto directory = open_ring_directory(options);
   if (!directory) return directory.error();
   Status certified =
       tls.make_certificates(options.data, {setup->http.listen.host, setup->listen_peers.host});
@@ -163,6 +192,7 @@ Status Client::Parts::run_once() {
   ring::Node* starting = nullptr;
   world->start([&](World& machine) {
     World& ports = meters.emplace(machine, options.data).world();
+    meters->watch_certificates([this] { return tls.check_certificates(); });
     auto own = std::make_unique<ring::Node>(ports, setup->ring,
                                             make_parts(options, *setup, *world, &ports),
                                             [&] { become_ready(starting, **directory); });

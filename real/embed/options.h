@@ -119,6 +119,14 @@ struct Options {
   std::shared_ptr<machine::Snapshot> backup = nullptr;
   // Adds routes to the default controller, at each start of the node. May be absent.
   std::function<void(service::Front&, ring::Node&, real::Meters&)> extend = {};
+  // With an empty directory, the node creates no ring. It waits for one that create_ring() has
+  // begun.
+  bool no_bootstrap = false;
+  std::uint64_t expected_ring = 0;  // the same, and it enters only the ring with this identity
 };
+
+// As `plumbd init`: begins a ring in the empty directory of a stopped node, with its `backup` if it
+// has one. Returns the identity. Errors: a line for the operator.
+Result<std::uint64_t> create_ring(const Options& options);
 
 }  // namespace plumbline::embed

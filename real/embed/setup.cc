@@ -32,6 +32,7 @@ class DiallingCarrier final : public ring::MessageCarrier {
     const auto address = parse_address(addresses.peers);
     return address && asio_.has_double_at(yield, *address, /*patience=*/seconds(1));
   }
+  bool has_failed_handshake() const override { return asio_.has_failed_handshake(); }
 
  private:
   real::AsioWorld& asio_;
@@ -104,7 +105,9 @@ Result<Setup> understand(const Options& options) {
                        .hash = options.hash,
                        .merger = options.merger,
                        .timeout = options.revert_timeout,
-                       .tombstone_ttl = options.tombstone_ttl},
+                       .tombstone_ttl = options.tombstone_ttl,
+                       .waits_for_ring = options.no_bootstrap || options.expected_ring != 0,
+                       .expected_ring = options.expected_ring},
               .http = {.api_key = options.api_key,
                        .clients_max = options.clients_max,
                        .serves_peers = options.peers_by_http}};

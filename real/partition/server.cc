@@ -9,8 +9,7 @@
 #include "nodes/partition/node.h"
 #include "nodes/replica/defaults.h"
 #include "nodes/service/raft_front/raft_front.h"
-#include "nodes/service/startup/introductions.h"
-#include "nodes/service/startup/occasion.h"
+#include "nodes/service/startup/member.h"
 #include "nodes/world/node_streams.h"
 #include "real/asio/address.h"
 #include "real/asio/asio_world.h"
@@ -69,11 +68,11 @@ Status check_addresses(const ServerOptions& options) {
   return {};
 }
 
-replica::ReplicaOptions replica_options(const ServerOptions& options, ReplicaId self) {
+replica::ReplicaOptions replica_options(const ServerOptions& options) {
   const ServerOptions::Member& own = options.nodes.at(options.node);
   replica::ReplicaOptions result = replica::store_defaults();
-  result.self = self;
-  result.join = own.joins_as != 0 || self != ReplicaId(options.node);
+  result.self = ReplicaId(own.joins_as == 0 ? options.node : own.joins_as);
+  result.join = own.joins_as != 0;
   result.log.identity = {.cluster = options.cluster, .node = NodeId(options.node)};
   result.client_address = own.data;
   result.other_client_addresses = {own.control};
@@ -88,40 +87,100 @@ replica::ReplicaOptions replica_options(const ServerOptions& options, ReplicaId 
   return result;
 }
 
-real::AsioWorldOptions world_options(const ServerOptions& options,
-                                     const real::DataDirectory& directory) {
-  real::AsioWorldOptions result;
-  result.self = NodeId(options.node);
-  result.incarnation = directory.incarnation();
-  result.cluster = options.cluster;
-  result.directory = directory.store();
-  result.serves_nodes = true;
-  result.listen = options.nodes.at(options.node).peers;
-  for (const auto& [node, member] : options.nodes) result.book[NodeId(node)] = member.peers;
-  result.notice = options.notice;
-  return result;
+startup::Book book_of(const ServerOptions& options) {
+  startup::Book book;
+  for (const auto& [node, member] : options.nodes) book[NodeId(node)] = member.peers;
+  return book;
 }
 
-// The parts of nodes/service/startup, which keep the store one as they do in plumbd.
-struct Startup {
-  Startup(real::AsioWorld& machine, startup::Book peers, wire::OriginFile origin)
-      : book(std::move(peers)),
-        links(machine),
-        finder(machine.world(), links, book, {}),
-        introductions(machine.world(), machine.world().transport, finder, std::move(origin)) {}
+// One start of the node.
+class EmbeddedHost final : public startup::Host {
+ public:
+  EmbeddedHost(const ServerOptions& options, real::EventLoop& loop, Node*& node)
+      : options_(options), loop_(loop), node_(node) {}
 
-  // All addresses are known without introductions, which servers of 0.3.0 do not send.
-  replica::ReplicaOptions complete(replica::ReplicaOptions options) {
-    const auto listed = options.nodes;
-    introductions.complete(options);
-    options.nodes = listed;
-    return options;
+  // Returns whether the node asks for a restart, as it does to replace a damaged or outdated disk.
+  Result<bool> serve() {
+    if (const Status started = member_.start(); !started) return started.error();
+    loop_.run();
+    return restarts_;
   }
 
-  startup::Book book;
-  startup::LinksOf<real::AsioWorld> links;
-  startup::PeerFinder finder;
-  startup::Introductions introductions;
+ private:
+  Result<Ports> open() override {
+    auto opened = real::DataDirectory::open(
+        options_.data,
+        {.node = NodeId(options_.node),
+         .replica = listed_.self,
+         .cluster = options_.cluster,
+         .store = "partition"},
+        {.spare = "log/reserve", .accepts_later_replica = true, .read_log_owner = log::read_owner});
+    if (!opened) return opened.error();
+    directory_ = std::move(*opened);
+    if (!directory_->warning().empty()) options_.notice({.text = directory_->warning()});
+    auto machine = real::AsioWorld::open(loop_, world_options(), silent_);
+    if (!machine) return machine.error();
+    machine_ = std::move(*machine);
+    return Ports{machine_->world(), links_.emplace(*machine_), book_, directory_->replica()};
+  }
+
+  real::AsioWorldOptions world_options() {
+    real::AsioWorldOptions ports{.self = NodeId(options_.node),
+                                 .incarnation = directory_->incarnation(),
+                                 .cluster = options_.cluster,
+                                 .directory = directory_->store(),
+                                 .listen = options_.nodes.at(options_.node).peers,
+                                 .book = book_,
+                                 .notice = options_.notice,
+                                 .serves_nodes = true};
+    ports.on_halt = [this](const std::string& reason) {
+      restarts_ = Error{Errc::kCrashed, reason};
+      loop_.stop();
+    };
+    ports.on_restart = [this](const std::string& reason) {
+      options_.notice({.text = "starts again: " + reason});
+      restarts_ = true;
+      loop_.stop();
+    };
+    ports.store = [this] { return member_.store(); };
+    ports.greeted = std::bind_front(&startup::Member::note_hello, &member_);
+    return ports;
+  }
+
+  Result<replica::Replica*> make_node(World& world, replica::ReplicaOptions options) override {
+    // All addresses are known without introductions, which servers of 0.3.0 do not send.
+    options.nodes = listed_.nodes;
+    PeerRoutes& routes = routes_.emplace(
+        world.streams,
+        [this] { return node_->group(listed_.group)->protocol() > raft::kFirstProtocol; },
+        [this](const Address& address) {
+          if (address == listed_.client_address) member_.begin(address, /*has_tls=*/false);
+        });
+    real::Meters& meters =
+        meters_.emplace(routed_.emplace(with_streams(world, routes)), options_.data);
+    auto node = std::make_unique<Node>(meters.world(), std::move(options), options_.store);
+    service::front_of(*node)->add_metrics(
+        [&meters](service::MetricsText& text) { meters.report(text); });
+    node_ = node.get();
+    machine_->start([&node](World&) { return std::move(node); });
+    return node_;
+  }
+
+  const ServerOptions& options_;
+  real::EventLoop& loop_;
+  Node*& node_;
+  replica::ReplicaOptions listed_ = replica_options(options_);
+  startup::Book book_ = book_of(options_);
+  startup::Plan plan_{listed_, book_, options_.data};
+  startup::Member member_{plan_, *this};
+  Result<bool> restarts_ = false;
+  trace::NullSink silent_;
+  std::unique_ptr<real::DataDirectory> directory_;
+  std::optional<startup::LinksOf<real::AsioWorld>> links_;
+  std::optional<PeerRoutes> routes_;
+  std::optional<World> routed_;
+  std::optional<real::Meters> meters_;
+  std::unique_ptr<real::AsioWorld> machine_;  // ends first, with the node
 };
 
 }  // namespace
@@ -136,77 +195,10 @@ Status Server::run() {
   const auto stages = pipeline::make_stages(founding_job(store).shape(), store.stage_kinds);
   if (!stages) return stages.error();
   for (;;) {
-    const Result<bool> restarts = run_once();
+    const Result<bool> restarts = EmbeddedHost(options_, loop_, node_).serve();
     if (!restarts) return restarts.error();
     if (!*restarts || stops_) return {};
   }
-}
-
-Result<bool> Server::run_once() {
-  const std::uint32_t joins_as = options_.nodes.at(options_.node).joins_as;
-  const auto opened = real::DataDirectory::open(
-      options_.data,
-      {.node = NodeId(options_.node),
-       .replica = ReplicaId(joins_as == 0 ? options_.node : joins_as),
-       .cluster = options_.cluster,
-       .store = "partition"},
-      {.spare = "log/reserve", .accepts_later_replica = true, .read_log_owner = log::read_owner});
-  if (!opened) return opened.error();
-  const real::DataDirectory& directory = **opened;
-  if (!directory.warning().empty()) options_.notice({.text = directory.warning()});
-
-  return run_on(directory);
-}
-
-Result<bool> Server::run_on(const real::DataDirectory& directory) {
-  Result<bool> restarts = false;
-  real::AsioWorldOptions ports = world_options(options_, directory);
-  ports.on_halt = [&](const std::string& reason) {
-    restarts = Error{Errc::kCrashed, reason};
-    loop_.stop();
-  };
-  ports.on_restart = [&](const std::string& reason) {
-    options_.notice({.text = "starts again: " + reason});
-    restarts = true;
-    loop_.stop();
-  };
-  std::optional<Startup> parts;
-  const replica::Group* registry = nullptr;
-  ports.store = [&] { return registry == nullptr ? 0 : registry->identity().value; };
-  ports.greeted = [&](NodeId peer, bool has_store) { parts->finder.note_hello(peer, has_store); };
-  const startup::Book book = ports.book;
-  trace::NullSink silent;
-  std::optional<real::Meters> meters;
-  std::optional<PeerRoutes> routes;
-  std::optional<World> routed;
-  const auto asio = real::AsioWorld::open(loop_, std::move(ports), silent);
-  if (!asio) return asio.error();
-  const replica::ReplicaOptions member = replica_options(options_, directory.replica());
-  auto origin = startup::prepare_start((*asio)->world(), member, {});
-  if (!origin) return origin.error();
-  startup::Introductions& introductions =
-      parts.emplace(**asio, book, std::move(*origin)).introductions;
-  (*asio)->start([&](World& machine) {
-    routes.emplace(
-        machine.streams, [&] { return registry->protocol() > raft::kFirstProtocol; },
-        [&](const Address& address) {
-          if (address == member.client_address) introductions.begin(address, /*has_tls=*/false);
-        });
-    routed.emplace(World{machine.self, machine.incarnation, machine.clock, machine.tasks,
-                         introductions, *routes, machine.disk, machine.random, machine.workers,
-                         machine.trace, machine.memory});
-    auto node = std::make_unique<Node>(meters.emplace(*routed, options_.data).world(),
-                                       parts->complete(member), options_.store);
-    registry = node->group(member.group);
-    introductions.follow(*node->group(member.group));
-    service::front_of(*node)->add_metrics(
-        [&meters](service::MetricsText& text) { meters->report(text); });
-    node_ = node.get();
-    return node;
-  });
-  loop_.run();
-  (*asio)->stop();
-  return restarts;
 }
 
 void Server::stop() {

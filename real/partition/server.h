@@ -8,10 +8,6 @@
 #include "nodes/world/notice.h"
 #include "real/asio/loop.h"
 
-namespace plumbline::real {
-class DataDirectory;
-}
-
 namespace plumbline::partition {
 
 class Node;
@@ -51,10 +47,6 @@ class Server {
   void stop();
 
  private:
-  // Returns whether the node asks for a restart, as it does to replace a damaged or outdated disk.
-  Result<bool> run_once();
-  Result<bool> run_on(const real::DataDirectory& directory);
-
   const ServerOptions options_;
   real::EventLoop loop_;
   Node* node_ = nullptr;  // while the loop runs

@@ -71,12 +71,14 @@ bool is_left_over(const std::string& path, const std::string& data) {
 Result<ReplicaSettings> with_backup_for_one(Result<ReplicaSettings> settings,
                                             const std::optional<std::string>& path) {
   if (!settings || !path || is_left_over(*path, settings->data)) return settings;
-  if (settings->options.join || settings->joining) {
+  // check_bootstrap() has the rules for the other commands.
+  const bool bootstraps = !settings->bootstrap.is_init && !settings->bootstrap.waits();
+  if (bootstraps && (settings->options.join || settings->joining)) {
     return invalid(
         "--restore starts a store of one member; a node with --join or --join-to receives its data "
         "from that member, so start it without --restore");
   }
-  if (const auto& members = settings->options.members; members.size() > 1) {
+  if (const auto& members = settings->options.members; bootstraps && members.size() > 1) {
     // All nodes must name the same one. Otherwise each would restore a store of its own.
     const std::string first =
         std::to_string(std::ranges::min(members, {}, &replica::Member::node).node.value);

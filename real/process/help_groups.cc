@@ -10,12 +10,14 @@
 namespace plumbline::process {
 namespace {
 
-constexpr std::array kFirstFlags = {"--help",    "--store",        "--data",
-                                    "--listen",  "--listen-peers", "--join-to",
-                                    "--restore", "--insecure",     "--discovery"};
-constexpr std::array kMemberFlags = {
-    "--node", "--peer",    "--peers-file", "--members", "--members-file", "--cluster-id",
-    "--join", "--replica", "--replaces",   "--service", "--weight",       "--join-token-file"};
+constexpr std::array kFirstFlags = {"--help",         "--store",       "--data",    "--listen",
+                                    "--listen-peers", "--join-to",     "--restore", "--insecure",
+                                    "--discovery",    "--no-bootstrap"};
+constexpr std::array kMemberFlags = {"--node",          "--peer",         "--peers-file",
+                                     "--members",       "--members-file", "--cluster-id",
+                                     "--join",          "--replica",      "--replaces",
+                                     "--service",       "--weight",       "--join-token-file",
+                                     "--expect-cluster"};
 constexpr std::array kAccessFlags = {"--admin-token-file", "--api-key", "--discovery-api-key",
                                      "--listen-control",   "--console", "--allow-origin"};
 constexpr std::array kStoreFlags = {"--copies",

@@ -1,15 +1,62 @@
 #include "real/process/joining.h"
 
 #include "nodes/base/host.h"
+#include "nodes/log/owner.h"
 #include "real/asio/address.h"
 #include "real/asio/data_directory.h"
+#include "real/asio/directory_view.h"
 #include "real/asio/server_name.h"
 #include "real/process/log_line.h"
 #include "real/process/node_flags.h"
 #include "real/process/stores/table.h"
+#include "real/process/supervisor.h"
 #include "real/tls/node_tls.h"
 
 namespace plumbline::process {
+namespace {
+
+// Runs `task` on a machine without a directory, and without a port for peers.
+Status run_without_node(real::AsioWorldOptions options, const Contacts& contacts,
+                        const tls::Options& own, const std::vector<Address>& listens,
+                        const startup::Host::Task& task) {
+  const bool has_tls = contacts.has_tls && !contacts.servers.empty();
+  if (has_tls) {
+    const auto ciphers = tls::ciphers_for_join(
+        own, [](const Notice& notice) { log_line("warning", "this node " + notice.text); });
+    if (!ciphers) return ciphers.error();
+    options.encryption.servers = *ciphers;
+  }
+  real::EventLoop loop;
+  trace::NullSink silent;
+  const auto opened = real::AsioWorld::open(loop, std::move(options), silent);
+  if (!opened) return opened.error();
+  real::AsioWorld& machine = **opened;
+  for (const Address& address : listens) {
+    if (const auto listener = machine.world().streams.listen(address); !listener)
+      return listener.error();
+  }
+  const auto route = [&machine](NodeId node, const Address& address) {
+    machine.set_peer(node, address);
+    return real::route_through_peer_port(node);
+  };
+  Status done;
+  std::shared_ptr<void> kept;
+  machine.world().tasks.spawn("join", [&](Yield& yield) {
+    done = task(yield, {has_tls ? machine.tls_world() : machine.world(), machine.world(), route},
+                kept);
+    loop.stop();
+  });
+  loop.run();
+  machine.stop();
+  return done;
+}
+
+void log_waiting(bool has_no_end, const std::string& line) {
+  log_line("info", line);
+  if (has_no_end) announce_waiting(line);
+}
+
+}  // namespace
 
 Result<Contacts> parse_contacts(const std::vector<std::string>& texts, const tls::Options& own) {
   Contacts contacts{.servers = {}, .has_tls = own.clients.has_certificate()};
@@ -33,55 +80,82 @@ Status check_own_address(const Address& own, const Contacts& contacts) {
 Status ask_store(const Contacts& contacts, const tls::Options& own,
                  const std::vector<Address>& listens, Duration patience,
                  const std::function<Status(Yield&, World&)>& attempt) {
-  const Result<tls::NodeTls> tls =
-      contacts.has_tls ? tls::NodeTls::open(own, /*calls_servers=*/true, {}) : tls::NodeTls();
-  if (!tls) return tls.error();
-  real::EventLoop loop;
-  trace::NullSink silent;
-  const auto machine =
-      real::AsioWorld::open(loop, {.encryption = {.servers = tls->encryption().servers}}, silent);
-  if (!machine) return machine.error();
-  World& world = contacts.has_tls ? (*machine)->tls_world() : (*machine)->world();
-  for (const Address& address : listens) {
-    if (const auto listener = world.streams.listen(address); !listener) return listener.error();
+  return run_without_node(
+      {}, contacts, own, listens, [&](Yield& yield, const auto& outside, auto&) {
+        return startup::repeat_join(yield, outside.caller, patience, attempt,
+                                    std::bind_front(log_waiting, patience == startup::kWithoutEnd));
+      });
+}
+
+startup::Plan plan_of(ReplicaSettings& settings) {
+  const Joining joining = settings.joining.value_or(Joining());
+  const auto secret = kind_named(settings.store).admin_secret;
+  return {.options = settings.options,
+          .book = settings.book,
+          .directory = settings.data,
+          .join = {.servers = joining.contacts.servers,
+                   .store = settings.store,
+                   .node = joining.node,
+                   .token = joining.token.empty() && secret != nullptr ? secret(settings)
+                                                                       : joining.token,
+                   .expected = settings.bootstrap.expected,
+                   .waits = settings.bootstrap.waits()},
+          .backup = settings.backup.get(),
+          .forces_new_cluster = settings.naming && settings.naming->forces_new_cluster};
+}
+
+std::optional<directory::Contents> JoiningHost::read_directory() {
+  const auto view = real::DirectoryView::open(given_.data, log::read_owner);
+  const auto found = view ? directory::read_contents(view->place()) : view.error();
+  // The node reports any other error when it opens the directory.
+  if (!found) return directory::Contents{.has_data = found.error().code != Errc::kNotFound};
+  if (found->has_data &&
+      !real::DirectoryLock::acquire_existing(given_.data, /*is_exclusive=*/false))
+    return std::nullopt;
+  return *found;
+}
+
+Status JoiningHost::run_outside(Purpose purpose, const Task& task) {
+  const Contacts contacts = given_.joining.value_or(Joining()).contacts;
+  real::AsioWorldOptions options{.self = given_.options.log.identity.node,
+                                 .cluster = given_.cluster};
+  std::vector<Address> listens;
+  if (purpose == Purpose::kJoin) {
+    Status usable = contacts.servers.empty()
+                        ? Status()
+                        : check_own_address(given_.book.at(options.self), contacts);
+    if (!usable) return usable;
+    if (const auto lock = real::DirectoryLock::acquire(given_.data); !lock) return lock.error();
+    listens = given_.options.other_client_addresses;
+    listens.insert(listens.end(), {given_.options.client_address, given_.listen_peers});
   }
-  Status done;
-  world.tasks.spawn("join", [&](Yield& yield) {
-    done = startup::repeat_join(yield, world, patience, attempt,
-                                [](const std::string& line) { log_line("info", line); });
-    loop.stop();
-  });
-  loop.run();
-  (*machine)->stop();
-  return done;
+  const Result<real::Encryption> own = given_.bootstrap.waits() ? encryption() : real::Encryption();
+  if (!own) return own.error();
+  options.encryption = *own;
+  return run_without_node(std::move(options), contacts, given_.tls, listens, task);
+}
+
+void JoiningHost::report_waiting(const std::string& line) {
+  log_waiting(given_.bootstrap.waits(), line);
 }
 
 Status join_group(ReplicaSettings& settings) {
-  if (!settings.joining) return {};
-  Joining& joining = *settings.joining;
-  const auto secret = kind_named(settings.store).admin_secret;
-  if (joining.token.empty() && secret != nullptr) joining.token = secret(settings);
-  replica::ReplicaOptions& options = settings.options;
-  const Address own = settings.book.at(options.log.identity.node);
-  const startup::Attempt join = startup::prepare_join(
-      {joining.contacts.servers, settings.store, joining.node, joining.has_data, joining.token},
-      options, settings.book, joining.joined);
-  const auto attempt = [&](Yield& yield, World& world) {
-    Status joined = join(yield, world);
-    if (joining.joined.contact) joining.identity = joining.joined.contact->identity.value;
-    joining.learned = joining.joined.learned;
-    return joined;
+  struct WithoutNode final : JoiningHost {
+    using JoiningHost::JoiningHost;
+    Result<Ports> open() override { return Errc::kUnsupported; }
+    Result<replica::Replica*> make_node(World& /*world*/,
+                                        replica::ReplicaOptions /*options*/) override {
+      return Errc::kUnsupported;
+    }
   };
-  if (joining.has_data) {
-    static_cast<void>(ask_store(joining.contacts, settings.tls, {}, {}, attempt));
-    return {};
-  }
-  if (Status usable = check_own_address(own, joining.contacts); !usable) return usable;
-  if (const auto lock = real::DirectoryLock::acquire(settings.data); !lock) return lock.error();
-  std::vector<Address> listens = options.other_client_addresses;
-  listens.insert(listens.end(), {options.client_address, settings.listen_peers});
-  Status done = ask_store(joining.contacts, settings.tls, listens, kJoinPatience, attempt);
-  settings.cluster = options.log.identity.cluster;
+  if (!settings.joining) return {};
+  startup::Plan plan = plan_of(settings);
+  WithoutNode host(settings);
+  Status done = startup::find_cluster(plan, host);
+  settings.cluster = settings.options.log.identity.cluster;
+  settings.joining->joined = plan.joined;
+  settings.joining->learned = plan.joined.learned;
+  if (plan.joined.contact) settings.joining->identity = plan.joined.contact->identity.value;
   return done;
 }
 

@@ -5,7 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "nodes/service/startup/joining.h"
+#include "nodes/service/startup/member.h"
+#include "real/asio/cipher.h"
 #include "real/tls/options.h"
 
 // --join-to. Errors are a line for the operator.
@@ -42,6 +43,26 @@ struct Joining {
 };
 
 struct ReplicaSettings;
+// It refers to the settings.
+startup::Plan plan_of(ReplicaSettings& settings);
+
+// What plumbd offers to a member before that has its directory.
+class JoiningHost : public startup::Host {
+ public:
+  explicit JoiningHost(const ReplicaSettings& settings) : given_(settings) {}
+
+  std::optional<directory::Contents> read_directory() override;
+  Status run_outside(Purpose purpose, const Task& task) override;
+  void report_waiting(const std::string& line) override;
+
+ protected:
+  // Of the node's own ports.
+  virtual Result<real::Encryption> encryption() { return real::Encryption(); }
+
+ private:
+  const ReplicaSettings& given_;
+};
+
 // Adds the node to the Raft group, and completes its settings. A node whose address the group has
 // already takes that place. Without --join-to, it does nothing.
 Status join_group(ReplicaSettings& settings);

@@ -2,11 +2,13 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "nodes/base/quick_build.h"
 #include "real/command_line/manual.h"
 #include "real/command_line/parse.h"
 #include "real/command_line/refusal.h"
+#include "real/process/bootstrap_flags.h"
 #include "real/process/log_flags.h"
 #include "real/process/log_line.h"
 #include "real/process/node_flags.h"
@@ -37,7 +39,7 @@ std::optional<int> parse(CLI::App& app, int argc, char** argv) {
   }
   if (const auto error = plumbline::parse_arguments(app, argc, argv)) {
     if (error->get_exit_code() == 0) return 0;  // --help, --version
-    std::fprintf(stderr, "plumbd: %s\n", plumbline::refusal(app, *error, argc, argv).c_str());
+    plumbline::process::print_to_log("plumbd: " + plumbline::refusal(app, *error, argc, argv));
     return static_cast<int>(Exit::kUsage);
   }
   return std::nullopt;
@@ -55,15 +57,25 @@ int main(int argc, char** argv) {
   CLI::App app{"Runs one node of a Plumbline store.", "plumbd"};
   app.require_subcommand(1);
   app.set_version_flag("--version", "plumbd " PLUMBLINE_VERSION);
-  plumbline::process::CommandLine line{app, argc, argv, plumbline::console::page_files()};
+  std::vector<std::string> words = plumbline::process::without_init({argv, argv + argc});
+  std::vector<char*> pointers(words.size() + 1);
+  for (std::size_t i = 0; i < words.size(); ++i) pointers[i] = words[i].data();
+  plumbline::process::CommandLine line{app, static_cast<int>(words.size()), pointers.data(),
+                                       plumbline::console::page_files()};
   add_store_commands(line);
   plumbline::process::SalvageFlags salvage;
   add_salvage_commands(app, salvage);
   for (CLI::App* const command : app.get_subcommands([](CLI::App*) { return true; }))
     plumbline::process::add_log_flags(*command);
+  plumbline::process::add_init_command(app);
   if (const std::optional<int> exit = parse(app, line.argc, line.argv)) return *exit;
   if (salvage.command != plumbline::process::SalvageFlags::Command::kNone)
     return static_cast<int>(run_salvage(salvage));
+  if (app.got_subcommand("init")) {
+    plumbline::process::log_refusal(words.at(2) +
+                                    " is no command of a node; see `plumbd init --help`");
+    return static_cast<int>(Exit::kUsage);
+  }
   plumbline::process::warn_of_unknown_variables(app, "PLUMBLINE_");
   if (plumbline::kIsQuickBuild) plumbline::process::log_line("warning", plumbline::kQuickBuildNote);
   return static_cast<int>(line.runs.at(app.get_subcommands().front())());

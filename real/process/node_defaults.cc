@@ -15,7 +15,7 @@ namespace plumbline::process {
 namespace {
 
 Result<std::optional<Joining>> joining_of(const ReplicaFlags& flags, NodeId wanted, bool has_data) {
-  if (flags.join_to.empty()) return std::optional<Joining>();
+  if (flags.join_to.empty() && !flags.bootstrap.waits()) return std::optional<Joining>();
   const auto contacts = parse_contacts(flags.join_to, flags.tls);
   if (!contacts) return contacts.error();
   Joining joining{.contacts = *contacts, .node = wanted, .has_data = has_data};
@@ -31,6 +31,7 @@ bool is_one_of_several(const ReplicaFlags& flags) {
   if (!flags.join_to.empty()) return false;
   if (flags.join || flags.peers.size() > 1 || !flags.members.empty()) return true;
   if (!flags.peers.empty()) return flags.node == 0;
+  if (flags.bootstrap.waits()) return false;
   // A node that is given a number has probably lost its --peer, and must not begin a store alone.
   if (flags.node > (flags.has_default_peers ? 1U : 0U)) return true;
   return !flags.peers_file.empty() && !owner_of_directory(flags.data);
@@ -88,7 +89,7 @@ Result<std::optional<Joining>> add_defaults(ReplicaFlags& flags) {
                                             {"--peer", flags.peers.empty()},
                                             {"--listen", flags.listen.empty()}});
     if (!complete) return complete.error();
-    return std::optional<Joining>();
+    return joining_of(flags, NodeId(flags.node), owner_of_directory(flags.data).has_value());
   }
   if (flags.data.empty()) flags.data = "plumbd-" + flags.store;
   if (flags.listen.empty()) flags.listen = kind_named(flags.store).default_listen;

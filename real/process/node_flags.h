@@ -62,7 +62,8 @@ inline CLI::Option* add_file_flag(CLI::App& command, const char* name,
 
 inline void add_restore_flag(CLI::App& command, std::optional<std::string>& path) {
   add_file_flag(command, "--restore", path,
-                "start a new store with this file of `plumbctl backup`; only for its first start");
+                "with `plumbd init`, or for a first start: begin a cluster with this file of "
+                "`plumbctl backup`");
 }
 
 inline constexpr char kMemoryFlag[] = "--memory-mib-max";

@@ -45,8 +45,7 @@ void PeerFinder::tick() {
   receive(own());
   move_peers();
   warn_of_missing_addresses();
-  if (group_.core() == nullptr || !group_.core()->may_change_members() || group_.disk_is_full())
-    return;
+  if (group_.core() == nullptr || !group_.core()->may_change_members()) return;
   const raft::ChangeMembers record{.changes = {}, .addresses = addresses_.to_record(members())};
   if (!record.addresses.empty()) group_.record(record);
 }

@@ -79,7 +79,7 @@ Status check_membership(const ReplicaFlags& flags, const std::vector<replica::Me
       return invalid("--join needs --replica, the number that was added for this node");
     return {};
   }
-  if (!is_member && flags.join_to.empty()) {
+  if (!is_member && flags.join_to.empty() && !flags.bootstrap.waits()) {
     return invalid(node + " is not in --members; pass --join if it was added to the store later");
   }
   if (flags.replica != 0 && flags.replica != flags.node) {
@@ -254,6 +254,7 @@ void add_flags(CLI::App& command, ReplicaFlags& flags) {
   add("--data", flags.data,
       "data directory of this node; created if missing (default: plumbd-STORE)");
   add_join_flag(command, flags.join_to);
+  add_flags(command, flags.bootstrap);
   add_file_flag(
       command, "--join-token-file", flags.join_token_file,
       "has the token for --join-to (default: the secret that this node has as administrator)");
@@ -351,7 +352,8 @@ Result<ReplicaSettings> understand(const ReplicaFlags& given) {
                          .tls = flags.tls,
                          .insecure = flags.insecure,
                          .memory_mib_max = flags.memory_mib_max,
-                         .joining = *joining};
+                         .joining = *joining,
+                         .bootstrap = flags.bootstrap};
 }
 
 Result<std::map<NodeId, Address>> read_peers(const std::string& path) {

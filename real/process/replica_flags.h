@@ -68,6 +68,7 @@ struct ReplicaFlags {
   // With TLS, guard_public_addresses() decides later.
   bool may_be_public() const { return insecure || tls.listens_with_tls(); }
   std::optional<std::uint64_t> clients_max = {};
+  BootstrapFlags bootstrap = {};
 };
 
 void add_flags(CLI::App& command, ReplicaFlags& flags);

@@ -11,8 +11,7 @@
 
 #include "nodes/log/owner.h"
 #include "nodes/service/raft_front/raft_front.h"
-#include "nodes/service/startup/introductions.h"
-#include "nodes/service/startup/occasion.h"
+#include "nodes/service/startup/member.h"
 #include "nodes/world/memory_budget.h"
 #include "real/asio/asio_world.h"
 #include "real/asio/data_directory.h"
@@ -45,22 +44,31 @@ std::string line_of(const Error& error) {
   return is_refusal ? error.sentence() : error.message();
 }
 
-class ReplicaProcess {
+class ReplicaProcess final : public JoiningHost {
  public:
-  ReplicaProcess(const StoreKind& kind, const ReplicaSettings& settings, tls::NodeTls& tls)
-      : kind_(kind), settings_(settings), tls_(tls), book_(settings.book) {}
+  ReplicaProcess(const StoreKind& kind, ReplicaSettings& settings, startup::Plan& plan,
+                 tls::NodeTls& tls)
+      : JoiningHost(settings),
+        kind_(kind),
+        settings_(settings),
+        is_first_(!plan.is_restart),
+        tls_(tls),
+        member_(plan, *this) {}
 
-  Status open();
-  Status prepare_start(bool is_first);
   // Returns whether the node wants to start again.
-  bool run();
+  Result<bool> serve();
 
  private:
-  startup::Joined joined() const { return settings_.joining.value_or(Joining()).joined; }
-  replica::Group& group() { return *replica_->group(settings_.options.group); }
-  startup::Callers listen_for_callers();
-  Status restore();
-  std::unique_ptr<Node> make_node(World& world);
+  Result<real::Encryption> encryption() override;
+  Result<Ports> open() override;
+  void run(const std::function<void(Yield&)>& task) override;
+  Result<Transport*> open_store(startup::PeerFinder& finder, Transport& plain) override;
+  Status restore() override;
+  Status force_new_cluster() override { return driver_->force_new_cluster(); }
+  Result<replica::Replica*> make_node(World& world, replica::ReplicaOptions options) override;
+
+  Status open_directory();
+  Status add_network(real::AsioWorldOptions& options);
   void listening(const Result<Address>& where);
   void wind_down(int signal);
   std::vector<std::string> own_hosts() const;
@@ -70,7 +78,8 @@ class ReplicaProcess {
   void start_logbook();
 
   const StoreKind& kind_;
-  const ReplicaSettings& settings_;
+  ReplicaSettings& settings_;
+  const bool is_first_;  // start in this process
   tls::NodeTls& tls_;
   std::map<NodeId, Address> book_;  // as the transport has it
   std::unique_ptr<real::DataDirectory> directory_;
@@ -81,8 +90,7 @@ class ReplicaProcess {
   std::unique_ptr<NotingStreams> streams_;
   std::unique_ptr<Driver> driver_;
   std::optional<startup::LinksOf<real::AsioWorld>> links_;
-  std::unique_ptr<startup::PeerFinder> finder_;
-  std::unique_ptr<startup::Introductions> introductions_;
+  startup::Member member_;
   std::unique_ptr<TlsRoutes> routes_;
   std::optional<World> node_world_;
   std::optional<real::Meters> meters_;
@@ -93,28 +101,43 @@ class ReplicaProcess {
   bool starts_again_ = false;
 };
 
-Status ReplicaProcess::open() {
+Result<real::Encryption> ReplicaProcess::encryption() {
+  if (const Status made = tls_.make_certificates(settings_.data, own_hosts()); !made)
+    return made.error();
+  real::Encryption all = tls_.encryption();
+  all.plain_listeners = settings_.plain_client_addresses;
+  return all;
+}
+
+Status ReplicaProcess::open_directory() {
+  if (settings_.joining) settings_.cluster = settings_.options.log.identity.cluster;
+  if (is_first_ && kind_.complete != nullptr) {
+    if (Status done = kind_.complete(settings_, tls_.encryption().peers); !done) return done;
+  }
+  const BootstrapFlags& bootstrap = settings_.bootstrap;
   const NodeId self = settings_.options.log.identity.node;
-  auto directory = real::DataDirectory::open(settings_.data,
-                                             {.node = self,
-                                              .replica = settings_.options.self,
-                                              .cluster = settings_.cluster,
-                                              .store = settings_.store},
-                                             {.allow_local_locks = settings_.allow_local_locks,
-                                              .spare = kLogReserve,
-                                              .accepts_later_replica = true,
-                                              .read_log_owner = log::read_owner});
+  auto directory =
+      real::DataDirectory::open(settings_.data,
+                                {.node = self,
+                                 .replica = settings_.options.self,
+                                 .cluster = settings_.cluster,
+                                 .store = settings_.store},
+                                {.allow_local_locks = settings_.allow_local_locks,
+                                 .spare = kLogReserve,
+                                 .accepts_later_replica = true,
+                                 .read_log_owner = log::read_owner,
+                                 .is_free_without_data = bootstrap.is_init || bootstrap.waits()});
   if (!directory) return directory.error();
   directory_ = std::move(*directory);
-  if (Status made = tls_.make_certificates(settings_.data, own_hosts()); !made) return made;
-  real::AsioWorldOptions options;
-  options.encryption = tls_.encryption();
-  options.encryption.plain_listeners = settings_.plain_client_addresses;
+  return {};
+}
+
+Status ReplicaProcess::add_network(real::AsioWorldOptions& options) {
+  const NodeId self = options.self;
+  const Result<real::Encryption> own = encryption();
+  if (!own) return own.error();
+  options.encryption = *own;
   options.serves_nodes = true;
-  options.self = self;
-  options.incarnation = directory_->incarnation();
-  options.cluster = settings_.cluster;
-  options.directory = directory_->store();
   options.listen = settings_.listen_peers;
   options.book = settings_.book;
   options.on_halt = [this, self](const std::string& reason) {
@@ -122,8 +145,8 @@ Status ReplicaProcess::open() {
     leave(Exit::kHalted, "node " + std::to_string(self.value) + " halts: " + reason);
   };
   options.notice = [this](const Notice& notice) { notify(notice); };
-  options.store = [this] { return replica_ == nullptr ? 0 : group().identity().value; };
-  options.greeted = [this](NodeId peer, bool has_store) { finder_->note_hello(peer, has_store); };
+  options.store = [this] { return member_.store(); };
+  options.greeted = [this](NodeId peer, bool has_store) { member_.note_hello(peer, has_store); };
   options.on_restart = [this](const std::string& reason) {
     notify({.text = "starts again: " + reason});
     starts_again_ = true;
@@ -131,52 +154,51 @@ Status ReplicaProcess::open() {
   };
   warn_of_hidden_names(settings_.book, self,
                        {settings_.listen_peers, settings_.options.client_address});
+  return {};
+}
+
+Result<startup::Host::Ports> ReplicaProcess::open() {
+  if (const Status opened = open_directory(); !opened) return opened.error();
+  const NodeId self = settings_.options.log.identity.node;
+  real::AsioWorldOptions options{.self = self,
+                                 .incarnation = directory_->incarnation(),
+                                 .cluster = settings_.cluster,
+                                 .directory = directory_->store()};
+  const bool listens = !settings_.bootstrap.is_init;
+  if (const Status added = listens ? add_network(options) : Status(); !added) return added.error();
   trace::Sink& trace = settings_.trace ? static_cast<trace::Sink&>(told_) : silent_;
   auto world = real::AsioWorld::open(loop_, std::move(options), trace);
   if (!world) return world.error();
   world_ = std::move(*world);
-  if (book_[self].port == 0) book_[self].port = world_->transport_address().port;
+  book_ = settings_.book;
+  if (listens && book_[self].port == 0) book_[self].port = world_->transport_address().port;
   if (settings_.memory_mib_max) world_->world().memory->set_limit(*settings_.memory_mib_max << 20);
-  startup::PeerLinks& links = links_.emplace(*world_);
-  finder_ = std::make_unique<startup::PeerFinder>(world_->world(), links, book_, joined());
-  driver_ = kind_.make_driver({settings_, loop_, *world_, book_, finder_.get()});
-  return driver_->open();
+  return Ports{world_->world(), links_.emplace(*world_), book_, directory_->replica()};
+}
+
+Result<Transport*> ReplicaProcess::open_store(startup::PeerFinder& finder, Transport& /*plain*/) {
+  driver_ = kind_.make_driver({settings_, loop_, *world_, book_, &finder});
+  if (const Status opened = driver_->open(); !opened) return opened.error();
+  return &driver_->transport();
 }
 
 std::vector<std::string> ReplicaProcess::own_hosts() const {
   std::vector<std::string> hosts{settings_.options.client_address.host};
   for (const Address& other : settings_.options.other_client_addresses) hosts.push_back(other.host);
-  const auto own = book_.find(settings_.options.log.identity.node);
-  if (own != book_.end()) hosts.push_back(own->second.host);
+  const auto own = settings_.book.find(settings_.options.log.identity.node);
+  if (own != settings_.book.end()) hosts.push_back(own->second.host);
   std::erase_if(hosts, [](const std::string& host) { return !socket_path_of({host}).empty(); });
   return hosts;
 }
 
-startup::Callers ReplicaProcess::listen_for_callers() {
-  World& world = world_->world();
-  startup::Callers callers;
+void ReplicaProcess::run(const std::function<void(Yield&)>& task) {
   bool is_done = false;
-  world.tasks.spawn("listen", [&](Yield& yield) {
-    callers = startup::listen_for_callers(yield, world, settings_.options);
+  world_->world().tasks.spawn("start", [&](Yield& yield) {
+    task(yield);
     is_done = true;
   });
   while (!loop_.run_until([&] { return is_done; }, startup::kListenFirst)) {
   }
-  return callers;
-}
-
-Status ReplicaProcess::prepare_start(bool is_first) {
-  startup::Occasion occasion{.listen = [this] { return listen_for_callers(); },
-                             .backup = is_first ? settings_.backup.get() : nullptr,
-                             .restore = [this] { return restore(); }};
-  if (settings_.naming && settings_.naming->forces_new_cluster)
-    occasion.force_new_cluster = [this] { return driver_->force_new_cluster(); };
-  auto origin = startup::prepare_start(world_->world(), settings_.options, occasion);
-  if (!origin) return origin.error();
-  Status prepared = is_first ? driver_->prepare_first_start() : Status();
-  introductions_ = std::make_unique<startup::Introductions>(world_->world(), driver_->transport(),
-                                                            *finder_, std::move(*origin));
-  return prepared;
 }
 
 Status ReplicaProcess::restore() {
@@ -192,20 +214,17 @@ Status ReplicaProcess::restore() {
   return {};
 }
 
-std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
+Result<replica::Replica*> ReplicaProcess::make_node(World& world, replica::ReplicaOptions options) {
+  if (const Status done = is_first_ ? driver_->prepare_first_start() : Status(); !done)
+    return done.error();
   streams_ = std::make_unique<NotingStreams>(
       world.streams, [this](const Result<Address>& where) { listening(where); });
-  routes_ = std::make_unique<TlsRoutes>(*streams_, *introductions_, settings_.tls);
-  node_world_.emplace(World{world.self, world.incarnation, world.clock, world.tasks,
-                            *introductions_, *routes_, world.disk, world.random, world.workers,
-                            world.trace, world.memory});
-  replica::ReplicaOptions options = settings_.options;
-  options.join = options.join || options.self != directory_->replica();
-  options.self = directory_->replica();
+  routes_ = std::make_unique<TlsRoutes>(*streams_, member_.introductions(), settings_.tls);
+  node_world_.emplace(with_streams(world, *routes_));
   options.clients_max = std::min(options.clients_max, descriptors_for_clients());
   options.notice = [this](const Notice& notice) { notify(notice); };
-  introductions_->complete(options);
   meters_.emplace(*node_world_, settings_.data);
+  meters_->watch_certificates([this] { return tls_.check_certificates(); });
   std::unique_ptr<replica::Replica> made = driver_->make_node(meters_->world(), std::move(options));
   if (service::Front* const front = service::front_of(*made)) {
     front->add_metrics([this](service::MetricsText& text) {
@@ -214,8 +233,8 @@ std::unique_ptr<Node> ReplicaProcess::make_node(World& world) {
     });
   }
   replica_ = made.get();
-  introductions_->follow(group());
-  return made;
+  world_->start([&made](World&) { return std::move(made); });
+  return replica_;
 }
 
 void ReplicaProcess::listening(const Result<Address>& where) {
@@ -224,8 +243,6 @@ void ReplicaProcess::listening(const Result<Address>& where) {
   if (addresses_.size() <= settings_.options.other_client_addresses.size()) return;
   if (const Status ready = driver_->before_ready(); !ready)
     leave(exit_of(ready.error()), line_of(ready.error()));
-  if (const Status own = check_joined_store(joined(), group(), settings_.data); !own)
-    leave(Exit::kUsage, own.error().detail);
   std::string text;
   for (const Address& one : addresses_) text += (text.empty() ? "" : " and ") + text_of(one);
   announce_ready(world_->world().self, text);
@@ -239,8 +256,8 @@ void ReplicaProcess::listening(const Result<Address>& where) {
     tell(world_->world().self, "accepts without effect:" + ignored, Notice::Level::kWarning);
   }
   driver_->after_ready();
-  introductions_->begin(addresses_.front(), settings_.tls.clients.has_certificate(),
-                        std::bind_front(&real::Meters::count_ping, &*meters_));
+  member_.begin(addresses_.front(), settings_.tls.clients.has_certificate(),
+                std::bind_front(&real::Meters::count_ping, &*meters_));
   start_logbook();
 }
 
@@ -281,21 +298,21 @@ void ReplicaProcess::read_peers_again() {
                 Notice::Level::kWarning);
   }
   for (const auto& [node, address] : *peers) {
-    finder_->pin(node, address);
+    member_.finder().pin(node, address);
     driver_->peer_listed(node, address);
   }
   tell(self, "has read " + settings_.peers_file + " again");
 }
 
-bool ReplicaProcess::run() {
+Result<bool> ReplicaProcess::serve() {
   ::signal(SIGPIPE, SIG_IGN);
+  if (const Status started = member_.start(); !started) return started.error();
   std::vector<int> signals{SIGTERM, SIGINT};
   // Else it ends the process, as it does everywhere.
   if (!settings_.peers_file.empty() || settings_.tls.has_files()) signals.push_back(SIGHUP);
   loop_.on_signals(
       signals, [this](int signal) { signal == SIGHUP ? read_files_again() : wind_down(signal); });
   let_hang_up();
-  world_->start([this](World& world) { return make_node(world); });
   loop_.run();
   world_->stop();
   return starts_again_;
@@ -304,6 +321,28 @@ bool ReplicaProcess::run() {
 Exit refuse_to_start(const Error& error) {
   log_line("error", line_of(error));
   return exit_of(error);
+}
+
+Status check_may_init(const ReplicaSettings& settings) {
+  if (settings.bootstrap.expected != 0)
+    return invalid(
+        "a new cluster gets a new identity; replace --expect-cluster by --no-bootstrap here, and "
+        "give the nodes the identity that this command prints");
+  if (settings.naming)
+    return invalid(
+        "a member with the flags or defaults of etcd bootstraps as in etcd; for `plumbd init`, add "
+        "--no-bootstrap, and use --data, --listen and --listen-peers");
+  return {};
+}
+
+Exit run_init(const StoreKind& kind, ReplicaSettings& settings, tls::NodeTls& tls) {
+  settings.options.log.many_groups = kind.engine.has_many_groups;
+  startup::Plan plan = plan_of(settings);
+  ReplicaProcess process(kind, settings, plan, tls);
+  const Result<std::uint64_t> identity = startup::create_cluster(plan, process);
+  if (!identity) return refuse_to_start(identity.error());
+  announce_cluster(*identity, settings.data);
+  return Exit::kStopped;
 }
 
 }  // namespace
@@ -318,21 +357,18 @@ Exit run_replica(ReplicaSettings settings) {
   settings.options.notice = notify;
   Result<tls::NodeTls> tls = tls::NodeTls::open(settings.tls, kind.calls_servers, notify);
   if (!tls) return refuse_to_start(tls.error());
-  if (const Status safe = guard_public_addresses(settings); !safe) {
-    return refuse_to_start(safe.error());
-  }
-  if (const Status joined = join_group(settings); !joined) return refuse_to_start(joined.error());
+  Status usable = guard_public_addresses(settings);
+  if (usable && settings.bootstrap.is_init) usable = check_may_init(settings);
+  if (usable)
+    usable = check_bootstrap(settings.bootstrap, settings.backup != nullptr,
+                             settings.options.members.size() > 1 && !settings.joining);
+  if (!usable) return refuse_to_start(usable.error());
   settings.console.logbook = std::make_shared<console::Logbook>();
-  if (kind.complete != nullptr) {
-    const Status completed = kind.complete(settings, tls->encryption().peers);
-    if (!completed) return refuse_to_start(completed.error());
-  }
-  for (bool is_first = true;; is_first = false) {
-    ReplicaProcess process(kind, settings, *tls);
-    Status opened = process.open();
-    if (opened) opened = process.prepare_start(is_first);
-    if (!opened) return refuse_to_start(opened.error());
-    if (!process.run()) return Exit::kStopped;
+  if (settings.bootstrap.is_init) return run_init(kind, settings, *tls);
+  for (startup::Plan plan = plan_of(settings);;) {
+    const Result<bool> restarts = ReplicaProcess(kind, settings, plan, *tls).serve();
+    if (!restarts) return refuse_to_start(restarts.error());
+    if (!*restarts) return Exit::kStopped;
   }
 }
 
@@ -344,6 +380,7 @@ Exit run_or_refuse(const Result<ReplicaSettings>& settings, const char* program)
 
 void leave(Exit exit, const std::string& line) {
   log_line("error", line);
+  flush_log();
   std::fflush(nullptr);
   ::_exit(static_cast<int>(exit));
 }

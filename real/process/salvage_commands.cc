@@ -12,6 +12,7 @@
 #include "nodes/log/owner.h"
 #include "nodes/replica/member_file.h"
 #include "nodes/service/directory/layout.h"
+#include "nodes/service/directory/rival.h"
 #include "nodes/service/salvage/recover.h"
 #include "nodes/service/salvage/report.h"
 #include "nodes/world/aside.h"
@@ -168,6 +169,15 @@ Status open_and_run(const SalvageFlags& flags) {
       flags.data + " has no data of a store; name the directory that the node has as --data");
   const auto view = real::DirectoryView::open(flags.data, log::read_owner);
   if (!view) return view.error().code == Errc::kNotFound ? no_store : view.error();
+  if (flags.command == SalvageFlags::Command::kConfirm) {
+    const auto found = directory::read_contents(view->place());
+    if (!found || !found->has_data) return found ? no_store : found.error();
+    Status done = directory::confirm_cluster(Yield::never(), *view->place().store);
+    if (done)
+      print_now("The cluster in " + flags.data +
+                " now serves, whichever other cluster calls it.\n");
+    return done;
+  }
   const bool recovers = flags.command == SalvageFlags::Command::kRecover;
   const auto lock = real::DirectoryLock::acquire_existing(flags.data, /*is_exclusive=*/recovers);
   if (!lock) return lock.error();
@@ -199,6 +209,10 @@ void add_salvage_commands(CLI::App& app, SalvageFlags& flags) {
       ->add_flag("--from-aside", flags.from_aside,
                  "first take back the data that the node has set aside")
       ->needs("--accept-loss");
+  add(SalvageFlags::Command::kConfirm, "confirm",
+      "Let a cluster serve although another one expects a member at its address")
+      ->get_option("DIRECTORY")
+      ->description("data directory of the node that refuses clients; it may run");
 }
 
 Exit run_salvage(const SalvageFlags& flags) {

@@ -5,11 +5,12 @@
 
 #include "real/process/exit_code.h"
 
-// `plumbd inspect` and `plumbd recover`, for the data directory of a stopped node.
+// `plumbd inspect` and `plumbd recover`, for the data directory of a stopped node, and
+// `plumbd confirm`, whose node may run.
 namespace plumbline::process {
 
 struct SalvageFlags {
-  enum class Command { kNone, kInspect, kRecover };
+  enum class Command { kNone, kInspect, kRecover, kConfirm };
   Command command = Command::kNone;
   std::string data;
   bool accepts_loss = false;
@@ -17,7 +18,7 @@ struct SalvageFlags {
 };
 
 void add_salvage_commands(CLI::App& app, SalvageFlags& flags);
-// REQUIRES: one of the two commands was given.
+// REQUIRES: one of these commands was given.
 Exit run_salvage(const SalvageFlags& flags);
 
 }  // namespace plumbline::process

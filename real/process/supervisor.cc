@@ -57,4 +57,6 @@ void announce_ready(NodeId self, const std::string& addresses) {
 
 void announce_stopping() { notify_supervisor("STOPPING=1"); }
 
+void announce_waiting(const std::string& why) { notify_supervisor("READY=1\nSTATUS=" + why); }
+
 }  // namespace plumbline::process

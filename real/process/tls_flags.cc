@@ -79,7 +79,11 @@ void accept_etcd_tls_variables(CLI::App& command) {
     if (option->get_group() != kTlsGroup) continue;
     const std::string own = option->get_envname();
     const std::string of_etcd = "ETCD_" + own.substr(kOwnPrefix.size());
-    if (std::getenv(own.c_str()) == nullptr && std::getenv(of_etcd.c_str()) != nullptr) {
+    // Release 0.4.0 had these two only as options of etcd, so the help keeps those variables.
+    const bool is_of_etcd =
+        option->check_name("--client-cert-file") || option->check_name("--client-key-file");
+    if (std::getenv(own.c_str()) == nullptr &&
+        (is_of_etcd || std::getenv(of_etcd.c_str()) != nullptr)) {
       option->envname(of_etcd);
     }
   }

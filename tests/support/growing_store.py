@@ -29,13 +29,15 @@ class Store(Place):
         if kind in SECRET_FLAGS:
             self.environment["PLUMBCTL_TOKEN"] = SECRET
 
-    def launch(self, n, *flags, data=None):
+    def command(self, n, *flags, data=None):
         command, secret = KINDS[self.kind].split(), SECRET_FLAGS.get(self.kind, [])
         if self.kind == "partition":
             flags += (f"--listen-control={self.address(CONTROL + n)}",)
-        return self.nodes[n].execute(
-            self.programs / "plumbd", *command, *secret, f"--data={data or f'n{n}'}",
-            f"--listen={self.address(n)}", f"--listen-peers={self.peer(n)}", *flags)
+        return [*command, *secret, f"--data={data or f'n{n}'}", f"--listen={self.address(n)}",
+                f"--listen-peers={self.peer(n)}", *flags]
+
+    def launch(self, n, *flags, data=None):
+        return self.nodes[n].execute(self.programs / "plumbd", *self.command(n, *flags, data=data))
 
     def start_discovery(self):
         if not self.nodes[DISCOVERY].is_running():

@@ -4,7 +4,7 @@ import contextlib
 import shutil
 
 from . import ask_http, until
-from .growing_store import Store
+from .growing_store import DISCOVERY, Store
 
 PAIRS = {f"{letter}{n}": str(n) for letter in "az" for n in range(10)}
 
@@ -39,6 +39,12 @@ class SlippingStore(Store):
         self.kill(*numbers)
         for n in numbers:
             (self.path / f"n{n}").rename(self.path / f"volume{n}")
+
+    def empty_discovery(self):
+        if self.kind == "ring":
+            self.kill(DISCOVERY)
+            shutil.rmtree(self.path / "plumbd-discovery")
+            self.start_discovery()
 
     def mount(self, n):
         self.kill(n)

@@ -16,6 +16,7 @@
 #include "nodes/replica/replica.h"
 #include "nodes/world/streams.h"
 #include "real/console/options.h"
+#include "real/process/bootstrap_flags.h"
 #include "real/process/joining.h"
 #include "real/process/stores/etcd/named_member.h"
 #include "real/tls/options.h"
@@ -55,6 +56,7 @@ struct ReplicaSettings {
   std::any store_options;
   std::optional<std::uint64_t> memory_mib_max = {};  // absent: it follows the machine
   std::optional<Joining> joining = {};
+  BootstrapFlags bootstrap = {};
 
   // Of --allow-origin, for each kind of store.
   std::vector<std::string>& origins() { return controller.origins; }

@@ -152,7 +152,7 @@ class Healing(unittest.TestCase):
         with CheckedCluster("map") as nodes:
             nodes.launch(1, 2)
             nodes.fill("first")
-            until(lambda: b"uses protocol 1 until" in nodes.ctl("status").stdout)
+            until(lambda: nodes.json("status")[1]["members"][0].get("protocol") == 2)
             nodes.launch(3)
             self.assertEqual(until(nodes.replicas), {1: 1, 2: 2, 3: 3})
 

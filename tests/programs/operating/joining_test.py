@@ -74,10 +74,10 @@ class Joining(unittest.TestCase):
                 (["controller", token, listen], "needs --listen-peers"),
                 (["controller", token, f"--listen={store.address(1)}", peers], "in use"),
                 (["controller", token, listen, peers, "--node=1"], "leave out --node"),
-                (["controller", token, listen, peers, "--data=alone"], "has another store"),
                 (["replica", listen, peers], "`plumbd controller`"),
                 (["ring", listen, peers], "is no node of `plumbd ring`")):
             self.assertIn(reason, store.plumbd(*words, join, text=True).stderr)
+        store.launch(2, join, data="alone").await_line("only an empty node joins")
         self.assertEqual(len(store.json("members")[1]["members"]), 1)
 
     def test_a_first_member_without_its_list_names_what_it_lacks(self):

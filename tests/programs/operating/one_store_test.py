@@ -7,7 +7,6 @@ import time
 import unittest
 
 from support import ask_http, insist, main, until
-from support.growing_store import DISCOVERY
 from support.slipping_store import PAIRS, SlippingStore
 
 
@@ -18,20 +17,22 @@ class EachStore:
     def lose_first_disk(self):
         """A ring founds a second one only if its discovery has lost its data too."""
         self.store.unmount(1)
-        if self.kind == "ring":
-            self.store.kill(DISCOVERY)
-            shutil.rmtree(self.store.path / "plumbd-discovery")
-            self.store.start_discovery()
+        self.store.empty_discovery()
 
-    def test_a_second_store_stops_when_the_first_calls(self):
+    def test_a_second_store_refuses_clients_until_it_is_confirmed(self):
         store = self.store.begin()
         store.signal(signal.SIGSTOP, 2, 3)
         self.lose_first_disk()
         store.again(1)
         store.do("put", "second", "store")
         store.signal(signal.SIGCONT, 2, 3)
-        self.assertIn("has a second", store.nodes[1].await_exit(1))
-        self.assertIn("keep its present directory", store.again(1).await_exit(2))
+        store.await_status("plumbd confirm", 1)
+        store.again(1).await_line("refuses clients")
+        self.assertFalse(store.is_ready(1))
+        self.assertNotEqual(store.ctl("get", "second", *store.space, "--timeout=1").returncode, 0)
+        self.assertEqual(store.await_status("keep its present directory").returncode, 3)
+        self.assertEqual(store.plumbd("confirm", "n1").returncode, 0)
+        self.assertEqual(store.pairs(), {"second": "store"})
         self.assertEqual(store.pairs(store.at(2)), PAIRS)
 
     def test_plumbctl_stays_with_the_named_store(self):
@@ -108,7 +109,8 @@ class EachRaftStore(EachStore):
         store.kill(3)
         self.assertEqual(store.found("--restore=file").pairs(), PAIRS)
         for n in (2, 3):
-            self.assertIn("another store than that of --join-to", store.again(n).await_exit(2))
+            store.again(n).await_line("stays in the cluster")
+        self.assertEqual(store.await_status("decide which is to go on").returncode, 3)
 
 
 class Map(EachRaftStore, unittest.TestCase):

@@ -71,7 +71,7 @@ class EachRing:
         self.expect(2, KEYS, "own")
         self.assertEqual(self.ask(3, "GET", "/kv/key1")[0], 503)
         self.assertIn(b"node 1 ignores node 3", self.store.ctl("status").stdout)
-        self.assertIn("with its own", self.store[1].log())
+        self.assertIn("correct the data directory", self.store[1].log())
         self.store[3].replace_data("own")
         self.start(3)
         self.assertEqual(self.settle(NODES), set(KEYS))

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <array>
+#include <atomic>
 #include <cstdlib>
 #include <filesystem>
 #include <future>
@@ -81,7 +82,7 @@ TEST_F(EmbeddedPartitions, NodeThatJoinsLaterIsNotNeededToCreateTheStore) {
   EXPECT_TRUE(client_.call(&Client::control, "ListPart", "").status.ok());
 }
 
-TEST_F(EmbeddedPartitions, SecondStoreHaltsWhenTheFirstCallsIt) {
+TEST_F(EmbeddedPartitions, SecondStoreRefusesClientsWhenTheFirstCallsIt) {
   std::optional<Running> first(options_of(1));
   std::optional<Running> second(options_of(2));
   std::optional<Running> third(options_of(3));
@@ -93,12 +94,19 @@ TEST_F(EmbeddedPartitions, SecondStoreHaltsWhenTheFirstCallsIt) {
   alone.nodes[2].joins_as = 2;
   alone.nodes[3].joins_as = 3;
   std::filesystem::remove_all(alone.data);
-  auto ended = std::async(std::launch::async, error_of, alone);
+  std::atomic<bool> refuses = false;
+  alone.notice = [&refuses](const Notice& notice) {
+    if (notice.text.starts_with("refuses clients")) refuses = true;
+    refuses.notify_all();
+  };
+  const Running second_store(alone);
   BlockingClient other{{.servers = {data_[0].address()}}, seconds(60)};
   EXPECT_EQ(other.call(&Client::get, "a").fate, Outcome::Fate::kAnswered);
   second.emplace(options_of(2));
   third.emplace(options_of(3));
-  EXPECT_THAT(ended.get(), HasSubstr("has a second store"));
+  refuses.wait(false);
+  BlockingClient hasty{{.servers = {data_[0].address()}}, seconds(1)};
+  EXPECT_NE(hasty.call(&Client::get, "a").fate, Outcome::Fate::kAnswered);
   EXPECT_EQ(client_.call(&Client::get, "a").response.value(), "of a");
 }
 

@@ -26,9 +26,9 @@ namespace plumbline::process {
 namespace {
 
 // A member has either numbers, by the first of these, or a name, by the second.
-constexpr std::array kFlagsOfNumbers = {"--node",       "--peer",         "--listen",
-                                        "--members",    "--listen-peers", "--join",
-                                        "--peers-file", "--replica",      "--cluster-id"};
+constexpr std::array kFlagsOfNumbers = {
+    "--node",       "--peer",    "--listen",     "--members",      "--listen-peers",  "--join",
+    "--peers-file", "--replica", "--cluster-id", "--no-bootstrap", "--expect-cluster"};
 constexpr std::array kFlagsOfNames = {"--data-dir",
                                       "--listen-client-urls",
                                       "--listen-client-http-urls",

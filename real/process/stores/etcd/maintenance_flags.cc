@@ -93,7 +93,8 @@ Status set_snapshot(const std::string& path, ReplicaSettings& settings) {
         "--restore starts a first member of a new cluster; pass --initial-cluster-state new and "
         "an empty directory, or leave --restore out to join a cluster that runs");
   }
-  if (settings.options.join || settings.joining) {
+  const bool bootstraps = !settings.bootstrap.is_init && !settings.bootstrap.waits();
+  if (bootstraps && (settings.options.join || settings.joining)) {
     return invalid(
         "--restore starts a first member of a new cluster; a member that joins receives its data "
         "from the leader, so leave the flag out");

@@ -1,13 +1,18 @@
 #include "real/process/stores/ring/ring_joining.h"
 
 #include <filesystem>
+#include <iterator>
+#include <sstream>
 
 #include "nodes/base/json/json.h"
 #include "nodes/ring/http/answers.h"
 #include "nodes/ring/node.h"
+#include "nodes/service/diagnosis/report.h"
+#include "nodes/service/startup/cluster_choice.h"
 #include "real/asio/address.h"
 #include "real/asio/data_directory.h"
 #include "real/asio/typed_file.h"
+#include "real/process/log_line.h"
 #include "real/process/node_defaults.h"
 #include "real/process/node_flags.h"
 #include "real/process/replace_file.h"
@@ -17,6 +22,7 @@ namespace {
 
 constexpr const char* kJoinedFile = "JOINED";
 constexpr Duration kReservePatience = seconds(10);
+constexpr Duration kRingStatusPatience = seconds(2);
 
 // Calls `visit` with the name and the field of each setting that a new node takes over.
 void visit_shared_settings(auto& flags, const auto& visit) {
@@ -57,6 +63,63 @@ Status take_place(RingFlags& flags, const std::string& text, const std::string& 
   }
 }
 
+// The addresses that this member knows, one in each line.
+http1::Response answer_addresses(const ring::Node& node, const RingFlags& flags,
+                                 const http1::Request& request) {
+  if (auto refusal = ring::check_access(request, flags.options.api_key)) return *refusal;
+  const hash_ring::Record& record = node.local().record();
+  std::string lines;
+  for (const auto& [member, addresses] : record.addresses) {
+    if (record.nodes().contains(member)) lines += addresses.peers + "\n" + addresses.http + "\n";
+  }
+  if (const auto contacts = parse_contacts(flags.join_to, flags.options.tls)) {
+    for (const Address& one : contacts->servers) lines += text_of(one) + "\n";
+  }
+  return {.body = lines};
+}
+
+// The servers that have the node's own ring. All of them, if none has named a ring.
+Result<std::vector<Address>> choose_servers(Yield& yield, World& world, const RingFlags& flags,
+                                            const std::vector<Address>& servers,
+                                            const Address& self) {
+  std::vector<startup::Contact> contacts;
+  std::string problems;
+  for (const Address& server : servers) {
+    const auto get = [&](const char* path) {
+      return http1::ask(
+          yield, world, server,
+          {.method = "GET", .path = path, .headers = {{"x-api-key", flags.options.api_key}}},
+          world.clock.now() + kRingStatusPatience);
+    };
+    const http1::Reply reply = get("/status");
+    startup::Contact& contact =
+        contacts.emplace_back(startup::Contact{text_of(server), reply.status != 0});
+    const auto report = diagnosis::report_of_ring("", reply.body);
+    if (!report) {
+      problems += " (" + ring::message_in(reply) + ")";
+      continue;
+    }
+    std::istringstream lines(get("/addresses").body);
+    contact.cluster = report->store;
+    contact.has_leader = report->has_quorum;
+    contact.knows = {std::istream_iterator<std::string>(lines), {}};
+    contact.has_seat = contact.knows.contains(text_of(self));
+    contact.knows.insert(flags.options.listen);  // where this node does not listen yet
+  }
+  const auto ring =
+      startup::choose_cluster(contacts, flags.bootstrap.expected, flags.bootstrap.waits());
+  if (!ring) return ring.error();
+  if (*ring == 0 && flags.bootstrap.waits())
+    return Error{.code = Errc::kRefused,
+                 .detail = "its directory is empty, and no ring answers" + problems,
+                 .advice = AdviceAction::kInit};
+  std::vector<Address> own;
+  for (std::size_t i = 0; i < servers.size(); ++i) {
+    if (contacts[i].cluster == *ring) own.push_back(servers[i]);
+  }
+  return own;
+}
+
 Result<std::string> ask_for_place(const RingFlags& flags, const Address& own) {
   const embed::Options& options = flags.options;
   const Result<Contacts> contacts = parse_contacts(flags.join_to, options.tls);
@@ -73,7 +136,9 @@ Result<std::string> ask_for_place(const RingFlags& flags, const Address& own) {
   http1::Reply reply;
   std::size_t turn = 0;
   const auto attempt = [&](Yield& yield, World& world) -> Status {
-    const Address& server = contacts->servers[turn++ % contacts->servers.size()];
+    const auto servers = choose_servers(yield, world, flags, contacts->servers, own);
+    if (!servers) return servers.error();
+    const Address& server = (*servers)[turn++ % servers->size()];
     reply = http1::ask(yield, world, server, request, world.clock.now() + kReservePatience);
     if (reply.status == 200) return {};
     if (reply.status == 0 || reply.status > 501)
@@ -81,7 +146,8 @@ Result<std::string> ask_for_place(const RingFlags& flags, const Address& own) {
     if (reply.status == 403 || reply.status == 409) return invalid(ring::message_in(reply));
     return invalid(text_of(server) + " is no node of `plumbd ring` 0.3.0; correct --join-to");
   };
-  const Status asked = ask_store(*contacts, options.tls, listens, kJoinPatience, attempt);
+  const Duration patience = flags.bootstrap.waits() ? startup::kWithoutEnd : kJoinPatience;
+  const Status asked = ask_store(*contacts, options.tls, listens, patience, attempt);
   if (!asked) return asked.error();
   return reply.body;
 }
@@ -89,6 +155,9 @@ Result<std::string> ask_for_place(const RingFlags& flags, const Address& own) {
 }  // namespace
 
 void add_join_route(http1::Server& server, ring::Node& node, const RingFlags& flags) {
+  server.add("GET", "/addresses", [&node, &flags](Yield&, const http1::Request& request) {
+    return answer_addresses(node, flags, request);
+  });
   server.add("POST", "/members", [&node, &flags](Yield& yield, const http1::Request& request) {
     return answer_join(yield, node, flags, request);
   });
@@ -103,9 +172,14 @@ Status join_ring(RingFlags& flags, const Address& own) {
     return take_place(flags, lines->empty() ? "" : lines->front(), path);
   }
   if (flags.join_to.empty()) return {};
-  if (owner_of_directory(data)) {
-    return invalid("data directory " + data +
-                   " has a store already; start it without --join-to, or name an empty directory");
+  // Only an empty node joins.
+  if (const auto owner = owner_of_directory(data); owner || flags.bootstrap.is_init) {
+    flags.options.node = owner ? owner->node.value : 1;
+    if (!flags.options.discovery.empty()) return {};
+    if (!owner) return invalid("nodes can join only a ring that has a discovery; add --discovery");
+    log_line("warning",
+             "ignores --join-to, because data directory " + data + " has a store already");
+    return {};
   }
   const auto lock = real::DirectoryLock::acquire(data);
   if (!lock) return lock.error();

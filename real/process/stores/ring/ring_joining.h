@@ -10,7 +10,7 @@
 // discovery.
 namespace plumbline::process {
 
-// POST /members. REQUIRES: all arguments live as long as the node.
+// GET /addresses and POST /members. REQUIRES: all arguments live as long as the node.
 void add_join_route(http1::Server& server, ring::Node& node, const RingFlags& flags);
 
 // Sets what the ring has decided, if the node joins or has joined this way. `own` is its address

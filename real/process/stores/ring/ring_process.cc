@@ -67,6 +67,8 @@ Result<std::vector<embed::Member>> ring_members(const RingFlags& flags) {
 
 // Errors: kInvalid, with one line for the operator.
 Result<embed::Options> understand_ring(RingFlags& flags) {
+  if (flags.restore && !flags.join_to.empty() && !flags.bootstrap.is_init)
+    return invalid("--restore excludes --join-to; restore with `plumbd init`");
   if (const Status completed = complete_ring_flags(flags); !completed) return completed.error();
   if (flags.weight != 1 && flags.options.discovery.empty())
     return invalid("--weight requires --discovery");
@@ -90,6 +92,11 @@ Result<embed::Options> understand_ring(RingFlags& flags) {
   if (!listen) return listen.error();
   if (const Status selected = select_plant(flags.plant); !selected) return selected.error();
   warn_of_hidden_names(peers, self, {*listen_peers, *listen});
+  const Status allowed =
+      check_bootstrap(flags.bootstrap, flags.restore.has_value(), members->size() > 1);
+  if (!allowed) return allowed.error();
+  options.no_bootstrap = flags.bootstrap.no_bootstrap || !flags.join_to.empty();
+  options.expected_ring = flags.bootstrap.expected;
   options.members = *members;
   if (options.discovery_api_key.empty()) options.discovery_api_key = options.api_key;
   if (flags.merger == "counter") options.merger = std::make_shared<embed::CounterMerger>();
@@ -126,6 +133,16 @@ Status add_operator_routes(embed::Options& options, RingFlags& flags) {
     add_join_route(front.http(), node, flags);
   };
   return {};
+}
+
+Exit init_ring(const embed::Options& options) {
+  const Result<std::uint64_t> identity = embed::create_ring(options);
+  if (!identity) {
+    log_line("error", identity.error().sentence());
+    return exit_of(identity.error());
+  }
+  announce_cluster(*identity, options.data);
+  return Exit::kStopped;
 }
 
 void add_ring_member_flags(CLI::App& command, RingFlags& flags) {
@@ -182,7 +199,8 @@ void add_flags(CLI::App& command, RingFlags& flags) {
   add_ring_member_flags(command, flags);
   add_restore_flag(command, flags.restore);
   add_join_flag(command, flags.join_to);
-  command.get_option("--join-to")->excludes("--node", "--peer", "--members-file", "--restore");
+  command.get_option("--join-to")->excludes("--node", "--peer", "--members-file");
+  add_flags(command, flags.bootstrap);
   add("--listen-peers", flags.options.listen_peers,
       "host:port where this node listens for other nodes (default: its --peer, or 127.0.0.1:7100)");
   add("--listen", flags.options.listen, "host:port where this node listens for clients")
@@ -209,6 +227,7 @@ Exit run_ring(const RingFlags& given) {
     log_refusal(good.error().detail);
     return exit_of(good.error());
   }
+  if (flags.bootstrap.is_init) return init_ring(*options);
   TraceLog trace;
   if (flags.trace) options->trace = &trace;
   const NodeId self(flags.options.node);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "real/embed/options.h"
+#include "real/process/bootstrap_flags.h"
 #include "real/process/console_flags.h"
 #include "real/process/exit_code.h"
 
@@ -27,6 +28,7 @@ struct RingFlags {
   std::optional<std::string> restore = {};
   ConsoleFlags console = {};
   std::optional<std::uint64_t> clients_max = {};
+  BootstrapFlags bootstrap = {};
 };
 
 void add_flags(CLI::App& command, RingFlags& flags);

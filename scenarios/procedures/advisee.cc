@@ -20,8 +20,9 @@ bool has_exited(const Site& site, const Machine& machine) {
 }
 
 bool has_running_node(Site& site) {
-  return std::ranges::any_of(
-      site.machines, [&](const Machine& one) { return &one != site.discovery && site.is_up(one); });
+  return std::ranges::any_of(site.machines, [&](const Machine& one) {
+    return &one != site.discovery && !one.is_staging && site.is_up(one);
+  });
 }
 
 }  // namespace
@@ -78,8 +79,12 @@ void Advisee::verify(const Overview& overview) {
       judge.object("status", "status exits with 0, but the store answers no read");
   }
   for (Machine& one : site_.machines) {
-    one.is_in_service = site_.process_on(one) != nullptr;
+    one.is_intact = site_.process_on(one) != nullptr;
+    one.is_in_service = one.is_intact && !one.is_staging;
+    if (one.is_staging && !console_.serves_apart(one))
+      judge.object("undisturbed", "the second cluster no longer serves on " + one.clients.host);
   }
+  console_.chosen = 0;
 }
 
 // The last line of a node that has exited says what to do.
@@ -102,8 +107,9 @@ Machine* Advisee::machine_of(NodeId node, const std::string& server) const {
   };
   Machine* found = nullptr;
   for (Machine& one : site_.machines) {
+    // A node that waits to join may not know its number.
+    if (one.clients.host == server && (one.node == node || !node)) return &one;
     if (one.node != node) continue;
-    if (one.clients.host == server) return &one;
     if (one.is_in_service && (found == nullptr || rank(one) >= std::max(rank(*found), 1)))
       found = &one;
   }
@@ -133,14 +139,34 @@ bool Advisee::carry_out(const Advice& advice, Machine* machine) {
              "the advice is: " + sentence_of(advice));
   if (advice.accepts_loss()) return accept_loss(advice, machine);
   if (advice.action == Action::kRemove) return console_.remove(advice.node);
+  if (advice.action == Action::kChooseCluster) return choose_cluster();
   if (machine == nullptr && advice.action == Action::kStartEmpty) {
     const auto gone = std::ranges::find(site_.machines, advice.node, &Machine::node);
     if (gone == site_.machines.end()) return false;
     machine = &*gone;
+    if (std::exchange(machine->is_staging, false)) hands_.take_back_flags(*machine);
     machine->is_in_service = true;
   }
   if (machine == nullptr) return false;
+  return carry_out_at(machine, advice);
+}
+
+// The operator knows which cluster was there, and which one a command has made.
+bool Advisee::choose_cluster() {
+  const std::uint64_t meant = console_.judge.meant();
+  return std::exchange(console_.chosen, meant) != meant;
+}
+
+bool Advisee::carry_out_at(Machine* machine, const Advice& advice) {
   switch (advice.action) {
+    case Action::kInit: return false;  // read_logs() starts the members
+    case Action::kRepeatRecovery: return accept_loss({Action::kRecover, advice.node}, machine);
+    case Action::kExpectCluster: machine->unit.expected = console_.judge.meant(); break;
+    case Action::kConfirm:
+      if (Process* const own = site_.process_on(*machine);
+          own && own->store() == console_.judge.meant())
+        own->confirm();
+      return true;
     case Action::kStop:
       site_.stop(*machine);
       machine->is_in_service = false;
@@ -164,6 +190,7 @@ bool Advisee::carry_out(const Advice& advice, Machine* machine) {
     case Action::kStartEmpty: site_.empty(*machine); break;
     case Action::kDropFlag:
     case Action::kStopFormer: hands_.take_back_flags(*machine); break;
+    case Action::kRepeatInit:
     case Action::kRepeatRestore:
       site_.empty(*machine);
       hands_.restore(*machine);
@@ -181,7 +208,7 @@ bool Advisee::carry_out(const Advice& advice, Machine* machine) {
       return true;
     default:
       for (const Machine& one : site_.machines) {
-        if (one.node == advice.node) site_.stop(one);
+        if (one.node == advice.node && !one.is_staging) site_.stop(one);
       }
   }
   restart(*machine);
@@ -191,7 +218,7 @@ bool Advisee::carry_out(const Advice& advice, Machine* machine) {
 // While all acknowledged writes are on some disk, even such advice must lose none.
 bool Advisee::accept_loss(const Advice& advice, Machine* machine) {
   const bool recovers = advice.action == Action::kRecover || advice.action == Action::kRecoverAside;
-  if (recovers && machine == nullptr) return false;
+  if (recovers && (machine == nullptr || !advice.node)) return false;
   if (hands_.may_have_lost_writes()) {
     machine != nullptr ? hands_.accept_loss_at(*machine) : console_.judge.give_up_all();
   }
@@ -200,7 +227,7 @@ bool Advisee::accept_loss(const Advice& advice, Machine* machine) {
     return true;
   }
   for (Machine& one : site_.machines) {
-    site_.stop(one);
+    if (!one.is_staging) site_.stop(one);
     one.is_in_service = &one == machine;
   }
   console_.judge.allow_new_store(console_.judge.present_keys());

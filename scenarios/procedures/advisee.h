@@ -20,6 +20,8 @@ class Advisee {
   bool follow(const diagnosis::Finding& finding, bool accepts_loss);
   // False if the operator cannot do it.
   bool carry_out(const Advice& advice, Machine* machine);
+  bool carry_out_at(Machine* machine, const Advice& advice);
+  bool choose_cluster();
   bool accept_loss(const Advice& advice, Machine* machine);
   Machine* machine_of(NodeId node, const std::string& server) const;
   void restart(Machine& machine);

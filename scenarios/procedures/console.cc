@@ -34,8 +34,9 @@ Overview Console::status() {
   std::vector<diagnosis::Report> reports;
   std::vector<Machine*> answering;
   for (Machine& machine : site.machines) {
-    if (!site.is_up(machine) || &machine == site.discovery) continue;
+    if (!site.is_up(machine) || &machine == site.discovery || machine.is_staging) continue;
     if (auto report = ask_report(machine, overview.is_changing)) {
+      report->is_named = chosen == 0 || report->store == chosen;
       reports.push_back(std::move(*report));
       answering.push_back(&machine);
     }
@@ -114,9 +115,7 @@ std::shared_ptr<const Backup> Console::back_up() {
 }
 
 void Console::recover(Machine& machine, bool from_aside) {
-  machine.program = from_aside ? Machine::Program::kRecoverAside : Machine::Program::kRecover;
-  site.start(machine);
-  machine.program = Machine::Program::kNode;
+  site.run(machine, from_aside ? Machine::Program::kRecoverAside : Machine::Program::kRecover);
 }
 
 void Console::send(const Advice& advice) {
@@ -145,10 +144,21 @@ void Console::send(const Advice& advice) {
   }
 }
 
+bool Console::serves_apart(const Machine& machine) {
+  for (const Instant end = soon() + seconds(10); world_.clock.now() < end;
+       sleep(milliseconds(200))) {
+    if (site.kind.access({yield_, world_, machine.clients, soon()}, "staged", /*writes=*/true))
+      return true;
+  }
+  return false;
+}
+
 bool Console::serves() {
   for (const Instant end = soon(); world_.clock.now() < end; sleep(milliseconds(200))) {
     for (const Machine& one : site.machines) {
-      if (site.process_on(one) != nullptr && judge.write(yield_, world_, one, client_)) return true;
+      if (!one.is_staging && site.process_on(one) != nullptr &&
+          judge.write(yield_, world_, one, client_))
+        return true;
     }
   }
   return false;

@@ -38,6 +38,8 @@ class Console {
 
   // Whether the store of these machines takes a write within some seconds.
   bool serves();
+  // The same for a second cluster, whose keys the judge does not know.
+  bool serves_apart(const Machine& machine);
   bool read(const Machine& machine, std::int64_t key) {
     return judge.read(yield_, world_, machine, key);
   }
@@ -46,6 +48,8 @@ class Console {
 
   Site& site;
   Judge& judge;
+  // The operator has decided that this cluster is to go on; zero: no decision was needed.
+  std::uint64_t chosen = 0;
 
  private:
   Instant soon() const { return world_.clock.now() + seconds(6); }

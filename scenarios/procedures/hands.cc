@@ -20,6 +20,9 @@ void Hands::deploy(std::size_t count, bool has_list) {
     enlist(machine);
     machine.unit.joins = !has_list && i > 0;
     if (has_list) machine.unit = {machine.unit.name, machine.id, list};
+    machine.unit.no_bootstrap = site_.uses_init;
+    machine.unit.joins |= site_.uses_init && !has_list;
+    if (site_.uses_init && i == 0) init(machine, nullptr);
     site_.start(machine);
     if (!has_list) await();
   }
@@ -28,19 +31,22 @@ void Hands::deploy(std::size_t count, bool has_list) {
 void Hands::carry_out(const Plan& plan) {
   members_.clear();
   destroyed_.clear();
+  restored_ring_ = 0;
   restored_before_ = last_restored_;
   settled_ = console_.judge.present_keys();
   console_.sleep(seconds(1));
   for (Machine& one : site_.machines) {
     if (one.is_in_service) members_[one.id] = one.unit;
     one.other_disk.reset();
+    one.unit.expected = 0;
     one.began_empty = false;
   }
   for (const Step& step : plan) {
+    if (step.machine->is_staging) continue;
     site_.tell(*step.machine, describe(step));
     take(step);
     console_.sleep(up_to(draw_(2) == 0 ? milliseconds(50) : seconds(2)));
-    if (step.is_interrupted && step.machine != site_.discovery)
+    if (step.is_interrupted && step.machine != site_.discovery && !step.machine->is_staging)
       site_.simulation.power_loss(step.machine->id);
     if (step.kind == Step::Kind::kRecover) console_.sleep(seconds(1));
   }
@@ -55,6 +61,9 @@ void Hands::carry_out(const Plan& plan) {
 
 void Hands::take(const Step& step) {
   Machine& machine = *step.machine;
+  if (step.kind == Step::Kind::kRestore || step.kind == Step::Kind::kForce ||
+      step.kind == Step::Kind::kRename)
+    machine.is_intact = false;
   switch (step.kind) {
     case Step::Kind::kStop: return site_.stop(machine);
     case Step::Kind::kStart: return start(step);
@@ -65,6 +74,8 @@ void Hands::take(const Step& step) {
     case Step::Kind::kRename: return rename(machine);
     case Step::Kind::kAwait: return await();
     case Step::Kind::kClone: return clone(machine);
+    case Step::Kind::kStage: return stage(machine);
+    case Step::Kind::kCutPower: return cut_power();
     case Step::Kind::kRecover:
       accept_loss_at(machine);
       return console_.recover(machine, /*from_aside=*/false);
@@ -120,6 +131,12 @@ void Hands::accept_loss_at(const Machine& machine) {
 
 void Hands::restore(Machine& machine) {
   if (!backup_ || site_.is_up(machine)) return;
+  if (site_.uses_init) {
+    console_.judge.allow_new_store(backup_->keys);
+    const bool has_shares = site_.kind.is_ring() && site_.discovery == nullptr;
+    if (init(machine, backup_, restored_ring_) && has_shares) restored_ring_ = site_.last_created;
+    return site_.start(machine);
+  }
   if (!site_.kind.is_ring()) machine.unit = {machine.unit.name};
   machine.unit.restore = last_restored_ = backup_;
   // Members of a ring restore independently, so they derive its identity from the backup. A second
@@ -130,6 +147,48 @@ void Hands::restore(Machine& machine) {
   site_.start(machine);
 }
 
+bool Hands::init(Machine& machine, std::shared_ptr<const Backup> backup, std::uint64_t share_of) {
+  const Unit usual = machine.unit;
+  machine.unit.restore = std::move(backup);
+  machine.unit.expected = share_of;
+  site_.last_created = 0;
+  site_.run(machine, Machine::Program::kInit);
+  machine.unit = usual;
+  while (site_.is_up(machine)) console_.sleep(milliseconds(100));
+  return site_.last_created != 0;
+}
+
+// The machine keeps its addresses, and its node has the number 1, as a node of the first may have.
+void Hands::stage(Machine& machine) {
+  if (machine.is_in_service || std::ranges::any_of(site_.machines, &Machine::is_staging)) return;
+  const bool is_expected = std::ranges::any_of(
+      site_.processes(), [&](const Process* one) { return one->counts(machine.node); });
+  // Without `plumbd init`, an empty node at the address of a member is that member.
+  if (!site_.uses_init && (is_expected || !console_.status().is_whole())) return;
+  site_.empty(machine);
+  machine.is_staging = true;
+  machine.unit = {.name = machine.unit.name, .node = NodeId(1), .no_bootstrap = site_.uses_init};
+  const std::shared_ptr<const Backup> backup = draw_(2) == 0 ? backup_ : nullptr;
+  if (site_.uses_init) {
+    init(machine, backup);
+  } else {
+    machine.unit.restore = backup;
+  }
+  site_.start(machine);
+  if (!console_.serves_apart(machine))
+    console_.judge.object("undisturbed", "a new cluster does not serve on " + machine.clients.host);
+  machine.is_intact = true;
+}
+
+void Hands::cut_power() {
+  for (const Machine& one : site_.machines) {
+    if (site_.is_up(one)) site_.simulation.power_loss(one.id);
+  }
+  for (Machine& one : site_.machines) {
+    if (one.is_staging || &one == site_.discovery) site_.start(one);
+  }
+}
+
 void Hands::take_back_flags(Machine& machine) {
   if (members_.contains(machine.id) && members_.at(machine.id).name == machine.unit.name)
     machine.unit = members_.at(machine.id);
@@ -138,8 +197,10 @@ void Hands::take_back_flags(Machine& machine) {
 
 void Hands::enlist(Machine& machine) {
   const NodeId number = members_.contains(machine.id) ? machine.node : NodeId(++last_number_);
-  machine.unit = {
-      .name = machine.unit.name, .node = site_.kind.is_ring() ? number : NodeId(), .joins = true};
+  machine.unit = {.name = machine.unit.name,
+                  .node = site_.kind.is_ring() ? number : NodeId(),
+                  .joins = true,
+                  .no_bootstrap = site_.uses_init};
   machine.is_in_service = true;
 }
 
@@ -155,11 +216,13 @@ void Hands::rename(Machine& machine) {
 
 void Hands::clone(const Machine& original) {
   Machine& copy = site_.machines[site_.machines.size() - 2];
-  if (site_.is_up(copy) || copy.is_in_service || !site_.is_up(original)) return;
+  if (site_.is_up(copy) || copy.is_in_service || copy.is_staging || !site_.is_up(original)) return;
   const bool was_whole = console_.status().is_whole() && console_.now() >= original.named_from;
   const Process* const first = site_.process_on(original);
   if (first == nullptr) return;
-  copy.is_lone_clone = first->is_only_voter();
+  // With --no-bootstrap, a copy looks for its original before it serves.
+  const bool looks = site_.uses_init && console_.now() >= original.named_from;
+  copy.is_lone_clone = first->is_only_voter() && !looks;
   site_.copy_disk(original, copy);
   const std::string name = copy.unit.name;
   copy.unit = original.unit;

@@ -41,6 +41,10 @@ class Hands {
   void rename(Machine& machine);
   void clone(const Machine& original);
   void await();
+  // Runs `plumbd init` with the flags of the machine. Returns whether that has succeeded.
+  bool init(Machine& machine, std::shared_ptr<const Backup> backup, std::uint64_t share_of = 0);
+  void stage(Machine& machine);
+  void cut_power();
   Duration up_to(Duration most) { return most * static_cast<std::int64_t>(draw_(1000)) / 1000; }
 
   Console& console_;
@@ -53,6 +57,7 @@ class Hands {
   std::shared_ptr<const Backup> restored_before_;
   std::map<NodeId, Unit> members_;  // by machine, as they were at its beginning
   std::set<NodeId> destroyed_;
+  std::uint64_t restored_ring_ = 0;
   Judge::Keys settled_;  // all members had these at its beginning
 };
 

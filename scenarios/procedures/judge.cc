@@ -38,7 +38,7 @@ std::uint64_t Judge::admit(const Process* process) {
       keys_[present_ = store];
     } else if (of_new_store_ && any_has(&Process::is_on_purpose)) {
       keys_[store] = *of_new_store_;
-    } else if (!any_has(&Process::has_ignored_survivor) &&
+    } else if (!site_.uses_init && !any_has(&Process::has_ignored_survivor) &&
                (any_has(&Process::began_empty) || founded_empty_.contains(store))) {
       // The limit that docs/operating/lost-disks.md states.
       site_.simulation.trace().reached(kFoundedAlone);
@@ -51,17 +51,45 @@ std::uint64_t Judge::admit(const Process* process) {
                            ", not for " + hex16(present_);
   if (!unreached_.contains(store)) {
     object("one-store", fact);
-  } else if (called_since_.contains(machine.id) && !process->is_on_purpose() &&
+  } else if (called_since_.contains(machine.id) &&
              site_.simulation.now() > called_since_.at(machine.id) + kGiveWayWithin) {
     object("one-store", fact + ", which has a quorum and has been calling it for 5 s");
   }
   return 0;
 }
 
+std::uint64_t Judge::meant() const {
+  for (const Process* const one : site_.processes()) {
+    const bool is_asked_for =
+        keys_.contains(one->store()) ||
+        (of_new_store_ && one->is_on_purpose() && !seen_.contains(one->store()));
+    if (one->store() != 0 && one->store() != present_ && is_asked_for) return one->store();
+  }
+  return present_;
+}
+
+// Nothing outside stops a healthy cluster.
+void Judge::watch_outside(const Machine& machine) {
+  const Process* const own = site_.process_on(machine);
+  const std::string& name = machine.clients.host;
+  if (own != nullptr && own->rival() != 0 && (site_.uses_init || machine.is_staging))
+    object("undisturbed", name + " refuses clients because of the cluster " + hex16(own->rival()));
+  if (machine.is_intact && !site_.is_up(machine) && !site_.simulation.halted(machine.id).empty())
+    object("undisturbed",
+           name + " has intact data, but exits: " + site_.simulation.halted(machine.id));
+  if (own == nullptr || !machine.is_staging || own->store() == 0) return;
+  for (const Process* const other : site_.processes()) {
+    if (other->store() == own->store())
+      object("undisturbed", name + " is of another cluster, but has the store of " +
+                                other->machine().clients.host);
+  }
+}
+
 void Judge::watch() {
   const std::vector<Process*> all = site_.processes();
   for (const Machine& machine : site_.machines) {
     const Process* const own = site_.process_on(machine);
+    watch_outside(machine);
     if (own != nullptr && own->began_empty() && !own->has_ignored_survivor())
       founded_empty_.insert(own->store());
     const auto calls_it = [&](const Process* other) {

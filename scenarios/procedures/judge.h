@@ -36,6 +36,10 @@ class Judge {
   // `status` has exited with 0 for the store of this machine, which is the only one from now on.
   void settle(const Machine& machine);
 
+  // The cluster that the operator means: one that a command has made in place of the present one,
+  // if that runs.
+  std::uint64_t meant() const;
+
   // At intervals.
   void watch();
   void object(const char* property, const std::string& sentence);
@@ -44,6 +48,7 @@ class Judge {
  private:
   // Returns the store that has answered; zero if its answers do not count.
   std::uint64_t admit(const Process* process);
+  void watch_outside(const Machine& machine);
 
   Site& site_;
   scenarios::Recorder& recorder_;

@@ -43,6 +43,24 @@ class Manual {
     return plan_;
   }
 
+  Plan draw_incident() {
+    if (all_.size() < kUsualMembers) return draw();
+    if (!has_fixed_members() && draw_(2) == 0) {
+      grow(all_.size() == kUsualMembers ? 1 : 0);
+      add(first(), {Kind::kBackUp, Kind::kRemove, Kind::kAwait, Kind::kRetire, Kind::kStage});
+      all_ = others();
+      if (draw_(2) == 0) {
+        add(all_, {Kind::kStop, Kind::kStart, Kind::kAwait});
+        return plan_;
+      }
+    }
+    add(first(), {Kind::kCutPower});
+    // The machine that has lost its disk boots first.
+    if (draw_(3) != 0) add(first(), {Kind::kEmpty, Kind::kStart, Kind::kAwait});
+    add(all_, {Kind::kStart});
+    return plan_;
+  }
+
  private:
   bool has_fixed_members() const { return site_.kind.is_ring() && site_.discovery == nullptr; }
   Machines first() const { return {all_.front()}; }
@@ -60,7 +78,8 @@ class Manual {
 
   void grow(std::size_t count) {
     for (Machine& one : site_.machines) {
-      if (count == 0 || has_fixed_members() || one.is_in_service || &one == site_.discovery)
+      if (count == 0 || has_fixed_members() || one.is_in_service || one.is_staging ||
+          &one == site_.discovery)
         continue;
       join({&one});
       --count;
@@ -104,7 +123,7 @@ class Manual {
       return add(others(), {Kind::kStart});
     }
     add(others(), {Kind::kDie});
-    if (site_.kind.has_etcd_flags && draw_(2) == 0) {
+    if (site_.kind.has_etcd_flags && !site_.uses_init && draw_(2) == 0) {
       add(first(), {Kind::kStop, Kind::kForce, Kind::kAwait, Kind::kDropFlags});
     } else {
       add(first(), {Kind::kStop, Kind::kRecover, Kind::kStart, Kind::kAwait});
@@ -131,13 +150,16 @@ void spoil_starts(Plan& plan, std::size_t from, bool spreads, bool Step::*slip, 
 
 Plan draw_procedure(Site& site, const Draw& draw) { return Manual(site, draw).draw(); }
 
+Plan draw_incident(Site& site, const Draw& draw) { return Manual(site, draw).draw_incident(); }
+
 void spoil(Plan& plan, Site& site, const Draw& draw) {
   if (plan.empty()) return;
   const std::size_t at = draw(plan.size());
   const auto place = plan.begin() + static_cast<std::ptrdiff_t>(at);
   const Step step = *place;
   Machine* const any = site.in_service()[draw(site.in_service().size())];
-  const bool is_typed = step.kind != Kind::kDie && step.kind != Kind::kEnlist;
+  const bool is_typed =
+      step.kind != Kind::kDie && step.kind != Kind::kCutPower && step.kind != Kind::kEnlist;
   switch (draw(8)) {
     case 0:
       if (is_typed) plan.erase(place);
@@ -164,7 +186,7 @@ std::string describe(const Step& step) {
                                  "starts it",
                                  "empties its directory",
                                  "removes it from the members",
-                                 "starts it with --restore",
+                                 "restores the backup on it",
                                  "recovers it",
                                  "starts it with --force-new-cluster",
                                  "gives it the flags to join",
@@ -174,7 +196,9 @@ std::string describe(const Step& step) {
                                  "removes the flags for one occasion",
                                  "waits for a whole store",
                                  "clones its machine",
-                                 "finds the machine gone"};
+                                 "finds the machine gone",
+                                 "finds all machines without power",
+                                 "begins a second cluster on it"};
   return std::string("the operator ") + kWords.at(static_cast<std::size_t>(step.kind)) +
          (step.lacks_volume ? ", without its volume" : "") +
          (step.has_late_name ? ", and its name follows late" : "") +

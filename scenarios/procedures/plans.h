@@ -28,7 +28,9 @@ struct Step {
     kDropFlags,
     kAwait,  // until `status` shows a whole store
     kClone,
-    kDie,  // the machine and its disk are gone; this is no step of the operator
+    kDie,       // the machine and its disk are gone; this is no step of the operator
+    kCutPower,  // nor is this
+    kStage,     // gives a machine that was in service to a second cluster
   };
 
   Kind kind = Kind::kAwait;
@@ -44,6 +46,8 @@ using Draw = std::function<std::size_t(std::size_t)>;
 
 // Any procedure that fits the store as it is now.
 Plan draw_procedure(Site& site, const Draw& draw);
+// A power cut on all machines, or a second cluster on an address of the first.
+Plan draw_incident(Site& site, const Draw& draw);
 // Adds one slip. A slip knows the kinds of step, but nothing of the procedures.
 void spoil(Plan& plan, Site& site, const Draw& draw);
 

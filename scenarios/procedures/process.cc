@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "nodes/base/hex.h"
 #include "nodes/base/little_endian.h"
+#include "nodes/service/directory/rival.h"
 #include "nodes/world/memory_budget.h"
 
 namespace plumbline::procedures {
@@ -24,7 +26,7 @@ void Process::begin(std::function<Status(Yield&)> run) {
 }
 
 World& Process::listen_as(NodeId node) {
-  machine_.node = node;
+  if (!machine_.is_staging) machine_.node = node;
   machine_.has_run = true;
   world_.tasks.call_at(world_.clock.now(), [this] { call_peers(); });
   return node_world_.emplace(World{node, world_.incarnation, world_.clock, world_.tasks, *this,
@@ -32,7 +34,19 @@ World& Process::listen_as(NodeId node) {
                                    memory_of(world_)});
 }
 
-void Process::exit(const Error& error) { world_.tasks.halt(error.message()); }
+void Process::exit(const Error& error) {
+  if (error.advice) machine_.advice = {*error.advice, machine_.node};
+  site_.tell(machine_, "exits: " + error.sentence());
+  world_.tasks.halt(error.message());
+}
+
+Status Process::end_init(const Result<std::uint64_t>& identity) {
+  if (!identity) return identity.error();
+  site_.last_created = *identity;
+  site_.tell(machine_, "has created the cluster " + hex16(*identity));
+  world_.tasks.halt("has created a cluster");
+  return {};
+}
 
 TakeNotice Process::notices() {
   return [this](const Notice& notice) { site_.tell(machine_, notice.text); };
@@ -77,10 +91,13 @@ bool Process::reaches(NodeId peer) const {
 
 bool Process::has_double_at(Yield& /*yield*/, const Address& address) {
   const Process* const other = site_.process_at(address);
-  return other != nullptr && other != this && other->node() == node();
+  return other != nullptr && other != this && other->node() == node() &&
+         (store() == 0 || store() == other->store());
 }
 
 void Process::call_peers() {
+  if (std::exchange(must_confirm_, false))
+    begin([this](Yield& yield) { return directory::confirm_cluster(yield, world_.disk); });
   const Instant now = world_.clock.now();
   for (auto& [peer, link] : links_) {
     if (is_alive(link.peer) || now < link.next_call) continue;

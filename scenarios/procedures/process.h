@@ -32,12 +32,16 @@ class Process : public Node, protected startup::PeerLinks, private Transport, pr
   virtual bool is_only_voter() const = 0;
   virtual bool counts(NodeId member) const = 0;
   virtual bool has_quorum() const = 0;
+  // The other cluster because of which it refuses clients; zero: it serves.
+  virtual std::uint64_t rival() const { return 0; }
   // It has an address for the other's number, and that leads to the other.
   bool calls(const Process& other) const;
   // The machine has started as an empty founder during this procedure.
   bool began_empty() const { return machine_.began_empty; }
   // It has begun as an empty founder, and a member that could have told it better still runs.
   bool has_ignored_survivor() const;
+  // `plumbd confirm`, beside the running node.
+  void confirm() { must_confirm_ = true; }
 
  protected:
   // Each is called once. `run` is the first task of the process.
@@ -46,6 +50,8 @@ class Process : public Node, protected startup::PeerLinks, private Transport, pr
   void note_survivors();
 
   void exit(const Error& error);
+  // Ends `plumbd init`.
+  Status end_init(const Result<std::uint64_t>& identity);
   TakeNotice notices();
   TakeAdvice advice();
   virtual void greeted_by(NodeId /*peer*/, bool /*has_store*/) {}
@@ -88,6 +94,7 @@ class Process : public Node, protected startup::PeerLinks, private Transport, pr
   std::map<NodeId, Link> links_;
   std::map<NodeId, NodeId> senders_;  // by machine
   std::set<Life> survivors_;
+  bool must_confirm_ = false;
 };
 
 // What the machine runs now.

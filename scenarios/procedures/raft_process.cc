@@ -5,8 +5,7 @@
 #include "nodes/replica/defaults.h"
 #include "nodes/service/directory/start.h"
 #include "nodes/service/salvage/recover.h"
-#include "nodes/service/startup/introductions.h"
-#include "nodes/service/startup/occasion.h"
+#include "nodes/service/startup/member.h"
 #include "nodes/world/aside.h"
 #include "scenarios/procedures/process.h"
 #include "scenarios/procedures/store_kind.h"
@@ -14,16 +13,24 @@
 namespace plumbline::procedures {
 namespace {
 
-// Connects the parts of nodes/service/startup, in the order of real/process/replica_process.cc.
-class RaftProcess final : public Process {
+class RaftProcess final : public Process, private startup::Host {
  public:
-  RaftProcess(Site& site, Machine& machine, World& world) : Process(site, machine, world) {
-    begin([this, program = machine.program](Yield& yield) {
-      return program == Machine::Program::kNode ? run(yield) : recover(yield, program);
+  RaftProcess(Site& site, Machine& machine, World& world)
+      : Process(site, machine, world), program_(machine.program) {
+    begin([this](Yield& yield) {
+      yield_ = &yield;
+      read_flags(owner());
+      if (is_init()) return end_init(startup::create_cluster(plan_, *this));
+      return program_ == Machine::Program::kNode ? member_.start() : recover(yield);
     });
   }
 
-  std::uint64_t store() const override { return node_ ? group().identity().value : 0; }
+  std::uint64_t store() const override { return member_.store(); }
+  std::uint64_t rival() const override {
+    wire::Status status;
+    if (node_) node_->options().describe(status);
+    return status.rival();
+  }
   bool counts(NodeId member) const override {
     return node_ && node_->core() != nullptr &&
            std::ranges::any_of(node_->core()->configuration().seats, [&](const raft::Seat& one) {
@@ -38,7 +45,10 @@ class RaftProcess final : public Process {
 
  private:
   replica::Group& group() const { return *node_->group(options_.group); }
-  directory::Place place() const { return {world_.disk, &world_.disk, machine().clients.host}; }
+  bool is_init() const { return program_ == Machine::Program::kInit; }
+  directory::Place place() const {
+    return {world_.disk, &world_.disk, machine().clients.host, nullptr, unit().no_bootstrap};
+  }
 
   directory::Owner owner() const {
     const auto found = directory::read_contents(place());
@@ -52,94 +62,94 @@ class RaftProcess final : public Process {
     for (const auto& [node, address] : book_)
       options_.members.push_back({ReplicaId(node.value), node});
     options_.self = std::max(ReplicaId(self.value), found.replica);
-    options_.join = found.node && (unit().joins || (unit().peers.empty() && self != NodeId(1)));
+    options_.join = found.node && unit().peers.empty() && self != NodeId(1);
     options_.log.identity = {.cluster = 1, .node = self};
     options_.log.segment_bytes = 64 << 10;
     options_.client_address = machine().clients;
     options_.listen_first = startup::kListenFirst;
     options_.notice = notices();
     options_.advised = advice();
+    options_.log.many_groups = is_init() && site_.kind.has_partitions();
+    plan_.join = {.store = site_.kind.name,
+                  .node = unit().node,
+                  .expected = unit().expected,
+                  .waits = unit().no_bootstrap};
+    if (unit().joins) plan_.join.servers = contacts();
+    plan_.backup = backup_.get();
+    plan_.forces_new_cluster = unit().forces_new_cluster;
   }
 
-  Status join(Yield& yield, bool has_data) {
-    startup::JoinRequest request{
-        .servers = {}, .store = site_.kind.name, .node = {}, .has_data = has_data};
-    for (const Machine* const other : site_.in_service()) {
-      if (other != &machine()) request.servers.push_back(other->clients);
+  // A list keeps the address of a machine that was given to another cluster. With the commands of
+  // 0.4.0, that is safe only for a node with data.
+  std::vector<Address> contacts() const {
+    const bool is_outdated = !is_init() && (unit().no_bootstrap || owner().node);
+    std::vector<Address> servers;
+    for (const Machine& one : site_.machines) {
+      if (one.is_in_service || (one.is_staging && is_outdated)) servers.push_back(one.clients);
     }
-    if (request.servers.empty()) request.servers.push_back(machine().clients);
-    const Status done =
-        startup::repeat_join(yield, world_, has_data ? Duration() : startup::kJoinPatience,
-                             startup::prepare_join(request, options_, book_, joined_),
-                             [this](const std::string& line) { site_.tell(machine(), line); });
-    return has_data ? Status() : done;
+    if (servers.empty()) servers.push_back(machine().clients);
+    return servers;
   }
+
+  std::optional<directory::Contents> read_directory() override {
+    const auto found = directory::read_contents(place());
+    return found ? *found : directory::Contents{.has_data = true};
+  }
+
+  Status run_outside(Purpose /*purpose*/, const Task& task) override {
+    const auto route = [this](NodeId node, const Address& address) {
+      const Process* const peer = site_.process_at(address);
+      return peer != nullptr && peer->node() == node ? peer->machine().clients
+                                                     : Address{machine().clients.host, kPeerPort};
+    };
+    return task(*yield_, {world_, world_, route}, outside_);
+  }
+  void report_waiting(const std::string& line) override { site_.tell(machine(), line); }
 
   Status open_directory() {
     const auto start = directory::decide_start(
         place(), {options_.log.identity.node, options_.self, 1, site_.kind.name},
         /*accepts_later_replica=*/true);
-    if (!start && start.error().advice == AdviceAction::kRepeatRecovery)
-      advice()({Advice::Action::kRecover, options_.log.identity.node});
     if (!start) return start.error();
     Yield& yield = Yield::never();
+    if (start->identity.incarnation != Incarnation(1)) return {};
+    static_cast<void>(world_.disk.remove(yield, directory::kIdentityFile));
     const auto file = world_.disk.open(yield, directory::kIdentityFile, OpenMode::kCreate);
-    if (!file) return {};  // it is there
-    Status done = (*file)->write(yield, 0, encode(start->identity));
+    Status done = file ? (*file)->write(yield, 0, encode(start->identity)) : file.error();
     if (done) done = (*file)->sync(yield);
     return done ? world_.disk.sync_directory(yield, "") : done;
   }
 
-  Result<wire::OriginFile> prepare(Yield& yield, World& world) {
-    const auto backup = unit().restore ? machine::copied(unit().restore->bytes) : nullptr;
-    startup::Occasion occasion{
-        .listen = [&] { return startup::listen_for_callers(yield, world, options_); },
-        .backup = backup.get(),
-        .restore = [&] { return site_.kind.restore(world, options_, *backup); }};
-    if (unit().forces_new_cluster)
-      occasion.force_new_cluster = [&] {
-        return status_of(etcd::become_sole_member(world, options_));
-      };
-    return startup::prepare_start(world, options_, occasion);
-  }
-
-  Status run(Yield& yield) {
-    const directory::Owner found = owner();
-    read_flags(found);
-    Status done = unit().joins ? join(yield, static_cast<bool>(found.node)) : Status();
-    if (done) done = open_directory();
-    if (!done) return done;
-    World& own = listen_as(options_.log.identity.node);
+  Result<Ports> open() override {
+    const bool may_found = !owner().node && !unit().joins && !unit().no_bootstrap;
+    if (const Status opened = open_directory(); !opened) return opened.error();
+    machine().advice.reset();
+    own_ = &listen_as(options_.log.identity.node);
+    if (is_init()) return Ports{*own_, *this, book_, options_.self};
     for (const auto& [node, address] : book_) set_peer(node, address);
-    if (!found.node && !unit().joins) note_survivors();
-    startup::PeerLinks& links = *this;
-    finder_ = std::make_unique<startup::PeerFinder>(own, links, book_, joined_);
-    const Result<wire::OriginFile> origin = prepare(yield, own);
-    if (!origin) return origin.error();
-    introductions_ =
-        std::make_unique<startup::Introductions>(own, own.transport, *finder_, *origin);
-    introductions_->complete(options_);
-    node_ = site_.kind.make_node(
-        introduced_.emplace(World{own.self, own.incarnation, own.clock, own.tasks, *introductions_,
-                                  own.streams, own.disk, own.random, own.workers, own.trace,
-                                  own.memory}),
-        options_);
-    introductions_->follow(group());
-    return {};
+    if (may_found) note_survivors();
+    return Ports{*own_, *this, book_, options_.self};
   }
 
-  void greeted_by(NodeId peer, bool has_store) override { finder_->note_hello(peer, has_store); }
-
-  void serves_clients() override {
-    if (const Status own = check_joined_store(joined_, group(), machine().clients.host); !own)
-      return exit(own.error());
-    introductions_->begin(machine().clients, /*has_tls=*/false);
+  void run(const std::function<void(Yield&)>& task) override { task(*yield_); }
+  Status restore() override { return site_.kind.restore(*own_, options_, *backup_); }
+  Status force_new_cluster() override {
+    return status_of(etcd::become_sole_member(*own_, options_));
   }
+  Result<replica::Replica*> make_node(World& world, replica::ReplicaOptions options) override {
+    node_ = site_.kind.make_node(world, std::move(options));
+    return node_.get();
+  }
+
+  void greeted_by(NodeId peer, bool has_store) override {
+    if (!is_init()) member_.note_hello(peer, has_store);
+  }
+  void serves_clients() override { member_.begin(machine().clients, /*has_tls=*/false); }
 
   // `plumbd recover --accept-loss`.
-  Status recover(Yield& yield, Machine::Program program) {
+  Status recover(Yield& yield) {
     if (!owner().node) return Error{Errc::kInvalid, "the directory has no store"};
-    if (program == Machine::Program::kRecoverAside) {
+    if (program_ == Machine::Program::kRecoverAside) {
       if (const auto taken = take_back(yield, world_.disk); !taken) return taken.error();
     }
     const auto survey = salvage::take_survey(yield, world_, owner(), site_.kind.engine);
@@ -153,10 +163,14 @@ class RaftProcess final : public Process {
 
   replica::ReplicaOptions options_ = replica::store_defaults();
   startup::Book book_;
-  startup::Joined joined_;
-  std::unique_ptr<startup::PeerFinder> finder_;
-  std::unique_ptr<startup::Introductions> introductions_;
-  std::optional<World> introduced_;
+  const Machine::Program program_;
+  const std::shared_ptr<machine::Snapshot> backup_ =
+      unit().restore ? machine::copied(unit().restore->bytes) : nullptr;
+  Yield* yield_ = nullptr;  // of the task that starts the node
+  World* own_ = nullptr;
+  std::shared_ptr<void> outside_;
+  startup::Plan plan_{options_, book_, machine().clients.host};
+  startup::Member member_{plan_, *this};
   std::unique_ptr<replica::Replica> node_;
 };
 

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "nodes/replica/defaults.h"
+#include "nodes/ring/backup.h"
 #include "nodes/ring/discovery/node.h"
 #include "nodes/ring/http/http.h"
 #include "nodes/ring/node.h"
@@ -15,29 +16,37 @@ class RingProcess final : public Process {
  public:
   RingProcess(Site& site, Machine& machine, World& world) : Process(site, machine, world) {
     World& own = listen_as(unit().node);
+    if (machine.program == Machine::Program::kInit) {
+      storage_ = ring::make_disk_storage(own, kSmallEngine);
+      begin([this, &own](Yield& yield) {
+        return end_init(ring::create_ring(yield, own, *storage_, read_flags()));
+      });
+      return;
+    }
     ring::Parts parts{ring::make_disk_storage(own, kSmallEngine),
                       std::make_unique<Carrier>(*this, own),
                       ring::make_http_controller(own, {.listen = machine.clients}), nullptr};
-    if (site.discovery != nullptr)
+    if (has_discovery())
       parts.discovery = ring::make_http_discovery(own, {site.discovery->clients}, "ring", "");
     begin([this, is_empty = site.simulation.disk(machine.id).names().empty()](Yield&) {
-      if (is_empty) note_survivors();
+      if (is_empty && !unit().no_bootstrap) note_survivors();
       return Status();
     });
     node_ = std::make_unique<ring::Node>(own, read_flags(), std::move(parts));
   }
 
   std::uint64_t store() const override {
-    return site_.discovery != nullptr ? record().ring : record().identity;
+    return has_discovery() ? record().ring : record().identity;
   }
-  bool is_on_purpose() const override { return node_->local().is_restored(); }
+  bool is_on_purpose() const override { return node_ && node_->local().is_restored(); }
+  std::uint64_t rival() const override { return node_ ? node_->peers().rival() : 0; }
   bool counts(NodeId member) const override {
     return find_member(record().members, member) != nullptr;
   }
   bool is_only_voter() const override { return record().members.size() <= 1; }
   bool has_quorum() const override {
     const auto serves = [this](const auto& one) { return node_->repair().is_serving(one.node); };
-    return node_->local().state().whole &&
+    return node_ && node_->local().state().whole &&
            2 * (std::ranges::count_if(record().members, serves) + 1) > std::ssize(record().members);
   }
 
@@ -57,7 +66,8 @@ class RingProcess final : public Process {
     RingProcess& process;
   };
 
-  const hash_ring::Record& record() const { return node_->local().record(); }
+  const hash_ring::Record& record() const { return node_ ? node_->local().record() : no_record_; }
+  bool has_discovery() const { return site_.discovery != nullptr && !machine().is_staging; }
 
   ring::Options read_flags() {
     ring::Options options;
@@ -69,6 +79,8 @@ class RingProcess final : public Process {
       options.book[number].peers = text_of(address);
     }
     options.addresses = {text_of(peers[node()]), text_of(machine().clients)};
+    options.waits_for_ring = unit().no_bootstrap;
+    options.expected_ring = unit().expected;
     options.points = 8;
     options.timeout = seconds(1);
     options.listen_first = ring::kListenFirst;
@@ -78,6 +90,8 @@ class RingProcess final : public Process {
     return options;
   }
 
+  const hash_ring::Record no_record_ = {};
+  std::unique_ptr<ring::Storage> storage_;  // of `plumbd init`, which has no node
   std::unique_ptr<ring::Node> node_;
 };
 

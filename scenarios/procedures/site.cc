@@ -15,8 +15,10 @@ Process* Site::process_on(const Machine& machine) const {
 }
 
 Process* Site::process_at(const Address& peers) const {
-  for (Process* const one : processes()) {
-    if (one->unit().name == peers.host && simulation.now() >= one->machine().named_from) return one;
+  for (const Machine& machine : machines) {
+    Process* const one = process_on(machine);
+    if (one != nullptr && one->unit().name == peers.host && simulation.now() >= machine.named_from)
+      return one;
   }
   return nullptr;
 }
@@ -24,7 +26,8 @@ Process* Site::process_at(const Address& peers) const {
 std::vector<Process*> Site::processes() const {
   std::vector<Process*> all;
   for (const Machine& machine : machines) {
-    if (Process* const process = process_on(machine)) all.push_back(process);
+    if (Process* const process = machine.is_staging ? nullptr : process_on(machine))
+      all.push_back(process);
   }
   return all;
 }
@@ -39,8 +42,16 @@ std::vector<Machine*> Site::in_service() {
 
 void Site::start(Machine& machine) { simulation.start(machine.id); }
 
+void Site::run(Machine& machine, Machine::Program program) {
+  machine.program = program;
+  machine.is_intact = false;
+  start(machine);
+  machine.program = Machine::Program::kNode;
+}
+
 void Site::exchange_disks(Machine& machine) {
   stop(machine);
+  machine.is_intact = false;
   ++machine.old_disks;
   if (machine.other_disk) return simulation.swap_disk(machine.id, *machine.other_disk);
   machine.other_disk = simulation.disk(machine.id).copy();
@@ -49,11 +60,13 @@ void Site::exchange_disks(Machine& machine) {
 
 void Site::empty(Machine& machine) {
   stop(machine);
+  machine.is_intact = false;
   simulation.wipe_disk(machine.id);
 }
 
 void Site::copy_disk(const Machine& from, Machine& to) {
   stop(to);
+  to.is_intact = false;
   ++to.old_disks;
   sim::DiskState copy = simulation.disk(from.id).copy();
   simulation.swap_disk(to.id, copy);

@@ -30,13 +30,15 @@ struct Unit {
   std::string name;          // --listen-peers
   NodeId node = {};          // --node; zero: not given
   startup::Book peers = {};  // --peer
-  bool joins = false;        // --join-to, with all other machines that are in service
+  bool joins = false;        // --join-to, with the machines that are in service
   std::shared_ptr<const Backup> restore = {};
   bool forces_new_cluster = false;
+  bool no_bootstrap = false;
+  std::uint64_t expected = 0;  // --expect-cluster
 };
 
 struct Machine {
-  enum class Program : std::uint8_t { kNode, kRecover, kRecoverAside };
+  enum class Program : std::uint8_t { kNode, kRecover, kRecoverAside, kInit };
 
   NodeId id;  // in the simulation
   Address clients;
@@ -45,7 +47,7 @@ struct Machine {
   bool is_in_service = false;
   TrueTime named_from = {};                       // until then, its name leads nowhere
   std::optional<sim::DiskState> other_disk = {};  // its volume, or the directory below that
-  bool is_lone_clone = false;                     // of the only voter
+  bool is_lone_clone = false;                     // of the only voter, and it cannot notice that
   bool lacks_volume = false;
   bool began_empty = false;
   bool has_run = false;         // since the operator has emptied it
@@ -53,6 +55,9 @@ struct Machine {
   // From its log.
   NodeId node = {};
   std::optional<Advice> advice = {};
+  // Its cluster was whole, and the operator has touched neither its disk nor its flags since.
+  bool is_intact = false;
+  bool is_staging = false;  // it runs a second cluster, which the operator keeps apart
 };
 
 // The machines of a store, with their names and disks.
@@ -64,11 +69,14 @@ class Site {
   Process* process_on(const Machine& machine) const;
   // Null if the name leads nowhere, or no node listens there.
   Process* process_at(const Address& peers) const;
+  // Without those of the second cluster.
   std::vector<Process*> processes() const;
   std::vector<Machine*> in_service();
   bool is_up(const Machine& machine) const { return simulation.is_up(machine.id); }
 
   void start(Machine& machine);
+  // Begins a command of plumbd that ends by itself.
+  void run(Machine& machine, Machine::Program program);
   void stop(const Machine& machine) { simulation.kill(machine.id); }
   // These stop the machine.
   void exchange_disks(Machine& machine);
@@ -82,6 +90,9 @@ class Site {
   const StoreKind& kind;
   std::vector<Machine> machines;
   Machine* discovery = nullptr;  // of a ring that has one
+  // The operator follows the manual of today. Otherwise the commands are those of release 0.4.0.
+  bool uses_init = false;
+  std::uint64_t last_created = 0;  // the identity that `plumbd init` has printed
 };
 
 }  // namespace plumbline::procedures

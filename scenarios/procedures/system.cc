@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "scenarios/procedures/advisee.h"
+#include "scenarios/procedures/full_disks.h"
 #include "scenarios/run/sim_cluster.h"
 
 namespace plumbline::procedures {
@@ -68,7 +69,7 @@ class Client final : public Node {
       } else {
         Console console(yield, context_.world, (*cluster)->site, (*cluster)->judge,
                         context_.slot.id);
-        context_.slot.id == 1 ? operate(console) : use(yield, console, **cluster);
+        context_.slot.id == 1 ? operate(yield, console) : use(yield, console, **cluster);
         (*cluster)->is_over = true;
       }
       context_.slot.done = true;
@@ -83,7 +84,10 @@ class Client final : public Node {
     return context_.random.below(key_for("procedures.draw").with(draws_++), below);
   }
 
-  void operate(Console& console) {
+  void operate(Yield& yield, Console& console) {
+    console.site.uses_init = context_.random.below(Key("procedures.uses_init"), 2) == 0;
+    if (context_.scenario.disk.capacity_kib.low != 0)
+      return operate_full_disks(yield, context_, console);
     const Draw any = std::bind_front(&Client::draw, this);
     watch(console.judge);
     Hands hands(console, any);
@@ -92,7 +96,8 @@ class Client final : public Node {
     while (goes_on && operation_++ < context_.slot.spec.operations.high) {
       draws_ = 0;
       if (!context_.random.enabled(key_for("op.enabled"))) continue;
-      Plan plan = draw_procedure(console.site, any);
+      const bool has_incident = context_.random.below(key_for("procedures.incident"), 4) == 0;
+      Plan plan = (has_incident ? draw_incident : draw_procedure)(console.site, any);
       for (std::size_t slips = draw(4); slips > 0; --slips) spoil(plan, console.site, any);
       hands.carry_out(plan);
       goes_on = Advisee(console, hands).settle();

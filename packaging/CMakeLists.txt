@@ -42,10 +42,12 @@ install(DIRECTORY kubernetes monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/plu
 install(CODE "
   set(bindir \"${CMAKE_INSTALL_BINDIR}\")
   cmake_path(ABSOLUTE_PATH bindir BASE_DIRECTORY \"\${CMAKE_INSTALL_PREFIX}\")
-  configure_file(\"${CMAKE_CURRENT_SOURCE_DIR}/systemd/plumbd.service.in\"
-    \"${CMAKE_CURRENT_BINARY_DIR}/plumbd@.service\" @ONLY)" COMPONENT plumbd)
-install(FILES ${CMAKE_CURRENT_BINARY_DIR}/plumbd@.service DESTINATION lib/systemd/system
-  COMPONENT plumbd)
+  foreach(unit plumbd plumbd-init)
+    configure_file(\"${CMAKE_CURRENT_SOURCE_DIR}/systemd/\${unit}.service.in\"
+      \"${CMAKE_CURRENT_BINARY_DIR}/\${unit}@.service\" @ONLY)
+  endforeach()" COMPONENT plumbd)
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/plumbd@.service
+  ${CMAKE_CURRENT_BINARY_DIR}/plumbd-init@.service DESTINATION lib/systemd/system COMPONENT plumbd)
 
 include(cmake/libraries.cmake)
 include(debian/cpack.cmake)

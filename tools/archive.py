@@ -45,8 +45,8 @@ def read_packages(toolchain: Path) -> list[Package]:
 def install(build: Path, root: Path) -> None:
     for name in ("plumbline", "plumbd", "libraries"):
         output_of("cmake", "--install", build, "--prefix", root, "--strip", "--component", name)
-    unit = root / "lib/systemd/system/plumbd@.service"
-    unit.write_text(unit.read_text("utf-8").replace(str(root), "/usr/local"), "utf-8")
+    for unit in root.glob("lib/systemd/system/*.service"):
+        unit.write_text(unit.read_text("utf-8").replace(str(root), "/usr/local"), "utf-8")
 
 
 def keep_only_the_testbed(root: Path, toolchain: Path) -> None:

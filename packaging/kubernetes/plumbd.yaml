@@ -88,22 +88,17 @@ spec:
                 fieldRef: {fieldPath: metadata.namespace}
             - {name: HOST, value: 0.0.0.0}
             - {name: PLUMBLINE_DATA, value: /data/node}
-          # The first three pods name each other. They begin a store only when all three are empty,
-          # and no other pod calls them. Otherwise a pod on an empty volume heals.
+          # No pod creates a cluster. One on an empty volume joins, rebuilds, or waits for this:
+          #   kubectl exec plumbd-0 -- plumbd init --store=mvcc --no-bootstrap
           command:
             - sh
             - -ec
             - |
               node=`expr "${POD##*-}" + 1`
               peers=plumbd-peers.$NAMESPACE.svc:2380
-              members="--peer=$node=$POD.$peers --join-to=plumbd:2379"
-              if [ "$node" -le 3 ]; then
-                members="--require-all-founders
-                  --peer=1=plumbd-0.$peers
-                  --peer=2=plumbd-1.$peers
-                  --peer=3=plumbd-2.$peers"
-              fi
-              exec plumbd replica --store=mvcc --node="$node" $members --insecure \
+              members=1=plumbd-0.$peers,2=plumbd-1.$peers,3=plumbd-2.$peers
+              [ "$node" -le 3 ] || members=$members,$node=$POD.$peers
+              exec plumbd replica --store=mvcc --no-bootstrap --node="$node" --peer="$members" --insecure \
                 --listen="$HOST:2379" --listen-peers="$HOST:2380" --memory-mib-max=512
           ports:
             - {name: clients, containerPort: 2379}

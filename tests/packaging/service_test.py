@@ -24,8 +24,9 @@ class Service(installed.Case):
         self.manager.bind(str(self.folder / "notify"))
         self.manager.settimeout(SECONDS_MAX)
 
-    def setting(self, name):
-        text = self.unit.read_text(encoding="utf-8").replace("%S/plumbd/%i", f"{self.folder}/data")
+    def setting(self, name, unit="plumbd"):
+        text = self.unit.with_name(f"{unit}@.service").read_text(encoding="utf-8")
+        text = text.replace("%S/plumbd/%i", f"{self.folder}/data")
         return re.search(rf"^{name}=(.*)$", text, re.M)[1]
 
     def start(self, without=(), **changes):
@@ -37,6 +38,8 @@ class Service(installed.Case):
                      "NOTIFY_SOCKET": self.manager.getsockname()}
         for name in without:
             del variables[name]
+        self.place.spawn("sh", "-c", self.setting("ExecStart", "plumbd-init"), env=variables,
+                         stderr=subprocess.DEVNULL).wait(SECONDS_MAX)
         return self.place.spawn("sh", "-c", "exec " + self.setting("ExecStart"), env=variables,
                                 stderr=subprocess.PIPE, text=True)
 
@@ -59,6 +62,7 @@ class Service(installed.Case):
 
     def test_the_unit_is_valid(self):
         told = self.call("systemd-analyze", "verify", self.unit.with_name("plumbd@one.service"),
+                         self.unit.with_name("plumbd-init@one.service"),
                          MANPATH=f"{self.prefix}/share/man")
         self.assertNotIn("plumbd", told.stdout + told.stderr)
 

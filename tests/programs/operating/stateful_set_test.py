@@ -4,6 +4,7 @@ In namespaces of the test, each pod gets an address, a name and a folder. No kub
 
 import contextlib
 import itertools
+import re
 import shutil
 import subprocess
 import unittest
@@ -46,6 +47,13 @@ class Pod(Server):
                      'mount --bind "$0" /etc/hosts && exec "$@"', hosts] if hosts else []
         return self.execute(*own_names, *CONTAINER["command"], variables=variables)
 
+    def init(self):
+        until(lambda: self.passes("startup"), self.log)
+        words = re.search(r"kubectl exec plumbd-0 -- plumbd (.*)", MANIFEST)[1].split()
+        done = self.place.plumbd(*words, f"--data={self.volume}/node")
+        assert done.returncode == 0, done.stderr
+        return self.await_ready()
+
     def passes(self, probe):
         get = CONTAINER[f"{probe}Probe"]["httpGet"]
         with contextlib.suppress(ConnectionError):
@@ -70,9 +78,8 @@ class StatefulSet(unittest.TestCase):
         (self.place.path / "hosts").write_text("".join(names) + f"{self.pods[2].host} plumbd\n")
 
     def start_with_key(self, count):
-        for pod in [pod.start() for pod in self.pods[:3]]:
-            pod.await_ready()
-        for pod in self.pods[3:count]:
+        self.pods[0].start().init()
+        for pod in self.pods[1:count]:
             pod.start().await_ready()
         insist(self.place.ctl, "put", "color", "blue")
 
@@ -86,7 +93,7 @@ class StatefulSet(unittest.TestCase):
         own_hosts = self.place.path / "own_hosts"
         own_hosts.write_text("".join(f"{pod.host} {pod.full_name}\n" for pod in self.pods))
         for pod in [pod.start(hosts=own_hosts) for pod in new]:
-            pod.await_line("founds no store")
+            pod.await_line("waits to join")
         self.pods[2].start().await_ready()
         self.assertEqual([pod.passes("readiness") for pod in new], [False, False])
         self.publish_names(self.pods)
@@ -117,12 +124,13 @@ class StatefulSet(unittest.TestCase):
             members = place.json("members")[1].get("members", [])
             return [one["replica"] for one in members if one["kind"] == "voter"]
 
-        # Without a majority a pod is not ready, but must not be restarted.
+        # Without a cluster a pod is not ready, but must not be restarted.
         pods[0].start()
         until(lambda: pods[0].passes("startup"), pods[0].log)
         self.assertFalse(pods[0].passes("readiness"))
-        for pod in (pods[1].start(), pods[2].start(), pods[0]):
-            pod.await_ready()
+        pods[0].init()
+        for pod in pods[1:3]:
+            pod.start().await_ready()
         insist(place.ctl, "put", "color", "blue")
         pods[3].start().await_ready()
         for pod, replicas in ((pods[0], [5, 2, 3, 4]), (pods[3], [5, 2, 3, 6])):

@@ -51,7 +51,6 @@ choose_compiler() {
     coverage | training | tuned) install_missing "libclang-rt-${clang#clang-}-dev" "llvm-${clang#clang-}" ;;
     clang) ;;
     mutants) install_missing "python3-$clang" ;;
-    debug) compiler=${CXX:-g++} ;;
     gcc) compiler=g++ ;;
     *) compiler=${CXX:-$compiler} ;;
   esac

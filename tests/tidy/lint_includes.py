@@ -7,6 +7,7 @@ or the working tree changed. Otherwise it checks all sources, and with them thei
 
 import concurrent.futures
 import os
+import re
 import shlex
 import subprocess
 import sys
@@ -34,11 +35,19 @@ def parse_all(root, build, jobs, noun):
     return int(bool(reports))
 
 
+def first_includes(root, files):
+    """A header that a source includes before all others compiles by itself if that source does."""
+    found = (re.search(r'^#include .(.+).$', tree.read(root / path), re.M)
+             for path in files if path.endswith(".cc"))
+    return {one[1] for one in found if one}
+
+
 def main():
     root, build, commits = lint.read_arguments(__doc__)
     files = [path for path in tree.listed(root) if path.endswith(tree.CPP)]
     if commits is not None:
-        files = sorted(lint.changed(root, commits).intersection(files))
+        changed = lint.changed(root, commits).intersection(files)
+        files = sorted(changed - first_includes(root, changed))
     jobs = [(entry, path) for entry, paths in lint.targets(root, build, files) for path in paths
             if commits is not None or path.endswith(".cc")]
     return parse_all(root, build, jobs, "files")

@@ -2,7 +2,17 @@
 
 # A test has the label of the first of these tiers that matches.
 set(tiers release tidy first more)
-set(release .*_from_source sweep harness_gallery_.* harness_verdicts_All .*_Long)
+set(release .*_from_source sweep harness_gallery_.* harness_verdicts_All .*_Long
+  # These are slow, and mostly repeat what the tests after each # show.
+  .*_bench # test_bench_load
+  check_pages_in_a_browser # test_reports, diagram_in_a_browser
+  etcd_long_commands # etcd_etcdctl
+  harness_servers # harness_scripts, harness_verdicts_Some
+  operating_full_volume partition_small_volumes # operating_full_store, suite_procedures
+  operating_healing # operating_bootstrap, suite_mistakes
+  "operating_(one_store|strangers)_(Controller|Partitions)" # the same tests of the other stores
+  packaging_recipes # packaging_nights
+  testbed_explorer) # test_scenarios, testbed_daily
 set(tidy "tidy_(banned_calls|dependencies|requirements|style|wording)" test_plants)
 set(first test_.* unsent_requests nodes_storage_.* suite_.*
   "released(_data_Fourth|_flags|_manual)?" operating_day)
@@ -35,7 +45,7 @@ set(installs packaging_.* consumers_.* released_interface etcd_dkv)
 
 # In a new build ctest knows no durations, and a long test that starts last leaves cores idle.
 set(long "test_nodes_(etcd|log|storage)" released_data_.* operating_day testbed_explorer tidy_readme
-  "operating_(alerts|full_(store|volume)|healing|last_copy|missing_files|one_store)"
+  "operating_(alerts|bootstrap|full_.*|healing|last_copy|missing_files|one_store_.*)"
   "etcd_(long_commands|move)" harness_servers
   packaging_recipes check_pages_in_a_browser suite_everything)
 

@@ -30,12 +30,11 @@ def run_first(runner: Runner) -> None:
 
 def run_more(runner: Runner) -> None:
     dev("install", "more")
-    runner.run_command("lint --commits 5")
-    runner.run_command("test-includes --commits 20")
     dev("build", "release")
     sanitized = labelled(configure("asan"), "sanitized_in_ci")
     with build_meanwhile(" ".join(["asan", *targets_of(sanitized)])):
-        runner.run_tests("release", labelled(configure("release"), "more"))
+        with runner.run_meanwhile("lint --commits 5", "test-includes --commits 20"):
+            runner.run_tests("release", labelled(configure("release"), "more"))
     runner.run_sanitized(sanitized)
 
 

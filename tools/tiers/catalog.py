@@ -40,6 +40,9 @@ def tests_of_module(tests: list[Test], module: Path) -> list[Test]:
 
 def tests_of_path(tests: list[Test], path: Path) -> list[Test]:
     """A file or folder without tests of its own has those of the folder around it."""
+    named = [test for test in tests if test.path == path and path.is_file()]
+    if named and named == labelled(named, "release"):
+        return named
     tests = [test for test in tests if "release" not in test.labels]
     for place in [path, *path.parents]:
         if place != path and place in (Path(), Path("tests")):

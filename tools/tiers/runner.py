@@ -1,5 +1,7 @@
 """Builds and runs tests, and keeps their results for a summary."""
 
+import concurrent.futures
+import contextlib
 import dataclasses
 import os
 import re
@@ -7,6 +9,7 @@ import subprocess
 import tempfile
 import time
 from pathlib import Path
+from typing import Iterator
 from xml.etree import ElementTree
 
 from tools.tiers.catalog import Test, read_catalog
@@ -83,12 +86,24 @@ class Runner:
         """Few cases of each property: the first tier has tried the others."""
         self.run_tests("asan", tests, RC_PARAMS=os.environ["RC_PARAMS"] + " max_success=20")
 
-    def run_command(self, line: str) -> None:
+    def run_command(self, line: str, niceness: int = 0) -> None:
         """A command of ./dev counts as one test."""
         start = time.monotonic()
-        status = subprocess.run(["./dev", *line.split()], check=False).returncode
+        status = subprocess.call(["nice", f"-n{niceness}", "./dev", *line.split()])
         self.results.append(
             Result(f"./dev {line}", FAILED if status else PASSED, time.monotonic() - start))
+
+    @contextlib.contextmanager
+    def run_meanwhile(self, *lines: str) -> Iterator[None]:
+        """Runs these commands in turn, in the time that tests spend waiting."""
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            runs = [pool.submit(self.run_command, line, 19) for line in lines]
+            try:
+                yield
+                for run in runs:
+                    run.result()
+            finally:
+                pool.shutdown(cancel_futures=True)
 
     def summary(self) -> str:
         slowest = sorted(self.results, key=lambda result: -result.seconds)[:SLOWEST]

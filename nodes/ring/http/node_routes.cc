@@ -86,7 +86,12 @@ int status_of(Errc code) {
 
 Response get_status(Yield& /*yield*/, Node& node, const Request& /*request*/) {
   const LocalKVRepo& local = node.local();
-  if (local.stamp() == 0) return refuse(503, kNoRingYet);
+  if (local.stamp() == 0) {
+    Response refusal = refuse(503, kNoRingYet);
+    refusal.body =
+        dump_json(json{{"message", kNoRingYet}, {"waiting_node", node.options().self.node.value}});
+    return refusal;
+  }
   const quorum::Owners& owners = local.layout().ranges().front().plan.readers;
   json object;
   object["node"] = node.options().self.node.value;

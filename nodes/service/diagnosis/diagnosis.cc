@@ -131,6 +131,10 @@ class Doctor {
 
   void examine_waiting(const Report& one) {
     if (one.data == Data::kLost && !one.needs_identity) return examine_data(one);
+    if (result_.store != 0 && one.node && side_.nodes.contains(one.node))
+      return add({name_of(one.node) + " runs a second time, at " + one.server,
+                  one.server,
+                  {Action::kStop, one.node}});
     const Action otherwise = result_.store == 0 ? Action::kInit : Action::kWait;
     add({"the node at " + one.server + " waits: " + one.waits_for,
          one.server,

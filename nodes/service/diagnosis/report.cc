@@ -59,6 +59,13 @@ Report report_of(std::string server, const wire::Status& status) {
 std::optional<Report> report_of_ring(std::string server, std::string_view text) {
   try {
     const nlohmann::json status = parse_json_or_throw(text);
+    if (status.contains("waiting_node")) {
+      return Report{.server = std::move(server),
+                    .node = NodeId(status.at("waiting_node").get<std::uint32_t>()),
+                    .is_of_ring = true,
+                    .data = Report::Data::kNone,
+                    .waits_for = "it has no ring yet, and its log has the reason"};
+    }
     Report report{.server = std::move(server),
                   .node = NodeId(status.at("node").get<std::uint32_t>()),
                   .is_of_ring = true,

@@ -65,7 +65,7 @@ struct Reports {
     const std::string address = real::text_of(server);
     Json status = parse_json_text<Json>(reply.body);
     const auto report = std::ranges::find(all, address, &diagnosis::Report::server);
-    if (report == all.end()) {
+    if (report == all.end() || !report->waits_for.empty()) {
       const std::string problem = reply.status != 0 ? message_in(reply) : "no answer";
       problems += address + ": " + problem + "\n";
       return servers.push_back({{"server", address}, {"problem", problem}});

@@ -95,7 +95,7 @@ Result<std::vector<Address>> choose_servers(Yield& yield, World& world, const Ri
     startup::Contact& contact =
         contacts.emplace_back(startup::Contact{text_of(server), reply.status != 0});
     const auto report = diagnosis::report_of_ring("", reply.body);
-    if (!report) {
+    if (!report || reply.status != 200) {
       problems += " (" + ring::message_in(reply) + ")";
       continue;
     }

@@ -137,6 +137,15 @@ TEST(Diagnosis, SecondStoreIsBlamedAfterItHasGivenAwayTheNumberOfASurvivor) {
   EXPECT_EQ(diagnosis::choose_store(reports), 8U) << "a member runs on a stranger's directory";
 }
 
+TEST(Diagnosis, WaitingCopyOfARunningNodeIsToStop) {
+  const Report waiting =
+      diagnosis::report_of_ring("n9", R"({"waiting_node":1})").value_or(Report());
+  const auto found = diagnosis::diagnose({member_of(7, kOne, {kOne}, true), waiting}).findings;
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(found[0].server, "n9");
+  EXPECT_EQ(found[0].advice.action, Action::kStop);
+}
+
 TEST(Diagnosis, SecondStoreAtAnUnknownAddressMustJoin) {
   std::vector reports{member_of(8, kOne, {kOne}, true),
                       member_of(7, kTwo, {kOne, kTwo, kThree}, true)};

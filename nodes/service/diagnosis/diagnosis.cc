@@ -130,15 +130,17 @@ class Doctor {
   }
 
   void examine_waiting(const Report& one) {
-    if (one.data == Data::kLost && !one.needs_identity) return examine_data(one);
+    // A cluster with a quorum would have taken it in, so its command has no address of a member.
+    const bool is_misled = side_.has_quorum && !one.is_of_ring && !one.needs_identity;
+    if (one.data == Data::kLost && !one.needs_identity && !is_misled) return examine_data(one);
     if (result_.store != 0 && one.node && side_.nodes.contains(one.node))
       return add({name_of(one.node) + " runs a second time, at " + one.server,
                   one.server,
                   {Action::kStop, one.node}});
     const Action otherwise = result_.store == 0 ? Action::kInit : Action::kWait;
-    add({"the node at " + one.server + " waits: " + one.waits_for,
-         one.server,
-         {one.needs_identity ? Action::kExpectCluster : otherwise, one.node}});
+    add({"the node at " + one.server + " waits: " + one.waits_for, one.server,
+         is_misled ? Advice{Action::kJoinAgain, one.node, best().server}
+                   : Advice{one.needs_identity ? Action::kExpectCluster : otherwise, one.node}});
   }
 
   Advice last_resort() const {
@@ -186,7 +188,8 @@ class Doctor {
   Advice way_back(const Report& stray) const {
     if (!is_member(stray.node) || has_double(stray)) return {Action::kStop, stray.node};
     // No member calls it at its present address, so an empty node would found a store again.
-    if (!stray.is_of_ring && side_.has_quorum && misses(best(), stray))
+    const bool is_unknown = !best().addresses.empty() && !best().addresses.contains(stray.node);
+    if (is_unknown || (!stray.is_of_ring && side_.has_quorum && misses(best(), stray)))
       return {Action::kJoinAgain, stray.node, best().server};
     return {Action::kStartEmpty, stray.node};
   }

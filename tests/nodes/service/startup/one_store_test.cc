@@ -146,6 +146,12 @@ TEST(Diagnosis, WaitingCopyOfARunningNodeIsToStop) {
   EXPECT_EQ(found[0].advice.action, Action::kStop);
 }
 
+TEST(Diagnosis, NodeThatWaitsBesideAQuorumGetsAnAddress) {
+  const Report waiting{.server = "n9", .data = Report::Data::kNone, .waits_for = "no answer"};
+  EXPECT_EQ(diagnosis::diagnose({member_of(7, kOne, {kOne}, true), waiting}).findings.at(0).advice,
+            (Advice{Action::kJoinAgain, {}, "n1"}));
+}
+
 TEST(Diagnosis, SecondStoreAtAnUnknownAddressMustJoin) {
   std::vector reports{member_of(8, kOne, {kOne}, true),
                       member_of(7, kTwo, {kOne, kTwo, kThree}, true)};

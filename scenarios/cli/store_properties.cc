@@ -126,6 +126,8 @@ constexpr Property kProperties[] = {
     {"advice-helps", "status", "plumbctl status is right, and its advice leads to a whole store"},
     {"keeps-quorum", "", "a store that has accepted the removal of a node still takes writes"},
     {"keeps-address", "", "no clone takes the place of a member that runs"},
+    {"undisturbed", "", "no node from outside stops a healthy cluster, or mixes with it"},
+    {"full-recovers", "", "a full store accepts what frees its space, and then takes writes again"},
     {"mistake-of-client", "", "the client of a real server answers as the protocol demands"},
 };
 

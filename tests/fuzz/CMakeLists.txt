@@ -31,7 +31,7 @@ if(TARGET network_http2)
   plumbline_fuzzer(http1 SOURCES http1.cc DEPS network_http1)
   # The codecs are compiled again: as DEPS, nodes_base would slow down every other program.
   set(codecs base64.cc hex.cc percent.cc plain_json.cc quote_json.cc typed_text.cc utf8.cc
-    assert.cc)
+    advice.cc assert.cc result.cc)
   list(TRANSFORM codecs PREPEND ${CMAKE_SOURCE_DIR}/nodes/base/)
   plumbline_fuzzer(text SOURCES text.cc ${codecs})
   target_link_libraries(fuzz_text PRIVATE nlohmann_json::nlohmann_json)

@@ -299,6 +299,8 @@ void fields(V& v, ProgramSpec& s) {
   v("topology", s.topology, {.doc = "For broadcast: grid, line, total, tree2, tree3 or tree4."});
   v("availability_ppm", s.availability_ppm,
     {.doc = "Share of operations that must succeed, per million.", .high = kPpmMax});
+  v("work_takes_time", s.work_takes_time,
+    {.doc = "Starts and system calls take simulated time; otherwise clocks are equal."});
 }
 
 template <class V>

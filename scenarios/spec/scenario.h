@@ -300,6 +300,9 @@ struct ProgramSpec {
   std::int64_t availability_ppm = 0;
   // Of the program's files and runtime. The system sets it; no file has it.
   std::string fingerprint = {};
+  bool work_takes_time = false;
+  // What this machine lacks for runs that repeat, with the remedy. The system sets it too.
+  std::string machine_lacks = {};
 
   friend bool operator==(const ProgramSpec&, const ProgramSpec&) = default;
 };

@@ -301,6 +301,23 @@ void fields(V& v, ProgramSpec& s) {
     {.doc = "Share of operations that must succeed, per million.", .high = kPpmMax});
   v("work_takes_time", s.work_takes_time,
     {.doc = "Starts and system calls take simulated time; otherwise clocks are equal."});
+  v("node_names", s.node_names, {.doc = "Names of the nodes; by default n0, n1 and so on."});
+  v("requests_per_hour", s.requests_per_hour,
+    {.doc = "Rate of arrivals for all clients together, in place of think_ms.",
+     .high = 360'000'000});
+  v("txn_length_max", s.txn_length_max,
+    {.doc = "Maximum number of steps in a transaction; by default 4.", .low = 1, .high = 1'000});
+  v("writes_per_key_max", s.writes_per_key_max,
+    {.doc = "Writes after which a new key replaces a key; the default depends on the workload.",
+     .low = 1,
+     .high = 1'000'000'000});
+  v("fault_interval_ms", s.fault_interval_ms,
+    {.doc = "Each kind of the swarm (partition, kill or pause) begins and ends in turn, with this "
+            "mean interval.",
+     .low = 100,
+     .high = kDayMsMax});
+  v("as_maelstrom", s.as_maelstrom,
+    {.doc = "Use the rules of maelstrom test where they differ from those of sim --bin."});
 }
 
 template <class V>

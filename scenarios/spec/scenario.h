@@ -303,6 +303,12 @@ struct ProgramSpec {
   bool work_takes_time = false;
   // What this machine lacks for runs that repeat, with the remedy. The system sets it too.
   std::string machine_lacks = {};
+  std::vector<std::string> node_names = {};
+  std::optional<std::int64_t> requests_per_hour = {};
+  std::optional<std::int64_t> txn_length_max = {};
+  std::optional<std::int64_t> writes_per_key_max = {};
+  std::optional<std::int64_t> fault_interval_ms = {};
+  bool as_maelstrom = false;
 
   friend bool operator==(const ProgramSpec&, const ProgramSpec&) = default;
 };
@@ -350,6 +356,7 @@ struct Scenario {
 
   // "n1" for node 1. Programs know it as "n0", as under Maelstrom.
   std::string node_name(std::uint32_t node) const {
+    if (program && node - 1 < program->node_names.size()) return program->node_names[node - 1];
     return "n" + std::to_string(program ? node - 1 : node);
   }
 

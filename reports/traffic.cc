@@ -10,7 +10,16 @@
 namespace plumbline::reports {
 
 void Traffic::add(const Json& line) {
-  operations_ += count_in(line, "ops");
+  const Json& requests = member(line, "requests");
+  const std::uint64_t due = count_in(requests, "due");
+  const std::uint64_t sent = count_in(requests, "sent");
+  // In kafka, a poll and its commit count as one operation.
+  operations_ += requests.is_object() ? sent + count_in(requests, "final") : count_in(line, "ops");
+  if (sent < due * 2 / 3) {
+    ++seeds_below_rate_;
+    due_ += due;
+    sent_ += sent;
+  }
   for (const auto& [way, count] : member(line, "messages").items()) {
     if (count.is_number_unsigned()) messages_[way] += count.get<std::uint64_t>();
   }
@@ -34,6 +43,8 @@ Json Traffic::json() const {
     };
     json["latencies_us"][name] = {{"median", at(50)}, {"p99", at(99)}, {"max", at(100)}};
   }
+  if (seeds_below_rate_ > 0)
+    json["below_rate"] = {{"seeds", seeds_below_rate_}, {"due", due_}, {"sent", sent_}};
   return json;
 }
 
@@ -48,7 +59,11 @@ std::string Traffic::text() const {
     text += fmt::format("{} latency: median {:.1f} ms, p99 {:.1f} ms, max {:.1f} ms\n",
                         plain(one.key()), ms("median"), ms("p99"), ms("max"));
   }
-  return text;
+  if (seeds_below_rate_ == 0) return text;
+  return text + fmt::format(
+                    "caution: {} sent only {} of the {} requests that --rate asks for, because "
+                    "all clients were waiting; raise --concurrency\n",
+                    counted(seeds_below_rate_, "seed"), with_commas(sent_), with_commas(due_));
 }
 
 }  // namespace plumbline::reports

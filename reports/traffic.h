@@ -21,6 +21,10 @@ class Traffic {
 
  private:
   std::uint64_t operations_ = 0;
+  std::uint64_t seeds_below_rate_ = 0;
+  // The requests of those seeds.
+  std::uint64_t due_ = 0;
+  std::uint64_t sent_ = 0;
   std::map<std::string, std::uint64_t> messages_;
   std::map<std::string, std::vector<std::uint64_t>> latencies_us_;  // none is empty
 };

@@ -30,6 +30,8 @@ struct Vitals {
 
   // The nodes are child processes with time limits of their own, so waiting is no sign of a hang.
   bool waits_for_children = false;
+  // The parent asks such a run to end after this event, and to judge what has happened.
+  bool is_interrupted = false;
 };
 
 // So many events without a delay, at one simulated time, count as endless.

@@ -106,6 +106,7 @@ void add_counts(Json& line, const RunResult& result) {
     line["faults_impossible"].push_back(name_of(kind));
   line["first_writes"] = first_writes_json(result.first_writes);
   if (!result.messages.empty()) line["messages"] = result.messages;
+  if (!result.requests.empty()) line["requests"] = result.requests;
   for (const auto& [name, times] : result.latencies) line["latencies_us"][name] = in_us(times);
   line["probes"] = result.probes;
   for (const FaultPeriod& period : result.fault_periods) {
@@ -253,7 +254,7 @@ std::string to_json(const ResultLine& line) {
   json["signature"] = signature_of(result);
   if (const std::string kind = kind_of_failure(result); !kind.empty())
     json["identity"] = identity_of(line.request.scenario, kind);
-  json["trace_hash"] = hex16(result.trace_hash);
+  json["trace_hash"] = result.is_interrupted ? "" : hex16(result.trace_hash);
   json["events"] = result.events;
   add_counts(json, result);
   if (!result.excuses.empty()) json["excuses"] = result.excuses;
@@ -292,7 +293,7 @@ Status write_run_directory(const std::string& directory, const RunFile& file,
   std::filesystem::create_directories(path, error);
   if (error) return Error{Errc::kIo, "cannot create " + directory + ": " + error.message()};
   RunFile complete = file;
-  complete.trace_hash = hex16(result.trace_hash);
+  complete.trace_hash = result.is_interrupted ? "" : hex16(result.trace_hash);
   complete.verdict = name_of(result.verdict);
   complete.property = result.property;
   complete.identity = identity_of(file.scenario, kind_of_failure(result));

@@ -100,6 +100,9 @@ struct RunResult {
   std::map<std::string, std::vector<Duration>> latencies = {};  // by function
   std::string failed_node = {};
   std::string last_output = {};  // of that node
+  // "due" and "sent" of those that the rate asks for; "final" of the ending.
+  std::map<std::string, std::uint64_t> requests = {};
+  bool is_interrupted = false;  // no replay has its trace hash
 };
 
 // Adds up what became of the operations and of the faults.

@@ -43,6 +43,12 @@ Stopped cannot_trace(const std::string& reason) {
               "node speak the lockstep protocol, which needs no tracing"};
 }
 
+Stopped killed_from_outside(int signal) {
+  return {"killed", fmt::format("signal {} came from outside the run, perhaps for lack of memory; "
+                                "run it again, with fewer --jobs",
+                                signal)};
+}
+
 Stopped refused(const std::string& what, const std::string& advice) {
   return {"refused", "the program called " + what + ", which is not simulated; " + advice};
 }
@@ -63,6 +69,8 @@ Step parse_step(std::string_view line) {
       step.seed = parse_number<std::uint64_t>(value).value();
     } else if (name == R"("start")") {
       step.start = parse_number<std::uint64_t>(value).value();
+    } else if (name == R"("timed")") {
+      step.is_timed = value == "true";
     } else if (name != R"("lockstep")") {
       members += fmt::format("{}{}:{}", members.empty() ? "" : ",", name, value);
     }

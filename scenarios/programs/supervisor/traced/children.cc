@@ -8,6 +8,8 @@
 #include <cerrno>
 #include <csignal>
 #include <ctime>
+#include <fstream>
+#include <string>
 
 #include "nodes/base/assert.h"
 #include "scenarios/programs/supervisor/lines.h"
@@ -70,31 +72,39 @@ void Children::move_to_own_core(pid_t thread, int& core) const {
   if (core != core_) pin_to_core(thread, core = core_);
 }
 
+int Children::kill(pid_t process) {
+  if (processes_.erase(process) != 0) ::kill(process, SIGKILL);
+  return wait(process);
+}
+
 int Children::wait(pid_t thread) {
   // The end of a process is reported only after those of all its threads, so this takes any status.
   while (!early_.contains(thread)) {
-    if (is_check_due != 0) check_cpu_time();
+    if (is_check_due != 0) check_cpu_time(thread);
     int status = 0;
     const pid_t found = ::waitpid(-1, &status, __WALL);
     PLUMB_ASSERT(found > 0 || errno == EINTR);
     if (found < 0) continue;
     early_[found] = status;
-    if (!WIFSTOPPED(status)) processes_.erase(found);
+    if (WIFSTOPPED(status) || processes_.erase(found) == 0) continue;
+    if (WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL) throw killed_from_outside(SIGKILL);
   }
   return early_.extract(thread).mapped();
 }
 
-void Children::check_cpu_time() {
+void Children::check_cpu_time(pid_t thread) {
   is_check_due = 0;
   std::chrono::nanoseconds used = cpu_time_of(0);
   for (const pid_t process : processes_) used += cpu_time_of(process);
   if (!cpu_time_before_) cpu_time_before_ = used;
   if (used - *cpu_time_before_ < hang_after_) return;
-  throw Stopped{"hang",
-                fmt::format("the program used {} ms of CPU time without waiting; look for an "
-                            "endless loop. Only one thread runs at a time, so a loop that waits "
-                            "for another thread must sleep, yield or block",
-                            hang_after_.count())};
+  std::string name;
+  std::getline(std::ifstream(fmt::format("/proc/{}/comm", thread)), name);
+  throw Stopped{
+      "hang", fmt::format("the program used {} ms of CPU time without waiting, last in its thread "
+                          "\"{}\"; look for an endless loop. Only one thread runs at a time, so a "
+                          "loop that waits for another thread must sleep, yield or block",
+                          hang_after_.count(), name)};
 }
 
 }  // namespace plumbline::programs::supervisor

@@ -18,19 +18,22 @@ class Children {
   ~Children();
 
   void add(pid_t process) { processes_.insert(process); }
+  // Returns the status of waitpid.
+  int kill(pid_t process);
   // During a step, the supervisor and the running thread stay on one core, because they take turns
   // and waking another core is slow. Between steps, the kernel may move the supervisor.
   void begin_step();
   void end_step();
   // `core` is where the thread was last, and is updated.
   void move_to_own_core(pid_t thread, int& core) const;
-  // Returns the status of waitpid at the thread's next stop or end. Throws at a hang.
+  // Returns the status of waitpid at the thread's next stop or end. Throws at a hang, and if
+  // SIGKILL has come from outside.
   int wait(pid_t thread);
   // Drops a status that no caller will wait for, because the kernel may reuse the number.
   void forget(pid_t thread) { early_.erase(thread); }
 
  private:
-  void check_cpu_time();
+  void check_cpu_time(pid_t thread);
 
   std::chrono::milliseconds hang_after_;
   std::optional<std::chrono::nanoseconds> cpu_time_before_;

@@ -1,10 +1,10 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <climits>
+#include <cstddef>
 #include <utility>
 
 #include "scenarios/programs/supervisor/traced/calls.h"
@@ -12,52 +12,170 @@
 namespace plumbline::programs::supervisor {
 namespace {
 
+constexpr long kCloseRange = 436;  // older headers lack its name
+
 struct Buffer {  // an iovec in the program's memory
   Word address;
   Word size;
 };
 
-std::vector<Buffer> buffers_of(const Thread& thread, const Call& call) {
-  if (call.number != SYS_readv && call.number != SYS_writev) return {{call.args[1], call.args[2]}};
-  std::vector<Buffer> buffers(std::min<Word>(call.args[2], IOV_MAX));
-  thread.read(call.args[1], buffers.data(), buffers.size() * sizeof(Buffer));
+// Any of the calls that read or write.
+struct Transfer {
+  Call call;
+  bool is_write;
+  OpenFile file;
+  std::vector<Buffer> buffers = {};
+  std::optional<Word> flags = {};  // of the calls for sockets
+};
+
+std::vector<Buffer> load_buffers(const Thread& thread, Word address, Word count) {
+  fail_unless(count <= IOV_MAX, EINVAL);
+  std::vector<Buffer> buffers(count);
+  thread.read(address, buffers.data(), count * sizeof(Buffer));
   return buffers;
 }
 
+Transfer transfer_of(const Program& program, const Thread& thread, const Call& call,
+                     bool is_write) {
+  const auto& args = call.args;
+  const OpenFile file = program.streams.look_up(thread.tid(), call.int_arg(0));
+  switch (call.number) {
+    case SYS_readv:
+    case SYS_preadv:
+    case SYS_writev: return {call, is_write, file, load_buffers(thread, args[1], args[2])};
+    case SYS_recvmsg:
+    case SYS_sendmsg: {
+      const auto list = thread.load<Buffer>(args[1] + offsetof(msghdr, msg_iov));
+      return {call, is_write, file, load_buffers(thread, list.address, list.size), args[2]};
+    }
+    case SYS_recvfrom:
+    case SYS_sendto: return {call, is_write, file, {{args[1], args[2]}}, args[3]};
+    default: return {call, is_write, file, {{args[1], args[2]}}};
+  }
+}
+
+// The call for the next buffer after `done` bytes, if there is one.
+std::optional<Call> rest_of(const Transfer& transfer, Word done) {
+  const long number = !transfer.is_write ? SYS_recvfrom : transfer.flags ? SYS_sendto : SYS_write;
+  for (const auto [address, size] : transfer.buffers) {
+    if (done < size)
+      return Call{number,
+                  {transfer.call.args[0], address + done, size - done, transfer.flags.value_or(0)}};
+    done -= size;
+  }
+  return std::nullopt;
+}
+
+Socket socket_of(const Program& program, const Transfer& transfer) {
+  const auto found = program.sockets.find(transfer.file.socket);
+  return found == program.sockets.end() ? Socket{} : found->second;
+}
+
+// An attempt ends where it would block, but these calls go on until they have moved all bytes.
+bool must_move_all(const Program& program, const Transfer& transfer) {
+  if (transfer.is_write) return transfer.file.pipe != 0 || transfer.file.socket != 0;
+  const Word flags = transfer.flags.value_or(0);
+  if ((flags & MSG_WAITALL) == 0 || !socket_of(program, transfer).is_stream) return false;
+  if (flags & MSG_PEEK) throw refused("recv with MSG_PEEK and MSG_WAITALL", "use only one of them");
+  return true;
+}
+
+// When the thread runs again, it goes on with its call, unless a timeout or a signal ends that.
+void continue_later(Thread& thread, Word done, std::optional<Nanos> deadline) {
+  thread.on_wake = [&thread, done, deadline](WokenBy cause) {
+    const bool is_late = std::exchange(thread.blocked_on, -1) >= 0 && cause == WokenBy::kDeadline;
+    if (done > 0 && (is_late || thread.has_signal())) return thread.answer(static_cast<long>(done));
+    if (is_late) return thread.answer(-EAGAIN);
+    thread.poll_deadline = deadline;
+    thread.bytes_written = done;
+    if (done > 0) thread.repeat();
+  };
+}
+
 // The supervisor does not know which files are connected, so after a transfer each thread that is
-// blocked on a file tries again.
-long transfer(Program& program, Thread& thread, const Call& call,
-              Event::Kind event = Event::kFiles) {
-  const long result = thread.attempt(call);
+// blocked on a file tries again. Returns the result of the attempt.
+long move_bytes(Program& program, Thread& thread, const Transfer& transfer) {
+  Scheduler& scheduler = program.scheduler;
+  const Socket socket = socket_of(program, transfer);
+  const Nanos timeout = transfer.is_write ? socket.send_timeout : socket.receive_timeout;
+  std::optional<Nanos> deadline = std::exchange(thread.poll_deadline, {});
+  if (!deadline && timeout > 0) deadline = scheduler.now() + timeout + kTimerSlack;
+  Word done = std::exchange(thread.bytes_written, 0);
+  const long result =
+      thread.attempt(done == 0 ? transfer.call : rest_of(transfer, done).value_or(transfer.call));
   if (result == Tracee::kBlocked) {
-    program.scheduler.wait({event});
-  } else if (result <= 0) {
-    program.scheduler.count_empty_poll();
-  } else {
-    if (event == Event::kFiles) program.scheduler.wake({event});
-    program.scheduler.count_progress();
-    program.scheduler.yield();
+    scheduler.wait({Event::kFiles}, deadline);
+    thread.blocked_on = transfer.call.int_arg(0);
+    continue_later(thread, done, deadline);
+    return result;
+  }
+  if (result > 0 || (result == 0 && transfer.is_write)) scheduler.wake({Event::kFiles});
+  result > 0 ? scheduler.count_progress() : scheduler.count_empty_poll();
+  scheduler.yield();
+  done += std::max(result, 0L);
+  if (result > 0 && rest_of(transfer, done) && must_move_all(program, transfer)) {
+    continue_later(thread, done, transfer.is_write ? std::nullopt : deadline);
+  } else if (done > 0) {
+    thread.answer(static_cast<long>(done));
   }
   return result;
 }
 
+bool give_input(Program& program, Thread& thread, Buffer buffer) {
+  const std::string bytes = program.streams.take_input(buffer.size);
+  if (bytes.empty()) return false;
+  thread.write(buffer.address, bytes);
+  thread.answer(std::ssize(bytes));
+  program.scheduler.count_progress();
+  return true;
+}
+
+// Like move_bytes(), but with half the stops, and other transfers do not wake the thread.
+void read_input(Program& program, Thread& thread, const Call& call) {
+  const Buffer buffer{call.args[1], call.args[2]};
+  if (give_input(program, thread, buffer)) return program.scheduler.yield();
+  if (thread.attempt(call) != Tracee::kBlocked) return program.scheduler.count_empty_poll();
+  program.scheduler.wait({Event::kInput});
+  thread.on_wake = [&program, &thread, buffer](WokenBy) { give_input(program, thread, buffer); };
+}
+
+// Reads a timerfd, or otherwise a signalfd, and corrects what the kernel has written.
+void read_records(Program& program, Thread& thread, const Transfer& transfer, SignalTimer* timer) {
+  if (transfer.buffers.size() != 1) throw refused("readv for a timerfd or a signalfd", "use read");
+  const auto [address, room] = transfer.buffers[0];
+  fail_unless(room >= sizeof(Word), EINVAL);
+  const long size = move_bytes(program, thread, transfer);
+  if (size <= 0) return;
+  if (timer != nullptr) return thread.store(address, std::exchange(timer->expirations, 0));
+  translate_signal_records(program, thread, address, size);
+}
+
 void handle_read(Program& program, Thread& thread, const Call& call) {
-  const FileKind kind = program.streams.kind_of(thread.tid(), call.int_arg(0));
+  const Transfer transfer = transfer_of(program, thread, call, false);
+  const FileKind kind = transfer.file.kind;
+  SignalTimer* const timer = find_timerfd(program, transfer.file);
+  if (kind == FileKind::kStdin) program.scheduler.end_start();
   if (kind == FileKind::kRandom) {
     long total = 0;
-    for (const Buffer& buffer : buffers_of(thread, call)) {
-      total += write_random(program, thread, buffer.address, buffer.size);
-    }
+    for (const auto [address, size] : transfer.buffers)
+      total += write_random(program, thread, address, size);
     thread.answer(total);
-  } else if (kind != FileKind::kNeverBlocks) {
-    transfer(program, thread, call, kind == FileKind::kStdin ? Event::kInput : Event::kFiles);
+  } else if (kind == FileKind::kStdin && call.number == SYS_read) {
+    read_input(program, thread, call);
+  } else if (kind == FileKind::kSignals || timer != nullptr) {
+    read_records(program, thread, transfer, timer);
+  } else if (kind == FileKind::kNeverBlocks) {
+    program.scheduler.count_progress();
+  } else {
+    move_bytes(program, thread, transfer);
   }
 }
 
-void take_output(Program& program, Thread& thread, const Call& call, bool is_log) {
+void take_output(Program& program, Thread& thread, const Transfer& transfer) {
   constexpr Word kPieceMax = 1 << 20;
+  const bool is_log = transfer.file.kind == FileKind::kStderr;
   Word total = 0;
-  for (const Buffer& buffer : buffers_of(thread, call)) {
+  for (const Buffer& buffer : transfer.buffers) {
     for (Word at = 0; at < buffer.size; at += kPieceMax) {
       std::string piece(std::min(buffer.size - at, kPieceMax), '\0');
       thread.read(buffer.address + at, piece.data(), piece.size());
@@ -66,103 +184,69 @@ void take_output(Program& program, Thread& thread, const Call& call, bool is_log
     total += buffer.size;
   }
   thread.answer(static_cast<long>(total));
-  if (!is_log) program.scheduler.count_progress();
+  if (is_log) return program.scheduler.count_log();
+  program.scheduler.count_progress();
   program.scheduler.yield();
 }
 
-// An attempt ends when the pipe is full, but programs rely on a blocking write to write everything.
-void write_to_pipe(Program& program, Thread& thread, const Call& call) {
-  const Word before = std::exchange(thread.bytes_written, 0);
-  const long result =
-      transfer(program, thread, call.with(1, call.args[1] + before).with(2, call.args[2] - before));
-  const Word total = before + std::max(result, 0L);
-  if (total == 0) return;
-  if (total == call.args[2] || (result <= 0 && result != Tracee::kBlocked)) {
-    return thread.answer(static_cast<long>(total));
-  }
-  thread.on_wake = [&thread, total](WokenBy) {
-    if (thread.has_signal()) return thread.answer(static_cast<long>(total));
-    thread.bytes_written = total;
-    thread.repeat();
-  };
-}
-
 void handle_write(Program& program, Thread& thread, const Call& call) {
-  const FileKind kind = program.streams.kind_of(thread.tid(), call.int_arg(0));
-  if (kind == FileKind::kStdout || kind == FileKind::kStderr) {
-    take_output(program, thread, call, kind == FileKind::kStderr);
-  } else if (call.number == SYS_write) {
-    write_to_pipe(program, thread, call);
-  } else {
-    transfer(program, thread, call);
-  }
+  const Transfer transfer = transfer_of(program, thread, call, true);
+  const FileKind kind = transfer.file.kind;
+  if (!transfer.flags && (kind == FileKind::kStdout || kind == FileKind::kStderr))
+    return take_output(program, thread, transfer);
+  move_bytes(program, thread, transfer);
 }
 
-void answer_timeout(Thread& thread, const Call& call) {
-  thread.answer(call.number == SYS_rt_sigtimedwait ? -EAGAIN : 0);
-  if (call.number != SYS_select && call.number != SYS_pselect6) return;
-  const std::string empty_set((call.int_arg(0) + 63L) / 64 * 8, '\0');
-  for (const Word set : {call.args[1], call.args[2], call.args[3]}) {
-    if (set != 0) thread.write(set, empty_set);
+void handle_close(Program& program, Thread& thread, int descriptor) {
+  for (const auto& [id, other] : program.threads) {
+    if (other.process != thread.process || other.blocked_on != descriptor || descriptor < 0)
+      continue;
+    warn_once(program, refused("close while another thread waits for the descriptor",
+                               "that wait ends, but on Linux it would go on")
+                           .text);
   }
-  thread.store(call.args[4], timespec{});
-}
-
-// `endless` is the thread's call without its timeout, so that the kernel's clock plays no part.
-void handle_poll(Program& program, Thread& thread, const Call& endless,
-                 std::optional<Nanos> deadline, bool unblocks_signals) {
-  if (thread.poll_deadline) deadline = std::exchange(thread.poll_deadline, {});
-  // A poll that is always ready, such as for room on stdout, is no progress either.
-  if (thread.attempt(endless) != Tracee::kBlocked) return program.scheduler.count_empty_poll();
-  if (unblocks_signals && thread.has_signal()) return;
-  program.scheduler.wait({Event::kFiles}, deadline);
-  thread.on_wake = [&thread, deadline](WokenBy cause) {
-    if (cause == WokenBy::kDeadline) answer_timeout(thread, thread.call());
-    if (cause == WokenBy::kEvent) thread.poll_deadline = deadline;
-  };
+  if (program.streams.kind_of(thread.tid(), descriptor) != FileKind::kStderr)
+    return wake_after_call(program, thread);
+  thread.on_wake = [&program](WokenBy) { program.streams.forget_files(); };
+  program.scheduler.count_glance();  // a node may open its log file for each line
 }
 
 }  // namespace
 
+void wake_after_call(Program& program, Thread& thread) {
+  // No other thread runs between this function and the call.
+  thread.on_wake = [&program](WokenBy) {
+    program.streams.forget_files();
+    program.scheduler.wake({Event::kFiles});
+  };
+}
+
 bool handle_file_call(Program& program, Thread& thread, const Call& call) {
   const auto& args = call.args;
-  const auto poll_ms = [&](int index, Word mask) {
-    std::optional<Nanos> deadline;
-    if (const Nanos ms = call.int_arg(index); ms >= 0)
-      deadline = program.scheduler.now() + ms * 1'000'000;
-    handle_poll(program, thread, call.with(index, -1), deadline, mask != 0);
-  };
-  const auto poll_timespec = [&](int index, Word mask, Nanos unit = 1) {
-    handle_poll(program, thread, call.with(index, 0),
-                load_timeout(program, thread, args[index], unit), mask != 0);
-  };
   switch (call.number) {
     case SYS_read:
-    case SYS_readv: handle_read(program, thread, call); break;
-    case SYS_write:
-    case SYS_writev: handle_write(program, thread, call); break;
+    case SYS_readv:
+    case SYS_pread64:
+    case SYS_preadv:
+    case SYS_recvfrom:
+    case SYS_recvmsg: handle_read(program, thread, call); break;
     case SYS_sendto:
     case SYS_sendmsg:
       // Without an address, the socket can only be one of a socketpair.
       if (call.number == SYS_sendto ? args[4] : thread.load<msghdr>(args[1]).msg_namelen)
         return false;
       [[fallthrough]];
-    case SYS_recvfrom:
-    case SYS_recvmsg: transfer(program, thread, call); break;
-    case SYS_close:
+    case SYS_write:
+    case SYS_writev: handle_write(program, thread, call); break;
+    case SYS_close: handle_close(program, thread, call.int_arg(0)); break;
+    case kCloseRange:
     case SYS_dup2:
     case SYS_dup3:
     case SYS_shutdown:
-    case SYS_epoll_ctl: program.scheduler.wake({Event::kFiles}); break;
-    case SYS_poll: poll_ms(2, 0); break;
-    case SYS_epoll_wait: poll_ms(3, 0); break;
-    case SYS_epoll_pwait: poll_ms(3, args[4]); break;
-    case SYS_ppoll: poll_timespec(2, args[3]); break;
-    case SYS_select: poll_timespec(4, 0, 1000); break;
-    case SYS_pselect6: poll_timespec(4, args[5]); break;
-    case SYS_rt_sigtimedwait: poll_timespec(2, 0); break;
-    case SYS_pause:
-    case SYS_rt_sigsuspend: handle_poll(program, thread, call, {}, true); break;
+    case SYS_inotify_rm_watch:
+    case SYS_epoll_ctl: wake_after_call(program, thread); break;
+    case SYS_sync:
+    case SYS_syncfs: thread.answer(0); break;  // the program has written no file
     default: return false;
   }
   return true;

@@ -5,7 +5,10 @@
 #include <seccomp.h>
 #include <sys/syscall.h>
 
+#include <asm/prctl.h>
+#include <sys/ioctl.h>
 #include <cstdlib>
+#include <initializer_list>
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -13,24 +16,32 @@ namespace {
 constexpr int kHarmlessCalls[] = {
     // memory
     SYS_brk, SYS_mmap, SYS_munmap, SYS_mremap, SYS_mprotect, SYS_madvise, SYS_msync, SYS_mincore,
-    SYS_mlock, SYS_munlock, SYS_membarrier, SYS_memfd_create, SYS_pkey_alloc, SYS_pkey_free,
-    SYS_pkey_mprotect, SYS_get_mempolicy,
-    // files, which the program can open only to read
-    SYS_stat, SYS_lstat, SYS_fstat, SYS_newfstatat, SYS_statx, SYS_statfs, SYS_fstatfs, SYS_access,
-    SYS_faccessat, SYS_readlink, SYS_readlinkat, SYS_getdents, SYS_getdents64, SYS_getxattr,
-    SYS_lgetxattr, SYS_fgetxattr, SYS_getcwd, SYS_chdir, SYS_fchdir, SYS_umask, SYS_lseek,
-    SYS_pread64, SYS_preadv, SYS_pwrite64, SYS_ftruncate, SYS_fadvise64, SYS_fsync, SYS_fdatasync,
+    SYS_mlock, SYS_mlock2, SYS_munlock, SYS_mlockall, SYS_munlockall, SYS_membarrier,
+    SYS_memfd_create, SYS_pkey_alloc, SYS_pkey_free, SYS_pkey_mprotect, SYS_get_mempolicy,
+    SYS_set_mempolicy, SYS_mbind, SYS_remap_file_pages,
+    // files, of which the program can write only those of memfd_create
+    SYS_fstat, SYS_statfs, SYS_fstatfs, SYS_getdents, SYS_getdents64, SYS_getxattr, SYS_lgetxattr,
+    SYS_fgetxattr, SYS_listxattr, SYS_llistxattr, SYS_flistxattr, SYS_getcwd, SYS_fchdir, SYS_umask,
+    SYS_lseek, SYS_pwrite64, SYS_pwritev, SYS_ftruncate, SYS_fallocate, SYS_fadvise64,
+    SYS_readahead, SYS_fsync, SYS_fdatasync, SYS_sync_file_range,
     // descriptors
-    SYS_dup, SYS_fcntl, SYS_ioctl, SYS_pipe, SYS_pipe2, SYS_socketpair, SYS_eventfd, SYS_eventfd2,
-    SYS_epoll_create, SYS_epoll_create1, SYS_getsockname, SYS_getpeername, SYS_getsockopt,
-    SYS_setsockopt,
+    SYS_dup, SYS_pipe, SYS_pipe2, SYS_eventfd, SYS_eventfd2, SYS_signalfd, SYS_signalfd4,
+    SYS_epoll_create, SYS_epoll_create1, SYS_inotify_init, SYS_inotify_init1, SYS_getsockname,
+    SYS_getpeername,
     // signals
     SYS_rt_sigaction, SYS_rt_sigprocmask, SYS_rt_sigreturn, SYS_rt_sigpending, SYS_sigaltstack,
-    // the process; ptrace itself reports its children and its end
-    SYS_fork, SYS_vfork, SYS_exit_group, SYS_arch_prctl, SYS_prctl, SYS_set_robust_list, SYS_uname,
-    SYS_getrlimit, SYS_setrlimit, SYS_prlimit64, SYS_getuid, SYS_geteuid, SYS_getresuid, SYS_getgid,
-    SYS_getegid, SYS_getresgid, SYS_getgroups, SYS_setresuid, SYS_setresgid, SYS_capget,
-    SYS_sched_get_priority_min, SYS_sched_get_priority_max};
+    // the process; ptrace itself reports its children
+    SYS_fork, SYS_vfork, SYS_set_robust_list, SYS_getrlimit, SYS_modify_ldt,
+    SYS_sched_get_priority_min, SYS_sched_get_priority_max,
+    // its user
+    SYS_getuid, SYS_geteuid, SYS_getresuid, SYS_getgid, SYS_getegid, SYS_getresgid, SYS_getgroups,
+    SYS_setuid, SYS_setreuid, SYS_setresuid, SYS_setfsuid, SYS_setgid, SYS_setregid, SYS_setresgid,
+    SYS_setfsgid, SYS_setgroups};
+
+constexpr scmp_datum_t kCloneFlagsWithModel =
+    CSIGNAL | CLONE_VM | CLONE_FS | CLONE_FILES | CLONE_SIGHAND | CLONE_VFORK | CLONE_THREAD |
+    CLONE_SYSVSEM | CLONE_SETTLS | CLONE_PARENT_SETTID | CLONE_CHILD_SETTID | CLONE_CHILD_CLEARTID |
+    CLONE_DETACHED | CLONE_IO;
 
 }  // namespace
 
@@ -39,13 +50,23 @@ bool install_filter() {
   int error = 0;
   for (const int call : kHarmlessCalls)
     error |= ::seccomp_rule_add(filter, SCMP_ACT_ALLOW, call, 0);
-  const auto allow_without = [&](int call, unsigned index, scmp_datum_t flags) {
-    const scmp_arg_cmp condition{index, SCMP_CMP_MASKED_EQ, flags, 0};
+  const auto allow_if = [&](int call, const scmp_arg_cmp& condition) {
     error |= ::seccomp_rule_add_array(filter, SCMP_ACT_ALLOW, call, 1, &condition);
   };
-  allow_without(SYS_open, 1, O_ACCMODE | O_CREAT | O_TRUNC);
-  allow_without(SYS_openat, 2, O_ACCMODE | O_CREAT | O_TRUNC);
-  allow_without(SYS_clone, 0, CLONE_UNTRACED);
+  const auto allow_options = [&](int call, unsigned index,
+                                 std::initializer_list<unsigned> options) {
+    for (const unsigned option : options) allow_if(call, {index, SCMP_CMP_MASKED_EQ, ~0U, option});
+  };
+  allow_options(SYS_fcntl, 1,
+                {F_DUPFD, F_DUPFD_CLOEXEC, F_GETFD, F_SETFD, F_GETFL, F_GETOWN, F_GETPIPE_SZ,
+                 F_ADD_SEALS, F_GET_SEALS});
+  allow_options(SYS_ioctl, 1, {TCGETS, FIONREAD, FIONBIO, FIOCLEX, FIONCLEX});
+  allow_options(SYS_personality, 0, {~0U});  // only asks
+  allow_if(SYS_arch_prctl, {0, SCMP_CMP_NE, ARCH_SET_CPUID});
+  allow_if(SYS_clone, {0, SCMP_CMP_MASKED_EQ, ~kCloneFlagsWithModel, 0});
+  // With this flag, the two stand for fstat.
+  allow_if(SYS_newfstatat, {3, SCMP_CMP_MASKED_EQ, AT_EMPTY_PATH, AT_EMPTY_PATH});
+  allow_if(SYS_statx, {2, SCMP_CMP_MASKED_EQ, AT_EMPTY_PATH, AT_EMPTY_PATH});
   error |= ::seccomp_load(filter);
   ::seccomp_release(filter);
   return error == 0;

@@ -2,7 +2,9 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
-#include <cerrno>
+#include <sys/prctl.h>
+#include <algorithm>
+#include <climits>
 #include <csignal>
 
 #include "scenarios/programs/supervisor/traced/calls.h"
@@ -11,6 +13,8 @@ namespace plumbline::programs::supervisor {
 namespace {
 
 void exit_thread(Program& program, Thread& thread) {
+  abandon_futexes(program, thread);
+  program.scheduler.make_call_instant();
   int alive = 0;
   for (const auto& [id, other] : program.threads) {
     alive += other.process == thread.process && !other.has_exited;
@@ -19,7 +23,6 @@ void exit_thread(Program& program, Thread& thread) {
     thread.change_registers().orig_rax = SYS_exit_group;
     return;
   }
-  program.scheduler.wake({Event::kFutex, 0, thread.clear_at_exit});
   if (thread.id == thread.process) {
     // The kernel would report this exit only with that of the process, so the thread stays stopped.
     thread.store(thread.clear_at_exit, 0);
@@ -30,34 +33,11 @@ void exit_thread(Program& program, Thread& thread) {
   program.remove_thread(thread.id);
 }
 
-// The argument at `index` names the receiver, and the next one the signal.
-void send_signal(Program& program, Thread& thread, Call call, int index) {
-  const ThreadId id = call.int_arg(index);
-  const int signal = call.int_arg(index + 1);
-  if (id <= 0) throw refused("kill for a process group", "send the signal to one process");
-  if (signal == SIGSTOP || signal == SIGTSTP) {
-    throw refused("kill to pause a process", "let the simulator pause the node");
-  }
-  if (!program.threads.contains(id)) return thread.answer(-ESRCH);
-  const Thread& receiver = program.threads.at(id);
-  const pid_t process = program.real_pids.at(receiver.process);
-  if (signal == SIGKILL) {  // the only signal that acts on a stopped thread
-    thread.answer(0);
-    ::kill(process, SIGKILL);
-    return program.end_process(receiver.process, program.children.wait(process));
-  }
-  thread.attempt(call.with(0, process).with(index, receiver.tid()));
-  if (!program.interrupt(receiver)) program.interrupt_process(receiver.process);
-  program.scheduler.wake({Event::kFiles});
-}
-
 void wait_for_child(Program& program, Thread& thread, Call call) {
   const bool is_wait4 = call.number == SYS_wait4;
   const int index = is_wait4 ? 0 : 1;
-  if (const auto real = program.real_pids.find(call.int_arg(index));
-      real != program.real_pids.end()) {
-    call.args[index] = real->second;
-  }
+  const ThreadId id = std::max(call.int_arg(index), -INT_MAX);
+  call.args[index] = id < -1 ? -program.real_id(-id) : program.real_id(id);
   const long result = thread.attempt(call);
   if (result == Tracee::kBlocked) return program.scheduler.wait({Event::kFiles});
   if (result < 0) return;
@@ -67,21 +47,83 @@ void wait_for_child(Program& program, Thread& thread, Call call) {
     thread.answer(program.id_of(static_cast<pid_t>(result)));
   } else if (call.args[2] != 0) {
     auto info = thread.load<siginfo_t>(call.args[2]);
-    info.si_pid = program.id_of(info.si_pid);
+    if (info.si_pid != 0) translate_signal(program, info);
     thread.store(call.args[2], info);
   }
 }
 
+// Each argument of these calls, and the result, is an id or 0.
+void handle_group_call(Program& program, Thread& thread, const Call& call) {
+  const auto real = [&](int index) { return program.real_id(call.int_arg(index)); };
+  const auto is_own = [&](int index) {
+    return call.int_arg(index) == 0 || call.int_arg(index) == thread.process;
+  };
+  // Only because of launch() does the first process lead a session, in which these two would fail.
+  if (thread.process == program.threads.begin()->first) {
+    if (call.number == SYS_setsid) return thread.answer(thread.process);
+    if (call.number == SYS_setpgid && is_own(0) && is_own(1)) return thread.answer(0);
+  }
+  const long result = thread.attempt(call.with(0, real(0)).with(1, real(1)));
+  if (result > 0) thread.answer(program.id_of(static_cast<pid_t>(result)));
+}
+
+void check_limit(const Thread& thread, int resource, Word limit) {
+  if (resource == RLIMIT_CPU && limit != 0 && thread.load<rlim_t>(limit) != RLIM_INFINITY)
+    throw refused("setrlimit with RLIMIT_CPU", "leave the CPU time unlimited");
+}
+
+void handle_capabilities(Program& program, Thread& thread, const Call& call) {
+  const Word address = call.args[0] + sizeof(int);  // the header has a version and an id
+  const auto id = thread.load<ThreadId>(address);
+  if (id == 0) return;
+  thread.store(address, program.real_id(id));
+  thread.attempt(call);
+  thread.store(address, id);
+}
+
+// The other options concern only the process itself, and neither time nor tracing.
+void handle_prctl(Thread& thread, const Call& call) {
+  constexpr const char* kAdvice = "the supervisor needs that setting for itself";
+  switch (call.int_arg(0)) {
+    case PR_SET_TSC: throw refused("prctl with PR_SET_TSC", kAdvice);
+    case PR_SET_SECCOMP: throw refused("prctl with PR_SET_SECCOMP", kAdvice);
+    // Only root could read the memory of a process that is not dumpable.
+    case PR_SET_DUMPABLE: thread.settings.dumpable = call.int_arg(1); break;
+    case PR_GET_DUMPABLE: return thread.answer(thread.settings.dumpable);
+    case PR_SET_PDEATHSIG: thread.death_signal = call.int_arg(1); break;
+    case PR_GET_PDEATHSIG: thread.store(call.args[1], thread.death_signal); break;
+    case PR_SET_PTRACER: break;
+    default: return;
+  }
+  thread.answer(0);
+}
+
 }  // namespace
 
+void translate_id_at(const Program& program, const Thread& thread, Word address) {
+  if (const ThreadId id = program.id_of(thread.load<pid_t>(address))) thread.store(address, id);
+}
+
 bool handle_process_call(Program& program, Thread& thread, const Call& call) {
+  const auto answer_id = [&](ThreadId id) {
+    thread.answer(id);
+    program.scheduler.count_glance();
+  };
   switch (call.number) {
-    case SYS_getpid: thread.answer(thread.process); break;
-    case SYS_getppid: thread.answer(thread.parent); break;
-    case SYS_gettid: thread.answer(thread.id); break;
+    case SYS_getpid: answer_id(thread.process); break;
+    case SYS_getppid: answer_id(thread.parent); break;
+    case SYS_gettid: answer_id(thread.id); break;
     case SYS_getpgrp:
     case SYS_getpgid:
-    case SYS_getsid: thread.answer(program.threads.begin()->first); break;
+    case SYS_setpgid:
+    case SYS_getsid:
+    case SYS_setsid: handle_group_call(program, thread, call); break;
+    case SYS_setrlimit: check_limit(thread, call.int_arg(0), call.args[1]); break;
+    case SYS_prlimit64: check_limit(thread, call.int_arg(1), call.args[2]); [[fallthrough]];
+    case SYS_get_robust_list: thread.attempt(call.with(0, program.real_id(call.int_arg(0)))); break;
+    case SYS_capget:
+    case SYS_capset: handle_capabilities(program, thread, call); break;
+    case SYS_prctl: handle_prctl(thread, call); break;
     case SYS_set_tid_address:
       thread.clear_at_exit = call.args[0];
       thread.attempt(call);
@@ -93,9 +135,10 @@ bool handle_process_call(Program& program, Thread& thread, const Call& call) {
         throw refused("execve in a thread", "call it in the main thread");
       break;
     case SYS_exit: exit_thread(program, thread); break;
-    case SYS_kill:
-    case SYS_tkill: send_signal(program, thread, call, 0); break;
-    case SYS_tgkill: send_signal(program, thread, call, 1); break;
+    case SYS_exit_group:
+      abandon_mutexes_of_process(program, thread.process);
+      program.scheduler.make_call_instant();
+      break;
     case SYS_wait4:
     case SYS_waitid: wait_for_child(program, thread, call); break;
     default: return false;

@@ -6,6 +6,8 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
+#include <unistd.h>
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstring>
@@ -16,28 +18,40 @@
 #include "scenarios/programs/supervisor/traced/launch.h"
 
 namespace plumbline::programs::supervisor {
+namespace {
+
+// Linux has no ids this large, so an id of the program never names a real process.
+constexpr ThreadId kIdMin = 5'000'000;
+
+pid_t real_parent_of(pid_t process) {
+  const std::vector<std::string> fields = stat_fields_of(process);
+  return fields.size() > 3 ? std::stoi(fields[3]) : 0;
+}
+
+}  // namespace
 
 Program::Program(const std::vector<std::string>& command, const Step& init,
                  std::chrono::milliseconds hang_after)
     : children(hang_after), salt_(combine(hash_name(init.dest), init.start)) {
-  // Linux has no ids this large, so an id of the program never names a real process.
-  constexpr ThreadId kIdMin = 5'000'000;
   scheduler.set_seed(combine(salt_, init.seed.value_or(0)));
   const ThreadId id = first_id_ = last_id_ = kIdMin + static_cast<int>(scheduler.draw() % kIdMin);
   const Tracee first = launch(command, streams.ends_of_program(), children);
   real_pids[id] = first.tid();
   scheduler.add(id);
   on_exec(threads.emplace(id, Thread{first, id, id}).first->second);
+  scheduler.advance_to(init.now_ns);
+  if (init.is_timed) scheduler.let_work_take_time();
 }
 
 void Program::run(const Step& step) {
   children.begin_step();
   if (step.seed) scheduler.set_seed(combine(salt_, *step.seed));
   scheduler.advance_to(step.now_ns);
-  wall_offset = step.wall_ns - step.now_ns;
+  set_wall_offset(step.wall_ns - step.now_ns);
   streams.add_input(step.message);
-  fire_timers();
   for (;;) {
+    fire_timers(*this);
+    send_death_signals();
     if (streams.feed_input()) {
       scheduler.wake({Event::kInput});
       scheduler.wake({Event::kFiles});
@@ -51,26 +65,32 @@ void Program::run(const Step& step) {
 std::optional<Nanos> Program::next_deadline() const {
   std::optional<Nanos> first = scheduler.next_deadline();
   for (const auto& [id, timer] : timers) {
-    if (timer.deadline && (!first || timer.deadline < first)) first = timer.deadline;
+    if (timer.deadline) first = std::min(first.value_or(INT64_MAX), *timer.deadline + kTimerSlack);
   }
   return first;
 }
 
-void Program::fire_timers() {
+void Program::set_wall_offset(Nanos offset) {
+  const Nanos jump = offset - std::exchange(wall_offset, offset);
+  scheduler.move_wall_clock(jump);
   for (auto& [id, timer] : timers) {
-    if (!timer.deadline || timer.deadline > scheduler.now()) continue;
-    timer.deadline.reset();
-    if (timer.interval > 0) timer.deadline = scheduler.now() + timer.interval;
-    ::kill(real_pids.at(timer.process), timer.signal);
-    interrupt_process(timer.process);
-    scheduler.wake({Event::kFiles});
+    if (timer.follows_wall_clock && timer.deadline) *timer.deadline -= jump;
+  }
+}
+
+void Program::send_death_signals() {
+  while (!death_signals_.empty()) {
+    const auto due = death_signals_.extract(death_signals_.begin());
+    if (threads.contains(due.key())) signal_process(*this, due.key(), due.mapped());
   }
 }
 
 void Program::run_thread(Thread& thread) {
   try {
     if (thread.on_wake) std::exchange(thread.on_wake, {})(scheduler.woken_by(thread.id));
+    clock_page.publish(scheduler, wall_offset);
     const int status = thread.run(std::exchange(thread.signal, 0));
+    clock_page.count_reads(scheduler);
     if (!WIFSTOPPED(status)) {
       const bool is_first = thread.id == thread.process;
       return end_process(thread.process,
@@ -87,14 +107,19 @@ void Program::run_thread(Thread& thread) {
     }
   } catch (const BadAddress&) {
     thread.answer(-EFAULT);
+  } catch (const CallError& error) {
+    thread.answer(-error.number);
   }
 }
 
 void Program::on_call(Thread& thread) {
   if (!std::exchange(thread.traps_cpuid, true)) return trap_cpuid(thread);
   const Call call = thread.call();
+  scheduler.begin_call();
   for (const auto handle :
-       {handle_time_call, handle_file_call, handle_process_call, handle_machine_call}) {
+       {handle_futex_call, handle_time_call, handle_file_call, handle_poll_call, handle_timer_call,
+        handle_option_call, handle_socket_call, handle_path_call, handle_process_call,
+        handle_signal_call, handle_machine_call}) {
     if (handle(*this, thread, call)) return;
   }
   refuse_call(*this, thread, call);
@@ -108,6 +133,9 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
   const Word flags = call.number == SYS_clone ? call.args[0] : 0;
   const ThreadId id = ++last_id_;
   Thread child{{children, tid}, id, thread.process, thread.parent};
+  child.scratch = thread.scratch;
+  child.settings = thread.settings;
+  child.creator = flags & CLONE_THREAD ? thread.creator : thread.id;
   if ((flags & CLONE_THREAD) == 0) {
     child.process = id;
     child.parent = thread.process;
@@ -120,6 +148,8 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
   if (flags & CLONE_CHILD_CLEARTID) child.clear_at_exit = call.args[3];
   threads.emplace(id, child);
   scheduler.add(id);
+  if (flags & CLONE_THREAD) scheduler.end_start();
+  scheduler.begin_call();
   scheduler.yield();
   if (is_vfork) scheduler.wait({Event::kExec, id});
   thread.is_in_vfork = is_vfork;
@@ -134,6 +164,7 @@ void Program::on_exec(Thread& thread) {
   clear_process(thread.process);
   thread.clear_at_exit = 0;
   thread.traps_cpuid = false;
+  streams.forget_files();
   prepare_executable(*this, thread);
 
   scheduler.wake({Event::kExec, thread.process});
@@ -144,24 +175,31 @@ void Program::on_signal(Thread& thread, int signal) {
   siginfo_t info{};
   ::ptrace(PTRACE_GETSIGINFO, thread.tid(), 0, &info);
   if (signal == SIGSEGV && info.si_code == SI_KERNEL && emulate_instruction(*this, thread)) return;
-  if (signal == SIGCHLD || info.si_code == SI_USER || info.si_code == SI_TKILL) {
-    info.si_pid = id_of(info.si_pid);
-    info.si_utime = info.si_stime = 0;
-    ::ptrace(PTRACE_SETSIGINFO, thread.tid(), 0, &info);
-  }
+  translate_signal(*this, info);
+  ::ptrace(PTRACE_SETSIGINFO, thread.tid(), 0, &info);
+  if (thread.process != first_id_ && thread.is_fatal(signal))
+    abandon_mutexes_of_process(*this, thread.process);
   // After a handler the thread does not repeat its poll, and the next poll has its own timeout.
   if (thread.poll_deadline && thread.has_handler(signal)) thread.poll_deadline.reset();
   thread.signal = signal;
 }
 
 void Program::remove_thread(ThreadId id) {
+  for (const auto& [other_id, other] : threads) {
+    if (other.creator == id && other.death_signal != 0)
+      death_signals_[other.process] = other.death_signal;
+  }
+  threads.at(threads.at(id).process).cpu_time_of_ended += scheduler.cpu_time(id);
+  streams.forget_files();
   children.forget(threads.at(id).tid());
   scheduler.remove(id);
   threads.erase(id);
 }
 
 void Program::clear_process(ThreadId process) {
-  std::erase_if(timers, [&](const auto& timer) { return timer.second.process == process; });
+  std::erase_if(timers, [&](const auto& timer) {
+    return timer.second.process == process && timer.second.kind == SignalTimer::kPosix;
+  });
   for (auto next = threads.upper_bound(process); next != threads.end();) {
     const Thread& thread = (next++)->second;
     if (thread.process == process) remove_thread(thread.id);
@@ -179,6 +217,10 @@ void Program::end_process(ThreadId process, int status) {
   const ThreadId parent = threads.at(process).parent;
   clear_process(process);
   remove_thread(process);
+  std::erase_if(timers, [&](const auto& timer) { return timer.second.process == process; });
+  for (auto& [id, thread] : threads) {
+    if (thread.parent == process) thread.parent = std::max(id_of(real_parent_of(thread.tid())), 1);
+  }
   interrupt_process(parent);
   scheduler.wake({Event::kExec, process});
   scheduler.wake({Event::kFiles});
@@ -187,6 +229,7 @@ void Program::end_process(ThreadId process, int status) {
 bool Program::interrupt(const Thread& thread) {
   if (thread.is_in_vfork || thread.has_exited || !thread.has_signal()) return false;
   scheduler.interrupt(thread.id);
+  scheduler.prefer(thread.id);  // the first thread that runs takes a signal to the process
   return true;
 }
 
@@ -201,6 +244,27 @@ ThreadId Program::id_of(pid_t process) const {
     if (newest->second == process) return newest->first;
   }
   return 0;
+}
+
+pid_t Program::real_id(ThreadId id) const {
+  if (id <= 0) return id;
+  if (threads.contains(id)) return threads.at(id).tid();
+  if (!real_pids.contains(id)) return kIdMin;
+  // An ended process keeps its number until its parent has waited, and while its group exists.
+  const pid_t ended = real_pids.at(id);
+  for (const auto& [other, real] : real_pids) {
+    if (real != ended && ::getpgid(real) != ended) continue;
+    if (threads.contains(other) || threads.contains(id_of(real_parent_of(real)))) return ended;
+  }
+  return kIdMin;
+}
+
+Nanos Program::cpu_time_of(ThreadId process) const {
+  Nanos sum = 0;
+  for (const auto& [id, thread] : threads) {
+    if (thread.process == process) sum += scheduler.cpu_time(id) + thread.cpu_time_of_ended;
+  }
+  return sum;
 }
 
 }  // namespace plumbline::programs::supervisor

@@ -12,10 +12,18 @@
 #include "scenarios/programs/supervisor/lines.h"
 #include "scenarios/programs/supervisor/scheduler.h"
 #include "scenarios/programs/supervisor/traced/children.h"
+#include "scenarios/programs/supervisor/traced/clock_page.h"
 #include "scenarios/programs/supervisor/traced/streams.h"
 #include "scenarios/programs/supervisor/traced/tracee.h"
 
 namespace plumbline::programs::supervisor {
+
+// What a thread can set and read back, but what must not reach the kernel. Its children inherit it.
+struct ThreadSettings {
+  int nice = 0;
+  int policy = 0;
+  int dumpable = 1;
+};
 
 struct Thread : Tracee {
   ThreadId id = 0;
@@ -29,15 +37,42 @@ struct Thread : Tracee {
   std::function<void(WokenBy)> on_wake;  // completes the call in which the thread waits
   // What a blocked call needs when the thread repeats it.
   std::optional<Nanos> poll_deadline;
-  Word bytes_written = 0;
+  Word bytes_written = 0;  // or received, with MSG_WAITALL
+  int blocked_on = -1;     // the descriptor of a transfer
+  Word scratch = 0;        // PATH_MAX bytes of its memory, for the arguments of an attempt
+  ThreadSettings settings = {};
+  ThreadId creator = 0;  // when that thread ends, this process gets `death_signal`
+  int death_signal = 0;
+  Nanos cpu_time_of_ended = 0;  // in the first thread: of the other threads that have ended
 };
 
-// A timer of timer_create. Ruby uses one to interrupt its threads.
 struct SignalTimer {
+  enum Kind {
+    kPosix,       // of timer_create
+    kAlarm,       // of alarm and setitimer
+    kDescriptor,  // of timerfd_create; it has no process and no signal
+  };
   ThreadId process = 0;
   int signal = 0;
   std::optional<Nanos> deadline;
   Nanos interval = 0;
+  Kind kind = kPosix;
+  int clock = 0;
+  bool follows_wall_clock = false;
+  Word expirations = 0;  // that the program has not yet seen
+  // Of kPosix.
+  ThreadId thread = 0;  // or 0 for any thread
+  Word value = 0;
+  int overrun = 0;
+  // Of kDescriptor: the program has the reading end of a pipe.
+  int writing_end = -1;
+  ino_t pipe = 0;
+};
+
+struct Socket {
+  bool is_stream = false;
+  Nanos receive_timeout = 0;  // 0 for none
+  Nanos send_timeout = 0;
 };
 
 // All processes and threads of one node. The functions of calls.h work on its public members.
@@ -46,7 +81,7 @@ class Program {
   Program(const std::vector<std::string>& command, const Step& init,
           std::chrono::milliseconds hang_after);
 
-  // Runs threads, one at a time, until all of them wait. Throws Stopped.
+  // Runs threads, one at a time, until all wait or the step has taken its time. Throws Stopped.
   void run(const Step& step);
   std::optional<Nanos> next_deadline() const;
 
@@ -58,12 +93,18 @@ class Program {
   void interrupt_process(ThreadId process);
   // The id that the program knows for a real process, or 0.
   ThreadId id_of(pid_t process) const;
+  // The kernel's id for a thread, a process or a group of the program. For any other positive id
+  // it returns one that the kernel never uses, so that no call reaches a stranger.
+  pid_t real_id(ThreadId id) const;
+  Nanos cpu_time_of(ThreadId process) const;
 
   Scheduler scheduler;
   Streams streams;
   Children children;
   std::map<ThreadId, Thread> threads;
   std::map<int, SignalTimer> timers;
+  std::map<ino_t, Socket> sockets;
+  ClockPage clock_page;
   std::map<ThreadId, pid_t> real_pids;  // includes ended processes, which a parent can wait for
   Nanos wall_offset = 0;                // wall clock minus monotonic clock
   std::set<std::string> warnings;       // that are in the log already
@@ -74,13 +115,15 @@ class Program {
   void on_clone(Thread& thread, bool is_vfork);
   void on_exec(Thread& thread);
   void on_signal(Thread& thread, int signal);
-  void fire_timers();
+  void set_wall_offset(Nanos offset);
+  void send_death_signals();
   // Removes what exec and exit take from a process: its timers, and all threads but the first.
   void clear_process(ThreadId process);
 
   std::uint64_t salt_;  // differs between nodes, and between the starts of a node
   ThreadId first_id_ = 0;
   ThreadId last_id_ = 0;
+  std::map<ThreadId, int> death_signals_;  // that are due, by process
 };
 
 }  // namespace plumbline::programs::supervisor

@@ -5,8 +5,11 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include <sys/ioctl.h>
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 
 #include "scenarios/programs/supervisor/lines.h"
 
@@ -24,11 +27,18 @@ Streams::Streams() {
   }
 }
 
-FileKind Streams::kind_of(pid_t thread, int descriptor) const {
+OpenFile Streams::look_up(pid_t thread, int descriptor) const {
+  if (const auto found = known_.find({thread, descriptor}); found != known_.end())
+    return found->second;
+  const std::string path = fmt::format("/proc/{}/fd/{}", thread, descriptor);
   struct stat file {};
-  if (::stat(fmt::format("/proc/{}/fd/{}", thread, descriptor).c_str(), &file) != 0) {
-    return FileKind::kMayBlock;
-  }
+  if (::stat(path.c_str(), &file) != 0) return {};
+  return known_[{thread, descriptor}] = {classify(path, file),
+                                         S_ISFIFO(file.st_mode) ? file.st_ino : 0,
+                                         S_ISSOCK(file.st_mode) ? file.st_ino : 0};
+}
+
+FileKind Streams::classify(const std::string& path, const struct stat& file) const {
   for (int i = 0; i < 3; ++i) {
     if (file.st_dev == files_[i].st_dev && file.st_ino == files_[i].st_ino) return FileKind{i};
   }
@@ -37,13 +47,24 @@ FileKind Streams::kind_of(pid_t thread, int descriptor) const {
     return is_random ? FileKind::kRandom : FileKind::kNeverBlocks;
   }
   // Some kernels show an eventfd as an empty regular file.
-  return S_ISREG(file.st_mode) && file.st_size > 0 ? FileKind::kNeverBlocks : FileKind::kMayBlock;
+  if (S_ISREG(file.st_mode) && file.st_size > 0) return FileKind::kNeverBlocks;
+  std::error_code error;
+  const bool has_signals = std::filesystem::read_symlink(path, error) == "anon_inode:[signalfd]";
+  return has_signals ? FileKind::kSignals : FileKind::kMayBlock;
 }
 
 bool Streams::feed_input() {
   const ssize_t written = input_.empty() ? 0 : ::write(pipes_[0][1], input_.data(), input_.size());
   if (written > 0) input_.erase(0, written);
   return written > 0;
+}
+
+std::string Streams::take_input(std::size_t size_max) {
+  int size = 0;
+  ::ioctl(pipes_[0][0], FIONREAD, &size);
+  std::string bytes(std::min<std::size_t>(size, size_max), '\0');
+  if (!bytes.empty()) bytes.resize(std::max(::read(pipes_[0][0], bytes.data(), bytes.size()), 0L));
+  return bytes;
 }
 
 void Streams::add_output(std::string_view bytes) {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <sys/ptrace.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/wait.h>
 
@@ -24,6 +25,8 @@ namespace {
 constexpr long kRestartIfAsked = -512;  // ERESTARTSYS
 constexpr long kRestartAlways = -513;   // ERESTARTNOINTR
 constexpr long kRestartLater = -516;    // ERESTART_RESTARTBLOCK
+
+constexpr Word kIgnoredByDefault = (1 << SIGCHLD | 1 << SIGCONT | 1 << SIGURG | 1 << SIGWINCH) >> 1;
 
 void check_copied(ssize_t copied, std::size_t size) {
   if (copied < 0 && (errno == EPERM || errno == ENOSYS)) {
@@ -53,10 +56,7 @@ int Tracee::resume(int request, int signal) {
 }
 
 void Tracee::resume_within_call(int request) {
-  if (const int status = resume(request, 0); !WIFSTOPPED(status)) {
-    throw Stopped{
-        "exit", fmt::format("the program was killed by signal {} from outside", WTERMSIG(status))};
-  }
+  if (!WIFSTOPPED(resume(request, 0))) throw killed_from_outside(SIGKILL);
 }
 
 int Tracee::run(int signal) { return resume(PTRACE_CONT, signal); }
@@ -97,6 +97,29 @@ long Tracee::attempt(const Call& call) {
 
 void Tracee::repeat() { change_registers().rax = kRestartAlways; }
 
+void Tracee::before_entry(const std::function<void()>& work) {
+  constexpr long kSyscallInLoop = 0xfceb050f;  // 1: syscall; jmp 1b
+  finish();
+  const user_regs_struct entry = registers_;
+  const long code = ::ptrace(PTRACE_PEEKTEXT, tid_, entry.rip, 0);
+  if (::ptrace(PTRACE_POKETEXT, tid_, entry.rip, kSyscallInLoop) != 0)
+    throw cannot_trace(fmt::format("no access to its code: {}", std::strerror(errno)));
+  Word blocked = 0;
+  const Word all = ~Word{0};
+  ::ptrace(PTRACE_GETSIGMASK, tid_, sizeof blocked, &blocked);
+  ::ptrace(PTRACE_SETSIGMASK, tid_, sizeof all, &all);
+  work();
+  ::ptrace(PTRACE_SETSIGMASK, tid_, sizeof blocked, &blocked);
+  ::ptrace(PTRACE_POKETEXT, tid_, entry.rip, code);
+  change_registers() = entry;
+}
+
+long Tracee::inject(const Call& call) {
+  answer(SYS_getpid);  // the loop makes this call next, and the filter stops it
+  resume_within_call(PTRACE_CONT);
+  return attempt(call);
+}
+
 void Tracee::read(Word address, void* into, std::size_t size) const {
   const iovec here{into, size};
   const iovec there{std::bit_cast<void*>(address), size};
@@ -111,20 +134,38 @@ void Tracee::write(Word address, std::string_view bytes) const {
 
 std::string Tracee::read_text(Word address) const {
   std::string text;
-  while (const char c = load<char>(address++)) text += c;
-  return text;
+  for (;;) {
+    char piece[256];  // aligned, so that it lies within one page
+    const std::size_t size = sizeof piece - (address + text.size()) % sizeof piece;
+    read(address + text.size(), piece, size);
+    const std::size_t length = ::strnlen(piece, size);
+    text.append(piece, length);
+    if (length < size) return text;
+  }
 }
 
 bool Tracee::has_signal() const {
   auto masks = signal_masks(tid_);
-  constexpr Word kIgnoredByDefault =
-      (1 << SIGCHLD | 1 << SIGCONT | 1 << SIGURG | 1 << SIGWINCH) >> 1;
   const Word ignored = masks["SigIgn"] | (kIgnoredByDefault & ~masks["SigCgt"]);
   return ((masks["SigPnd"] | masks["ShdPnd"]) & ~masks["SigBlk"] & ~ignored) != 0;
 }
 
 bool Tracee::has_handler(int signal) const {
   return signal_masks(tid_)["SigCgt"] >> (signal - 1) & 1;
+}
+
+bool Tracee::is_pending(int signal) const {
+  auto masks = signal_masks(tid_);
+  return (masks["SigPnd"] | masks["ShdPnd"]) >> (signal - 1) & 1;
+}
+
+bool Tracee::is_fatal(int signal) const {
+  auto masks = signal_masks(tid_);
+  return ~(masks["SigCgt"] | masks["SigIgn"] | kIgnoredByDefault) >> (signal - 1) & 1;
+}
+
+std::string Tracee::path_of(int descriptor) const {
+  return fmt::format("/proc/{}/fd/{}", tid_, descriptor);
 }
 
 }  // namespace plumbline::programs::supervisor

@@ -2,7 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <set>
+#include <utility>
 #include <vector>
 
 namespace plumbline::programs::supervisor {
@@ -136,6 +138,61 @@ TEST(SupervisorScheduler, InputEndsANapAndTheTimeoutBeforeItStays) {
   scheduler.wake({Event::kFiles});
   EXPECT_EQ(scheduler.next(), 1);
   EXPECT_EQ(scheduler.woken_by(1), WokenBy::kDeadline);
+}
+
+// Three threads make 3,000 calls. Returns which thread ran at which time.
+std::vector<std::pair<ThreadId, Nanos>> work(std::uint64_t seed, bool logs) {
+  Scheduler scheduler = with_threads(3, seed);
+  scheduler.let_work_take_time();
+  scheduler.end_start();
+  std::vector<std::pair<ThreadId, Nanos>> runs;
+  for (Nanos step = 0; runs.size() < 3'000; scheduler.begin_call()) {
+    while (!scheduler.next()) scheduler.advance_to(step = scheduler.next_deadline().value());
+    EXPECT_LE(scheduler.now() - step, Scheduler::kStepMax);
+    if (logs) {
+      scheduler.read_clock();
+      scheduler.begin_call();
+      scheduler.count_log();
+    }
+    runs.emplace_back(*scheduler.next(), scheduler.now());
+    scheduler.count_progress();
+  }
+  return runs;
+}
+
+TEST(SupervisorScheduler, CallsTakeTimeAndLogsChangeNothing) {
+  const auto runs = work(1, false);
+  EXPECT_GE(runs.back().second - runs.front().second, 2'990 * Pace::kCallMin);
+  EXPECT_EQ(runs, work(1, true));
+  EXPECT_NE(runs.front(), work(2, false).front());
+}
+
+TEST(SupervisorScheduler, RandomBytesIgnoreTimeAndOtherRequests) {
+  Scheduler first = with_threads(2);
+  Scheduler second = first;
+  second.advance_to(1'000'000'000);
+  second.next();
+  second.random_bytes(1, 4);
+  EXPECT_NE(second.random_bytes(2, 8), second.random_bytes(2, 8));
+  EXPECT_EQ(first.random_bytes(1, 8), second.random_bytes(1, 8));
+}
+
+TEST(SupervisorPace, SomeSeedsHaveLongHoldsAndAllKeepTheirShare) {
+  constexpr Nanos kEnd = 1'000'000'000;
+  std::set<bool> has_long_holds;
+  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+    Pace pace;
+    pace.set_seed(seed);
+    Nanos sum = 0, longest = 0;
+    for (Nanos now = 0; now < kEnd; now += 20'000) {
+      const Nanos hold = pace.hold_duration(now);
+      sum += hold;
+      longest = std::max(longest, hold);
+    }
+    EXPECT_LE(sum, kEnd / Pace::kHoldShare + longest);
+    has_long_holds.insert(longest > Pace::kHoldMax);
+  }
+  EXPECT_EQ(has_long_holds.size(), 2U);
 }
 
 }  // namespace

@@ -6,33 +6,19 @@ import pathlib
 import shutil
 import subprocess
 import sys
-import tempfile
 import textwrap
-import unittest
 
+from supervised import SECOND, WALL, Supervised
+from support.containers import forbidding
 from support.program import given, main
-from support.waiting import SECONDS_MAX, until
+from support.waiting import until
 
-SECOND = 10**9
-WALL = 1_700_000_000 * SECOND
-EXITED = "the program exited with status 0"
 DONE = {"done": True, "supervised": True}
 
 
 def python(code):
     imports = "import ctypes, os, select, signal, socket, subprocess, sys, threading, time\n"
     return [sys.executable, "-uSc", imports + textwrap.dedent(code)]
-
-
-def forbidding(call):
-    """The start of a command in which this system call fails with EPERM, as in some containers."""
-    return python(f"""
-        lib = ctypes.CDLL("libseccomp.so.2")
-        lib.seccomp_init.restype = ctypes.c_void_p
-        rules = ctypes.c_void_p(lib.seccomp_init(0x7fff0000))
-        lib.seccomp_rule_add(rules, 0x50001, lib.seccomp_syscall_resolve_name(b"{call}"), 0)
-        assert lib.seccomp_load(rules) == 0
-        os.execv(sys.argv[1], sys.argv[1:])""")
 
 
 def live_processes():
@@ -46,58 +32,6 @@ def live_processes():
         if b"State:\tZ" not in text:
             found[int(path.name)] = int(text.split(b"TracerPid:")[1].split()[0])
     return found
-
-
-class Node:
-    def __init__(self, process, log):
-        self.process, self.log_file = process, log
-        self.now, self.lines, self.last = 0, [], {}
-
-    def step(self, **members):
-        line = json.dumps({"now_ns": self.now, "wall_ns": WALL + self.now, **members})
-        print(line, file=self.process.stdin, flush=True)
-        for line in self.process.stdout:
-            if line.startswith(('{"done"', '{"stopped"')):
-                self.last = json.loads(line)
-                return
-            self.lines.append(line[:-1])
-        raise AssertionError(f"the supervisor ended without a last line: {self.log()}")
-
-    def run(self, seconds=1000):
-        while self.last.get("wake_ns", float("inf")) <= seconds * SECOND:
-            assert self.last["wake_ns"] > self.now
-            self.now = self.last["wake_ns"]
-            self.step()
-
-    def log(self):
-        return self.log_file.read_text()
-
-
-class Supervised(unittest.TestCase):
-    def setUp(self):
-        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-
-    def start(self, command, init=(), seconds=1000, hang_ms=SECONDS_MAX * 1000, under=(),
-              **options):
-        log = self.enterContext(tempfile.NamedTemporaryFile())
-        process = self.enterContext(subprocess.Popen(
-            [*under, given.supervise, str(hang_ms), *command], cwd=self.folder, text=True,
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, **options))
-        node = Node(process, pathlib.Path(log.name))
-        node.step(**{"dest": "n0", "body": 0, "lockstep": 1, "seed": 1, "start": 0, **dict(init)})
-        node.run(seconds)
-        return node
-
-    def output(self, command, **options):
-        node = self.start(command, **options)
-        self.assertEqual(node.last.get("text"), EXITED, node.log())
-        return node.lines
-
-    def assert_stops(self, command, kind, text, **options):
-        node = self.start(command, **options)
-        self.assertEqual(node.last.get("stopped"), kind, (node.last, node.log()))
-        self.assertRegex(node.last["text"], text)
-        self.assertEqual(node.process.wait(), 1)
 
 
 class Streams(Supervised):
@@ -155,6 +89,24 @@ class Time(Supervised):
         node.step(body=1, wall_ns=WALL - 5 * SECOND)
         self.assertEqual(node.lines, ["1700000000 86400", "1699999995 86400"])
 
+    def test_a_wait_for_a_time_of_the_wall_clock_follows_its_jump(self):
+        node = self.start(python("""
+            ctypes.CDLL(None).clock_nanosleep(0, 1, (ctypes.c_long * 2)(1700000100, 0), None)
+            print(round(time.monotonic()))"""), seconds=1)
+        node.step(wall_ns=WALL + 101 * SECOND)
+        self.assertEqual(node.lines, ["86400"])
+
+    def test_clocks_are_read_without_a_stop_and_show_the_same_with_one(self):
+        command = python("""
+            print(sum(time.time_ns() - time.monotonic_ns() * 2 for _ in range(5000)))
+            # The supervisor has no model for the file under this name.
+            print(open("/proc/self/./status").read().split("ctxt_switches:")[1].split()[0])""")
+        for init in ({}, {"timed": True}):
+            times, stops = self.output(command, init=init)
+            slow = self.output(command, init=init, under=forbidding("memfd_create"))
+            self.assertEqual(times, slow[0])
+            self.assertLess(int(stops) * 2, int(slow[1]))
+
     def test_a_loop_that_polls_lets_time_pass_and_answers_at_once(self):
         node = self.start(python("""
             while True:
@@ -183,8 +135,8 @@ class Time(Supervised):
 
     def test_a_spin_is_a_hang_with_or_without_system_calls(self):
         for body in (":", "kill -0 $$", "(:)"):
-            self.assert_stops(["sh", "-c", f"while :; do {body}; done"], "hang", "200 ms of CPU",
-                              hang_ms=200)
+            self.assert_stops(["sh", "-c", f"while :; do {body}; done"], "hang",
+                              '200 ms of CPU.*thread "', hang_ms=200)
 
 
 class Chance(Supervised):
@@ -194,7 +146,7 @@ class Chance(Supervised):
         libc.getauxval.restype = ctypes.c_void_p
         print(ctypes.string_at(libc.getauxval(25), 16))
         order = []
-        threads = [threading.Thread(target=lambda i=i: [order.append(i) or os.write(2, b".")
+        threads = [threading.Thread(target=lambda i=i: [order.append(i) or os.sched_yield()
                                                         for _ in range(20)]) for i in range(4)]
         [thread.start() for thread in threads]
         [thread.join() for thread in threads]
@@ -211,6 +163,15 @@ class Chance(Supervised):
         self.assertEqual(len(first), 7)
         for init in ({"seed": 2}, {"dest": "n1"}, {"start": 1}):
             self.assertEqual(first & set(self.output(self.SOURCES, init=init)), set())
+
+    def test_the_machine_has_one_processor_and_repeats(self):
+        command = ["sh", "-c", """getconf _NPROCESSORS_ONLN; getconf _NPROCESSORS_CONF; nproc
+            grep -c ^processor /proc/cpuinfo
+            for name in stat meminfo uptime loadavg $$/stat $$/statm $$/status; do
+              cat /proc/$name || exit; done"""]
+        lines = self.output(command)
+        self.assertEqual(lines[:4], ["1"] * 4)
+        self.assertEqual(lines, self.output(command))
 
     def test_a_new_seed_changes_only_the_future(self):
         nodes = [self.start(python("while input(): print(os.urandom(8))")) for _ in range(2)]
@@ -305,9 +266,10 @@ class Processes(Supervised):
 
 class Refusals(Supervised):
     def test_a_call_without_a_model_is_named(self):
+        os.mkfifo(self.folder / "fifo")
         for code, text in (("socket.socket().bind(('127.0.0.1', 0))", "bind.*on stdout"),
-                           ("signal.alarm(1)", "alarm.*use a sleep"),
-                           ("ctypes.CDLL(None).inotify_init()", "inotify_init.*lockstep")):
+                           ("open('fifo')", "named pipe fifo.*socketpair"),
+                           ("ctypes.CDLL(None).unshare(0)", "unshare.*lockstep")):
             self.assert_stops(python(code), "refused", text)
 
     def test_a_run_changes_no_file(self):
@@ -334,10 +296,10 @@ class Refusals(Supervised):
         for call in ("ptrace", "prctl", "process_vm_readv"):
             self.assert_stops(["cat"], "cannot-trace", "lockstep", under=forbidding(call), env=env)
 
-    def test_forbidden_fixed_addresses_are_a_warning(self):
+    def test_forbidden_fixed_addresses_leave_the_log_alone(self):
         node = self.start(["echo", "runs"], under=forbidding("personality"))
         self.assertEqual(node.lines, ["runs"])
-        self.assertIn("ADDR_NO_RANDOMIZE", node.log())
+        self.assertEqual(node.log(), "")
 
 
 main("supervise")

@@ -1,0 +1,19 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace plumbline::programs {
+
+// Something that the supervisor asks of the machine.
+struct MachineNeed {
+  std::string name;
+  std::string remedy;
+  bool is_met = false;
+  bool is_essential = false;  // otherwise programs run without it, but some do not repeat
+};
+
+// Tries each need in a child process, at the first call.
+const std::vector<MachineNeed>& probe_machine();
+
+}  // namespace plumbline::programs

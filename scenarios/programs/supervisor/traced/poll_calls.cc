@@ -1,0 +1,95 @@
+#include <sys/syscall.h>
+#include <cerrno>
+#include <csignal>
+#include <utility>
+
+#include "scenarios/programs/supervisor/traced/calls.h"
+
+namespace plumbline::programs::supervisor {
+namespace {
+
+constexpr long kEpollPwait2 = 441;  // older headers lack its name
+
+// Three calls reduce their timeout by the time that has passed.
+void store_time_left(const Program& program, const Thread& thread, std::optional<Nanos> deadline) {
+  if (!deadline) return;
+  const Call call = thread.call();
+  const Nanos left = time_left(program, *deadline);
+  try {
+    if (call.number == SYS_select) store_time(thread, call.args[4], left, 1000);
+    if (call.number == SYS_pselect6) store_time(thread, call.args[4], left);
+    if (call.number == SYS_ppoll) store_time(thread, call.args[2], left);
+  } catch (const BadAddress&) {
+    return;  // the kernel also accepts a timeout in read-only memory
+  }
+}
+
+void answer_timeout(Thread& thread, const Call& call) {
+  thread.answer(call.number == SYS_rt_sigtimedwait ? -EAGAIN : 0);
+  if (call.number != SYS_select && call.number != SYS_pselect6) return;
+  const std::string empty_set((call.int_arg(0) + 63L) / 64 * 8, '\0');
+  for (const Word set : {call.args[1], call.args[2], call.args[3]}) {
+    if (set != 0) thread.write(set, empty_set);
+  }
+}
+
+// `endless` is the thread's call without its timeout, so that the kernel's clock plays no part.
+// Returns the result of the attempt.
+long handle_poll(Program& program, Thread& thread, const Call& endless,
+                 std::optional<Nanos> deadline, bool unblocks_signals) {
+  if (thread.poll_deadline) deadline = std::exchange(thread.poll_deadline, {});
+  const long result = thread.attempt(endless);
+  if (result != Tracee::kBlocked) {
+    // Some runtimes poll stderr before each write.
+    program.scheduler.count_glance(Scheduler::kEmptyPoll);
+  } else if (!unblocks_signals || !thread.has_signal()) {
+    program.scheduler.wait({Event::kFiles}, deadline);
+    thread.on_wake = [&program, &thread, deadline](WokenBy cause) {
+      store_time_left(program, thread, deadline);
+      if (cause == WokenBy::kDeadline) return answer_timeout(thread, thread.call());
+      thread.poll_deadline = deadline;
+    };
+  }
+  return result;
+}
+
+void wait_for_signal(Program& program, Thread& thread, const Call& call) {
+  const Call endless = call.with(1, thread.scratch).with(2, 0);
+  if (handle_poll(program, thread, endless, load_timeout(program, thread, call.args[2]), false) < 0)
+    return;
+  auto info = thread.load<siginfo_t>(thread.scratch);
+  translate_signal(program, info);
+  thread.store(call.args[1], info);
+}
+
+}  // namespace
+
+bool handle_poll_call(Program& program, Thread& thread, const Call& call) {
+  const auto& args = call.args;
+  const auto poll_ms = [&](int index, Word mask) {
+    std::optional<Nanos> deadline;
+    if (const Nanos ms = call.int_arg(index); ms >= 0)
+      deadline = program.scheduler.now() + ms * 1'000'000;
+    handle_poll(program, thread, call.with(index, -1), deadline, mask != 0);
+  };
+  const auto poll_timespec = [&](int index, Word mask, Nanos unit = 1) {
+    handle_poll(program, thread, call.with(index, 0),
+                load_timeout(program, thread, args[index], unit), mask != 0);
+  };
+  switch (call.number) {
+    case SYS_poll: poll_ms(2, 0); break;
+    case SYS_epoll_wait: poll_ms(3, 0); break;
+    case SYS_epoll_pwait: poll_ms(3, args[4]); break;
+    case kEpollPwait2: poll_timespec(3, args[4]); break;
+    case SYS_ppoll: poll_timespec(2, args[3]); break;
+    case SYS_select: poll_timespec(4, 0, 1000); break;
+    case SYS_pselect6: poll_timespec(4, args[5]); break;
+    case SYS_rt_sigtimedwait: wait_for_signal(program, thread, call); break;
+    case SYS_pause:
+    case SYS_rt_sigsuspend: handle_poll(program, thread, call, {}, true); break;
+    default: return false;
+  }
+  return true;
+}
+
+}  // namespace plumbline::programs::supervisor

@@ -1,0 +1,19 @@
+"""Imitates a container or a processor that lacks a system call."""
+
+import sys
+
+LAUNCHER = """
+import ctypes, os, sys
+lib = ctypes.CDLL("libseccomp.so.2")
+lib.seccomp_init.restype = ctypes.c_void_p
+rules = ctypes.c_void_p(lib.seccomp_init(0x7fff0000))
+equals = (ctypes.c_uint * 6)(0, 4, {argument})
+number = lib.seccomp_syscall_resolve_name(b"{call}")
+assert lib.seccomp_rule_add_array(rules, 0x50001, number, int({argument} != 0), equals) == 0
+assert lib.seccomp_load(rules) == 0
+os.execv(sys.argv[1], sys.argv[1:])"""
+
+
+def forbidding(call, argument=0):
+    """The start of a command in which the call fails with EPERM, perhaps for one first argument."""
+    return [sys.executable, "-Sc", LAUNCHER.format(call=call, argument=argument)]

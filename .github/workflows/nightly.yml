@@ -23,7 +23,10 @@ concurrency: plumbline-ledger
 jobs:
   night:
     runs-on: ubuntu-latest
-    container: debian:12
+    container:
+      image: debian:12
+      # Only `sim --bin` needs this: Docker's default profile keeps addresses random.
+      options: --security-opt seccomp=unconfined
     steps:
       - uses: actions/checkout@v4
       - run: if [ -n "$PLUMBLINE_ARCHIVE" ]; then apt-get update && apt-get install -y --no-install-recommends ca-certificates cmake curl g++ make && curl -fsSL "$PLUMBLINE_ARCHIVE" | tar -xz -C /usr/local --strip-components=1; fi

@@ -12,7 +12,10 @@ env:
 jobs:
   seeds:
     runs-on: ubuntu-latest
-    container: debian:12
+    container:
+      image: debian:12
+      # Only `sim --bin` needs this: Docker's default profile keeps addresses random.
+      options: --security-opt seccomp=unconfined
     strategy:
       fail-fast: false
       matrix:

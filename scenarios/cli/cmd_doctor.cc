@@ -9,6 +9,7 @@
 #include <filesystem>
 
 #include "scenarios/cli/commands.h"
+#include "scenarios/cli/doctor.h"
 #include "scenarios/cli/suite_files.h"
 #include "scenarios/cli/terminal.h"
 #include "scenarios/explore/campaign.h"
@@ -92,7 +93,20 @@ Status try_each_store(Doctor& doctor, const Program& program) {
   return {};
 }
 
-Exit run_doctor(const Program& program, const std::string& format) {
+// Only `sim --bin` has these needs, so a machine without them is still healthy.
+reports::Json report_needs(const Doctor& doctor, const std::vector<programs::MachineNeed>& needs) {
+  reports::Json rows = reports::Json::array();
+  for (const programs::MachineNeed& need : needs) {
+    rows.push_back(
+        {{"ok", need.is_met}, {"what", need.name}, {"advice", need.is_met ? "" : need.remedy}});
+    const std::string line = need.is_met ? "ok   sim --bin has " + need.name
+                                         : "note sim --bin lacks " + need.name + ": " + need.remedy;
+    if (!doctor.is_json) std::puts(line.c_str());
+  }
+  return rows;
+}
+
+Exit run_doctor(const Program& program, const std::string& format, const ProbeMachine& probe) {
   Doctor doctor{.is_json = format == "json"};
   doctor.say(true, std::to_string(scenarios::usable_processors()) + " processors", "");
   struct statvfs disk {};
@@ -110,17 +124,24 @@ Exit run_doctor(const Program& program, const std::string& format) {
              "was not found; start plumbline in the source directory, or name scenario files");
   if (const Status tried = try_each_store(doctor, program); !tried)
     doctor.say(false, "no seed has run", tried.error().detail);
-  if (doctor.is_json) print_json({{"healthy", doctor.healthy}, {"checks", doctor.checks}});
+  const reports::Json needs = report_needs(doctor, probe());
+  if (doctor.is_json)
+    print_json({{"healthy", doctor.healthy}, {"checks", doctor.checks}, {"programs", needs}});
   return doctor.healthy ? Exit::kPassed : Exit::kInfrastructure;
 }
 
 }  // namespace
 
 void add_doctor(CLI::App& app, Program& program) {
+  add_doctor_with(app, program, [] { return std::vector<programs::MachineNeed>(); });
+}
+
+void add_doctor_with(CLI::App& app, Program& program, const ProbeMachine& probe) {
   CLI::App* command = app.add_subcommand("doctor", "Check whether this machine can run plumbline");
   auto format = std::make_shared<std::string>();
   add_format_option(*command, *format);
-  command->callback([format, &program] { program.exit = run_doctor(program, *format); });
+  command->callback(
+      [format, probe, &program] { program.exit = run_doctor(program, *format, probe); });
 }
 
 }  // namespace plumbline::cli

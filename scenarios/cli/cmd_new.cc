@@ -37,17 +37,32 @@ constexpr ProjectFile kServerFiles[] = {
 
 struct Language {
   ProjectFile file;
-  const char* command;  // up to the workload
+  std::string runtime;  // its Debian package
+  std::string build;
+  std::string node;
 };
 const std::map<std::string, Language> kLanguages = {
-    {"python", {{"examples/programs/node.py", "node.py"}, "plumbline sim --bin ./node.py"}},
-    {"node", {{"examples/programs/node.js", "node.js"}, "plumbline sim --bin ./node.js"}},
-    {"go",
-     {{"examples/programs/node.go", "node.go"}, "go build node.go\n  plumbline sim --bin ./node"}},
+    {"python", {{"examples/programs/node.py", "node.py"}, "python3", "", "./node.py"}},
+    {"node", {{"examples/programs/node.js", "node.js"}, "nodejs", "", "./node.js"}},
+    {"go", {{"examples/programs/node.go", "node.go"}, "golang-go", "go build node.go", "./node"}},
 };
+constexpr ProjectFile kPipelineOfNode = {"packaging/ci/program.yml",
+                                         ".github/workflows/plumbline.yml"};
+
+std::string fill_in(std::string text, const Language& language) {
+  const auto replace = [&](std::string_view mark, const std::string& value) {
+    if (const std::size_t at = text.find(mark); at != text.npos)
+      text.replace(at, mark.size(), value);
+  };
+  replace("@RUNTIME@", language.runtime);
+  replace("@BUILD@", language.build);
+  replace("@NODE@", language.node);
+  return text;
+}
 
 // REQUIRES: the folder is empty or absent. It is so again after an error.
-Status write_project(const fs::path& folder, std::span<const ProjectFile> sources) {
+Status write_project(const fs::path& folder, std::span<const ProjectFile> sources,
+                     const Language& language) {
   std::error_code error;
   const bool existed = fs::exists(folder, error);
   Status written;
@@ -59,7 +74,7 @@ Status write_project(const fs::path& folder, std::span<const ProjectFile> source
       break;
     }
     fs::create_directories((folder / name).parent_path(), error);
-    written = replace_file(folder / name, *text);
+    written = replace_file(folder / name, fill_in(*text, language));
     if (!written) break;
     if (text->starts_with("#!"))
       fs::permissions(folder / name, fs::perms::owner_exec, fs::perm_options::add, error);
@@ -75,7 +90,9 @@ Exit run_new(const std::string& folder, const std::string& format, bool is_serve
              const std::string& language) {
   std::span<const ProjectFile> sources = kProjectFiles;
   if (is_server) sources = kServerFiles;
-  if (!language.empty()) sources = {&kLanguages.at(language).file, 1};
+  const Language chosen = language.empty() ? Language{} : kLanguages.at(language);
+  const ProjectFile files_of_node[] = {chosen.file, kPipelineOfNode};
+  if (!language.empty()) sources = files_of_node;
   std::error_code error;
   const bool is_free = !fs::exists(folder, error) ||
                        (fs::is_directory(folder, error) && fs::is_empty(folder, error));
@@ -83,7 +100,7 @@ Exit run_new(const std::string& folder, const std::string& format, bool is_serve
     complain(reports::shell_word(folder) + " is not an empty folder; name a new one");
     return Exit::kUsage;
   }
-  if (const Status written = write_project(folder, sources); !written) {
+  if (const Status written = write_project(folder, sources, chosen); !written) {
     complain(written.error().detail);
     return Exit::kInfrastructure;
   }
@@ -95,8 +112,10 @@ Exit run_new(const std::string& folder, const std::string& format, bool is_serve
   }
   const std::string word = reports::shell_word(folder);
   if (!language.empty()) {
+    const std::string command =
+        chosen.build + (chosen.build.empty() ? "" : "\n  ") + "plumbline sim --bin " + chosen.node;
     std::printf("%s has a replicated set with a bug. Find it:\n\n  cd %s\n  %s -w broadcast\n",
-                word.c_str(), word.c_str(), kLanguages.at(language).command);
+                word.c_str(), word.c_str(), command.c_str());
     return Exit::kPassed;
   }
   if (is_server) {

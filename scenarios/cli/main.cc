@@ -6,6 +6,7 @@
 #include "nodes/base/quick_build.h"
 #include "scenarios/cli/bin_options.h"
 #include "scenarios/cli/commands.h"
+#include "scenarios/cli/doctor.h"
 #include "scenarios/procedures/system.h"
 #include "scenarios/programs/child.h"
 #include "scenarios/programs/program_system.h"
@@ -41,12 +42,15 @@ int main(int argc, char** argv) {
   all.push_back(plumbline::programs::program_system());
   const Systems systems("plumbline", std::move(all));
   Program program{.systems = systems, .suites = "scenarios/suites", .store_suites = store_suites};
+  const auto add_full_doctor = +[](CLI::App& app, Program& self) {
+    add_doctor_with(app, self, plumbline::programs::probe_machine);
+  };
   program.add_bin_options = add_bin_options;
   CLI::App app{"Tests the Plumbline store: simulates clusters with faults and checks the results.",
                "plumbline"};
   for (const auto add : {add_sim, add_replay, add_shrink, add_why, add_retest, add_list, add_trace,
                          add_merge, add_report, add_new, add_check, add_explain, add_real,
-                         add_plants, add_model_check, add_doctor, add_version, add_rerun}) {
+                         add_plants, add_model_check, add_full_doctor, add_version, add_rerun}) {
     add(app, program);
   }
   return run(app, program, argc, argv);

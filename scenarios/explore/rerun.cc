@@ -105,6 +105,11 @@ void warm_up(const RunRequest& request) {
 std::string hash_and_events(const RunRequest& request, const std::string& trace) {
   SimRun run(request);
   run.run();
+  if (request.scenario.program) {
+    RunResult result;
+    run.cluster().revise_verdict(result);
+    if (result.verdict == RunVerdict::kInfrastructure) return "ended early: " + result.sentence;
+  }
   const sim::TraceRecorder& recorder = run.simulation().trace();
   if (!trace.empty() && !recorder.write(trace)) return {};
   return dump_json(Json{{"trace_hash", recorder.hash()}, {"events", run.simulation().events()}});

@@ -42,6 +42,7 @@ std::string difference_of_programs(const std::string& first, const std::string& 
 
 // Runs it again elsewhere; on a difference the result says so, and both traces are beside the run.
 void check_determinism(const std::string& run_json, const Scenario& scenario, RunResult& result) {
+  if (result.verdict == RunVerdict::kInfrastructure) return;
   const std::filesystem::path directory = std::filesystem::path(run_json).parent_path();
   const Rerun again = rerun_in_new_process(run_json, "");
   if (again.ran && again.trace_hash == result.trace_hash && again.events == result.events) return;
@@ -73,6 +74,8 @@ void check_determinism(const std::string& run_json, const Scenario& scenario, Ru
   result.sentence +=
       scenario.program->lockstep
           ? "; take all time from now_ns and wall_ns, and all chance from seed"
+      : !scenario.program->machine_lacks.empty()
+          ? "; the program may be right, because " + scenario.program->machine_lacks
           : "; look for a file, or an instruction such as rdrand, that gives the node other values";
 }
 

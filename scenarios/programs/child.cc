@@ -15,6 +15,7 @@
 #include "real/descriptors/close_from.h"
 #include "scenarios/programs/process_tree.h"
 #include "scenarios/programs/supervisor/environment.h"
+#include "scenarios/programs/supervisor/lines.h"
 #include "sim/simulated_code.h"
 
 namespace plumbline::programs {
@@ -197,6 +198,12 @@ std::optional<Stopped> Child::find_exit() const {
   siginfo_t end{};
   ::waitid(P_PID, static_cast<id_t>(id_), &end, WEXITED | WNOHANG | WNOWAIT);
   if (end.si_pid == 0) return std::nullopt;
+  // The kernel and its helpers send these signals when memory runs out.
+  if (end.si_code == CLD_KILLED &&
+      (end.si_status == SIGKILL || (is_supervised_ && end.si_status == SIGTERM))) {
+    const auto [kind, text] = supervisor::killed_from_outside(end.si_status);
+    return Stopped{kind, text};
+  }
   const char* const cause =
       end.si_code == CLD_EXITED ? "exited with status " : "was killed by signal ";
   return Stopped{"exit", "the program " + std::string(cause) + std::to_string(end.si_status)};

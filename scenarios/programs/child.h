@@ -15,6 +15,11 @@ namespace plumbline::programs {
 // With this first argument, main() must pass the others to supervise().
 inline constexpr std::string_view kSuperviseCommand = "supervise-node";
 
+// Whether the first line asks the supervisor to let work take time.
+inline bool is_timed(const scenarios::ProgramSpec& program) {
+  return program.work_takes_time && !program.lockstep;
+}
+
 // What a program did in answer to one line.
 struct Step {
   std::vector<Message> messages;

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "reports/text.h"
+#include "scenarios/programs/supervisor/lines.h"
 #include "scenarios/run/identity.h"
 
 namespace plumbline::programs {
@@ -24,7 +25,9 @@ bool names_error(std::string_view line) {
 // Python prints its error after the stack, but most runtimes print it before.
 std::string telling_line(std::string_view log) {
   std::vector<std::string_view> lines = reports::lines_of(log);
-  std::erase(lines, "");
+  std::erase_if(lines, [](std::string_view line) {
+    return line.empty() || line.starts_with(supervisor::kNotePrefix);
+  });
   if (lines.empty()) return "it printed nothing to stderr";
   const auto error = std::find_if(lines.rbegin(), lines.rend(), names_error);
   return excerpt_of(error == lines.rend() ? lines.back() : *error);
@@ -42,6 +45,8 @@ Failure failure_of(const std::string& node, const Stopped& stopped, std::string_
     const std::string cause = telling_line(log);
     failure.property = "exit " + scenarios::gist_of(cause);
     failure.sentence = node + " has ended (" + text + "): " + cause;
+  } else if (stopped.kind == "killed") {
+    return {RunVerdict::kInfrastructure, "infrastructure", node + " was killed: " + text, node};
   } else if (stopped.kind != "hang") {
     failure.verdict = RunVerdict::kInfrastructure;
     failure.property = scenarios::kUnsupportedProgram;

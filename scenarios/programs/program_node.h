@@ -13,8 +13,8 @@ namespace plumbline::programs {
 
 class ProgramCluster;
 
-// One start of a program as a simulated node. Each message and each timer is one step of its child,
-// during which simulated time stands still.
+// One start of a program as a simulated node. Each message and each timer is one step of its child.
+// If work takes time, the child ends its step early, and asks for a timer to go on.
 class ProgramNode final : public Node {
  public:
   ProgramNode(World& world, ProgramCluster& cluster);
@@ -34,6 +34,7 @@ class ProgramNode final : public Node {
   void route(Message message);
   void take_setup_answer(const Json& body);
   void continue_setup();
+  void admit_clients();
   void stop(const Stopped& stopped);
 
   World& world_;
@@ -47,6 +48,7 @@ class ProgramNode final : public Node {
   std::string log_;
   std::uint64_t messages_in_ = 0;
   std::optional<std::uint64_t> seeded_future_;
+  bool admits_clients_ = false;
   bool was_asked_ = false;
   bool has_sent_ = false;
   bool has_disk_error_ = false;

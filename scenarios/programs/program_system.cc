@@ -39,6 +39,7 @@ Status prepare_program(Scenario& scenario, std::string_view origin) {
   const Result<std::string> fingerprint = try_program(scenario);
   if (!fingerprint) return fingerprint.error();
   scenario.program->fingerprint = *fingerprint;
+  scenario.program->machine_lacks = lacks_of_machine(*scenario.program);
   return {};
 }
 

@@ -36,7 +36,7 @@ struct Done {
 
 // Takes the place of Done if the program cannot go on.
 struct Stopped {
-  std::string kind;  // exit, hang, protocol, refused, cannot-start or cannot-trace
+  std::string kind;  // exit, killed, hang, protocol, refused, cannot-start or cannot-trace
   std::string text;
 };
 

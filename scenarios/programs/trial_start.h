@@ -12,4 +12,7 @@ namespace plumbline::programs {
 // A process tries each command only once. Errors: kInvalid.
 Result<std::string> try_program(const scenarios::Scenario& scenario);
 
+// A sentence about what this machine lacks to supervise the program, with the remedy; or empty.
+std::string lacks_of_machine(const scenarios::ProgramSpec& program);
+
 }  // namespace plumbline::programs

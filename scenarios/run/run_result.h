@@ -87,8 +87,8 @@ struct RunResult {
   checker::History history;
   checker::CheckResult checked;
   std::vector<FaultPeriod> fault_periods;
-  std::map<std::string, FirstWrites> first_writes;  // by kind of fault
-  std::string stuck = {};                           // see Violation::stuck
+  std::map<std::string, FirstWrites> first_writes;    // by kind of fault
+  std::string stuck = {};                             // see Violation::stuck
   std::map<std::string, std::uint64_t> excuses = {};  // how often each was used
   std::map<std::string, std::uint64_t> skipped = {};  // checks
   // See Violation.

@@ -1,0 +1,33 @@
+# Runs new seeds of a node in any language for each commit.
+name: plumbline
+on: [push, pull_request]
+
+env:
+  # Set the variable PLUMBLINE_ARCHIVE of your repository to the URL of Plumbline's archive. Without it, the folder
+  # packages/ must have the Debian packages, or the image must have plumbline.
+  PLUMBLINE_ARCHIVE: ${{ vars.PLUMBLINE_ARCHIVE }}
+  RUNTIME: "@RUNTIME@"
+  BUILD: "@BUILD@"
+  NODE: "@NODE@"
+  SEEDS: 200
+
+jobs:
+  seeds:
+    runs-on: ubuntu-latest
+    container:
+      image: debian:12
+      # Docker's default profile keeps addresses random, so some programs would not repeat.
+      options: --security-opt seccomp=unconfined
+    steps:
+      - uses: actions/checkout@v4
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl "$RUNTIME"
+      - run: if [ -n "$PLUMBLINE_ARCHIVE" ]; then curl -fsSL "$PLUMBLINE_ARCHIVE" | tar -xz -C /usr/local --strip-components=1; fi
+      - run: if [ -d packages ]; then apt-get install -y ./packages/*.deb; fi
+      - run: sh -c "$BUILD"
+      - run: plumbline sim --bin "$NODE" -w broadcast --seeds "$SEEDS" --seed-base "$GITHUB_SHA" --artifact plumbline-report || { test $? = 4 && echo "::warning::too little was tested; see the report"; }
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: plumbline-report
+          path: out
+          overwrite: true

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <functional>
+#include <vector>
+
+#include "scenarios/cli/commands.h"
+#include "scenarios/programs/supervisor/machine_probe.h"
+
+namespace plumbline::cli {
+
+// The library of commands does not link the supervisor, so the program passes its probe.
+using ProbeMachine = std::function<std::vector<programs::MachineNeed>()>;
+
+// Like add_doctor(), but the command also reports what `sim --bin` needs.
+void add_doctor_with(CLI::App& app, Program& program, const ProbeMachine& probe);
+
+}  // namespace plumbline::cli

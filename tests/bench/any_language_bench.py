@@ -1,7 +1,8 @@
 """Simulated seconds for each second of CPU time under `sim --bin`: any_language_bench.py PROGRAMS.
 
-Three nodes get ten operations a second, with the default faults. The time is that of all processes,
-with their starts and the reports, and without second runs. Needs Node and Go."""
+Three nodes get ten operations a second, or 1,000 in the last row, with the default faults. The time
+is that of all processes, with their starts and the reports, and without second runs. Needs Node and
+Go."""
 
 import json
 import os
@@ -10,8 +11,11 @@ import subprocess
 import sys
 import tempfile
 
-EXAMPLES = pathlib.Path(__file__).resolve().parents[2] / "examples/programs"
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+EXAMPLES = ROOT / "examples/programs"
 SEEDS = 5
+# This workload has no idle ending, which would raise the figure.
+BUSY = "-w unique-ids --rate 1000 --concurrency 30"
 FIXES = {"node.py": (".clear()", ' -= set(body["messages"])'),
          "node.js": ("unconfirmed.get(src).clear()",
                      "for (const one of body.messages) unconfirmed.get(src).delete(one)"),
@@ -20,10 +24,11 @@ FIXES = {"node.py": (".clear()", ' -= set(body["messages"])'),
 
 
 def measure(folder: pathlib.Path, node: str, options: str, seconds: int) -> float:
+    seeds = 1 if options == BUSY else SEEDS
     with tempfile.TemporaryDirectory() as out:
         before = os.times()
         subprocess.run([pathlib.Path(sys.argv[1]).resolve() / "plumbline", "sim", "--bin", node,
-                        *options.split(), f"--seeds={SEEDS}", f"--time-limit={seconds}", "--jobs=1",
+                        *options.split(), f"--seeds={seeds}", f"--time-limit={seconds}", "--jobs=1",
                         "--check-determinism=0", f"--out={out}"],
                        cwd=folder, check=True, capture_output=True)
         used = sum(os.times()[2:4]) - sum(before[2:4])
@@ -37,6 +42,8 @@ def main() -> None:
         for file, fix in FIXES.items():
             (folder / file).write_text((EXAMPLES / file).read_text("utf-8").replace(*fix), "utf-8")
         subprocess.run(["go", "build", "-o", "built", "node.go"], cwd=folder, check=True)
+        subprocess.run(["go", "build", ROOT / "tests/programs/languages/nodes/race.go"], cwd=folder,
+                       check=True)
         raft = f"{sys.executable} {EXAMPLES}/raft.py"
         print("| node | runs of 20 s | runs of 60 s |\n|---|--:|--:|")
         for title, node, options in (
@@ -44,9 +51,10 @@ def main() -> None:
                 ("set in Node, unchanged", "node node.js", "-w broadcast"),
                 ("set in Go, unchanged", "./built", "-w broadcast"),
                 ("Raft in Python, unchanged", raft, "-w lin-kv"),
-                ("Raft in Python, lockstep", raft, "-w lin-kv --lockstep")):
+                ("Raft in Python, lockstep", raft, "-w lin-kv --lockstep"),
+                ("ids in Go, 1,000 requests a second", "./race locked", BUSY)):
             short, long = (measure(folder, node, options, seconds) for seconds in (20, 60))
-            print(f"| {title} | {short:.0f} | {long:.0f} |", flush=True)
+            print(f"| {title} | {short:.1f} | {long:.1f} |", flush=True)
 
 
 main()

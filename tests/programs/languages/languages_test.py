@@ -101,5 +101,24 @@ class Long(Short):
         self.write_node('#!/bin/sh\nexec java -cp "$(dirname "$0")" Node\n')
         self.assert_repeats()
 
+    def test_erlang(self):
+        shutil.copy(NODES / "node.escript", self.node)
+        self.assert_repeats()
+
+    def test_dotnet(self):
+        dotnet = shutil.which("dotnet")
+        if not dotnet:  # Debian has none
+            subprocess.run(["micromamba", "create", "-qy", "-p", self.folder / "sdk", "-c",
+                            "conda-forge", "dotnet=8"], check=True)
+            dotnet = self.folder / "sdk/lib/dotnet/dotnet"
+        for name in ("Node.cs", "node.csproj"):
+            shutil.copy(NODES / name, self.node.parent)
+        quiet = {"DOTNET_CLI_TELEMETRY_OPTOUT": "1", "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT": "1",
+                 "DOTNET_CLI_WORKLOAD_UPDATE_NOTIFY_DISABLE": "1", "HOME": str(self.folder)}
+        subprocess.run([dotnet, "build", "--disable-build-servers", "--source", ".", "-o", "built"],
+                       cwd=self.node.parent, env={**os.environ, **quiet}, check=True)
+        self.write_node(f'#!/bin/sh\nexec "{dotnet}" "$(dirname "$0")/built/node.dll"\n')
+        self.assert_repeats()
+
 
 main("plumbline", "threaded_node")

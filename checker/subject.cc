@@ -135,7 +135,9 @@ Result<Subject> by_own_model(const OwnModel& model, std::string_view level) {
 Result<Subject> subject_of(const History& history, const CheckOptions& options) {
   if (uses_own_model(options)) return by_own_model(*options.own_model, options.level);
   const auto own = std::ranges::find(history.operations, Function::kOwn, &Operation::function);
-  if (own != history.operations.end()) {
+  const bool knows_own =
+      (options.model.empty() ? history.meta.semantics : options.model) == "kafka";
+  if (own != history.operations.end() && !(knows_own && options.level.empty())) {
     return cannot("no built-in model knows the user's operation " + to_text(Value(own->name())) +
                   "; check it with a program that has an own model or check, or record it with a "
                   "built-in function");

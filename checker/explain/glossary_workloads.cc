@@ -146,7 +146,8 @@ constexpr GlossaryEntry kCheckers[] = {
      "add(n, 2) ok, read(n) = 2", "out-of-bounds", "out-of-bounds, duplicate-effect"},
     {kChecker, "log", "kafka", "each record keeps its offset, and polls return them in order",
      "A send gives its value an offset. A poll returns the next records from an offset on. It may "
-     "end anywhere, and offsets may have gaps.",
+     "end anywhere, and offsets may have gaps. Sends get rising offsets in the order of real time; "
+     "with the model kafka, only in the order of each client.",
      "send(l, 7) = 0, send(l, 8) = 1, poll(l, 1) = [[1, 8]]",
      "lost-element, duplicate-element, reordered-element, reused-offset, skipped-offset", "queue"},
     {kChecker, "durability", "final-read, unavailable",

@@ -44,6 +44,8 @@ constexpr std::array kGuarantees = {
                   check_queue},
     GuaranteeInfo{"log", "each record keeps its offset, and polls return the records in order",
                   any_of(Function::kSend), any_of(Function::kPoll), check_log},
+    GuaranteeInfo{"kafka", "a log whose sends are in order only for each client",
+                  any_of(Function::kSend), any_of(Function::kPoll, Function::kOwn), check_kafka},
     GuaranteeInfo{"unique-ids", "no id is generated twice", 0, any_of(Function::kGenerate),
                   check_unique_ids},
     GuaranteeInfo{"counter", "every read is within the bounds that the additions allow",

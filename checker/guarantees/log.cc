@@ -1,12 +1,15 @@
 #include "checker/guarantees/log.h"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "checker/guarantees/findings.h"
 #include "checker/guarantees/objects.h"
+#include "checker/guarantees/split_polls.h"
 #include "checker/history/text.h"
 
 namespace plumbline::checker {
@@ -14,9 +17,13 @@ namespace {
 
 class LogPartition {
  public:
-  LogPartition(std::string_view key, Findings& findings) : key_(key), findings_(findings) {}
+  enum class SendOrder { kRealTime, kOfEachProcess };
 
-  void check(std::span<const Request* const> requests) {
+  LogPartition(std::string_view key, SendOrder order, Findings& findings)
+      : key_(key), order_(order), findings_(findings) {}
+
+  // Returns whether a poll was answered.
+  bool check(std::span<const Request* const> requests) {
     std::vector<const Request*> polls;
     std::multimap<std::int64_t, const Request*> sends;  // the answered ones, by offset
     for (const Request* request : requests) {
@@ -34,10 +41,7 @@ class LogPartition {
     }
     judge_order(sends);
     for (const Request* poll : polls) judge_poll(poll);
-    if (!polls.empty()) return;
-    findings_.unknown("never-read", 0, [name = key_text(key_, "the log")] {
-      return Explained{"", name + " is not judged because no poll of it was answered", {}};
-    });
+    return !polls.empty();
   }
 
  private:
@@ -80,9 +84,16 @@ class LogPartition {
   }
 
   void judge_order(const std::multimap<std::int64_t, const Request*>& sends) {
-    const Request* last_called = nullptr;  // of those with lower offsets
+    std::map<std::int64_t, const Request*> latest;  // of those with lower offsets, by process
     for (const auto& [offset, send] : sends) {
-      if (last_called != nullptr && send->returned_at < last_called->invoked_at) {
+      const Request*& last_called =
+          latest[order_ == SendOrder::kRealTime ? 0 : send->operation->process];
+      // A process may call again at the very time of an answer.
+      const bool is_earlier =
+          last_called != nullptr &&
+          (order_ == SendOrder::kRealTime ? send->returned_at < last_called->invoked_at
+                                          : send->index < last_called->index);
+      if (is_earlier) {
         blame("reordered-element",
               "has reordered a later send before offset " + std::to_string(offset), send,
               last_called);
@@ -121,10 +132,17 @@ class LogPartition {
   }
 
   std::string_view key_;
+  SendOrder order_;
   Findings& findings_;
   std::map<std::int64_t, Record> records_;
   std::map<Value, Places> values_;
 };
+
+void doubt_unpolled(Findings& findings, std::string_view key) {
+  findings.unknown("never-read", 0, [name = key_text(key, "the log")] {
+    return Explained{"", name + " is not judged because no poll of it was answered", {}};
+  });
+}
 
 }  // namespace
 
@@ -132,8 +150,36 @@ std::vector<Report> check_log(const History& history, const GuaranteeOptions& op
   const std::vector<Request> requests = requests_of(history);
   const Objects objects(requests, options.independent_keys);
   Findings findings("log");
-  for (std::size_t i = 0; i < objects.size(); ++i)
-    LogPartition(objects.key(i), findings).check(objects.requests(i));
+  for (std::size_t i = 0; i < objects.size(); ++i) {
+    LogPartition partition(objects.key(i), LogPartition::SendOrder::kRealTime, findings);
+    if (!partition.check(objects.requests(i))) doubt_unpolled(findings, objects.key(i));
+  }
+  return findings.reports(requests.size());
+}
+
+std::vector<Report> check_kafka(const History& history, const GuaranteeOptions& options) {
+  Findings findings("kafka");
+  std::deque<Operation> parts;
+  std::vector<Request> requests;
+  for (Request request : requests_of(history)) {
+    for (Operation& part : split_poll(*request.operation)) {
+      if (const auto fault = fault_of(part)) {
+        findings.unknown("malformed-history", 0, [fault] {
+          return Explained{"", "a part of a poll is not judged because " + *fault, {}};
+        });
+        continue;
+      }
+      request.operation = &parts.emplace_back(std::move(part));
+      requests.push_back(request);
+    }
+  }
+  const Objects objects(requests, options.independent_keys);
+  bool was_polled = false;
+  for (std::size_t i = 0; i < objects.size(); ++i) {
+    was_polled |= LogPartition(objects.key(i), LogPartition::SendOrder::kOfEachProcess, findings)
+                      .check(objects.requests(i));
+  }
+  if (!was_polled) doubt_unpolled(findings, "");
   return findings.reports(requests.size());
 }
 

@@ -25,4 +25,8 @@ namespace plumbline::checker {
 // REQUIRES: the history has no fault.
 std::vector<Report> check_log(const History& history, const GuaranteeOptions& options);
 
+// "kafka": the same, except that only the sends of one process must get rising offsets, that a poll
+// may name several keys (split_polls.h), and that not each key needs a poll.
+std::vector<Report> check_kafka(const History& history, const GuaranteeOptions& options);
+
 }  // namespace plumbline::checker

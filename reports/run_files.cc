@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "checker/guarantees/final_reads.h"
 #include "checker/history/reader.h"
 #include "checker/verdict/verdict_json.h"
 #include "reports/json_fields.h"
@@ -187,6 +188,14 @@ std::int64_t RunFiles::end_ns() const {
     end = std::max(end, fault.end_ns == checker::kNever ? fault.start_ns : fault.end_ns);
   }
   return end;
+}
+
+bool RunFiles::has_only_wrong_ending() const {
+  const checker::Report* report = finding();
+  return report != nullptr && !report->witness.empty() &&
+         std::ranges::all_of(report->witness, [this](std::uint64_t i) {
+           return i < history.operations.size() && checker::is_final_read(history.operations[i]);
+         });
 }
 
 TimeWindow RunFiles::violation_window() const {

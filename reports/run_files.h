@@ -76,6 +76,8 @@ struct RunFiles {
   bool is_real() const { return trace_hash == "0000000000000000" && trace.records.empty(); }
   // The report that the sentence is about; nullptr if no checker complained.
   const checker::Report* finding() const;
+  // Whether only final reads prove the finding. The mistake may then be at any earlier time.
+  bool has_only_wrong_ending() const;
   // When the run ended, as far as the files tell: the last time in any of them.
   std::int64_t end_ns() const;
   // The part of the run that a reader must see whole: from the first call to the last return of

@@ -82,6 +82,8 @@ std::string story_text(const Why& why) {
   for (const std::string& line : lines) out += line;
   if (decisive != nullptr)
     out += "\n> marks the most likely place of the mistake. The report has the folded deeds.\n";
+  if (decisive == nullptr && why.verdict == "violation")
+    out += "\nNo line is marked, because no answer shows when the mistake happened.\n";
   return out + "\n";
 }
 

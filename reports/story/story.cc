@@ -6,6 +6,7 @@
 #include <set>
 #include <tuple>
 
+#include "checker/guarantees/final_reads.h"
 #include "reports/standstill.h"
 #include "reports/story/suspects.h"
 #include "reports/text.h"
@@ -277,6 +278,7 @@ class Narrator {
 
   // The line with the most evidence against it, regardless of the other lines.
   void mark_decisive() {
+    if (run_.has_only_wrong_ending()) return;
     std::map<std::size_t, double> by_work;
     for (std::size_t i = 0; i < moments_.size(); ++i) {
       double& best = by_work[moments_[i].work];
@@ -291,7 +293,10 @@ class Narrator {
       highest = value;
       decisive = &step;
     }
-    if (decisive == nullptr) return;
+    // A final read only shows what went wrong before it.
+    const auto final = std::ranges::find_if(run_.history.operations, checker::is_final_read);
+    const bool has_final = final != run_.history.operations.end();
+    if (decisive == nullptr || (has_final && decisive->at_ns >= final->invoked_at)) return;
     decisive->is_decisive = true;
     decisive->is_routine = false;
   }

@@ -1,7 +1,9 @@
 #include "scenarios/programs/program_cluster.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "reports/text.h"
 #include "scenarios/programs/checks.h"
 #include "scenarios/programs/latencies.h"
 #include "scenarios/programs/program_node.h"
@@ -12,12 +14,46 @@ namespace {
 
 constexpr trace::Kind kProgramFailed{"program.failed", "fails the run: {a:name}"};
 
+void replace_verdict(scenarios::RunResult& result, scenarios::RunVerdict verdict,
+                     const char* property, std::string sentence) {
+  result.verdict = verdict;
+  result.property = property;
+  result.sentence = std::move(sentence);
+  result.stalls.clear();
+  result.stuck = result.nodes = result.cause = "";
+}
+
+// A campaign runs a seed with the verdict infrastructure again. The share of successes might still
+// have risen, but any other violation stays one.
+void judge_interrupted(scenarios::RunResult& result) {
+  result.is_interrupted = true;
+  const std::string when = "the run was interrupted at " + scenarios::seconds_text(result.ended);
+  if (result.verdict == scenarios::RunVerdict::kViolation && result.property != "availability") {
+    result.sentence += "; " + when;
+    return;
+  }
+  result.at = result.ended;
+  result.at_event = result.events;
+  replace_verdict(result, scenarios::RunVerdict::kInfrastructure, "interrupted",
+                  when + ", with no wrong answer among " +
+                      reports::counted(result.history.operations.size(), "operation") +
+                      "; repeat the command to run it again");
+}
+
+// Maelstrom demands only that each function succeeds at some time.
+void excuse_last_refusals(scenarios::RunResult& result) {
+  if (result.cause != "no-success" || vacuous(result)) return;
+  replace_verdict(result, scenarios::RunVerdict::kIndeterminate, "no-success",
+                  result.sentence + "; Maelstrom allows that, but the final state is unknown");
+}
+
 }  // namespace
 
 ProgramCluster::ProgramCluster(const scenarios::System& system, const scenarios::Scenario& scenario,
                                sim::Options options)
     : SimCluster(system, scenario, std::move(options)) {
   recorder().reference() = this;
+  recorder().history().meta.semantics = workload_named(scenario.workloads.front().kind).model;
   if (sim::vitals != nullptr) sim::vitals->waits_for_children = true;
 }
 
@@ -27,6 +63,13 @@ std::unique_ptr<Node> ProgramCluster::make_node(World& world) {
 
 const ProgramNode* ProgramCluster::program_at(NodeId node) const {
   return static_cast<const ProgramNode*>(simulation().node(node));
+}
+
+bool ProgramCluster::is_starting() const {
+  return now() < TrueTime{} + seconds(10) && std::ranges::any_of(nodes(), [&](NodeId node) {
+           return program_at(node) != nullptr && !program_at(node)->is_set_up() &&
+                  simulation().incarnation(node).value == 1;
+         });
 }
 
 void ProgramCluster::fail(World& witness, const Failure& failure) {
@@ -84,9 +127,17 @@ std::vector<scenarios::Stall> ProgramCluster::stalls(const std::set<NodeId>& out
   return found;
 }
 
+void ProgramCluster::after_event(NodeId node) {
+  SimCluster::after_event(node);
+  if (failure_ || sim::vitals == nullptr || !sim::vitals->is_interrupted) return;
+  is_interrupted_ = true;
+  simulation().abort_run("an interrupt");
+}
+
 void ProgramCluster::add_to(scenarios::RunResult& result) const {
   result.probes.insert(probes_.begin(), probes_.end());
   result.messages = router_.counts();
+  result.requests = arrivals_.counts();
   result.latencies = latencies_of(recorder().history());
 }
 
@@ -96,6 +147,11 @@ checker::CheckResult ProgramCluster::check_history(const checker::CheckOptions&)
 }
 
 void ProgramCluster::revise_verdict(scenarios::RunResult& result) const {
+  if (is_interrupted_) return judge_interrupted(result);
+  if (scenario().program->as_maelstrom) excuse_last_refusals(result);
+  if (result.verdict == scenarios::RunVerdict::kIndeterminate && result.functions.empty())
+    replace_verdict(result, result.verdict, "vacuous",
+                    "the nodes ran without any request; raise --rate to test them");
   if (!failure_) return;
   result.verdict = failure_->verdict;
   result.property = failure_->property;

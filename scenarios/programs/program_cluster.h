@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "scenarios/programs/arrivals.h"
 #include "scenarios/programs/failure.h"
 #include "scenarios/programs/router.h"
 #include "scenarios/run/sim_cluster.h"
@@ -19,8 +20,13 @@ class ProgramCluster final : public scenarios::SimCluster {
                  sim::Options options);
 
   Router& router() { return router_; }
+  Arrivals& arrivals() { return arrivals_; }
+  // Of one key of kafka: the answered sends, and the polls with records.
+  checker::History& history_of_log(const std::string& key) { return logs_[key]; }
   std::uint64_t futures_begun() const { return futures_begun_; }
   void count_probe(const std::string& name) { ++probes_[name]; }
+  // Whether some node is still busy with its first init or topology, for which it has 10 s.
+  bool is_starting() const;
   // Why the ending cannot go on at the moment; empty if it can.
   void set_refusal(std::string sentence) { refusal_ = std::move(sentence); }
   // Ends the run after this event of `witness`. Only the first failure counts.
@@ -33,6 +39,7 @@ class ProgramCluster final : public scenarios::SimCluster {
   std::uint64_t signature() const override;
   bool has_recovered(const std::set<NodeId>& outside) const override;
   std::vector<scenarios::Stall> stalls(const std::set<NodeId>& outside) const override;
+  void after_event(NodeId node) override;
   void note_future() override { ++futures_begun_; }
   void add_to(scenarios::RunResult& result) const override;
   checker::CheckResult check_history(const checker::CheckOptions& options) const override;
@@ -44,6 +51,9 @@ class ProgramCluster final : public scenarios::SimCluster {
   const ProgramNode* program_at(NodeId node) const;
 
   Router router_{*this};
+  Arrivals arrivals_{*this};
+  std::map<std::string, checker::History> logs_;
+  bool is_interrupted_ = false;
   std::uint64_t futures_begun_ = 0;
   std::map<std::string, std::uint64_t> probes_;
   std::string refusal_;

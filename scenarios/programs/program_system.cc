@@ -1,10 +1,15 @@
 #include "scenarios/programs/program_system.h"
 
+#include <algorithm>
+#include <cctype>
+
 #include "checker/history/names.h"
 #include "checker/level_fit.h"
 #include "scenarios/programs/client.h"
 #include "scenarios/programs/command.h"
+#include "scenarios/programs/disk_service.h"
 #include "scenarios/programs/program_cluster.h"
+#include "scenarios/programs/services.h"
 #include "scenarios/programs/setup.h"
 #include "scenarios/programs/trial_start.h"
 #include "scenarios/programs/workloads.h"
@@ -25,6 +30,12 @@ std::string problem_of_program(const Scenario& scenario) {
   const std::string& topology = scenario.program->topology;
   if (std::ranges::count(kTopologies, topology) == 0)
     return "/program/topology: " + checker::unknown_name("topology", topology, kTopologies);
+  if (const std::string misfit = misfit_of_names(scenario); !misfit.empty())
+    return "/program/node_names: " + misfit;
+  if (scenario.swarm && scenario.program->fault_interval_ms &&
+      (scenario.swarm->kinds.empty() ||
+       !std::ranges::all_of(scenario.swarm->kinds, is_of_maelstrom)))
+    return "/program/fault_interval_ms: needs /swarm/kinds with only partition, kill or pause";
   const std::string misfit = misfit_of_levels(scenario);
   return misfit.empty() ? "" : "/program/levels: " + misfit;
 }
@@ -52,6 +63,26 @@ void remove_idle_faults(Scenario& drawn) {
 }
 
 }  // namespace
+
+bool is_of_maelstrom(scenarios::FaultKind kind) {
+  using enum scenarios::FaultKind;
+  return kind == kPartition || kind == kKill || kind == kPause;
+}
+
+std::string misfit_of_names(const Scenario& scenario) {
+  const std::vector<std::string>& names = scenario.program->node_names;
+  if (!names.empty() && std::ssize(names) < scenario.cluster.nodes.high)
+    return "there are more nodes than names; add some";
+  for (const std::string& name : names) {
+    const std::string quoted = "\"" + excerpt_of(name) + "\" ";
+    if (name.empty() || label_of(name) != name || std::isalpha(name[0]) == 0)
+      return quoted + "is no name such as n1; for a number of nodes, use --node-count";
+    if (name[0] == 'c' || name == kDiskService || std::ranges::count(kServices, name) > 0)
+      return quoted + "is the name of a client or a service; use one such as n1";
+    if (std::ranges::count(names, name) > 1) return quoted + "appears twice; remove one";
+  }
+  return {};
+}
 
 std::string misfit_of_levels(const Scenario& scenario) {
   const WorkloadInfo& workload = workload_named(scenario.workloads.front().kind);

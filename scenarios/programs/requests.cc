@@ -1,6 +1,7 @@
 #include "scenarios/programs/requests.h"
 
 #include <set>
+#include <utility>
 
 namespace plumbline::programs {
 namespace {
@@ -61,6 +62,41 @@ Result<Value> read_records(const Json& body, const std::string& key) {
   return Value(records);
 }
 
+// Of a poll or of a list of committed offsets: a pair for each key in the answer.
+Result<Value::List> read_by_key(const Operation& call, const Json& body, const char* field) {
+  const Json& object = member(body, field);
+  if (!object.is_object() && !(object.is_null() && call.arguments.empty()))
+    return needs(std::string("an object as ") + field);
+  Value::List pairs;
+  for (const auto& [key, part] : object.items()) {
+    Result<Value> value = needs("offsets with an integer for each key that has one");
+    if (call.name() == "poll") {
+      value = read_records(body, key);
+    } else if (integer_of(part)) {
+      value = Value(*integer_of(part));
+    }
+    if (!value) return value.error();
+    pairs.emplace_back(Value::List{excerpt_of(key), *value});
+  }
+  return pairs;
+}
+
+// The member of the answer that has the result, or nullptr.
+const char* result_member(const WorkloadInfo& workload, const Operation& call) {
+  constexpr std::pair<std::string_view, const char*> kMembers[] = {
+      {"echo", "echo"},
+      {"generate", "id"},
+      {"read", "value"},
+      {"txn", "txn"},
+      {"send", "offset"},
+      {"poll", "msgs"},
+      {"list_committed_offsets", "offsets"}};
+  for (const auto& [name, field] : kMembers) {
+    if (name == call.name()) return workload.name == "broadcast" ? "messages" : field;
+  }
+  return nullptr;
+}
+
 Result<Value::List> read_steps(const Operation& call, const Json& txn, bool has_lists) {
   const Error wrong = needs(std::string("txn with the steps of the request, and null or ") +
                             (has_lists ? "a list of integers" : "an integer") + " in each read");
@@ -78,15 +114,12 @@ Result<Value::List> read_steps(const Operation& call, const Json& txn, bool has_
 }
 
 Result<Value> read_value(const WorkloadInfo& workload, const Operation& call, const Json& body) {
-  if (call.function == Function::kCas) return Value(true);
-  if (call.function == Function::kSend) return read_integer(body, "offset");
+  const char* const field = result_member(workload, call);
   if (call.function == Function::kPoll) return read_records(body, call.key.str());
-  if (workload.model == "set")
-    return read_set(body, workload.name == "broadcast" ? "messages" : "value");
-  if (workload.name == "lin-kv" && body.contains("value") && body["value"].is_null())
-    return Value();
-  if (call.function == Function::kRead) return read_integer(body, "value");
-  const char* const field = workload.name == "echo" ? "echo" : "id";
+  if (workload.model == "set") return read_set(body, field);
+  if (workload.name == "lin-kv" && body.contains(field) && body[field].is_null()) return Value();
+  if (call.function == Function::kRead || call.function == Function::kSend)
+    return read_integer(body, field);
   if (!body.contains(field)) return needs(std::string("the member ") + field);
   const Json& any = body[field];
   if (any.is_string()) return Value(any.get<std::string>());
@@ -101,7 +134,9 @@ Operation read_error(const WorkloadInfo& workload, Operation call, const Json& b
   const bool is_absent = workload.name == "lin-kv" && code == kKeyDoesNotExist;
   if (call.function == Function::kRead && is_absent) {
     call.results = {Value()};
-  } else if (call.function == Function::kCas && (is_absent || code == kPreconditionFailed)) {
+  } else if (call.function == Function::kCas && is_absent) {
+    call.results = {Value(false), Value()};
+  } else if (call.function == Function::kCas && code == kPreconditionFailed) {
     call.results = {Value(false)};
   } else {
     call.outcome = is_definite(code) ? Outcome::kFail : Outcome::kUnknown;
@@ -111,6 +146,14 @@ Operation read_error(const WorkloadInfo& workload, Operation call, const Json& b
   return call;
 }
 
+Json members_of_own(std::string_view name, const Json& arguments) {
+  if (name == "echo") return {{"echo", arguments[0]}};
+  if (name == "list_committed_offsets") return {{"keys", arguments}};
+  Json offsets = Json::object();
+  for (const Json& pair : arguments) offsets[pair[0].get<std::string>()] = pair[1];
+  return {{"offsets", offsets}};
+}
+
 }  // namespace
 
 Json request_body(const WorkloadInfo& workload, const Operation& call) {
@@ -118,7 +161,7 @@ Json request_body(const WorkloadInfo& workload, const Operation& call) {
   Json body = {{"type", call.name()}};
   if (workload.name == "lin-kv") body["key"] = std::stoll(call.key.str());
   switch (call.function) {
-    case Function::kOwn: body["echo"] = arguments[0]; break;
+    case Function::kOwn: body.update(members_of_own(call.name(), arguments)); break;
     case Function::kWrite: body["value"] = arguments[0]; break;
     case Function::kCas: body.update({{"from", arguments[0]}, {"to", arguments[1]}}); break;
     case Function::kTxn: body["txn"] = arguments; break;
@@ -140,16 +183,36 @@ Status check_answer_type(const Json& request, const Json& body) {
   return needs("the type " + wanted + " or error");
 }
 
+Status check_members(const WorkloadInfo& workload, const Operation& call, const Json& body) {
+  if (text_in(body, "type") == "error") return {};
+  const char* const result = result_member(workload, call);
+  for (const auto& [name, value] : body.items()) {
+    if (name == "type" || name == "in_reply_to" || (result != nullptr && name == result)) continue;
+    if (name != "msg_id")
+      return Error{Errc::kInvalid, "remove " + excerpt_of(name) + ", which Maelstrom refuses"};
+    if (text_of(value).find_first_not_of("-0123456789") != std::string::npos)
+      return needs("an integer as msg_id, or none");
+  }
+  return {};
+}
+
 Result<Operation> read_answer(const WorkloadInfo& workload, Operation call, const Json& body) {
   const Status typed = check_answer_type(request_body(workload, call), body);
   if (!typed) return typed.error();
   call.outcome = Outcome::kOk;
   if (body["type"] == "error") return read_error(workload, std::move(call), body);
+  if (call.function == Function::kCas) call.results = {Value(true)};
+  const char* const field = result_member(workload, call);
+  if (field == nullptr) return call;
   if (call.function == Function::kTxn) {
-    const auto steps = read_steps(call, member(body, "txn"), workload.model == "list-append");
+    const auto steps = read_steps(call, member(body, field), workload.model == "list-append");
     if (!steps) return steps.error();
     call.results = *steps;
-  } else if (call.function != Function::kWrite && call.function != Function::kAdd) {
+  } else if (call.function == Function::kOwn && workload.name == "kafka") {
+    const auto pairs = read_by_key(call, body, field);
+    if (!pairs) return pairs.error();
+    call.results = *pairs;
+  } else {
     const Result<Value> value = read_value(workload, call, body);
     if (!value) return value.error();
     call.results = {*value};

@@ -14,6 +14,10 @@ Json request_body(const WorkloadInfo& workload, const checker::Operation& call);
 // Errors: kInvalid, with what the body needs.
 Status check_answer_type(const Json& request, const Json& body);
 
+// Whether an answer has only the members that Maelstrom's schemas allow. Errors: as above.
+Status check_members(const WorkloadInfo& workload, const checker::Operation& call,
+                     const Json& body);
+
 // The call with its outcome and results. Errors: as above.
 Result<checker::Operation> read_answer(const WorkloadInfo& workload, checker::Operation call,
                                        const Json& body);

@@ -55,7 +55,8 @@ if(TARGET network_http2)
   plumbline_fuzzer(archive SOURCES archive.cc DEPS nodes_backup)
   plumbline_fuzzer(binlog SOURCES binlog.cc DEPS nodes_partition_client)
   plumbline_fuzzer(client_answer SOURCES client_answer.cc DEPS real_harness)
-  set(lines protocol.cc requests.cc services.cc checks.cc supervisor/lines.cc)
+  set(lines protocol.cc requests.cc services.cc checks.cc lagging_reads.cc unseen_writes.cc
+    supervisor/lines.cc)
   list(TRANSFORM lines PREPEND ${CMAKE_SOURCE_DIR}/scenarios/programs/)
   plumbline_fuzzer(node_line SOURCES node_line.cc ${lines} ../../reports/json_fields.cc
     ../../reports/text.cc)

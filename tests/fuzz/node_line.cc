@@ -13,17 +13,21 @@ namespace plumbline::programs {
 namespace {
 
 void judge_as_answer(const Json& body, const char* workload, checker::Function function,
-                     const checker::Value::List& arguments = {}) {
+                     const checker::Value::List& arguments = {}, const char* own_name = nullptr) {
   checker::Operation call;
   call.function = function;
+  if (own_name != nullptr) call.set_own_name(own_name);
   call.key = "1";
   call.arguments = arguments;
   call.returned_at = 1;
   call.set_note(checker::kFinalRead);
   const auto answer = read_answer(workload_named(workload), call, body);
   if (!answer) return;
+  static_cast<void>(check_members(workload_named(workload), call, body));
   checker::History history;
-  history.operations = {*answer};
+  history.operations = {*answer, *answer};
+  history.operations[0].process = 1;
+  history.operations[0].set_note("");
   PLUMB_ASSERT(!fault_of(history));
   scenarios::Scenario scenario;
   scenario.program.emplace();
@@ -61,6 +65,9 @@ void try_line(std::string_view text) {
   judge_as_answer(message->body, "unique-ids", kGenerate);
   judge_as_answer(message->body, "kafka", kSend, {1});
   judge_as_answer(message->body, "kafka", kPoll, {0});
+  judge_as_answer(message->body, "kafka", kOwn, {checker::Value(checker::Value::List{"1", 0})},
+                  "poll");
+  judge_as_answer(message->body, "kafka", kOwn, {"1"}, "list_committed_offsets");
 }
 
 }  // namespace

@@ -122,7 +122,12 @@ Status Campaign::run(const std::function<bool()>& interrupted,
   };
   ForkPool::Options limits = options_.pool;
   limits.interrupted = interrupted;
-  ForkPool pool(limits);
+  ForkPool::Options of_seeds = limits;
+  of_seeds.judges_interrupted = true;
+  of_seeds.on_slow_job = [this](std::uint64_t number, const std::string& text) {
+    if (options_.on_slow_seed) options_.on_slow_seed(run_name(job(number).request) + " " + text);
+  };
+  ForkPool pool(of_seeds);
   const auto source = [&]() -> std::optional<std::pair<std::uint64_t, ForkPool::Job>> {
     auto next = next_job();
     if (!next) return std::nullopt;

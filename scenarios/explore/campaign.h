@@ -39,6 +39,8 @@ struct CampaignOptions {
   std::uint64_t failures_max = 0;         // 0: do not stop
   ForkPool::Options pool;
   bool guided = false;  // `count` runs of a GuidedSearch take the place of the seeds
+  // Now and then gets a line about a run of a program that takes long.
+  std::function<void(const std::string&)> on_slow_seed = {};
 };
 
 struct CampaignProgress {
@@ -65,7 +67,7 @@ class Campaign {
   explicit Campaign(CampaignOptions options) : options_(std::move(options)) {}
 
   // Errors: kIo when results cannot be written. Once `interrupted` holds, running seeds get two
-  // seconds to end.
+  // seconds to end. Those of a program are then judged as far as they have come.
   Status run(const std::function<bool()>& interrupted,
              const std::function<void(const CampaignProgress&)>& tick);
   const CampaignProgress& progress() const { return progress_; }

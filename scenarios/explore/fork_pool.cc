@@ -22,6 +22,7 @@ namespace {
 
 constexpr std::size_t kErrorsKept = 32 * 1024;  // at each end
 constexpr Duration kGraceAfterInterrupt = seconds(2);
+constexpr Duration kGraceOfProgram = seconds(60);
 
 // Appends what is there; false at the end of the stream. It returns even if the job never stops
 // writing.
@@ -165,6 +166,9 @@ void ForkPool::reap(const Sink& sink) {
 void ForkPool::enforce_time_limit() {
   for (auto& [pid, job] : running_) {
     job.watchdog.check(pid, *job.box);
+    const std::string progress = job.watchdog.take_progress(job.box->vitals);
+    if (!progress.empty() && job.number && options_.on_slow_job)
+      options_.on_slow_job(*job.number, progress);
     const auto used = static_cast<std::uint64_t>(job.watchdog.time_used().ns / seconds(1).ns);
     if (job.timed_out || used < options_.wall_seconds_max) continue;
     job.timed_out = true;
@@ -176,8 +180,14 @@ void ForkPool::abandon_if_interrupted() {
   if (!options_.interrupted || !options_.interrupted()) return;
   follow_ups_.clear();
   if (!interrupted_at_) interrupted_at_ = monotonic_time();
-  if (monotonic_time() - *interrupted_at_ < kGraceAfterInterrupt) return;
+  const Duration waited = monotonic_time() - *interrupted_at_;
+  if (waited < kGraceAfterInterrupt) return;
   for (auto& [pid, job] : running_) {
+    if (options_.judges_interrupted && job.number && job.box->vitals.waits_for_children &&
+        waited < kGraceOfProgram) {
+      job.box->vitals.is_interrupted = true;
+      continue;
+    }
     if (job.number) abandoned_.push_back(*std::exchange(job.number, std::nullopt));
     ::kill(pid, SIGKILL);
   }

@@ -56,6 +56,10 @@ class ForkPool {
                                      << 30;  // of address space; not enforced under the sanitizers
     // Two seconds after this holds, running jobs are killed. Their ends do not reach the sink.
     std::function<bool()> interrupted = {};
+    // The run of a program is asked to end instead, and gets time to judge its history.
+    bool judges_interrupted = false;
+    // Gets the texts of Watchdog::take_progress().
+    std::function<void(std::uint64_t number, const std::string& text)> on_slow_job = {};
   };
   using Job = std::function<std::string()>;
   // The next job under a number of the caller's choice, or nothing when there is none.

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <locale.h>
+#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <sys/prctl.h>
@@ -20,6 +21,7 @@
 #include "scenarios/explore/seed_job.h"
 #include "scenarios/spec/run_file.h"
 #include "sim/trace_format.h"
+#include "sim/vitals.h"
 
 extern char** environ;
 
@@ -60,6 +62,8 @@ struct Output {
   int status = -1;
 };
 
+bool is_job_interrupted() { return sim::vitals != nullptr && sim::vitals->is_interrupted; }
+
 Output run_program(std::vector<std::string> arguments, std::vector<std::string> environment) {
   std::vector<char*> argv;
   for (std::string& argument : arguments) argv.push_back(argument.data());
@@ -81,6 +85,8 @@ Output run_program(std::vector<std::string> arguments, std::vector<std::string> 
   ::close(pipe_fds[1]);
   std::array<char, 4096> chunk;
   for (ssize_t n = 1; failed == 0 && n > 0;) {
+    if (is_job_interrupted()) ::kill(child, SIGKILL);
+    if (pollfd end{pipe_fds[0], POLLIN, 0}; ::poll(&end, 1, 100) == 0) continue;
     n = ::read(pipe_fds[0], chunk.data(), chunk.size());
     if (n > 0) output.out.append(chunk.data(), static_cast<std::size_t>(n));
   }
@@ -131,6 +137,7 @@ Rerun rerun_in_new_process(const std::string& run_json, const std::string& trace
     const bool has_exited = output.status != -1 && WIFEXITED(output.status);
     rerun.is_fault_of_machine = !has_exited || WEXITSTATUS(output.status) != kRerunDied;
     rerun.error = has_exited ? last_line : "could not start, or was killed from outside";
+    if (!has_exited && is_job_interrupted()) rerun.error = "was interrupted";
     return rerun;
   }
   rerun.ran = true;

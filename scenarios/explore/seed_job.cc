@@ -4,6 +4,7 @@
 
 #include "reports/text.h"
 #include "reports/trace_reader.h"
+#include "scenarios/explore/alternating_faults.h"
 #include "scenarios/explore/rerun.h"
 #include "scenarios/explore/swarm.h"
 #include "scenarios/run/identity.h"
@@ -101,7 +102,9 @@ LastWords SeedJob::last_words() const {
 RunRequest draw_request(const Systems& systems, const Scenario& scenario, std::uint64_t seed) {
   KeyedRandom random(seed);
   const System& system = systems.of(scenario);
-  Scenario drawn = draw(scenario, random);
+  const bool alternates = scenario.swarm && scenario.program && scenario.program->fault_interval_ms;
+  Scenario drawn =
+      alternates ? draw_with_alternating_faults(scenario, random) : draw(scenario, random);
   if (scenario.swarm && system.keep_contract) system.keep_contract(drawn);
   return {.system = &system,
           .scenario = std::move(drawn),
@@ -148,7 +151,8 @@ std::string finish_seed(const SeedJob& job, SimRun& run) {
   RunFile file = run_file(job.request, job.plant);
   file.replay = job.replay_command();
   // No tripwire guards a program, so its failures count only if they repeat.
-  if (job.check_determinism || (file.scenario.program && !kind_of_failure(result).empty())) {
+  const bool must_repeat = file.scenario.program && !kind_of_failure(result).empty();
+  if ((job.check_determinism || must_repeat) && !result.is_interrupted) {
     std::error_code ignored;
     std::filesystem::create_directories(directory, ignored);
     // The directory may have this seed's failure from before a fix, which `retest` still needs.

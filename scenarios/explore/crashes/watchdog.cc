@@ -6,12 +6,14 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstring>
 #include <fstream>
 #include <sstream>
 #include <string>
 #include <utility>
 
 #include "nodes/base/quick_build.h"
+#include "scenarios/run/run_result.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -21,6 +23,8 @@ constexpr Duration kLastWordsMax = seconds(10);
 // The kernel may charge a process for the time in which its virtual machine was stopped.
 constexpr Duration kChargedAtOnceMax = milliseconds(200);
 constexpr std::size_t kFewSamples = 20;
+constexpr Duration kFirstProgressAfter = seconds(5);
+constexpr Duration kProgressEvery = seconds(15);
 
 Duration shorter_event_limit;
 
@@ -65,6 +69,8 @@ void Watchdog::check(pid_t job, BlackBox& box) {
   const sim::Vitals vitals = box.vitals;
   std::optional<ProcessUse> use = use_of(job);
   if (use && vitals.waits_for_children && !is_dying_) use->is_asleep = false;
+  if (vitals.waits_for_children)
+    ++samples_[{vitals.node.data(), ::strnlen(vitals.node.data(), vitals.node.size())}];
   if (use) whole_job_.add(*use);
   if (!is_dying_ && box.cause != BlackBox::Cause::kNone) {
     is_dying_ = true;
@@ -91,6 +97,24 @@ void Watchdog::check(pid_t job, BlackBox& box) {
   box.samples_wanted = is_blocked ? 1 : is_shorter ? kFewSamples : BlackBox::kSamplesMax;
   box.cause = is_blocked ? BlackBox::Cause::kBlocked : BlackBox::Cause::kEndless;
   ::kill(job, SIGALRM);
+}
+
+std::string Watchdog::take_progress(const sim::Vitals& vitals) {
+  if (samples_.empty()) return {};
+  if (!progress_due_) progress_due_ = checked_at_ + kFirstProgressAfter;
+  if (checked_at_ < *progress_due_) return {};
+  progress_due_ = checked_at_ + kProgressEvery;
+  int all = 0;
+  std::pair<int, std::string> busiest;
+  for (const auto& [node, count] : std::exchange(samples_, {})) {
+    all += count;
+    if (!node.empty()) busiest = std::max(busiest, {count, node});
+  }
+  const std::string time = seconds_text(vitals.now) + " of simulated time";
+  if (vitals.timed == 0) return "has ended at " + time + ", and is being checked or repeated";
+  if (busiest.first == 0) return "is at " + time;
+  return "is at " + time + "; its busiest node is " + busiest.second + ", with " +
+         std::to_string(100 * busiest.first / all) + " % of the real time";
 }
 
 ShorterEventLimit::ShorterEventLimit(Duration limit) : before_(shorter_event_limit) {

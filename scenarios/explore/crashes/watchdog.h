@@ -3,7 +3,9 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <string>
 
 #include "nodes/base/time.h"
 #include "scenarios/explore/crashes/black_box.h"
@@ -41,6 +43,9 @@ class Watchdog {
   Duration longest_event() const { return longest_; }
   // How long the job has computed or slept. Time in which it waited for a processor is left out.
   Duration time_used() const { return whole_job_.total(); }
+  // Now and then, for a run of a program that takes long: its simulated time, and the node that has
+  // run most since the last such text. Otherwise empty.
+  std::string take_progress(const sim::Vitals& vitals);
 
  private:
   Duration checked_at_;
@@ -49,6 +54,8 @@ class Watchdog {
   EventTimer timer_;
   Duration longest_;
   EventTimer whole_job_;
+  std::optional<Duration> progress_due_;
+  std::map<std::string, int> samples_;  // of the node that runs; "" stands for none
 };
 
 // While it exists, this limit replaces longer ones in this process and in its jobs; zero has no

@@ -2,7 +2,7 @@
 # model checker brings the Raft core, whose probes those programs could never reach.
 plumbline_sources(sources)
 set(own ${sources})
-set(own_files "/(main|allocator|bin_options|cmd_new|cmd_model_check|model_plants)\\.cc$")
+set(own_files "/(main|allocator|bin_options|bin_scenario|cmd_maelstrom|cmd_new|cmd_model_check|model_plants)\\.cc$")
 list(FILTER own INCLUDE REGEX ${own_files})
 list(FILTER sources EXCLUDE REGEX ${own_files})
 find_package(SQLite3 REQUIRED)

@@ -17,6 +17,7 @@
 #include "reports/campaign_records.h"
 #include "reports/text.h"
 #include "scenarios/cli/commands.h"
+#include "scenarios/cli/fault_hints.h"
 #include "scenarios/cli/occasion.h"
 #include "scenarios/cli/outdated_results.h"
 #include "scenarios/cli/plant_switch.h"
@@ -45,6 +46,7 @@ constexpr std::uint64_t kSeedsByDefault = 1000;
 // Few, because `sim` without arguments is the first command of a new user.
 constexpr std::uint64_t kSeedsPerStore = 15;
 constexpr const char* kSeedsWithBin = "20";
+constexpr const char* kSeedsHelp = "number of seeds, or a range A..B that includes both";
 constexpr std::uint64_t kRepeatedPercentOfPrograms = 10;
 
 struct SimArguments {
@@ -249,6 +251,10 @@ Status run_campaign(CampaignOptions options, const TerminalOptions& terminal) {
   milliseconds_since_start();
   reports::Progress progress(progress_style(terminal),
                              options.shard.share_of(options.count) + options.regressions.size());
+  options.on_slow_seed = [&](const std::string& line) {
+    if (progress_style(terminal) != reports::ProgressStyle::kNone)
+      std::fprintf(stderr, "%s%s\n", progress.clear().c_str(), line.c_str());
+  };
   Campaign campaign(std::move(options));
   const auto elapsed = [] { return reports::Progress::Elapsed(milliseconds_since_start()); };
   const Status ran = campaign.run(interrupted, [&](const CampaignProgress& p) {
@@ -286,7 +292,7 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
   catch_interrupts();
   const auto notes = set_outdated_results_aside(arguments.out, record);
   Status ran = notes ? note_campaign(arguments.out, record) : Status(notes.error());
-  if (ran) ran = run_campaign(std::move(options), arguments.report.terminal);
+  if (ran) ran = run_campaign(options, arguments.report.terminal);
   record.finished = !interrupted();
   if (ran) ran = note_campaign(arguments.out, record);
   if (!ran) {
@@ -296,6 +302,8 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
   ReportContext context = *prepared;
   context.notes = *notes;
   context.notes.insert(context.notes.end(), regressions->notes.begin(), regressions->notes.end());
+  for (const std::string& hint : hints_about_faults(program, options.suite, arguments.out))
+    context.notes.push_back(hint);
   context.probes = record.probes;
   context.jobs = arguments.jobs;
   Exit exit = write_reports(arguments.out, arguments.report, context);
@@ -329,24 +337,12 @@ Exit run_bin(const Program& program, SimArguments arguments, const Program::Make
   return run_sim(program, arguments);
 }
 
-}  // namespace
-
-void add_sim(CLI::App& app, Program& program) {
-  auto arguments = std::make_shared<SimArguments>();
-  CLI::App* command = app.add_subcommand(
-      "sim", "Simulate a cluster for each seed, with faults, and check the results");
-  command->add_option(
-      "SCENARIO", arguments->scenarios,
-      "scenario files, or folders of them (default: " + program.simulated_by_default() + ")");
-  std::string seeds_help = "number of seeds, or a range A..B that includes both";
-  if (!program.store_suites.empty()) {
-    seeds_help +=
-        " (default without SCENARIO: " + std::to_string(kSeedsPerStore) + " for each store)";
-  }
+void add_campaign_options(CLI::App* command, const Program& program, SimArguments* arguments,
+                          const std::string& seeds_help) {
   command
       ->add_option_function<std::string>(
           "--seeds", [arguments](const std::string& text) { arguments->seeds = text; }, seeds_help)
-      ->default_str(std::to_string(kSeedsByDefault));
+      ->default_str(arguments->seeds.value_or(std::to_string(kSeedsByDefault)));
   command->add_option("--seed", arguments->seed,
                       "run only this seed: decimal, 0x and hexadecimal, or a commit hash");
   command
@@ -386,6 +382,40 @@ void add_sim(CLI::App& app, Program& program) {
   command->add_option("--progress", arguments->report.terminal.progress, "auto, bar, plain or none")
       ->check(CLI::IsMember({"auto", "bar", "plain", "none"}));
   add_report_options(*command, arguments->report);
+}
+
+}  // namespace
+
+void make_front_of_sim(CLI::App& command, Program& program,
+                       const std::function<Program::MakeScenario(CLI::App&)>& add_options) {
+  auto arguments = std::make_shared<SimArguments>();
+  arguments->seeds = "1";
+  arguments->max_failures = 1;
+  arguments->out = "out/WORKLOAD";
+  command.add_option("ARGUMENT", arguments->scenarios, "for the node");
+  add_campaign_options(&command, program, arguments.get(), kSeedsHelp);
+  command.callback([arguments, &command, make = add_options(command), &program] {
+    arguments->names_determinism = command.count("--check-determinism") > 0;
+    // Otherwise the results of other workloads would count for the exit status.
+    if (CLI::Option* const out = command.get_option("--out"); out->count() == 0)
+      out->add_result("out/" + command.get_option("--workload")->as<std::string>())->run_callback();
+    program.exit = run_bin(program, *arguments, make);
+  });
+}
+
+void add_sim(CLI::App& app, Program& program) {
+  auto arguments = std::make_shared<SimArguments>();
+  CLI::App* command = app.add_subcommand(
+      "sim", "Simulate a cluster for each seed, with faults, and check the results");
+  command->add_option(
+      "SCENARIO", arguments->scenarios,
+      "scenario files, or folders of them (default: " + program.simulated_by_default() + ")");
+  std::string seeds_help = kSeedsHelp;
+  if (!program.store_suites.empty()) {
+    seeds_help +=
+        " (default without SCENARIO: " + std::to_string(kSeedsPerStore) + " for each store)";
+  }
+  add_campaign_options(command, program, arguments.get(), seeds_help);
   const auto make = program.add_bin_options ? program.add_bin_options(*command) : nullptr;
   command->callback([arguments, command, make, &program] {
     arguments->names_determinism = command->count("--check-determinism") > 0;

@@ -40,8 +40,14 @@ int run(CLI::App& app, Program& program, int argc, char** argv);
 // --format text|json
 void add_format_option(CLI::App& command, std::string& format);
 
+// Makes the command a `sim --bin` with other options for the program. By default it runs one seed,
+// and stops at the first failure.
+void make_front_of_sim(CLI::App& command, Program& program,
+                       const std::function<Program::MakeScenario(CLI::App&)>& add_options);
+
 // Each adds one subcommand with its options.
 void add_sim(CLI::App& app, Program& program);
+void add_maelstrom(CLI::App& app, Program& program);
 void add_replay(CLI::App& app, Program& program);
 void add_shrink(CLI::App& app, Program& program);
 void add_retest(CLI::App& app, Program& program);

@@ -20,6 +20,7 @@ std::vector<std::string> known_names(const CLI::App& app) {
   }
   for (const CLI::App* command : app.get_subcommands()) {
     for (const CLI::Option* option : command->get_options()) names.push_back(option->get_name());
+    for (const std::string& name : known_names(*command)) names.push_back(name);
   }
   return names;
 }

@@ -29,6 +29,14 @@ void add_verdicts(std::vector<checker::GlossaryEntry>& words) {
        word("committed-offset", "", "a consumer of the workload kafka would miss a message",
             "A node lists a committed offset after an acknowledged message that no client has "
             "polled."),
+       word("unseen", "", "no read of a node of --bin has returned some acknowledged writes",
+            "A log, or a weak level of isolation, may lag for any time. So the writes may be lost, "
+            "but the run is only indeterminate."),
+       word("echo", "", "a node of --bin has not answered a request with its text",
+            "An error or a timeout counts too, unless a fault stops a node meanwhile."),
+       word("interrupted", "", "an interrupt has ended a run of --bin early",
+            "Its directory has the history and the trace so far. Repeat the command to run the "
+            "whole seed."),
        word("hang", "exit", "a node of --bin computes without an end, or has exited",
             "The page of the run has the node's last output."),
        word("availability", "no-success", "too few operations of a node of --bin succeeded",

@@ -3,11 +3,14 @@
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import tempfile
 import unittest
 
 import support
+
+SINGLE = f"python3 -S {support.ROOT}/tests/programs/bin/single.py"
 
 
 class Case(unittest.TestCase):
@@ -28,3 +31,10 @@ class Case(unittest.TestCase):
     def results(self, out="out"):
         lines = (self.folder / out / "results.jsonl").read_text("utf-8").splitlines()
         return [json.loads(line) for line in lines]
+
+    def single(self, workload, change="pass", options="", code=0, command="sim --nodes 1"):
+        """Runs one seed of single.py."""
+        shutil.rmtree(self.folder / "out", ignore_errors=True)
+        return self.plumbline(*command.split(), "--bin", SINGLE, "--lockstep", "-w", workload,
+                              "--seeds=1", "--check-determinism=0", *options.split(), "--",
+                              workload, change, code=code)

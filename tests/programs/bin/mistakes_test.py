@@ -139,6 +139,10 @@ class Habits(OneNode):
         if any(len(records) > 10 for records in msgs.values()): continue""")
         self.run_node("--key-count 1 --rate 50", code=0, workload="kafka")
 
+    def test_a_slow_init_does_not_count_for_the_timeout_of_a_request(self):
+        self.write("import time; time.sleep(7)", "==")
+        self.run_node(code=0)
+
     def test_a_log_file_is_stderr(self):
         self.write("log = open('a.log', 'a'); print(6 * 7, file=log, flush=True); os.fsync(log)",
                    "==")

@@ -1,0 +1,162 @@
+// plumbline maelstrom test: `sim --bin` with the command line and the defaults of Maelstrom.
+
+#include <algorithm>
+#include <cstdio>
+#include <fstream>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "nodes/base/for_terminal.h"
+#include "nodes/base/typed_text.h"
+#include "reports/suite.h"
+#include "scenarios/cli/bin_options.h"
+#include "scenarios/cli/commands.h"
+#include "scenarios/cli/terminal.h"
+
+namespace plumbline::cli {
+namespace {
+
+struct MaelstromArguments {
+  BinArguments bin{.workload = "lin-kv",
+                   .program = {.writes_per_key_max = 16, .as_maelstrom = true},
+                   .seconds = 60,
+                   .rate = 5,
+                   .concurrency = "1n",
+                   .keys = 10,
+                   .latency_ms = 0,
+                   .faults = {"none"},
+                   .fault_interval = 10};
+  std::optional<std::int64_t> node_count;
+  std::vector<std::string> names;
+  std::string names_file;
+};
+
+// Further names that Elle has for our levels.
+constexpr std::pair<std::string_view, std::string_view> kLevelAliases[] = {
+    {"strong-serializable", "strict-serializable"},
+    {"conflict-serializable", "serializable"},
+    {"causal-cerone", "causal"},
+    {"PL-1", "read-uncommitted"},
+    {"PL-2", "read-committed"},
+    {"PL-2+", "consistent-view"},
+    {"PL-2.99", "repeatable-read"},
+    {"PL-3", "serializable"},
+    {"PL-CS", "cursor-stability"},
+    {"PL-SI", "snapshot-isolation"},
+    {"PL-SS", "strict-serializable"}};
+
+// Each flag, and the kind of lines of `replay` that it prints.
+constexpr std::pair<const char*, const char*> kLogFlags[] = {
+    {"--log-stderr", "log"}, {"--log-net-send", "net.send"}, {"--log-net-recv", "net.deliver"}};
+
+// Empty for --node-count, whose names begin at n0.
+Result<std::vector<std::string>> node_names_of(const MaelstromArguments& given) {
+  if (given.node_count) return std::vector<std::string>();
+  std::vector<std::string> names = given.names;
+  std::ifstream file(given.names_file);
+  for (std::string name; file >> name;) names.push_back(name);
+  if (names.empty() && given.names_file.empty()) names = {"n1", "n2", "n3", "n4", "n5"};
+  if (!names.empty() && std::ssize(names) <= kBinNodesMax) return names;
+  return Error{Errc::kInvalid, "--nodes and --nodes-file have " + std::to_string(names.size()) +
+                                   " names; give 1 to " + std::to_string(kBinNodesMax)};
+}
+
+Result<scenarios::Scenario> maelstrom_scenario(const MaelstromArguments& given,
+                                               const std::vector<std::string>& words) {
+  const auto names = node_names_of(given);
+  if (!names) return names.error();
+  BinArguments bin = given.bin;
+  bin.program.node_names = *names;
+  bin.nodes = given.node_count.value_or(std::ssize(*names));
+  // Maelstrom ignores the options of other workloads.
+  if (!bin.workload.starts_with("txn-")) bin.program.levels.clear();
+  if (bin.workload == "lin-kv") bin.program.writes_per_key_max.reset();
+  for (auto* const list : {&bin.faults, &bin.program.levels, &bin.program.node_names}) {
+    for (std::string& word : *list) word = std::string(trimmed(word));
+  }
+  for (const auto& [alias, level] : kLevelAliases)
+    std::ranges::replace(bin.program.levels, alias, level);
+  // A web page may have turned a hyphen into a dash.
+  for (const std::string& word : words) {
+    if (word.starts_with("–") || word.starts_with("—"))
+      complain(for_terminal(word) +
+               " begins with a dash, so it is an argument for the node; for an option, type two "
+               "hyphens");
+  }
+  return scenario_of(bin, words);
+}
+
+void add_maelstrom_options(CLI::App& test, MaelstromArguments& given) {
+  test.option_defaults()->take_last()->group(kBinOptionsGroup);
+  test.add_option("--bin", given.bin.bin, "the node")->required();
+  test.add_option("--node-count", given.node_count,
+                  "number of nodes, named from n0; overrides --nodes")
+      ->check(CLI::Range(std::int64_t{1}, kBinNodesMax));
+  test.add_option("-n,--nodes,--node", given.names, "names of the nodes")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->default_str("n1,n2,n3,n4,n5");
+  test.add_option("--nodes-file", given.names_file, "file with a name in each line")
+      ->check(CLI::ExistingFile);
+  add_shared_bin_options(test, given.bin);
+  test.get_option("--latency")->default_str("0");
+  test.get_option("--max-writes-per-key")->default_str("16");
+  test.get_option("--nemesis")->description("partition, kill or pause")->default_str("none");
+  test.get_option("--nemesis-interval")->description("mean seconds until a fault begins or ends");
+  for (const auto& [flag, kind] : kLogFlags)
+    test.add_flag(flag)->description(std::string("print each ") + kind + " line of the last seed");
+  // Jepsen's options for real machines have no effect under Maelstrom either.
+  test.add_flag("--no-ssh,--strict-host-key-checking,--leave-db-running,--logging-json")->group("");
+  test.add_option("--username,--password,--ssh-private-key")->group("");
+}
+
+// A seed that passes keeps no trace, so `replay` runs it again.
+void print_logs(const CLI::App& test, Program program, const std::string& workload) {
+  std::string kinds;
+  for (const auto& [flag, kind] : kLogFlags) {
+    if (test.count(flag) > 0) kinds.append(kinds.empty() ? "" : "|").append(kind);
+  }
+  if (kinds.empty() || program.exit == Exit::kUsage || interrupted()) return;
+  if (test.get_option("--format")->as<std::string>() == "json") return;
+  const auto out = test.get_option("--out")->as<std::string>();
+  const auto summary = reports::read_suite(out + "/results.jsonl", {});
+  if (!summary) return;
+  std::optional<std::uint64_t> seed;
+  for (const reports::SeedLine& line : summary.value().seeds) {
+    if (line.scenario == workload) seed = line.seed;
+  }
+  if (!seed) return;
+  std::puts("");
+  std::fflush(stdout);
+  CLI::App app;
+  add_replay(app, program);
+  std::vector<std::string> last_first = {"--grep=^ *[^ ]+ [^ ]+ (" + kinds + ") ",
+                                         "--scenario=" + out + "/" + workload + ".json",
+                                         "--seed=" + std::to_string(*seed), "replay"};
+  app.parse(last_first);
+}
+
+}  // namespace
+
+void add_maelstrom(CLI::App& app, Program& program) {
+  const auto given = std::make_shared<MaelstromArguments>();
+  CLI::App* const maelstrom =
+      app.add_subcommand("maelstrom", "Run the command `maelstrom test` in the simulator");
+  maelstrom->require_subcommand(1);
+  CLI::App* const test =
+      maelstrom->add_subcommand("test", "Test a node with the options and defaults of Maelstrom");
+  make_front_of_sim(*test, program, [given](CLI::App& command) {
+    add_maelstrom_options(command, *given);
+    return [given](const auto& words) { return maelstrom_scenario(*given, words); };
+  });
+  maelstrom->callback([test, given, &program] { print_logs(*test, program, given->bin.workload); });
+  maelstrom->add_subcommand("serve", "Say where the results are")->allow_extras()->callback([] {
+    std::puts("The reports need no server: open out/WORKLOAD/suite.html in a browser.");
+  });
+}
+
+}  // namespace plumbline::cli

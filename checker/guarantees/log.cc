@@ -138,12 +138,6 @@ class LogPartition {
   std::map<Value, Places> values_;
 };
 
-void doubt_unpolled(Findings& findings, std::string_view key) {
-  findings.unknown("never-read", 0, [name = key_text(key, "the log")] {
-    return Explained{"", name + " is not judged because no poll of it was answered", {}};
-  });
-}
-
 }  // namespace
 
 std::vector<Report> check_log(const History& history, const GuaranteeOptions& options) {
@@ -152,7 +146,10 @@ std::vector<Report> check_log(const History& history, const GuaranteeOptions& op
   Findings findings("log");
   for (std::size_t i = 0; i < objects.size(); ++i) {
     LogPartition partition(objects.key(i), LogPartition::SendOrder::kRealTime, findings);
-    if (!partition.check(objects.requests(i))) doubt_unpolled(findings, objects.key(i));
+    if (partition.check(objects.requests(i))) continue;
+    findings.unknown("never-read", 0, [name = key_text(objects.key(i), "the log")] {
+      return Explained{"", name + " is not judged because no poll of it was answered", {}};
+    });
   }
   return findings.reports(requests.size());
 }
@@ -174,12 +171,18 @@ std::vector<Report> check_kafka(const History& history, const GuaranteeOptions& 
     }
   }
   const Objects objects(requests, options.independent_keys);
-  bool was_polled = false;
   for (std::size_t i = 0; i < objects.size(); ++i) {
-    was_polled |= LogPartition(objects.key(i), LogPartition::SendOrder::kOfEachProcess, findings)
-                      .check(objects.requests(i));
+    LogPartition(objects.key(i), LogPartition::SendOrder::kOfEachProcess, findings)
+        .check(objects.requests(i));
   }
-  if (!was_polled) doubt_unpolled(findings, "");
+  const auto has_records = [](const Operation& op) {
+    return op.function == Function::kPoll && !op.results.empty() && !op.results[0].list().empty();
+  };
+  if (std::ranges::none_of(parts, has_records)) {
+    findings.unknown("never-read", 0, [] {
+      return Explained{"", "no poll has returned a message", {}};
+    });
+  }
   return findings.reports(requests.size());
 }
 

@@ -93,11 +93,12 @@ void Session::skip_polled_records() {
   }
 }
 
-// Faults of the network spare the clients.
+// Faults of messages spare those of the clients.
 bool Session::was_disturbed_since(TrueTime start) const {
   return std::ranges::any_of(cluster_.fault_periods(), [&](const scenarios::FaultPeriod& period) {
-    return period.ended >= start &&
-           family_of(period.fault.kind) != scenarios::FaultFamily::kNetwork;
+    using enum scenarios::FaultFamily;
+    const scenarios::FaultFamily family = family_of(period.fault.kind);
+    return period.ended >= start && family != kNetwork && family != kMoment && family != kClock;
   });
 }
 

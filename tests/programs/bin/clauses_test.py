@@ -65,6 +65,8 @@ UNPROVEN = [
     (f"txn-rw-register {WEAK}", "data.clear()", "acknowledged writes"),
     (f"txn-list-append {WEAK} --max-txn-length 1", "data.clear()", "acknowledged writes"),
     ("g-set", "if kind == 'add': a = error(0)", "no add succeeded"),
+    ("kafka", "if kind == 'send' and time < 20.001: a = error(11); data[q['key']].pop()",
+     "no poll has returned"),
 ]
 ALLOWED = [
     ("unique-ids", "a['id'] = [n // 4, str(n // 4), n // 4 + .5, [n // 4]][n % 4]"),
@@ -112,6 +114,11 @@ class Clauses(Case):
         milder = [("unique-ids", "if n > 9: a = error(11)", "no generate succeeds")]
         self.check(milder, 1)
         self.check(milder, 4, command=MAELSTROM)
+
+    def test_only_a_fault_that_stops_a_node_excuses_a_missing_echo(self):
+        self.assertIn("not echoed back", self.single("echo", "if n == 20: a = None", "", 1, "sim"))
+        self.single("echo", options="--nemesis kill --nemesis-interval 2")
+        self.assertGreater(self.results()[0]["unknown"], 0)
 
     def test_each_node_is_read_in_the_end(self):
         change = "if name == 'n1': a = {'msgs': {'0': [[1, -1]]}} if kind == 'poll' else error(11)"

@@ -164,9 +164,7 @@ void handle_read(Program& program, Thread& thread, const Call& call) {
     read_input(program, thread, call);
   } else if (kind == FileKind::kSignals || timer != nullptr) {
     read_records(program, thread, transfer, timer);
-  } else if (kind == FileKind::kNeverBlocks) {
-    program.scheduler.count_progress();
-  } else {
+  } else if (kind != FileKind::kNeverBlocks) {
     move_bytes(program, thread, transfer);
   }
 }

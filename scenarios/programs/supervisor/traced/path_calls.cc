@@ -89,6 +89,9 @@ bool handle_open(Program& program, Thread& thread, const Call& call, int index) 
   }
   if (path.below_owner == "/task" || path.given == "/proc")
     warn_once(program, refused("open for " + path.given, "it lists the kernel's ids").text);
+  // Before its first line, a logger looks for the time zone.
+  if (path.given.ends_with("/UTC0") || path.given.ends_with("/zoneinfo.zip"))
+    program.scheduler.count_glance();
   refuse_named_pipe(thread, index == 0 ? AT_FDCWD : call.int_arg(0), path.given);
   pass_path(thread, call, index, path);
   return true;

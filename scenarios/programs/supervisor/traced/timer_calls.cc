@@ -24,6 +24,7 @@ int add_timer(Program& program, const SignalTimer& timer) {
 }
 
 SignalTimer& alarm_of(Program& program, const Thread& thread, int which) {
+  fail_unless(which >= ITIMER_REAL && which <= ITIMER_PROF, EINVAL);
   const int clock = which == ITIMER_REAL ? CLOCK_MONOTONIC : CLOCK_PROCESS_CPUTIME_ID;
   offset_of(program, thread, clock);
   const SignalTimer unset{thread.process, SIGALRM, {}, 0, SignalTimer::kAlarm, clock};
@@ -156,8 +157,9 @@ void set_timerfd(Program& program, const Thread& thread, const Call& call) {
   if (std::exchange(timer.expirations, 0) == 0) return;
   const int reading_end = ::open(path_of_pipe(timer).c_str(), O_RDONLY | O_NONBLOCK);
   Word bytes = 0;
-  fail_unless(::read(reading_end, &bytes, sizeof bytes) > 0, ENFILE);
+  const bool is_emptied = ::read(reading_end, &bytes, sizeof bytes) > 0;
   ::close(reading_end);
+  fail_unless(is_emptied, ENFILE);
 }
 
 void expire_timerfd(SignalTimer& timer, Word expirations) {

@@ -116,6 +116,15 @@ class Time(Supervised):
         node.step(body=1)
         self.assertEqual(node.lines[1:], ['{"body":1}'])
 
+    def test_a_busy_loop_takes_naps_while_work_takes_time(self):
+        for body in ("time.sleep(0)", "open(sys.executable, 'rb').read(1)"):
+            lines = self.output(python(f"""
+                input()
+                for _ in range(4000):
+                    {body}
+                print(time.process_time() > 0.1)"""), init={"timed": True})
+            self.assertEqual(lines, ["True"], body)
+
     def test_a_timer_sends_its_signal_until_it_is_stopped(self):
         lines = self.output(python("""
             libc, timer, Times = ctypes.CDLL(None), ctypes.c_void_p(), ctypes.c_long * 4

@@ -55,6 +55,7 @@ CASE(wall_clocks_agree) {
 CASE(wrong_clocks_and_times) {
   timespec time{0, 1000 * kMs};
   SHOW(clock_gettime(99, &time));
+  SHOW(syscall(SYS_getitimer, 99, bytes));
   SHOW(clock_getres(99, nullptr));
   SHOW(nanosleep(&time, nullptr));
   SHOW(nanosleep(nullptr, nullptr));

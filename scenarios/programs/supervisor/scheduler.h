@@ -39,9 +39,11 @@ class Scheduler {
  public:
   static constexpr Nanos kClockReadCost = 200;  // unless work takes time
   // Runtimes measure their speed: .NET doubles some work until it has taken a microsecond. So after
-  // 16 reads of the clock in a row, each further read takes longer.
+  // 16 reads of the clock in a row, each further read takes longer. A logger may read that often
+  // too, so other threads and messages are delayed only once the clock is kLeadMax ahead.
   static constexpr int kQuickReads = 16;
-  static constexpr Nanos kSlowReadCost = 1'500;
+  static constexpr Nanos kSlowReadCost = 1'100;
+  static constexpr Nanos kLeadMax = 30'000;
   // A thread that polls, but never waits, would keep a step from ending. It must take a nap after
   // 8 empty polls, 256 glances or timed calls, or 1,024 writes to its log. Each nap is longer by
   // kNapStep, so that a short loop loses little simulated time and an endless one takes little CPU
@@ -64,6 +66,7 @@ class Scheduler {
   void let_work_take_time();
   // The duration of the start covers the calls before this, however many files they load.
   void end_start() { is_starting_ = false; }
+  bool is_starting() const { return is_starting_; }
 
   Nanos now() const { return now_; }
   // Ignores an earlier time: work may have moved the clock beyond the simulator's.

@@ -11,7 +11,7 @@ import unittest
 
 from support.containers import forbidding
 from support.program import given, main
-from support.waiting import until
+from support.waiting import SECONDS_MAX, until
 
 NODES = pathlib.Path(__file__).resolve().parent / "nodes"
 NODE = """import json, os, select, sys, time
@@ -43,8 +43,8 @@ class Case(unittest.TestCase):
              f"--out=out{self.runs}", *options.split()],
             cwd=self.folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
 
-    def end(self, process, status):
-        told = process.communicate()[0]
+    def end(self, process, status, seconds=None):
+        told = process.communicate(timeout=seconds)[0]
         self.assertEqual(process.returncode, status, told)
         return told
 
@@ -132,11 +132,12 @@ class Machine(Case):
         while not go: sum(range(10**5)); time.sleep(1e-6)""")
         for numbers in ([signal.SIGKILL], [signal.SIGTERM], [signal.SIGCONT, signal.SIGKILL]):
             process, seen = self.begin(node), set()
+            self.addCleanup(process.kill)
             for number in numbers:
                 (victim,) = until(lambda: self.busy_nodes() - seen)
                 seen.add(victim)
                 os.kill(victim, number)
-            self.assertIn("from outside", self.end(process, 3))
+            self.assertIn("from outside", self.end(process, 3, SECONDS_MAX))
 
     def busy_nodes(self):
         found = set()

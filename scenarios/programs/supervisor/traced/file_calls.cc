@@ -166,6 +166,8 @@ void handle_read(Program& program, Thread& thread, const Call& call) {
     read_records(program, thread, transfer, timer);
   } else if (kind != FileKind::kNeverBlocks) {
     move_bytes(program, thread, transfer);
+  } else if (program.scheduler.is_starting()) {
+    program.scheduler.count_progress();  // so that one more library causes no nap
   }
 }
 

@@ -69,7 +69,7 @@ bool handle_poll_call(Program& program, Thread& thread, const Call& call) {
   const auto poll_ms = [&](int index, Word mask) {
     std::optional<Nanos> deadline;
     if (const Nanos ms = call.int_arg(index); ms >= 0)
-      deadline = program.scheduler.now() + ms * 1'000'000;
+      deadline = program.scheduler.now() + (ms > 0 ? ms * 1'000'000 + kTimerSlack : 0);
     handle_poll(program, thread, call.with(index, -1), deadline, mask != 0);
   };
   const auto poll_timespec = [&](int index, Word mask, Nanos unit = 1) {

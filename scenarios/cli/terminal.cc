@@ -12,16 +12,21 @@ namespace plumbline::cli {
 namespace {
 
 volatile sig_atomic_t interrupts = 0;
-
-void on_interrupt(int) {
-  if (interrupts != 0) ::_exit(130);
-  interrupts = 1;
-}
+volatile std::int64_t interrupted_at_ms = 0;  // only the handler uses it
 
 std::int64_t monotonic_milliseconds() {
   timespec now{};
   ::clock_gettime(CLOCK_MONOTONIC, &now);
   return now.tv_sec * 1000 + now.tv_nsec / 1'000'000;
+}
+
+// The program timeout sends its signal twice: to its child, and to the process group.
+void on_interrupt(int) {
+  constexpr std::int64_t kSameInterruptMs = 500;
+  if (interrupts == 0) interrupted_at_ms = monotonic_milliseconds();
+  if (interrupts != 0 && monotonic_milliseconds() > interrupted_at_ms + kSameInterruptMs)
+    ::_exit(130);
+  interrupts = 1;
 }
 
 }  // namespace

@@ -138,7 +138,9 @@ class Help(Case):
         for process in (right, wrong):
             shown = r"echo-0x1 is at [1-9][\d.]* s of simulated time; its busiest node is n1"
             self.assertTrue(any(re.match(shown, process.stdout.readline()) for _ in range(9)))
-            process.send_signal(signal.SIGINT)
+            # Two signals at once, as from timeout(1), are one interrupt.
+            for number in (signal.SIGSTOP, signal.SIGINT, signal.SIGTERM, signal.SIGCONT):
+                process.send_signal(number)
         self.assertRegex(right.stdout.read(), r"interrupted at .* no wrong answer among [1-9]")
         self.assertRegex(wrong.stdout.read(), r"differs from its request.*was interrupted")
         self.assertEqual((right.wait(), wrong.wait()), (130, 1))

@@ -102,10 +102,12 @@ class Long(Short):
         self.assert_repeats()
 
     def test_erlang(self):
+        self.SEEDS = 10  # this runtime and the next take seconds to start
         shutil.copy(NODES / "node.escript", self.node)
         self.assert_repeats()
 
     def test_dotnet(self):
+        self.SEEDS = 10
         dotnet = shutil.which("dotnet")
         if not dotnet:  # Debian has none
             subprocess.run(["micromamba", "create", "-qy", "-p", self.folder / "sdk", "-c",

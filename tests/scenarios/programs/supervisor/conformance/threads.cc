@@ -168,7 +168,10 @@ CASE(join_the_main_thread) {
 
 CASE(loop_of_calls_lets_others_run) {
   in_thread([] {
-    for (int i = 1; i <= 3; handled = i++) nap();
+    for (int i = 1; i <= 3; ++i) {
+      nap();
+      handled = i;
+    }
   });
   while (handled < 1) getppid();
   while (handled < 2) access("/", F_OK);

@@ -14,7 +14,6 @@ namespace {
 
 // Of one node in a simulated second. Without a limit, messages that multiply would take hours.
 constexpr std::size_t kStepsAndMessagesMax = 50'000;
-constexpr Duration kSetupWaitMax = seconds(10);
 constexpr Duration kWakeMin = microseconds(1);
 constexpr Duration kWakeMax = seconds(1'000'000);  // after the end of any run
 
@@ -44,7 +43,7 @@ ProgramNode::ProgramNode(World& world, ProgramCluster& cluster)
 
 void ProgramNode::receive(NodeId from, BytesView line) {
   was_asked_ = was_asked_ || is_client(from);
-  if (admits_clients_ || !is_client(from)) return step(line);
+  if (is_set_up() || !is_client(from)) return step(line);
   early_requests_.emplace_back(line);
 }
 
@@ -130,22 +129,6 @@ void ProgramNode::take_setup_answer(const Json& body) {
 
 void ProgramNode::continue_setup() {
   if (!is_set_up()) return step(line_of(setup_.front()));
-  admit_clients();
-}
-
-// As under Maelstrom, no node gets a request before all have been set up once. Otherwise a node
-// could forward one to a peer that does not yet know its neighbours.
-void ProgramNode::admit_clients() {
-  const auto is_starting = [&](NodeId id) {
-    const auto* const peer = static_cast<const ProgramNode*>(cluster_.simulation().node(id));
-    return peer != nullptr && !peer->is_set_up() && peer->world_.incarnation.value == 1;
-  };
-  if (cluster_.scenario().program->work_takes_time && cluster_.now().ns < kSetupWaitMax.ns &&
-      std::ranges::any_of(cluster_.nodes(), is_starting)) {
-    world_.tasks.call_at(world_.clock.now() + milliseconds(1), [this] { admit_clients(); });
-    return;
-  }
-  admits_clients_ = true;
   for (const std::string& line : std::exchange(early_requests_, {})) step(line);
 }
 

@@ -34,7 +34,6 @@ class ProgramNode final : public Node {
   void route(Message message);
   void take_setup_answer(const Json& body);
   void continue_setup();
-  void admit_clients();
   void stop(const Stopped& stopped);
 
   World& world_;
@@ -48,7 +47,6 @@ class ProgramNode final : public Node {
   std::string log_;
   std::uint64_t messages_in_ = 0;
   std::optional<std::uint64_t> seeded_future_;
-  bool admits_clients_ = false;
   bool was_asked_ = false;
   bool has_sent_ = false;
   bool has_disk_error_ = false;

@@ -100,7 +100,7 @@ CASE(proc_knows_the_ids) {
   SHOW(number_after("\nPid:", text_of("/proc/self/task/%d/status", gettid())) == gettid());
   SHOW(strlen(text_of("/proc/%d/cmdline", getpid())));
   char link[20] = {};
-  readlink("/proc/self", link, sizeof link);
+  SHOW(readlink("/proc/self", link, sizeof link) > 0);
   SHOW(atol(link) == getpid());
   SHOW(system("test -d /proc/$$/fd && test -r /proc/$PPID/maps && readlink /proc/$$/exe"));
 }

@@ -174,7 +174,7 @@ CASE(loop_of_calls_lets_others_run) {
     }
   });
   while (handled < 1) getppid();
-  while (handled < 2) access("/", F_OK);
+  while (handled < 2 && access("/", F_OK) == 0) continue;
   while (handled < 3) write(STDERR_FILENO, "", 0);
   SHOW(handled);
 }

@@ -372,69 +372,11 @@ bool ProcessCluster::can(FaultKind kind) const {
 
 bool may_make(const scenarios::System& system, FaultKind kind) {
   const bool is_observed = system.program && system.program->make_observer;
-  switch (kind) {
-    case FaultKind::kLeaderHunt:
-      return system.program ? is_observed : static_cast<bool>(system.leader_term);
-    case FaultKind::kDelay:
-    case FaultKind::kPartition:
-    case FaultKind::kOneWayPartition:
-    case FaultKind::kBridgePartition:
-    case FaultKind::kPartialPartition:
-    case FaultKind::kChainedPartition:
-    case FaultKind::kFlappingLink:
-    case FaultKind::kFlappingPartition:
-    case FaultKind::kSlowLink:
-    case FaultKind::kOneWayDelay:
-    case FaultKind::kClog:
-    case FaultKind::kResetConnections:
-    case FaultKind::kKill:
-    case FaultKind::kTerminate:
-    case FaultKind::kKillAll:
-    case FaultKind::kPause:
-    case FaultKind::kClientRestart: return true;
-    // TCP neither loses nor repeats a message of a connection that stands.
-    case FaultKind::kLoss:
-    case FaultKind::kDuplicate:
-    // A kill from outside strikes anywhere; nobody can say that it was in a disk call.
-    case FaultKind::kKillInDiskCall:
-    case FaultKind::kPowerLoss:
-    case FaultKind::kZoneOutage:
-    case FaultKind::kPowerLossAll:
-    case FaultKind::kSlowProcessor:
-    case FaultKind::kClockDrift:
-    case FaultKind::kClockStep:
-    case FaultKind::kClockFreeze:
-    case FaultKind::kDiskSlow:
-    case FaultKind::kDiskWriteError:
-    case FaultKind::kDiskReadError:
-    case FaultKind::kDiskSyncError:
-    case FaultKind::kDiskFull:
-    case FaultKind::kBitRot:
-    case FaultKind::kLostWrite:
-    case FaultKind::kMisdirectedWrite:
-    case FaultKind::kStaleRead:
-    case FaultKind::kWipe:
-    case FaultKind::kOldCopy:
-    case FaultKind::kEmptied:
-    case FaultKind::kMissingFile:
-    case FaultKind::kSiblingDisk:
-    case FaultKind::kStall:
-    case FaultKind::kUnusualPath:
-    case FaultKind::kLateMessage:
-    case FaultKind::kLateDuplicate:
-    case FaultKind::kTruncateFile:
-    case FaultKind::kClientPause:
-    case FaultKind::kOwn:
-    case FaultKind::kDiskLies: return false;
-    case FaultKind::kAddMember:
-    case FaultKind::kRemoveMember:
-    case FaultKind::kReplaceMember:
-    case FaultKind::kPromoteMember:
-    case FaultKind::kTransferLeadership:
-    case FaultKind::kWipeAndRejoin:
-    case FaultKind::kOtherDisk: return is_observed && !system.has_raft_settings;
-  }
-  return false;
+  if (kind == FaultKind::kLeaderHunt)
+    return system.program ? is_observed : static_cast<bool>(system.leader_term);
+  if (family_of(kind) == scenarios::FaultFamily::kMembership)
+    return is_observed && !system.has_raft_settings;
+  return shape_of(kind).has(scenarios::FaultShape::kOnProcesses);
 }
 
 bool ProcessCluster::is_up(NodeId node) const { return processes_.at(node)->is_up(); }

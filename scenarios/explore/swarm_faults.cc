@@ -1,7 +1,6 @@
 #include "scenarios/explore/swarm_faults.h"
 
 #include <algorithm>
-#include <array>
 #include <numeric>
 #include <set>
 
@@ -30,78 +29,6 @@ constexpr std::int64_t kGatheredUs = 50 * kUsPerMs;
 constexpr std::int64_t kMetUs = 500 * kUsPerMs;
 // Whatever strikes, strikes after every node was started once.
 constexpr std::int64_t kFirstUs = kUsPerMs;
-
-// Three magnitudes of a kind's amount: one that is hardly felt, one that hurts, one that is absurd.
-using Bands = std::array<Range, 3>;
-
-constexpr Range kNothing = {0, 0};
-constexpr Range kDirection = {0, 1};
-
-Bands bands_of(FaultKind kind) {
-  switch (kind) {
-    case FaultKind::kLoss: return {{{5'000, 50'000}, {100'000, 400'000}, {600'000, 1'000'000}}};
-    case FaultKind::kDelay: return {{{1'000, 5'000}, {20'000, 150'000}, {300'000, 3'000'000}}};
-    case FaultKind::kDuplicate:
-      return {{{10'000, 50'000}, {100'000, 400'000}, {700'000, 1'000'000}}};
-    case FaultKind::kOneWayPartition: return {{kDirection, kDirection, kDirection}};
-    case FaultKind::kFlappingLink: return {{{2, 20}, {50, 200}, {300, 1'000}}};
-    case FaultKind::kLeaderHunt: return {{{0, 5}, {5, 50}, {50, 500}}};
-    case FaultKind::kSlowLink: return {{{5'000, 20'000}, {50'000, 200'000}, {500'000, 3'000'000}}};
-    case FaultKind::kOneWayDelay:
-      return {{{-20'000, 20'000}, {-400'000, 400'000}, {-3'000'000, 3'000'000}}};
-    case FaultKind::kKillAll:
-    case FaultKind::kPowerLossAll: return {{kNothing, {1, 20}, {50, 500}}};
-    case FaultKind::kSlowProcessor: return {{{20, 50}, {5, 20}, {1, 5}}};
-    case FaultKind::kClockDrift: return {{{-500, 500}, {-20'000, 20'000}, {-200'000, 200'000}}};
-    case FaultKind::kClockStep: return {{{-50, 50}, {-2'000, 2'000}, {-3'600'000, 3'600'000}}};
-    case FaultKind::kDiskSlow: return {{{200, 500}, {1'000, 3'000}, {5'000, 30'000}}};
-    case FaultKind::kDiskWriteError:
-    case FaultKind::kDiskReadError:
-    case FaultKind::kDiskSyncError:
-      return {{{1'000, 10'000}, {50'000, 300'000}, {900'000, 1'000'000}}};
-    case FaultKind::kFlappingPartition: return {{{5, 50}, {100, 400}, {500, 2'000}}};
-    case FaultKind::kAddMember: return {{{0, 0}, {0, 2}, {0, 2}}};
-    case FaultKind::kDiskFull: return {{{0, 0}, {0, 1}, {1, 1}}};
-    case FaultKind::kMissingFile: return {{{0, 0}, {0, 0}, {0, 1}}};
-    case FaultKind::kLostWrite:
-    case FaultKind::kMisdirectedWrite:
-    case FaultKind::kStaleRead: return {{{1, 1}, {1, 2}, {3, 12}}};
-    case FaultKind::kBitRot: return {{{1, 1}, {1, 3}, {4, 32}}};
-    case FaultKind::kTruncateFile: return {{{1, 16}, {17, 4'096}, {4'097, 1'000'000}}};
-    case FaultKind::kClientPause:
-    case FaultKind::kOwn:
-    case FaultKind::kPartition:
-    case FaultKind::kBridgePartition:
-    case FaultKind::kPartialPartition:
-    case FaultKind::kChainedPartition:
-    case FaultKind::kClog:
-    case FaultKind::kResetConnections:
-    case FaultKind::kKill:
-    case FaultKind::kTerminate:
-    case FaultKind::kKillInDiskCall:
-    case FaultKind::kPowerLoss:
-    case FaultKind::kZoneOutage:
-    case FaultKind::kPause:
-    case FaultKind::kClockFreeze:
-    case FaultKind::kWipe:
-    case FaultKind::kDiskLies:
-    case FaultKind::kRemoveMember:
-    case FaultKind::kReplaceMember:
-    case FaultKind::kPromoteMember:
-    case FaultKind::kTransferLeadership:
-    case FaultKind::kWipeAndRejoin:
-    case FaultKind::kOtherDisk:
-    case FaultKind::kOldCopy:
-    case FaultKind::kEmptied:
-    case FaultKind::kSiblingDisk:
-    case FaultKind::kStall:
-    case FaultKind::kUnusualPath:
-    case FaultKind::kLateMessage:
-    case FaultKind::kLateDuplicate:
-    case FaultKind::kClientRestart: break;
-  }
-  return {{kNothing, kNothing, kNothing}};
-}
 
 bool damages_writes(FaultKind kind) {
   return kind == FaultKind::kLostWrite || kind == FaultKind::kMisdirectedWrite;
@@ -429,8 +356,7 @@ class FaultDraw {
   }
 
   std::int64_t draw_amount(const FaultShape& shape, Duration duration) {
-    const Bands bands = bands_of(shape.kind);
-    const Range band = bands[random_.below(key("band"), bands.size())];
+    const Range band = shape.strengths[random_.below(key("band"), shape.strengths.size())];
     std::int64_t amount = between(key("amount"), band.low, band.high);
     if (shape.targets == Targets::kAll && nodes_ > 1) {
       amount = std::min(amount, duration.ns / (milliseconds(1).ns * (nodes_ - 1)));

@@ -11,35 +11,8 @@ namespace {
 
 constexpr Duration kNever = {std::numeric_limits<std::int64_t>::max()};
 
-bool strikes_disk_errors(FaultKind kind) {
-  return kind == FaultKind::kDiskWriteError || kind == FaultKind::kDiskReadError ||
-         kind == FaultKind::kDiskSyncError || kind == FaultKind::kDiskFull;
-}
-
-bool takes_down(FaultKind kind) {
-  switch (kind) {
-    case FaultKind::kKill:
-    case FaultKind::kTerminate:
-    case FaultKind::kKillInDiskCall:
-    case FaultKind::kPowerLoss:
-    case FaultKind::kZoneOutage:
-    case FaultKind::kTruncateFile:
-    case FaultKind::kKillAll:
-    case FaultKind::kPowerLossAll:
-    case FaultKind::kStaleRead:
-    case FaultKind::kWipeAndRejoin:
-    case FaultKind::kOtherDisk:
-    case FaultKind::kWipe: return true;
-    default: return strikes_disk_errors(kind);
-  }
-}
-
-bool cuts_links(FaultKind kind) {
-  return kind == FaultKind::kPartition || kind == FaultKind::kOneWayPartition ||
-         kind == FaultKind::kBridgePartition || kind == FaultKind::kPartialPartition ||
-         kind == FaultKind::kChainedPartition || kind == FaultKind::kFlappingPartition ||
-         kind == FaultKind::kLeaderHunt;
-}
+bool takes_down(FaultKind kind) { return shape_of(kind).has(FaultShape::kTakesDown); }
+bool cuts_links(FaultKind kind) { return shape_of(kind).has(FaultShape::kCutsLinks); }
 
 // Which nodes may be down when, for all that the faults say.
 class UpAndDown {

@@ -8,6 +8,8 @@ namespace plumbline::scenarios {
 namespace {
 
 using enum FaultKind;
+using enum Evidence;
+using enum FaultShape::Trait;
 constexpr auto kNet = FaultFamily::kNetwork;
 constexpr auto kProc = FaultFamily::kProcess;
 constexpr auto kClk = FaultFamily::kClock;
@@ -28,94 +30,138 @@ constexpr const char* kMicros = "microseconds";
 constexpr const char* kPerKind = "times the basic rate";
 constexpr const char* kRestartGap = "milliseconds from one restart to the next";
 
+constexpr std::array<Range, 3> levels(Range slight, Range felt, Range absurd) {
+  return {slight, felt, absurd};
+}
+
 constexpr FaultShape kShapes[] = {
     {kLoss, "loss", kNet, kNodes, kSpan, 1, kMillion, kPpm,
-     "Messages to and from the nodes are lost."},
+     "Messages to and from the nodes are lost.", kOnHosts, kDroppedPacket,
+     levels({5'000, 50'000}, {100'000, 400'000}, {600'000, 1'000'000})},
     {kDelay, "delay", kNet, kNodes, kSpan, 1, kMinuteUs, kMicros,
      "Each message to or from the nodes is delayed by up to this time, so that messages overtake "
-     "one another."},
+     "one another.",
+     kOnProcesses, kDelayedPacket, levels({1'000, 5'000}, {20'000, 150'000}, {300'000, 3'000'000})},
     {kDuplicate, "duplicate", kNet, kNodes, kSpan, 1, kMillion, kPpm,
-     "Messages to and from the nodes arrive twice."},
+     "Messages to and from the nodes arrive twice.", 0, kApplied,
+     levels({10'000, 50'000}, {100'000, 400'000}, {700'000, 1'000'000})},
     {kPartition, "partition", kNet, Targets::kSide, kSpan, 0, 0, "",
-     "No message passes between the side and the other nodes."},
+     "No message passes between the side and the other nodes.",
+     kOnProcesses | kAimed | kDeposes | kMayStay | kCutsLinks, kDroppedPacket},
     {kOneWayPartition, "one-way-partition", kNet, Targets::kSide, kSpan, 0, 1,
      "0: messages from the side are lost; 1: messages to the side are lost",
-     "Messages between the side and the other nodes pass in one direction only."},
+     "Messages between the side and the other nodes pass in one direction only.",
+     kOnProcesses | kAimed | kDeposes | kMayStay | kCutsLinks, kDroppedPacket,
+     levels({0, 1}, {0, 1}, {0, 1})},
     {kBridgePartition, "bridge-partition", kNet, Targets::kBridge, kSpan, 0, 0, "",
-     "Two halves of the nodes cannot reach each other; one node reaches both."},
+     "Two halves of the nodes cannot reach each other; one node reaches both.",
+     kOnProcesses | kCutsLinks, kDroppedPacket},
     {kPartialPartition, "partial-partition", kNet, Targets::kPair, kSpan, 0, 0, "",
-     "Two nodes cannot reach each other; all others reach both."},
+     "Two nodes cannot reach each other; all others reach both.",
+     kOnProcesses | kMayStay | kCutsLinks, kDroppedPacket},
     {kChainedPartition, "chained-partition", kNet, Targets::kAll, kSpan, 0, 0, "",
-     "The nodes form a line, and each reaches only its neighbours."},
+     "The nodes form a line, and each reaches only its neighbours.", kOnProcesses | kCutsLinks,
+     kDroppedPacket},
     {kFlappingLink, "flapping-link", kNet, Targets::kPair, kSpan, 1, kMinuteMs,
      "milliseconds of each outage and of each pause",
-     "The link between two nodes fails and recovers repeatedly."},
+     "The link between two nodes fails and recovers repeatedly.", kOnProcesses | kMayStay,
+     kDroppedPacket, levels({2, 20}, {50, 200}, {300, 1'000})},
     {kFlappingPartition, "flapping-partition", kNet, Targets::kSide, kSpan, 1, kMinuteMs,
      "milliseconds of each outage and of each pause",
-     "The side is cut off from the other nodes and reconnected repeatedly."},
+     "The side is cut off from the other nodes and reconnected repeatedly.",
+     kOnProcesses | kAimed | kMayStay | kCutsLinks, kDroppedPacket,
+     levels({5, 50}, {100, 400}, {500, 2'000})},
     {kLeaderHunt, "leader-hunt", kNet, Targets::kSide, kSpan, 0, kMinuteMs,
      "milliseconds until a new leader is cut off",
      "The leader is cut off instead of the side's first node, then each leader after it; the "
-     "one before is reconnected."},
+     "one before is reconnected.",
+     kOnProcesses | kAimed | kCutsLinks, kDroppedPacket, levels({0, 5}, {5, 50}, {50, 500})},
     {kSlowLink, "slow-link", kNet, Targets::kPair, kSpan, 1, kMinuteUs, kMicros,
-     "Each message between two nodes is delayed by up to this time."},
+     "Each message between two nodes is delayed by up to this time.", kOnProcesses, kDelayedPacket,
+     levels({5'000, 20'000}, {50'000, 200'000}, {500'000, 3'000'000})},
     {kOneWayDelay, "one-way-delay", kNet, kNodes, kSpan, -kMinuteUs, kMinuteUs,
      "microseconds; above 0 for messages from the nodes, below 0 for messages to them",
      "Each message in one direction is delayed by up to this time. The other direction stays as it "
-     "is."},
+     "is.",
+     kOnProcesses | kMayBeAimed, kDelayedPacket,
+     levels({-20'000, 20'000}, {-400'000, 400'000}, {-3'000'000, 3'000'000})},
     {kClog, "clog", kNet, kNodes, kSpan, 0, 0, "",
-     "Messages to and from the nodes are held back and delivered at the end."},
+     "Messages to and from the nodes are held back and delivered at the end.", kOnProcesses,
+     kDroppedPacket},
     {kResetConnections, "reset-connections", kNet, kNodes, kInstant, 0, 0, "",
-     "All connections of the nodes break; data that was not read is lost."},
+     "All connections of the nodes break; data that was not read is lost.",
+     kOnProcesses | kMayBeAimed, kResetPacket},
     {kKill, "kill", kProc, kNodes, kSpan, 0, 0, "",
-     "The processes are killed, and started again at the end."},
+     "The processes are killed, and started again at the end.",
+     kOnProcesses | kMayBeAimed | kDeposes | kMayStay | kTakesDown},
     {kTerminate, "terminate", kProc, kNodes, kSpan, 0, 0, "",
-     "The processes are asked to stop, stop cleanly, and are started again at the end."},
+     "The processes are asked to stop, stop cleanly, and are started again at the end.",
+     kOnProcesses | kOnlyIfNamed | kMayBeAimed | kDeposes | kTakesDown},
     {kKillInDiskCall, "kill-in-disk-call", kProc, kNodes, kSpan, 0, 0, "",
-     "The processes are killed during their next disk call, and started again at the end."},
+     "The processes are killed during their next disk call, and started again at the end.",
+     kTakesDown},
     {kPowerLoss, "power-loss", kProc, kNodes, kSpan, 0, 0, "",
-     "The machines lose power, and start again at the end. Of unsynced data only parts survive."},
+     "The machines lose power, and start again at the end. Of unsynced data only parts survive.",
+     kOnHosts | kMayBeAimed | kDeposes | kMayStay | kTakesDown, kWrittenData},
     {kKillAll, "kill-all", kProc, Targets::kAll, kSpan, 0, kMinuteMs, kRestartGap,
-     "All processes are killed at once and started one after another, the last one at the end."},
+     "All processes are killed at once and started one after another, the last one at the end.",
+     kOnProcesses | kTakesDown, kApplied, levels({0, 0}, {1, 20}, {50, 500})},
     {kPowerLossAll, "power-loss-all", kProc, Targets::kAll, kSpan, 0, kMinuteMs, kRestartGap,
-     "All machines lose power at once and start one after another, the last one at the end."},
-    {kPause, "pause", kProc, kNodes, kSpan, 0, 0, "", "The processes are suspended."},
+     "All machines lose power at once and start one after another, the last one at the end.",
+     kOnHosts | kTakesDown, kWrittenData, levels({0, 0}, {1, 20}, {50, 500})},
+    {kPause, "pause", kProc, kNodes, kSpan, 0, 0, "", "The processes are suspended.",
+     kOnProcesses | kAimed | kDeposes | kMayStay},
     {kSlowProcessor, "slow-processor", kProc, kNodes, kSpan, 1, 99, "percent of normal speed",
-     "All computation on the nodes takes longer."},
+     "All computation on the nodes takes longer.", kAimed, kApplied,
+     levels({20, 50}, {5, 20}, {1, 5})},
     {kClockDrift, "clock-drift", kClk, kNodes, kSpan, -500'000, 500'000, kPpm,
-     "The clocks of the nodes run faster or slower."},
+     "The clocks of the nodes run faster or slower.", kOnHosts, kClockRead,
+     levels({-500, 500}, {-20'000, 20'000}, {-200'000, 200'000})},
     {kClockStep, "clock-step", kClk, kNodes, Lasts::kEither, -kDayMs, kDayMs, "milliseconds",
-     "The wall clocks jump; with a duration, they jump back at the end."},
+     "The wall clocks jump; with a duration, they jump back at the end.", kOnHosts, kClockRead,
+     levels({-50, 50}, {-2'000, 2'000}, {-3'600'000, 3'600'000})},
     {kClockFreeze, "clock-freeze", kClk, kNodes, kSpan, 0, 0, "",
-     "The wall clocks stop, and continue at the end."},
+     "The wall clocks stop, and continue at the end.", kOnHosts, kClockRead},
     {kDiskSlow, "disk-slow", kDsk, kNodes, kSpan, 101, 100'000, "percent of normal latency",
-     "Every disk call takes longer."},
+     "Every disk call takes longer.", kAimed | kMayStay, kApplied,
+     levels({200, 500}, {1'000, 3'000}, {5'000, 30'000})},
     {kDiskWriteError, "disk-write-error", kDsk, kNodes, kSpan, 1, kMillion, kPpm,
-     "Writes fail; a node that halts because of this is started again at the end."},
+     "Writes fail; a node that halts because of this is started again at the end.", kTakesDown,
+     kApplied, levels({1'000, 10'000}, {50'000, 300'000}, {900'000, 1'000'000})},
     {kDiskReadError, "disk-read-error", kDsk, kNodes, kSpan, 1, kMillion, kPpm,
-     "Reads fail; a node that halts because of this is started again at the end."},
+     "Reads fail; a node that halts because of this is started again at the end.", kTakesDown,
+     kApplied, levels({1'000, 10'000}, {50'000, 300'000}, {900'000, 1'000'000})},
     {kDiskSyncError, "disk-sync-error", kDsk, kNodes, kSpan, 1, kMillion, kPpm,
-     "Syncs fail; a node that halts because of this is started again at the end."},
+     "Syncs fail; a node that halts because of this is started again at the end.", kTakesDown,
+     kApplied, levels({1'000, 10'000}, {50'000, 300'000}, {900'000, 1'000'000})},
     {kDiskFull, "disk-full", kDsk, kNodes, kSpan, 0, 1,
      "0: the nodes keep running; 1: they restart",
-     "The disks are full; a node that halts because of this is started again at the end."},
+     "The disks are full; a node that halts because of this is started again at the end.",
+     kOnHosts | kMayStay | kTakesDown, kComplaint, levels({0, 0}, {0, 1}, {1, 1})},
     {kBitRot, "bit-rot", kDsk, kNodes, kInstant, 1, 64, "bits",
-     "Bits of durable data flip. The node may halt for good, and must then give the reason."},
+     "Bits of durable data flip. The node may halt for good, and must then give the reason.",
+     kOnHosts | kDamages, kDamageRead, levels({1, 1}, {1, 3}, {4, 32})},
     {kLostWrite, "lost-write", kDsk, kNodes, kSpan, 1, 64, "writes",
-     "The next writes report success, but some of their sectors keep the old content."},
+     "The next writes report success, but some of their sectors keep the old content.", kDamages,
+     kApplied, levels({1, 1}, {1, 2}, {3, 12})},
     {kMisdirectedWrite, "misdirected-write", kDsk, kNodes, kSpan, 1, 64, "writes",
-     "The next writes report success, but some of their sectors land elsewhere on the disk."},
+     "The next writes report success, but some of their sectors land elsewhere on the disk.",
+     kDamages, kApplied, levels({1, 1}, {1, 2}, {3, 12})},
     {kStaleRead, "stale-read", kDsk, kNodes, kSpan, 1, 64, "reads",
      "The processes are killed and start again halfway; reads then return the content before "
-     "the last write."},
+     "the last write.",
+     kTakesDown | kDamages, kApplied, levels({1, 1}, {1, 2}, {3, 12})},
     {kWipe, "wipe", kDsk, kNodes, kSpan, 0, 0, "",
      "The processes are killed and their disks emptied. Such a node can only return as a new "
-     "member."},
+     "member.",
+     kTakesDown | kDestroys},
     {kDiskLies, "disk-lies", kDsk, kNodes, kSpan, 0, 0, "",
-     "Syncs report success without syncing. This is a control: a power loss must lose data."},
+     "Syncs report success without syncing. This is a control: a power loss must lose data.",
+     kOnlyIfNamed},
     {kAddMember, "add-member", kMem, Targets::kSeat, kSpan, 0, 2,
      "0: voter when it has caught up; 1: learner; 2: voter at once",
-     "A spare node is started and added to the group, and removed at the end."},
+     "A spare node is started and added to the group, and removed at the end.", 0, kApplied,
+     levels({0, 0}, {0, 2}, {0, 2})},
     {kRemoveMember, "remove-member", kMem, Targets::kSeat, kSpan, 0, 0, "",
      "A member is removed and keeps running; at the end it returns as a new member."},
     {kReplaceMember, "replace-member", kMem, Targets::kSeat, kSpan, 0, 0, "",
@@ -125,36 +171,49 @@ constexpr FaultShape kShapes[] = {
     {kTransferLeadership, "transfer-leadership", kMem, Targets::kSeat, kSpan, 0, 0, "",
      "The leader is asked to transfer leadership to the node."},
     {kWipeAndRejoin, "wipe-and-rejoin", kMem, Targets::kSeat, kSpan, 0, 0, "",
-     "A member loses its disk, starts again halfway as a new member, and replaces its old self."},
+     "A member loses its disk, starts again halfway as a new member, and replaces its old self.",
+     kTakesDown | kNeedsGroup},
     {kOtherDisk, "other-disk", kMem, Targets::kSeat, kSpan, 0, 0, "",
-     "A member starts with the disk of another store, and gets its own disk back at the end."},
+     "A member starts with the disk of another store, and gets its own disk back at the end.",
+     kTakesDown | kNeedsGroup},
     {kClientRestart, "client-restart", FaultFamily::kClient, Targets::kClients, kInstant, 0, 0, "",
-     "Clients forget their pending operations and continue with the same identity."},
+     "Clients forget their pending operations and continue with the same identity.", kOnProcesses},
     {kOldCopy, "old-copy", kOpr, kNodes, kSpan, 0, 0, "",
-     "The disks are copied. At the end each node is killed and started on its copy."},
+     "The disks are copied. At the end each node is killed and started on its copy.",
+     kOnHosts | kOnlyIfNamed | kAimed, kWrittenData},
     {kEmptied, "emptied", kOpr, kNodes, Lasts::kEither, 0, 0, "",
-     "The nodes are killed and their disks emptied. At the end they start with the same options."},
+     "The nodes are killed and their disks emptied. At the end they start with the same options.",
+     kOnHosts | kOnlyIfNamed | kAimed, kWrittenData},
     {kMissingFile, "missing-file", kOpr, kNodes, kSpan, 0, 1,
      "0: any one file; 1: all empty files, if there are any",
-     "The nodes restart without a file. A node that has halted gets the file back at the end."},
+     "The nodes restart without a file. A node that has halted gets the file back at the end.",
+     kOnHosts | kOnlyIfNamed | kAimed, kWrittenData, levels({0, 0}, {0, 0}, {0, 1})},
     {kSiblingDisk, "sibling-disk", kOpr, kNodes, kSpan, 0, 0, "",
-     "The nodes restart on disks of a store with equal settings, and on their own at the end."},
+     "The nodes restart on disks of a store with equal settings, and on their own at the end.",
+     kOnHosts | kOnlyIfNamed | kAimed, kWrittenData},
     {kStall, "stall", kMom, Targets::kAny, kSpan, 1, kMinuteUs, kMicros,
-     "A few tasks are suspended for up to this time, at marked points or where they wait anyway."},
+     "A few tasks are suspended for up to this time, at marked points or where they wait anyway.",
+     kOnlyIfNamed},
     {kUnusualPath, "unusual-path", kMom, Targets::kAny, kSpan, 1, kMillion, kPpm,
-     "At some of its marks, the code takes a path that is legal but unusual."},
+     "At some of its marks, the code takes a path that is legal but unusual.", kOnlyIfNamed},
     {kLateMessage, "late-message", kMom, Targets::kAny, kSpan, 1, 1'000, kPerKind,
-     "A few messages and calls of the nodes arrive much later, such as after an election."},
+     "A few messages and calls of the nodes arrive much later, such as after an election.",
+     kOnlyIfNamed},
     {kLateDuplicate, "late-duplicate", kMom, Targets::kAny, kSpan, 1, 1'000, kPerKind,
-     "A few messages of the nodes arrive again much later, such as after an election."},
+     "A few messages of the nodes arrive again much later, such as after an election.",
+     kOnlyIfNamed},
     {kZoneOutage, "zone-outage", kProc, kNodes, kSpan, 0, 0, "",
-     "All machines in the zones of the nodes lose power, and start again at the end."},
+     "All machines in the zones of the nodes lose power, and start again at the end.",
+     kOnHosts | kOnlyIfNamed | kTakesDown, kWrittenData},
     {kTruncateFile, "truncate-file", kDsk, kNodes, kSpan, 1, 64 * kMillion, "bytes",
-     "The processes are killed, and start again with a shortened file. They may halt for good."},
+     "The processes are killed, and start again with a shortened file. They may halt for good.",
+     kOnHosts | kNotSimulated | kTakesDown | kDestroys, kDamageRead,
+     levels({1, 16}, {17, 4'096}, {4'097, 1'000'000})},
     {kClientPause, "client-pause", FaultFamily::kClient, Targets::kClients, kSpan, 0, 0, "",
-     "The processes of the clients are suspended."},
+     "The processes of the clients are suspended.", kNotSimulated},
     {kOwn, "own", kProc, kNodes, kSpan, 0, 0, "",
-     "A function fault_NAME of the server's script runs on the hosts, and cure_NAME at the end."},
+     "A function fault_NAME of the server's script runs on the hosts, and cure_NAME at the end.",
+     kNotSimulated | kMayBeAimed},
 };
 
 constexpr bool in_order() {
@@ -195,25 +254,10 @@ const FaultShape& shape_of(FaultKind kind) {
   return kShapes[index];
 }
 
-bool is_simulated(FaultKind kind) {
-  return kind != kTruncateFile && kind != kClientPause && kind != kOwn;
-}
-
-bool is_drawn_unnamed(FaultKind kind) {
-  return is_simulated(kind) && kind != kDiskLies && kind != kTerminate && kind != kZoneOutage &&
-         family_of(kind) != kOpr && family_of(kind) != kMom;
-}
-
-bool may_be_aimed(FaultKind kind) {
-  return is_aimed_when_drawn(kind) || kind == kKill || kind == kTerminate || kind == kOneWayDelay ||
-         kind == kResetConnections || kind == kPowerLoss || kind == kOwn;
-}
-
-bool is_aimed_when_drawn(FaultKind kind) {
-  return kind == kPartition || kind == kOneWayPartition || kind == kFlappingPartition ||
-         kind == kLeaderHunt || kind == kPause || kind == kSlowProcessor || kind == kDiskSlow ||
-         family_of(kind) == kOpr;
-}
+bool is_simulated(FaultKind kind) { return !shape_of(kind).has(kNotSimulated); }
+bool is_drawn_unnamed(FaultKind kind) { return !shape_of(kind).has(kNotSimulated | kOnlyIfNamed); }
+bool may_be_aimed(FaultKind kind) { return shape_of(kind).has(kAimed | kMayBeAimed); }
+bool is_aimed_when_drawn(FaultKind kind) { return shape_of(kind).has(kAimed); }
 
 bool may_be_triggered(FaultKind kind) {
   const FaultShape& shape = shape_of(kind);
@@ -235,21 +279,10 @@ bool needs_a_node_up(FaultKind kind) {
   return shape.targets == Targets::kNodes && shape.family != FaultFamily::kNetwork;
 }
 
-bool needs_a_working_group(FaultKind kind) { return kind == kWipeAndRejoin || kind == kOtherDisk; }
-
-bool damages(FaultKind kind) {
-  return kind == kBitRot || kind == kLostWrite || kind == kMisdirectedWrite || kind == kStaleRead;
-}
-
-bool may_cost_the_node(FaultKind kind) {
-  return damages(kind) || kind == kWipe || kind == kTruncateFile;
-}
-
-bool may_stay(FaultKind kind) {
-  return kind == kPartition || kind == kOneWayPartition || kind == kFlappingPartition ||
-         kind == kFlappingLink || kind == kKill || kind == kPowerLoss || kind == kPause ||
-         kind == kDiskSlow || kind == kDiskFull || kind == kPartialPartition;
-}
+bool needs_a_working_group(FaultKind kind) { return shape_of(kind).has(kNeedsGroup); }
+bool damages(FaultKind kind) { return shape_of(kind).has(kDamages); }
+bool may_cost_the_node(FaultKind kind) { return shape_of(kind).has(kDamages | kDestroys); }
+bool may_stay(FaultKind kind) { return shape_of(kind).has(kMayStay); }
 
 std::vector<std::uint32_t> outside_of(const Fault& fault) {
   if (shape_of(fault.kind).targets == Targets::kPair) return {fault.nodes.front()};

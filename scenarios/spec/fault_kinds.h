@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -29,9 +30,36 @@ enum class Lasts {
   kEither,   // zero: stays; more: undone at the end
 };
 
-// What a scenario file may say about a kind of fault. What a nemesis does for it is in
-// scenarios/nemesis.
+// What shows that a fault has reached a real server.
+enum class Evidence {
+  kApplied,  // a signal has met a running process, or a function of the script has succeeded
+  kDroppedPacket,
+  kDelayedPacket,
+  kResetPacket,
+  kClockRead,
+  kWrittenData,  // the node has written to the disk while the clients ran
+  kDamageRead,
+  kComplaint,  // the node has halted, logged the lack of space, or returned a new error
+};
+
+// The properties of a kind of fault. What a nemesis does for it is in scenarios/nemesis.
 struct FaultShape {
+  enum Trait : std::uint32_t {
+    kOnProcesses = 1 << 0,  // any real processes can have it
+    kOnHosts = 1 << 1,      // real processes need hosts for it
+    kNotSimulated = 1 << 2,
+    kOnlyIfNamed = 1 << 3,  // see is_drawn_unnamed()
+    kAimed = 1 << 4,        // see is_aimed_when_drawn()
+    kMayBeAimed = 1 << 5,
+    kDeposes = 1 << 6,  // if it holds the leader for long enough, another node takes over
+    kMayStay = 1 << 7,
+    kCutsLinks = 1 << 8,
+    kTakesDown = 1 << 9,  // its nodes may be down until its end
+    kDamages = 1 << 10,   // see damages()
+    kDestroys = 1 << 11,  // it removes data for good
+    kNeedsGroup = 1 << 12,
+  };
+
   FaultKind kind;
   const char* name;
   FaultFamily family;
@@ -42,7 +70,12 @@ struct FaultShape {
   std::int64_t amount_high;
   const char* amount;  // what it counts
   const char* sentence;
+  std::uint32_t traits = 0;
+  Evidence evidence = Evidence::kApplied;
+  // The amounts that a swarm draws: one that is hardly felt, one that hurts, one that is absurd.
+  std::array<Range, 3> strengths = {};
 
+  bool has(std::uint32_t any_of_traits) const { return (traits & any_of_traits) != 0; }
   // The smallest cluster in which the kind can be made.
   std::uint32_t nodes_min() const;
   // And how many spares it needs.

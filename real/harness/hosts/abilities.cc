@@ -30,18 +30,10 @@ Status check_hosts() {
                    tried.error().detail + ")"};
 }
 
-bool needs_hosts(FaultKind kind) {
-  using scenarios::FaultFamily;
-  return kind == FaultKind::kLoss || kind == FaultKind::kPowerLoss ||
-         kind == FaultKind::kPowerLossAll || kind == FaultKind::kZoneOutage ||
-         kind == FaultKind::kDiskFull || kind == FaultKind::kBitRot ||
-         kind == FaultKind::kTruncateFile || family_of(kind) == FaultFamily::kClock ||
-         family_of(kind) == FaultFamily::kOperator;
-}
+bool needs_hosts(FaultKind kind) { return shape_of(kind).has(scenarios::FaultShape::kOnHosts); }
 
 bool is_delay(FaultKind kind) {
-  return kind == FaultKind::kDelay || kind == FaultKind::kSlowLink ||
-         kind == FaultKind::kOneWayDelay;
+  return shape_of(kind).evidence == scenarios::Evidence::kDelayedPacket;
 }
 
 bool may_make_on_hosts(const scenarios::System& system, FaultKind kind) {

@@ -410,8 +410,11 @@ bool add_ending(CheckResult& result, const History& history, const Params& param
   std::vector<Report> others = std::exchange(result.reports, {});
   std::erase_if(others, [&](const Report& one) { return is_wrong && one.topic == "lost-element"; });
   result.verdict = Verdict::kValid;
-  if (params.durable) result.add(ending.loss.value_or(Report{.property = "durability"}));
-  result.add(ending.difference.value_or(Report{.property = "convergence"}));
+  // A property is listed as passed only if the reads have shown it.
+  if (params.durable && (ending.loss || ending.unaccounted.empty()))
+    result.add(ending.loss.value_or(Report{.property = "durability"}));
+  if (ending.difference || ending.was_compared)
+    result.add(ending.difference.value_or(Report{.property = "convergence"}));
   result.add(std::move(others));
   return is_wrong;
 }

@@ -30,7 +30,7 @@ struct Alias {
   std::string_view name;
   std::string_view guarantee;
 };
-constexpr std::array kAliases = {Alias{"counter-bounds", "counter"}, Alias{"total-queue", "queue"}};
+constexpr std::array kAliases = {Alias{"counter-bounds", "counter"}};
 
 template <typename... Lists>
 std::vector<std::string_view> joined(const Lists&... lists) {

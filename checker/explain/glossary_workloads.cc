@@ -132,7 +132,7 @@ constexpr GlossaryEntry kCheckers[] = {
      "whether each later read returns it. So it distinguishes lost elements from late ones.",
      "add(s, 7) ok, read(s) = [], read(s) = [7]    7 was late",
      "lost-element, stale-element, duplicate-element", "set, stale-element, lost-element"},
-    {kChecker, "queue", "unordered-queue, fifo, fifo-queue, total-queue",
+    {kChecker, "queue", "unordered-queue, fifo, fifo-queue",
      "each element leaves the queue once, and none is lost",
      "Every dequeued element was enqueued before, and none is returned twice. No acknowledged "
      "element is missing after the queue was drained. The exact model (--level linearizable) also "
@@ -140,6 +140,14 @@ constexpr GlossaryEntry kCheckers[] = {
      "enqueue(q, 1), dequeue(q) = 1, dequeue(q) = nil",
      "lost-element, duplicate-element, reordered-element",
      "lost-element, duplicate-element, reordered-element"},
+    {kChecker, "total-queue", "", "each acknowledged element is dequeued, as Jepsen counts it",
+     "An element may be returned twice. One that no answer returns is lost, also if a dequeue of "
+     "unknown outcome may have taken it, or if the queue was never drained.",
+     "enqueue(q, 1), dequeue(q) = 1, dequeue(q) = 1", "lost-element", "queue, at-least-once"},
+    {kChecker, "at-least-once", "", "a queue or a log loses nothing, but may repeat an element",
+     "These are the rules of queue or log, except that an element may be delivered or stored "
+     "again. A dequeue of unknown outcome may have taken one element.",
+     "enqueue(q, 1), dequeue(q) = 1, dequeue(q) = 1", "lost-element", "queue, log, total-queue"},
     {kChecker, "counter", "pn-counter, counter-bounds", "a number that operations add to",
      "A read must return a number between the smallest and the largest sum that the additions "
      "before and during the read allow.",

@@ -65,6 +65,10 @@ class EndingJudge {
 
   Ending judge() && {
     ending_.was_read = !keys_.empty();
+    // The first server drains a queue for all.
+    ending_.was_compared =
+        ending_.was_read && model_ != "queue" &&
+        std::ranges::all_of(keys_, [](const auto& key) { return key.second.copies.size() > 1; });
     for (const auto& [name, key] : keys_) sort_writes(key);
     if (!lost_.empty()) report_loss();
     for (const auto& [name, key] : keys_) {
@@ -87,8 +91,12 @@ class EndingJudge {
       for (const Operation* write : writes_missed_by(copy, key))
         servers_without[write].push_back(server);
     }
-    if (servers_without.size() <= key.perhaps_taken) return;
-    if (!servers_without.empty()) perhaps_taken_ += key.perhaps_taken;
+    if (servers_without.size() <= key.perhaps_taken) {
+      for (const auto& missed : servers_without)
+        ending_.unaccounted.push_back(index_of(missed.first));
+      return;
+    }
+    perhaps_taken_ += key.perhaps_taken;
     for (const auto& [write, servers] : servers_without) {
       if (servers.size() == key.copies.size()) {
         lost_.emplace(write, &key);

@@ -26,6 +26,9 @@ struct Ending {
   std::optional<Report> loss;
   std::optional<Report> difference;  // its property is kStale or kDiverged
   std::vector<std::uint64_t> lost;   // the operations, in their order
+  bool was_compared = false;         // several servers have answered for each key
+  // Acknowledged enqueues whose elements are missing, but which unanswered dequeues may explain.
+  std::vector<std::uint64_t> unaccounted = {};
 };
 
 // REQUIRES: the history has no fault.

@@ -79,9 +79,21 @@ class FinalKeyFinder {
     }
   }
 
+  // The polls of one process give one copy of a log. It counts for the server of the first poll,
+  // and replaces what another process has read there.
+  std::string_view begin_poll(const Operation& op) {
+    const auto [reader, is_new] = polled_at_.try_emplace({op.key.view(), op.process}, op.server());
+    if (!is_new && op.arguments[0] != Value(0)) return reader->second;
+    reader->second = op.server();
+    polled_.erase({op.key.view(), reader->second});
+    return reader->second;
+  }
+
   void take_final_read(const Operation& op) {
+    const std::string_view server =
+        op.function == Function::kPoll ? begin_poll(op) : std::string_view(op.server());
     const auto show = [&](const Value& key, const Value& content) {
-      keys_[key].copies[op.server()] = {&op, content};
+      keys_[key].copies[server] = {&op, content};
     };
     if (op.results.empty()) return;
     if (op.function == Function::kTxn) {
@@ -94,7 +106,7 @@ class FinalKeyFinder {
     }
     if (op.function != Function::kPoll) return;
     for (const Value& record : pairs_in(op.results[0]))
-      polled_[{op.key.view(), op.server()}].push_back(record.list()[1]);
+      polled_[{op.key.view(), server}].push_back(record.list()[1]);
   }
 
   void take_first_balances(const History& history) {
@@ -129,6 +141,7 @@ class FinalKeyFinder {
   std::set<Value> with_removals_;
   std::map<Value, Value::List> dequeued_;
   std::map<std::pair<Value, std::string_view>, Value::List> polled_;
+  std::map<std::pair<Value, std::int64_t>, std::string_view> polled_at_;  // by key and process
 };
 
 }  // namespace

@@ -30,10 +30,14 @@ class Findings {
 
   explicit Findings(std::string_view property) : property_(property) {}
 
+  // Findings of this topic are then no violations.
+  void allow(std::string_view topic) { allowed_ = topic; }
+
   // A violation that was complete at time `at`. `explain` is called by reports(), if at all; what
   // it refers to must live until then.
   template <typename F>
   void invalid(std::string_view topic, std::int64_t at, F explain) {
+    if (!allowed_.empty() && topic == allowed_) return;
     count(violations_, topic);
     add(violations_, topic, at, std::move(explain));
   }
@@ -77,6 +81,7 @@ class Findings {
   void report(const Kind& kind, std::vector<Report>& reports) const;
 
   std::string property_;
+  std::string allowed_;
   Kind violations_{Verdict::kInvalid, {}, {}, 0};
   Kind doubts_{Verdict::kUnknown, {}, {}, 0};
   std::vector<std::string> facts_;

@@ -141,9 +141,13 @@ class LogPartition {
 }  // namespace
 
 std::vector<Report> check_log(const History& history, const GuaranteeOptions& options) {
+  return check_logs(history, options, Findings("log"));
+}
+
+std::vector<Report> check_logs(const History& history, const GuaranteeOptions& options,
+                               Findings findings) {
   const std::vector<Request> requests = requests_of(history);
   const Objects objects(requests, options.independent_keys);
-  Findings findings("log");
   for (std::size_t i = 0; i < objects.size(); ++i) {
     LogPartition partition(objects.key(i), LogPartition::SendOrder::kRealTime, findings);
     if (partition.check(objects.requests(i))) continue;

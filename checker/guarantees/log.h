@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "checker/guarantees/findings.h"
 #include "checker/guarantees/options.h"
 #include "checker/history/history.h"
 #include "checker/verdict/verdict.h"
@@ -24,6 +25,9 @@ namespace plumbline::checker {
 // O(n log n) in the operations and records.
 // REQUIRES: the history has no fault.
 std::vector<Report> check_log(const History& history, const GuaranteeOptions& options);
+// The same for another guarantee, whose name and allowance `findings` has.
+std::vector<Report> check_logs(const History& history, const GuaranteeOptions& options,
+                               Findings findings);
 
 // "kafka": the same, except that only the sends of one process must get rising offsets, that a poll
 // may name several keys (split_polls.h), and that not each key needs a poll.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "checker/guarantees/findings.h"
+#include "checker/guarantees/log.h"
 #include "checker/guarantees/numbering.h"
 #include "checker/guarantees/objects.h"
 
@@ -35,7 +36,8 @@ struct Missing {
 // One queue: the requests on one key.
 class Queue {
  public:
-  Queue(std::string_view key, Findings& findings) : key_(key), findings_(findings) {}
+  Queue(std::string_view key, Findings& findings, bool only_counts)
+      : key_(key), findings_(findings), only_counts_(only_counts) {}
 
   void check(std::span<const Request* const> requests) {
     for (const Request* request : requests) take(*request);
@@ -48,7 +50,9 @@ class Queue {
     Uses enqueued = enqueued_;
     Uses taken = taken_;
     for (std::uint32_t i = 0; i < elements_.size(); ++i) {
-      judge(i, take_front(enqueued, i), take_front(taken, i));
+      const Uses in = take_front(enqueued, i);
+      const Uses out = take_front(taken, i);
+      only_counts_ ? compare_counts(i, in, out) : judge(i, in, out);
     }
     judge_missing();
   }
@@ -59,7 +63,7 @@ class Queue {
   void take(const Request& request) {
     const Operation& op = *request.operation;
     const bool ok = request.outcome == Outcome::kOk;
-    if (op.function == Function::kEnqueue && request.outcome != Outcome::kFail) {
+    if (op.function == Function::kEnqueue && (only_counts_ || request.outcome != Outcome::kFail)) {
       enqueued_.push_back({elements_.add(op.arguments[0]), &request});
     } else if (op.function == Function::kDequeue) {
       if (request.outcome == Outcome::kUnknown) ++unknown_dequeues_;
@@ -98,6 +102,23 @@ class Queue {
       }
     }
     count_missing(element, enqueued, taken);
+  }
+
+  void compare_counts(std::uint32_t element, Uses enqueued, Uses taken) {
+    if (enqueued.empty()) return unexpected(element, taken[0].request, nullptr);
+    const auto is_acknowledged = [](const Use& use) {
+      return use.request->outcome == Outcome::kOk;
+    };
+    if (std::ranges::count_if(enqueued, is_acknowledged) <= std::ssize(taken)) return;
+    const Request* const enqueue = std::ranges::find_if(enqueued, is_acknowledged)->request;
+    const auto explain = [this, element, enqueue] {
+      return Explained{std::string(key_),
+                       name() + " lacks " + to_text(elements_[element]) + " because " +
+                           returned_text(*enqueue) + " was acknowledged, and no answer returned it",
+                       {enqueue, drained_}};
+    };
+    if (unknown_drain_) return findings_.unknown("not-drained", enqueue->returned_at, explain);
+    findings_.invalid("lost-element", enqueue->returned_at, explain);
   }
 
   static std::size_t called_by(Uses enqueued, const Request& take) {
@@ -209,8 +230,9 @@ class Queue {
 
   std::string_view key_;
   Findings& findings_;
+  bool only_counts_;  // As Jepsen's total-queue does.
   Numbering elements_;
-  std::vector<Use> enqueued_;  // Those that did not fail.
+  std::vector<Use> enqueued_;  // Those that may explain a take.
   std::vector<Use> taken_;
   const Request* drained_ = nullptr;
   std::uint64_t unknown_dequeues_ = 0;
@@ -224,18 +246,34 @@ std::string Queue::client_text_of(const Request& request) {
   return text;
 }
 
-}  // namespace
-
-std::vector<Report> check_queue(const History& history, const GuaranteeOptions& options) {
+std::vector<Report> check_queues(const History& history, const GuaranteeOptions& options,
+                                 Findings findings, bool only_counts) {
   const std::vector<Request> requests = requests_of(history);
   const Objects objects(requests, options.independent_keys);
-  Findings findings("queue");
   const auto queues = judge_each(objects, findings, [&](std::size_t i) {
-    auto judge = std::make_unique<Queue>(objects.key(i), findings);
+    auto judge = std::make_unique<Queue>(objects.key(i), findings, only_counts);
     judge->check(objects.requests(i));
     return judge;
   });
   return findings.reports(requests.size());
+}
+
+}  // namespace
+
+std::vector<Report> check_queue(const History& history, const GuaranteeOptions& options) {
+  return check_queues(history, options, Findings("queue"), false);
+}
+
+std::vector<Report> check_total_queue(const History& history, const GuaranteeOptions& options) {
+  return check_queues(history, options, Findings("total-queue"), true);
+}
+
+std::vector<Report> check_at_least_once(const History& history, const GuaranteeOptions& options) {
+  Findings findings("at-least-once");
+  findings.allow("duplicate");
+  if (std::ranges::count(history.operations, Function::kSend, &Operation::function) > 0)
+    return check_logs(history, options, std::move(findings));
+  return check_queues(history, options, std::move(findings), false);
 }
 
 }  // namespace plumbline::checker

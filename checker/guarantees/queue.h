@@ -27,4 +27,12 @@ namespace plumbline::checker {
 // REQUIRES: the history has no fault.
 std::vector<Report> check_queue(const History& history, const GuaranteeOptions& options);
 
+// "total-queue", with the verdict of Jepsen's checker, which only counts. An element is lost if it
+// is taken less often than it was acknowledged, and unexpected if no enqueue was even attempted.
+// Unknown: elements are missing, and a drain has no answer.
+std::vector<Report> check_total_queue(const History& history, const GuaranteeOptions& options);
+
+// "at-least-once": the rules of "queue", or of "log" if the history has sends, without "duplicate".
+std::vector<Report> check_at_least_once(const History& history, const GuaranteeOptions& options);
+
 }  // namespace plumbline::checker

@@ -50,6 +50,27 @@ Sequence three_writes(const char* model, Function function) {
   return Sequence(model).add(function, {1}).add(function, {2}).add(function, {3});
 }
 
+TEST(Ending, OnlyTheStrictQueueForbidsASecondDelivery) {
+  Sequence twice("queue");
+  twice.add(Function::kEnqueue, {1})
+      .add(Function::kDequeue, {}, {1})
+      .add(Function::kDequeue, {}, {1});
+  EXPECT_NE(twice.sentence(), "valid");
+  for (const char* const level : {"total-queue", "at-least-once"}) {
+    EXPECT_EQ(twice.sentence({.level = level}), "valid");
+    EXPECT_NE(Sequence(twice).add(Function::kDequeue, {}, {2}).sentence({.level = level}), "valid");
+  }
+}
+
+TEST(Ending, AnUnknownDequeueExplainsAnElementExceptForJepsen) {
+  Sequence gone("queue");
+  gone.add(Function::kEnqueue, {1}).add(Function::kDequeue, {}, {}, Outcome::kUnknown);
+  gone.add(Function::kDequeue, {}, {Value()}).is_final_at("n1");
+  EXPECT_EQ(gone.sentence({.level = "at-least-once"}), "valid");
+  EXPECT_EQ(judge_ending(gone.history, "queue").unaccounted.size(), 1U);
+  EXPECT_EQ(check_history(gone.history, {.level = "total-queue"}).verdict, Verdict::kInvalid);
+}
+
 TEST(Ending, TellsLostFromStaleAndDiverged) {
   const auto judge = [](const Items& first, const Items& second) {
     return three_writes("set", Function::kAdd).ends_with(first, second).sentence();

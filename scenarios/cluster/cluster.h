@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -64,6 +65,13 @@ class Cluster {
   // Who leads the nodes, as far as can be seen; of several the one of the latest term. Nobody leads
   // in a system without a leader.
   virtual std::optional<NodeId> leader() const { return std::nullopt; }
+  // Where several nodes lead, as with shards, this is the first of them from `node` on.
+  virtual std::optional<NodeId> leader_from(NodeId /*node*/) const { return leader(); }
+  // For the waits of a Fault: whether it may begin, and whether another node has taken over since.
+  virtual bool is_ready_for(const Fault& fault) { return !fault.at_leader || leader(); }
+  virtual bool has_failed_over(const Fault& fault) const {
+    return leader() && std::ranges::count(fault.nodes, leader()->value) == 0;
+  }
   virtual void start(NodeId node) = 0;  // nothing when it is up
   virtual void kill(NodeId node) = 0;   // memory is lost, what the disk was told stays
   // Asked to end in good order. It may take a moment over it, but is no longer up.

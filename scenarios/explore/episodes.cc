@@ -2,80 +2,54 @@
 
 #include <algorithm>
 
-#include "nodes/base/keyed_random.h"
+#include "scenarios/explore/swarm_faults.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
 
 namespace plumbline::scenarios {
-namespace {
 
-constexpr Duration kEpisode = seconds(10);
+Pacing default_pacing(const Scenario& scenario, std::size_t kinds) {
+  constexpr std::int64_t kTurnMsMax = 7'000;
+  const std::int64_t turns = std::max<std::int64_t>(2, static_cast<std::int64_t>(kinds));
+  const std::int64_t turn_ms = std::min(kTurnMsMax, faults_end(scenario).ns / 1'000'000 / turns);
+  return {.length_ms = {0, turn_ms}, .interval_ms = {turn_ms / 5, turn_ms / 2}};
+}
 
-std::int64_t felt_amount(FaultKind kind, bool is_negative) {
-  const std::int64_t sign = is_negative ? -1 : 1;
-  switch (kind) {
-    case FaultKind::kLoss:
-    case FaultKind::kDelay:
-    case FaultKind::kSlowLink: return 300'000;
-    case FaultKind::kOneWayDelay:
-    case FaultKind::kClockDrift: return sign * 300'000;
-    case FaultKind::kClockStep: return sign * 60'000;
-    case FaultKind::kOneWayPartition: return is_negative ? 1 : 0;
-    case FaultKind::kFlappingLink:
-    case FaultKind::kFlappingPartition:
-    case FaultKind::kLeaderHunt:
-    case FaultKind::kTruncateFile: return 500;
-    default: return shape_of(kind).amount_low;
+Scenario with_paced_faults(Scenario scenario, const std::vector<Fault>& kinds, const Pacing& pacing,
+                           bool knows_leader, std::uint64_t seed) {
+  std::vector<WeightedKind> equal;
+  std::vector<std::string> own;
+  for (const Fault& one : kinds) {
+    equal.push_back({one.kind, 1});
+    if (one.kind == FaultKind::kOwn) own.push_back(one.only);
   }
+  KeyedRandom random(seed);
+  scenario.faults.clear();
+  scenario.swarm = Swarm{};
+  scenario.faults = draw_faults(scenario, equal, pacing, random);
+  scenario.swarm.reset();
+  std::uint64_t turn = seed;
+  for (Fault& fault : scenario.faults) {
+    if (fault.kind == FaultKind::kOwn) fault.only = own[turn++ % own.size()];
+    fault.at_leader = fault.at_leader && knows_leader;
+    const Duration excess = fault.at + fault.duration - faults_end(scenario);
+    scenario.duration_ms +=
+        std::max<std::int64_t>(0, excess.ns / 1'000'000 + 1 + pacing.interval_ms.low);
+  }
+  return scenario;
 }
-
-// The targets move on with each round of the kinds. They begin at node 1, which often leads.
-std::vector<std::uint32_t> episode_targets(const Scenario& scenario, FaultKind kind,
-                                           std::uint64_t round, std::uint64_t draw) {
-  const Targets targets = shape_of(kind).targets;
-  const auto all = static_cast<std::uint64_t>(
-      targets == Targets::kClients ? clients_of(scenario) : scenario.cluster.nodes.low);
-  std::uint64_t count = 1 + draw % std::max<std::uint64_t>(1, (all - 1) / 2);
-  if (targets == Targets::kAll) count = all;
-  if (targets == Targets::kPair) count = 2;
-  if (targets == Targets::kBridge || targets == Targets::kClients) count = (all + 1) / 2;
-  if (targets == Targets::kSeat || family_of(kind) == FaultFamily::kOperator) count = 1;
-  std::vector<std::uint32_t> chosen;
-  for (std::uint64_t i = 0; i < count; ++i)
-    chosen.push_back(static_cast<std::uint32_t>(1 + (round + i) % all));
-  return chosen;
-}
-
-}  // namespace
 
 std::vector<Fault> draw_episodes(const Scenario& scenario, const std::vector<Fault>& kinds,
                                  bool knows_leader, std::uint64_t seed) {
-  if (kinds.empty()) return {};
-  KeyedRandom random(seed);
-  const std::int64_t count = std::max(std::ssize(kinds), faults_end(scenario).ns / kEpisode.ns);
-  const Duration percent = microseconds(faults_end(scenario).ns / count / 100'000);
-  const std::uint64_t first = random.below(Key("episodes.first"), kinds.size());
-  // Damage stays, so all of it strikes the same node.
-  const auto doomed = static_cast<std::uint32_t>(
-      1 +
-      random.below(Key("episodes.doomed"), static_cast<std::uint64_t>(scenario.cluster.nodes.low)));
-  std::vector<Fault> faults;
-  for (std::uint32_t i = 0; i < count; ++i) {
-    const auto draw = [&](const char* purpose, std::uint64_t bound) {
-      return static_cast<std::uint32_t>(random.below(Key(purpose).with(i), bound));
-    };
-    Fault& fault = faults.emplace_back(kinds[(first + i) % kinds.size()]);
-    const std::uint64_t round = i / kinds.size();
-    fault.id = i + 1;
-    fault.at = percent * (100 * i + 20 + draw("episodes.at", 10));
-    if (shape_of(fault.kind).lasts != Lasts::kInstant)
-      fault.duration = percent * (50 + draw("episodes.duration", 20));
-    fault.nodes = episode_targets(scenario, fault.kind, round, draw("episodes.size", 1'000));
-    if (may_cost_the_node(fault.kind)) fault.nodes = {doomed};
-    fault.at_leader = knows_leader && may_be_aimed(fault.kind) && round % 2 == 0;
-    fault.amount = felt_amount(fault.kind, draw("episodes.sign", 2) == 0);
+  Scenario grown = with_paced_faults(scenario, kinds, default_pacing(scenario, kinds.size()),
+                                     knows_leader, seed);
+  const std::int64_t per_mille = 1'000 * faults_end(scenario).ns / faults_end(grown).ns;
+  for (Fault& fault : grown.faults) {
+    for (Duration* const time : {&fault.at, &fault.duration})
+      *time = microseconds(time->ns / 1'000 * per_mille / 1'000);
+    if (shape_of(fault.kind).targets == Targets::kAll) fault.amount = 0;
   }
-  return faults;
+  return grown.faults;
 }
 
 }  // namespace plumbline::scenarios

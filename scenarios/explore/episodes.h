@@ -7,13 +7,19 @@
 
 namespace plumbline::scenarios {
 
-// Draws one fault after the other, each for some seconds and with a calm time before it. Unlike a
-// swarm, this suits a server whose time-outs are unknown, and a campaign of few seeds: each kind
-// occurs in each run, with a strength that is felt.
+// Lengths and intervals with which so many kinds fit into the time for faults. No fault waits.
+Pacing default_pacing(const Scenario& scenario, std::size_t kinds);
+
+// Lets the swarm draw faults for a server whose timeouts are unknown, and for a campaign of few
+// seeds: each kind occurs in each run, with a strength that is felt. The scenario grows if they
+// need more time.
 //
 // Of `kinds`, only `kind` and `only` count. A fault takes at most a minority, unless its kind is
-// about all nodes. With `knows_leader`, the first and every second one of a kind aims at the
-// leader. REQUIRES: the scenario is drawn, and has enough nodes for each kind.
+// about all nodes. REQUIRES: the scenario is drawn, and has enough nodes for each kind.
+Scenario with_paced_faults(Scenario scenario, const std::vector<Fault>& kinds, const Pacing& pacing,
+                           bool knows_leader, std::uint64_t seed);
+
+// Deprecated: those faults at the default pace, fitted into the scenario's time.
 std::vector<Fault> draw_episodes(const Scenario& scenario, const std::vector<Fault>& kinds,
                                  bool knows_leader, std::uint64_t seed);
 

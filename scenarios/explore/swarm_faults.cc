@@ -34,6 +34,21 @@ bool damages_writes(FaultKind kind) {
   return kind == FaultKind::kLostWrite || kind == FaultKind::kMisdirectedWrite;
 }
 
+// Such a fault waits until the cluster can spare its node.
+bool takes_turns(const FaultShape& shape) {
+  return shape.family == FaultFamily::kMembership || shape.family == FaultFamily::kOperator;
+}
+
+// Of paced faults. The second must still find something to strike, and leave a majority up.
+bool may_overlap(const Fault& first, const Fault& second) {
+  const FaultShape& one = shape_of(first.kind);
+  const FaultShape& other = shape_of(second.kind);
+  if (takes_turns(one) || takes_turns(other) || second.await_failover_ms) return false;
+  if (one.has(FaultShape::kTakesDown | FaultShape::kDamages))
+    return one.targets != Targets::kAll && other.family == FaultFamily::kNetwork;
+  return !one.has(FaultShape::kCutsLinks) || other.family != FaultFamily::kNetwork;
+}
+
 // Draws the faults of one seed. Everything about the i-th fault is keyed by i, so that it does not
 // depend on what the others are, but for bursts, which gather around the one before.
 class FaultDraw {
@@ -68,6 +83,30 @@ class FaultDraw {
     for (Fault& fault : faults) fault.insists = may_insist(fault.kind) && !fault.stays;
     return faults;
   }
+  // Draws faults one after the other, until the time is over and each kind has had its turn.
+  std::vector<Fault> run(const Pacing& pacing) {
+    if (doomed_.empty()) doomed_ = some_of(Key("swarm.only_doomed"), nodes_, 1);
+    shuffle_kinds();
+    std::vector<Fault> faults;
+    bool overlaps = false;
+    for (i_ = 0; i_ < kinds_.size() || before_end_us_ < end_us_; ++i_) {
+      Fault fault = paced(pacing);
+      // At most two faults come between two recoveries.
+      overlaps = i_ > 0 && !overlaps && may_overlap(faults.back(), fault) &&
+                 random_.chance(key("burst"), burst_ppm_);
+      const std::int64_t at_us =
+          overlaps ? between(key("at"), (before_us_ + before_end_us_) / 2, before_end_us_)
+                   : before_end_us_ + between_ms(key("at"), pacing.interval_ms);
+      fault.at = microseconds(at_us);
+      if (!overlaps && pacing.await_recovery_ms > 0)
+        fault.await_recovery_ms = pacing.await_recovery_ms;
+      if (i_ >= kinds_.size() && fault.at + fault.duration / 2 > microseconds(end_us_)) break;
+      before_us_ = at_us;
+      before_end_us_ = std::max(before_end_us_, at_us + fault.duration.ns / kUsPerMs);
+      faults.push_back(std::move(fault));
+    }
+    return faults;
+  }
   void number_from(std::uint32_t first, std::vector<Fault>& faults) const {
     for (Fault& fault : faults) fault.id = first++;
   }
@@ -78,6 +117,68 @@ class FaultDraw {
     const std::int64_t top = std::max(low, high);
     return low +
            static_cast<std::int64_t>(random_.below(key, static_cast<std::uint64_t>(top - low) + 1));
+  }
+
+  std::int64_t between_ms(const Key& key, Range ms) {
+    return std::max(kUsPerMs, between(key, ms.low * kUsPerMs, ms.high * kUsPerMs));
+  }
+
+  // A kind that can depose the leader comes first, while the cluster is fresh. A cut is best,
+  // because the old leader goes on serving.
+  void shuffle_kinds() {
+    std::vector<WeightedKind> order;
+    for (const auto place : shuffled(Key("swarm.order"), static_cast<std::uint32_t>(kinds_.size())))
+      order.push_back(kinds_[place - 1]);
+    std::iter_swap(order.begin(), std::ranges::max_element(order, {}, [](WeightedKind one) {
+                     const FaultShape& shape = shape_of(one.kind);
+                     return std::pair(shape.has(FaultShape::kDeposes),
+                                      shape.has(FaultShape::kCutsLinks));
+                   }));
+    kinds_ = std::move(order);
+  }
+
+  // All of a fault but its time.
+  Fault paced(const Pacing& pacing) {
+    const bool is_first_of_kind = i_ < kinds_.size();
+    Fault fault{.kind = is_first_of_kind ? kinds_[i_].kind : draw_kind(0)};
+    const FaultShape& shape = shape_of(fault.kind);
+    const bool deposes = shape.has(FaultShape::kDeposes) && nodes_ > 1 &&
+                         (i_ == 0 || random_.chance(key("deposes"), 250'000));
+    if (deposes && pacing.await_failover_ms > 0) fault.await_failover_ms = pacing.await_failover_ms;
+    fault.at_leader = deposes || (is_aimed_when_drawn(fault.kind) &&
+                                  random_.chance(key("at_leader"), aimed_ppm_ / 2));
+    // A server notices even a quick restart. Other kinds must be long and strong at least once.
+    Range length = pacing.length_ms;
+    const std::int64_t spread = length.high - length.low;
+    if (deposes || (is_first_of_kind && !shape.has(FaultShape::kTakesDown))) {
+      length.low += spread * 2 / 3;
+    } else if (random_.chance(key("quick"), 300'000)) {
+      length.high = length.low + spread / 20;
+    }
+    const std::int64_t waits_us = takes_turns(shape) ? kChangeUs : 0;
+    if (shape.lasts != Lasts::kInstant)
+      fault.duration = microseconds(between_ms(key("duration"), length) + waits_us);
+    fault.amount = draw_amount(shape, fault.duration, is_first_of_kind ? 2 : 1);
+    fault.nodes = paced_targets(shape, deposes);
+    return fault;
+  }
+
+  // The first target moves on with each fault and each seed, so a few seeds reach all nodes. Many
+  // servers need an operator after the loss of a majority, so only the kinds for all take one.
+  std::vector<std::uint32_t> paced_targets(const FaultShape& shape, bool is_single) {
+    if (shape.targets == Targets::kClients) {
+      const auto clients = static_cast<std::uint32_t>(clients_of(scenario_));
+      return some_of(key("targets"), clients, (clients + 1) / 2);
+    }
+    std::vector<std::uint32_t> nodes = draw_targets(shape);
+    if (may_cost_the_node(shape.kind)) return nodes;
+    const std::uint32_t minority = is_single || takes_turns(shape) ? 1 : (nodes_ - 1) / 2;
+    if (shape.targets == Targets::kNodes || shape.targets == Targets::kSide)
+      nodes.resize(std::min<std::size_t>(nodes.size(), std::max(1U, minority)));
+    const auto turn = static_cast<std::uint32_t>((random_.seed() + i_) % nodes_);
+    const std::uint32_t shift = nodes_ + turn - nodes.front();
+    for (std::uint32_t& node : nodes) node = 1 + (node + shift) % nodes_;
+    return nodes;
   }
 
   // How the seed's faults lie in time: evenly, in bursts, or all within a few moments of the run. A
@@ -355,8 +456,9 @@ class FaultDraw {
     return draw_size(1, nodes_);
   }
 
-  std::int64_t draw_amount(const FaultShape& shape, Duration duration) {
-    const Range band = shape.strengths[random_.below(key("band"), shape.strengths.size())];
+  std::int64_t draw_amount(const FaultShape& shape, Duration duration, std::size_t weakest = 0) {
+    const Range band =
+        shape.strengths[weakest + random_.below(key("band"), shape.strengths.size() - weakest)];
     std::int64_t amount = between(key("amount"), band.low, band.high);
     if (shape.targets == Targets::kAll && nodes_ > 1) {
       amount = std::min(amount, duration.ns / (milliseconds(1).ns * (nodes_ - 1)));
@@ -395,6 +497,15 @@ std::vector<Fault> draw_faults(const Scenario& scenario, const std::vector<Weigh
   std::uint32_t first = 1;
   for (const Fault& fault : scenario.faults) first = std::max(first, fault.id + 1);
   draw.number_from(first, faults);
+  return faults;
+}
+
+std::vector<Fault> draw_faults(const Scenario& scenario, const std::vector<WeightedKind>& kinds,
+                               const Pacing& pacing, KeyedRandom& random) {
+  if (kinds.empty()) return {};
+  FaultDraw draw(scenario, kinds, random);
+  std::vector<Fault> faults = draw.run(pacing);
+  draw.number_from(1, faults);
   return faults;
 }
 

@@ -23,6 +23,9 @@ inline bool by_time(const Fault& a, const Fault& b) {
 // those it has already.
 std::vector<Fault> draw_faults(const Scenario& scenario, const std::vector<WeightedKind>& kinds,
                                std::int64_t count, KeyedRandom& random);
+// The same on another time scale; see episodes.h. REQUIRES: the scenario has no faults.
+std::vector<Fault> draw_faults(const Scenario& scenario, const std::vector<WeightedKind>& kinds,
+                               const Pacing& pacing, KeyedRandom& random);
 
 // The same faults, but for those that could have no effect: a kill, a pause, a torment of a clock
 // that would find its nodes down already, because another kill or a halt over a disk fault came

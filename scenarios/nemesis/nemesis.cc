@@ -1,6 +1,7 @@
 #include "scenarios/nemesis/nemesis.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "scenarios/cluster/moments.h"
 #include "scenarios/nemesis/registry.h"
@@ -50,6 +51,12 @@ void Nemesis::replan(const std::vector<Fault>& faults) {
   }
 }
 
+void Nemesis::add_now(Fault fault) {
+  fault.at = cluster_.now() - start_ - postponed();
+  plan_.push_back({.fault = std::move(fault)});
+  schedule(plan_.size() - 1);
+}
+
 void Nemesis::schedule(std::size_t index) {
   Planned& planned = plan_[index];
   const Fault& fault = planned.fault;
@@ -69,9 +76,46 @@ void Nemesis::schedule(std::size_t index) {
 
 void Nemesis::plan(std::size_t index) {
   const Fault& fault = plan_[index].fault;
-  cluster_.plan_fault(fault.id, start_ + fault.at, [this, index] {
-    plan_[index].fault.trigger ? await_trigger(index) : begin(index);
+  cluster_.plan_fault(fault.id, start_ + fault.at + postponed(),
+                      [this, index] { come_due(index); });
+}
+
+Duration Nemesis::postponed() const {
+  return wait_ ? postponed_ + (cluster_.now() - wait_began_) : postponed_;
+}
+
+bool Nemesis::is_done() const {
+  return std::ranges::all_of(plan_, [](const Planned& one) {
+    return !one.armed || one.impossible || (one.has_begun && (!one.in_force || one.fault.stays));
   });
+}
+
+void Nemesis::come_due(std::size_t index) {
+  const Fault& fault = plan_[index].fault;
+  const TrueTime due = start_ + fault.at + postponed();
+  if (wait_ || due > cluster_.now()) {
+    return cluster_.at(std::max(due, cluster_.now() + kAgainAfter),
+                       [this, index] { come_due(index); });
+  }
+  if (fault.trigger) return await_trigger(index);
+  fault.await_recovery_ms ? await(Wait::kRecovery, index) : begin(index);
+}
+
+void Nemesis::await(Wait wait, std::size_t index) {
+  const Fault& fault = plan_[index].fault;
+  const bool is_before = wait == Wait::kRecovery;
+  if (!std::exchange(wait_, wait)) wait_began_ = cluster_.now();
+  const Duration waited = cluster_.now() - wait_began_;
+  if (!healed_ && !(is_before ? cluster_.is_ready_for(fault) : cluster_.has_failed_over(fault))) {
+    const auto limit_ms = is_before ? fault.await_recovery_ms : fault.await_failover_ms;
+    if (!vain_waits_.contains(wait) && waited < milliseconds(*limit_ms))
+      return cluster_.at(cluster_.now() + kAgainAfter, [this, wait, index] { await(wait, index); });
+    vain_waits_.insert(wait);
+  }
+  wait_.reset();
+  postponed_ = postponed_ + waited;
+  if (is_before) return begin(index);
+  cluster_.at(cluster_.now() + fault.duration, [this, index] { end(index); });
 }
 
 void Nemesis::await_trigger(std::size_t index) {
@@ -91,14 +135,18 @@ void Nemesis::await_trigger(std::size_t index) {
 void Nemesis::begin(std::size_t index) {
   if (healed_) return;
   Planned& planned = plan_[index];
+  planned.has_begun = true;
   if (planned.fault.at_leader) aim(planned.fault);
   if (planned.fault.insists && !finds_a_node_up(planned.fault)) return begin_later(index);
   planned.in_force = true;
   const Duration duration = planned.fault.duration;
-  if (duration.ns > 0) cluster_.at(cluster_.now() + duration, [this, index] { end(index); });
+  const bool awaits_failover = planned.fault.await_failover_ms && !wait_;
+  if (duration.ns > 0 && !awaits_failover)
+    cluster_.at(cluster_.now() + duration, [this, index] { end(index); });
   torment_.begin(planned.fault);
   cluster_.fault_started(planned.fault);
   planned.struck = nemesis_of(planned.fault.kind).start(torment_, planned.fault);
+  if (awaits_failover) await(Wait::kFailover, index);
   if (duration.ns == 0) end(index);
 }
 
@@ -121,7 +169,8 @@ bool Nemesis::finds_a_node_up(Fault& fault) const {
 }
 
 void Nemesis::aim(Fault& fault) const {
-  if (const std::optional<NodeId> leader = cluster_.leader()) put_first(fault, *leader);
+  const NodeId drawn = torment_.targets(fault).front();
+  if (const std::optional<NodeId> leader = cluster_.leader_from(drawn)) put_first(fault, *leader);
 }
 
 void Nemesis::put_first(Fault& fault, NodeId node) const {

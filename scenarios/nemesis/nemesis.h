@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -32,6 +33,8 @@ class Nemesis {
   // so the order of events does not show which of them were planned from the start.
   // REQUIRES: each id means the same fault as before, or is new and comes after the known ones.
   void replan(const std::vector<Fault>& faults);
+  // One more fault, which is due at once. REQUIRES: its id is new.
+  void add_now(Fault fault);
   // The quiet time: everything is undone but what stays, every node that is down is started, and no
   // fault strikes any more.
   void heal_all();
@@ -40,6 +43,15 @@ class Nemesis {
   bool waits_for_members() const;
   // The nodes of faults that stay: nothing is asked of them in the quiet time.
   std::set<NodeId> outside() const;
+
+  // What faults wait for (Fault::await_recovery_ms).
+  enum class Wait { kRecovery, kFailover };
+  std::optional<Wait> waits_for() const { return wait_; }
+  // By how much the waits so far have postponed the schedule.
+  Duration postponed() const;
+  bool has_waited_in_vain(Wait wait) const { return vain_waits_.contains(wait); }
+  // Whether each fault has begun and, unless it stays, ended.
+  bool is_done() const;
 
   std::map<FaultKind, Tally> tallies() const;
   const Torment& torment() const { return torment_; }
@@ -51,10 +63,13 @@ class Nemesis {
     bool impossible = false;
     bool in_force = false;
     bool struck = false;
+    bool has_begun = false;
   };
 
   void schedule(std::size_t index);
   void plan(std::size_t index);
+  void come_due(std::size_t index);
+  void await(Wait wait, std::size_t index);
   void await_trigger(std::size_t index);
   void begin(std::size_t index);
   void aim(Fault& fault) const;
@@ -70,6 +85,10 @@ class Nemesis {
   std::vector<Planned> plan_;
   TrueTime start_;
   bool healed_ = false;
+  std::optional<Wait> wait_;  // one at a time
+  TrueTime wait_began_;
+  Duration postponed_;  // by the waits that have ended
+  std::set<Wait> vain_waits_;
 };
 
 }  // namespace plumbline::scenarios

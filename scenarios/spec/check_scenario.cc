@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <set>
 
-#include "scenarios/spec/fault_kinds.h"
 #include "nodes/base/for_terminal.h"
+#include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
 #include "scenarios/spec/timeouts.h"
 
@@ -94,8 +94,9 @@ class FaultCheck {
       : scenario_(scenario), fault_(fault), shape_(shape_of(fault.kind)), path_(std::move(path)) {}
 
   Problem run() const {
-    for (const Problem& problem : {cluster(), spares(), targets(), aim(), insist(), stay(), where(),
-                                   trigger(), only(), count(), duration(), amount(), end()}) {
+    for (const Problem& problem :
+         {cluster(), spares(), targets(), aim(), insist(), stay(), where(), trigger(), only(),
+          failover(), count(), duration(), amount(), end()}) {
       if (!problem.empty()) return path_ + problem;
     }
     return {};
@@ -160,6 +161,10 @@ class FaultCheck {
     if (fault_.only.empty() || shape_.family == FaultFamily::kMoment) return {};
     if (fault_.kind == FaultKind::kOwn) return {};
     return "/only: " + kind() + " does not support it";
+  }
+  Problem failover() const {
+    if (!fault_.await_failover_ms || shape_.has(FaultShape::kDeposes)) return {};
+    return "/await_failover_ms: " + kind() + " does not support it";
   }
   bool count_fits() const {
     switch (shape_.targets) {

@@ -288,6 +288,12 @@ void fields(V& v, Fault& s) {
   v("only", s.only,
     {.doc = "The one mark, or kind of message or call, that the fault affects; or the name of an "
             "own fault."});
+  v("await_recovery_ms", s.await_recovery_ms,
+    {.doc = "Wait this long at most until the cluster has recovered, and postpone later faults.",
+     .high = kDayMsMax});
+  v("await_failover_ms", s.await_failover_ms,
+    {.doc = "Last this long at most until another node leads, and then for duration_us.",
+     .high = kDayMsMax});
 }
 
 template <class V>

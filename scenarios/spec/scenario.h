@@ -154,8 +154,24 @@ struct Fault {
   // Of FaultFamily::kMoment: the one mark, or kind of message, that it affects. Empty: any.
   // Of FaultKind::kOwn: its name in the script.
   std::string only = {};
+  // Limits of two waits, which postpone all later faults. The fault begins only when the cluster
+  // has recovered; its duration begins only when another node leads. After a wait has reached its
+  // limit, the run leaves out the further ones of that sort.
+  std::optional<std::int64_t> await_recovery_ms = {};
+  std::optional<std::int64_t> await_failover_ms = {};
 
   friend bool operator==(const Fault&, const Fault&) = default;
+};
+
+// The time scale of a swarm for a server whose timeouts are unknown, and which gets few seeds.
+struct Pacing {
+  Range length_ms = 0;
+  Range interval_ms = 0;  // between the end of a fault and the next one, unless they overlap
+  // See Fault. 0: no fault waits.
+  std::int64_t await_recovery_ms = 0;
+  std::int64_t await_failover_ms = 0;
+
+  friend bool operator==(const Pacing&, const Pacing&) = default;
 };
 
 // How faults are drawn for a seed: of the kinds allowed, some are turned off for the seed, and

@@ -40,6 +40,32 @@ class NemesisTest : public testing::Test {
   std::optional<Nemesis> nemesis_;
 };
 
+TEST_F(NemesisTest, AWaitForAFailoverPostponesLaterFaults) {
+  Fault first = fault(1, FaultKind::kPause, 100, 200, {1});
+  first.at_leader = true;
+  first.await_recovery_ms = first.await_failover_ms = 5'000;
+  const Nemesis& nemesis = arm({first, fault(2, FaultKind::kKill, 300, 400, {5})});
+  run_until_ms(1'090);
+  cluster_.set_leader(NodeId(3));
+  run_until_ms(3'090);
+  EXPECT_TRUE(cluster_.node(3).paused && cluster_.node(5).up);
+  cluster_.set_leader(NodeId(2));
+  run_until_ms(3'190);
+  EXPECT_TRUE(cluster_.node(3).paused && cluster_.node(5).up);
+  run_until_ms(3'310);
+  EXPECT_FALSE(cluster_.node(3).paused || cluster_.node(5).up);
+  EXPECT_EQ(nemesis.postponed(), seconds(3));
+}
+
+TEST_F(NemesisTest, OnlyOneWaitReachesItsLimit) {
+  std::vector faults = {fault(1, FaultKind::kKill, 0, 100, {1}),
+                        fault(2, FaultKind::kKill, 200, 300, {1})};
+  for (Fault& one : faults) one.await_failover_ms = 1'000;
+  const Nemesis& nemesis = arm(faults);
+  run_until_ms(1'300);
+  EXPECT_TRUE(nemesis.is_done() && nemesis.has_waited_in_vain(Nemesis::Wait::kFailover));
+}
+
 Fault typical(const FaultShape& shape) {
   Fault result = fault(1, shape.kind, 10, shape.lasts == Lasts::kInstant ? 10 : 50, {});
   switch (shape.targets) {

@@ -1,0 +1,70 @@
+#include <gtest/gtest.h>
+
+#include <set>
+
+#include "scenarios/explore/episodes.h"
+#include "scenarios/spec/fault_kinds.h"
+#include "scenarios/spec/scenario_file.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+Scenario without_faults(std::int64_t nodes) {
+  Scenario scenario{.name = "paced", .duration_ms = 90'000, .quiet_ms = 60'000};
+  scenario.cluster.nodes = nodes;
+  scenario.workloads = {{.kind = "set", .clients = 5}};
+  return scenario;
+}
+
+Scenario paced(std::int64_t nodes, const std::vector<Fault>& kinds, std::uint64_t seed) {
+  Pacing pacing = default_pacing(without_faults(nodes), kinds.size());
+  pacing.await_recovery_ms = pacing.await_failover_ms = 60'000;
+  return with_paced_faults(without_faults(nodes), kinds, pacing, true, seed);
+}
+
+TEST(PacedFaults, AreValidAndHaveEachKind) {
+  for (std::uint64_t seed = 0; seed < 300; ++seed) {
+    const auto nodes = static_cast<std::int64_t>(1 + seed % 6);
+    std::vector<Fault> kinds;
+    for (const FaultShape& shape : fault_shapes()) {
+      if (shape.has(FaultShape::kOnProcesses | FaultShape::kOnHosts) && nodes >= shape.nodes_min())
+        kinds.push_back({.kind = shape.kind});
+    }
+    const Scenario drawn = paced(nodes, kinds, seed);
+    ASSERT_EQ(problem_of(drawn), "") << seed;
+    std::set<FaultKind> seen;
+    for (const Fault& fault : drawn.faults) seen.insert(fault.kind);
+    ASSERT_EQ(seen.size(), kinds.size()) << seed;
+    Scenario fitted = without_faults(nodes);
+    fitted.faults = draw_episodes(fitted, kinds, true, seed);
+    ASSERT_EQ(problem_of(fitted), "") << seed;
+  }
+}
+
+TEST(PacedFaults, BeginWithAFailoverAndThenVary) {
+  const std::vector<Fault> kinds = {
+      {.kind = FaultKind::kKill}, {.kind = FaultKind::kPause}, {.kind = FaultKind::kPartition}};
+  int overlaps = 0;
+  int quick = 0;
+  std::set<std::pair<FaultKind, std::uint32_t>> targets;
+  for (std::uint64_t seed = 0; seed < 30; ++seed) {
+    const std::vector<Fault> faults = paced(5, kinds, seed).faults;
+    ASSERT_TRUE(faults[0].kind == FaultKind::kPartition && faults[0].at_leader &&
+                faults[0].await_failover_ms);
+    int kills = 0;  // since the cluster has last recovered
+    for (const Fault& fault : faults) {
+      kills = (fault.await_recovery_ms ? 0 : kills) + (fault.kind == FaultKind::kKill ? 1 : 0);
+      ASSERT_LE(kills, 1) << seed;
+      ASSERT_LE(fault.nodes.size(), 2U) << seed;
+      overlaps += fault.await_recovery_ms ? 0 : 1;
+      quick += fault.duration < milliseconds(400) ? 1 : 0;
+      if (!fault.at_leader) targets.emplace(fault.kind, fault.nodes.front());
+    }
+  }
+  EXPECT_GT(overlaps, 5);
+  EXPECT_GT(quick, 5);
+  EXPECT_EQ(targets.size(), 15U);
+}
+
+}  // namespace
+}  // namespace plumbline::scenarios

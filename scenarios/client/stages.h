@@ -7,8 +7,16 @@
 #include <string>
 
 #include "nodes/base/ids.h"
+#include "nodes/base/time.h"
 
 namespace plumbline::scenarios {
+
+// Which nodes must take a kind of operation, before and after the faults.
+enum class ServedBy {
+  kEachNode,
+  kAnyNode,      // as with a leader
+  kAsRehearsed,  // each node, unless one has refused in the rehearsal
+};
 
 // What a run and its clients tell each other about its beginning and its ending. The defaults are
 // those of a simulated run.
@@ -31,6 +39,14 @@ struct Stages {
   bool has_written_in_peace = false;
   std::map<std::uint32_t, std::string> refusals;  // why each process cannot finish at the moment
   bool has_lagged = false;  // the final reads were right only when they were repeated
+  TrueTime next_call = {};  // with a rate: when the next client may send
+
+  // -- Set by the run before the clients start, from what the server declares.
+  ServedBy reads = ServedBy::kEachNode;
+  ServedBy writes = ServedBy::kAsRehearsed;
+  std::set<NodeId> serving = {};  // the nodes that get clients; empty: all
+  // A node that has just become ready may still have to find its leader.
+  Duration rehearsal_patience = seconds(10);
 };
 
 }  // namespace plumbline::scenarios

@@ -14,11 +14,19 @@ namespace {
 constexpr Duration kLookAtStagesEvery = milliseconds(10);
 constexpr Duration kTryAgainAfter = milliseconds(100);
 constexpr int kQuickFailuresMax = 3;
-// A node that has just become ready may still have to find its leader.
-constexpr Duration kRehearsalPatience = seconds(10);
 constexpr Duration kBetweenRoundsMax = seconds(2);
 // Otherwise reads of a growing set would make the history grow with the square of the time.
 constexpr Duration kPausePerElement = microseconds(200);
+
+std::vector<NodeId> nodes_with_clients(const ClientContext& context) {
+  const std::set<NodeId>& declared = context.recorder.stages().serving;
+  std::vector<NodeId> nodes;
+  for (NodeId node(1); node.value <= context.scenario.cluster.nodes.low; ++node.value) {
+    if (declared.empty() || declared.contains(node)) nodes.push_back(node);
+  }
+  PLUMB_ASSERT(!nodes.empty(), "some node serves");
+  return nodes;
+}
 
 class GeneratedClient final : public ClientLoop {
  public:
@@ -31,8 +39,8 @@ class GeneratedClient final : public ClientLoop {
         history_(context.recorder.history()),
         id_(context.slot.id),
         clients_(static_cast<std::uint32_t>(context.slot.spec.clients.low)),
-        nodes_(static_cast<std::uint32_t>(context.scenario.cluster.nodes.low)),
-        node_(1 + (id_ - 1) % nodes_) {
+        nodes_(nodes_with_clients(context)),
+        node_(nodes_[(id_ - 1) % nodes_.size()]) {
     history_.meta.semantics = info.model;
   }
 
@@ -47,11 +55,27 @@ class GeneratedClient final : public ClientLoop {
     while (holds()) wait(yield, kLookAtStagesEvery);
   }
 
+  std::int64_t option(const char* name) const {
+    const auto found = context_.scenario.options.find(name);
+    return found == context_.scenario.options.end() ? 0 : found->second.low;
+  }
+
   bool only_reads() const {
-    if (info_.reads != Reads::kAlways) return false;
-    const auto readers = context_.scenario.options.find(kReadersOption);
-    return context_.slot.spec.read_ppm == 1'000'000 ||
-           (readers != context_.scenario.options.end() && id_ + readers->second.low > clients_);
+    return info_.reads == Reads::kAlways &&
+           (context_.slot.spec.read_ppm == 1'000'000 || id_ + option(kReadersOption) > clients_);
+  }
+
+  bool any_node_suffices(Intent intent) const {
+    return (intent == Intent::kRead ? stages_.reads : stages_.writes) == ServedBy::kAnyNode;
+  }
+
+  std::vector<NodeId> serving_nodes() const {
+    const auto absent = stages_.absent.value_or(nodes_with_staying_faults(context_.scenario));
+    std::vector<NodeId> nodes = nodes_;
+    std::erase_if(nodes, [&](NodeId node) {
+      return absent.contains(node) || stages_.took_no_read.contains(node);
+    });
+    return nodes;
   }
 
   // Each node has a further process, so that no session sees the nodes at different times.
@@ -63,6 +87,7 @@ class GeneratedClient final : public ClientLoop {
     AskNode& line = lines_[{process, node}];
     if (!line) line = connect_(context_, node, process);
     last_ = context_.recorder.invoked(process, call.function, call.key, call.arguments);
+    if (!call.own_name.empty()) history_.operations[last_].set_own_name(call.own_name);
     // It gets a copy, because the history grows meanwhile.
     checker::Operation answer = line(yield, checker::Operation(last()));
     if (answer.server().empty()) answer.set_server(name_of(node));
@@ -71,9 +96,10 @@ class GeneratedClient final : public ClientLoop {
     generator_->see(last());
     stages_.refusals.erase(process);
     if (answer.outcome == checker::Outcome::kOk) return true;
-    stages_.refusals[process] = "no " + std::string(last().name()) + " succeeds at " +
-                                name_of(node) +
-                                (answer.note().empty() ? "" : " (" + answer.note() + ")");
+    const bool names_key = !stages_.is_rehearsal && !call.key.empty();
+    stages_.refusals[process] =
+        "no " + std::string(last().name()) + (names_key ? " of key " + call.key : "") +
+        " succeeds at " + name_of(node) + (answer.note().empty() ? "" : " (" + answer.note() + ")");
     return false;
   }
   const checker::Operation& last() const { return history_.operations[last_]; }
@@ -83,18 +109,49 @@ class GeneratedClient final : public ClientLoop {
     return !owed || ask(yield, id_, node_, *owed);
   }
 
-  Call draw_trial(Intent intent) {
+  Call draw_trial(Intent intent, std::int64_t key = 0) {
     ClientSlot& slot = context_.slot;
     slot.spec.operations = slot.spec.operations.high + 1;  // trials do not count
     const std::uint64_t n = slot.next_operation++;
-    return generator_->draw({n, unique_value(n), intent, true});
+    return generator_->draw({n, unique_value(n), intent, true, key});
   }
 
-  bool try_once(Yield& yield, Intent intent) {
-    return pay_debt(yield) && ask(yield, id_, node_, draw_trial(intent)) && pay_debt(yield);
+  bool try_once(Yield& yield, Intent intent, std::int64_t key = 0) {
+    if (!generator_->prepare(yield)) return true;
+    return pay_debt(yield) && ask(yield, id_, node_, draw_trial(intent, key)) && pay_debt(yield);
+  }
+
+  // Returns whether this client has no more to show. Where any node suffices, only the first client
+  // has to find one that serves.
+  bool try_or_move_on(Yield& yield, Intent intent, std::int64_t key = 0) {
+    if (try_once(yield, intent, key)) return true;
+    const std::vector<NodeId> nodes = serving_nodes();
+    if (nodes.empty()) return true;
+    if (!any_node_suffices(intent) && std::ranges::count(nodes, node_) > 0) return false;
+    if (id_ != 1 && !generator_->owed()) return true;
+    const auto next = std::ranges::upper_bound(nodes, node_);
+    node_ = next == nodes.end() ? nodes.front() : *next;
+    return false;
+  }
+
+  // The clients take the next free time in turn, so one that waits for an answer lowers no rate.
+  void await_turn(Yield& yield, std::uint64_t n) {
+    const std::int64_t rate = option(kRateOption);
+    if (rate == 0) return;
+    Recorder& recorder = context_.recorder;
+    const TrueTime turn = std::max(recorder.now(), stages_.next_call);
+    stages_.next_call =
+        turn + context_.random.between(key_for("workload.rate", n), Duration(), seconds(2) / rate);
+    while (!context_.faults_over && recorder.now() < turn)
+      wait(yield, std::clamp(turn - recorder.now(), microseconds(1), kTryAgainAfter));
   }
 
   void operate(Yield& yield, std::uint64_t n) override {
+    await_turn(yield, n);
+    if (!generator_->prepare(yield)) {
+      context_.slot.spec.operations = static_cast<std::int64_t>(n);
+      return;
+    }
     Intent intent = info_.reads == Reads::kAlways ? Intent::kAny : Intent::kWrite;
     if (only_reads()) intent = Intent::kRead;
     const std::optional<Call> owed = generator_->owed();
@@ -113,7 +170,9 @@ class GeneratedClient final : public ClientLoop {
     // A client that has restarted no longer believes that it holds a lock.
     pay_debt(yield);
     if (!stages_.is_rehearsal) return;
+    const NodeId home = node_;
     if (rehearse(yield)) {
+      if (clients_ >= nodes_.size()) node_ = home;  // the node that serves has its own client
       if (id_ == 1 && info_.reads != Reads::kNever) try_nodes_without_client(yield);
       stages_.rehearsed.insert(id_);
     } else {
@@ -123,8 +182,13 @@ class GeneratedClient final : public ClientLoop {
   }
 
   bool succeeds_soon(Yield& yield, const auto& attempt) {
-    if (attempt()) return true;
-    for (const Instant end = now() + kRehearsalPatience; now() < end;) {
+    // A client's process may take long to start, so the first attempt at each node is free.
+    for (std::size_t i = 0; i < nodes_.size(); ++i) {
+      const NodeId tried = node_;
+      if (attempt()) return true;
+      if (node_ == tried) break;
+    }
+    for (const Instant end = now() + stages_.rehearsal_patience; now() < end;) {
       wait(yield, kTryAgainAfter);
       if (attempt()) return true;
     }
@@ -134,25 +198,28 @@ class GeneratedClient final : public ClientLoop {
   // The first read shows the initial data, and the second one values of the client's type.
   bool rehearse(Yield& yield) {
     const auto can = [&](Intent intent) {
-      return succeeds_soon(yield, [&] { return try_once(yield, intent); });
+      return succeeds_soon(yield, [&] { return try_or_move_on(yield, intent); });
     };
     const auto can_read = [&] { return info_.reads == Reads::kNever || can(Intent::kRead); };
     if (!can_read()) return false;
     if (only_reads()) return true;
     if (!can(Intent::kWrite)) {
+      if (stages_.writes != ServedBy::kAsRehearsed) return false;
       stages_.took_no_write.insert(node_);
       return std::ranges::any_of(history_.operations, [&](const checker::Operation& other) {
         return other.function == last().function && other.outcome == checker::Outcome::kOk &&
                effect_of(other) != checker::Effect::kNone;
       });
     }
-    const bool swaps =
-        last().function == checker::Function::kWrite && context_.slot.spec.cas_ppm > 0;
+    const bool swaps = std::ranges::count(info_.functions, checker::Function::kCas) > 0 &&
+                       context_.slot.spec.cas_ppm > 0;
     return (!swaps || can(Intent::kSwap)) && can_read();
   }
 
+  // Unless the server has declared which nodes serve, one without a client may be an arbiter.
   void try_nodes_without_client(Yield& yield) {
-    for (NodeId node(clients_ + 1); node.value <= nodes_; ++node.value) {
+    if (!stages_.serving.empty() || any_node_suffices(Intent::kRead)) return;
+    for (NodeId node(clients_ + 1); node.value <= nodes_.size(); ++node.value) {
       const auto read = [&] {
         return ask(yield, reader_of(node), node, draw_trial(Intent::kRead));
       };
@@ -164,69 +231,65 @@ class GeneratedClient final : public ClientLoop {
 
   // ---- the ending ----
 
-  std::vector<NodeId> serving_nodes() const {
-    const auto absent = stages_.absent.value_or(nodes_with_staying_faults(context_.scenario));
-    std::vector<NodeId> nodes;
-    for (NodeId node(1); node.value <= nodes_; ++node.value) {
-      if (!absent.contains(node) && !stages_.took_no_read.contains(node)) nodes.push_back(node);
-    }
-    return nodes;
-  }
-
   void end(Yield& yield) override {
     pay_debt(yield);
     wait_while(yield, [&] { return stages_.awaits_nodes; });
+    // Where only some nodes have taken writes, others may have become those.
+    if (!stages_.took_no_write.empty()) stages_.writes = ServedBy::kAnyNode;
     const std::size_t first_in_peace = history_.operations.size();
-    insist_once_more(yield);
-    stages_.refusals.erase(id_);
-    stages_.done_writing.insert(id_);
-    if (id_ != 1 || info_.reads == Reads::kNever) return;
-    wait_while(yield, [&] { return stages_.done_writing.size() < clients_; });
-    read_until_settled(yield, first_in_peace);
-  }
-
-  // A client that only reads has to read.
-  void insist_once_more(Yield& yield) {
     // A register shows its value for the last time.
     if (info_.reads == Reads::kAlways) try_once(yield, Intent::kRead);
-    while (!try_once(yield, only_reads() ? Intent::kRead : Intent::kWrite)) {
-      // Where only some nodes take writes, others may have become those.
-      if (!stages_.took_no_write.empty() && stages_.has_written_in_peace) return;
-      const std::vector<NodeId> nodes = serving_nodes();
-      if (nodes.empty()) return;
-      const auto next = std::ranges::upper_bound(nodes, node_);
-      if (!stages_.took_no_write.empty() || std::ranges::count(nodes, node_) == 0) {
-        if (only_reads()) return;
-        node_ = next == nodes.end() ? nodes.front() : *next;
-      }
-      wait(yield, kTryAgainAfter);
-    }
-    stages_.has_written_in_peace = stages_.has_written_in_peace || !only_reads();
+    insist(yield, only_reads() ? Intent::kRead : Intent::kWrite, 0);
+    stages_.done_writing.insert(id_);
+    if (id_ != 1) return;
+    wait_while(yield, [&] { return stages_.done_writing.size() < clients_; });
+    if (!generator_->overwrites()) write_other_keys(yield);
+    read_until_settled(yield, first_in_peace);
+    if (generator_->overwrites()) write_other_keys(yield);
   }
 
-  // Repeats each read until it succeeds. Returns none if the node no longer has to serve.
-  std::vector<std::size_t> read_all_at(Yield& yield, NodeId node) {
+  void insist(Yield& yield, Intent intent, std::int64_t key) {
+    while (!try_or_move_on(yield, intent, key)) wait(yield, kTryAgainAfter);
+    stages_.refusals.erase(id_);
+  }
+
+  // A sharded store may serve only some of them.
+  void write_other_keys(Yield& yield) {
+    if (only_reads()) return;
+    for (std::int64_t key = 1; key < context_.slot.spec.keys.low; ++key)
+      insist(yield, Intent::kWrite, key);
+    stages_.has_written_in_peace = true;
+  }
+
+  // Repeats each read until it succeeds. Returns none if the node fails and does not have to serve.
+  std::vector<std::size_t> read_at(Yield& yield, NodeId node, const Call& first) {
     std::vector<std::size_t> reads;
-    for (const Call& first : generator_->final_reads()) {
-      for (std::optional call = first; call; call = generator_->read_on(last())) {
-        while (!ask(yield, reader_of(node), node, *call)) {
-          if (std::ranges::count(serving_nodes(), node) == 0) return {};
-          wait(yield, kTryAgainAfter);
-        }
-        history_.operations[last_].set_server(name_of(node));
-        reads.push_back(last_);
+    for (std::optional call = first; call; call = generator_->read_on(last())) {
+      while (!ask(yield, reader_of(node), node, *call)) {
+        if (any_node_suffices(Intent::kRead) || std::ranges::count(serving_nodes(), node) == 0)
+          return {};
+        wait(yield, kTryAgainAfter);
       }
+      reads.push_back(last_);
     }
     return reads;
   }
 
+  // Asks all nodes, until at least one has answered.
+  void read_everywhere(Yield& yield, const Call& call, std::vector<std::size_t>& round) {
+    for (const std::size_t before = round.size();; wait(yield, kTryAgainAfter)) {
+      const std::vector<NodeId> nodes = serving_nodes();
+      for (const NodeId node : nodes.empty() ? std::vector{node_} : nodes)
+        std::ranges::copy(read_at(yield, node, call), std::back_inserter(round));
+      if (round.size() > before || nodes.empty()) break;
+    }
+    for (const NodeId node : nodes_) stages_.refusals.erase(reader_of(node));
+  }
+
   // Only a complete round becomes the final one, so the run may end at any time.
   checker::Ending read_round(Yield& yield) {
-    std::vector<NodeId> nodes = serving_nodes();
-    if (nodes.empty()) nodes = {node_};
     std::vector<std::size_t> round;
-    for (const NodeId node : nodes)
-      std::ranges::copy(read_all_at(yield, node), std::back_inserter(round));
+    for (const Call& call : generator_->final_reads()) read_everywhere(yield, call, round);
     for (const std::size_t i : std::exchange(final_round_, round))
       history_.operations[i].set_note("");
     for (const std::size_t i : round) history_.operations[i].set_note(checker::kFinalRead);
@@ -259,7 +322,7 @@ class GeneratedClient final : public ClientLoop {
   checker::History& history_;
   const std::uint32_t id_;
   const std::uint32_t clients_;
-  const std::uint32_t nodes_;
+  const std::vector<NodeId> nodes_;
   NodeId node_;
   std::map<std::pair<std::uint32_t, NodeId>, AskNode> lines_;
   std::size_t last_ = 0;
@@ -272,10 +335,14 @@ class GeneratedClient final : public ClientLoop {
 Workload generated_workload(std::string_view name, ConnectToNode connect) {
   const GeneratorInfo* const info = generator_named(name);
   PLUMB_ASSERT(info != nullptr, "no generator is named " + std::string(name));
-  return {info->name, "", [info, connect = std::move(connect)](ClientContext context) {
+  return generated_workload(*info, std::move(connect));
+}
+
+Workload generated_workload(const GeneratorInfo& info, ConnectToNode connect) {
+  return {info.name, "", [&info, connect = std::move(connect)](ClientContext context) {
             PLUMB_ASSERT(context.scenario.workloads.size() == 1,
                          "a generated workload must be the only one of its scenario");
-            return std::make_unique<GeneratedClient>(*info, connect, context);
+            return std::make_unique<GeneratedClient>(info, connect, context);
           }};
 }
 

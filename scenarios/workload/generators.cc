@@ -38,7 +38,7 @@ class KeyedGenerator : public Generator {
   }
   std::string key_name(std::int64_t i) const { return slot_.key_prefix + std::to_string(1 + i); }
   std::string draw_key(const Turn& turn, std::uint64_t n) const {
-    return key_name(turn.is_trial ? 0 : below("workload.key", n, slot_.spec.keys.low));
+    return key_name(turn.is_trial ? turn.trial_key : below("workload.key", n, slot_.spec.keys.low));
   }
   bool reads(const Turn& turn, std::uint64_t n) const {
     if (turn.intent != Intent::kAny) return turn.intent == Intent::kRead;
@@ -55,6 +55,7 @@ class KeyedGenerator : public Generator {
 class RegisterGenerator final : public KeyedGenerator {
   using KeyedGenerator::KeyedGenerator;
 
+  bool overwrites() const override { return true; }
   Call write(const std::string& key, const Turn& turn) override {
     const bool draws_swap =
         below("workload.swap", turn.number, 1'000'000 - slot_.spec.read_ppm) < slot_.spec.cas_ppm;
@@ -133,9 +134,15 @@ class BankGenerator final : public KeyedGenerator {
   Call read(const std::string& /*key*/) const override { return {Function::kRead}; }
   Call write(const std::string& /*key*/, const Turn& turn) override {
     const std::int64_t accounts = slot_.spec.keys.low;
-    const std::int64_t from = below("workload.from", turn.number, accounts);
-    const std::int64_t to = from + 1 + below("workload.to", turn.number, accounts - 1);
-    return {Function::kTransfer, "", {1 + from, 1 + to % accounts, draw_amount(turn)}};
+    const std::int64_t one =
+        turn.is_trial ? turn.trial_key : below("workload.from", turn.number, accounts);
+    const std::int64_t other =
+        (one + 1 + below("workload.to", turn.number, accounts - 1)) % accounts;
+    // Trials go in both directions, because either account may be empty.
+    const bool receives = turn.is_trial && turn.number % 2 == 0;
+    return {Function::kTransfer,
+            "",
+            {1 + (receives ? other : one), 1 + (receives ? one : other), draw_amount(turn)}};
   }
   std::vector<Call> final_reads() const override { return {read("")}; }
 };

@@ -19,18 +19,24 @@ class Generator {
     checker::Function function = checker::Function::kRead;
     std::string key = {};
     checker::Value::List arguments = {};
+    std::string own_name = {};  // of Function::kOwn
   };
   enum class Intent { kRead, kWrite, kSwap, kAny };
   struct Turn {
     std::uint64_t number = 0;  // each is used once
     std::int64_t value = 0;    // unique in the run
     Intent intent = Intent::kAny;
-    // It only tries whether the server works, and so overwrites as little as it can.
+    // It only tries whether the server works, with the key of this number, counted from 0.
     bool is_trial = false;
+    std::int64_t trial_key = 0;
   };
 
   virtual ~Generator() = default;
 
+  // Waits until draw() has a call. False if it never will.
+  virtual bool prepare(Yield& /*yield*/) { return true; }
+  // Whether a trial's write hides what its key has lost.
+  virtual bool overwrites() const { return false; }
   virtual Call draw(const Turn& turn) = 0;
   virtual void see(const checker::Operation& /*answer*/) {}
   // What must succeed before anything else is drawn, such as the release of a lock.

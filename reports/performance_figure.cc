@@ -97,20 +97,33 @@ class PerformanceDrawing {
     return std::move(svg).finish();
   }
 
+  // Of a run with phases, only that of the faults is measured.
   std::string summary() const {
+    TimeWindow measured = whole_;
+    const auto phases = lanes_.find(kPhaseLane);
+    for (const LogLine* phase :
+         phases == lanes_.end() ? std::vector<const LogLine*>() : phases->second) {
+      if (phase->text == "faults") measured.from_ns = phase->time_ns;
+      if (phase->text == "final phase") measured.to_ns = phase->time_ns;
+    }
     std::vector<double> all;
-    for (const Slice& slice : slices_)
-      all.insert(all.end(), slice.latencies.begin(), slice.latencies.end());
-    if (all.empty()) return "No operation was answered.";
-    return fmt::format("{} in {}, or {:.1f} per second. Latency: median {}, p99 {}, maximum {}.",
-                       counted(all.size(), "answered operation"), latency_label(length()),
-                       static_cast<double>(all.size()) * 1e9 / length(),
-                       latency_label(latency_percentile(all, 50)),
-                       latency_label(latency_percentile(all, 99)),
-                       latency_label(latency_percentile(all, 100)));
+    for (const Operation* op : ops_) {
+      if (op->outcome == Outcome::kOk && op->invoked_at >= measured.from_ns &&
+          op->invoked_at <= measured.to_ns)
+        all.push_back(latency_of(*op));
+    }
+    const char* const when = phases == lanes_.end() ? "" : " of the phase of faults";
+    if (all.empty()) return fmt::format("No operation{} was answered.", when);
+    const double ns = std::max(1.0, static_cast<double>(measured.to_ns - measured.from_ns));
+    return fmt::format(
+        "{} in {}{}, or {:.1f} per second. Latency: median {}, p99 {}, maximum {}.",
+        counted(all.size(), "answered operation"), latency_label(ns), when,
+        static_cast<double>(all.size()) * 1e9 / ns, latency_label(latency_percentile(all, 50)),
+        latency_label(latency_percentile(all, 99)), latency_label(latency_percentile(all, 100)));
   }
 
  private:
+  static constexpr const char* kPhaseLane = "phase";
   static constexpr std::size_t kKindsMax = 16;
   static constexpr double kKindRow = 24;
   static constexpr double kTitleRow = 32;
@@ -190,7 +203,7 @@ class PerformanceDrawing {
         if (wide < 1) continue;
         const std::string& role = roles[i]->text;
         const char* paint = role == "leader" ? "role leads" : "role away";
-        if (role == "ready" || role == "up") paint = "role";
+        if (role == "ready" || role == "up" || role == "faults") paint = "role";
         svg.rect(from, y, wide, 19, paint, role);
         if (text_width(role) + 6 < wide) svg.text(from + 3, y + 14, role);
       }

@@ -122,7 +122,8 @@ Result<std::unique_ptr<ChildProcess>> ChildProcess::start(const ChildOptions& op
   prepared.channel = options.channel;
   prepared.input = options.input >= 0 ? options.input : options.channel;
   std::error_code unknown;
-  const std::string folder = std::filesystem::current_path(unknown);
+  const std::string folder =
+      options.folder.empty() ? std::filesystem::current_path(unknown).string() : options.folder;
   if (options.is_on_host) prepared.folder_on_host = unknown ? "/" : folder.c_str();
   const int output =
       ::open(options.output.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);

@@ -25,9 +25,10 @@ struct ChildOptions {
   std::string output;                         // a file that what it prints is appended to
   std::vector<std::string> environment = {};  // NAME=VALUE, which override ours
   int namespaces = -1;                        // Namespaces::descriptor(); none: ours
-  int channel = -1;  // becomes its standard input and output; errors still go to `output`
-  int input = -1;    // becomes its standard input, in place of `channel`
+  int channel = -1;         // becomes its standard input and output; errors still go to `output`
+  int input = -1;           // becomes its standard input, in place of `channel`
   bool is_on_host = false;  // it also gets the mounts and the host name of `namespaces`
+  std::string folder = {};  // in which it starts on a host; empty: ours
 };
 
 // A process of ours that cannot outlive us: it dies with its maker, however that dies, and with

@@ -2,6 +2,7 @@
 
 #include <deque>
 #include <filesystem>
+#include <utility>
 
 #include "nodes/base/for_terminal.h"
 
@@ -33,12 +34,13 @@ void LogTail::follow(TrueTime now) {
     if (entry.path().extension() != ".log") continue;
     const std::string name = entry.path().stem().string();
     std::uintmax_t& copied = copied_[name];
-    if (copied >= kCopiedBytesMax || entry.file_size(failed) == copied) continue;
+    if ((copied >= kCopiedBytesMax && !reader_) || entry.file_size(failed) <= copied) continue;
     std::ifstream log(entry.path());
     log.seekg(static_cast<std::streamoff>(copied));
     std::ofstream lines(folder_ + "/lines.tsv", std::ios::app);
-    for (std::string line; copied < kCopiedBytesMax && std::getline(log, line).good();) {
-      copied += line.size() + 1;
+    for (std::string line; std::getline(log, line) && (has_ended_ || !log.eof());) {
+      if (reader_) reader_(name, line);
+      if (std::exchange(copied, copied + line.size() + 1) >= kCopiedBytesMax) continue;
       if (copied >= kCopiedBytesMax) line = "(further lines are only in " + name + ".log)";
       lines << now.ns << '\t' << name << '\t' << line << '\n';
     }

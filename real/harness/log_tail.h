@@ -1,6 +1,7 @@
 #pragma once
 
 #include <fstream>
+#include <functional>
 #include <map>
 #include <string>
 
@@ -14,10 +15,17 @@ class LogTail {
  public:
   explicit LogTail(std::string folder) : folder_(std::move(folder)) {}
   void follow(TrueTime now);
+  // `reader` gets each line with the NAME of its log, also those that are not copied.
+  using Reader = std::function<void(const std::string& name, const std::string& line)>;
+  void set_reader(Reader reader) { reader_ = std::move(reader); }
+  // From now on, a last line counts without its end.
+  void note_end() { has_ended_ = true; }
 
  private:
   const std::string folder_;
   std::map<std::string, std::uintmax_t> copied_;  // bytes, by name
+  Reader reader_;
+  bool has_ended_ = false;
 };
 
 // The last lines of a file, each on a new and indented line, for a message on a terminal.

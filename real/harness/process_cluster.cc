@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <future>
 
 #include "nodes/base/assert.h"
 #include "nodes/base/hash.h"
@@ -14,6 +15,8 @@
 #include "real/harness/leader_file.h"
 #include "real/harness/log_tail.h"
 #include "real/harness/node_process.h"
+#include "real/harness/server/own_workload.h"
+#include "real/harness/server/script_phases.h"
 #include "real/harness/text_log.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
@@ -44,7 +47,10 @@ ProcessCluster::ProcessCluster(real::EventLoop& loop, const Scenario& scenario,
       options_(std::move(options)),
       random_(options_.seed),
       timetable_(loop),
-      recorder_([this] { return timetable_.now(); }) {}
+      recorder_([this] { return timetable_.now(); }) {
+  script_clients_.commands = real_commands(
+      &loop, [this](NodeId host, ChildOptions& command) { place_command(host, command); });
+}
 
 ProcessCluster::~ProcessCluster() { end_processes(); }
 
@@ -208,8 +214,10 @@ Status ProcessCluster::start_nodes(Duration limit) {
     if (script_ != nullptr) process(node).set_variables(script_->variables_of(node));
     if (const Status started = process(node).start(); !started) return started;
   }
-  const TrueTime until = now() + limit;
-  for (;;) {
+  for (TrueTime until = now() + limit;;) {
+    if (options_.interrupted && options_.interrupted())
+      return Error{Errc::kIo, "interrupted while the nodes were starting"};
+    if (script_ != nullptr && script_->is_setting_up()) until = now() + limit;
     if (const auto mistake = mistake_at_start()) return Error{Errc::kInvalid, *mistake};
     if (all_are_ready(first)) return is_foreign() ? Status() : observe();
     if (now() >= until) return explain_slow_start(first, limit);
@@ -236,7 +244,7 @@ Error ProcessCluster::explain_slow_start(const std::vector<NodeId>& nodes, Durat
                      std::to_string(limit.ns / 1'000'000'000) + " s; their logs are in " +
                      options_.directory;
   if (script_ == nullptr) return {Errc::kIo, text};
-  text += "; " + script_->explain_wait();
+  text += "; if they need longer, set START_WITHIN in the script; " + script_->explain_wait();
   const auto late =
       std::ranges::find_if(nodes, [&](NodeId one) { return !script_->is_ready(one); });
   if (late != nodes.end()) text += "\n  its log ends with:" + last_output(process(*late).log());
@@ -252,7 +260,8 @@ bool ProcessCluster::all_are_ready(const std::vector<NodeId>& nodes) {
 
 Status ProcessCluster::observe() {
   const auto& program = options_.system->program;
-  if (!program || !program->make_observer || !options_.targets.empty()) return {};
+  if (!program || !program->make_observer || (!options_.targets.empty() && !is_foreign()))
+    return {};
   real::AsioWorldOptions options;
   options.self = kObserver;
   auto world = real::AsioWorld::open(loop_, std::move(options), silent_);
@@ -262,8 +271,75 @@ Status ProcessCluster::observe() {
   group_ = dynamic_cast<scenarios::GroupObserver*>(observer_->node());
   if (group_ != nullptr) group_->attach(*this, scenario_);
   script_ = dynamic_cast<ScriptObserver*>(group_);
-  if (script_ != nullptr) recorder_.reference() = &script_clients_;
+  if (script_ == nullptr) return {};
+  recorder_.reference() = &script_clients_;
+  script_->use(script_clients_.commands);
+  if (const auto& workload = scenario_.workloads.front(); workload.kind == kOwnWorkload)
+    script_clients_.own_calls = script_->generate(workload, options_.seed);
+  // Servers that run already may have the keys of an earlier run.
+  const auto stamp =
+      std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+  for (ClientSlot& slot : slots_) {
+    if (!options_.targets.empty()) slot.key_prefix = "w" + std::to_string(stamp) + "k";
+  }
   return {};
+}
+
+void ProcessCluster::run_until(const std::function<bool()>& done, Duration limit) {
+  for (const TrueTime end = now() + limit; !done() && now() < end;) {
+    loop_.run_until([&] { return timetable_.is_due() || done(); }, end - now());
+    timetable_.do_due();
+  }
+}
+
+void ProcessCluster::keep_clients_running() {
+  keeps_clients_running_ = true;
+  timetable_.leave_calls_to_owner();
+}
+
+// The timetable waits meanwhile, so no other fault meets this one half done.
+Status ProcessCluster::while_clients_run(const std::function<Status()>& work) {
+  if (!keeps_clients_running_) return work();
+  bool is_done = false;
+  std::future<Status> result = std::async(std::launch::async, [&] {
+    Status status = work();
+    loop_.post([&] { is_done = true; });
+    return status;
+  });
+  while (!is_done) loop_.run_until([&] { return is_done; }, seconds(1));
+  return result.get();
+}
+
+std::optional<NodeId> ProcessCluster::leader_from(NodeId node) const {
+  return script_ != nullptr ? script_->leaders().current(node) : leader();
+}
+
+// The clients get a moment to write what the fault may then lose.
+bool ProcessCluster::is_ready_for(const Fault& fault) {
+  constexpr Duration kServedFor = milliseconds(300);
+  TrueTime calm_since;
+  for (const scenarios::FaultPeriod& period : periods_) {
+    if (!period.fault.stays) calm_since = std::max(calm_since, period.ended);
+  }
+  if (calm_since > now() || is_curing() || !Cluster::is_ready_for(fault)) return false;
+  if (script_ == nullptr) return has_recovered();
+  const auto is_back = [&](NodeId node) {
+    return is_lost(node) || script_->is_ready_since(node, calm_since);
+  };
+  if (family_of(fault.kind) == scenarios::FaultFamily::kOperator &&
+      !may_make_mistake(fault, nodes_.front()))
+    return false;
+  const bool can_serve =
+      std::ranges::none_of(nodes_, [this](NodeId node) { return is_lost(node); });
+  return std::ranges::all_of(nodes_, is_back) && !script_->members().changing &&
+         (!can_serve || has_served(recorder_.history(), calm_since, now() - kServedFor));
+}
+
+bool ProcessCluster::has_failed_over(const Fault& fault) const {
+  if (script_ == nullptr) return Cluster::has_failed_over(fault);
+  // If leader() never succeeds, the run has no verdict anyway.
+  return script_->leaders().failovers() > failovers_before_fault_ ||
+         (fault.at_leader && !script_->leaders().was_any_seen());
 }
 
 const scenarios::Observer* ProcessCluster::observer() const {
@@ -343,6 +419,12 @@ void ProcessCluster::let_clients_finish() {
   }
 }
 
+void ProcessCluster::stop_clients() {
+  if (script_ != nullptr) client_nodes_.clear();
+  recorder_.run_ended();
+  script_clients_.leave_out_starts(recorder_.history());
+}
+
 bool ProcessCluster::all_clients_done() const {
   return std::all_of(slots_.begin(), slots_.end(),
                      [](const ClientSlot& slot) { return slot.done; });
@@ -393,6 +475,7 @@ void ProcessCluster::start(NodeId node) {
   if (group_ != nullptr && !group_->is_in_service(node)) return;
   if (script_ != nullptr && !is_up(node)) {
     script_->note_start(node);
+    script_clients_.all_dead_since.reset();
     process(node).set_variables(script_->variables_of(node));
   }
   const Status started = process(node).start();
@@ -435,6 +518,8 @@ void ProcessCluster::pause_client(std::uint32_t client, bool begins) {
 }
 
 void ProcessCluster::fault_started(const Fault& fault) {
+  if (script_ != nullptr && periods_.empty()) script_->count_failovers_anew();
+  if (script_ != nullptr) failovers_before_fault_ = script_->leaders().failovers();
   periods_.push_back({.fault = fault, .started = now(), .ended = TrueTime::never()});
   if (fault.id >= options_.first_upgrade)
     process(NodeId(fault.nodes.front())).set_program(options_.program);

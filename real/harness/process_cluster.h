@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -48,6 +49,8 @@ struct ProcessClusterOptions {
   // gives its nodes `program`. RealRun adds those faults.
   std::string former_program = {};
   std::uint32_t first_upgrade = UINT32_MAX;
+  Declarations declared = {};              // by the script, if the nodes are those of one
+  std::function<bool()> interrupted = {};  // ends the wait for the start of the nodes
 };
 
 // False if no cluster of the system's processes can make this kind. For the leader and the members,
@@ -84,6 +87,17 @@ class ProcessCluster : public scenarios::Cluster {
   virtual bool is_curing() const { return false; }
   // After the run: why a fault that has struck has tested nothing.
   virtual std::optional<std::string> doubt() const { return std::nullopt; }
+  // fault_periods(), of which those have struck that are known to have reached a script's server.
+  virtual std::vector<scenarios::FaultPeriod> evident_periods() const { return periods_; }
+  virtual void note_log_line(NodeId /*node*/, const std::string& /*line*/) {}
+  // For each host, the command of the shell that enters it.
+  virtual std::string describe_hosts() const { return {}; }
+  // EventLoop::run_until(), which also makes the calls that the timetable leaves to its owner.
+  void run_until(const std::function<bool()>& done, Duration limit);
+  // From now on, a slow step of a fault does not stop the clients. The caller must use run_until().
+  void keep_clients_running();
+  // Ends the clients and completes the history.
+  void stop_clients();
   // Null unless the nodes are those of a script, and are started.
   ScriptObserver* script() const { return script_; }
   Duration slowest_start_of_client() const { return script_clients_.slowest_start; }
@@ -123,6 +137,9 @@ class ProcessCluster : public scenarios::Cluster {
   std::int64_t zone_of(NodeId node) const override { return scenario_.cluster.zone_of(node.value); }
   bool is_up(NodeId node) const override;
   std::optional<NodeId> leader() const override;
+  std::optional<NodeId> leader_from(NodeId node) const override;
+  bool is_ready_for(const Fault& fault) override;
+  bool has_failed_over(const Fault& fault) const override;
   void start(NodeId node) override;
   void kill(NodeId node) override;
   void terminate(NodeId node) override;
@@ -157,6 +174,10 @@ class ProcessCluster : public scenarios::Cluster {
   // Without proxies, the nodes call each other directly.
   virtual Status open_links();
   virtual std::string data_of(NodeId node) const { return directory_of(scenarios::name_of(node)); }
+  virtual void place_command(NodeId /*host*/, ChildOptions& /*command*/) {}
+  ScriptClients& script_clients() { return script_clients_; }
+  // Does `work`, which blocks and touches nothing that a client or an observer does.
+  Status while_clients_run(const std::function<Status()>& work);
   void end_processes();
   // For the report: where the fault that has begun last has struck.
   void note_place(std::string place) { periods_.back().met.push_back(std::move(place)); }
@@ -208,6 +229,8 @@ class ProcessCluster : public scenarios::Cluster {
   std::unique_ptr<real::AsioWorld> observer_;
   scenarios::GroupObserver* group_ = nullptr;  // the observer, if it changes members
   bool faults_over_ = false;
+  bool keeps_clients_running_ = false;
+  std::uint64_t failovers_before_fault_ = 0;
   std::vector<scenarios::FaultPeriod> periods_;
 };
 

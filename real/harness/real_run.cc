@@ -7,6 +7,8 @@
 #include "nodes/base/for_terminal.h"
 #include "real/harness/hosts/host_cluster.h"
 #include "real/harness/server/client_protocol.h"
+#include "real/harness/server/own_check.h"
+#include "real/harness/server/script_phases.h"
 #include "scenarios/run/first_writes.h"
 
 namespace plumbline::harness {
@@ -16,9 +18,8 @@ using scenarios::Scenario;
 
 namespace {
 
-constexpr Duration kStartLimit = seconds(60);
 constexpr Duration kWatchEvery = milliseconds(50);
-constexpr std::int64_t kWatchesPerTick = 20;
+constexpr const char* kLogProperty = "log-pattern";
 // In safety mode clients are told so long before the end that their last reads should begin.
 constexpr Duration kLastReads = seconds(3);
 
@@ -57,36 +58,87 @@ void RealRun::add_upgrades() {
 
 Status RealRun::run(UniqueFunction<bool()> interrupted,
                     UniqueFunction<void(const RealProgress&)> tick) {
+  options_.interrupted = [asked = std::make_shared<UniqueFunction<bool()>>(
+                              std::move(interrupted))] { return (*asked)(); };
   const auto open = options_.on_hosts ? HostCluster::open : ProcessCluster::open;
   auto cluster = open(loop_, scenario_, options_);
   if (!cluster) return cluster.error();
   cluster_ = std::move(*cluster);
-  if (const Status started = cluster_->start_nodes(kStartLimit); !started) return started;
+  if (Status started = cluster_->start_nodes(options_.declared.start_within); !started)
+    return started;
   tick_ = std::move(tick);
   nemesis_ = std::make_unique<scenarios::Nemesis>(*cluster_, scenario_.faults);
+  if (cluster_->script() != nullptr) {
+    cluster_->keep_clients_running();
+    logs_.set_reader([this](const auto& log, const auto& line) { read_log_line(log, line); });
+    begin_rehearsal(options_.declared, cluster_->recorder().stages());
+  }
   cluster_->start_clients();
   write_roles();
-  if (const Status rehearsed = rehearse(interrupted); !rehearsed) return rehearsed;
+  if (const Status rehearsed = rehearse(); !rehearsed) return rehearsed;
   nemesis_->arm();
-  const TrueTime start = cluster_->now();
-  // The ending starts a client for each node, which is no slowness of the server.
-  const Duration whole = milliseconds(scenario_.duration_ms) +
-                         cluster_->slowest_start_of_client() * (scenario_.cluster.nodes.low + 1);
-  cluster_->at(start + time_for_faults(), [this] { end_of_faults(); });
+  faults_began_ = cluster_->now();
+  follow_faults();
   watch();
-  loop_.run_until(
-      [&] {
-        interrupted_ = interrupted();
-        return interrupted_ || death_ || mistake() || finished();
-      },
-      whole);
+  const auto is_over = [&] {
+    interrupted_ = options_.interrupted();
+    return interrupted_ || death_ || mistake() || finished() || cluster_->now() >= deadline_;
+  };
+  while (!is_over()) cluster_->run_until(is_over, seconds(1));
   finished_in_time_ = finished();
   ended_ = cluster_->now();
   nodes_at_end_ = cluster_->describe_nodes();
-  cluster_->recorder().run_ended();
+  cluster_->stop_clients();
+  const Status done = cluster_->finish();
+  logs_.note_end();
   logs_.follow(ended_);
   if (const auto sentence = mistake()) return Error{Errc::kInvalid, *sentence};
-  return cluster_->finish();
+  return done ? run_own_check() : done;
+}
+
+// Faults that wait for the server take their time, and a kind that has not reached it comes again.
+void RealRun::follow_faults() {
+  const TrueTime end = faults_began_ + time_for_faults() + nemesis_->postponed();
+  if (cluster_->now() < end) return cluster_->at(end, [this] { follow_faults(); });
+  const bool is_paced = std::ranges::any_of(scenario_.faults, [](const Fault& fault) {
+    return fault.await_recovery_ms || fault.await_failover_ms;
+  });
+  if (!is_paced) return end_of_faults();
+  // The evidence of the last fault needs one more turn.
+  cluster_->at(cluster_->now() + kWatchEvery, [this, was_done = nemesis_->is_done()] {
+    if (!was_done) return follow_faults();
+    const std::optional<Fault> again = further_try(scenario_, cluster_->evident_periods());
+    if (!again) return end_of_faults();
+    nemesis_->add_now(*again);
+    follow_faults();
+  });
+}
+
+// The logs of a node are n1 and n1.NAME.
+void RealRun::read_log_line(const std::string& log, const std::string& line) {
+  const std::optional<Pattern>& pattern = options_.declared.fail_on_log;
+  for (const NodeId node : cluster_->nodes()) {
+    if (log.substr(0, log.find('.')) != scenarios::name_of(node)) continue;
+    cluster_->note_log_line(node, line);
+    if (pattern && pattern->is_in(line))
+      cluster_->recorder().object(
+          kLogProperty, log + ".log matches FAIL_ON_LOG: " + for_terminal(line.substr(0, 500)));
+  }
+}
+
+// A history without its final operations could make the check see a loss.
+Status RealRun::run_own_check() {
+  ScriptObserver* const script = cluster_->script();
+  const scenarios::WorkloadSpec& workload = scenario_.workloads.front();
+  if (script == nullptr || !script->file().checks(workload.kind) || !finished_in_time_) return {};
+  const checker::History& history = cluster_->recorder().history();
+  const Result<std::string> call = prepare_own_check(history, options_.directory);
+  if (!call) return call.error();
+  const std::unique_ptr<Command> check = script->check(workload, options_.seed, *call);
+  while (!check->ended() && !interrupted_)
+    interrupted_ = loop_.run_until(options_.interrupted, kWatchEvery);
+  if (!interrupted_) own_reports_ = read_own_check(history, options_.directory, *check->ended());
+  return {};
 }
 
 std::optional<std::string> RealRun::mistake() const {
@@ -95,41 +147,41 @@ std::optional<std::string> RealRun::mistake() const {
   return mistake_of_client(cluster_->recorder());
 }
 
-Status RealRun::rehearse(UniqueFunction<bool()>& interrupted) {
-  scenarios::Stages& stages = cluster_->recorder().stages();
-  stages.is_rehearsal = cluster_->script() != nullptr;
+Status RealRun::rehearse() {
+  scenarios::Recorder& recorder = cluster_->recorder();
+  scenarios::Stages& stages = recorder.stages();
   const auto is_over = [&] {
-    return !stages.is_rehearsal || interrupted() ||
+    return !stages.is_rehearsal || options_.interrupted() ||
            stages.rehearsed.size() == cluster_->clients().size();
   };
   while (!is_over()) {
-    loop_.run_until(is_over, kWatchEvery);
-    for (const auto& sentence : {cluster_->mistake_at_start(), mistake()}) {
+    cluster_->run_until(is_over, kWatchEvery);
+    for (const auto& sentence :
+         {cluster_->mistake_at_start(), mistake(),
+          explain_failed_rehearsal(stages, recorder.history(), options_.directory)}) {
       if (sentence) return Error{Errc::kInvalid, *sentence};
     }
-    if (stages.failed_rehearsals.empty()) continue;
-    const auto& [id, refusal] = *stages.failed_rehearsals.begin();
-    const std::string client = "c" + std::to_string(id);
-    const std::string log = options_.directory + "/" + client + ".log";
-    const char* const advice =
-        refusal.ends_with("in time)")
-            ? "flush each answer, or raise timeout_ms"
-            : "correct the client, or let ready() wait until the node serves";
-    return Error{Errc::kInvalid, "before the first fault, " + for_terminal(refusal) + "; " +
-                                     advice + "; the log of the client " + client + " is " + log +
-                                     last_output(log)};
   }
   stages.is_rehearsal = false;
+  if (cluster_->script() != nullptr) cluster_->script()->count_failovers_anew();
   return {};
 }
 
+const char* RealRun::phase() const {
+  if (cluster_->recorder().stages().is_rehearsal) return "preflight";
+  return in_peace_ ? "final phase" : "faults";
+}
+
+void RealRun::write_role(const std::string& name, const std::string& role) {
+  if (std::exchange(roles_[name], role) == role) return;
+  std::ofstream(options_.directory + "/roles.tsv", std::ios::app)
+      << cluster_->now().ns << '\t' << name << '\t' << role << '\n';
+}
+
 void RealRun::write_roles() {
-  for (const NodeId node : cluster_->nodes()) {
-    const std::string role = cluster_->role_of(node);
-    if (std::exchange(roles_[node], role) == role) continue;
-    std::ofstream(options_.directory + "/roles.tsv", std::ios::app)
-        << cluster_->now().ns << '\t' << scenarios::name_of(node) << '\t' << role << '\n';
-  }
+  write_role("phase", phase());
+  for (const NodeId node : cluster_->nodes())
+    write_role(scenarios::name_of(node), cluster_->role_of(node));
 }
 
 void RealRun::watch() {
@@ -147,12 +199,17 @@ void RealRun::watch() {
     leader_changes_ += leader_ && leader_ != leader ? 1 : 0;
     leader_ = leader;
   }
-  const std::int64_t number = cluster_->now().ns / kWatchEvery.ns;
-  if (tick_ && number % kWatchesPerTick == 0) {
-    tick_({.now = cluster_->now(),
-           .operations = cluster_->recorder().history().operations.size(),
-           .faults = cluster_->fault_periods().size()});
+  if (cluster_->script() != nullptr) leader_changes_ = cluster_->script()->leaders().failovers();
+  const std::int64_t second = cluster_->now().ns / seconds(1).ns;
+  if (tick_ && std::exchange(ticks_, second) != second) {
+    RealProgress progress{cluster_->now(), cluster_->recorder().history().operations.size(),
+                          cluster_->fault_periods().size(), in_peace_ ? phase() : ""};
+    if (const auto wait = nemesis_->waits_for())
+      progress.phase = wait == scenarios::Nemesis::Wait::kFailover ? "waiting for a failover"
+                                                                   : "waiting for recovery";
+    tick_(progress);
   }
+  const std::int64_t number = cluster_->now().ns / kWatchEvery.ns;
   cluster_->at(TrueTime{(number + 1) * kWatchEvery.ns}, [this] { watch(); });
 }
 
@@ -172,6 +229,10 @@ void RealRun::end_of_faults() {
   }
   cluster_->let_clients_finish();
   in_peace_ = true;
+  write_roles();
+  // The ending starts a client for each node, which is no slowness of the server.
+  deadline_ = cluster_->now() + (milliseconds(scenario_.duration_ms) - time_for_faults()) +
+              cluster_->slowest_start_of_client() * (2 * scenario_.cluster.nodes.low);
 }
 
 void RealRun::follow_ending() {

@@ -17,6 +17,7 @@ struct RealProgress {
   TrueTime now;
   std::uint64_t operations = 0;
   std::uint64_t faults = 0;  // begun so far
+  const char* phase = "";
 };
 
 // One run of a drawn scenario on real processes, from the first process to the verdict: what SimRun
@@ -44,11 +45,21 @@ class RealRun {
   }
   // What a reader of the verdict should know besides. REQUIRES: run() succeeded.
   std::vector<std::string> remarks() const;
+  // From the end of the rehearsal to the end of the faults. REQUIRES of both: run() succeeded.
+  std::pair<TrueTime, TrueTime> time_of_faults() const {
+    return {faults_began_, healed_at_.value_or(ended_)};
+  }
+  std::string describe_hosts() const { return cluster_->describe_hosts(); }
 
  private:
   Duration time_for_faults() const;
   void add_upgrades();
-  Status rehearse(UniqueFunction<bool()>& interrupted);
+  Status rehearse();
+  void follow_faults();
+  void read_log_line(const std::string& log, const std::string& line);
+  Status run_own_check();
+  const char* phase() const;
+  void write_role(const std::string& name, const std::string& role);
   std::optional<std::string> mistake() const;
   void watch();
   void write_roles();
@@ -56,7 +67,7 @@ class RealRun {
   void end_of_faults();
   bool finished() const;
   std::optional<std::string> stuck() const;
-  std::optional<std::string> untested() const;
+  std::optional<std::string> untested(const scenarios::RunResult& result) const;
   std::optional<std::string> idle_clients() const;
   void tally(scenarios::RunResult& result) const;
   void decide(scenarios::RunResult& result) const;
@@ -77,7 +88,11 @@ class RealRun {
   TrueTime ended_;
   std::optional<NodeId> leader_;
   std::uint64_t leader_changes_ = 0;
-  std::map<NodeId, std::string> roles_;
+  std::map<std::string, std::string> roles_;
+  TrueTime faults_began_;
+  TrueTime deadline_ = TrueTime::never();  // known when the faults have ended
+  std::int64_t ticks_ = 0;
+  std::vector<checker::Report> own_reports_;
   std::optional<TrueTime> idle_since_;  // when all clients had used up their operations
   std::size_t first_in_peace_ = 0;      // of the operations
   bool must_recover_ = scenario_.mode == scenarios::Mode::kLiveness;

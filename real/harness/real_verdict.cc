@@ -8,6 +8,8 @@
 #include "checker/history/text.h"
 #include "nodes/base/for_terminal.h"
 #include "real/harness/real_run.h"
+#include "real/harness/server/own_workload.h"
+#include "real/harness/server/script_verdict.h"
 #include "scenarios/run/check_options.h"
 #include "scenarios/run/first_writes.h"
 #include "scenarios/workload/generators.h"
@@ -39,26 +41,33 @@ void withdraw_losses(checker::CheckResult& checked) {
 RunResult RealRun::judge() const {
   RunResult result;
   tally(result);
-  result.history = cluster_->recorder().history();
   for (checker::Operation& operation : result.history.operations) {
     // The nodes have not had their time to settle.
     if ((interrupted_ || death_) && checker::is_final_read(operation)) operation.set_note("");
   }
   result.first_writes = scenarios::first_writes(result.fault_periods, result.history, std::nullopt);
-  result.checked = checker::check_history(
-      result.history, scenarios::check_options(scenario_, healed_at_, options_.system->check));
-  if (cluster_->script() != nullptr &&
-      std::ranges::none_of(result.history.operations, checker::is_final_read))
+  const ScriptObserver* const script = cluster_->script();
+  result.checked.operations = result.history.operations.size();
+  if (script == nullptr || scenario_.workloads.front().kind != kOwnWorkload) {
+    result.checked = checker::check_history(
+        result.history, scenarios::check_options(scenario_, healed_at_, options_.system->check));
+  }
+  result.checked.add(own_reports_);
+  if (script != nullptr && std::ranges::none_of(result.history.operations, checker::is_final_read))
     withdraw_losses(result.checked);
   decide(result);
+  if (script != nullptr && result.verdict == RunVerdict::kPass)
+    result.sentence = "tested: " + describe_tested(result, *script, cluster_->recorder().stages());
   return result;
 }
 
 void RealRun::tally(RunResult& result) const {
   result.ended = ended_;
-  result.fault_periods = cluster_->fault_periods();
+  result.history = cluster_->recorder().history();
+  result.fault_periods = cluster_->evident_periods();
   result.unused_overrides = cluster_->random().unused_overrides();
   scenarios::add_tallies(result, cluster_->recorder().history(), *nemesis_);
+  if (cluster_->script() != nullptr) count_evidence(scenario_, result);
 }
 
 void RealRun::decide(RunResult& result) const {
@@ -87,7 +96,8 @@ void RealRun::decide(RunResult& result) const {
     return take(result, must_recover_ ? RunVerdict::kLiveness : RunVerdict::kIndeterminate,
                 "liveness", *what);
   }
-  if (const auto why = untested()) return take(result, RunVerdict::kIndeterminate, "vacuous", *why);
+  if (const auto why = untested(result))
+    return take(result, RunVerdict::kIndeterminate, "vacuous", *why);
   if (const checker::Report* found = result.checked.finding(); found != nullptr) {
     return take(result, RunVerdict::kIndeterminate, found->property, found->sentence);
   }
@@ -100,6 +110,11 @@ void RealRun::decide(RunResult& result) const {
 std::optional<std::string> RealRun::stuck() const {
   if (scenario_.mode != scenarios::Mode::kLiveness || finished_in_time_) return std::nullopt;
   const scenarios::Stages& stages = cluster_->recorder().stages();
+  // Where all serves, and a client only waits for lost writes to appear, the checker decides.
+  const checker::History& history = cluster_->recorder().history();
+  if (!stages.awaits_nodes && stages.refusals.empty() &&
+      checker::judge_ending(history, history.meta.semantics).loss)
+    return std::nullopt;
   std::string what =
       "unavailable " + std::to_string(scenario_.quiet_ms / 1000) + " s after the last fault";
   std::set<std::string> causes;
@@ -131,24 +146,34 @@ std::optional<std::string> RealRun::idle_clients() const {
 }
 
 // The scenarios of other systems also serve the simulator, where operations take another time.
-std::optional<std::string> RealRun::untested() const {
+std::optional<std::string> RealRun::untested(const RunResult& result) const {
   if (cluster_->script() == nullptr) return std::nullopt;
   if (auto idle = idle_clients()) return idle;
   if (auto doubt = cluster_->doubt()) return doubt;
-  if (!leader_ && std::ranges::any_of(scenario_.faults, &Fault::at_leader))
+  if (!leader_ && cluster_->script()->file().knows_leader() &&
+      std::ranges::any_of(scenario_.faults, &Fault::at_leader))
     return "no fault could aim at the leader, because leader() has never succeeded";
   const scenarios::GeneratorInfo* const workload =
       scenarios::generator_named(scenario_.workloads.front().kind);
   if (workload != nullptr && workload->reads != scenarios::GeneratorInfo::Reads::kNever &&
       std::ranges::none_of(cluster_->recorder().history().operations, checker::is_final_read))
     return "all nodes have halted over damaged files, so nothing could be read in the end";
-  return std::nullopt;
+  return lack_of_evidence(result);
 }
 
 std::vector<std::string> RealRun::remarks() const {
   std::vector<std::string> remarks;
   const scenarios::Stages& stages = cluster_->recorder().stages();
-  if (const auto idle = idle_clients(); idle && !untested()) remarks.push_back(*idle);
+  if (const ScriptObserver* const script = cluster_->script()) {
+    RunResult result;
+    tally(result);
+    remarks = remarks_on_gaps(result, *script, *nemesis_);
+    if (stuck() && !interrupted_ && !death_ && (stages.awaits_nodes || !stages.refusals.empty()))
+      remarks.emplace_back(
+          "if the server is only slow to recover, raise RECOVER_WITHIN, or quiet_ms in a scenario");
+  } else if (const auto idle = idle_clients()) {
+    remarks.push_back(*idle);
+  }
   const auto about = [&](const std::set<NodeId>& nodes, const char* fact) {
     for (const NodeId node : nodes) remarks.push_back(scenarios::name_of(node) + fact);
   };

@@ -24,7 +24,7 @@ void Timetable::arm() {
   if (calls_.empty()) return;
   alarm_.expires_at(start_ + std::chrono::nanoseconds(calls_.begin()->first.first.ns));
   alarm_.async_wait([self = self_](boost::system::error_code cancelled) {
-    if (!cancelled && *self != nullptr) (*self)->do_due();
+    if (!cancelled && *self != nullptr && !(*self)->is_left_to_owner_) (*self)->do_due();
   });
 }
 

@@ -25,14 +25,19 @@ class Timetable {
 
   TrueTime now() const;
   void at(TrueTime when, UniqueFunction<void()> call);
+  // From now on the loop only wakes when a call is due, and its caller has to call do_due(). Such a
+  // call may run the loop itself.
+  void leave_calls_to_owner() { is_left_to_owner_ = true; }
+  bool is_due() const { return !calls_.empty() && calls_.begin()->first.first <= now(); }
+  void do_due();
 
  private:
   void arm();
-  void do_due();
 
   const std::chrono::steady_clock::time_point start_;
   std::map<std::pair<TrueTime, std::uint64_t>, UniqueFunction<void()>> calls_;
   std::uint64_t asked_ = 0;
+  bool is_left_to_owner_ = false;
   boost::asio::steady_timer alarm_;
   // A wake-up that is on its way when this ends finds nothing here.
   std::shared_ptr<Timetable*> self_;

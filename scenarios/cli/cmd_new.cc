@@ -121,8 +121,8 @@ Exit run_new(const std::string& folder, const std::string& format, bool is_serve
   if (is_server) {
     std::printf(
         "%s has a script and a client for a toy server. Try them, then put in your server:\n\n"
-        "  cd %s\n  sudo plumbline real --server server.sh --workload set\n"
-        "  sudo BUG=loses-tail plumbline real --server server.sh --workload set\n",
+        "  cd %s\n  sudo plumbline real --server server.sh --workload set --time 10\n"
+        "  sudo BUG=loses-tail plumbline real --server server.sh --workload set --time 10\n",
         word.c_str(), word.c_str());
     return Exit::kPassed;
   }

@@ -1,6 +1,7 @@
 // plumbline real: the scenarios that the simulator runs, on processes of this machine.
 
 #include <sys/random.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
@@ -11,6 +12,8 @@
 
 #include "nodes/world/address.h"
 #include "real/harness/real_run.h"
+#include "real/harness/server/own_check.h"
+#include "real/harness/server/own_workload.h"
 #include "reports/suite_formats.h"
 #include "reports/terminal.h"
 #include "reports/text.h"
@@ -51,6 +54,7 @@ struct RealArguments {
   std::string plant;
   std::string format = "text";
   bool keep_data = false;
+  bool keep_running = false;
   bool trace = false;
   TerminalOptions terminal;
 };
@@ -102,6 +106,9 @@ Result<std::vector<Address>> targets_of(const RealArguments& arguments) {
   std::vector<Address> targets;
   for (const std::string& text : arguments.target) {
     Result<Address> address = parse_address(text);
+    // The client of a script may know the port.
+    if (arguments.setup.server_file && !text.empty() && text.find(':') == std::string::npos)
+      address = Address{text, 0};
     if (!address) return Error{Errc::kInvalid, "--target: " + address.error().detail};
     targets.push_back(std::move(*address));
   }
@@ -165,9 +172,15 @@ class RealJob {
   Status save(const RunResult& result) const;
   void print(const RunResult& result, const harness::RealRun& run) const;
   scenarios::ResultLine line_of(const RunResult& result) const {
-    return {request_, result, arguments_.plant, run_, replay()};
+    return {request_, result, arguments_.plant, run_, replay(result)};
   }
-  std::string replay() const { return setup_.check_command(program_.systems, directory_); }
+  std::string replay(const RunResult& result) const {
+    const bool is_own = result.property == harness::kOwnCheckProperty ||
+                        request_.scenario.workloads.front().kind == harness::kOwnWorkload;
+    return is_own && setup_.server_file
+               ? setup_.own_check_command(request_.scenario, request_.seed, directory_)
+               : setup_.check_command(program_.systems, directory_);
+  }
 
   const Program& program_;
   const RealArguments& arguments_;
@@ -200,7 +213,7 @@ Status RealJob::clear_directory() const {
 
 Status RealJob::save(const RunResult& result) const {
   scenarios::RunFile file = scenarios::run_file(request_, arguments_.plant);
-  file.replay = replay();
+  file.replay = replay(result);
   const Status written = scenarios::write_run_directory(directory_.string(), file, result, nullptr);
   if (!written) return written;
   if (const Status saved = setup_.save(directory_); !saved) return saved;
@@ -220,13 +233,15 @@ void RealJob::print(const RunResult& result, const harness::RealRun& run) const 
     std::printf("%s\n", scenarios::to_json(line_of(result)).c_str());
     return;
   }
-  std::printf("%s\n", real_tables(result, run.leader_changes()).c_str());
+  std::printf("%s\n", real_tables(result, run.leader_changes(), run.time_of_faults(),
+                                  arguments_.server_run.rate.value_or(0))
+                          .c_str());
   for (const std::string& remark : run.remarks()) std::printf("note: %s\n", remark.c_str());
   const std::string idle = settings_without_effect(request_.scenario, setup_);
   if (!idle.empty()) std::printf("note: only the simulator obeys %s\n", idle.c_str());
   std::printf("run: %s\n", directory_.c_str());
   const bool good = result.verdict == RunVerdict::kPass;
-  if (!good) std::printf("check again: %s\n", replay().c_str());
+  if (!good) std::printf("check again: %s\n", replay(result).c_str());
   const std::string page = write_run_page(directory_.string());
   if (!page.empty()) std::printf("report: %s\n", page.c_str());
   std::printf("%s\n", real_verdict(result).c_str());
@@ -257,13 +272,15 @@ Exit RealJob::run(const FaultDemands& demands, std::string& results) {
   const Status ran = run.run(interrupted, [&](const harness::RealProgress& progress) {
     const std::int64_t now = progress.now.ns / 1'000'000'000;
     if (silent || (plain && now % 10 != 0)) return;
-    std::fprintf(stderr, "%s%lld s, %llu operations, %llu faults%s", plain ? "" : "\r\033[K",
+    std::fprintf(stderr, "%s%lld s, %llu operations, %llu faults%s%s%s", plain ? "" : "\r\033[K",
                  static_cast<long long>(now), static_cast<unsigned long long>(progress.operations),
-                 static_cast<unsigned long long>(progress.faults), plain ? "\n" : "");
+                 static_cast<unsigned long long>(progress.faults), *progress.phase == 0 ? "" : "; ",
+                 progress.phase, plain ? "\n" : "");
   });
   if (!plain && !silent) std::fputs("\r\033[K", stderr);
   if (!ran) {
     complain(ran.error().detail);
+    if (interrupted()) return Exit::kInterrupted;
     return ran.error().code == Errc::kIo ? Exit::kInfrastructure : Exit::kUsage;
   }
   RunResult result = run.judge();
@@ -275,11 +292,16 @@ Exit RealJob::run(const FaultDemands& demands, std::string& results) {
   }
   print(result, run);
   const Exit exit = exit_of(result.verdict);
+  if (arguments_.keep_running && exit == Exit::kViolation && !interrupted()) {
+    std::fflush(stdout);
+    std::fprintf(stderr, "\nThe cluster stays up until you press Ctrl-C. To enter a host:\n%s",
+                 run.describe_hosts().c_str());
+    while (!interrupted()) ::usleep(50'000);
+  }
   return interrupted() && exit != Exit::kViolation ? Exit::kInterrupted : exit;
 }
 
-Status check_setup(RealSetup& setup, const scenarios::System& system,
-                   const Scenario& scenario) {
+Status check_setup(RealSetup& setup, const scenarios::System& system, const Scenario& scenario) {
   if (scenario.program)
     return Error{Errc::kInvalid, scenario.name + " has a program, which only sim can run"};
   if (!setup.launch.empty() && !system.speaks_etcd) {
@@ -315,10 +337,15 @@ Result<RealRequests> requests_of(const Program& program, const RealArguments& ar
       scenario.faults.clear();
     }
     if (!arguments.target.empty() && (scenario.swarm || !scenario.faults.empty())) {
-      return Error{Errc::kInvalid, scenario.name +
-                                       " has faults, which are refused for the servers of --target;"
-                                       " pass --no-faults, or start the servers with --launch"};
+      return Error{Errc::kInvalid,
+                   scenario.name +
+                       " has faults, which are refused for the servers of --target;"
+                       " pass --no-faults, or " +
+                       (arguments.setup.server_file ? "let the script start the servers"
+                                                    : "start the servers with --launch")};
     }
+    if (arguments.setup.server_file && !arguments.target.empty())
+      scenario.cluster.nodes = std::ssize(arguments.target);
     const Status good = is_from_options ? Status() : stretch(scenario, arguments.duration);
     if (!good) return good.error();
     const scenarios::System& system = program.systems.of(scenario);
@@ -349,7 +376,8 @@ Exit run_real_seed(const Program& program, const RealArguments& arguments, std::
   if (!requests) return refuse_real(requests.error().detail);
   const auto targets = targets_of(arguments);
   if (!targets) return refuse_real(targets.error().detail);
-  if (!targets->empty() && (requests->size() > 1 || !arguments.seeds.empty()))
+  if (!targets->empty() && !arguments.setup.server_file &&
+      (requests->size() > 1 || !arguments.seeds.empty()))
     return refuse_real(
         "--target takes one scenario and one seed, because each expects an empty store");
   Exit exit = Exit::kPassed;
@@ -362,8 +390,11 @@ Exit run_real_seed(const Program& program, const RealArguments& arguments, std::
 }
 
 Exit run_real(const Program& own, RealArguments arguments) {
+  arguments.setup.has_targets = !arguments.target.empty();
   const Result<scenarios::Systems> systems = arguments.setup.open(own.systems);
   if (!systems) return refuse_real(systems.error().detail);
+  if (const auto& file = arguments.setup.server_file)
+    arguments.server_run.complete(*file, arguments.target.size());
   const Program program{*systems, arguments.setup.server_file ? "" : own.suites, own.exit, {}};
   const Result<scenarios::SeedRange> seeds = seeds_of(arguments);
   if (!seeds) return refuse_real(seeds.error().detail);
@@ -389,8 +420,9 @@ Exit run_real(const Program& own, RealArguments arguments) {
 void add_server_options(CLI::App& command, RealSetup& setup) {
   command
       .add_option("--server", setup.server,
-                  "script with the functions start, ready and client of any server; needs root")
-      ->excludes("--launch", "--target", "--plumbd", "--plant", "--trace");
+                  "script with the functions start, ready and client of any server; needs root, "
+                  "except with --target")
+      ->excludes("--launch", "--plumbd", "--plant", "--trace");
   command.add_option("--level", setup.level, "guarantee to check (default: the strictest)")
       ->needs("--server");
   command
@@ -428,8 +460,8 @@ void add_real(CLI::App& app, Program& program) {
                         "path of the program plumbd (default: beside this program)");
     command
         ->add_option("--target", arguments->target,
-                     "HOST:PORT,... of an empty store that runs already: starts no process and "
-                     "refuses faults")
+                     "HOST:PORT,... of an empty store, or with --server of any servers, that run "
+                     "already: starts no server and refuses faults")
         ->delimiter(',');
     command->add_option("--plant", arguments->plant,
                         "switch on this plant in the nodes (needs the plants build of plumbd)");
@@ -448,6 +480,13 @@ void add_real(CLI::App& app, Program& program) {
   command->add_option("--format", arguments->format, "text or json")
       ->check(CLI::IsMember({"text", "json"}));
   command->add_flag("--keep-data", arguments->keep_data, "keep the data directories of the nodes");
+  if (program.systems.first().program) {
+    command
+        ->add_flag("--keep-running", arguments->keep_running,
+                   "after a failure, leave the hosts up until Ctrl-C")
+        ->needs("--server")
+        ->excludes("--keep-data", "--target");
+  }
   command->add_option("--progress", arguments->terminal.progress, "auto, bar, plain or none")
       ->check(CLI::IsMember({"auto", "bar", "plain", "none"}));
   command->callback([arguments, &program] { program.exit = run_real(program, *arguments); });

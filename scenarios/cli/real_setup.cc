@@ -55,17 +55,21 @@ Status RealSetup::save(const std::string& run) const {
 }
 
 Result<scenarios::Systems> RealSetup::open(const scenarios::Systems& own) {
-  on_hosts = on_hosts || !server.empty();
+  on_hosts = on_hosts || (!server.empty() && !has_targets);
   if (const Status able = on_hosts ? harness::check_hosts() : Status(); !able)
-    return Error{Errc::kInvalid, "each node gets a host, but " + able.error().detail};
+    return Error{Errc::kInvalid,
+                 "each node gets a host, but " + able.error().detail +
+                     (server.empty() ? "" : "; for servers that run already, pass --target")};
   checker::CheckOptions check;
   check.level = level;
   if (const checker::Status known = checker::check_names(check); !known)
     return Error{Errc::kInvalid, "--level: " + known.problem().reason};
   if (server.empty()) return own;
-  const auto file = harness::ServerFile::read(server);
+  const auto file = has_targets ? harness::ServerFile::read_for_targets(server)
+                                : harness::ServerFile::read(server);
   if (!file) return Error{Errc::kInvalid, "--server " + file.error().detail};
   server_file = *file;
+  may_lose_writes = may_lose_writes || file->declared().may_lose_writes;
   return scenarios::Systems(own.program(), {harness::server_system(*file, "")});
 }
 
@@ -75,6 +79,7 @@ harness::ProcessClusterOptions RealSetup::cluster_options(scenarios::System& sys
   options.directory = (fs::path(run) / "nodes").string();
   if (server_file) {
     system = harness::server_system(*server_file, options.directory);
+    options.declared = server_file->declared();
     system.check.level = level;
     system.check.params.durable = !may_lose_writes;
   }
@@ -96,6 +101,16 @@ std::string RealSetup::check_command(const scenarios::Systems& systems,
          reports::shell_word((fs::path(run) / "history.jsonl").string()) +
          (level.empty() ? "" : " --level " + level) +
          (may_lose_writes ? " --params durable=no" : "");
+}
+
+std::string RealSetup::own_check_command(const scenarios::Scenario& scenario, std::uint64_t seed,
+                                         const std::string& run) const {
+  const scenarios::WorkloadSpec& workload = scenario.workloads.front();
+  return "HERE=" + reports::shell_word(fs::path(server_file->path()).parent_path().string()) +
+         " WORKLOAD=" + workload.kind + " KEYS=" + std::to_string(workload.keys.low) +
+         " SEED=" + std::to_string(seed) + R"( sh -ec '. "$0"; check' )" +
+         reports::shell_word(server_file->path()) + " <" +
+         reports::shell_word(run + "/nodes/check.in");
 }
 
 }  // namespace plumbline::cli

@@ -20,6 +20,7 @@ struct RealSetup {
   bool on_hosts = false;
   std::optional<harness::ServerFile> server_file;  // set by open()
   bool may_lose_writes = false;
+  bool has_targets = false;  // the servers run already
 
   static bool is_saved_in(const std::string& run);
   static Result<RealSetup> load(const std::string& run);
@@ -32,6 +33,9 @@ struct RealSetup {
                                                  const std::string& run) const;
   // What happened on real machines does not happen again, but it can be judged again.
   std::string check_command(const scenarios::Systems& systems, const std::string& run) const;
+  // The same for the script's own check.
+  std::string own_check_command(const scenarios::Scenario& scenario, std::uint64_t seed,
+                                const std::string& run) const;
 };
 
 }  // namespace plumbline::cli

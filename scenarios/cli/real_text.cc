@@ -94,18 +94,22 @@ std::string waits_table(const RunResult& result) {
          text + "\n";
 }
 
-std::string pace_text(const RunResult& result, std::optional<std::uint64_t> leader_changes) {
-  std::uint64_t done = 0;
-  for (const auto& [function, outcomes] : result.functions) done += outcomes.ok;
-  // As on the page, the start of the servers does not count.
-  std::int64_t span = 1;
+std::string pace_text(const RunResult& result, std::optional<std::uint64_t> leader_changes,
+                      std::pair<TrueTime, TrueTime> measured, std::int64_t asked_rate) {
+  const auto [from, to] = measured;
+  const double seconds =
+      static_cast<double>(std::max<std::int64_t>(1, (std::min(to, result.ended) - from).ns)) / 1e9;
+  double sent = 0;
+  double done = 0;
   for (const checker::Operation& op : result.history.operations) {
-    const std::int64_t end = op.returned_at == checker::kNever ? op.invoked_at : op.returned_at;
-    span = std::max(span, end - result.history.operations.front().invoked_at);
+    if (op.invoked_at < from.ns || op.invoked_at >= to.ns) continue;
+    ++sent;
+    done += op.outcome == checker::Outcome::kOk ? 1 : 0;
   }
-  const double seconds = static_cast<double>(span) / 1e9;
-  std::string text =
-      fmt::format("{:.0f} successful operations per second", static_cast<double>(done) / seconds);
+  std::string text = fmt::format("{:.0f} successful operations per second", done / seconds);
+  if (2 * sent / seconds < static_cast<double>(asked_rate))
+    text += fmt::format(" (the clients sent only {:.0f} of {}; raise --clients)", sent / seconds,
+                        asked_rate);
   if (leader_changes) text += ", " + reports::counted(*leader_changes, "change") + " of the leader";
   const std::string anomalies = checker::count_anomalies(result.checked.reports);
   return anomalies.empty() ? text : text + "\nanomalies: " + anomalies;
@@ -127,15 +131,17 @@ std::string checked_text(const RunResult& result) {
 
 }  // namespace
 
-std::string real_tables(const RunResult& result, std::optional<std::uint64_t> leader_changes) {
+std::string real_tables(const RunResult& result, std::optional<std::uint64_t> leader_changes,
+                        std::pair<TrueTime, TrueTime> measured, std::int64_t asked_rate) {
   return operations_table(result) + "\n" + notes_table(result) + faults_table(result) + "\n" +
-         waits_table(result) + pace_text(result, leader_changes);
+         waits_table(result) + pace_text(result, leader_changes, measured, asked_rate);
 }
 
 std::string real_verdict(const RunResult& result) {
   if (result.verdict == RunVerdict::kPass) {
     const std::string untested = scenarios::names_of(result.faults_impossible);
     return "pass: " + checked_text(result) +
+           (result.sentence.empty() ? "" : "; " + result.sentence) +
            (untested.empty() ? ""
                              : "; not tested, because not possible with processes: " + untested);
   }

@@ -7,6 +7,8 @@
 
 #include "checker/history/names.h"
 #include "checker/level_fit.h"
+#include "nodes/base/parse_number.h"
+#include "real/harness/server/own_workload.h"
 #include "scenarios/explore/episodes.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
@@ -21,7 +23,7 @@ using scenarios::FaultKind;
 using scenarios::Scenario;
 
 constexpr std::int64_t kDefaultSeconds = 30;
-constexpr std::int64_t kRecoveryMs = 60'000;
+constexpr Duration kRecovery = seconds(60);
 // Below the million at which the values of one client would be those of the next.
 constexpr std::int64_t kOperationsMax = 900'000;
 
@@ -61,52 +63,117 @@ Status check_level(const scenarios::GeneratorInfo& workload, const std::string& 
                                            workload.name, reason)};
 }
 
+const scenarios::GeneratorInfo* generator_for(const std::string& name) {
+  return name == harness::kOwnWorkload ? &harness::own_generator()
+                                       : scenarios::generator_named(name);
+}
+
+// Takes "5" or "0.5..20" as seconds. An empty text leaves the range.
+Status read_seconds_range(const char* option, std::string_view text, scenarios::Range& ms) {
+  if (text.empty()) return {};
+  const auto read = [](std::string_view one) {
+    if (one.ends_with('s')) one.remove_suffix(1);
+    return parse_number<double>(one).value_or(-1);
+  };
+  const std::size_t dots = text.find("..");
+  const double low = read(text.substr(0, dots));
+  const double high = dots == std::string_view::npos ? low : read(text.substr(dots + 2));
+  if (!(low >= 0 && low <= high && high >= 0.1 && high <= 3'600)) {
+    return Error{
+        Errc::kInvalid,
+        fmt::format("{} {}: give seconds from 0.1 to 3600, such as 5 or 0..20", option, text)};
+  }
+  ms = {static_cast<std::int64_t>(low * 1'000), static_cast<std::int64_t>(high * 1'000)};
+  return {};
+}
+
+std::int64_t whole_ms(Duration time) { return time.ns / milliseconds(1).ns; }
+
+void add_workload(const ServerRun& run, const harness::ServerFile& file, Scenario& scenario) {
+  const std::string& workload = run.workload;
+  const std::set<NodeId>& declared = file.declared().serving;
+  const std::int64_t serving = declared.empty() ? run.nodes : std::ssize(declared);
+  // A client at a node that is cut off waits in its first write, and would miss the stale reads.
+  // Readers of a queue would keep it empty, so that it had nothing to lose.
+  const bool has_readers =
+      generator_for(workload)->reads == scenarios::GeneratorInfo::Reads::kAlways &&
+      workload != "queue";
+  const std::int64_t clients =
+      run.clients.value_or(std::max<std::int64_t>(serving, 5) + (has_readers ? serving : 0));
+  scenario.options[scenarios::kReadersOption] =
+      has_readers ? std::clamp<std::int64_t>(clients - serving, 0, serving) : 0;
+  scenario.options[scenarios::kRateOption] = run.rate.value_or(0);
+  // Transactions show their anomalies only if they overlap.
+  const bool has_transactions =
+      workload == "list-append" || workload == "rw-register" || workload == "bank";
+  const std::int64_t think_ms = std::max<std::int64_t>(has_transactions ? 10 : 100,
+                                                       3 * scenario.duration_ms / kOperationsMax);
+  scenario.workloads = {{.kind = workload,
+                         .clients = clients,
+                         .operations = kOperationsMax,
+                         .keys = run.keys,
+                         .think_ms = {0, run.rate ? 0 : think_ms},
+                         .timeout_ms = whole_ms(file.declared().answer_within)}};
+}
+
 }  // namespace
 
 void ServerRun::add_options(CLI::App& command) {
-  const std::string workloads = fmt::format("{}", fmt::join(workload_names(), ", "));
-  for (CLI::Option* const option :
-       {command.add_option("--workload", workload, "instead of SCENARIO: " + workloads),
-        command
-            .add_option(
-                "--faults", faults,
-                "instead of SCENARIO: kinds that `explain faults` lists, own faults, or none")
-            ->delimiter(',')
-            ->each([this](const std::string&) { names_faults = true; }),
-        command.add_option("--nodes", nodes, "instead of SCENARIO: number of nodes")
-            ->check(CLI::Range(1, 15))})
-    option->capture_default_str()->needs("--server")->excludes("SCENARIO");
+  const auto add = [&](const char* name, auto& value, const std::string& text) {
+    return command.add_option(name, value, "instead of SCENARIO: " + text)
+        ->needs("--server")
+        ->excludes("SCENARIO");
+  };
+  const auto note = [](bool& is_named) {
+    return [&is_named](const std::string&) { is_named = true; };
+  };
+  add("--workload", workload,
+      fmt::format("{}; or own, which is the default if the script has generate",
+                  fmt::join(workload_names(), ", ")))
+      ->each(note(names_workload))
+      ->capture_default_str();
+  add("--faults", faults, "kinds that `explain faults` lists, own faults, or none")
+      ->delimiter(',')
+      ->each(note(names_faults))
+      ->capture_default_str();
+  add("--nodes", nodes, "number of nodes")
+      ->check(CLI::Range(1, 15))
+      ->each(note(names_nodes))
+      ->capture_default_str()
+      ->excludes("--target");
+  add("--clients", clients, "number of clients (default: 5, and a reader for each node)")
+      ->check(CLI::Range(1, 200));
+  add("--keys", keys, "number of keys")->check(CLI::Range(1, 1'000))->capture_default_str();
+  add("--rate", rate, "operations a second of all clients (default: about 20 of each)")
+      ->check(CLI::Range(1, 100'000));
+  add("--fault-length", fault_length,
+      "seconds that a fault lasts, or a range A..B (default: up to 7)");
+  add("--fault-interval", fault_interval,
+      "seconds between two faults, or a range A..B (default: up to 3.5)");
+}
+
+void ServerRun::complete(const harness::ServerFile& file, std::size_t targets) {
+  if (!names_workload && file.defines("generate")) workload = harness::kOwnWorkload;
+  if (!names_nodes) nodes = file.declared().nodes.value_or(nodes);
+  if (targets > 0) nodes = static_cast<std::int64_t>(targets);
+  if (targets > 0 && !names_faults) faults.clear();
 }
 
 Result<Scenario> ServerRun::draw(const harness::ServerFile& file, std::int64_t seconds,
                                  std::uint64_t seed) const {
-  const scenarios::GeneratorInfo* const generator = scenarios::generator_named(workload);
-  if (generator == nullptr) {
+  if (generator_for(workload) == nullptr) {
     return Error{Errc::kInvalid,
                  "--workload: " + checker::unknown_name("workload", workload, workload_names())};
   }
+  const harness::Declarations& declared = file.declared();
   const std::int64_t ms = (seconds == 0 ? kDefaultSeconds : seconds) * 1000;
   Scenario scenario;
   scenario.name = scenario.system = "server";
-  scenario.quiet_ms = kRecoveryMs;
-  scenario.duration_ms = ms + kRecoveryMs;
+  scenario.quiet_ms =
+      whole_ms(declared.recover_within.value_or(std::max(kRecovery, declared.start_within)));
+  scenario.duration_ms = ms + scenario.quiet_ms;
   scenario.cluster.nodes = nodes;
-  // A client at a node that is cut off waits in its first write, and would miss the stale reads.
-  // Readers of a queue would keep it empty, so that it had nothing to lose.
-  const bool has_readers =
-      generator->reads == scenarios::GeneratorInfo::Reads::kAlways && workload != "queue";
-  const std::int64_t readers = has_readers ? nodes : 0;
-  scenario.options[scenarios::kReadersOption] = readers;
-  // Transactions show their anomalies only if they overlap.
-  const bool has_transactions =
-      workload == "list-append" || workload == "rw-register" || workload == "bank";
-  const std::int64_t think_ms =
-      std::max<std::int64_t>(has_transactions ? 10 : 100, 3 * ms / kOperationsMax);
-  scenario.workloads = {{.kind = workload,
-                         .clients = std::max<std::int64_t>(nodes, 5) + readers,
-                         .operations = kOperationsMax,
-                         .think_ms = {0, think_ms},
-                         .timeout_ms = 5'000}};
+  add_workload(*this, file, scenario);
   std::vector<Fault> kinds;
   for (const std::string& name : faults) {
     if (name == "none") continue;
@@ -114,11 +181,20 @@ Result<Scenario> ServerRun::draw(const harness::ServerFile& file, std::int64_t s
     if (!fault) return fault.error();
     const std::uint32_t needed = scenarios::shape_of(fault->kind).nodes_min();
     if (nodes >= needed) kinds.push_back(*fault);
+    if (nodes >= needed && !names_faults) scenario.drawn_kinds.push_back(fault->kind);
     if (nodes < needed && names_faults)
       return Error{Errc::kInvalid, fmt::format("{} needs at least --nodes {}", name, needed)};
   }
-  scenario.faults = scenarios::draw_episodes(scenario, kinds, file.knows_leader(), seed);
-  return scenario;
+  scenarios::Pacing pacing = scenarios::default_pacing(scenario, kinds.size());
+  Status good = read_seconds_range("--fault-length", fault_length, pacing.length_ms);
+  if (good) good = read_seconds_range("--fault-interval", fault_interval, pacing.interval_ms);
+  if (!good) return good.error();
+  pacing.await_recovery_ms = scenario.quiet_ms;
+  // Without leader(), nothing ends the wait early.
+  const std::int64_t failover_ms =
+      std::min(ms, kDefaultSeconds * 1000) * (file.knows_leader() ? 6 : 3) / 2;
+  pacing.await_failover_ms = whole_ms(declared.failover_within.value_or(milliseconds(failover_ms)));
+  return with_paced_faults(std::move(scenario), kinds, pacing, file.knows_leader(), seed);
 }
 
 std::string settings_without_effect(const Scenario& scenario, const RealSetup& setup) {
@@ -163,11 +239,24 @@ Status fit_to_server(const Scenario& scenario, RealSetup& setup) {
       return refuse(" needs a function fault_" + fault.only + "() in " + setup.server);
   }
   const scenarios::WorkloadSpec& spec = scenario.workloads.front();
-  const scenarios::GeneratorInfo& workload = *scenarios::generator_named(spec.kind);
+  const scenarios::GeneratorInfo& workload = *generator_for(spec.kind);
+  const harness::Declarations& declared = setup.server_file->declared();
+  if (!declared.serving.empty() && declared.serving.begin()->value > scenario.cluster.nodes.low)
+    return refuse(" has none of the SERVING_NODES; raise --nodes");
   const std::int64_t readers = scenario.options.at(scenarios::kReadersOption).high;
   if (readers > 0 && workload.reads != scenarios::GeneratorInfo::Reads::kAlways)
     return refuse(" has readers, but " + spec.kind + " does not read during faults; remove them");
   if (readers >= spec.clients.low) return refuse(" has only readers; give it more clients");
+  if (spec.kind == harness::kOwnWorkload) {
+    if (!setup.server_file->checks(spec.kind))
+      return refuse(" has the workload own, so " + setup.server +
+                    " must define generate() and check()");
+    return setup.level.empty()
+               ? Status()
+               : refuse(" has the workload own, which only check() judges; leave out --level");
+  }
+  // A script may serve several workloads, so its promise applies to those that it fits.
+  if (setup.level.empty() && check_level(workload, declared.level)) setup.level = declared.level;
   if (setup.level.empty() && spec.kind == "set-full") setup.level = "linearizable";
   return check_level(workload, setup.level);
 }

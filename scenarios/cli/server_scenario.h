@@ -1,6 +1,7 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,8 +16,17 @@ struct ServerRun {
   std::vector<std::string> faults = {"partition", "kill", "pause", "power-loss", "power-loss-all"};
   bool names_faults = false;
   std::int64_t nodes = 3;
+  bool names_workload = false;
+  bool names_nodes = false;
+  std::int64_t keys = 3;
+  std::optional<std::int64_t> clients = {};
+  std::optional<std::int64_t> rate = {};
+  std::string fault_length = {};
+  std::string fault_interval = {};
 
   void add_options(CLI::App& command);
+  // Replaces the defaults by what the script declares, and by the number of targets, if any.
+  void complete(const harness::ServerFile& file, std::size_t targets);
   // With the faults of that seed. `seconds` of 0 stands for the default.
   Result<scenarios::Scenario> draw(const harness::ServerFile& file, std::int64_t seconds,
                                    std::uint64_t seed) const;

@@ -128,6 +128,8 @@ constexpr Property kProperties[] = {
     {"keeps-address", "", "no clone takes the place of a member that runs"},
     {"undisturbed", "", "no node from outside stops a healthy cluster, or mixes with it"},
     {"full-recovers", "", "a full store accepts what frees its space, and then takes writes again"},
+    {"own-check", "", "the function check of a server's script prints no finding"},
+    {"log-pattern", "", "no line in the logs of a server matches the script's FAIL_ON_LOG"},
     {"mistake-of-client", "", "the client of a real server answers as the protocol demands"},
 };
 

@@ -1,6 +1,8 @@
 #include "real/harness/hosts/data_files.h"
 
+#include <fcntl.h>
 #include <fnmatch.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <fstream>
@@ -65,7 +67,16 @@ std::vector<fs::path> DataFiles::exposed_files(std::uint64_t draw) const {
   return files;
 }
 
-std::string DataFiles::place_text(const fs::path& file, std::uint64_t byte) const {
+bool was_read_since_damage(const fs::path& file) {
+  struct stat facts {};
+  return ::stat(file.c_str(), &facts) != 0 || facts.st_atime != 0 || facts.st_size == 0;
+}
+
+// Returns the place. The next read of the file gives it a time of access again.
+std::string DataFiles::note_damage(const fs::path& file, std::uint64_t byte) const {
+  const timespec never_read[] = {{0, 0}, {0, UTIME_OMIT}};
+  ::utimensat(AT_FDCWD, file.c_str(), never_read, 0);
+  damaged_ = file;
   return "byte " + std::to_string(byte) + " of " +
          for_terminal(file.lexically_relative(data_).string());
 }
@@ -79,7 +90,7 @@ std::optional<std::string> DataFiles::flip_and_locate(std::uint64_t draw) const 
     std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
     const int byte = file.seekg(at).get();
     if (file.seekp(at).put(static_cast<char>(byte ^ (1 << bit % 8))).flush())
-      return place_text(path, bit / 8);
+      return note_damage(path, bit / 8);
   }
   return std::nullopt;
 }
@@ -91,7 +102,7 @@ std::optional<std::string> DataFiles::truncate(std::uint64_t draw, std::uint64_t
     const std::uint64_t left = used - std::min(used, bytes);
     std::error_code failed;
     fs::resize_file(path, left, failed);
-    if (!failed) return place_text(path, left);
+    if (!failed) return note_damage(path, left);
   }
   return std::nullopt;
 }

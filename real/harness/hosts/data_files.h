@@ -26,6 +26,8 @@ class DataFiles {
   // Both return the place, such as "byte 17 of wal/1".
   std::optional<std::string> flip_and_locate(std::uint64_t draw) const;
   std::optional<std::string> truncate(std::uint64_t draw, std::uint64_t bytes) const;
+  // The file that one of them has damaged last.
+  const std::filesystem::path& damaged() const { return damaged_; }
   // Whether some file has data, and was written at that time or later.
   bool was_written_since(std::filesystem::file_time_type time) const;
 
@@ -41,10 +43,14 @@ class DataFiles {
 
   // In a drawn order.
   std::vector<std::filesystem::path> exposed_files(std::uint64_t draw) const;
-  std::string place_text(const std::filesystem::path& file, std::uint64_t byte) const;
+  std::string note_damage(const std::filesystem::path& file, std::uint64_t byte) const;
 
   std::filesystem::path data_;
   std::vector<std::string> patterns_;
+  mutable std::filesystem::path damaged_;
 };
+
+// Also if it is gone, as a log is after its replay, or empty, so that its size is all to be read.
+bool was_read_since_damage(const std::filesystem::path& file);
 
 }  // namespace plumbline::harness

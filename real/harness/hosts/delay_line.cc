@@ -47,6 +47,12 @@ Status DelayLine::connect(NodeId node, const Namespaces& host) {
       name + " txqueuelen 10000 up");
 }
 
+std::map<std::pair<NodeId, NodeId>, Duration> DelayLine::take_delayed() {
+  std::map<std::pair<NodeId, NodeId>, Duration> ages;
+  for (const auto& [link, at] : std::exchange(delayed_, {})) ages[link] = timetable_.now() - at;
+  return ages;
+}
+
 void DelayLine::await_packet(NodeId from) {
   const std::shared_ptr<Device>& device = devices_.at(from);
   device->async_wait(Device::wait_read, [this, from, alive = std::weak_ptr(device)](auto failed) {
@@ -64,6 +70,7 @@ void DelayLine::carry_packet(NodeId from) {
   const NodeId to(static_cast<unsigned char>(packet[kLastByteOfReceiver]));
   if (!devices_.contains(to) || held_ == kHeldPacketsMax) return;
   ++held_;
+  delayed_[{from, to}] = timetable_.now();
   const auto draw = static_cast<std::int64_t>(combine(seed_, ++packets_) >> 1);
   const Duration delay{draw % (delays_[{from, to}].ns + 1)};
   timetable_.at(timetable_.now() + delay, [this, to, packet = std::move(packet)] {

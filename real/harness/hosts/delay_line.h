@@ -23,6 +23,8 @@ class DelayLine {
   // Errors: kIo.
   Status connect(NodeId node, const Namespaces& host);
   void set_delay_max(NodeId from, NodeId to, Duration delay) { delays_[{from, to}] = delay; }
+  // The links on which a packet was delayed since the last call, and how long ago the last one was.
+  std::map<std::pair<NodeId, NodeId>, Duration> take_delayed();
 
  private:
   using Device = boost::asio::posix::stream_descriptor;
@@ -36,6 +38,7 @@ class DelayLine {
   std::uint64_t packets_ = 0;
   std::map<NodeId, std::shared_ptr<Device>> devices_;
   std::map<std::pair<NodeId, NodeId>, Duration> delays_;
+  std::map<std::pair<NodeId, NodeId>, TrueTime> delayed_;
   std::size_t held_ = 0;
 };
 

@@ -15,6 +15,8 @@ namespace {
 
 constexpr Duration kResetsLast = milliseconds(300);
 constexpr Duration kClockReadWithin = seconds(3);
+// Then the node restarts, because many servers read their files only at their start.
+constexpr Duration kRunsOnDamageFor = seconds(1);
 constexpr Duration kHaltsWithin = seconds(2);
 
 }  // namespace
@@ -49,6 +51,7 @@ Status HostCluster::place(StoreProcess::Options& process) {
   process.environment.push_back("TMPDIR=" + host_tmpdir(node));
   process.environment.push_back("HOSTNAME=" + scenarios::name_of(node));
   Status done = furnish_host(*host.namespaces, node);
+  if (done) done = mount_own_state(*host.namespaces, node, options().declared.host_folders);
   if (done) done = run_script(cable_script(node, host.namespaces->holder()));
   if (done) done = run_script(interface_script(node), process.namespaces);
   const bool has_delays = std::ranges::any_of(scenario().faults, is_delay, &Fault::kind);
@@ -58,9 +61,26 @@ Status HostCluster::place(StoreProcess::Options& process) {
 
 std::string HostCluster::data_of(NodeId node) const { return host_data(node); }
 
+void HostCluster::place_command(NodeId host, ChildOptions& command) {
+  command.environment = process(host).environment();
+  command.namespaces = hosts_.at(host).namespaces->descriptor();
+  command.is_on_host = true;
+}
+
+std::string HostCluster::describe_hosts() const {
+  std::string text;
+  for (const auto& [node, host] : hosts_) {
+    text += "  " + scenarios::name_of(node) + " at " + host_address(node) + ", with data in " +
+            data_of(node) + ": nsenter --all --target " +
+            std::to_string(host.namespaces->holder()) + "\n";
+  }
+  return text;
+}
+
 Status HostCluster::start_nodes(Duration limit) {
   Status started = run_sibling(limit);
   if (started) started = ProcessCluster::start_nodes(limit);
+  for (const NodeId node : nodes()) copy_logs(node);
   if (!started) return started;
   if (has_clock_faults()) find_clock_readers();
   watch_calm();
@@ -71,6 +91,8 @@ Status HostCluster::start_nodes(Duration limit) {
 Status HostCluster::finish() {
   for (const auto& [node, host] : hosts_) {
     look_for_data(node);
+    count_packets(node);
+    copy_logs(node);
     if (!host.has_own_fault() || !are_faults_over()) continue;
     check(Error{Errc::kInvalid, "the cure of an own fault does not succeed on " +
                                     scenarios::name_of(node) + "; its log is " + log_of_own(node) +
@@ -103,8 +125,15 @@ bool HostCluster::can(FaultKind kind) const {
 void HostCluster::clear_host(NodeId node) {
   const Host& host = hosts_.at(node);
   kill(node);
-  host.namespaces->kill_all();
-  if (!host.disk->has_power()) check(host.disk->power_on());
+  aside([&] {
+    host.namespaces->kill_all();
+    if (host.disk->has_power()) return Status();
+    const std::vector<std::string>& folders = options().declared.host_folders;
+    Status done = unmount_own_state(*host.namespaces, folders);
+    if (done) done = host.disk->power_on();
+    return done ? mount_own_state(*host.namespaces, node, folders) : done;
+  });
+  copy_logs(node);
 }
 
 void HostCluster::start(NodeId node) {
@@ -115,6 +144,8 @@ void HostCluster::start(NodeId node) {
   look_for_data(node);
   host.ready_at = std::filesystem::file_time_type::max();
   host.started = now();
+  host.is_dead = false;
+  host.restarts_at.reset();
   calm_since_.reset();
   last_start_ = now();
   ProcessCluster::start(node);
@@ -123,12 +154,16 @@ void HostCluster::start(NodeId node) {
 void HostCluster::kill(NodeId node) {
   ProcessCluster::kill(node);
   hosts_.at(node).namespaces->signal_all(SIGKILL);
+  const bool was_dead = std::exchange(hosts_.at(node).is_dead, true);
+  if (!was_dead && std::ranges::all_of(hosts_, [](const auto& one) { return one.second.is_dead; }))
+    script_clients().all_dead_since = now();
 }
 
 // The slow steps wait for the next start, so that several hosts can lose power at one instant.
 void HostCluster::power_loss(NodeId node) {
   kill(node);
   look_for_data(node);
+  copy_logs(node);
   hosts_.at(node).had_disk_fault = true;
   check(hosts_.at(node).disk->lose_power());
 }
@@ -152,13 +187,19 @@ void HostCluster::reset_connections(NodeId node) {
 }
 
 void HostCluster::apply_links() {
+  const TrueTime began = now();
   for (auto& entry : hosts_) {
     Host& host = entry.second;
     const auto apply = [&](std::string& in_force, const std::string& script) {
       if (std::exchange(in_force, script) != script)
-        check(run_script(script, host.namespaces->descriptor()));
+        aside([&] { return run_script(script, host.namespaces->descriptor()); });
     };
-    apply(host.filter, filter_script(host.incoming, now() < host.resets_until));
+    const std::string filter = filter_script(host.incoming, began < host.resets_until);
+    if (filter != host.filter) {
+      count_packets(entry.first);
+      host.filter_since = began;
+    }
+    apply(host.filter, filter);
     apply(host.delays, delay_script(host.outgoing));
   }
 }
@@ -207,7 +248,7 @@ void HostCluster::set_disk_fault(NodeId node, const scenarios::DiskFault& fault)
   host.had_disk_fault = true;
   host.full_until = fault.full ? TrueTime::never() : now() + kHaltsWithin;
   allow_halts(node);
-  check(host.disk->set_full(fault.full));
+  aside([&] { return host.disk->set_full(fault.full); });
   if (fault.full) return;
   // The node may be ending right now, so that the nemesis does not start it again.
   at(host.full_until, [this, node] {
@@ -218,13 +259,16 @@ void HostCluster::set_disk_fault(NodeId node, const scenarios::DiskFault& fault)
 
 bool HostCluster::rot(NodeId node, scenarios::Structure /*where*/, const Key& which) {
   if (!hosts_.at(node).disk->has_power()) clear_host(node);
-  return note_damage(node, exposed_files(node).flip_and_locate(random().bits(which)));
+  const std::uint64_t draw = random().bits(which);
+  return damage(node, [&](const DataFiles& files) { return files.flip_and_locate(draw); });
 }
 
 bool HostCluster::truncate_file(NodeId node, std::int64_t bytes, const Key& which) {
   clear_host(node);
-  return note_damage(
-      node, exposed_files(node).truncate(random().bits(which), static_cast<std::uint64_t>(bytes)));
+  const std::uint64_t draw = random().bits(which);
+  return damage(node, [&](const DataFiles& files) {
+    return files.truncate(draw, static_cast<std::uint64_t>(bytes));
+  });
 }
 
 DataFiles HostCluster::exposed_files(NodeId node) const {
@@ -232,10 +276,21 @@ DataFiles HostCluster::exposed_files(NodeId node) const {
   return {data_of(node), script()->file().files_to_damage()};
 }
 
-bool HostCluster::note_damage(NodeId node, const std::optional<std::string>& place) {
+bool HostCluster::damage(NodeId node,
+                         const std::function<std::optional<std::string>(const DataFiles&)>& harm) {
+  look_at_damage(node);
+  const DataFiles files = exposed_files(node);
+  std::optional<std::string> place;
+  aside([&] {
+    place = harm(files);
+    return Status();
+  });
   if (!place) return false;
   note_place(*place);
-  hosts_.at(node).has_rot = true;
+  Host& host = hosts_.at(node);
+  host.has_rot = true;
+  host.unread.emplace(files.damaged(), fault_periods().size() - 1);
+  if (script() != nullptr) host.restarts_at = now() + kRunsOnDamageFor;
   allow_halts(node);
   return true;
 }
@@ -244,7 +299,7 @@ void HostCluster::wipe(NodeId node) {
   clear_host(node);
   ProcessCluster::wipe(node);
   hosts_.at(node).has_rot = false;
-  check(run_script("sync -f " + host_folder(node)));
+  aside([&] { return run_script("sync -f " + host_folder(node)); });
 }
 
 }  // namespace plumbline::harness

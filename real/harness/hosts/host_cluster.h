@@ -3,15 +3,18 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 
 #include "real/harness/hosts/data_files.h"
 #include "real/harness/hosts/delay_line.h"
+#include "real/harness/hosts/extra_logs.h"
 #include "real/harness/hosts/host_clock.h"
 #include "real/harness/hosts/loop_disk.h"
 #include "real/harness/hosts/namespaces.h"
 #include "real/harness/hosts/network_scripts.h"
 #include "real/harness/hosts/own_fault.h"
 #include "real/harness/process_cluster.h"
+#include "scenarios/spec/fault_kinds.h"
 
 namespace plumbline::harness {
 
@@ -32,6 +35,9 @@ class HostCluster final : public ProcessCluster {
   bool is_lost(NodeId node) const override { return hosts_.at(node).has_rot && has_halted(node); }
   bool is_curing() const override;
   std::optional<std::string> doubt() const override;
+  std::vector<scenarios::FaultPeriod> evident_periods() const override;
+  void note_log_line(NodeId node, const std::string& line) override;
+  std::string describe_hosts() const override;
 
   bool can(FaultKind kind) const override;
   void start(NodeId node) override;
@@ -77,6 +83,12 @@ class HostCluster final : public ProcessCluster {
     std::filesystem::file_time_type ready_at = std::filesystem::file_time_type::max();
     bool had_disk_fault = false;
     bool uses_disk = false;
+    bool is_dead = false;  // all its processes were killed
+    TrueTime filter_since = {};
+    // Damaged files that the server has not read yet, each with the number of the fault's period.
+    std::set<std::pair<std::filesystem::path, std::size_t>> unread = {};
+    std::optional<TrueTime> restarts_at = {};  // so that it reads them
+    ExtraLogs logs = {};
 
     bool has_own_fault() const;
   };
@@ -88,6 +100,7 @@ class HostCluster final : public ProcessCluster {
   Status place(StoreProcess::Options& process) override;
   Status open_links() override { return {}; }
   std::string data_of(NodeId node) const override;
+  void place_command(NodeId host, ChildOptions& command) override;
 
   bool has_clock_faults() const;
   void find_clock_readers();
@@ -99,8 +112,10 @@ class HostCluster final : public ProcessCluster {
   void allow_halts(NodeId node);
   void watch_calm();
   void check(const Status& done);
+  void aside(const std::function<Status()>& work) { check(while_clients_run(work)); }
   DataFiles exposed_files(NodeId node) const;
-  bool note_damage(NodeId node, const std::optional<std::string>& place);
+  // `harm` returns the place, if it has found one.
+  bool damage(NodeId node, const std::function<std::optional<std::string>(const DataFiles&)>& harm);
 
   // host_script.cc
   std::string name_of_own(const Fault& fault) const;
@@ -108,6 +123,14 @@ class HostCluster final : public ProcessCluster {
   bool may_halt_by_script(NodeId node) const;
   void supervise();
   void look_for_data(NodeId node);
+  void copy_logs(NodeId node);
+
+  // host_evidence.cc
+  // For the faults that need it, were in force at that time, and strike one of the nodes.
+  void note_evidence(scenarios::Evidence evidence, const std::set<NodeId>& nodes, TrueTime at);
+  void count_packets(NodeId node);
+  void look_for_evidence();
+  void look_at_damage(NodeId node);
 
   std::map<NodeId, Host> hosts_;
   DelayLine delays_{loop(), options().seed};
@@ -116,6 +139,10 @@ class HostCluster final : public ProcessCluster {
   std::optional<TrueTime> calm_since_;
   TrueTime last_start_;
   std::uint64_t mistakes_ = 0;
+  std::set<std::size_t> reached_;  // the numbers of the periods with evidence
+  TrueTime looked_at_;
+  std::set<std::string> errors_;  // the notes of the operations before `answered_`
+  std::size_t answered_ = 0;
   Status failure_;  // the first fault that this machine could not make
 };
 

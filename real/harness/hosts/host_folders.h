@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "nodes/base/ids.h"
 #include "real/harness/hosts/namespaces.h"
@@ -12,12 +13,19 @@ namespace plumbline::harness {
 // Where the disk of a host is mounted. Its other files have this as their prefix.
 std::string host_folder(NodeId node);
 inline std::string host_data(NodeId node) { return host_folder(node) + "/data"; }
+inline std::string host_changes(NodeId node) { return host_folder(node) + "/changes"; }
 inline std::string host_tmpdir(NodeId node) { return host_folder(node) + "-tmp"; }
 
 // Moves the calling thread into new namespaces for network and mounts, which know the hosts' names.
 Status leave_machine(std::int64_t hosts);
 // Gives a host its own /proc, /sys, name and folder for temporary files.
 Status furnish_host(const Namespaces& host, NodeId node);
+// Gives a host its own shared memory, and its own view of `folders`, whose changes go to its disk.
+// Errors: also kInvalid.
+Status mount_own_state(const Namespaces& host, NodeId node,
+                       const std::vector<std::string>& folders);
+// Undoes that after a loss of power, which takes all shared memory.
+Status unmount_own_state(const Namespaces& host, const std::vector<std::string>& folders);
 void remove_host_folders();
 
 }  // namespace plumbline::harness

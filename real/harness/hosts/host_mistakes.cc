@@ -56,7 +56,7 @@ bool HostCluster::may_make_mistake(const Fault& /*fault*/, NodeId node) const {
 bool HostCluster::copy_disk(const Fault& fault, NodeId node) {
   if (!may_make_mistake(fault, node)) return false;
   clear_host(node);
-  check(DataFiles(data_of(node)).take_copy(fault));
+  aside([&] { return DataFiles(data_of(node)).take_copy(fault); });
   start(node);
   return true;
 }
@@ -66,7 +66,7 @@ void HostCluster::make_mistake(const Fault& fault, NodeId node) {
   look_for_data(node);
   hosts_.at(node).had_disk_fault = true;
   const Key which = Key("nemesis.missing_file").with(fault.id).with(node).with(mistakes_++);
-  check(exposed_files(node).make_mistake(fault, random().bits(which)));
+  aside([&, draw = random().bits(which)] { return exposed_files(node).make_mistake(fault, draw); });
   hosts_.at(node).has_mistake =
       fault.kind == FaultKind::kMissingFile || fault.kind == FaultKind::kSiblingDisk;
   allow_halts(node);
@@ -76,7 +76,7 @@ void HostCluster::make_mistake(const Fault& fault, NodeId node) {
 
 void HostCluster::end_mistake(NodeId node, bool undo) {
   if (undo || !is_up(node)) clear_host(node);
-  check(DataFiles(data_of(node)).end_mistake(undo));
+  aside([&] { return DataFiles(data_of(node)).end_mistake(undo); });
   hosts_.at(node).has_mistake = false;
   allow_halts(node);
 }

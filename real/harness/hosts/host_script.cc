@@ -6,6 +6,8 @@
 
 #include "real/harness/hosts/host_cluster.h"
 
+#include "real/harness/hosts/host_folders.h"
+
 namespace plumbline::harness {
 namespace {
 
@@ -31,17 +33,15 @@ void HostCluster::set_own_fault(const Fault& fault, NodeId node, bool begins) {
   const auto command = [&](const std::string& function) {
     return ChildOptions{.program = ServerFile::kShell,
                         .arguments = file.arguments(servers(), node, "cd $DATA; " + function),
-                        .output = log_of_own(node),
-                        .environment = process(node).environment(),
-                        .namespaces = host.namespaces->descriptor(),
-                        .is_on_host = true};
+                        .output = log_of_own(node)};
   };
   const std::string name = name_of_own(fault);
   if (fault.only.empty()) note_place("fault_" + name);
   std::optional<ChildOptions> cure;
   if (file.defines("cure_" + name)) cure = command("cure_" + name);
   process(node).allow_halt(true);
-  host.own_faults.insert_or_assign(fault.id, OwnFault(command("fault_" + name), std::move(cure)));
+  host.own_faults.insert_or_assign(fault.id, OwnFault(command("fault_" + name), std::move(cure),
+                                                      script_clients().commands, node));
 }
 
 bool HostCluster::has_own_fault_struck(const Fault& fault) const {
@@ -56,7 +56,8 @@ bool HostCluster::Host::has_own_fault() const {
 }
 
 bool HostCluster::is_curing() const {
-  return std::ranges::any_of(hosts_, [](const auto& one) { return one.second.has_own_fault(); });
+  return std::ranges::any_of(
+      hosts_, [](const auto& one) { return one.second.has_own_fault() || one.second.restarts_at; });
 }
 
 bool HostCluster::may_halt_by_script(NodeId node) const {
@@ -69,6 +70,14 @@ void HostCluster::supervise() {
     // Without `exec`, only the shell of the script has got the signal.
     if (process(node).take_orderly_end()) host.namespaces->signal_all(SIGTERM);
     if (script() == nullptr) continue;
+    copy_logs(node);
+    if (host.restarts_at && *host.restarts_at <= now()) {
+      host.restarts_at.reset();
+      if (is_up(node)) {
+        kill(node);
+        start(node);
+      }
+    }
     if (script()->is_ready(node))
       host.ready_at = std::min(host.ready_at, std::chrono::file_clock::now());
     const bool had_own_fault = host.has_own_fault();
@@ -78,7 +87,21 @@ void HostCluster::supervise() {
     const bool restarts = script()->file().restarts_on_exit() || script()->is_joining(node);
     if (had_own_fault || (restarts && now() > host.started + kRestartAfter)) start(node);
   }
+  if (script() != nullptr) look_for_evidence();
   at(now() + kSuperviseEvery, [this] { supervise(); });
+}
+
+// The paths are those that the host sees.
+void HostCluster::copy_logs(NodeId node) {
+  constexpr std::string_view kTemporary = "$TMPDIR";
+  Host& host = hosts_.at(node);
+  if (!host.disk->has_power()) return;
+  const std::string root = "/proc/" + std::to_string(host.namespaces->holder()) + "/root";
+  for (std::string pattern : options().declared.logs) {
+    if (pattern.starts_with(kTemporary)) pattern.replace(0, kTemporary.size(), host_tmpdir(node));
+    host.logs.follow(root + (std::filesystem::path(data_of(node)) / pattern).string(),
+                     options().directory + "/" + scenarios::name_of(node) + ".");
+  }
 }
 
 // A start may write settings and logs to $DATA, although the data goes elsewhere.
@@ -86,11 +109,13 @@ void HostCluster::look_for_data(NodeId node) {
   Host& host = hosts_.at(node);
   const bool has_writers = std::ranges::any_of(
       clients(), [](const scenarios::ClientSlot& slot) { return slot.spec.read_ppm < 1'000'000; });
-  host.uses_disk = host.uses_disk || !options().is_foreign ||
-                   (host.disk->has_power() &&
-                    DataFiles(data_of(node))
-                        .was_written_since(has_writers ? host.ready_at
-                                                       : std::filesystem::file_time_type::min()));
+  const auto was_written = [&](const std::string& folder) {
+    return DataFiles(folder).was_written_since(
+        has_writers ? host.ready_at : std::filesystem::file_time_type::min());
+  };
+  host.uses_disk =
+      host.uses_disk || !options().is_foreign ||
+      (host.disk->has_power() && (was_written(data_of(node)) || was_written(host_changes(node))));
 }
 
 std::optional<std::string> HostCluster::doubt() const {
@@ -98,12 +123,11 @@ std::optional<std::string> HostCluster::doubt() const {
   for (const auto& [node, host] : hosts_) {
     if (host.had_disk_fault && !host.uses_disk) idle = scenarios::name_of(node);
   }
-  const auto was_tested = [](const auto& one) {
-    return one.second.had_disk_fault && one.second.uses_disk;
-  };
-  if (!idle.empty() && std::ranges::none_of(hosts_, was_tested)) {
+  if (!idle.empty() &&
+      std::ranges::none_of(hosts_, [](const auto& one) { return one.second.uses_disk; })) {
     return "faults of the disk had no effect, because " + idle +
-           " wrote nothing to $DATA while the clients ran; let the server keep its data there";
+           " wrote nothing to $DATA while the clients ran; let the server keep its data there, or "
+           "set HOST_FOLDERS";
   }
   std::map<std::string, bool> has_struck;
   for (const scenarios::FaultPeriod& period : fault_periods()) {

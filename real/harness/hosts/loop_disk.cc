@@ -64,7 +64,8 @@ Status LoopDisk::attach(int image) {
 }
 
 Status LoopDisk::mount() {
-  if (::mount(device_.c_str(), mount_point_.c_str(), "ext4", MS_NOATIME, kMountOptions) != 0)
+  if (::mount(device_.c_str(), mount_point_.c_str(), "ext4", MS_RELATIME | MS_LAZYTIME,
+              kMountOptions) != 0)
     return system_failure("cannot mount " + device_);
   return {};
 }
@@ -84,7 +85,10 @@ Status LoopDisk::lose_power() {
 }
 
 Status LoopDisk::power_on() {
-  if (::umount(mount_point_.c_str()) != 0) return system_failure("cannot unmount " + device_);
+  // A process that another thread is starting has our open files for a moment.
+  for (int tries = 500; ::umount(mount_point_.c_str()) != 0; ::usleep(10'000)) {
+    if (errno != EBUSY || --tries == 0) return system_failure("cannot unmount " + device_);
+  }
   const Status mounted = mount();
   has_power_ = mounted.ok();
   return mounted ? set_full(is_full_) : mounted;

@@ -65,7 +65,8 @@ Status run_shell(const std::string& script, int namespaces, bool is_on_host) {
                            .arguments = {"-ec", "PATH=$PATH:/usr/sbin:/sbin\n" + script},
                            .output = output,
                            .namespaces = namespaces,
-                           .is_on_host = is_on_host});
+                           .is_on_host = is_on_host,
+                           .folder = "/"});
   if (!shell) return shell.error();
   const ProcessEnd end = (*shell)->wait();
   if (end.code == 0) return {};

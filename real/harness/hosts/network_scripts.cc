@@ -36,13 +36,25 @@ std::string filter_script(const LinkFaults& by_sender, bool resets) {
     const std::uint64_t lost = fault.blocked || fault.clogged ? kEveryPacketPpm : fault.loss_ppm;
     if (lost == 0) continue;
     script << "ip saddr " << host_address(sender) << " numgen random mod " << kEveryPacketPpm
-           << " <= " << lost - 1 << " drop\n";
+           << " <= " << lost - 1 << " counter drop\n";
   }
   if (resets) {
     script << "iifname != lo ip saddr != " << host_address(kBridge)
-           << " tcp flags & (syn | rst) == 0 reject with tcp reset\n";
+           << " tcp flags & (syn | rst) == 0 counter reject with tcp reset\n";
   }
   return script.str() + "}\n}\nEND";
+}
+
+bool has_met_packets(const std::string& rule) {
+  return rule.find(" packets ") != std::string::npos &&
+         rule.find(" packets 0 ") == std::string::npos;
+}
+
+std::optional<NodeId> dropped_sender(const std::string& rule) {
+  for (NodeId node(1); node < kBridge; ++node.value) {
+    if (rule.find("saddr " + host_address(node) + " ") != std::string::npos) return node;
+  }
+  return std::nullopt;
 }
 
 std::string delay_script(const LinkFaults& by_receiver) {

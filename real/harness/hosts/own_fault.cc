@@ -7,25 +7,23 @@ namespace {
 
 constexpr Duration kCureAgainAfter = milliseconds(500);
 
-std::unique_ptr<ChildProcess> start_if_possible(const ChildOptions& options) {
-  auto started = ChildProcess::start(options);
-  return started ? std::move(*started) : nullptr;
-}
-
 }  // namespace
 
-OwnFault::OwnFault(const ChildOptions& strike, std::optional<ChildOptions> cure)
-    : striking_(start_if_possible(strike)), cure_(std::move(cure)) {}
+OwnFault::OwnFault(const ChildOptions& strike, std::optional<ChildOptions> cure,
+                   std::shared_ptr<Commands> commands, std::optional<NodeId> host)
+    : commands_(std::move(commands)),
+      host_(host),
+      striking_(commands_->start(host, strike, Commands::Lines::kLogged)),
+      cure_(std::move(cure)) {}
 
 bool OwnFault::has_struck() const {
-  if (!striking_) return false;
   const std::optional<ProcessEnd> end = striking_->ended();
   return !end || end->by_signal || end->code == 0;
 }
 
 void OwnFault::end() {
   has_ended_ = true;
-  if (striking_ && !striking_->ended()) ::kill(-striking_->id(), SIGKILL);
+  if (!striking_->ended()) striking_->signal(SIGKILL);
 }
 
 void OwnFault::follow(TrueTime now) {
@@ -34,7 +32,7 @@ void OwnFault::follow(TrueTime now) {
   if (curing_ && (curing_->ended()->code == 0 || !has_struck())) return cure_.reset();
   if (now < next_attempt_) return;
   next_attempt_ = now + kCureAgainAfter;
-  curing_ = start_if_possible(*cure_);
+  curing_ = commands_->start(host_, *cure_, Commands::Lines::kLogged);
 }
 
 }  // namespace plumbline::harness

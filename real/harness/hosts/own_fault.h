@@ -4,14 +4,15 @@
 #include <optional>
 
 #include "nodes/base/time.h"
-#include "real/harness/child_process.h"
+#include "real/harness/real_commands.h"
 
 namespace plumbline::harness {
 
 // A fault of a server's script on one host: its function runs, and at the end its cure.
 class OwnFault {
  public:
-  OwnFault(const ChildOptions& strike, std::optional<ChildOptions> cure);
+  OwnFault(const ChildOptions& strike, std::optional<ChildOptions> cure,
+           std::shared_ptr<Commands> commands = real_commands(), std::optional<NodeId> host = {});
 
   // A function that still runs, such as a busy loop, has struck too.
   bool has_struck() const;
@@ -22,8 +23,10 @@ class OwnFault {
   bool is_over() const { return has_ended_ && !cure_; }
 
  private:
-  std::unique_ptr<ChildProcess> striking_;
-  std::unique_ptr<ChildProcess> curing_;
+  std::shared_ptr<Commands> commands_;
+  std::optional<NodeId> host_;
+  std::unique_ptr<Command> striking_;
+  std::unique_ptr<Command> curing_;
   std::optional<ChildOptions> cure_;  // nothing if none is needed any more
   TrueTime next_attempt_;
   bool has_ended_ = false;

@@ -12,22 +12,30 @@ namespace plumbline::harness {
 
 Result<std::unique_ptr<ClientPipes>> ClientPipes::start(real::EventLoop& loop,
                                                         ChildOptions options) {
+  auto pipes = open(loop, options);
+  if (!pipes) return pipes;
+  auto process = ProcessTree::start(std::move(options));
+  if (!process) return process.error();
+  (*pipes)->process_ = std::move(*process);
+  return pipes;
+}
+
+Result<std::unique_ptr<ClientPipes>> ClientPipes::open(real::EventLoop& loop,
+                                                       ChildOptions& options) {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return system_failure("cannot open a pipe");
   std::unique_ptr<ClientPipes> pipes(new ClientPipes(loop, ends[0]));
-  const Handle its_output(ends[1]);
+  Handle its_output(ends[1]);
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return system_failure("cannot open a pipe");
-  pipes->other_end_ = Handle(ends[0]);
+  pipes->ends_ =
+      std::make_shared<std::pair<Handle, Handle>>(Handle(ends[0]), std::move(its_output));
   pipes->input_ = Handle(ends[1]);
   for (const int ours : {pipes->input_.get(), pipes->output_.native_handle()}) {
     ::fcntl(ours, F_SETFL, O_NONBLOCK);
     ::fchmod(ours, 0666);  // a client may open /dev/stdin as another user
   }
-  options.input = pipes->other_end_.get();
-  options.channel = its_output.get();
-  auto process = ProcessTree::start(std::move(options));
-  if (!process) return process.error();
-  pipes->process_ = std::move(*process);
+  options.input = pipes->ends_->first.get();
+  options.channel = pipes->ends_->second.get();
   return pipes;
 }
 
@@ -37,16 +45,19 @@ void ClientPipes::send(const std::string& line) {
 
 bool ClientPipes::has_read_all() const {
   int unread = 0;
-  return ::ioctl(other_end_.get(), FIONREAD, &unread) == 0 && unread == 0;
+  return ::ioctl(ends_->first.get(), FIONREAD, &unread) == 0 && unread == 0;
 }
 
 std::optional<std::string> ClientPipes::receive(Yield& yield, Tasks& tasks, Instant deadline) {
   constexpr std::size_t kLineBytesMax = 16 << 20;
-  for (std::array<char, 4096> part{};
-       !received_.ends_with('\n') && received_.size() < kLineBytesMax;) {
+  for (std::array<char, 4096> part{}; received_.size() < kLineBytesMax;) {
     const ssize_t count = ::read(output_.native_handle(), part.data(), part.size());
     if (count > 0) {
-      received_.append(part.data(), static_cast<std::size_t>(count));
+      const std::string_view more(part.data(), static_cast<std::size_t>(count));
+      const std::size_t whole = more.rfind('\n') + 1;
+      if (whole > 0)
+        return std::exchange(received_, more.substr(whole)).append(more.substr(0, whole));
+      received_.append(more);
       continue;
     }
     const auto has_more = std::make_shared<fiber::Event>();

@@ -7,7 +7,7 @@
 
 #include "nodes/fiber/sync.h"
 #include "real/asio/loop.h"
-#include "real/harness/server/server_file.h"
+#include "real/harness/process_tree.h"
 
 namespace plumbline::harness {
 
@@ -16,12 +16,16 @@ class ClientPipes {
  public:
   // Errors: kNotFound, kIo.
   static Result<std::unique_ptr<ClientPipes>> start(real::EventLoop& loop, ChildOptions options);
+  // Only the pipes, which it enters in `options`. Their ends stay open as long as
+  // ends_of_process() has an owner.
+  static Result<std::unique_ptr<ClientPipes>> open(real::EventLoop& loop, ChildOptions& options);
+  std::shared_ptr<const void> ends_of_process() const { return ends_; }
 
   // REQUIRES: the line fits into a pipe.
   void send(const std::string& line);
   bool has_read_all() const;
   void close_input() { input_ = Handle(-1); }
-  // Waits until `deadline` for a line. It also returns more than a line may have.
+  // Waits until `deadline` for whole lines. It also returns more than a line may have.
   std::optional<std::string> receive(Yield& yield, Tasks& tasks, Instant deadline);
   // What has arrived of the next line.
   const std::string& unfinished() const { return received_; }
@@ -31,7 +35,8 @@ class ClientPipes {
   ClientPipes(real::EventLoop& loop, int output) : output_(loop.context(), output) {}
 
   Handle input_{-1};
-  Handle other_end_{-1};  // of the input, so that a write never meets a closed pipe
+  // Its input and output. They stay open here, so that a write never meets a closed pipe.
+  std::shared_ptr<std::pair<Handle, Handle>> ends_;
   boost::asio::posix::stream_descriptor output_;
   std::string received_;
   std::unique_ptr<ProcessTree> process_;

@@ -5,19 +5,27 @@
 #include <optional>
 #include <string>
 
-#include "real/asio/loop.h"
+#include "real/harness/real_commands.h"
 #include "real/harness/server/server_file.h"
 
 namespace plumbline::harness {
 
-class ClientPipes;
 class ClientProcess;
+struct OwnCalls;
 
 // What the clients of a script share with their cluster. Recorder::reference() points to it.
 struct ScriptClients {
   real::EventLoop& loop;
   std::multimap<std::uint32_t, ClientProcess*> all = {};
   Duration slowest_start = {};  // in the rehearsal, up to the first answer
+  std::shared_ptr<Commands> commands = real_commands(&loop);
+  std::shared_ptr<OwnCalls> own_calls = {};
+  std::optional<TrueTime> all_dead_since = {};  // no node has had a process since then
+  // By process and time of a call: until when a client that was starting had not read it.
+  std::map<std::pair<std::int64_t, std::int64_t>, TrueTime> unread_until = {};
+
+  // Moves these calls, so that their latency is the server's. REQUIRES: the run has ended.
+  void leave_out_starts(checker::History& history) const;
 };
 
 // A client of `--server`, which gets one operation at a time. If it ends or is late, the outcome is
@@ -45,8 +53,11 @@ class ClientProcess {
   void signal(int number);
 
  private:
-  std::optional<std::string> await_answer(Yield& yield, bool is_first);
-  std::string explain_silence(Yield& yield);
+  checker::Operation exchange(Yield& yield, const checker::Operation& call);
+  std::optional<std::string> await_answer(Yield& yield, const checker::Operation& call,
+                                          Duration limit);
+  std::optional<std::string> await_first_answer(Yield& yield, const checker::Operation& call);
+  std::string explain_silence();
   void blame(const std::string& deed);
 
   scenarios::ClientContext context_;
@@ -54,8 +65,11 @@ class ClientProcess {
   const NodeId node_;
   const std::uint32_t id_;
   const ChildOptions command_;
-  std::unique_ptr<ClientPipes> pipes_;
+  const Duration start_within_;
+  std::unique_ptr<Command> process_;
+  bool is_starting_ = false;  // the process has not read its first line
   bool has_answered_ = false;
+  int answers_after_close_ = 0;
 };
 
 }  // namespace plumbline::harness

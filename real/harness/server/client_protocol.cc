@@ -2,6 +2,7 @@
 
 #include "checker/guarantees/final_reads.h"
 #include "checker/history/value_json.h"
+#include "nodes/base/for_terminal.h"
 #include "nodes/base/json/json.h"
 
 namespace plumbline::harness {
@@ -37,26 +38,90 @@ Status expect_list(const checker::Value& value, Status (*expect)(const checker::
   return {};
 }
 
-}  // namespace
-
-std::string request_line(const checker::Operation& call) {
-  checker::Json arguments = checker::Json::array();
-  for (const checker::Value& value : call.arguments) arguments.push_back(value_to_json(value));
-  return dump_json(checker::Json{{"function", name_of(call.function)},
-                                 {"key", std::string(call.key)},
-                                 {"arguments", arguments}}) +
-         "\n";
+checker::Json list_json(const auto& values) {
+  checker::Json list = checker::Json::array();
+  for (const checker::Value& value : values) list.push_back(value_to_json(value));
+  return list;
 }
 
-Result<checker::Operation> parse_answer(const checker::Operation& call, std::string_view line) {
+checker::Json call_json(const checker::Operation& call) {
+  return {{"function", call.name()},
+          {"key", std::string(call.key)},
+          {"arguments", list_json(call.arguments)}};
+}
+
+Result<checker::Json> parse_object(std::string_view line) {
   constexpr int kDepthMax = 32;
   bool is_too_deep = false;
   auto json = parse_json_text<checker::Json>(line, [&](int depth, auto /*event*/, auto& /*value*/) {
     is_too_deep = is_too_deep || depth > kDepthMax;
     return !is_too_deep;
   });
-  if (is_too_deep || !json.is_object())
-    return Error{Errc::kInvalid, "it is no JSON object; print other text to standard error"};
+  if (!is_too_deep && json.is_object()) return json;
+  return Error{Errc::kInvalid, "it is no JSON object; print other text to standard error"};
+}
+
+}  // namespace
+
+std::string request_line(const checker::Operation& call) {
+  return dump_json(call_json(call)) + "\n";
+}
+
+Result<checker::Operation> parse_call(std::string_view line) {
+  constexpr std::size_t kCallBytesMax = 32 << 10;  // it must fit into a pipe
+  if (line.size() > kCallBytesMax) return Error{Errc::kInvalid, "it has more than 32 KiB"};
+  Result<checker::Json> json = parse_object(line);
+  if (!json) return json.error();
+  for (const auto& member : json->items()) {
+    if (member.key() != "function" && member.key() != "key" && member.key() != "arguments")
+      return Error{Errc::kInvalid, R"(it may have only "function", "key" and "arguments")"};
+  }
+  const checker::Json name = json->value("function", checker::Json());
+  if (!name.is_string() || name == "" || name != for_terminal(name.get<std::string>()))
+    return Error{Errc::kInvalid, "its \"function\" must be a name"};
+  const checker::Json key = json->value("key", checker::Json(""));
+  if (!key.is_string()) return Error{Errc::kInvalid, "its \"key\" must be a text"};
+  const auto arguments = checker::value_from_json(json->value("arguments", checker::Json::array()));
+  if (!arguments || !arguments->is_list())
+    return Error{Errc::kInvalid, "its \"arguments\" must be a list without fractions and objects"};
+  checker::Operation call;
+  call.set_own_name(name.get<std::string>());
+  call.key = key.get<std::string>();
+  call.arguments = arguments->list();
+  return call;
+}
+
+std::string operation_line(const checker::Operation& operation, std::size_t index) {
+  checker::Json line = {{"index", index}, {"process", operation.process}};
+  line.update(call_json(operation));
+  line["type"] = name_of(operation.outcome);
+  line["results"] = list_json(operation.results);
+  line["server"] = std::string(operation.server());
+  line["called_ns"] = operation.invoked_at;
+  line["returned_ns"] = nullptr;
+  if (operation.outcome != checker::Outcome::kUnknown) line["returned_ns"] = operation.returned_at;
+  line["final"] = is_final_read(operation);
+  return dump_json_lossy(line) + "\n";
+}
+
+Result<checker::Objection> parse_finding(std::string_view line, std::size_t operations) {
+  Result<checker::Json> json = parse_object(line);
+  if (!json) return json.error();
+  if (!(*json)["message"].is_string())
+    return Error{Errc::kInvalid, "its \"message\" must be a text"};
+  checker::Objection found{for_terminal((*json)["message"].get<std::string>())};
+  for (const checker::Json& index : (*json)["operations"]) {
+    if (!index.is_number_unsigned() || index.get<std::uint64_t>() >= operations)
+      return Error{Errc::kInvalid, R"(each of its "operations" must be the "index" of one)"};
+    found.witness.push_back(index.get<std::uint64_t>());
+  }
+  return found;
+}
+
+Result<checker::Operation> parse_answer(const checker::Operation& call, std::string_view line) {
+  Result<checker::Json> parsed = parse_object(line);
+  if (!parsed) return parsed.error();
+  checker::Json& json = *parsed;
   const std::optional<checker::Outcome> outcome = outcome_in(json["type"]);
   if (!outcome) return Error{Errc::kInvalid, "its \"type\" must be ok, fail or unknown"};
   checker::Operation answer = call;

@@ -4,17 +4,24 @@
 #include <filesystem>
 
 #include "real/harness/log_tail.h"
+#include "real/harness/server/own_workload.h"
 
 namespace plumbline::harness {
 namespace {
 
 constexpr Duration kAskServerEvery = milliseconds(500);
-constexpr Duration kServerAnswersWithin = seconds(5);
-constexpr Duration kChangeEndsWithin = seconds(30);
 // A script may try a command, and fall back on another one that has to wait for the server.
 constexpr Duration kMissingCommandFor = seconds(8);
-constexpr Duration kSetUpWithin = seconds(15);
 constexpr int kCommandNotFound = 127;
+
+ChildOptions about_workload(const scenarios::WorkloadSpec& workload, std::uint64_t seed,
+                            std::string log) {
+  return {.program = ServerFile::kShell,
+          .arguments = {},
+          .output = std::move(log),
+          .environment = {"WORKLOAD=" + workload.kind, "KEYS=" + std::to_string(workload.keys.low),
+                          "SEED=" + std::to_string(seed)}};
+}
 
 }  // namespace
 
@@ -30,6 +37,30 @@ ScriptObserver::ScriptObserver(World& world, ServerFile file,
     world.tasks.spawn("observe", [this, server](Yield& yield) { observe(yield, server.node); });
   }
   world.tasks.spawn("set up", [this](Yield& yield) { set_up_cluster(yield); });
+}
+
+std::shared_ptr<OwnCalls> ScriptObserver::generate(const scenarios::WorkloadSpec& workload,
+                                                   std::uint64_t seed) {
+  auto calls = std::make_shared<OwnCalls>();
+  const ChildOptions command = about_workload(workload, seed, folder_ + "/generate.log");
+  world_.tasks.spawn("generate", [this, calls, command](Yield& yield) {
+    const Status done = generate_calls(yield, world_, *commands_, file_, servers_, command, *calls);
+    if (!done) mistake_ = done.error().detail;
+  });
+  return calls;
+}
+
+std::unique_ptr<Command> ScriptObserver::check(const scenarios::WorkloadSpec& workload,
+                                               std::uint64_t seed, const std::string& call) {
+  ChildOptions command = about_workload(workload, seed, folder_ + "/check.log");
+  command.arguments = file_.arguments(servers_, NodeId(1), call);
+  return commands_->start({}, std::move(command), Commands::Lines::kLogged);
+}
+
+void ScriptObserver::note_start(NodeId node) {
+  seen_.at(node) = {.starts = seen_.at(node).starts + 1};
+  leaders_.note_silence(node);
+  ++restarts_;
 }
 
 void ScriptObserver::pause(Yield& yield, Duration time) {
@@ -51,25 +82,34 @@ std::string ScriptObserver::failure_text(NodeId node, const std::string& functio
          (output == outputs_.end() ? "" : output->second);
 }
 
-bool ScriptObserver::succeeds(Yield& yield, NodeId node, const std::string& function,
-                              Duration limit) {
+std::optional<bool> ScriptObserver::run(Yield& yield, NodeId node, const std::string& function,
+                                        Duration limit) {
   const std::string output =
       std::filesystem::path(folder_) / (scenarios::name_of(node) + "." + function);
   std::error_code missing;
   std::filesystem::resize_file(output, 0, missing);
-  const auto process = ProcessTree::start({.program = ServerFile::kShell,
-                                           .arguments = file_.arguments(servers_, node, function),
-                                           .output = output,
-                                           .environment = variables_of(node)});
+  const auto process = commands_->start({},
+                                        {.program = ServerFile::kShell,
+                                         .arguments = file_.arguments(servers_, node, function),
+                                         .output = output,
+                                         .environment = variables_of(node)},
+                                        Commands::Lines::kLogged);
   std::optional<ProcessEnd> end;
-  for (const Instant until = world_.clock.now() + limit;
-       process && !end && world_.clock.now() < until; end = (*process)->root->ended())
+  for (const Instant until = world_.clock.now() + limit; !end && world_.clock.now() < until;
+       end = process->ended())
     pause(yield, milliseconds(10));
   if (end && end->code == 0) {
     have_succeeded_.insert(function);
     return true;
   }
-  const std::string& printed = outputs_[{node, function}] = last_output(output);
+  const std::string printed = last_output(output);
+  const char* const variable =
+      function == "ready" || function == "leader" ? "ANSWER_WITHIN" : "START_WITHIN";
+  outputs_[{node, function}] =
+      (end ? "; it ends with " + end->text()
+           : "; it was killed after " + std::to_string(limit.ns / seconds(1).ns) + " s, which " +
+                 variable + " raises") +
+      printed;
   // In a pipeline, only the message of the shell shows it.
   const bool lacks_command = (end && end->code == kCommandNotFound) ||
                              (printed.find(file_.path() + ": ") != std::string::npos &&
@@ -77,19 +117,25 @@ bool ScriptObserver::succeeds(Yield& yield, NodeId node, const std::string& func
                               world_.clock.now() > began_ + kMissingCommandFor);
   if (lacks_command && !have_succeeded_.contains(function) && !mistake_)
     mistake_ = "a command is misspelt or not installed, so " + failure_text(node, function);
-  return false;
+  return end ? std::optional(false) : std::nullopt;
 }
 
+// A node may lead although it is not ready, as while another node is down.
 void ScriptObserver::observe(Yield& yield, NodeId node) {
+  const Duration limit = file_.declared().answer_within;
   for (Seen& seen = seen_[node];; pause(yield, kAskServerEvery)) {
     const bool was_member = is_member(node);
-    const bool is_ready = succeeds(yield, node, "ready", kServerAnswersWithin);
-    if (is_ready && file_.knows_leader() && succeeds(yield, node, "leader", kServerAnswersWithin)) {
-      seen.leads_since = seen.leads_since.value_or(world_.clock.now());
-    } else {
-      seen.leads_since.reset();
-    }
-    seen.is_ready = is_ready;
+    const std::uint64_t starts = seen.starts;
+    const TrueTime asked = cluster_ != nullptr ? cluster_->now() : TrueTime();
+    const bool is_ready = !file_.defines("ready") || succeeds(yield, node, "ready", limit);
+    const bool is_up = cluster_ == nullptr || cluster_->nodes().empty() || cluster_->is_up(node);
+    std::optional<bool> leads;
+    if (file_.knows_leader() && is_up && (is_ready || seen.was_ready))
+      leads = run(yield, node, "leader", limit);
+    if (starts != seen.starts) continue;  // the answers may be of its former process
+    leads == true ? leaders_.note_leader(node) : leaders_.note_silence(node);
+    if (leads == false && is_ready) leaders_.note_follower(node);
+    seen = {is_ready, asked, starts, is_ready || seen.was_ready};
     if (is_ready && was_member && is_member(node) && joining_.erase(node) > 0) moving_.erase(node);
   }
 }
@@ -99,11 +145,18 @@ void ScriptObserver::set_up_cluster(Yield& yield) {
   const std::string function = "setup_cluster";
   while (!std::ranges::all_of(seen_, [](const auto& one) { return one.second.is_ready; }))
     pause(yield, milliseconds(10));
-  const Instant end = world_.clock.now() + kSetUpWithin;
-  while (file_.defines(function) && !succeeds(yield, NodeId(1), function, kChangeEndsWithin)) {
+  is_setting_up_ = true;
+  const Duration limit = file_.declared().start_within;
+  const Instant end = world_.clock.now() + limit / 4;
+  while (file_.defines(function) && !succeeds(yield, NodeId(1), function, limit)) {
     if (world_.clock.now() > end && !mistake_) mistake_ = failure_text(NodeId(1), function);
     pause(yield, kAskServerEvery);
   }
+  // It may have changed the roles of the nodes.
+  if (file_.defines(function)) {
+    for (auto& [node, seen] : seen_) seen = {.starts = seen.starts + 1};
+  }
+  is_setting_up_ = false;
   is_set_up_ = true;
 }
 
@@ -121,12 +174,7 @@ std::string ScriptObserver::explain_wait() const {
   return failure_text(NodeId(1), "setup_cluster");
 }
 
-// A former leader may not know yet that it was replaced.
-std::optional<NodeId> ScriptObserver::leader() const {
-  const auto latest =
-      std::ranges::max_element(seen_, {}, [](const auto& one) { return one.second.leads_since; });
-  return latest->second.leads_since ? std::optional(latest->first) : std::nullopt;
-}
+std::optional<NodeId> ScriptObserver::leader() const { return leaders_.current(); }
 
 std::string ScriptObserver::describe() const {
   std::string text;
@@ -154,12 +202,13 @@ void ScriptObserver::ask(const scenarios::MemberWish& wish, scenarios::WishDone 
   change_ = {wish.node, removes ? "remove_member" : "add_member"};
   moving_.insert(wish.node);
   world_.tasks.spawn("change", [this, removes, done = std::move(done)](Yield& yield) mutable {
-    while (!succeeds(yield, change_->first, change_->second, kChangeEndsWithin))
+    while (!succeeds(yield, change_->first, change_->second, file_.declared().start_within))
       pause(yield, kAskServerEvery);
     removed_.erase(change_->first);
     if (removes) removed_.insert(change_->first);
     change_.reset();
-    done(scenarios::WishFate::kMade);
+    cluster_->at(cluster_->now(),
+                 [done = std::move(done)]() mutable { done(scenarios::WishFate::kMade); });
   });
 }
 

@@ -5,10 +5,14 @@
 #include <set>
 #include <string>
 
+#include "real/harness/real_commands.h"
+#include "real/harness/server/leaders.h"
 #include "real/harness/server/server_file.h"
 #include "scenarios/system/group_observer.h"
 
 namespace plumbline::harness {
+
+struct OwnCalls;
 
 // Runs the functions of a script that belong beside the clients: ready, leader, setup_cluster, and
 // those that change the members. The last output of each is in `folder`, as n1.ready for example.
@@ -16,6 +20,14 @@ class ScriptObserver final : public scenarios::GroupObserver {
  public:
   ScriptObserver(World& world, ServerFile file, const std::vector<scenarios::Server>& servers,
                  std::string folder);
+
+  // Comes before its tasks run.
+  void use(std::shared_ptr<Commands> commands) { commands_ = std::move(commands); }
+  // Starts the script's generator.
+  std::shared_ptr<OwnCalls> generate(const scenarios::WorkloadSpec& workload, std::uint64_t seed);
+  // Starts the script's check, with the commands of own_check.h.
+  std::unique_ptr<Command> check(const scenarios::WorkloadSpec& workload, std::uint64_t seed,
+                                 const std::string& call);
 
   // OTHER_MEMBERS and JOINS, as NAME=VALUE.
   std::vector<std::string> variables_of(NodeId node) const;
@@ -26,8 +38,18 @@ class ScriptObserver final : public scenarios::GroupObserver {
   // Why has_recovered() is false, with the output of the function that fails.
   std::string explain_wait() const;
   bool is_ready(NodeId node) const { return seen_.at(node).is_ready; }
-  bool leads(NodeId node) const { return seen_.at(node).leads_since.has_value(); }
-  void note_start(NodeId node) { seen_.at(node) = {}; }
+  // Whether a call of ready() has succeeded that began at that time or later.
+  bool is_ready_since(NodeId node, TrueTime time) const {
+    return is_ready(node) && seen_.at(node).asked >= time;
+  }
+  bool leads(NodeId node) const { return leaders_.leads(node); }
+  const Leaders& leaders() const { return leaders_; }
+  void count_failovers_anew() { leaders_.begin(); }
+  void note_start(NodeId node);
+  std::uint64_t restarts() const { return restarts_; }
+  std::size_t node_count() const { return servers_.size(); }
+  // setup_cluster() runs, and has a limit of its own.
+  bool is_setting_up() const { return is_setting_up_; }
   bool is_member(NodeId node) const { return !removed_.contains(node); }
   // A node may end by itself from the request to remove it until it is a ready member again.
   bool is_moving(NodeId node) const { return moving_.contains(node); }
@@ -59,12 +81,18 @@ class ScriptObserver final : public scenarios::GroupObserver {
  private:
   struct Seen {
     bool is_ready = false;
-    std::optional<Instant> leads_since;
+    TrueTime asked = {};
+    std::uint64_t starts = 0;
+    bool was_ready = false;  // since the last of them
   };
 
   void observe(Yield& yield, NodeId node);
   void set_up_cluster(Yield& yield);
-  bool succeeds(Yield& yield, NodeId node, const std::string& function, Duration limit);
+  // Nothing if the function has not ended in time.
+  std::optional<bool> run(Yield& yield, NodeId node, const std::string& function, Duration limit);
+  bool succeeds(Yield& yield, NodeId node, const std::string& function, Duration limit) {
+    return run(yield, node, function, limit) == true;
+  }
   std::string failure_text(NodeId node, const std::string& function) const;
   void pause(Yield& yield, Duration time);
 
@@ -74,9 +102,13 @@ class ScriptObserver final : public scenarios::GroupObserver {
   const std::string folder_;
   const Instant began_;
   scenarios::Cluster* cluster_ = nullptr;
+  std::shared_ptr<Commands> commands_ = real_commands();
   std::map<NodeId, Seen> seen_;
+  Leaders leaders_;
+  std::uint64_t restarts_ = 0;
   std::map<std::pair<NodeId, std::string>, std::string> outputs_;  // of each last failure
   std::set<std::string> have_succeeded_;
+  bool is_setting_up_ = false;
   bool is_set_up_ = false;
   std::optional<std::string> mistake_;
   std::optional<std::pair<NodeId, std::string>> change_;  // that is under way

@@ -12,6 +12,7 @@
 #include "real/harness/hosts/host_folders.h"
 #include "real/harness/hosts/network_scripts.h"
 #include "real/harness/launch_command.h"
+#include "real/harness/server/own_workload.h"
 #include "scenarios/system/system.h"
 
 namespace plumbline::harness {
@@ -19,16 +20,6 @@ namespace {
 
 // Linux allows 128 KiB for one argument, and quoting may make the text four times as long.
 constexpr std::size_t kServerFileBytesMax = 24 << 10;
-
-Status try_commands(const ServerFile& file, const std::string& commands) {
-  const NodeId node(1);
-  std::string script = ServerFile::kShell;
-  for (const std::string& word : file.arguments({{node, {host_address(node)}}}, node, commands))
-    script += " " + quote_for_shell(word);
-  // Commands outside of the functions must not reach the network of the machine.
-  const auto trial = Namespaces::open(Namespaces::Network::kOwn);
-  return trial ? run_script(script, (*trial)->descriptor()) : trial.error();
-}
 
 // The names in a script that directly follow `prefix`.
 std::set<std::string> names_after(const std::string& prefix, const std::string& text) {
@@ -43,9 +34,16 @@ std::set<std::string> names_after(const std::string& prefix, const std::string& 
   return names;
 }
 
-std::vector<std::string> words_in_file(const std::string& path) {
-  std::ifstream file(path);
-  return {std::istream_iterator<std::string>(file), std::istream_iterator<std::string>()};
+// Scripts are older than some of the functions that Plumbline calls, and may use their names.
+bool calls_function(const std::string& text, const std::string& name) {
+  return Pattern::compile("^([^#]*([;{&|!`]|\\$\\(|\\<(if|then|else|do|while|until) ))?[ \t]*" +
+                          name + "([;&|)`]|[ \t]*$|[ \t]+[^ \t(=])")
+      ->is_in(text);
+}
+
+void replace_each(std::string& text, const std::string& part, const std::string& by) {
+  for (std::size_t at = 0; (at = text.find(part, at)) != std::string::npos; at += by.size())
+    text.replace(at, part.size(), by);
 }
 
 }  // namespace
@@ -55,33 +53,59 @@ Status ServerFile::inspect() {
   std::string folder = "/tmp/plumbline-XXXXXX";
   if (::mkdtemp(folder.data()) == nullptr) return system_failure("cannot create " + folder);
   trial_data_ = folder + "/data";
-  std::string names = "start ready client leader setup_cluster add_member remove_member";
+  std::string names = "ready client leader generate generate_final check";
+  if (!has_targets_) names += " start setup_cluster add_member remove_member";
   for (const std::string& name : names_after("fault_", text_))
     names += " fault_" + name + " cure_" + name;
-  const Status ran = try_commands(*this, "cd " + folder + "; for name in " + names + R"sh(; do
+  std::string commands = "cd " + folder + "; for name in " + names + R"sh(; do
   [ "$(command -v $name)" != $name ] || echo $name
-done >functions
-echo "${FILES_TO_DAMAGE:-}" >files
-echo "${RESTART_ON_EXIT:-no}" >restart)sh");
-  for (const std::string& name : words_in_file(folder + "/functions")) functions_.insert(name);
-  files_to_damage_ = words_in_file(folder + "/files");
-  for (std::string& pattern : files_to_damage_) {
-    if (pattern.starts_with(trial_data_ + "/")) pattern.erase(0, trial_data_.size() + 1);
-  }
-  const std::vector<std::string> restart = words_in_file(folder + "/restart");
-  restarts_on_exit_ = restart == std::vector<std::string>{"yes"};
+done >functions)sh";
+  for (const std::string& name : Declarations::variables())
+    commands += "\nprintf %s \"${" + name + ":-}\" >" + name;
+  std::string script = "export TMPDIR=" + folder + "/tmp; mkdir $TMPDIR; " + kShell;
+  const NodeId node(1);
+  for (const std::string& word : arguments({{node, {host_address(node)}}}, node, commands))
+    script += " " + quote_for_shell(word);
+  // Commands outside of the functions must not reach the network of the machine.
+  Status done = run_offline(script);
+  done = done ? read_inspection(folder)
+              : Error{Errc::kInvalid, "is no script of sh: " + done.error().detail};
   trial_data_.clear();
   std::error_code ignored;
   std::filesystem::remove_all(folder, ignored);
-  if (!ran) return Error{Errc::kInvalid, "is no script of sh: " + ran.error().detail};
-  if (restarts_on_exit_ || restart.empty() || restart[0] == "no") return {};
-  return Error{Errc::kInvalid, "sets RESTART_ON_EXIT to " + restart[0] + "; use yes or no"};
+  return done;
 }
 
-Result<ServerFile> ServerFile::read(const std::string& path) {
+Status ServerFile::read_inspection(const std::string& folder) {
+  std::ifstream functions(folder + "/functions");
+  functions_ = {std::istream_iterator<std::string>(functions), {}};
+  for (const std::string name : {"generate", "check"}) {
+    if (calls_function(text_, name) && functions_.erase(name) > 0) helpers_.push_back(name);
+  }
+  for (const std::string& name : Declarations::variables()) {
+    std::string value;
+    std::getline(std::ifstream(folder + "/" + name), value, '\0');
+    replace_each(value, trial_data_ + "/", "");
+    replace_each(value, folder + "/tmp", "$TMPDIR");
+    if (Status good = declared_.set(name, value); !good) return good;
+  }
+  return {};
+}
+
+bool ServerFile::checks(const std::string& workload) const {
+  return defines("check") && defines("generate") == (workload == kOwnWorkload);
+}
+
+Result<ServerFile> ServerFile::read(const std::string& path) { return read_with(path, false); }
+Result<ServerFile> ServerFile::read_for_targets(const std::string& path) {
+  return read_with(path, true);
+}
+
+Result<ServerFile> ServerFile::read_with(const std::string& path, bool has_targets) {
   const auto lines = real::read_typed_file(path);
   if (!lines) return lines.error();
   ServerFile file;
+  file.has_targets_ = has_targets;
   file.path_ = std::filesystem::absolute(path).string();
   for (const std::string& line : *lines) file.text_ += line + "\n";
   if (file.text_.size() > kServerFileBytesMax)
@@ -89,8 +113,9 @@ Result<ServerFile> ServerFile::read(const std::string& path) {
   if (const Status known = file.inspect(); !known)
     return Error{Errc::kInvalid, path + " " + known.error().detail};
   std::string missing;
-  for (const char* const name : {"start", "ready", "client"}) {
-    if (!file.defines(name)) missing.append(" ").append(name).append("()");
+  for (const std::string name : {"start", "ready", "client"}) {
+    if (!file.defines(name) && (!has_targets || name == "client"))
+      missing.append(" ").append(name).append("()");
   }
   if (!missing.empty()) return Error{Errc::kInvalid, path + " must define" + missing};
   return file;
@@ -116,6 +141,7 @@ std::optional<bool> ServerFile::can_make(scenarios::FaultKind kind) const {
 std::string ServerFile::given_variables() const {
   std::set<std::string> names = names_after("$", text_);
   names.merge(names_after("${", text_));
+  for (const std::string& name : Declarations::variables()) names.insert(name);
   for (const char* const usual : {"PATH", "HOME", "PWD", "TMPDIR", "HOST", "NODE", "DATA"})
     names.erase(usual);
   std::string text;
@@ -140,19 +166,13 @@ std::vector<std::string> ServerFile::arguments(const std::vector<scenarios::Serv
     hosts.append(hosts.empty() ? "" : " ").append(server.address.host);
   const std::string variables =
       "export NODE=" + std::to_string(node.value) +
-      " HOST=" + scenarios::address_of(node, servers).host + " HOSTS=" + quote_for_shell(hosts) +
+      " HOST=" + quote_for_shell(scenarios::address_of(node, servers).host) +
+      " HOSTS=" + quote_for_shell(hosts) +
       " DATA=" + (trial_data_.empty() ? host_data(node) : trial_data_) +
       " HERE=" + quote_for_shell(std::filesystem::path(path_).parent_path());
-  return {"-ec", variables + "; setup() { :; }; " + text_ + commands, path_};
-}
-
-Result<std::unique_ptr<ProcessTree>> ProcessTree::start(ChildOptions options) {
-  auto namespaces = Namespaces::open(Namespaces::Network::kShared);
-  if (!namespaces) return namespaces.error();
-  options.namespaces = (*namespaces)->descriptor();
-  auto root = ChildProcess::start(options);
-  if (!root) return root.error();
-  return std::make_unique<ProcessTree>(ProcessTree{std::move(*namespaces), std::move(*root)});
+  const std::uint16_t port = scenarios::address_of(node, servers).port;
+  const std::string of_target = has_targets_ && port != 0 ? " PORT=" + std::to_string(port) : "";
+  return {"-ec", variables + of_target + "; setup() { :; }; " + text_ + commands, path_};
 }
 
 }  // namespace plumbline::harness

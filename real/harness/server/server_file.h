@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "real/harness/child_process.h"
-#include "real/harness/hosts/namespaces.h"
+#include "real/harness/process_tree.h"
+#include "real/harness/server/declarations.h"
 #include "scenarios/workload/workload.h"
 
 namespace plumbline::harness {
@@ -19,6 +19,8 @@ class ServerFile {
 
   // Errors: kInvalid, with a line that begins with the path.
   static Result<ServerFile> read(const std::string& path);
+  // For servers that run already. Only the functions that leave them as they are count.
+  static Result<ServerFile> read_for_targets(const std::string& path);
 
   // For kShell: runs `commands` with the functions of the file and the variables of one node.
   std::vector<std::string> arguments(const std::vector<scenarios::Server>& servers, NodeId node,
@@ -29,29 +31,29 @@ class ServerFile {
   std::vector<std::string> own_faults() const;
   // Nothing for a kind that does not depend on the script.
   std::optional<bool> can_make(scenarios::FaultKind kind) const;
-  bool restarts_on_exit() const { return restarts_on_exit_; }
-  const std::vector<std::string>& files_to_damage() const { return files_to_damage_; }
+  bool restarts_on_exit() const { return declared_.restarts_on_exit; }
+  const std::vector<std::string>& files_to_damage() const { return declared_.files_to_damage; }
+  const Declarations& declared() const { return declared_; }
+  // Of generate and check, those that the script calls itself. They do not count as defined.
+  const std::vector<std::string>& helpers() const { return helpers_; }
+  // Whether its function check judges this workload.
+  bool checks(const std::string& workload) const;
   const std::string& path() const { return path_; }
   // "A=1 B=2": the variables of the environment that the script names, without their secrets.
   std::string given_variables() const;
 
  private:
+  static Result<ServerFile> read_with(const std::string& path, bool has_targets);
   Status inspect();
+  Status read_inspection(const std::string& folder);
 
   std::string path_;
   std::string text_;
   std::string trial_data_;  // $DATA while there are no hosts
   std::set<std::string> functions_;
-  std::vector<std::string> files_to_damage_;
-  bool restarts_on_exit_ = false;
-};
-
-// A process that ends together with all that it has started.
-struct ProcessTree {
-  static Result<std::unique_ptr<ProcessTree>> start(ChildOptions options);
-
-  std::unique_ptr<Namespaces> namespaces;
-  std::unique_ptr<ChildProcess> root;
+  std::vector<std::string> helpers_;
+  Declarations declared_;
+  bool has_targets_ = false;
 };
 
 }  // namespace plumbline::harness

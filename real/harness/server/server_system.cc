@@ -21,7 +21,9 @@ cd $DATA; start)";
 scenarios::System server_system(const ServerFile& file, const std::string& folder) {
   scenarios::System system{
       .name = "server", .make_node = {}, .workloads = server_workloads(file, folder)};
-  system.options = {{scenarios::kReadersOption, "so many of the clients only read", 0, {0, 1'000}}};
+  system.options = {
+      {scenarios::kReadersOption, "so many of the clients only read", 0, {0, 1'000}},
+      {scenarios::kRateOption, "operations a second of all clients; 0: no limit", 0, {0, 100'000}}};
   system.program = {
       .name = ServerFile::kShell,
       .arguments =

@@ -1,6 +1,7 @@
 #include "real/harness/server/server_workloads.h"
 
 #include "real/harness/server/client_process.h"
+#include "real/harness/server/own_workload.h"
 #include "scenarios/workload/generated_client.h"
 #include "scenarios/workload/generators.h"
 
@@ -15,6 +16,8 @@ std::vector<scenarios::Workload> server_workloads(const ServerFile& file,
   std::vector<scenarios::Workload> workloads;
   for (const scenarios::GeneratorInfo& generator : scenarios::generators())
     workloads.push_back(scenarios::generated_workload(generator.name, connect));
+  if (file.defines("generate"))
+    workloads.push_back(scenarios::generated_workload(own_generator(), connect));
   return workloads;
 }
 

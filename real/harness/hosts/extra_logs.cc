@@ -1,0 +1,40 @@
+#include "real/harness/hosts/extra_logs.h"
+
+#include <fcntl.h>
+#include <glob.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <vector>
+
+#include "real/harness/hosts/handle.h"
+
+namespace plumbline::harness {
+
+void ExtraLogs::follow(const std::string& pattern, const std::string& prefix) {
+  constexpr off_t kStepBytesMax = 4 << 20;
+  glob_t found{};
+  ::glob(pattern.c_str(), 0, nullptr, &found);
+  const std::vector<std::filesystem::path> paths(found.gl_pathv, found.gl_pathv + found.gl_pathc);
+  ::globfree(&found);
+  for (const std::filesystem::path& path : paths) {
+    // The time of access shows whether the server has read a file.
+    const Handle file(::open(path.c_str(), O_RDONLY | O_NOATIME | O_NONBLOCK | O_CLOEXEC));
+    struct stat facts {};
+    if (::fstat(file.get(), &facts) != 0 || !S_ISREG(facts.st_mode)) continue;
+    off_t& copied = copied_[{facts.st_dev, facts.st_ino}];
+    if (facts.st_size < copied) copied = 0;  // it was written anew
+    std::string bytes(static_cast<std::size_t>(std::min(facts.st_size - copied, kStepBytesMax)),
+                      '\0');
+    const ssize_t count = ::pread(file.get(), bytes.data(), bytes.size(), copied);
+    if (count <= 0) continue;
+    copied += count;
+    const std::string name = path.extension() == ".log" ? path.stem() : path.filename();
+    std::ofstream(prefix + name + ".log", std::ios::app).write(bytes.data(), count);
+  }
+}
+
+}  // namespace plumbline::harness

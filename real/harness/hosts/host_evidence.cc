@@ -1,0 +1,100 @@
+// The part of HostCluster that looks for evidence that faults have reached the server of a script.
+
+#include <algorithm>
+#include <fstream>
+
+#include "real/harness/hosts/host_cluster.h"
+#include "real/harness/hosts/host_folders.h"
+
+namespace plumbline::harness {
+
+using scenarios::Evidence;
+
+void HostCluster::note_evidence(Evidence evidence, const std::set<NodeId>& nodes, TrueTime at) {
+  for (std::size_t i = 0; i < fault_periods().size(); ++i) {
+    const scenarios::FaultPeriod& period = fault_periods()[i];
+    const Fault& fault = period.fault;
+    const bool is_for_good =
+        shape_of(fault.kind).lasts == scenarios::Lasts::kEither && fault.duration.ns == 0;
+    const bool is_there = fault.nodes.empty() || std::ranges::any_of(fault.nodes, [&](auto node) {
+                            return nodes.contains(NodeId(node));
+                          });
+    if (shape_of(fault.kind).evidence == evidence && is_there && period.started <= at &&
+        (at <= period.ended || is_for_good))
+      reached_.insert(i);
+  }
+}
+
+// The counters end with their filter.
+void HostCluster::count_packets(NodeId node) {
+  const Host& host = hosts_.at(node);
+  if (script() == nullptr || host.filter == filter_script({}, false)) return;
+  const std::string listing = host_folder(node) + "-filter";
+  aside([&] { return run_script(kListFilter + (" >" + listing), host.namespaces->descriptor()); });
+  std::ifstream rules(listing);
+  for (std::string rule; std::getline(rules, rule);) {
+    if (!has_met_packets(rule)) continue;
+    const std::optional<NodeId> sender = dropped_sender(rule);
+    note_evidence(sender ? Evidence::kDroppedPacket : Evidence::kResetPacket,
+                  {node, sender.value_or(node)}, host.filter_since);
+  }
+}
+
+void HostCluster::look_for_evidence() {
+  for (const auto& [link, age] : delays_.take_delayed())
+    note_evidence(Evidence::kDelayedPacket, {link.first, link.second}, now() - age);
+  const auto& operations = recorder().history().operations;
+  bool has_new_error = false;
+  for (; answered_ < operations.size() && operations[answered_].returned_at != checker::kNever;
+       ++answered_) {
+    const checker::Operation& op = operations[answered_];
+    has_new_error |= op.outcome != checker::Outcome::kOk && errors_.emplace(op.note()).second;
+  }
+  const bool are_all_ready = std::ranges::all_of(
+      nodes(), [this](NodeId node) { return is_up(node) && script()->is_ready(node); });
+  for (auto& [node, host] : hosts_) {
+    if (are_clocks_read_ && host.clock->was_read()) {
+      note_evidence(Evidence::kClockRead, {node}, looked_at_);
+      host.clock->forget_reads();
+    }
+    if (has_halted(node) || (has_new_error && are_all_ready))
+      note_evidence(Evidence::kComplaint, {node}, now());
+    look_at_damage(node);
+  }
+  looked_at_ = now();
+}
+
+void HostCluster::look_at_damage(NodeId node) {
+  Host& host = hosts_.at(node);
+  std::erase_if(host.unread, [&](const auto& damage) {
+    if (!host.disk->has_power() || !was_read_since_damage(damage.first)) return false;
+    reached_.insert(damage.second);
+    return true;
+  });
+}
+
+void HostCluster::note_log_line(NodeId node, const std::string& line) {
+  static const Pattern kLackOfSpace =
+      *Pattern::compile("[Nn]o space|ENOSPC|enospc|[Dd]isk (is )?full|[Oo]ut of (disk )?space");
+  if (hosts_.at(node).full_until == TrueTime::never() && kLackOfSpace.is_in(line))
+    note_evidence(Evidence::kComplaint, {node}, now());
+}
+
+std::vector<scenarios::FaultPeriod> HostCluster::evident_periods() const {
+  std::vector<scenarios::FaultPeriod> periods = fault_periods();
+  for (std::size_t i = 0; script() != nullptr && i < periods.size(); ++i) {
+    const Fault& fault = periods[i].fault;
+    const auto had_data = [&](const auto& one) {
+      const bool is_struck =
+          fault.nodes.empty() || std::ranges::count(fault.nodes, one.first.value) > 0;
+      return is_struck && one.second.had_disk_fault && one.second.uses_disk;
+    };
+    const Evidence needed = shape_of(fault.kind).evidence;
+    if (needed == Evidence::kApplied) continue;
+    periods[i].struck = needed == Evidence::kWrittenData ? std::ranges::any_of(hosts_, had_data)
+                                                         : reached_.contains(i);
+  }
+  return periods;
+}
+
+}  // namespace plumbline::harness

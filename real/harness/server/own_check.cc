@@ -1,0 +1,58 @@
+#include "real/harness/server/own_check.h"
+
+#include <filesystem>
+#include <fstream>
+
+#include "checker/own_checks.h"
+#include "nodes/base/for_terminal.h"
+#include "real/harness/launch_command.h"
+#include "real/harness/log_tail.h"
+#include "real/harness/server/client_protocol.h"
+
+namespace plumbline::harness {
+
+Result<std::string> prepare_own_check(const checker::History& history, const std::string& folder) {
+  const std::filesystem::path whole = std::filesystem::absolute(folder);
+  std::ofstream input(whole / "check.in");
+  for (std::size_t i = 0; i < history.operations.size(); ++i)
+    input << operation_line(history.operations[i], i);
+  if (!input.flush()) return Error{Errc::kIo, "cannot write " + folder + "/check.in"};
+  return "check <" + quote_for_shell(whole / "check.in") + " >" +
+         quote_for_shell(whole / "check.out");
+}
+
+std::vector<checker::Report> read_own_check(const checker::History& history,
+                                            const std::string& folder, ProcessEnd end) {
+  constexpr std::size_t kReportsMax = 8;
+  std::vector<checker::Report> reports;
+  const auto give_up = [&](const std::string& deed) {
+    const std::string printed = last_output(folder + "/check.log");
+    const std::string last =
+        printed.empty() ? ""
+                        : "; check.log ends with:" + printed.substr(printed.rfind("\n  |") + 4);
+    reports.push_back({.verdict = checker::Verdict::kUnknown,
+                       .property = kOwnCheckProperty,
+                       .sentence = "check() " + deed + last});
+    return reports;
+  };
+  std::ifstream output(folder + "/check.out");
+  for (std::string line; std::getline(output, line);) {
+    if (line.find_first_not_of(" \t\r") == std::string::npos) continue;
+    const Result<checker::Objection> found = parse_finding(line, history.operations.size());
+    if (!found)
+      return give_up("has printed " + for_terminal(line.substr(0, 200)) + ": " +
+                     found.error().detail);
+    if (reports.size() == kReportsMax) {
+      ++reports.front().more;
+      continue;
+    }
+    reports.push_back(checker::run_own_check(
+        {kOwnCheckProperty, [&](const checker::History&) { return *found; }}, history));
+  }
+  if (!reports.empty()) return reports;
+  if (end.code != 0)
+    return give_up("has ended with " + end.text() + ", and has printed no finding");
+  return {{.property = kOwnCheckProperty}};
+}
+
+}  // namespace plumbline::harness

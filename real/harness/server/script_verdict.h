@@ -1,0 +1,28 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "real/harness/server/script_observer.h"
+#include "scenarios/nemesis/nemesis.h"
+#include "scenarios/run/run_result.h"
+
+// What the run of a script has tested. In each `result`, a fault has struck only if there is
+// evidence that it has reached the server.
+namespace plumbline::harness {
+
+// Makes the tallies agree with the periods.
+void count_evidence(const scenarios::Scenario& scenario, scenarios::RunResult& result);
+// Why the run is no pass: a kind that the user has named never struck, or none did.
+std::optional<std::string> lack_of_evidence(const scenarios::RunResult& result);
+
+// For a pass: "2 failovers, 5 restarts; faults: partition (2), kill (1); ...".
+std::string describe_tested(const scenarios::RunResult& result, const ScriptObserver& script,
+                            const scenarios::Stages& stages);
+// What the run has not established, and what to change for that.
+std::vector<std::string> remarks_on_gaps(const scenarios::RunResult& result,
+                                         const ScriptObserver& script,
+                                         const scenarios::Nemesis& nemesis);
+
+}  // namespace plumbline::harness

@@ -1,4 +1,4 @@
-"""The workloads register and lock, through etcd's JSON gateway."""
+"""The workloads register, set and lock, through etcd's JSON gateway."""
 
 import base64
 import http.client
@@ -25,6 +25,12 @@ def post(method: str, **body: object) -> dict:
 
 def execute(function: str, key: str, arguments: list) -> list:
     match function, list(map(encode, arguments)):
+        case "add", [value]:
+            post("kv/put", key=encode(f"{key}/{arguments[0]}"), value=value)
+            return []
+        case "read", [] if os.environ["WORKLOAD"].startswith("set"):
+            members = post("kv/range", key=encode(f"{key}/"), range_end=encode(f"{key}0"))
+            return [[int(base64.b64decode(one["value"])) for one in members.get("kvs", [])]]
         case "read", []:
             found = post("kv/range", key=encode(key)).get("kvs")
             return [int(base64.b64decode(found[0]["value"])) if found else None]
@@ -44,7 +50,7 @@ def execute(function: str, key: str, arguments: list) -> list:
                 post("kv/lease/revoke", ID=lease)
             leases.clear()
             return []
-    sys.exit("this client has only the workloads register and lock")
+    sys.exit("this client has only the workloads register, set and lock")
 
 
 for line in sys.stdin:

@@ -16,7 +16,7 @@ SQL
 }
 
 start() {
-  exec $AS_POSTGRES postgres -D "$DATA" -h "$HOST" -k "" -c dynamic_shared_memory_type=sysv \
+  exec $AS_POSTGRES postgres -D "$DATA" -h "$HOST" -k "" \
     -c deadlock_timeout=20ms -c default_transaction_isolation="${ISOLATION:-serializable}"
 }
 

@@ -2,6 +2,7 @@
 # It needs Debian's redis-server and python3-redis. APPENDFSYNC is always, everysec or no.
 
 export PRIMARY=${HOSTS%% *}
+FAILOVER_WITHIN=0
 
 start() {
   [ "$HOST" = "$PRIMARY" ] || set -- --replicaof "$PRIMARY" 6379

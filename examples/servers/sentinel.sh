@@ -15,8 +15,6 @@ END
   [ "$HOST" = "$first" ] || echo "replicaof $first 6379" >>redis.conf
   cat >sentinel.conf <<END
 sentinel monitor main $first 6379 $(($(echo "$HOSTS" | wc -w) / 2 + 1))
-sentinel down-after-milliseconds main 1000
-sentinel failover-timeout main 3000
 END
 }
 

@@ -39,6 +39,9 @@ class Gallery(Case):
     def test_sentinel(self):
         self.check("sentinel.sh", "lost-element")
 
+    def test_redis_cluster(self):
+        self.check("redis-cluster.sh", "lost-element")
+
     def test_mariadb(self):
         self.check("mariadb.sh", "G-single")
 
@@ -56,6 +59,10 @@ class Defaults(Case):
     def test_they_find_redis_without_syncs(self):
         verdicts = run_seeds(["redis.sh", "--workload=set"], 10, {"APPENDFSYNC": "no"})
         self.assertGreaterEqual(count_findings(verdicts, "lost-element"), 9)
+
+    def test_etcd_passes_with_a_failover(self):
+        [one] = run_seeds(["etcd.sh", "--workload=set"], 1, {})
+        self.assertRegex(one["sentence"], r"^tested: \d+ failover")
 
 
 if __name__ == "__main__":

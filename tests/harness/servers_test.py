@@ -28,6 +28,11 @@ class Redis(Case):
                                 workloads=[workload("counter")])
         self.real(REDIS, counts, code=PASSED)
 
+    def test_an_own_workload(self):
+        run = (f"--server={SERVERS}/tickets.sh", "--nodes=1", "--faults=power-loss", "--time=6")
+        self.real(*run, code=PASSED)
+        self.assertIn("violation (own-check)", self.real(*run, code=VIOLATION, APPENDFSYNC="no"))
+
     def test_a_replica_that_is_cut_off_gives_stale_reads(self):
         self.assertIn("not linearizable",
                       self.real(REDIS, SERVERS / "partition.json", code=VIOLATION))

@@ -15,8 +15,9 @@ start() { exec python3 "$HERE/toy_server.py"; }
 # Succeeds if the node serves.
 ready() { bash -c ": </dev/tcp/$HOST/7000"; }
 
-# Optional. Succeeds if the node leads, so that faults can aim at it.
-leader() { [ "$NODE" = 1 ]; }
+# Optional. Succeeds if the node leads, so that faults can aim at it, and last until another
+# node leads. If none ever does, FAILOVER_WITHIN=0 saves that wait.
+leader() { if [ -e "$DATA/failed-over" ]; then [ "$NODE" = 2 ]; else [ "$NODE" = 1 ]; fi; }
 
 # Answers the operations of $WORKLOAD, through the node at $HOST.
 client() { exec python3 "$HERE/client.py"; }

@@ -8,8 +8,12 @@ $BUG switches on one way to be wrong:
     repeats      each tenth write happens twice
     stale        the other nodes answer reads from a copy, which they renew each second
     hangs        after a restart, a node accepts connections and never answers
+    forgets      a start ignores the journal
+    loses-shard  after a restart, a node refuses writes to the third key
+    fails-over   after 20 s without node 1, node 2 leads with its copy; node 1 goes on meanwhile
 """
 
+import contextlib
 import json
 import os
 import socket
@@ -21,6 +25,7 @@ from typing import Any
 BUG, NODE = os.environ["BUG"], int(os.environ["NODE"])
 IS_RESTART = os.path.exists("started")
 ACCOUNTS = 100
+FAILOVER_SECONDS = 20
 Reply = list | str  # the results, or why the request is refused
 
 
@@ -69,6 +74,8 @@ def apply(data: dict, workload: str, function: str, key: str, arguments: list, w
             return [data[key]]
         case _, "copy", []:
             return [data | {"locks": {}}]
+        case _, "restore", [copy]:
+            data.update(copy)
     return []
 
 
@@ -79,10 +86,33 @@ def is_read(request: list) -> bool:
     return function in ("read", "poll", "copy")
 
 
-def ask_first_node(request: list) -> Any:
-    with socket.create_connection((os.environ["HOSTS"].split()[0], 7000), timeout=1) as first:
-        first.sendall(json.dumps(request).encode() + b"\n")
-        return json.loads(first.makefile().readline())
+def has_third_key(request: list) -> bool:
+    _, function, key, arguments, _ = request
+    return 3 in arguments[:2] if function == "transfer" else "k3" in f"{key}{arguments}"
+
+
+def leader() -> int:
+    return 2 if os.path.exists("failed-over") else 1
+
+
+def ask(node: int, request: list) -> Any:
+    with socket.create_connection((f"n{node}", 7000), timeout=1) as other:
+        other.sendall(json.dumps(request).encode() + b"\n")
+        return json.loads(other.makefile().readline())
+
+
+def await_failover() -> None:
+    copy, copied_at = {}, time.time()
+    while NODE != 2 or time.time() < copied_at + FAILOVER_SECONDS:
+        with contextlib.suppress(OSError, ValueError):
+            if NODE == 2:
+                [copy], copied_at = ask(1, ["", "copy", "", [], ""]), time.time()
+            elif ask(2, ["", "leader", "", [], ""]) == 2:
+                break
+        time.sleep(0.2)
+    store.write(["", "restore", "", [copy], ""])
+    with open("failed-over", "wb") as mark:
+        os.fsync(mark.fileno())
 
 
 class Store:
@@ -93,7 +123,7 @@ class Store:
         self.copied_at = 0.0
         self.journal = open("journal", "r+b", buffering=0)
         *records, torn = self.journal.read().split(b"\n")
-        for record in records:
+        for record in [] if BUG == "forgets" else records:
             apply(self.data, *json.loads(record))
         self.journal.truncate(self.journal.seek(-len(torn), os.SEEK_END))
         os.fsync(self.journal.fileno())  # a kill may have come between a write and its sync
@@ -109,13 +139,17 @@ class Store:
             threading.Event().wait()
         if BUG == "read-only" and IS_RESTART and not is_read(request):
             return json.dumps("the node is read-only")
+        if BUG == "loses-shard" and IS_RESTART and not is_read(request) and has_third_key(request):
+            return json.dumps("the shard is down")
+        if request[1] == "leader":
+            return json.dumps(leader())
         is_alone = BUG == "diverges" and IS_RESTART and NODE == 3
         lags = BUG == "stale" and NODE != 1 and is_read(request)
-        if NODE != 1 and not is_alone and not lags:
-            return json.dumps(ask_first_node(request))
+        if NODE != leader() and not is_alone and not lags:
+            return json.dumps(ask(leader(), request))
         with self.lock:
             if (is_alone and not self.copied_at) or (lags and time.time() > self.copied_at + 1):
-                [self.data] = ask_first_node(["", "copy", "", [], ""])
+                [self.data] = ask(1, ["", "copy", "", [], ""])
                 self.copied_at = time.time()
             if is_read(request):
                 return json.dumps(apply(self.data, *request))
@@ -132,7 +166,7 @@ class Handler(socketserver.StreamRequestHandler):
             for line in self.rfile:
                 self.wfile.write(store.answer(json.loads(line)).encode() + b"\n")
         except ConnectionRefusedError:
-            self.wfile.write(b'"node 1 is down"\n')
+            self.wfile.write(b'"the leader is down"\n')
         except (OSError, ValueError) as error:
             print("a request has failed:", error, flush=True)
 
@@ -142,9 +176,11 @@ class Server(socketserver.ThreadingTCPServer):
     request_queue_size = 128
 
 
-if BUG not in ("none", "loses-tail", "diverges", "read-only", "repeats", "stale", "hangs"):
+if BUG != "none" and f"\n    {BUG} " not in __doc__:
     raise SystemExit(f"BUG={BUG} is unknown; the head of {__file__} lists the bugs")
 with open("started", "wb") as mark:
     os.fsync(mark.fileno())
 store = Store()
+if BUG == "fails-over" and leader() == 1:
+    threading.Thread(target=await_failover, daemon=True).start()
 Server(("", 7000), Handler).serve_forever()

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "reports/json_fields.h"
+#include "reports/merge.h"
 #include "reports/text.h"
 
 namespace plumbline::reports {
@@ -35,6 +36,9 @@ CampaignRecord campaign_in(const Json& json) {
   for (const auto& [name, hash] : member(json, "scenario_hashes").items()) {
     if (hash.is_string()) record.scenario_hashes[name] = hash.get<std::string>();
   }
+  for (const Json& name : member(json, "local_scenarios")) {
+    if (name.is_string()) record.local_scenarios.insert(name.get<std::string>());
+  }
   return record;
 }
 
@@ -44,6 +48,7 @@ const CampaignRecord* origin_of(const SeedLine& line, const std::vector<Campaign
   const CampaignRecord* found = nullptr;
   for (const CampaignRecord& record : records) {
     if (record.build != line.build || !record.scenarios.contains(line.scenario)) continue;
+    if (record.local_scenarios.contains(line.scenario)) return nullptr;
     if (found != nullptr &&
         (found->commit != record.commit || found->plant != record.plant ||
          found->scenarios.at(line.scenario) != record.scenarios.at(line.scenario))) {
@@ -55,7 +60,7 @@ const CampaignRecord* origin_of(const SeedLine& line, const std::vector<Campaign
 }
 
 std::string portable_replay(const SeedLine& line, const std::vector<CampaignRecord>& records,
-                            const std::string& artifact) {
+                            const std::string& artifact, const std::string& out) {
   const CampaignRecord* origin = origin_of(line, records);
   const bool by_seed = origin != nullptr && line.future.empty() && origin->plant.empty();
   if (!by_seed) {
@@ -73,8 +78,9 @@ std::string portable_replay(const SeedLine& line, const std::vector<CampaignReco
     command +=
         "--seed " + seed_text(line.seed) + (file.empty() ? "" : " --scenario " + shell_word(file));
   } else {
-    command += shell_word(line.run);
+    command += shell_word(out + (out.empty() || out.ends_with('/') ? "" : "/") + line.run);
     remarks.push_back("in the artifact " + artifact);
+    if (!out.empty()) remarks.push_back("unpacked as " + out);
   }
   return remarks.empty() ? command : fmt::format("{}   # {}", command, fmt::join(remarks, ", "));
 }
@@ -97,6 +103,7 @@ std::string to_line(const CampaignRecord& record) {
                  {"plant", record.plant},
                  {"scenarios", record.scenarios},
                  {"scenario_hashes", record.scenario_hashes},
+                 {"local_scenarios", record.local_scenarios},
                  {"stores", record.stores},
                  {"probes", probes}});
 }
@@ -150,8 +157,22 @@ std::vector<std::string> incomplete_shards(const std::vector<CampaignRecord>& re
 
 void add_portable_replays(const std::vector<CampaignRecord>& records, const std::string& artifact,
                           SuiteSummary& summary) {
+  // A seed that has left no folder, as one that passed, replays only by its number.
+  const auto correct = [&](SeedLine& line) {
+    if (line.run.empty()) line.replay = portable_replay(line, records, "", "");
+  };
+  for (SeedLine& line : summary.seeds) correct(line);
   for (Cluster& cluster : summary.clusters) {
-    cluster.portable_replay = portable_replay(cluster.first(), records, artifact);
+    for (SeedLine& line : cluster.examples) correct(line);
+    cluster.portable_replay = portable_replay(cluster.first(), records, artifact, summary.folder);
+  }
+}
+
+void set_folder(const std::string& out, SuiteSummary& summary) {
+  summary.folder = out;
+  for (SeedLine& line : summary.seeds) line.replay = replay_in(out, line.replay);
+  for (Cluster& cluster : summary.clusters) {
+    for (SeedLine& line : cluster.examples) line.replay = replay_in(out, line.replay);
   }
 }
 

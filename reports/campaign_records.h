@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,8 @@ struct CampaignRecord {
   std::map<std::string, std::string> stores;
   std::map<std::string, std::string> scenario_hashes = {};  // By name; before anything is drawn.
   std::string date = {};                                    // On which it began, in UTC.
+  // Scenarios whose content another checkout would not find by their name.
+  std::set<std::string> local_scenarios = {};
 };
 
 // One line, without its end.
@@ -46,6 +49,9 @@ std::vector<std::string> incomplete_shards(const std::vector<CampaignRecord>& re
 // the CI artifact `artifact`; without an artifact it gets no such command.
 void add_portable_replays(const std::vector<CampaignRecord>& records, const std::string& artifact,
                           SuiteSummary& summary);
+
+// Sets SuiteSummary::folder, and lets the commands name it: the results may have been moved there.
+void set_folder(const std::string& out, SuiteSummary& summary);
 
 // Sets ProbeCounts::chances: the seeds of the scenarios of those campaigns that require the probe.
 void add_probe_chances(const std::vector<CampaignRecord>& records, SuiteSummary& summary);

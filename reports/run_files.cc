@@ -9,6 +9,7 @@
 #include "checker/verdict/verdict_json.h"
 #include "reports/json_fields.h"
 #include "reports/log_section.h"
+#include "reports/merge.h"
 #include "reports/proof.h"
 #include "reports/text.h"
 
@@ -174,6 +175,16 @@ void end_open_faults(RunFiles& run) {
   }
 }
 
+// The output directory may have been merged, or unpacked under another name.
+std::string replay_after_move(const std::string& replay, const std::string& directory) {
+  constexpr std::string_view kRuns = "/runs/";
+  const std::size_t runs = directory.rfind(kRuns);
+  if (runs == std::string::npos) return replay;
+  const std::string run = directory.substr(runs, directory.find('/', runs + kRuns.size()) - runs);
+  const bool is_its_own = replay.find(run + "/") != std::string::npos;
+  return is_its_own ? replay_in(directory.substr(0, runs), replay) : replay;
+}
+
 }  // namespace
 
 const checker::Report* RunFiles::finding() const { return checker::main_finding(reports); }
@@ -220,6 +231,7 @@ checker::Result<RunFiles> load_run_files(const std::string& directory) {
   if (!json.is_object()) return malformed(file, "is not a JSON object");
   RunFiles run;
   take_run(json, run);
+  run.replay = replay_after_move(run.replay, directory);
   if (run.replay.empty()) run.replay = "plumbline replay " + shell_word(file);
   read_verdict(directory + "/verdict.json", run);
   read_history(directory + "/history.jsonl", run);

@@ -142,6 +142,7 @@ struct SuiteSummary {
   std::vector<TrackedFailure> tracked = {};
   bool has_memory = false;
   std::map<std::string, Traffic> traffic = {};  // By scenario, for those of programs.
+  std::string folder = {};                      // The output directory, as its commands name it.
 
   // The rows of a report that has only one table of verdicts, and the heading of their names.
   const std::map<std::string, VerdictCounts>& rows() const {

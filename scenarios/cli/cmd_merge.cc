@@ -34,6 +34,8 @@ Status copy_run(const fs::path& from, const fs::path& to, const std::string& out
     if (const Status saved = scenarios::save_run(*run, partial / "run.json"); !saved) return saved;
   }
   if (!error) fs::rename(partial, to, error);
+  // Its pages name the folder of the shard.
+  if (!error && fs::exists(to / "report.html", error)) write_all_run_pages(to);
   if (!error) return {};
   return Error{Errc::kIo,
                "cannot copy " + from.string() + " to " + to.string() + ": " + error.message()};

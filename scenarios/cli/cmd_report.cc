@@ -24,7 +24,7 @@ Exit run_report(const Program& program, const std::string& out, const ReportArgu
   }
   // Also the pages that a campaign leaves out because they are too many.
   for (const fs::directory_entry& run : fs::directory_iterator(fs::path(out) / "runs", error)) {
-    write_run_page(run.path());
+    write_all_run_pages(run.path());
   }
   return write_reports(out, arguments, *context);
 }

@@ -191,6 +191,19 @@ Status to_options(const Program& program, const SimArguments& arguments,
   return {};
 }
 
+void add_scenario(const scenarios::Scenario& scenario, const std::string& path,
+                  const std::string& out, reports::CampaignRecord& record) {
+  const std::string hash = scenarios::scenario_hash_text(scenario);
+  std::string& known = record.scenario_hashes[scenario.name];
+  const fs::path file = portable_path(path);
+  std::error_code error;
+  const bool is_elsewhere = file.is_absolute() || fs::equivalent(file.parent_path(), out, error);
+  if (is_elsewhere || (!known.empty() && known != hash))
+    record.local_scenarios.insert(scenario.name);
+  known = hash;
+  record.scenarios[scenario.name] = file;
+}
+
 reports::CampaignRecord campaign_record(const Program& program, const SimArguments& arguments,
                                         const std::vector<std::string>& paths,
                                         const CampaignOptions& options) {
@@ -205,8 +218,7 @@ reports::CampaignRecord campaign_record(const Program& program, const SimArgumen
   const std::uint64_t hash =
       scenarios::suite_hash(options.suite, hash_name(arguments.search + options.plant));
   for (std::size_t i = 0; i < options.suite.size(); ++i) {
-    record.scenarios[options.suite[i].name] = i < files.size() ? portable_path(files[i]) : "";
-    record.scenario_hashes[options.suite[i].name] = scenarios::scenario_hash_text(options.suite[i]);
+    add_scenario(options.suite[i], i < files.size() ? files[i] : "", arguments.out, record);
   }
   for (const scenarios::SeedJob& job : options.regressions) {
     const scenarios::Scenario& scenario = job.request.scenario;

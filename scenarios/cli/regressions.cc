@@ -57,7 +57,7 @@ Result<Regressions> load_whole_regressions(const Program& program, const std::st
       all.jobs.push_back({.request = scenarios::request_of(program.systems, one),
                           .out = out,
                           .program = program.systems.program()});
-      all.jobs.back().request.scenario.name = "regression-" + stem_of(file) + "-whole";
+      all.jobs.back().request.scenario.name = regression_name(file) + "-whole";
     }
   }
   if (lone.empty()) return all;

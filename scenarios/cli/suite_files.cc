@@ -1,9 +1,12 @@
 #include "scenarios/cli/suite_files.h"
 
 #include <algorithm>
+#include <cctype>
 #include <filesystem>
 #include <fstream>
 
+#include "nodes/base/hash.h"
+#include "nodes/base/hex.h"
 #include "reports/run_page.h"
 #include "scenarios/cli/plant_switch.h"
 #include "scenarios/explore/fork_pool.h"
@@ -147,6 +150,17 @@ Result<scenarios::RunFile> draw_seed_argument(const Program& program, const std:
   return scenarios::run_file(scenarios::draw_request(program.systems, scenario, *number), "");
 }
 
+std::string regression_name(const std::string& file) {
+  constexpr std::size_t kLettersMax = 180;  // the name becomes part of that of a folder
+  const std::string stem = fs::path(file).stem();
+  std::string name;
+  for (const unsigned char c : stem.substr(0, kLettersMax))
+    name += c < 0x80 && std::isalnum(c) != 0 ? static_cast<char>(std::tolower(c)) : '-';
+  // Two files must not share a name, or the run of one would replace that of the other.
+  if (name != stem || name.ends_with("-whole")) name += "-" + hex16(hash_name(stem)).substr(0, 6);
+  return "regression-" + name;
+}
+
 Result<std::vector<scenarios::SeedJob>> load_regressions(const Program& program,
                                                          const std::string& folder,
                                                          const std::string& out) {
@@ -156,7 +170,7 @@ Result<std::vector<scenarios::SeedJob>> load_regressions(const Program& program,
     if (!run) return run.error();
     scenarios::SeedJob job;
     job.request = scenarios::request_of(program.systems, *run);
-    job.request.scenario.name = "regression-" + fs::path(file).stem().string();
+    job.request.scenario.name = regression_name(file);
     job.out = out;
     job.program = program.systems.program();
     jobs.push_back(std::move(job));
@@ -196,6 +210,14 @@ std::string write_run_page(const std::string& directory) {
   const fs::path path = fs::path(directory) / "report.html";
   std::ofstream(path, std::ios::binary | std::ios::trunc) << page.value();
   return path.string();
+}
+
+void write_all_run_pages(const std::string& directory) {
+  write_run_page(directory);
+  std::error_code error;
+  for (const fs::directory_entry& inner : fs::directory_iterator(directory, error)) {
+    if (fs::exists(inner.path() / "report.html", error)) write_run_page(inner.path());
+  }
 }
 
 }  // namespace plumbline::cli

@@ -35,6 +35,8 @@ std::string portable_path(const std::string& path);
 // "" when not found.
 std::string find_in_tree(const std::string& relative);
 
+// "regression-" and the name of the file, in the letters that the name of a scenario may have.
+std::string regression_name(const std::string& file);
 // Every run file of the folder, as jobs.
 Result<std::vector<scenarios::SeedJob>> load_regressions(const Program& program,
                                                          const std::string& folder,
@@ -43,6 +45,8 @@ Result<std::vector<scenarios::SeedJob>> load_regressions(const Program& program,
 // Writes report.html into a run's directory, of what is there. Returns its path; "" when what is
 // there cannot be read.
 std::string write_run_page(const std::string& directory);
+// The same, also for the shrunk run and the other runs within it that have a page.
+void write_all_run_pages(const std::string& directory);
 
 // `run` may name a run.json or the folder that holds it.
 Result<scenarios::RunFile> load_run_argument(const Program& program, const std::string& run);

@@ -175,6 +175,7 @@ Exit write_reports(const std::string& out, const ReportArguments& arguments,
   reports::SuiteSummary& summary = read.value();
   summary.notes.insert(summary.notes.begin(), context.notes.begin(), context.notes.end());
   if (context.baseline) reports::compare_with_baseline(*context.baseline, summary);
+  reports::set_folder(out, summary);
   reports::add_portable_replays(campaigns, arguments.artifact, summary);
   reports::add_probe_chances(campaigns, summary);
   reports::add_stores(campaigns, summary);

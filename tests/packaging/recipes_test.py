@@ -110,9 +110,8 @@ class Recipes(installed.Case):
                      CI_NODE_INDEX="1", CI_NODE_TOTAL="1")
         self.run_job(report)
         summary = (project / "out/all/suite.md").read_text(encoding="utf-8")
-        run = re.search(r"replay (\S+) .* in the artifact plumbline-report$", summary, re.M)[1]
-        told = self.call(project / "build/lock-service", "replay", run, code=1,
-                         cwd="project/out/all")
+        line = re.search(r".* in the artifact plumbline-report, unpacked as out/all", summary)[0]
+        told = self.call("sh", "-c", line, code=1, cwd="project")
         self.assertIn("identical to the recorded run", told.stdout)
 
     def test_gnu_parallel(self):

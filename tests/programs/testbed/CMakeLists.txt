@@ -6,6 +6,7 @@ target_compile_options(clock_reader PRIVATE -g)
 # The test expects exact lines.
 target_compile_options(dying_register PRIVATE -O0 -g)
 
+plumbline_script(commands $<TARGET_FILE:lock-service> $<TARGET_FILE:plumbline>)
 plumbline_script(daily $<TARGET_FILE:lock-service> $<TARGET_FILE:plumbline>)
 plumbline_script(deaths $<TARGET_FILE:dying_register>)
 plumbline_script(examples $<TARGET_FILE:lock-service> $<TARGET_FILE:register>

@@ -56,16 +56,25 @@ checker::Result<std::vector<Acceptance>> parse_acceptances(std::string_view text
 
 void accept_failures(const std::vector<Acceptance>& acceptances, const std::string& today,
                      SuiteSummary& summary) {
+  for (const Acceptance& line : acceptances) {
+    std::string& until = summary.acceptances[line.identity];
+    until = std::max(until, line.until);
+  }
   for (TrackedFailure& failure : summary.tracked) {
-    std::string until;
-    for (const Acceptance& one : acceptances) {
-      if (one.identity == failure.identity) until = std::max(until, one.until);
-    }
-    if (until.empty()) continue;
+    if (!summary.acceptances.contains(failure.identity)) continue;
+    const std::string& until = summary.acceptances.at(failure.identity);
+    failure.observe_acceptance(until);
+    const bool is_older = std::ranges::any_of(acceptances, [&](const Acceptance& line) {
+      return line.identity == failure.identity && line.until == until && line.is_older_than_ledger;
+    });
+    const char* const renew = "; change its last day to accept it in later campaigns";
     if (failure.standing >= Standing::kFixed) {
       summary.notes.push_back(failure.identity + " is fixed; remove it from the accepted failures");
-    } else if (failure.standing == Standing::kBackAgain) {
-      summary.notes.push_back(failure.identity + " is accepted, but its return is news");
+    } else if (failure.campaigns_back > 0 && until == failure.accepted_before_return) {
+      summary.notes.push_back(failure.identity + " is accepted, but its return is news" + renew);
+    } else if (is_older) {
+      summary.notes.push_back(failure.identity +
+                              " was accepted before the ledger began, and may be back" + renew);
     } else if (until >= today) {
       failure.accepted_until = until;
     } else {

@@ -23,7 +23,8 @@ CampaignRecord campaign_in(const Json& json) {
                         .program = text_in(json, "program"),
                         .commit = text_in(json, "commit"),
                         .plant = text_in(json, "plant"),
-                        .date = text_in(json, "date")};
+                        .date = text_in(json, "date"),
+                        .time = text_in(json, json.contains("time") ? "time" : "date")};
   for (const auto& [name, file] : member(json, "scenarios").items()) {
     if (file.is_string()) record.scenarios[name] = file.get<std::string>();
   }
@@ -100,6 +101,7 @@ std::string to_line(const CampaignRecord& record) {
                  {"program", record.program},
                  {"commit", record.commit},
                  {"date", record.date},
+                 {"time", record.time},
                  {"plant", record.plant},
                  {"scenarios", record.scenarios},
                  {"scenario_hashes", record.scenario_hashes},
@@ -117,6 +119,10 @@ std::vector<CampaignRecord> parse_campaigns(std::string_view text) {
     if (record.shard >= 1 && record.shard <= record.shards) records.push_back(std::move(record));
   }
   return records;
+}
+
+std::string start_of(const std::vector<CampaignRecord>& records) {
+  return records.empty() ? "" : std::ranges::min_element(records, {}, &CampaignRecord::time)->time;
 }
 
 std::vector<KnownProbe> probes_of(const std::vector<CampaignRecord>& records) {

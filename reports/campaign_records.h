@@ -31,12 +31,16 @@ struct CampaignRecord {
   std::string date = {};                                    // On which it began, in UTC.
   // Scenarios whose content another checkout would not find by their name.
   std::set<std::string> local_scenarios = {};
+  std::string time = {};  // At which its directory was begun. Records of 0.4.0 have only the date.
 };
 
 // One line, without its end.
 std::string to_line(const CampaignRecord& record);
 // Leaves out lines that are no records.
 std::vector<CampaignRecord> parse_campaigns(std::string_view text);
+
+// The earliest time of the records; empty if there are none.
+std::string start_of(const std::vector<CampaignRecord>& records);
 
 // The probes of all records.
 std::vector<KnownProbe> probes_of(const std::vector<CampaignRecord>& records);

@@ -143,6 +143,9 @@ struct SuiteSummary {
   bool has_memory = false;
   std::map<std::string, Traffic> traffic = {};  // By scenario, for those of programs.
   std::string folder = {};                      // The output directory, as its commands name it.
+  // For the ledger: when the campaign began, and the last day of each identity in --accept.
+  std::string time = {};
+  std::map<std::string, std::string> acceptances = {};
 
   // The rows of a report that has only one table of verdicts, and the heading of their names.
   const std::map<std::string, VerdictCounts>& rows() const {

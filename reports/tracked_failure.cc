@@ -9,6 +9,7 @@ namespace {
 constexpr std::array<std::string_view, 7> kStandingNames = {
     "new", "back again", "known", "not seen", "not run", "fixed", "fixed before"};
 constexpr std::size_t kCommitDigits = 10;
+constexpr std::size_t kRatesKept = 60;
 
 Json occasion_json(const Occasion& occasion) {
   return {{"commit", occasion.commit}, {"date", occasion.date}};
@@ -30,6 +31,29 @@ std::optional<Standing> standing_named(std::string_view name) {
 
 std::string Occasion::text() const {
   return commit.substr(0, kCommitDigits) + (commit.empty() || date.empty() ? "" : ", ") + date;
+}
+
+void TrackedFailure::observe(const Share& rate, const Occasion& occasion) {
+  const bool was_fixed = standing >= Standing::kFixed;
+  const bool fails = rate.part > 0 || retest == Retest::Answer::kStillFails;
+  if (campaigns_back > 0 || (was_fixed && fails)) ++campaigns_back;
+  if (fails && standing == Standing::kNew && rates.empty()) {
+    first = occasion;
+  } else if (fails) {
+    standing = campaigns_back > 0 ? Standing::kBackAgain : Standing::kKnown;
+  } else if (was_fixed || retest == Retest::Answer::kFixed) {
+    standing = was_fixed ? Standing::kFixedBefore : Standing::kFixed;
+    campaigns_back = 0;
+  } else {
+    standing = rate.whole == 0 ? Standing::kNotRun : Standing::kNotSeen;
+  }
+  if (fails) last = occasion;
+  rates.push_back(rate);
+  if (rates.size() > kRatesKept) rates.erase(rates.begin(), rates.end() - kRatesKept);
+}
+
+void TrackedFailure::observe_acceptance(const std::string& until) {
+  if (campaigns_back <= 1) accepted_before_return = until;
 }
 
 std::string TrackedFailure::status() const {
@@ -54,6 +78,8 @@ Json tracked_json(const std::vector<TrackedFailure>& failures) {
                     {"last", occasion_json(failure.last)},
                     {"rates", std::move(rates)},
                     {"saved_run", failure.saved_run},
+                    {"campaigns_back", failure.campaigns_back},
+                    {"accepted_before_return", failure.accepted_before_return},
                     {"accepted_until", failure.accepted_until}});
   }
   return list;
@@ -72,7 +98,9 @@ std::vector<TrackedFailure> tracked_in(const Json& list) {
                            .standing = *standing,
                            .first = occasion_in(member(json, "first")),
                            .last = occasion_in(member(json, "last")),
-                           .saved_run = text_in(json, "saved_run")};
+                           .saved_run = text_in(json, "saved_run"),
+                           .campaigns_back = count_in(json, "campaigns_back"),
+                           .accepted_before_return = text_in(json, "accepted_before_return")};
     for (const Json& name : member(json, "scenarios")) {
       if (name.is_string()) failure.scenarios.insert(name.get<std::string>());
     }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "reports/json_fields.h"
+#include "reports/retest.h"
 #include "reports/seed_verdict.h"
 #include "reports/share.h"
 
@@ -16,7 +17,7 @@ namespace plumbline::reports {
 // What a campaign has found out about a failure, beside earlier campaigns. Reports have this order.
 enum class Standing : std::uint8_t {
   kNew,
-  kBackAgain,    // It was fixed.
+  kBackAgain,    // It was fixed, and has not been fixed again.
   kKnown,        // A seed or its retest has failed, as before.
   kNotSeen,      // Its scenarios ran without it, but no retest proves a fix.
   kNotRun,       // None of its scenarios ran.
@@ -50,6 +51,15 @@ struct TrackedFailure {
   std::vector<Share> rates = {};
   std::string saved_run = {};       // The text of a run file, for retests. It may be empty.
   std::string accepted_until = {};  // Empty unless it is accepted today.
+  std::optional<Retest::Answer> retest = {};  // In this campaign.
+  // Campaigns since it came back, with the one in which it did. 0 unless it is back.
+  std::uint64_t campaigns_back = 0;
+  std::string accepted_before_return = {};  // The last day in its line at that time.
+
+  // Derives the standing from that of the campaign before, the seeds of this one, and `retest`.
+  void observe(const Share& rate, const Occasion& occasion);
+  // To be called after observe(), if that campaign had a line that accepts the failure.
+  void observe_acceptance(const std::string& until);
 
   bool fails_now() const { return standing <= Standing::kKnown; }
   // "known, accepted until 2027-01-31"

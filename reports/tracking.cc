@@ -8,7 +8,6 @@
 namespace plumbline::reports {
 namespace {
 
-constexpr std::size_t kRatesKept = 60;
 constexpr std::size_t kSentenceCharactersMax = 500;
 
 bool shares_scenario(const TrackedFailure& failure, const Cluster& cluster) {
@@ -53,27 +52,18 @@ std::uint64_t seeds_of_scenarios(const TrackedFailure& failure, const SuiteSumma
   return seeds;
 }
 
-void judge_unseen(TrackedFailure& failure, std::uint64_t seeds, const RetestFailure& retest) {
-  if (failure.standing >= Standing::kFixed) {
-    failure.standing = Standing::kFixedBefore;
-    failure.evidence.clear();
-    return;
-  }
-  if (seeds == 0) {
-    failure.standing = Standing::kNotRun;
-    failure.evidence = "this campaign has none of its scenarios";
-    return;
-  }
-  failure.standing = Standing::kNotSeen;
+// Returns the evidence.
+std::string retest_unseen(TrackedFailure& failure, std::uint64_t seeds,
+                          const RetestFailure& retest) {
+  if (failure.standing >= Standing::kFixed) return "";
+  if (seeds == 0) return "this campaign has none of its scenarios";
+  const std::string none = "0 of " + counted(seeds, "seed") + "; ";
+  if (failure.retest && failure.retest != Retest::Answer::kUnproven)
+    return none + "retested when this campaign was first reported";
   const checker::Result<Retest> found = retest(failure);
-  failure.evidence = "0 of " + counted(seeds, "seed") + "; ";
-  if (!found) {
-    failure.evidence += "no retest, because " + found.problem().reason;
-    return;
-  }
-  failure.evidence += "retest: " + found.value().describe();
-  if (found.value().answer() == Retest::Answer::kFixed) failure.standing = Standing::kFixed;
-  if (found.value().answer() == Retest::Answer::kStillFails) failure.standing = Standing::kKnown;
+  if (!found) return none + "no retest, because " + found.problem().reason;
+  failure.retest = found.value().answer();
+  return none + "retest: " + found.value().describe();
 }
 
 // Returns the number of seeds with each identity.
@@ -82,15 +72,10 @@ std::map<std::string, std::uint64_t> add_clusters(const SuiteSummary& summary,
   std::map<std::string, std::uint64_t> failed;
   for (const Cluster& cluster : summary.clusters) {
     if (!is_failure(cluster.verdict)) continue;
-    const auto [place, is_new] = all.try_emplace(cluster.key());
-    TrackedFailure& failure = place->second;
-    if (is_new) failure = {.identity = cluster.key(), .first = summary.occasion};
-    if (!is_new && !failed.contains(cluster.key())) {
-      failure.standing =
-          failure.standing >= Standing::kFixed ? Standing::kBackAgain : Standing::kKnown;
-      // Its counts are those of the bug that was fixed.
-      if (failure.standing == Standing::kBackAgain) failure.saved_run.clear();
-    }
+    TrackedFailure& failure = all[cluster.key()];
+    failure.identity = cluster.key();
+    // Its counts are those of the bug that was fixed.
+    if (failure.standing >= Standing::kFixed) failure.saved_run.clear();
     failure.signature = cluster.signature;
     failure.verdict = cluster.verdict;
     failure.sentence = shortened(cluster.sentence, kSentenceCharactersMax);
@@ -108,16 +93,16 @@ void track_failures(std::optional<std::vector<TrackedFailure>> earlier, const Re
   std::vector<TrackedFailure> before = std::move(earlier).value_or(std::vector<TrackedFailure>());
   const std::set<std::string> undecided = adopt_identities(before, summary);
   std::map<std::string, TrackedFailure> all;
-  for (TrackedFailure& failure : before) all.emplace(failure.identity, failure);
+  for (TrackedFailure& failure : before) {
+    if (failure.standing == Standing::kNew) failure.standing = Standing::kKnown;
+    all.emplace(failure.identity, failure);
+  }
   std::map<std::string, std::uint64_t> failed = add_clusters(summary, all);
   for (auto& [identity, failure] : all) {
     const std::uint64_t seeds = seeds_of_scenarios(failure, summary);
-    failure.rates.push_back({failed[identity], seeds});
-    if (failure.rates.size() > kRatesKept)
-      failure.rates.erase(failure.rates.begin(), failure.rates.end() - kRatesKept);
     failure.evidence = with_commas(failed[identity]) + " of " + counted(seeds, "seed");
-    if (failed[identity] == 0) judge_unseen(failure, seeds, retest);
-    if (failure.fails_now()) failure.last = summary.occasion;
+    if (failed[identity] == 0) failure.evidence = retest_unseen(failure, seeds, retest);
+    failure.observe({failed[identity], seeds}, summary.occasion);
     if (failure.standing == Standing::kFixed) summary.gone.push_back(failure.signature);
     summary.tracked.push_back(failure);
   }

@@ -23,12 +23,13 @@ night:
     SEEDS: "200000"
   timeout: 2h
   resource_group: plumbline-ledger
+  # Several runners need a distributed cache. A night that finds no ledger fails, and so does the very first.
   cache:
     key: plumbline-ledger
     paths: [ledger]
     when: always
   script:
-    - $PROGRAM sim scenarios --regressions regressions --seeds "$SEEDS" --time-budget 3600 --seed-base random --ledger ledger/plumbline.db --accept accepted.txt --explain 600 --artifact plumbline-night --out out/night
+    - $PROGRAM sim scenarios --regressions regressions --seeds "$SEEDS" --time-budget 3600 --seed-base random --ledger ledger/plumbline.db --expect-ledger --accept accepted.txt --explain 600 --artifact plumbline-night --out out/night
   allow_failure: {exit_codes: 4} # too little was tested
   artifacts:
     name: plumbline-night

@@ -249,13 +249,16 @@ reports::CampaignRecord campaign_record(const Program& program, const SimArgumen
 }
 
 // Adds the record to campaigns.jsonl, unless a repeated command has written it before.
-Status note_campaign(const std::string& out, const reports::CampaignRecord& record) {
+Status note_campaign(const std::string& out, reports::CampaignRecord record) {
+  const fs::path path = fs::path(out) / "campaigns.jsonl";
+  record.time =
+      reports::start_of(reports::parse_campaigns(reports::file_content(path).value_or("")));
+  if (record.time.empty()) record.time = current_time();
   const std::string line = reports::to_line(record);
   bool is_known = false;
   scenarios::LineFile file;
-  const Status opened = file.open(fs::path(out) / "campaigns.jsonl", [&](const std::string& known) {
-    is_known = is_known || known == line;
-  });
+  const Status opened =
+      file.open(path, [&](const std::string& known) { is_known = is_known || known == line; });
   return !opened || is_known ? opened : file.append(line);
 }
 

@@ -25,4 +25,10 @@ std::string current_commit() {
 
 std::string current_date() { return fmt::format("{:%F}", fmt::gmtime(std::time(nullptr))); }
 
+std::string current_time() {
+  std::timespec now{};
+  std::timespec_get(&now, TIME_UTC);
+  return fmt::format("{:%FT%T}.{:06}Z", fmt::gmtime(now.tv_sec), now.tv_nsec / 1'000);
+}
+
 }  // namespace plumbline::cli

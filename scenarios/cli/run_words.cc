@@ -100,7 +100,7 @@ void add_campaign_words(std::vector<checker::GlossaryEntry>& words) {
        word("known", "", "an earlier campaign had this failure, and it still fails",
             "A seed or its retest has failed. The job fails unless the failure is accepted."),
        word("back-again", "", "this failure was fixed, and has returned",
-            "The job fails, even if the failure is still accepted."),
+            "Jobs fail until it is fixed again, or accepted with another last day."),
        word("fixed", "gone", "a retest has passed so often that chance does not explain it",
             "The neighbours failed often enough when the run was saved, and none fails now."),
        word("not-seen", "unproven", "no run has this failure now, but that proves nothing",

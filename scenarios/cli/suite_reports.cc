@@ -11,6 +11,7 @@
 #include "reports/campaign_records.h"
 #include "reports/sufficiency.h"
 #include "reports/suite_formats.h"
+#include "reports/text.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/follow_up.h"
 #include "scenarios/cli/ledger.h"
@@ -25,6 +26,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kPagesMax = 20;
+constexpr const char* kLedgerCopy = "ledger-copy.db";
 
 void write_run_pages(const std::string& out, const reports::SuiteSummary& summary) {
   std::size_t pages = 0;
@@ -63,28 +65,63 @@ std::string ledger_key_of(const std::string& out) {
   return hex16(hash_bytes(line));
 }
 
-// Compares with earlier campaigns, examines the failures, and adds the campaign to the ledger.
-Status follow_up(const FollowUp& campaign, const ReportArguments& arguments,
-                 const ReportContext& context, reports::SuiteSummary& summary) {
-  auto earlier = context.earlier;
-  const std::string key = ledger_key_of(campaign.out);
-  Status status;
-  if (!arguments.ledger.empty()) {
-    auto read = read_ledger(arguments.ledger, key);
-    if (read) earlier = std::move(*read);
-    if (!read) status = read.error();
+// Any other file that is no database may be something else that the user needs.
+bool is_damaged_ledger(const Error& error, const ReportArguments& arguments) {
+  return error.code == Errc::kCorrupt &&
+         (arguments.expects_ledger || has_ledger_header(arguments.ledger));
+}
+
+// Adds what the ledger knows to the context. Returns an error if something was lost.
+Status consult_ledger(const ReportArguments& arguments, const std::string& key,
+                      ReportContext& context, reports::SuiteSummary& summary) {
+  const std::string& path = arguments.ledger;
+  Result<LedgerMemory> memory = recall_ledger(path, key, summary.time);
+  const bool is_damaged = !memory && is_damaged_ledger(memory.error(), arguments);
+  if (is_damaged && std::rename(path.c_str(), (path + ".damaged").c_str()) == 0)
+    memory = LedgerMemory();
+  if (!memory) return memory.error();
+  context.earlier = memory->failures;
+  for (reports::Acceptance& line : context.acceptances) {
+    line.is_older_than_ledger =
+        memory->campaigns == 0 ||
+        reports::text_in(memory->first_acceptances, line.identity.c_str()) == line.until;
   }
+  if (memory->later_campaigns > 0) {
+    summary.notes.push_back("these statuses leave out " +
+                            reports::counted(memory->later_campaigns, "later campaign") +
+                            " of the ledger");
+  }
+  if (memory->campaigns > 0) return {};
+  const std::string note =
+      "the ledger " + path +
+      (is_damaged ? " was damaged, and is now " + path + ".damaged" : " was missing or empty") +
+      "; this campaign begins a new one. To keep earlier nights, replace it with " + kLedgerCopy +
+      " of the last of them";
+  summary.notes.insert(summary.notes.begin(), note);
+  return is_damaged || arguments.expects_ledger ? Error{Errc::kIo, note} : Status();
+}
+
+// Compares with earlier campaigns, examines the failures, and adds the campaign to the ledger.
+Status follow_up(const FollowUp& campaign, const ReportArguments& arguments, ReportContext context,
+                 reports::SuiteSummary& summary) {
+  const std::string key = ledger_key_of(campaign.out);
+  Status consulted;
+  if (!arguments.ledger.empty()) consulted = consult_ledger(arguments, key, context, summary);
   const auto retest = [&](const reports::TrackedFailure& failure) {
     return campaign.retest(summary, failure);
   };
-  reports::track_failures(std::move(earlier), retest, summary);
+  reports::track_failures(context.earlier, retest, summary);
   reports::accept_failures(context.acceptances, current_date(), summary);
   // A job that is killed meanwhile still has its reports.
-  if (summary.failures() > 0 && status) status = write_suite_reports(campaign.out, summary);
+  Status status = summary.failures() > 0 ? write_suite_reports(campaign.out, summary) : Status();
   campaign.explain_groups(summary, arguments.explain_seconds);
   campaign.add_results(summary);
-  if (!status || arguments.ledger.empty() || interrupted() || summary.total() == 0) return status;
-  return write_ledger(arguments.ledger, key, summary);
+  if (status && !arguments.ledger.empty() && context.earlier) {
+    if (!interrupted() && summary.total() > 0)
+      status = write_ledger(arguments.ledger, key, summary);
+    if (status) status = copy_ledger(arguments.ledger, fs::path(campaign.out) / kLedgerCopy);
+  }
+  return status ? consulted : status;
 }
 
 }  // namespace
@@ -105,6 +142,10 @@ void add_report_options(CLI::App& command, ReportArguments& arguments) {
                   "SQLite file that remembers campaigns: sorts failures into new, known, back "
                   "again, fixed and not run")
       ->excludes(baseline);
+  command
+      .add_flag("--expect-ledger", arguments.expects_ledger,
+                "fail the job if the file of --ledger is missing or empty")
+      ->envname("PLUMBLINE_EXPECT_LEDGER");
   command.add_option("--accept", arguments.accept,
                      "file of failures that do not fail the job: an identity and a last day in "
                      "each line");
@@ -147,7 +188,8 @@ Result<ReportContext> prepare_reports(const Program& program, const ReportArgume
     context.acceptances = std::move(acceptances.value());
   }
   if (arguments.ledger.empty()) return context;
-  if (const auto usable = read_ledger(arguments.ledger, ""); !usable) return usable.error();
+  const auto usable = read_ledger(arguments.ledger, "");
+  if (!usable && !is_damaged_ledger(usable.error(), arguments)) return usable.error();
   return context;
 }
 
@@ -180,6 +222,7 @@ Exit write_reports(const std::string& out, const ReportArguments& arguments,
   reports::add_probe_chances(campaigns, summary);
   reports::add_stores(campaigns, summary);
   if (!campaigns.empty()) summary.occasion = {campaigns.back().commit, campaigns.back().date};
+  summary.time = reports::start_of(campaigns);
   write_run_pages(out, summary);
   Status followed;
   if (context.program != nullptr) {

@@ -26,6 +26,7 @@ struct ReportArguments {
   std::string ledger = {};
   std::string accept = {};
   std::uint64_t explain_seconds = 60;
+  bool expects_ledger = false;
 };
 
 void add_report_options(CLI::App& command, ReportArguments& arguments);

@@ -50,6 +50,7 @@ if(TARGET network_http2)
   plumbline_fuzzer(import SOURCES import.cc ../../real/ctl/import_file.cc ../../real/ctl/text.cc)
   target_link_libraries(fuzz_import PRIVATE nodes_client nodes_json)
   plumbline_fuzzer(acceptances SOURCES acceptances.cc ../../reports/acceptances.cc
+    ../../reports/tracked_failure.cc ../../reports/seed_verdict.cc ../../reports/json_fields.cc
     ../../reports/text.cc DEPS checker_history)
   target_link_libraries(fuzz_acceptances PRIVATE nlohmann_json::nlohmann_json fmt::fmt)
   plumbline_fuzzer(archive SOURCES archive.cc DEPS nodes_backup)

@@ -8,6 +8,7 @@ The archive has that release's examples/programs/node.py, and what this wrote, w
 import json
 import pathlib
 import shutil
+import sqlite3
 import subprocess
 import tempfile
 import unittest
@@ -48,6 +49,21 @@ class Fourth(unittest.TestCase):
         self.assertEqual(failure["status"], "known")
         self.assertEqual(failure["first"], self.failure_in("night")["first"])
         self.assertEqual([rate["seeds"] for rate in failure["rates"]], [1, 2])
+
+    def test_the_statuses_of_its_later_nights_survive(self):
+        with sqlite3.connect(self.folder / "ledger.db") as ledger:
+            for night, status in enumerate(("known", "not seen", "fixed", "fixed before"), 2):
+                ledger.execute("INSERT INTO campaigns SELECT ?, ?, date, ?, build, 1 FROM campaigns"
+                               " LIMIT 1", (night, night, status))
+                ledger.execute("INSERT INTO results VALUES (?, ?, ?, 0, 1)",
+                               (night, IDENTITY, status))
+        self.plumbline("report night --ledger ledger.db", code=1)
+        shutil.copytree(ROOT / "scenarios/suites/smoke", self.folder / "smoke")
+        self.plumbline("sim smoke --seeds 1 --ledger ledger.db --out next", code=0)
+        failure = self.failure_in("next")
+        self.assertEqual((failure["status"], failure["last"]["commit"], len(failure["rates"])),
+                         ("fixed before", "known", 6))
+        self.assertIn("node.py", failure["saved_run"])
 
 
 if __name__ == "__main__":

@@ -148,6 +148,72 @@ class Memory(Case):
         self.assertFalse((self.folder / "out").exists())
 
 
+class Ledger(Case):
+    """Night a has the bug, and night b proves its fix."""
+
+    def setUp(self):
+        super().setUp()
+        self.accept("2000-01-01")
+        self.night("a", "new", code=1)
+        self.accept("2999-01-01")
+        self.sql("""UPDATE failures
+                    SET saved_run = replace(saved_run, '"save_first": 0', '"save_first": 1')""")
+        self.night("b", "fixed", code=0, seed=1)
+
+    def sql(self, script):
+        with sqlite3.connect(self.folder / "L") as ledger:
+            ledger.executescript(script)
+
+    def accept(self, until):
+        self.write("accepted", f"{ONE_HOLDER} {until}\n")
+
+    def night(self, out, status, code, seed=2, **variables):
+        """Reports the night again if it has run. Only seed 2 has the bug."""
+        words = ["sim", "--seed", seed, "--out"] if not (self.folder / out).exists() else ["report"]
+        self.call(*words, out, "--ledger=L", "--accept=accepted", code=code, GITHUB_SHA=out,
+                  PLUMBLINE_EXPLAIN="600" if out == "a" else "0", **variables)
+        failures = self.load(f"{out}/suite.json")["failures"]
+        self.assertEqual("".join(one["status"] for one in failures), status)
+        return [(one["first"]["commit"], one["last"]["commit"]) for one in failures]
+
+    def test_reports_of_old_nights_change_nothing(self):
+        self.assertEqual(self.night("a", "new", code=0), [("a", "a")])
+        self.night("b", "fixed", code=0)
+        self.assertEqual(self.night("c", "fixed before", code=0, seed=1), [("a", "a")])
+
+    def test_a_night_that_is_added_late_takes_its_place_in_time(self):
+        self.sql("DELETE FROM campaigns WHERE id = 1; DELETE FROM results WHERE campaign = 1")
+        self.accept("2999-01-02")
+        self.test_reports_of_old_nights_change_nothing()
+
+    def test_a_return_fails_until_it_is_accepted_anew(self):
+        for out in "cde":
+            self.night(out, "back again", code=1)
+        self.accept("2999-01-02")
+        self.night("c", "back again", code=1)
+        self.night("f", "back again", code=0)
+
+    def test_a_lost_one_is_named_and_comes_back_from_the_artifact(self):
+        (self.folder / "L").unlink()
+        self.night("c", "new", code=1)
+        self.assertIn("the ledger L was missing", self.read("c/suite.md"))
+        self.night("d", "known", code=1)
+        for expected, code in (("true", 3), ("false", 0)):
+            self.write("L", "")
+            self.night(expected, "", code=code, seed=1, PLUMBLINE_EXPECT_LEDGER=expected)
+        shutil.copy(self.folder / "b/ledger-copy.db", self.folder / "L")
+        self.assertEqual(self.night("e", "back again", code=1), [("a", "e")])
+
+    def test_a_damaged_one_is_set_aside_and_the_seeds_run(self):
+        whole = (self.folder / "L").read_bytes()
+        for out, damaged in (("c", whole[:5000]), ("d", whole[:8192].ljust(len(whole), b"x"))):
+            (self.folder / "L").write_bytes(damaged)
+            self.night(out, "", code=3, seed=1)
+            self.assertIn("the ledger L was damaged", self.read(f"{out}/suite.md"))
+            self.assertEqual((self.folder / "L.damaged").read_bytes(), damaged)
+        self.night("e", "new", code=1)
+
+
 class Artifact(Case):
     def test_the_first_seed_of_each_group_is_shrunk_and_explained(self):
         self.call("sim", "--seeds", 10, "--explain", 600, code=1, GITHUB_STEP_SUMMARY="job.md")

@@ -24,13 +24,14 @@ jobs:
       PLUMBLINE_SHARD: ${{ matrix.shard }}/4
       OUT: out/shard-${{ matrix.shard }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - run: if [ -n "$PLUMBLINE_ARCHIVE" ]; then apt-get update && apt-get install -y --no-install-recommends ca-certificates cmake curl g++ make && curl -fsSL "$PLUMBLINE_ARCHIVE" | tar -xz -C /usr/local --strip-components=1; fi
       - run: if [ -d packages ]; then apt-get update && apt-get install -y ./packages/*.deb; fi
+      - run: command -v cmake || { apt-get update && apt-get install -y --no-install-recommends cmake g++ make; }
       - run: cmake -B build -DCMAKE_BUILD_TYPE=Release && cmake --build build
       # Whether enough was tested (status 4) is for the merge to say.
       - run: $PROGRAM sim scenarios --regressions regressions --seeds "$SEEDS" --seed-base "$GITHUB_SHA" --shard auto --accept accepted.txt --out "$OUT" || test $? = 4
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: shard-${{ matrix.shard }}
@@ -46,23 +47,24 @@ jobs:
       contents: read
       checks: write
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v5
+      - uses: actions/download-artifact@v7
         with:
           pattern: shard-*
           path: out
       - run: if [ -n "$PLUMBLINE_ARCHIVE" ]; then apt-get update && apt-get install -y --no-install-recommends ca-certificates cmake curl g++ make && curl -fsSL "$PLUMBLINE_ARCHIVE" | tar -xz -C /usr/local --strip-components=1; fi
       - run: if [ -d packages ]; then apt-get update && apt-get install -y ./packages/*.deb; fi
+      - run: command -v cmake || { apt-get update && apt-get install -y --no-install-recommends cmake g++ make; }
       - run: cmake -B build -DCMAKE_BUILD_TYPE=Release && cmake --build build
       # It also appends suite.md to the summary of the job.
       - run: $PROGRAM merge out/shard-* --out out/all --accept accepted.txt --artifact plumbline-report || { test $? = 4 && echo "::warning::too little was tested; see the report"; }
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: plumbline-report
           path: out/all
           overwrite: true
-      - uses: mikepenz/action-junit-report@v5
+      - uses: mikepenz/action-junit-report@v6
         if: always()
         with:
           report_paths: out/all/junit.xml

@@ -14,6 +14,7 @@ default:
   before_script:
     - if [ -n "$PLUMBLINE_ARCHIVE" ]; then apt-get update && apt-get install -y --no-install-recommends ca-certificates cmake curl g++ make && curl -fsSL "$PLUMBLINE_ARCHIVE" | tar -xz -C /usr/local --strip-components=1; fi
     - if [ -d packages ]; then apt-get update && apt-get install -y ./packages/*.deb; fi
+    - command -v cmake || { apt-get update && apt-get install -y --no-install-recommends cmake g++ make; }
     - cmake -B build -DCMAKE_BUILD_TYPE=Release && cmake --build build
 
 night:

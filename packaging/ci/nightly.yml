@@ -28,11 +28,12 @@ jobs:
       # Only `sim --bin` needs this: Docker's default profile keeps addresses random.
       options: --security-opt seccomp=unconfined
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - run: if [ -n "$PLUMBLINE_ARCHIVE" ]; then apt-get update && apt-get install -y --no-install-recommends ca-certificates cmake curl g++ make && curl -fsSL "$PLUMBLINE_ARCHIVE" | tar -xz -C /usr/local --strip-components=1; fi
       - run: if [ -d packages ]; then apt-get update && apt-get install -y ./packages/*.deb; fi
+      - run: command -v cmake || { apt-get update && apt-get install -y --no-install-recommends cmake g++ make; }
       - run: sh -c "$BUILD"
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v5
         with:
           path: ledger
           key: plumbline-ledger-${{ github.run_id }}-${{ github.run_attempt }}
@@ -41,12 +42,12 @@ jobs:
         env:
           # A cache can vanish. The artifact of each night has a copy of the ledger.
           PLUMBLINE_EXPECT_LEDGER: ${{ github.run_number > 1 }}
-      - uses: actions/cache/save@v4
+      - uses: actions/cache/save@v5
         if: always()
         with:
           path: ledger
           key: plumbline-ledger-${{ github.run_id }}-${{ github.run_attempt }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: plumbline-night

@@ -19,13 +19,13 @@ jobs:
       # Docker's default profile keeps addresses random, so some programs would not repeat.
       options: --security-opt seccomp=unconfined
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl "$RUNTIME"
       - run: if [ -n "$PLUMBLINE_ARCHIVE" ]; then curl -fsSL "$PLUMBLINE_ARCHIVE" | tar -xz -C /usr/local --strip-components=1; fi
       - run: if [ -d packages ]; then apt-get install -y ./packages/*.deb; fi
       - run: sh -c "$BUILD"
       - run: plumbline sim --bin "$NODE" -w broadcast --seeds "$SEEDS" --seed-base "$GITHUB_SHA" --artifact plumbline-report || { test $? = 4 && echo "::warning::too little was tested; see the report"; }
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: plumbline-report

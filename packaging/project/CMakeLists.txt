@@ -1,7 +1,10 @@
 cmake_minimum_required(VERSION 3.25)
 project(lock-service CXX)
 
-find_package(plumbline 0.3 REQUIRED)
+find_package(plumbline 0.3 CONFIG)
+if(NOT plumbline_FOUND)
+  message(FATAL_ERROR "Install Plumbline. In CI, set PLUMBLINE_ARCHIVE to the URL of its archive.")
+endif()
 
 add_executable(lock-service main.cc)
 target_link_libraries(lock-service PRIVATE plumbline::testbed)

@@ -106,6 +106,14 @@ class Nights(installed.Case):
                         "cmake --build build || exit 125; build/lock-service retest ../saved.json")
         self.assertIn(f"{bug} is the first bad commit", told)
 
+    def test_a_bare_image_gets_cmake_and_no_action_needs_node_20(self):
+        for name in ("nightly.yml", "github.yml", "gitlab.yml"):
+            recipe = TEMPLATE.with_name(name)
+            lines = [line for line in shell_lines(recipe, "#", None) if "apt-get" in line]
+            told = self.call("sh", "-c", "\n".join(["PATH=/none; alias apt-get=echo", *lines]))
+            self.assertRegex(told.stdout, "install .* cmake")
+            self.assertNotIn("@v4", recipe.read_text("utf-8"))
+
     def test_this_project_uses_the_template(self):
         ours = (installed.ROOT / ".github/workflows/nightly.yml").read_text("utf-8")
         template = TEMPLATE.read_text("utf-8")

@@ -29,6 +29,19 @@ std::string mistake_in(const Acceptance& line) {
   return {};
 }
 
+// Without a memory, a line may be about a rare failure. It is in doubt only if the job fails.
+void note_unmatched(const std::vector<Acceptance>& acceptances, SuiteSummary& summary) {
+  const bool has_open =
+      std::ranges::count(summary.tracked, "", &TrackedFailure::accepted_until) > 0;
+  if (!has_open && !summary.has_memory) return;
+  for (const Acceptance& line : acceptances) {
+    if (std::ranges::count(summary.tracked, line.identity, &TrackedFailure::identity) > 0) continue;
+    summary.notes.push_back(shortened(line.identity, 200) +
+                            " is accepted, but matches no failure; copy an identity exactly, "
+                            "without quotes, commas or wildcards");
+  }
+}
+
 }  // namespace
 
 checker::Result<std::vector<Acceptance>> parse_acceptances(std::string_view text,
@@ -81,6 +94,7 @@ void accept_failures(const std::vector<Acceptance>& acceptances, const std::stri
       summary.notes.push_back(failure.identity + " was accepted only until " + until);
     }
   }
+  note_unmatched(acceptances, summary);
 }
 
 }  // namespace plumbline::reports

@@ -151,7 +151,7 @@ std::string suite_table(const SuiteSummary& summary, const TableOptions& options
                        summary.clusters.size() - options.clusters_max);
   }
   const std::string others = tracked_lines(summary);
-  return others.empty() ? out : out + "\n" + others;
+  return without_ci_commands(others.empty() ? out : out + "\n" + others);
 }
 
 }  // namespace plumbline::reports

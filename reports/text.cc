@@ -73,6 +73,12 @@ std::size_t offset_of(std::string_view text, std::size_t index) {
   return at;
 }
 
+// GitHub finds these after it has removed the escapes, but not within code.
+bool becomes_link(std::string_view word) {
+  const auto has = [&](std::string_view part) { return word.find(part) != word.npos; };
+  return word.size() > 1 && (has("://") || has("www.") || has("@") || has("#"));
+}
+
 }  // namespace
 
 std::string plain(std::string_view value) { return cleaned(value, false); }
@@ -80,10 +86,35 @@ std::string markup(std::string_view value) { return escaped(cleaned(value, false
 std::string markup_lines(std::string_view value) { return escaped(cleaned(value, true)); }
 
 std::string markdown(std::string_view value) {
+  constexpr std::string_view kBetweenWords = " |`*[]\\!$<>&\"'(),;";
+  const std::string text = plain(value);
   std::string out;
-  for (const char c : markup(value)) {
-    if (std::string_view("|`*_[]\\~#!").find(c) != std::string_view::npos) out += '\\';
-    out += c;
+  for (std::string_view rest = text; !rest.empty();) {
+    const std::string word(
+        rest.substr(0, std::max<std::size_t>(1, rest.find_first_of(kBetweenWords))));
+    rest.remove_prefix(word.size());
+    if (becomes_link(word)) {
+      out += "`" + word + "`";
+      continue;
+    }
+    for (const char c : word) {
+      if (std::string_view("|`*_[]\\~#!$").find(c) != std::string_view::npos) out += '\\';
+      out += c == '<' || c == '>' || c == '&' ? escaped({c}) : std::string{c};
+    }
+  }
+  return out;
+}
+
+std::string without_ci_commands(std::string_view lines) {
+  std::string out;
+  bool is_indent = true;  // which may have any space of Unicode
+  for (; !lines.empty(); lines.remove_prefix(1)) {
+    const char c = lines.front();
+    const bool is_command = (is_indent && lines.starts_with("::")) || lines.starts_with("##[") ||
+                            lines.starts_with("##vso[") || lines.starts_with("##teamcity[");
+    // In this form, a string of JSON keeps its value.
+    out += is_command ? fmt::format("\\u{:04x}", static_cast<int>(c)) : std::string{c};
+    is_indent = c == '\n' || (is_indent && (c <= ' ' || c > '~'));
   }
   return out;
 }

@@ -19,8 +19,10 @@ std::string plain(std::string_view value);
 std::string markup(std::string_view value);
 // The same, but line ends stay, for preformatted blocks.
 std::string markup_lines(std::string_view value);
-// For a cell of a Markdown table.
+// For Markdown, also in a table. What would become a link or a mention is shown as code.
 std::string markdown(std::string_view value);
+// For whole lines in the log of a job, where a CI server obeys "::warning::" and "##[error]".
+std::string without_ci_commands(std::string_view lines);
 // A file name as one word of a shell command, which no program takes for an option. "-" stays.
 std::string shell_word(std::string_view value);
 // The lines without their ends. The last one may lack its end.

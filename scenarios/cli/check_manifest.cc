@@ -138,8 +138,8 @@ Exit check_manifest(const std::string& path, std::uint64_t step_budget) {
   std::size_t width = 4;
   for (const auto& row : rows.value()) width = std::max(width, row.file.size());
   const int file_width = static_cast<int>(width);
-  std::printf("%-*s  %-12s %-19s %-8s %-8s %7s %7s %6s\n", file_width, "file", "model", "level",
-              "expect", "verdict", "ops", "cpu s", "MB");
+  print_text("%-*s  %-12s %-19s %-8s %-8s %7s %7s %6s\n", file_width, "file", "model", "level",
+             "expect", "verdict", "ops", "cpu s", "MB");
   Exit exit = rows.value().empty() ? Exit::kNothingRan : Exit::kPassed;
   std::size_t agreed = 0;
   for (const auto& row : rows.value()) {
@@ -149,19 +149,19 @@ Exit check_manifest(const std::string& path, std::uint64_t step_budget) {
         in_a_process_of_its_own(row, (folder / row.file).string(), step_budget, result, cost);
     const std::string said = remark(row, well, result, cost);
     const std::string verdict(result.readable ? name_of(result.verdict) : "-");
-    std::printf("%-*s  %-12s %-19s %-8s %-8s %7llu %7.3f %6.1f %s\n", file_width, row.file.c_str(),
-                row.model.c_str(), row.level.c_str(), row.expect.c_str(), verdict.c_str(),
-                static_cast<unsigned long long>(result.operations), cost.seconds, cost.megabytes,
-                said.c_str());
+    print_text("%-*s  %-12s %-19s %-8s %-8s %7llu %7.3f %6.1f %s\n", file_width, row.file.c_str(),
+               row.model.c_str(), row.level.c_str(), row.expect.c_str(), verdict.c_str(),
+               static_cast<unsigned long long>(result.operations), cost.seconds, cost.megabytes,
+               said.c_str());
     if (result.readable && row.operations && *row.operations != result.operations) {
-      std::printf("  has %llu operations, but the manifest expects %llu\n",
-                  static_cast<unsigned long long>(result.operations),
-                  static_cast<unsigned long long>(*row.operations));
+      print_text("  has %llu operations, but the manifest expects %llu\n",
+                 static_cast<unsigned long long>(result.operations),
+                 static_cast<unsigned long long>(*row.operations));
     }
     agreed += said.empty() ? 1 : 0;
     exit = worst(exit, exit_of_remark(said));
   }
-  std::printf("%zu of %zu as expected\n", agreed, rows.value().size());
+  print_text("%zu of %zu as expected\n", agreed, rows.value().size());
   return exit;
 }
 

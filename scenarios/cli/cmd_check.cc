@@ -14,7 +14,6 @@
 #include "checker/formats/load.h"
 #include "checker/verdict/render.h"
 #include "checker/verdict/verdict_json.h"
-#include "nodes/base/for_terminal.h"
 #include "nodes/base/json/json.h"
 #include "reports/check_page.h"
 #include "reports/text.h"
@@ -88,7 +87,7 @@ std::optional<std::string> write_page(const CheckArguments& arguments, const std
 void print(const CheckArguments& arguments, const std::string& path,
            const checker::CheckResult& result, const checker::History& history) {
   if (arguments.format == "text") {
-    std::printf("%s", for_terminal(path + ": " + checker::render_text(result, history)).c_str());
+    print_text("%s: %s", path.c_str(), checker::render_text(result, history).c_str());
     if (checker::may_be_excerpt(history, arguments.options, result)) {
       std::printf(
           "  if the file is only a part of a history, --params excerpt allows earlier writes\n");

@@ -1,7 +1,6 @@
 // plumbline replay: one run again, in detail. It first says whether this is the same run as the one
 // that was recorded.
 
-#include <cstdio>
 #include <filesystem>
 
 #include "nodes/base/hex.h"
@@ -63,7 +62,7 @@ reports::Trace read_recorded(const sim::TraceRecorder& trace) {
 }
 
 void print_events(const std::vector<std::string>& lines) {
-  for (const std::string& line : lines) std::printf("  %s\n", line.c_str());
+  for (const std::string& line : lines) print_text("  %s\n", line.c_str());
 }
 
 Exit refuse_replay(const Error& error) {
@@ -112,50 +111,49 @@ void print_stop(scenarios::SimRun& run, const std::vector<std::string>& events,
                        {"nodes", reports::lines_of(nodes)}});
   }
   print_events(events);
-  std::printf("stopped at event %llu, %.6f s\n%s",
-              static_cast<unsigned long long>(simulation.events()),
-              static_cast<double>(simulation.now().ns) / 1e9, run.describe_nodes().c_str());
+  print_text("stopped at event %llu, %.6f s\n%s",
+             static_cast<unsigned long long>(simulation.events()),
+             static_cast<double>(simulation.now().ns) / 1e9, run.describe_nodes().c_str());
 }
 
 void print_replay(const scenarios::RunFile& file, const Replayed& replayed, bool is_filtered) {
   const scenarios::RunResult& result = replayed.result;
-  std::printf("%s %s: %s%s%s\n", file.scenario.name.c_str(),
-              scenarios::seed_text(file.seed).c_str(), scenarios::name_of(result.verdict),
-              result.property.empty() ? "" : ", ", result.property.c_str());
+  print_text("%s %s: %s%s%s\n", file.scenario.name.c_str(), scenarios::seed_text(file.seed).c_str(),
+             scenarios::name_of(result.verdict), result.property.empty() ? "" : ", ",
+             result.property.c_str());
   const bool failed = result.verdict != scenarios::RunVerdict::kPass;
   if (is_filtered)
-    std::printf("%s:\n", reports::counted(replayed.events->size(), "chosen line").c_str());
-  if (failed && !is_filtered) std::printf("the last events:\n");
+    print_text("%s:\n", reports::counted(replayed.events->size(), "chosen line").c_str());
+  if (failed && !is_filtered) print_text("the last events:\n");
   print_events(*replayed.events);
-  if (failed) std::printf("%s\n", result.sentence.c_str());
+  if (failed) print_text("%s\n", result.sentence.c_str());
   for (std::size_t i = 1; i < result.stalls.size(); ++i)
-    std::printf("  %s\n", reports::plain(result.stalls[i].text).c_str());
+    print_text("  %s\n", reports::plain(result.stalls[i].text).c_str());
   for (const std::string_view line : reports::lines_of(result.nodes))
-    std::printf("  %s\n", reports::plain(line).c_str());
-  if (!result.last_output.empty()) std::printf("its last output:\n%s", result.last_output.c_str());
-  if (replayed.death) std::fputs(death_text(*replayed.death, result.sentence).c_str(), stdout);
+    print_text("  %s\n", reports::plain(line).c_str());
+  if (!result.last_output.empty()) print_text("its last output:\n%s", result.last_output.c_str());
+  if (replayed.death) print_text("%s", death_text(*replayed.death, result.sentence).c_str());
   if (!result.unused_overrides.empty()) {
-    std::printf("%zu of %zu overrides had no effect, first %s: %s\n",
-                result.unused_overrides.size(), file.overrides.size(),
-                result.unused_overrides.front().c_str(),
-                file.build == build_id_for(file.scenario)
-                    ? "the run ended before these decisions"
-                    : "the run ended before these decisions, or the code has changed");
+    print_text("%zu of %zu overrides had no effect, first %s: %s\n", result.unused_overrides.size(),
+               file.overrides.size(), result.unused_overrides.front().c_str(),
+               file.build == build_id_for(file.scenario)
+                   ? "the run ended before these decisions"
+                   : "the run ended before these decisions, or the code has changed");
   }
   const std::string hash = hex16(result.trace_hash);
   if (file.is_edited) {
-    std::printf("trace hash %s; the run was changed after it was recorded\n", hash.c_str());
+    print_text("trace hash %s; the run was changed after it was recorded\n", hash.c_str());
   } else if (file.trace_hash.empty()) {
-    std::printf("trace hash %s, %llu events\n", hash.c_str(),
-                static_cast<unsigned long long>(result.events));
+    print_text("trace hash %s, %llu events\n", hash.c_str(),
+               static_cast<unsigned long long>(result.events));
   } else if (file.trace_hash == hash) {
-    std::printf("trace hash %s, identical to the recorded run\n", hash.c_str());
+    print_text("trace hash %s, identical to the recorded run\n", hash.c_str());
   } else if (file.build != build_id_for(file.scenario)) {
-    std::printf("trace hash %s; the run was recorded with %s by another build (%s)\n", hash.c_str(),
-                file.trace_hash.c_str(), file.build.c_str());
+    print_text("trace hash %s; the run was recorded with %s by another build (%s)\n", hash.c_str(),
+               file.trace_hash.c_str(), file.build.c_str());
   } else {
-    std::printf("trace hash %s, but the same build recorded %s: the run is not deterministic\n",
-                hash.c_str(), file.trace_hash.c_str());
+    print_text("trace hash %s, but the same build recorded %s: the run is not deterministic\n",
+               hash.c_str(), file.trace_hash.c_str());
   }
 }
 

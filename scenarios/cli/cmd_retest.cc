@@ -63,12 +63,12 @@ std::string ending_text(reports::Retest::Ending ending) {
 }
 
 void print_retest(const std::string& identity, const reports::Retest& found) {
-  std::printf("%s\n", reports::plain(identity).c_str());
+  print_text("%s\n", reports::plain(identity).c_str());
   for (std::size_t i = 0; i < found.own.size(); ++i)
-    std::printf("the %s run %s\n", i == 0 ? "saved" : "whole", ending_text(found.own[i]).c_str());
+    print_text("the %s run %s\n", i == 0 ? "saved" : "whole", ending_text(found.own[i]).c_str());
   for (const std::string& other : found.other_failures)
-    std::printf("another failure: %s\n", reports::plain(other).c_str());
-  std::printf("%s: %s\n", word_of(found.answer()).c_str(), found.describe().c_str());
+    print_text("another failure: %s\n", reports::plain(other).c_str());
+  print_text("%s: %s\n", word_of(found.answer()).c_str(), found.describe().c_str());
   if (found.answer() != Answer::kUnproven) return;
   std::puts(
       found.saved.whole == 0

@@ -92,20 +92,20 @@ void print_end(const ShrinkArguments& arguments, const scenarios::Scenario& give
                 {"replay", end.smallest.replay}});
     return;
   }
-  std::printf("%s -> %s\n", cluster_size_text(given).c_str(),
-              cluster_size_text(end.smallest.scenario).c_str());
-  std::printf("%s -> %s; %s left of %zu, %s, %llu s\n", size_text(end.before).c_str(),
-              size_text(end.after).c_str(),
-              reports::counted(end.after.decisions(), "decision").c_str(), end.before.decisions(),
-              reports::counted(end.trials, "run").c_str(),
-              static_cast<unsigned long long>(end.seconds));
-  std::printf("it fails in %lu of %lu neighbouring runs%s\n", failed.part, failed.whole,
-              reports::proves_fix(failed, failed.whole)
-                  ? ""
-                  : ", too few for a retest to prove a fix; another seed may be better");
-  std::printf("%s, %s\nreplay: %s\n", end.smallest.verdict.c_str(), end.smallest.property.c_str(),
-              end.smallest.replay.c_str());
-  if (!page.empty()) std::printf("report: %s\n", page.c_str());
+  print_text("%s -> %s\n", cluster_size_text(given).c_str(),
+             cluster_size_text(end.smallest.scenario).c_str());
+  print_text("%s -> %s; %s left of %zu, %s, %llu s\n", size_text(end.before).c_str(),
+             size_text(end.after).c_str(),
+             reports::counted(end.after.decisions(), "decision").c_str(), end.before.decisions(),
+             reports::counted(end.trials, "run").c_str(),
+             static_cast<unsigned long long>(end.seconds));
+  print_text("it fails in %lu of %lu neighbouring runs%s\n", failed.part, failed.whole,
+             reports::proves_fix(failed, failed.whole)
+                 ? ""
+                 : ", too few for a retest to prove a fix; another seed may be better");
+  print_text("%s, %s\nreplay: %s\n", end.smallest.verdict.c_str(), end.smallest.property.c_str(),
+             end.smallest.replay.c_str());
+  if (!page.empty()) print_text("report: %s\n", page.c_str());
 }
 
 Exit run_shrink(const Program& program, ShrinkArguments arguments) {

@@ -66,7 +66,7 @@ Exit run_why(const Program& program, const WhyArguments& arguments) {
       complain("the chain of causes is missing: " + so_far.error().detail);
       exit = Exit::kInfrastructure;
     } else if (!is_json) {
-      std::fputs(reports::story_text(*so_far).c_str(), stdout);
+      print_text("%s", reports::story_text(*so_far).c_str());
       std::fflush(stdout);
     }
   };
@@ -80,7 +80,8 @@ Exit run_why(const Program& program, const WhyArguments& arguments) {
     return Exit::kNothingRan;
   }
   if (is_json || options.futures > 0) {
-    std::fputs((is_json ? reports::why_json(*why) : reports::why_text(*why)).c_str(), stdout);
+    const std::string text = is_json ? reports::why_json(*why) : reports::why_text(*why);
+    std::fputs(reports::without_ci_commands(text).c_str(), stdout);
   } else {
     std::puts("To see when the failure became likely, add --futures 8.");
   }
@@ -89,7 +90,7 @@ Exit run_why(const Program& program, const WhyArguments& arguments) {
     return Exit::kInfrastructure;
   }
   const std::string page = write_run_page(folder_for(arguments));
-  if (!is_json) std::printf("\nreport: %s\n", page.c_str());
+  if (!is_json) print_text("\nreport: %s\n", page.c_str());
   return exit;
 }
 

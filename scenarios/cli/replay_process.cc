@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <fstream>
 
+#include "scenarios/cli/terminal.h"
 #include "scenarios/explore/temporary_folder.h"
 
 namespace plumbline::cli {
@@ -49,7 +50,7 @@ Exit replay_in_child(scenarios::Recording& recording, const std::function<Exit()
   const scenarios::JobEnd end = scenarios::ForkPool(limits).run_all({job}).front();
   ::close(real_stdout);
   if (!end.has_answer()) return on_death(end);
-  std::fputs(end.errors.c_str(), stderr);
+  print_errors(end.errors);
   return static_cast<Exit>(std::stoi(end.answer));
 }
 

@@ -232,7 +232,7 @@ Exit write_reports(const std::string& out, const ReportArguments& arguments,
   Status written = write_suite_reports(out, summary);
   if (written) written = followed;
   if (arguments.format == "json") {
-    std::printf("%s\n", reports::suite_json(summary).c_str());
+    std::puts(reports::without_ci_commands(reports::suite_json(summary)).c_str());
   } else {
     const reports::TableOptions table{.colour = use_color(arguments.terminal),
                                       .waits = arguments.waits};

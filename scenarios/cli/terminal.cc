@@ -5,8 +5,12 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdarg>
 #include <cstdio>
 #include <cstdlib>
+
+#include "nodes/base/for_terminal.h"
+#include "reports/text.h"
 
 namespace plumbline::cli {
 namespace {
@@ -29,6 +33,10 @@ void on_interrupt(int) {
   interrupts = 1;
 }
 
+void print_escaped(std::string_view lines, std::FILE* stream) {
+  std::fputs(reports::without_ci_commands(for_terminal(lines)).c_str(), stream);
+}
+
 }  // namespace
 
 bool use_color(const TerminalOptions& options) {
@@ -44,10 +52,25 @@ reports::ProgressStyle progress_style(const TerminalOptions& options) {
                                       : reports::ProgressStyle::kPlain;
 }
 
-void print_json(const reports::Json& json) { std::printf("%s\n", reports::dumped(json).c_str()); }
+void print_text(const char* format, ...) {
+  std::va_list values;
+  va_start(values, format);
+  char* text = nullptr;
+  const int length = ::vasprintf(&text, format, values);
+  va_end(values);
+  if (length < 0) return;
+  print_escaped(text, stdout);
+  std::free(text);
+}
+
+void print_errors(const std::string& lines) { print_escaped(lines, stderr); }
+
+void print_json(const reports::Json& json) {
+  std::puts(reports::without_ci_commands(reports::dumped(json)).c_str());
+}
 
 void complain(const std::string& line) {
-  std::fprintf(stderr, "%s: %s\n", program_invocation_short_name, line.c_str());
+  print_errors(program_invocation_short_name + (": " + line) + "\n");
 }
 
 bool interrupted() { return interrupts != 0; }

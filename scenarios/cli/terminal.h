@@ -17,6 +17,12 @@ struct TerminalOptions {
 bool use_color(const TerminalOptions& options);
 reports::ProgressStyle progress_style(const TerminalOptions& options);
 
+// Like printf, for lines with text from a node or a file. Neither a terminal nor a CI server obeys
+// what this and the next three print.
+[[gnu::format(printf, 1, 2)]] void print_text(const char* format, ...);
+// Lines on standard error.
+void print_errors(const std::string& lines);
+
 // One line on standard output.
 void print_json(const reports::Json& json);
 

@@ -48,6 +48,19 @@ std::optional<Json> parse_exactly(std::string_view text) {
   return parse_json_text(wrapped);
 }
 
+// The parser's column and reason, without its copy of the text.
+std::string syntax_error_of(std::string_view text) {
+  try {
+    parse_json_or_throw(text);
+  } catch (const Json::exception& error) {
+    const std::string_view what = error.what();
+    const std::size_t column = what.find("column");
+    const std::size_t begin = column == what.npos ? what.find(' ') + 1 : column;
+    return reports::shortened(what.substr(begin, what.find("; last read") - begin), 200);
+  }
+  return {};
+}
+
 std::optional<Done> done_of(const Json& json) {
   Done done{.wake_ns = integer_of(member(json, "wake_ns")),
             .role = label_of(text_in(json, "role")),
@@ -75,6 +88,10 @@ Result<Line> parse_line(std::string_view text) {
   };
   std::optional<Json> json = parse_exactly(text);
   if (!json) return refuse("JSON that is nested too deeply", "use at most 100 levels");
+  if (json->is_discarded() && text.starts_with('{')) {
+    return refuse("a line that is no JSON object",
+                  syntax_error_of(text) + "; write each message as one line of JSON in UTF-8");
+  }
   if (!json->is_object()) {
     return refuse("a line that is no JSON object",
                   "print one message on each line of stdout, and all other text to stderr");

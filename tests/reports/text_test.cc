@@ -32,6 +32,16 @@ TEST(Text, EscapesMarkup) {
   EXPECT_EQ(markdown("a|b`c_<d>"), "a\\|b\\`c\\_&lt;d&gt;");
 }
 
+TEST(Text, MarkdownShowsTheValueAndLinksNothing) {
+  EXPECT_EQ(markdown("KeyError: 'term' &lt; $x$"), "KeyError: 'term' &amp;lt; \\$x\\$");
+  EXPECT_EQ(markdown("(http://a/b_c) @me|#12"), "(`http://a/b_c`) `@me`\\|`#12`");
+}
+
+TEST(Text, NoLineIsACommandForCi) {
+  EXPECT_EQ(without_ci_commands("a::b\n \t::error::x ###[group]"),
+            "a::b\n \t\\u003a:error::x #\\u0023#[group]");
+}
+
 TEST(Text, ShortensByCharactersNotBytes) {
   EXPECT_EQ(shortened("abcdef", 6), "abcdef");
   EXPECT_EQ(shortened("ääääääääää", 6), "ääää…ä");

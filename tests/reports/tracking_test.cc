@@ -132,7 +132,8 @@ TEST_F(Nights, AnAcceptanceHoldsThroughItsLastDay) {
   EXPECT_THAT(suite_junit(last), HasSubstr("failures=\"0\""));
   accept_failures({{kStale, "2027-01-31"}, {kLost, "2099-01-01"}}, "2027-02-01", late);
   EXPECT_EQ(late.worst_open_failure(), SeedVerdict::kViolation);
-  EXPECT_THAT(late.notes, ElementsAre(HasSubstr("only until 2027-01-31")));
+  EXPECT_THAT(late.notes, ElementsAre(HasSubstr("only until 2027-01-31"),
+                                      HasSubstr("lost-write is accepted, but matches no")));
 }
 
 TEST_F(Nights, AnAcceptanceDoesNotCoverAReturn) {

@@ -239,6 +239,33 @@ class Artifact(Case):
         self.assertRegex(self.read("out/suite.html"), r"<dd>\d{4}-\d\d-\d\d</dd>(?s:.*)3f9c3f9c")
 
 
+class UsersText(Case):
+    def simulate(self, line):
+        shutil.copy(ROOT / "examples/programs/node.py", self.folder)
+        self.write("node.py", self.read("node.py").replace('messages.add(body["message"])', line))
+        return self.plumbline("sim", "--bin=./node.py", "-w", "broadcast", "--node-count=1",
+                              "--seeds=1", "--explain=0", code=1)
+
+    def test_the_words_of_a_node_are_shown_and_not_obeyed(self):
+        told = self.simulate(r"""sys.exit("::warning::x\nKeyError: 'term' @me ##[error]")""")
+        self.assertIn("KeyError: 'term' `@me`", self.read("out/suite.md"))
+        told += self.plumbline("replay", "out/runs/broadcast-0x1", code=1)
+        self.assertIn(":warning::x", told)
+        self.assertNotRegex(told, r"(?m)^\s*::|##\[")
+
+    def test_a_broken_message_gets_its_column_and_reason(self):
+        for line, reason in ((b'{"a":Infinity}\n', "column 6: .*invalid literal"),
+                             (b'{"a":"\xfc"}\n', "column 7: .*UTF-8 byte")):
+            self.assertRegex(self.simulate(f"__import__('os').write(1, {line})"), reason)
+
+    def test_an_accepted_identity_that_matches_nothing_is_noted(self):
+        lines = [form % ONE_HOLDER for form in ('"%s"', "`%s`", "%s,", "%s*", "%ss")]
+        self.write("accepted", "".join(f"{line} 2999-01-01\n" for line in lines))
+        told = self.call("sim", "--seed=2", "--explain=0", "--accept=accepted", code=1).stdout
+        for line in lines:
+            self.assertIn(f"{line} is accepted, but matches no failure", told)
+
+
 class Scenarios(Case):
     def test_the_smallest_scenario_is_useful_and_green(self):
         page = (ROOT / "docs/testing/simulating.md").read_text("utf-8")

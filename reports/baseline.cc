@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "checker/history/whole_file.h"
 #include "reports/json_fields.h"
 #include "reports/suite.h"
 
@@ -7,12 +8,12 @@ namespace plumbline::reports {
 
 checker::Result<std::set<std::string>> read_baseline(const std::string& path) {
   using Kind = checker::Problem::Kind;
-  const auto content = file_content(path);
+  const auto content = checker::read_whole_file(path);
   if (!content) {
     return checker::Problem{
-        .kind = Kind::kIo, .file = path, .reason = "the baseline cannot be read"};
+        .kind = Kind::kIo, .file = path, .reason = "the baseline " + content.problem().reason};
   }
-  const Json json = parsed(*content);
+  const Json json = parsed(content.value());
   if (count_in(json, "format") != 1 || !member(json, "clusters").is_array()) {
     return checker::Problem{
         .kind = Kind::kMalformed,

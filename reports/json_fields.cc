@@ -1,8 +1,9 @@
 #include "reports/json_fields.h"
 
-#include <array>
 #include <charconv>
-#include <fstream>
+#include <utility>
+
+#include "checker/history/whole_file.h"
 
 namespace plumbline::reports {
 namespace {
@@ -55,15 +56,9 @@ std::optional<std::uint64_t> seed_in(const Json& object, const char* name) {
 }
 
 std::optional<std::string> file_content(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  if (!file) return std::nullopt;
-  // Unlike an iterator, read() does not throw when the path is a folder.
-  std::string content;
-  std::array<char, 1 << 16> chunk;
-  while (file.read(chunk.data(), chunk.size()) || file.gcount() > 0) {
-    content.append(chunk.data(), static_cast<std::size_t>(file.gcount()));
-  }
-  return file.bad() ? std::nullopt : std::optional(std::move(content));
+  constexpr std::uint64_t kMibMax = 16 << 10;  // the results of millions of seeds
+  checker::Result<std::string> content = checker::read_whole_file(path, kMibMax);
+  return content ? std::optional(std::move(content.value())) : std::nullopt;
 }
 
 Json parsed(const std::string& text) { return Json::parse(text, nullptr, false); }

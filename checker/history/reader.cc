@@ -149,13 +149,24 @@ class Reader {
   }
   Problem malformed(std::string reason) const { return problem(Kind::kMalformed, reason); }
 
+  Lines::Next skip_blank_lines() {
+    Lines::Next next = lines_.next();
+    while ((next == Lines::Next::kLine || next == Lines::Next::kPartial) &&
+           lines_.text().find_first_not_of(" \t\r") == std::string_view::npos)
+      next = lines_.next();
+    return next;
+  }
+
+  std::string_view text_without_cr() const {
+    return lines_.text().substr(0, lines_.text().size() - (lines_.text().ends_with('\r') ? 1 : 0));
+  }
+
   // A line in text(), or the problem that there is none.
-  Status next_line() {
-    switch (lines_.next()) {
-      case Lines::Next::kLine:
-        if (lines_.text().empty()) return malformed("empty line");
-        return Done{};
+  Status next_line(bool is_first = false) {
+    switch (skip_blank_lines()) {
+      case Lines::Next::kLine: return Done{};
       case Lines::Next::kEnd:
+        if (is_first) return problem(Kind::kTruncated, "the file is empty");
         return problem(Kind::kTruncated, "truncated: the trailer is missing" + so_far());
       case Lines::Next::kPartial:
         // Editors drop the last line end. The checksum shows whether the file is complete.
@@ -176,11 +187,7 @@ class Reader {
   }
 
   Result<Meta> read_header() {
-    if (auto done = next_line(); !done) {
-      const bool empty = lines_.number() == 0 && done.problem().kind == Kind::kTruncated;
-      if (empty) return problem(Kind::kTruncated, "the file is empty");
-      return done.problem();
-    }
+    if (auto done = next_line(true); !done) return done.problem();
     LineJson line(lines_.text());
     if (line.fault().empty() && !line.has(format::kHeader)) {
       return malformed("not a history: the first line has no member 'plumbline_history'");
@@ -200,15 +207,18 @@ class Reader {
   }
 
   void add_to_checksum() {
-    windows_ = windows_ || lines_.text().ends_with('\r');
-    checksum_.add(lines_.text());
+    if (!checksum_with_cr_ && lines_.text().ends_with('\r')) checksum_with_cr_ = checksum_;
+    checksum_.add(text_without_cr());
     checksum_.add("\n");
+    if (!checksum_with_cr_) return;
+    checksum_with_cr_->add(lines_.text());
+    checksum_with_cr_->add("\n");
   }
 
   // True after the trailer.
   Result<bool> read_event_or_trailer() {
     if (auto done = next_line(); !done) return done.problem();
-    auto event = scan_event(lines_.text());
+    auto event = scan_event(text_without_cr());
     if (!event) {
       LineJson line(lines_.text());
       if (line.fault().empty() && line.has(format::kTrailer)) return read_trailer(line);
@@ -228,24 +238,15 @@ class Reader {
     if (!checksum) line.blame("member 'checksum' must be 16 lower-case hexadecimal digits");
     if (version != format::kVersion) line.blame("the version differs from that of the header");
     if (!line.fault().empty()) return malformed(line.fault());
-    if (*checksum != checksum_.value()) {
-      return problem(
-          Kind::kChecksum,
-          "the checksum does not match the lines before it" +
-              std::string(windows_ ? ", which end with CR LF as on Windows; save the file "
-                                     "with LF, or copy it in binary mode"
-                                   : ""));
-    }
+    if (*checksum != checksum_.value() &&
+        *checksum != checksum_with_cr_.value_or(checksum_).value())
+      return problem(Kind::kChecksum, "the checksum does not match the lines before it");
     if (static_cast<std::uint64_t>(operations) != events_.operations()) {
       return problem(Kind::kChecksum, "the trailer counts " + count_text(operations, "operation") +
                                           ", but the file has " +
                                           std::to_string(events_.operations()));
     }
-    for (Lines::Next next = lines_.next(); next != Lines::Next::kEnd; next = lines_.next()) {
-      if (next != Lines::Next::kLine ||
-          lines_.text().find_first_not_of(" \t\r") != std::string::npos)
-        return malformed("data after the trailer");
-    }
+    if (skip_blank_lines() != Lines::Next::kEnd) return malformed("data after the trailer");
     return true;
   }
 
@@ -253,7 +254,7 @@ class Reader {
   const std::string& file_;
   Events events_;
   format::Checksum checksum_;
-  bool windows_ = false;  // Some line has the end that Windows gives it.
+  std::optional<format::Checksum> checksum_with_cr_;  // The writer may have written CR LF itself.
 };
 
 }  // namespace

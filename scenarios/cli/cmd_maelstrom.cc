@@ -2,14 +2,15 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <fstream>
 #include <memory>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "checker/history/whole_file.h"
 #include "nodes/base/for_terminal.h"
 #include "nodes/base/typed_text.h"
 #include "reports/suite.h"
@@ -57,7 +58,10 @@ constexpr std::pair<const char*, const char*> kLogFlags[] = {
 Result<std::vector<std::string>> node_names_of(const MaelstromArguments& given) {
   if (given.node_count) return std::vector<std::string>();
   std::vector<std::string> names = given.names;
-  std::ifstream file(given.names_file);
+  const auto text =
+      given.names_file.empty() ? std::string() : checker::read_whole_file(given.names_file, 1);
+  if (!text) return Error{Errc::kInvalid, "--nodes-file " + text.problem().text()};
+  std::istringstream file(text.value());
   for (std::string name; file >> name;) names.push_back(name);
   if (names.empty() && given.names_file.empty()) names = {"n1", "n2", "n3", "n4", "n5"};
   if (!names.empty() && std::ssize(names) <= kBinNodesMax) return names;

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "checker/history/whole_file.h"
 #include "nodes/base/hash.h"
 #include "nodes/base/hex.h"
 #include "reports/campaign_records.h"
@@ -179,11 +180,14 @@ Result<ReportContext> prepare_reports(const Program& program, const ReportArgume
     context.earlier = std::move(earlier.value());
   }
   if (!arguments.accept.empty()) {
-    const auto text = reports::file_content(arguments.accept);
-    if (!text)
-      return Error{Errc::kInvalid, "--accept " + arguments.accept +
-                                       ": cannot be read; create the file, which may be empty"};
-    auto acceptances = reports::parse_acceptances(*text, arguments.accept);
+    const auto text = checker::read_whole_file(arguments.accept);
+    if (!text) {
+      std::error_code error;
+      const char* const advice =
+          fs::exists(arguments.accept, error) ? "" : "; create the file, which may be empty";
+      return Error{Errc::kInvalid, "--accept " + text.problem().text() + advice};
+    }
+    auto acceptances = reports::parse_acceptances(text.value(), arguments.accept);
     if (!acceptances) return Error{Errc::kInvalid, acceptances.problem().text()};
     context.acceptances = std::move(acceptances.value());
   }

@@ -1,8 +1,8 @@
 #include "scenarios/model/run.h"
 
 #include <fstream>
-#include <sstream>
 
+#include "checker/history/whole_file.h"
 #include "nodes/base/json/json.h"
 
 namespace plumbline::model {
@@ -38,9 +38,9 @@ Status save_run(const ModelRun& run, const std::string& path) {
 }
 
 Result<ModelRun> load_run(const std::string& path) {
-  std::ifstream file(path);
-  if (!file) return Error{Errc::kNotFound, path + ": cannot be read"};
-  const Json json = parse_json_text<Json>((std::ostringstream() << file.rdbuf()).str());
+  const auto text = checker::read_whole_file(path);
+  if (!text) return Error{Errc::kNotFound, text.problem().text()};
+  const Json json = parse_json_text<Json>(text.value());
   if (!json.is_object()) return malformed(path, "not a saved run of the model checker");
   if (json.value("version", 0) != kVersion)
     return malformed(path,

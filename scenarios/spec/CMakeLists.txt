@@ -1,1 +1,1 @@
-plumbline_room(scenarios_spec DEPS nodes_base nodes_json)
+plumbline_room(scenarios_spec DEPS nodes_base nodes_json checker_history)

@@ -3,10 +3,10 @@
 #include <cerrno>
 #include <fstream>
 #include <set>
-#include <sstream>
 #include <system_error>
 #include <vector>
 
+#include "checker/history/whole_file.h"
 #include "nodes/base/json/json.h"
 
 namespace plumbline::scenarios {
@@ -102,12 +102,9 @@ std::string pretty(const Json& json) {
 }
 
 Result<std::string> read_text(const std::string& path) {
-  errno = 0;
-  std::ifstream file(path, std::ios::binary);
-  std::ostringstream text;
-  if (file) text << file.rdbuf();
-  if (!file) return Error{Errc::kNotFound, path + ": cannot be read" + reason()};
-  return std::move(text).str();
+  checker::Result<std::string> text = checker::read_whole_file(path);
+  if (!text) return Error{Errc::kNotFound, text.problem().text()};
+  return std::move(text.value());
 }
 
 Status write_text(const std::string& path, std::string_view text) {

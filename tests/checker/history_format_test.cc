@@ -185,7 +185,7 @@ TEST(HistoryFormat, TheExampleInTheDocumentIsRight) {
 
 TEST(HistoryProblems, Envelope) {
   EXPECT_EQ(problem_of(""), "h.jsonl: the file is empty");
-  EXPECT_EQ(problem_of("\n"), "h.jsonl:1: empty line");
+  EXPECT_EQ(problem_of("\n"), "h.jsonl:1: the file is empty");
   EXPECT_EQ(problem_of("{}\n"),
             "h.jsonl:1: not a history: the first line has no member 'plumbline_history'");
   EXPECT_EQ(problem_of("{\"plumbline_history\":2}\n"),
@@ -307,15 +307,16 @@ TEST(HistoryProblems, Returns) {
               "3: a cas that succeeded must not have a second result");
 }
 
-TEST(HistoryProblems, WhatOtherProgramsMadeOfAFileIsNamed) {
+TEST(HistoryProblems, WhatOtherProgramsMadeOfAFileIsReadOrNamed) {
   std::string windows;
   for (const char c : sealed(kHeader + kPut + kPutOk, 1)) {
     windows += c == '\n' ? "\r\n" : std::string(1, c);
   }
-  EXPECT_EQ(
-      problem_of(windows),
-      "h.jsonl:4: the checksum does not match the lines before it, which end with CR LF as on "
-      "Windows; save the file with LF, or copy it in binary mode");
+  EXPECT_EQ(problem_of(windows), "no problem");
+  EXPECT_EQ(problem_of(replaced(windows, "\n", "\n  \r\n\n") + " "), "no problem");
+  EXPECT_EQ(problem_of(sealed(kHeader + replaced(kPut, "\n", "\r\n") + kPutOk, 1)), "no problem");
+  EXPECT_EQ(problem_of(replaced(windows, "[7]", "[8]")),
+            "h.jsonl:4: the checksum does not match the lines before it");
   expect_line(
       replaced(kPut, "[7]", "[[1,18446744073709551615]]"),
       "2: member 'arguments' contains 18446744073709551615, which exceeds 64 bits with sign; "

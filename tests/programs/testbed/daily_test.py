@@ -316,6 +316,20 @@ class Scenarios(Case):
                       self.call("explain", ONE_HOLDER, code=0).stdout)
 
 
+class UsersFiles(Case):
+    def test_a_huge_or_endless_one_is_refused(self):
+        with open(self.folder / "huge", "wb") as file:
+            file.truncate(3 << 30)
+        for words in ("sim --accept huge", "sim --baseline huge", "sim huge", "replay huge",
+                      "sim --regressions huge", "sim --accept /dev/zero"):
+            self.refused(*words.split(), code=2, line="it has more than 256 MiB")
+
+    def test_a_history_may_have_cr_lf_and_blank_lines(self):
+        self.plumbline("replay", "--seed=1", "--scenario", SMOKE, "--out=run", code=0)
+        self.write("edited", self.read("run/history.jsonl").replace("\n", "\r\n  \r\n"))
+        self.plumbline("check", "edited", code=0)
+
+
 class Calls(Case):
     def test_calls_between_nodes_have_names_and_a_timeout_leaves_a_record(self):
         self.write("slow.json", json.dumps({

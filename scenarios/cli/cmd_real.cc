@@ -230,21 +230,21 @@ Status RealJob::save(const RunResult& result) const {
 
 void RealJob::print(const RunResult& result, const harness::RealRun& run) const {
   if (arguments_.format == "json") {
-    std::printf("%s\n", scenarios::to_json(line_of(result)).c_str());
+    std::puts(reports::without_ci_commands(scenarios::to_json(line_of(result))).c_str());
     return;
   }
-  std::printf("%s\n", real_tables(result, run.leader_changes(), run.time_of_faults(),
-                                  arguments_.server_run.rate.value_or(0))
-                          .c_str());
-  for (const std::string& remark : run.remarks()) std::printf("note: %s\n", remark.c_str());
+  print_text("%s\n", real_tables(result, run.leader_changes(), run.time_of_faults(),
+                                 arguments_.server_run.rate.value_or(0))
+                         .c_str());
+  for (const std::string& remark : run.remarks()) print_text("note: %s\n", remark.c_str());
   const std::string idle = settings_without_effect(request_.scenario, setup_);
-  if (!idle.empty()) std::printf("note: only the simulator obeys %s\n", idle.c_str());
-  std::printf("run: %s\n", directory_.c_str());
+  if (!idle.empty()) print_text("note: only the simulator obeys %s\n", idle.c_str());
+  print_text("run: %s\n", directory_.c_str());
   const bool good = result.verdict == RunVerdict::kPass;
-  if (!good) std::printf("check again: %s\n", replay(result).c_str());
+  if (!good) print_text("check again: %s\n", replay(result).c_str());
   const std::string page = write_run_page(directory_.string());
-  if (!page.empty()) std::printf("report: %s\n", page.c_str());
-  std::printf("%s\n", real_verdict(result).c_str());
+  if (!page.empty()) print_text("report: %s\n", page.c_str());
+  print_text("%s\n", real_verdict(result).c_str());
 }
 
 Exit RealJob::run(const FaultDemands& demands, std::string& results) {
@@ -257,9 +257,9 @@ Exit RealJob::run(const FaultDemands& demands, std::string& results) {
     const std::int64_t seconds = arguments_.duration != 0
                                      ? arguments_.duration
                                      : scenarios::faults_end(scenario).ns / 1'000'000'000;
-    std::printf("%s, seed %s: %s for %lld s\n\n", scenario.name.c_str(),
-                scenarios::seed_text(request_.seed).c_str(), where.c_str(),
-                static_cast<long long>(seconds));
+    print_text("%s, seed %s: %s for %lld s\n\n", scenario.name.c_str(),
+               scenarios::seed_text(request_.seed).c_str(), where.c_str(),
+               static_cast<long long>(seconds));
     std::fflush(stdout);
   }
   if (const Status cleared = clear_directory(); !cleared) {
@@ -382,7 +382,7 @@ Exit run_real_seed(const Program& program, const RealArguments& arguments, std::
         "--target takes one scenario and one seed, because each expects an empty store");
   Exit exit = Exit::kPassed;
   for (const auto& [request, demands] : *requests) {
-    if (!results.empty() && arguments.format != "json") std::printf("\n");
+    if (!results.empty() && arguments.format != "json") print_text("\n");
     exit = worst(exit, RealJob(program, arguments, *targets, request).run(demands, results));
     if (interrupted() || exit == Exit::kUsage) break;
   }
@@ -410,8 +410,8 @@ Exit run_real(const Program& own, RealArguments arguments) {
   const reports::SuiteSummary summary = reports::summarize(results);
   const Status written = write_suite_reports(arguments.out, summary);
   if (seeds->count > 1 && arguments.format != "json") {
-    std::printf("\n%s\nreport: %s\n", reports::suite_table(summary, {}).c_str(),
-                (fs::path(arguments.out) / "suite.html").c_str());
+    print_text("\n%s\nreport: %s\n", reports::suite_table(summary, {}).c_str(),
+               (fs::path(arguments.out) / "suite.html").c_str());
   }
   if (!written) complain(written.error().detail);
   return written ? exit : worst(exit, Exit::kInfrastructure);

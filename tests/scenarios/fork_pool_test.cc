@@ -60,7 +60,7 @@ TEST(ForkPoolTest, TimeWithoutAProcessorDoesNotCountForTheLimit) {
     const std::uint64_t number = next++;
     return std::pair{number, jobs.at(number)};
   };
-  std::map<std::uint64_t, JobEnd::How> ends;
+  std::map<std::uint64_t, JobEnd> ends;
   const auto resume = [&] {
     siginfo_t child{};
     if (ends.contains(1)) ::waitid(P_ALL, 0, &child, WSTOPPED | WNOHANG);
@@ -68,10 +68,12 @@ TEST(ForkPoolTest, TimeWithoutAProcessorDoesNotCountForTheLimit) {
   };
   ForkPool({.jobs = 2, .wall_seconds_max = 1})
       .run(
-          source, [&](std::uint64_t number, const JobEnd& end) { ends[number] = end.how; },
+          source, [&](std::uint64_t number, const JobEnd& end) { ends[number] = end; },
           [] { return false; }, resume);
-  EXPECT_EQ(ends.at(0), JobEnd::How::kFinished);
-  EXPECT_EQ(ends.at(1), JobEnd::How::kTimedOut);
+  EXPECT_EQ(ends.at(0).how, JobEnd::How::kFinished)
+      << "signal " << ends.at(0).signal << ", status " << ends.at(0).exit_status << ": "
+      << ends.at(0).errors;
+  EXPECT_EQ(ends.at(1).how, JobEnd::How::kTimedOut);
 }
 
 }  // namespace

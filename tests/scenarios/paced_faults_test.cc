@@ -47,7 +47,7 @@ TEST(PacedFaults, BeginWithAFailoverAndThenVary) {
   int overlaps = 0;
   int quick = 0;
   std::set<std::pair<FaultKind, std::uint32_t>> targets;
-  for (std::uint64_t seed = 0; seed < 30; ++seed) {
+  for (std::uint64_t seed = 0; seed < 100; ++seed) {
     const std::vector<Fault> faults = paced(5, kinds, seed).faults;
     ASSERT_TRUE(faults[0].kind == FaultKind::kPartition && faults[0].at_leader &&
                 faults[0].await_failover_ms);
@@ -61,8 +61,8 @@ TEST(PacedFaults, BeginWithAFailoverAndThenVary) {
       if (!fault.at_leader) targets.emplace(fault.kind, fault.nodes.front());
     }
   }
-  EXPECT_GT(overlaps, 5);
-  EXPECT_GT(quick, 5);
+  EXPECT_GT(overlaps, 17);
+  EXPECT_GT(quick, 17);
   EXPECT_EQ(targets.size(), 15U);
 }
 

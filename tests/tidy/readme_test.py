@@ -87,6 +87,8 @@ def check_usage(command, dev, program):
         subcommand = words[1:2] if words[0].endswith("plumbline") else []
     if not subcommand:
         return ""
+    if subcommand == ["maelstrom"]:
+        subcommand = words[words.index("maelstrom"):][:2]
     help_ = subprocess.run([program, *subcommand, "--help"], capture_output=True, text=True,
                           check=False, timeout=SECONDS_MAX)
     if help_.returncode != 0:

@@ -18,7 +18,7 @@ ready() {
 }
 
 setup_cluster() {
-  for host in $HOSTS; do set -- "$@" "$host:6379"; done
+  for peer in $HOSTS; do set -- "$@" "$peer:6379"; done
   redis-cli --cluster create "$@" --cluster-replicas 1 --cluster-yes
 }
 

@@ -43,9 +43,10 @@ class Faults(OneLine):
         self.assertRegex(told, r"(?s)raise FAILOVER_WITHIN.*pass: .* no failover.*faults: pause")
 
     def test_a_damaged_file_is_read_after_a_restart(self):
-        script = self.toy(QUICK, toy_server=("            apply(self.data, *json.loads(record))",
-                          "            with contextlib.suppress(Exception):\n"
-                          "                apply(self.data, *json.loads(record))"))
+        script = self.toy(QUICK, toy_server=(
+            "            apply(self.data, *json.loads(record))",
+            "            with contextlib.suppress(Exception):\n"
+            "                apply(self.data, *json.loads(record))"))
         self.assertIn("lost", self.real(script, *ALONE, "--faults=bit-rot", code=VIOLATION))
 
     def test_a_named_kind_needs_evidence(self):

@@ -219,7 +219,7 @@ System ring_system() {
        make_routes_client},
       {"registry", "in the simulator, registers processes and records at the discovery",
        make_registry_client},
-      {"one-copy", "the same, but a read returns the copy of one node: a control",
+      {"one-copy", "like pairs, but a read returns the copy of one node: a control",
        make_one_copy_client},
       {"counter",
        "each client raises its part of a counter, and reads the sum; needs the option counter",

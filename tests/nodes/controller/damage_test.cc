@@ -98,7 +98,6 @@ class ControllerDamage : public ::testing::Test {
   bool has_flipped_ = false;
 };
 
-// R-plum-17
 TEST_F(ControllerDamage, TheOnlyMemberAnswersRightOrNamesThePage) {
   const NodeId node(1);
   int halted = 0;

@@ -158,8 +158,13 @@ void add_maelstrom(CLI::App& app, Program& program) {
     return [given](const auto& words) { return maelstrom_scenario(*given, words); };
   });
   maelstrom->callback([test, given, &program] { print_logs(*test, program, given->bin.workload); });
-  maelstrom->add_subcommand("serve", "Say where the results are")->allow_extras()->callback([] {
-    std::puts("The reports need no server: open out/WORKLOAD/suite.html in a browser.");
+  CLI::App* const serve = maelstrom->add_subcommand("serve", "Say where the results are");
+  const auto format = std::make_shared<std::string>();
+  add_format_option(*serve, *format);
+  serve->allow_extras()->callback([format] {
+    const char* const page = "out/WORKLOAD/suite.html";
+    if (*format == "json") return print_json({{"report", page}});
+    std::printf("The reports need no server: open %s in a browser.\n", page);
   });
 }
 

@@ -1,0 +1,74 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "nodes/world/world.h"
+#include "sim/world.h"
+
+// Simulated nodes on which unchanged programs of Linux run.
+namespace plumbline::hosts {
+
+struct Launch {
+  std::vector<std::string> command;
+  std::vector<std::string> environment = {};  // NAME=VALUE, which override those of Options
+  // Names it in random draws, with its host and the number of earlier launches of this name there.
+  std::string name = {};
+  // These run in events of the host. Without `on_output`, stdin is empty and stdout is logged.
+  std::function<void(std::string_view)> on_output = {};
+  std::function<void(std::string_view)> on_log = {};
+  std::function<void()> on_end = {};
+};
+
+// A command with all that it starts, which ends with this object or with its host. Any code may
+// call it, also after that end. A call takes effect in a later event of the host.
+class Process {
+ public:
+  virtual ~Process() = default;
+  // Reaches all its processes. SIGSTOP and SIGCONT hold and release them.
+  virtual void signal(int number) = 0;
+  // Of its first process, as waitpid gives it. The end of the host counts as SIGKILL.
+  virtual std::optional<int> status() const = 0;
+  virtual void send(std::string_view bytes) = 0;
+  virtual bool has_read_all() const = 0;
+  virtual void close_input() = 0;
+};
+
+// One incarnation of a simulated node. Any code may call it.
+class Host : public Node {
+ public:
+  virtual std::unique_ptr<Process> launch(Launch launch) = 0;
+};
+
+struct Options {
+  // The nodes from 1 to this number have a disk and an address. All others share the clients'.
+  std::int64_t servers = 0;
+  std::string folder = "/";  // in which each command starts
+  std::vector<std::string> environment = {};
+  std::vector<std::string> host_folders = {};  // what a server changes there goes to its disk
+  // Called once if the run cannot go on. `kind` is that of supervisor::Stopped.
+  std::function<void(NodeId host, const std::string& kind, const std::string& text)> on_stop = {};
+};
+
+// The supervisor of one run. A Host keeps it alive.
+class Hosts {
+ public:
+  // Errors: kUnsupported, kInvalid; the detail names the remedy.
+  static Result<std::shared_ptr<Hosts>> open(sim::Simulation& simulation, Options options);
+  virtual ~Hosts() = default;
+
+  // For the NodeFactory. The host's files are first made equal to its simulated disk.
+  virtual std::unique_ptr<Host> boot(World& world) = 0;
+  // The prefix under which this process finds the files as a server sees them. Only for reading.
+  virtual std::string root_of(NodeId server) const = 0;
+  // A hash for each file and folder of the machine that a program has read, by its path.
+  virtual std::map<std::string, std::uint64_t> inputs() = 0;
+};
+
+}  // namespace plumbline::hosts

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+// What the simulator and the supervisor of its hosts tell each other. A step of one host takes a
+// list of notes, and answers with one.
+namespace plumbline::programs::supervisor {
+
+struct Note {
+  // Each topic has a header with its verbs, and with their use of the other members.
+  enum class Topic : std::uint8_t { kProcesses, kSockets, kFiles };
+
+  Topic topic = Topic::kProcesses;
+  std::uint8_t verb = 0;
+  std::uint64_t id = 0;
+  std::int64_t a = 0;
+  std::int64_t b = 0;
+  std::string text = {};
+  std::string bytes = {};
+};
+
+}  // namespace plumbline::programs::supervisor

@@ -7,6 +7,12 @@
 // list of notes, and answers with one.
 namespace plumbline::programs::supervisor {
 
+inline constexpr const char* kHostsFolder = "/run/plumbline-hosts";
+// It has the folder `data`.
+inline std::string folder_of_host(std::int64_t node) {
+  return kHostsFolder + ("/n" + std::to_string(node));
+}
+
 struct Note {
   // Each topic has a header with its verbs, and with their use of the other members.
   enum class Topic : std::uint8_t { kProcesses, kSockets, kFiles };

@@ -23,6 +23,7 @@ struct Event {
     kFiles,  // a change of any pipe or child process
     kFutex,  // a wake of `address` in `process`
     kExec,   // `process`, a child of vfork, calls exec or ends
+    kNote,   // a note about `address` from the simulator; `process` is its topic
   };
   Kind kind = kNone;
   ThreadId process = 0;

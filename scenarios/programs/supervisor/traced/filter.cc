@@ -9,6 +9,7 @@
 #include <sys/ioctl.h>
 #include <cstdlib>
 #include <initializer_list>
+#include <set>
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -38,6 +39,20 @@ constexpr int kHarmlessCalls[] = {
     SYS_setuid, SYS_setreuid, SYS_setresuid, SYS_setfsuid, SYS_setgid, SYS_setregid, SYS_setresgid,
     SYS_setfsgid, SYS_setgroups};
 
+// The models of a host must see these of the calls above.
+bool stops_on_host(int call) {
+  static const std::set<int> calls = {
+      // sockets
+      SYS_getsockname, SYS_getpeername,
+      // files
+      SYS_fstat,
+      // processes
+      SYS_signalfd, SYS_signalfd4, SYS_getuid, SYS_geteuid, SYS_getresuid, SYS_getgid, SYS_getegid,
+      SYS_getresgid, SYS_getgroups, SYS_setuid, SYS_setreuid, SYS_setresuid, SYS_setfsuid,
+      SYS_setgid, SYS_setregid, SYS_setresgid, SYS_setfsgid, SYS_setgroups};
+  return calls.contains(call);
+}
+
 constexpr scmp_datum_t kCloneFlagsWithModel =
     CSIGNAL | CLONE_VM | CLONE_FS | CLONE_FILES | CLONE_SIGHAND | CLONE_VFORK | CLONE_THREAD |
     CLONE_SYSVSEM | CLONE_SETTLS | CLONE_PARENT_SETTID | CLONE_CHILD_SETTID | CLONE_CHILD_CLEARTID |
@@ -45,11 +60,13 @@ constexpr scmp_datum_t kCloneFlagsWithModel =
 
 }  // namespace
 
-bool install_filter() {
+bool install_filter(bool is_on_host) {
   scmp_filter_ctx filter = ::seccomp_init(SCMP_ACT_TRACE(0));
   int error = 0;
-  for (const int call : kHarmlessCalls)
+  for (const int call : kHarmlessCalls) {
+    if (is_on_host && stops_on_host(call)) continue;
     error |= ::seccomp_rule_add(filter, SCMP_ACT_ALLOW, call, 0);
+  }
   const auto allow_if = [&](int call, const scmp_arg_cmp& condition) {
     error |= ::seccomp_rule_add_array(filter, SCMP_ACT_ALLOW, call, 1, &condition);
   };
@@ -65,8 +82,10 @@ bool install_filter() {
   allow_if(SYS_arch_prctl, {0, SCMP_CMP_NE, ARCH_SET_CPUID});
   allow_if(SYS_clone, {0, SCMP_CMP_MASKED_EQ, ~kCloneFlagsWithModel, 0});
   // With this flag, the two stand for fstat.
-  allow_if(SYS_newfstatat, {3, SCMP_CMP_MASKED_EQ, AT_EMPTY_PATH, AT_EMPTY_PATH});
-  allow_if(SYS_statx, {2, SCMP_CMP_MASKED_EQ, AT_EMPTY_PATH, AT_EMPTY_PATH});
+  if (!is_on_host) {
+    allow_if(SYS_newfstatat, {3, SCMP_CMP_MASKED_EQ, AT_EMPTY_PATH, AT_EMPTY_PATH});
+    allow_if(SYS_statx, {2, SCMP_CMP_MASKED_EQ, AT_EMPTY_PATH, AT_EMPTY_PATH});
+  }
   error |= ::seccomp_load(filter);
   ::seccomp_release(filter);
   return error == 0;

@@ -1,4 +1,5 @@
 #include <sys/syscall.h>
+#include <unistd.h>
 #include <cerrno>
 #include <csignal>
 #include <utility>
@@ -63,6 +64,17 @@ void wait_for_signal(Program& program, Thread& thread, const Call& call) {
 }
 
 }  // namespace
+
+void wait_for_files(Program& program, Thread&, std::vector<pollfd>, std::optional<Nanos> deadline) {
+  program.scheduler.wait({Event::kFiles}, deadline);
+}
+
+int borrow_descriptor(Program& program, const Thread& thread, int descriptor) {
+  const long process = ::syscall(SYS_pidfd_open, program.real_pids.at(thread.process), 0);
+  const long copy = ::syscall(SYS_pidfd_getfd, process, descriptor, 0);
+  ::close(static_cast<int>(process));
+  return static_cast<int>(copy);
+}
 
 bool handle_poll_call(Program& program, Thread& thread, const Call& call) {
   const auto& args = call.args;

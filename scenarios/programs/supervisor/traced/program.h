@@ -18,11 +18,24 @@
 
 namespace plumbline::programs::supervisor {
 
+struct Host;
+
+// The real, effective and saved id that a thread on a host believes it has. The kernel knows only
+// 0.
+struct Identity {
+  unsigned real = 0;
+  unsigned effective = 0;
+  unsigned saved = 0;
+};
+
 // What a thread can set and read back, but what must not reach the kernel. Its children inherit it.
 struct ThreadSettings {
   int nice = 0;
   int policy = 0;
   int dumpable = 1;
+  Identity user = {};
+  Identity group = {};
+  std::vector<unsigned> groups = {};
 };
 
 struct Thread : Tracee {
@@ -98,6 +111,7 @@ class Program {
   pid_t real_id(ThreadId id) const;
   Nanos cpu_time_of(ThreadId process) const;
 
+  Host* host = nullptr;  // null for a Maelstrom node
   Scheduler scheduler;
   Streams streams;
   Children children;

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "scenarios/programs/supervisor/host_protocol.h"
+#include "scenarios/programs/supervisor/traced/program.h"
+
+namespace plumbline::programs::supervisor {
+
+// The supervisor's half of one topic, for one incarnation of a host. From its construction to its
+// destruction, each call finds the supervisor in the host's own namespaces for mounts, network and
+// IPC. A mount below kHostsFolder reaches all hosts, and outlives this one.
+class Model {
+ public:
+  virtual ~Model() = default;
+  // Like the functions of calls.h, and before them.
+  virtual bool handle(Thread& thread, const Call& call) = 0;
+  // At the start of a step, when the clocks are set.
+  virtual void take(const Note& note) = 0;
+  // When no thread can run. If this wakes one, the step may go on and call it again.
+  virtual void settle() {}
+  virtual std::optional<Nanos> next_deadline() const { return std::nullopt; }
+  // Before the host's processes are killed. Its notes still arrive.
+  virtual void shut_down() {}
+};
+
+// One incarnation of a simulated node. All its commands run in one Program.
+struct Host {
+  bool is_server() const { return node >= 1 && node <= servers; }
+
+  std::int64_t node;
+  std::int64_t servers;
+  std::vector<std::string> host_folders;
+  Program& program;
+  std::vector<Note> notes = {};                     // for the simulator, at the end of the step
+  std::vector<std::unique_ptr<Model>> models = {};  // in the order of Note::Topic
+};
+
+}  // namespace plumbline::programs::supervisor

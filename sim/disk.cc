@@ -6,31 +6,11 @@
 
 #include "nodes/base/hash.h"
 #include "nodes/base/ledger_marks.h"
+#include "sim/disk_records.h"
 #include "sim/machine.h"
 #include "sim/runtime.h"
 
 namespace plumbline::sim {
-namespace {
-
-constexpr trace::Kind kRead{"disk.read", "reads {c} bytes of {a:name} at {b}, content {d:x}"};
-constexpr trace::Kind kWrite{"disk.write", "writes {c} bytes to {a:name} at {b}, content {d:x}"};
-constexpr trace::Kind kSync{"disk.sync", "syncs {a:name}, {b} bytes"};
-constexpr trace::Kind kResize{"disk.resize", "{a:name} is now {b} bytes"};
-constexpr trace::Kind kCreate{"disk.create", "creates {a:name}"};
-constexpr trace::Kind kRemove{"disk.remove", "removes {a:name}"};
-constexpr trace::Kind kRename{"disk.rename", "renames {a:name} to {b:name}"};
-constexpr trace::Kind kHardLink{"disk.link", "links {a:name} as {b:name}"};
-constexpr trace::Kind kMakeDirectory{"disk.make_directory", "makes directory {a:name}"};
-constexpr trace::Kind kSyncDirectory{"disk.sync_directory", "syncs directory '{a:name}'"};
-constexpr trace::Kind kReadFailed{"disk.read_failed", "a read of {a:name} at offset {b} fails"};
-constexpr trace::Kind kWriteFailed{
-    "disk.write_failed", "a write to {a:name} at offset {b} fails after {c} of {d} bytes"};
-constexpr trace::Kind kSyncFailed{"disk.sync_failed", "a sync of {a:name} fails"};
-constexpr trace::Kind kFull{"disk.full", "no space for {a:name}"};
-constexpr trace::Kind kCrashedInside{"disk.crashed_inside",
-                                     "crashes during a disk call, after {a} of {b} parts"};
-
-}  // namespace
 
 // Registers a call for as long as it waits, so that a crash can find it.
 class SimDisk::InFlightGuard {
@@ -181,7 +161,7 @@ void SimDisk::crash_in_flight() {
     std::uint64_t reached = how == 0 ? 0 : call->bytes;
     if (how == 2)
       reached = engine_.random.between(call->key.of("disk.crash_bytes"), 0, call->bytes);
-    tell(kCrashedInside, reached, call->bytes);
+    tell(disk_records::kCrashedInside, reached, call->bytes);
     if (reached > 0) call->reach(reached);
   }
 }
@@ -219,12 +199,12 @@ Result<std::size_t> SimDisk::read(Yield& yield, Inode& file, std::uint64_t path,
   const Key key = key_of(subject);
   if (!begin(yield, subject, key, 1, [](std::uint64_t) {})) return Errc::kCrashed;
   if (engine_.random.chance(key.of("disk.read_error"), machine_.disk_faults.read_error_ppm)) {
-    tell(kReadFailed, path, offset);
+    tell(disk_records::kReadFailed, path, offset);
     return Errc::kIo;
   }
   const std::size_t count = file.read(offset, into);
   damage_read(file, offset, into.first(count));
-  tell(kRead, path, offset, count, hash_bytes({into.data(), count}));
+  tell(disk_records::kRead, path, offset, count, hash_bytes({into.data(), count}));
   return count;
 }
 
@@ -237,18 +217,18 @@ Status SimDisk::write(Yield& yield, Inode& file, std::uint64_t path, std::uint64
   };
   if (!begin(yield, subject, key, bytes.size(), reach)) return Errc::kCrashed;
   if (full(file, offset + bytes.size())) {
-    tell(kFull, path);
+    tell(disk_records::kFull, path);
     return Errc::kNoSpace;
   }
   if (engine_.random.chance(key.of("disk.write_error"), machine_.disk_faults.write_error_ppm)) {
     const std::uint64_t done =
         engine_.random.between(key.of("disk.write_error_bytes"), 0, bytes.size());
     reach(done);
-    tell(kWriteFailed, path, offset, done, bytes.size());
+    tell(disk_records::kWriteFailed, path, offset, done, bytes.size());
     return Errc::kIo;
   }
   if (!damage_write(file, offset, bytes)) reach(bytes.size());
-  tell(kWrite, path, offset, bytes.size(), hash_bytes(bytes));
+  tell(disk_records::kWrite, path, offset, bytes.size(), hash_bytes(bytes));
   return {};
 }
 
@@ -266,11 +246,11 @@ Status SimDisk::sync(Yield& yield, Inode& file, std::uint64_t path) {
     file.fail_sync(*point, [&](std::uint64_t sector) {
       return engine_.random.below(key.of("disk.sync_survives").with(sector), 2) != 0;
     });
-    tell(kSyncFailed, path);
+    tell(disk_records::kSyncFailed, path);
     return Errc::kIo;
   }
   if (!lying) file.finish_sync(*point);
-  tell(kSync, path, point->size);
+  tell(disk_records::kSync, path, point->size);
   return {};
 }
 
@@ -287,11 +267,11 @@ Status SimDisk::resize(Yield& yield, Inode& file, std::uint64_t path, std::uint6
   };
   if (!begin(yield, subject, key, 1, reach)) return Errc::kCrashed;
   if (full(file, size)) {
-    tell(kFull, path);
+    tell(disk_records::kFull, path);
     return Errc::kNoSpace;
   }
   reach(1);
-  tell(kResize, path, file.size());
+  tell(disk_records::kResize, path, file.size());
   return {};
 }
 
@@ -317,7 +297,7 @@ Result<std::unique_ptr<File>> SimDisk::open(Yield& yield, std::string_view path,
         return Status();
       });
   if (!done) return done.error();
-  if (mode == OpenMode::kCreate) tell(kCreate, name);
+  if (mode == OpenMode::kCreate) tell(disk_records::kCreate, name);
   return std::unique_ptr<File>(
       std::make_unique<SimFile>(*this, std::move(file), name, mode != OpenMode::kRead));
 }
@@ -325,14 +305,14 @@ Result<std::unique_ptr<File>> SimDisk::open(Yield& yield, std::string_view path,
 Status SimDisk::remove(Yield& yield, std::string_view path) {
   const Status done =
       names_call(yield, Call::kWrite, path, [&] { return machine_.disk.remove(path); });
-  if (done) tell(kRemove, engine_.trace.name(path));
+  if (done) tell(disk_records::kRemove, engine_.trace.name(path));
   return done;
 }
 
 Status SimDisk::rename(Yield& yield, std::string_view from, std::string_view to) {
   const Status done =
       names_call(yield, Call::kWrite, from, [&] { return machine_.disk.rename(from, to); });
-  if (done) tell(kRename, engine_.trace.name(from), engine_.trace.name(to));
+  if (done) tell(disk_records::kRename, engine_.trace.name(from), engine_.trace.name(to));
   return done;
 }
 
@@ -340,7 +320,7 @@ Status SimDisk::link(Yield& yield, std::string_view from, std::string_view to) {
   const Status done = names_call(yield, Call::kWrite, to, [&] {
     return full_for_names() ? Status(Errc::kNoSpace) : machine_.disk.link(from, to);
   });
-  if (done) tell(kHardLink, engine_.trace.name(from), engine_.trace.name(to));
+  if (done) tell(disk_records::kHardLink, engine_.trace.name(from), engine_.trace.name(to));
   return done;
 }
 
@@ -349,7 +329,7 @@ Status SimDisk::make_directory(Yield& yield, std::string_view path) {
     const bool lacks_space = full_for_names() && !machine_.disk.is_directory(path);
     return lacks_space ? Status(Errc::kNoSpace) : machine_.disk.make_directory(path);
   });
-  if (done) tell(kMakeDirectory, engine_.trace.name(path));
+  if (done) tell(disk_records::kMakeDirectory, engine_.trace.name(path));
   return done;
 }
 
@@ -361,7 +341,7 @@ Status SimDisk::sync_directory(Yield& yield, std::string_view path) {
     if (!lying) machine_.disk.sync_directory(path, up_to);
     return Status();
   });
-  if (done) tell(kSyncDirectory, engine_.trace.name(path));
+  if (done) tell(disk_records::kSyncDirectory, engine_.trace.name(path));
   return done;
 }
 

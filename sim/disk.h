@@ -41,6 +41,7 @@ class SimDisk final : public Disk {
   void speed_changed();
 
  private:
+  friend class FileSystem;
   friend class SimFile;
   enum class Call { kRead, kWrite, kSync };
 

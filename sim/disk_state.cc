@@ -39,11 +39,15 @@ Status DiskState::may_add(std::string_view path) const {
   return {};
 }
 
+std::shared_ptr<Inode> DiskState::make_inode(std::string_view path) {
+  const std::uint64_t times = creations_[std::string(path)]++;
+  return std::make_shared<Inode>(next_inode_++, combine(hash_name(path), times));
+}
+
 Result<std::shared_ptr<Inode>> DiskState::create(std::string_view path) {
   if (const Status allowed = may_add(path); !allowed) return allowed.error();
   if (names_.contains(path)) return Error{Errc::kExists, std::string(path)};
-  const std::uint64_t times = creations_[std::string(path)]++;
-  auto file = std::make_shared<Inode>(next_inode_++, combine(hash_name(path), times));
+  auto file = make_inode(path);
   change({0, "", std::string(path), {file}});
   return file;
 }
@@ -212,7 +216,10 @@ void DiskState::evict_lost() {
 
 DiskState DiskState::copy() const {
   std::map<std::uint64_t, std::shared_ptr<Inode>> copies;
+  std::map<const Attributes*, std::shared_ptr<Attributes>> attributes;
   const auto detach = [&](Name& name) {
+    if (const Attributes* const own = name.attributes.get())
+      name.attributes = attributes.emplace(own, std::make_shared<Attributes>(*own)).first->second;
     if (name.is_directory()) return;
     std::shared_ptr<Inode>& file = copies[name.file->id()];
     if (file == nullptr) file = std::make_shared<Inode>(*name.file);

@@ -58,6 +58,9 @@ class Inode {
   void write(std::uint64_t offset, BytesView bytes);
   void resize(std::uint64_t size);
   void reserve(std::uint64_t size);
+  // Like resize(), but a loss of power cannot undo it.
+  void resize_durably(std::uint64_t size);
+  bool is_dirty() const;
 
   // A sync in three parts: what it covers is fixed when it begins, and takes effect when it ends.
   struct SyncPoint {
@@ -135,9 +138,19 @@ class Inode {
   std::map<std::uint64_t, Sector> before_;
 };
 
+// What Linux stores about a file or a directory beside its bytes. A change is durable at once.
+struct Attributes {
+  std::uint32_t mode = 0;  // with the type; the bytes of a symbolic link are its target
+  std::uint32_t user = 0;
+  std::uint32_t group = 0;
+  std::uint32_t flags = 0;  // of chattr
+  std::int64_t modified_ns = 0;
+};
+
 // A name's meaning.
 struct Name {
-  std::shared_ptr<Inode> file;  // null: a directory
+  std::shared_ptr<Inode> file;                  // null: a directory
+  std::shared_ptr<Attributes> attributes = {};  // only a FileSystem sets them
   bool is_directory() const { return file == nullptr; }
 };
 using Names = std::map<std::string, Name, std::less<>>;
@@ -196,7 +209,14 @@ class DiskState {
 
   static std::string_view parent_of(std::string_view path);
 
+  // Whether a FileSystem has used this disk. A loss of power then follows its rules.
+  bool has_journal() const { return has_journal_; }
+  const std::vector<NameChange>& pending_names() const { return pending_; }
+
  private:
+  friend class FileSystem;
+
+  std::shared_ptr<Inode> make_inode(std::string_view path);
   Status may_add(std::string_view path) const;
   void change(NameChange change);
   static void apply(Names& names, const NameChange& change);
@@ -208,6 +228,7 @@ class DiskState {
   std::map<std::string, std::uint64_t, std::less<>> creations_;  // how often a path was created
   std::uint64_t next_change_ = 1;
   std::uint64_t next_inode_ = 1;
+  bool has_journal_ = false;
 };
 
 // The names below `path` in `names`, without deeper ones; sorted.

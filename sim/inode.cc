@@ -179,6 +179,28 @@ void Inode::resize(std::uint64_t size) {
   reserve(size);
 }
 
+void Inode::resize_durably(std::uint64_t size) {
+  // A sync in flight would bring the old size back.
+  if (finished_sync_ < sync_number_) finish_sync(begin_sync());
+  durable_size_ = size > size_ ? size : std::min(size, durable_size_);
+  size_ = size;
+  reserved_pages_ = pages_for(size);
+  if (slots_.size() < pages_for(size)) return;
+  slots_.resize(pages_for(size));
+  const std::uint64_t used = size % kPageBytes;
+  if (used == 0) return;
+  for (std::shared_ptr<Page>* page : {&slots_.back().cached, &slots_.back().durable})
+    std::memset(writable(*page).data() + used, 0, kPageBytes - used);
+}
+
+bool Inode::is_dirty() const {
+  const std::uint64_t end = std::min<std::uint64_t>(dirty_to_, slots_.size());
+  for (std::uint64_t page = dirty_from_; page < end; ++page) {
+    if (slots_[page].dirty != 0) return true;
+  }
+  return size_ != durable_size_;
+}
+
 Inode::SyncPoint Inode::begin_sync() {
   SyncPoint point;
   point.size = size_;

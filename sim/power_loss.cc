@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <map>
 #include <set>
 
@@ -14,7 +15,8 @@ constexpr trace::Kind kSectorKept{
     "file {a:name}: unsynced sector {b} survives ({c} of 512 bytes, version {d})"};
 constexpr trace::Kind kNameLost{"disk.name_lost",
                                 "loses an unsynced change of a directory: -{a:name} +{b:name}"};
-
+constexpr trace::Kind kBytesLost{"disk.bytes_lost",
+                                 "loses {c} unsynced bytes of {a:name} at offset {b}"};
 constexpr trace::Kind kBlockTorn{"disk.block_torn",
                                  "file {a:name}: synced sector {b} is lost with its block"};
 
@@ -98,6 +100,44 @@ void lose_bytes(Engine& engine, Machine& machine, Inode& file, Temper temper) {
   if (temper == Temper::kEachOnItsOwn) tear_blocks(engine, machine, file, of_file, written);
 }
 
+// How many of `count` changes survive, if they reach the disk in their order.
+std::uint64_t draw_prefix(Engine& engine, Temper temper, const Key& key, std::uint64_t count) {
+  if (temper == Temper::kEachOnItsOwn) return engine.random.below(key, count + 1);
+  return temper == Temper::kEverythingSurvives ? count : 0;
+}
+
+// With a journal, a file grows by whole pages, and only after they are written. Each sector that
+// was overwritten is old or new.
+void lose_ordered_bytes(Engine& engine, Machine& machine, Inode& file, Temper temper) {
+  if (!file.is_dirty()) return file.evict_lost();
+  const Key of_file = Key("disk").with(machine.id).with(machine.incarnation).with(file.key());
+  const std::uint64_t size = file.size(), synced = std::min(size, file.durable_size());
+  const std::uint64_t first = synced / kPageBytes;
+  const std::uint64_t pages =
+      draw_prefix(engine, temper, of_file.of("disk.survive_size"), size / kPageBytes - first + 1);
+  const std::uint64_t kept = std::clamp((first + pages) * kPageBytes, synced, size);
+  std::map<std::uint64_t, std::uint64_t> lost;  // the end of each range by its start
+  const auto lose = [&](std::uint64_t from, std::uint64_t to) {
+    const bool continues = !lost.empty() && lost.rbegin()->second == from;
+    if (from < to) (continues ? lost.rbegin()->second : lost[from]) = to;
+  };
+  const auto fate = [&](std::uint64_t sector, std::uint32_t) {
+    const std::uint64_t end = std::min((sector + 1) * kSectorBytes, size);
+    if (end > synced || draw_prefix(engine, temper, of_file.with(sector).of("disk.survive"), 1) > 0)
+      return SectorFate{SectorFate::Kind::kNew};
+    lose(sector * kSectorBytes, end);
+    return SectorFate{SectorFate::Kind::kOld};
+  };
+  file.lose_power(fate, /*keep_size=*/[] { return true; });
+  file.resize_durably(kept);
+  lose(kept, size);
+  const std::string path = machine.disk.path_of(file);
+  if (path.empty()) return;
+  for (const auto& [from, to] : lost)
+    engine.tell(machine.id, machine.incarnation, kBytesLost, engine.trace.name(path), from,
+                to - from);
+}
+
 }  // namespace
 
 void lose_power(Engine& engine, Machine& machine) {
@@ -109,11 +149,19 @@ void lose_power(Engine& engine, Machine& machine) {
   const std::uint64_t drawn =
       engine.random.below(loss.of("disk.temper"), static_cast<std::uint64_t>(Temper::kCount));
   const Temper temper = drawn >= 2 ? Temper::kEachOnItsOwn : static_cast<Temper>(drawn);
-  for (const auto& file : files) lose_bytes(engine, machine, *file, temper);
+  const bool has_journal = machine.disk.has_journal();
+  for (const auto& file : files)
+    (has_journal ? lose_ordered_bytes : lose_bytes)(engine, machine, *file, temper);
+  const std::uint64_t pending = machine.disk.pending_names().size();
+  const std::uint64_t committed =
+      has_journal ? draw_prefix(engine, temper, loss.of("disk.survive_name"), pending) : 0;
+  std::uint64_t seen = 0;
   Attempts attempts;
   machine.disk.lose_names([&](const NameChange& change) {
     bool survives = temper == Temper::kEverythingSurvives;
-    if (temper == Temper::kEachOnItsOwn) {
+    if (has_journal) {
+      survives = seen++ < committed;
+    } else if (temper == Temper::kEachOnItsOwn) {
       const std::uint64_t what = combine(hash_name(change.removed), hash_name(change.added));
       const Key key = loss.with(what).with(attempts.next(what));
       survives = engine.random.below(key.of("disk.survive_name"), 2) != 0;

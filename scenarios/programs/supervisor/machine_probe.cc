@@ -1,5 +1,9 @@
 #include "scenarios/programs/supervisor/machine_probe.h"
 
+#include <fmt/format.h>
+
+#include <fstream>
+
 #ifdef PLUMBLINE_TRACING
 #include <asm/prctl.h>
 #include <sys/personality.h>
@@ -11,6 +15,8 @@
 #include <unistd.h>
 
 #include <cerrno>
+
+#include "scenarios/programs/supervisor/traced/namespaces.h"
 #endif
 
 namespace plumbline::programs {
@@ -60,6 +66,31 @@ std::vector<MachineNeed> try_needs() {
 const std::vector<MachineNeed>& probe_machine() {
   static const std::vector<MachineNeed> needs = try_needs();
   return needs;
+}
+
+MachineNeed probe_namespaces() {
+  MachineNeed need{"user namespaces", remedy_for_namespaces(), false, true};
+#ifdef PLUMBLINE_TRACING
+  need.is_met = works_in_child(supervisor::enter_user_namespace);
+#endif
+  return need;
+}
+
+std::string remedy_for_namespaces() {
+  constexpr struct {
+    const char *group, *name;
+    int forbids, allows;
+  } kSettings[] = {{"user", "max_user_namespaces", 0, 10'000},
+                   {"user", "max_net_namespaces", 0, 10'000},
+                   {"kernel", "unprivileged_userns_clone", 0, 1},
+                   {"kernel", "apparmor_restrict_unprivileged_userns", 1, 0}};
+  for (const auto& [group, name, forbids, allows] : kSettings) {
+    std::ifstream setting(fmt::format("/proc/sys/{}/{}", group, name));
+    if (int value = 0; setting >> value && value == forbids)
+      return fmt::format("run `sudo sysctl {}.{}={}`", group, name, allows);
+  }
+  return "use Linux 5.12 or later, and start a container with --security-opt seccomp=unconfined "
+         "--security-opt apparmor=unconfined";
 }
 
 }  // namespace plumbline::programs

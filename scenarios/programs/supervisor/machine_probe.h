@@ -15,5 +15,8 @@ struct MachineNeed {
 
 // Tries each need in a child process, at the first call.
 const std::vector<MachineNeed>& probe_machine();
+// What hosts need in addition.
+MachineNeed probe_namespaces();
+std::string remedy_for_namespaces();
 
 }  // namespace plumbline::programs

@@ -23,6 +23,8 @@ struct Event {
     kFiles,  // a change of any pipe or child process
     kFutex,  // a wake of `address` in `process`
     kExec,   // `process`, a child of vfork, calls exec or ends
+    kReady,  // on a host: a descriptor of the thread `process` is ready
+    kChild,  // on a host: a process ends
     kNote,   // a note about `address` from the simulator; `process` is its topic
   };
   Kind kind = kNone;
@@ -88,6 +90,10 @@ class Scheduler {
   void interrupt(ThreadId id);
   // Lets a ready thread run before the others.
   void prefer(ThreadId id);
+  // A paused thread can be woken, but does not run.
+  void set_paused(ThreadId id, bool is_paused);
+  // Whether there was a wake of kFiles since the last call.
+  bool take_change_of_files() { return std::exchange(have_files_changed_, false); }
 
   // These functions act on the thread that next() has returned last.
   void yield() { may_switch_ = true; }
@@ -121,6 +127,7 @@ class Scheduler {
   };
   struct State {
     bool is_ready = true;
+    bool is_paused = false;
     bool is_in_call = false;
     bool is_preferred = false;
     WokenBy woken_by = WokenBy::kEvent;
@@ -157,6 +164,7 @@ class Scheduler {
   std::vector<Waiter> waiters_;  // longest wait first
   ThreadId running_ = 0;
   bool may_switch_ = true;
+  bool have_files_changed_ = false;
 };
 
 }  // namespace plumbline::programs::supervisor

@@ -4,8 +4,10 @@
 
 #include <optional>
 
+#include "scenarios/programs/supervisor/host_protocol.h"
 #include "scenarios/programs/supervisor/lines.h"
 #ifdef PLUMBLINE_TRACING
+#include "scenarios/programs/supervisor/traced/host.h"
 #include "scenarios/programs/supervisor/traced/program.h"
 #endif
 
@@ -19,10 +21,12 @@ int supervise([[maybe_unused]] const std::vector<std::string>& command,
     std::optional<Step> step = read_step(buffer);
     if (!step) return 0;
 #ifdef PLUMBLINE_TRACING
-    Program program(command, *step, hang_after);
+    Children children(hang_after);
+    Program program(command, *step, children);
     for (; step; step = read_step(buffer)) {
       program.run(*step);
-      write_all(STDOUT_FILENO, done_line(program.next_deadline(), program.streams.unfinished()));
+      write_all(STDOUT_FILENO,
+                done_line(program.next_deadline(), program.streams.standard.at(0).unfinished()));
     }
     return 0;
 #else
@@ -32,6 +36,23 @@ int supervise([[maybe_unused]] const std::vector<std::string>& command,
     write_all(STDOUT_FILENO, stopped_line(stopped));
     return 1;
   }
+}
+
+int supervise_hosts() {
+  using namespace supervisor;
+  const std::vector<Note> first = receive_notes(STDIN_FILENO);
+  if (first.empty()) return 0;
+#ifdef PLUMBLINE_TRACING
+  return serve_hosts(first.front());
+#else
+  send_notes(
+      STDIN_FILENO,
+      {process_note(
+          ProcessVerb::kStopped,
+          {.text = "cannot-trace",
+           .bytes = "this build is not for x86-64, or lacks libseccomp; use `plumbline real`"})});
+  return 1;
+#endif
 }
 
 }  // namespace plumbline::programs

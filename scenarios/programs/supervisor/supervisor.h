@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace plumbline::programs {
@@ -12,5 +13,10 @@ namespace plumbline::programs {
 // REQUIRES: the process has one thread and no children, and exits afterwards.
 int supervise(const std::vector<std::string>& command,
               std::chrono::milliseconds hang_after = std::chrono::seconds(5));
+
+// With this first argument, main() must call supervise_hosts().
+inline constexpr std::string_view kSuperviseHostsCommand = "supervise-hosts";
+// The same for all commands of all hosts of a run. Its stdin is a socket for host_protocol.h.
+int supervise_hosts();
 
 }  // namespace plumbline::programs

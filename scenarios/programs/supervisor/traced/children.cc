@@ -92,6 +92,12 @@ int Children::wait(pid_t thread) {
   return early_.extract(thread).mapped();
 }
 
+int Children::wait_for_birth(pid_t thread) {
+  // The end of an orphan is reported twice, and the kernel may have reused its number since.
+  if (early_.contains(thread) && !WIFSTOPPED(early_.at(thread))) forget(thread);
+  return wait(thread);
+}
+
 void Children::check_cpu_time(pid_t thread) {
   is_check_due = 0;
   std::chrono::nanoseconds used = cpu_time_of(0);

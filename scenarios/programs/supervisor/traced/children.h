@@ -29,6 +29,8 @@ class Children {
   // Returns the status of waitpid at the thread's next stop or end. Throws at a hang, and if
   // SIGKILL has come from outside.
   int wait(pid_t thread);
+  // The same for the first stop of a new thread.
+  int wait_for_birth(pid_t thread);
   // Drops a status that no caller will wait for, because the kernel may reuse the number.
   void forget(pid_t thread) { early_.erase(thread); }
 

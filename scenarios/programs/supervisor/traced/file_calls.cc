@@ -104,7 +104,8 @@ long move_bytes(Program& program, Thread& thread, const Transfer& transfer) {
   const long result =
       thread.attempt(done == 0 ? transfer.call : rest_of(transfer, done).value_or(transfer.call));
   if (result == Tracee::kBlocked) {
-    scheduler.wait({Event::kFiles}, deadline);
+    const short event = transfer.is_write ? POLLOUT : POLLIN;
+    wait_for_files(program, thread, {{transfer.call.int_arg(0), event, 0}}, deadline);
     thread.blocked_on = transfer.call.int_arg(0);
     continue_later(thread, done, deadline);
     return result;
@@ -121,8 +122,10 @@ long move_bytes(Program& program, Thread& thread, const Transfer& transfer) {
   return result;
 }
 
-bool give_input(Program& program, Thread& thread, Buffer buffer) {
-  const std::string bytes = program.streams.take_input(buffer.size);
+bool give_input(Program& program, Thread& thread, CommandId command, Buffer buffer) {
+  const auto streams = program.streams.standard.find(command);
+  if (streams == program.streams.standard.end()) return false;
+  const std::string bytes = streams->second.take_input(buffer.size);
   if (bytes.empty()) return false;
   thread.write(buffer.address, bytes);
   thread.answer(std::ssize(bytes));
@@ -131,12 +134,14 @@ bool give_input(Program& program, Thread& thread, Buffer buffer) {
 }
 
 // Like move_bytes(), but with half the stops, and other transfers do not wake the thread.
-void read_input(Program& program, Thread& thread, const Call& call) {
+void read_input(Program& program, Thread& thread, CommandId command, const Call& call) {
   const Buffer buffer{call.args[1], call.args[2]};
-  if (give_input(program, thread, buffer)) return program.scheduler.yield();
+  if (give_input(program, thread, command, buffer)) return program.scheduler.yield();
   if (thread.attempt(call) != Tracee::kBlocked) return program.scheduler.count_empty_poll();
   program.scheduler.wait({Event::kInput});
-  thread.on_wake = [&program, &thread, buffer](WokenBy) { give_input(program, thread, buffer); };
+  thread.on_wake = [=, &program, &thread](WokenBy) {
+    give_input(program, thread, command, buffer);
+  };
 }
 
 // Reads a timerfd, or otherwise a signalfd, and corrects what the kernel has written.
@@ -161,12 +166,12 @@ void handle_read(Program& program, Thread& thread, const Call& call) {
       total += write_random(program, thread, address, size);
     thread.answer(total);
   } else if (kind == FileKind::kStdin && call.number == SYS_read) {
-    read_input(program, thread, call);
+    read_input(program, thread, transfer.file.command, call);
   } else if (kind == FileKind::kSignals || timer != nullptr) {
     read_records(program, thread, transfer, timer);
   } else if (kind != FileKind::kNeverBlocks) {
     move_bytes(program, thread, transfer);
-  } else if (program.scheduler.is_starting()) {
+  } else if (program.scheduler.is_starting() || program.host != nullptr) {
     program.scheduler.count_progress();  // so that one more library causes no nap
   }
 }
@@ -179,7 +184,7 @@ void take_output(Program& program, Thread& thread, const Transfer& transfer) {
     for (Word at = 0; at < buffer.size; at += kPieceMax) {
       std::string piece(std::min(buffer.size - at, kPieceMax), '\0');
       thread.read(buffer.address + at, piece.data(), piece.size());
-      is_log ? write_all(STDERR_FILENO, piece) : program.streams.add_output(piece);
+      program.pass_output(transfer.file.command, transfer.file.kind, std::move(piece));
     }
     total += buffer.size;
   }

@@ -7,6 +7,7 @@
 
 #include <asm/prctl.h>
 #include <sys/ioctl.h>
+#include <algorithm>
 #include <cstdlib>
 #include <initializer_list>
 #include <set>
@@ -47,9 +48,9 @@ bool stops_on_host(int call) {
       // files
       SYS_fstat,
       // processes
-      SYS_signalfd, SYS_signalfd4, SYS_getuid, SYS_geteuid, SYS_getresuid, SYS_getgid, SYS_getegid,
-      SYS_getresgid, SYS_getgroups, SYS_setuid, SYS_setreuid, SYS_setresuid, SYS_setfsuid,
-      SYS_setgid, SYS_setregid, SYS_setresgid, SYS_setfsgid, SYS_setgroups};
+      SYS_getuid, SYS_geteuid, SYS_getresuid, SYS_getgid, SYS_getegid, SYS_getresgid, SYS_getgroups,
+      SYS_setuid, SYS_setreuid, SYS_setresuid, SYS_setfsuid, SYS_setgid, SYS_setregid,
+      SYS_setresgid, SYS_setfsgid, SYS_setgroups};
   return calls.contains(call);
 }
 
@@ -90,6 +91,8 @@ bool install_filter(bool is_on_host) {
   ::seccomp_release(filter);
   return error == 0;
 }
+
+bool is_harmless(long number) { return std::ranges::count(kHarmlessCalls, number) > 0; }
 
 std::string name_of_call(long number) {
   char* const found =

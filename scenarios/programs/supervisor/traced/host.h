@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,7 @@ class Model {
 // One incarnation of a simulated node. All its commands run in one Program.
 struct Host {
   bool is_server() const { return node >= 1 && node <= servers; }
+  std::string name() const { return is_server() ? "n" + std::to_string(node) : "clients"; }
 
   std::int64_t node;
   std::int64_t servers;
@@ -37,6 +39,14 @@ struct Host {
   Program& program;
   std::vector<Note> notes = {};                     // for the simulator, at the end of the step
   std::vector<std::unique_ptr<Model>> models = {};  // in the order of Note::Topic
+  std::set<std::string> machine_files = {};         // that the simulator knows of
 };
+
+// hosts_loop.cc: answers `open` and each later step. Returns the exit status.
+int serve_hosts(const Note& open);
+
+// process_model.cc: commands, and what they read of the machine.
+std::unique_ptr<Model> make_process_model(Host& host);
+void note_executable(Host& host, const Thread& thread);
 
 }  // namespace plumbline::programs::supervisor

@@ -14,6 +14,7 @@
 #include <cstring>
 
 #include "scenarios/programs/supervisor/traced/calls.h"
+#include "scenarios/programs/supervisor/traced/host.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -36,10 +37,11 @@ void emulate_cpuid(user_regs_struct& registers) {
 }
 
 // Runtimes look up the name of their host, and this one needs no name server.
-utsname name_of_machine() {
+utsname name_of_machine(const Program& program) {
   utsname name{};
   ::uname(&name);
-  std::strncpy(name.nodename, "localhost", sizeof name.nodename);
+  const std::string host = program.host != nullptr ? program.host->name() : "localhost";
+  std::strncpy(name.nodename, host.c_str(), sizeof name.nodename - 1);
   return name;
 }
 
@@ -151,7 +153,7 @@ bool handle_machine_call(Program& program, Thread& thread, const Call& call) {
       thread.store(args[0], 0);
       thread.store(args[1], 0);
       break;
-    case SYS_uname: thread.store(args[0], name_of_machine()); break;
+    case SYS_uname: thread.store(args[0], name_of_machine(program)); break;
     case SYS_getrusage:
       thread.store(args[1], rusage{});
       if (call.int_arg(0) == RUSAGE_SELF)

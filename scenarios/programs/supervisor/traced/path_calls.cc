@@ -32,6 +32,10 @@ bool matches_any(const std::string& path, std::initializer_list<const char*> pat
   });
 }
 
+std::filesystem::path link_to_folder(const Thread& thread, int folder) {
+  return folder == AT_FDCWD ? fmt::format("/proc/{}/cwd", thread.tid()) : thread.path_of(folder);
+}
+
 Path load_path(const Program& program, const Thread& thread, Word address) {
   const std::string given = thread.read_text(address);
   // Runtimes would size their heaps by the container's use of memory, which changes.
@@ -66,9 +70,7 @@ void open_text(Thread& thread, const std::string& text, int flags) {
 // The other end of a named pipe is outside the run, and the open would wait for it in real time.
 void refuse_named_pipe(const Thread& thread, int folder, const std::string& path) {
   if (path.starts_with("/dev/") || path.starts_with("/proc/")) return;
-  const std::filesystem::path base =
-      folder == AT_FDCWD ? fmt::format("/proc/{}/cwd", thread.tid()) : thread.path_of(folder);
-  if (std::error_code error; std::filesystem::is_fifo(base / path, error))
+  if (std::error_code error; std::filesystem::is_fifo(link_to_folder(thread, folder) / path, error))
     throw refused("open for the named pipe " + path, "use pipe or socketpair");
 }
 
@@ -117,6 +119,12 @@ void add_silent_watch(Program& program, Thread& thread, const Call& call) {
 }
 
 }  // namespace
+
+std::string absolute_path(const Thread& thread, int folder, const std::string& path) {
+  if (path.starts_with('/')) return path;
+  std::error_code error;
+  return std::filesystem::read_symlink(link_to_folder(thread, folder), error) / path;
+}
 
 Word pass_text(const Thread& thread, const std::string& text) {
   fail_unless(text.size() < PATH_MAX, ENAMETOOLONG);

@@ -2,6 +2,7 @@
 #include <unistd.h>
 #include <cerrno>
 #include <csignal>
+#include <cstring>
 #include <utility>
 
 #include "scenarios/programs/supervisor/traced/calls.h"
@@ -34,6 +35,37 @@ void answer_timeout(Thread& thread, const Call& call) {
   }
 }
 
+std::vector<pollfd> files_of_select(const Thread& thread, const Call& call) {
+  std::vector<pollfd> files;
+  for (int index = 0; const short event : std::initializer_list<short>{POLLIN, POLLOUT, POLLPRI}) {
+    if (call.args[++index] == 0) continue;
+    std::string set((call.int_arg(0) + 7) / 8, '\0');
+    thread.read(call.args[index], set.data(), set.size());
+    for (int file = 0; file < call.int_arg(0); ++file) {
+      if (set[file / 8] >> file % 8 & 1) files.push_back({file, event, 0});
+    }
+  }
+  return files;
+}
+
+// REQUIRES: the kernel has accepted the call.
+std::vector<pollfd> files_of(const Thread& thread, const Call& call) {
+  switch (call.number) {
+    case SYS_poll:
+    case SYS_ppoll: {
+      std::vector<pollfd> files(call.int_arg(1));
+      thread.read(call.args[0], files.data(), files.size() * sizeof(pollfd));
+      return files;
+    }
+    case SYS_select:
+    case SYS_pselect6: return files_of_select(thread, call);
+    case SYS_epoll_wait:
+    case SYS_epoll_pwait:
+    case kEpollPwait2: return {{call.int_arg(0), POLLIN, 0}};
+    default: return {};
+  }
+}
+
 // `endless` is the thread's call without its timeout, so that the kernel's clock plays no part.
 // Returns the result of the attempt.
 long handle_poll(Program& program, Thread& thread, const Call& endless,
@@ -44,7 +76,9 @@ long handle_poll(Program& program, Thread& thread, const Call& endless,
     // Some runtimes poll stderr before each write.
     program.scheduler.count_glance(Scheduler::kEmptyPoll);
   } else if (!unblocks_signals || !thread.has_signal()) {
-    program.scheduler.wait({Event::kFiles}, deadline);
+    wait_for_files(program, thread,
+                   program.host != nullptr ? files_of(thread, endless) : std::vector<pollfd>(),
+                   deadline);
     thread.on_wake = [&program, &thread, deadline](WokenBy cause) {
       store_time_left(program, thread, deadline);
       if (cause == WokenBy::kDeadline) return answer_timeout(thread, thread.call());
@@ -65,8 +99,17 @@ void wait_for_signal(Program& program, Thread& thread, const Call& call) {
 
 }  // namespace
 
-void wait_for_files(Program& program, Thread&, std::vector<pollfd>, std::optional<Nanos> deadline) {
-  program.scheduler.wait({Event::kFiles}, deadline);
+void wait_for_files(Program& program, Thread& thread, const std::vector<pollfd>& files,
+                    std::optional<Nanos> deadline) {
+  if (program.host == nullptr) return program.scheduler.wait({Event::kFiles}, deadline);
+  program.scheduler.wait({Event::kReady, thread.id}, deadline);
+  if (deadline && deadline <= program.scheduler.now()) return;
+  for (const pollfd& file : files) {
+    if (file.fd < 0) continue;
+    const int copy = borrow_descriptor(program, thread, file.fd);
+    if (copy < 0) throw cannot_trace(std::string("pidfd_getfd: ") + std::strerror(errno));
+    program.watches.add(thread.id, {copy, file.events, 0});
+  }
 }
 
 int borrow_descriptor(Program& program, const Thread& thread, int descriptor) {

@@ -39,7 +39,8 @@ void wait_for_child(Program& program, Thread& thread, Call call) {
   const ThreadId id = std::max(call.int_arg(index), -INT_MAX);
   call.args[index] = id < -1 ? -program.real_id(-id) : program.real_id(id);
   const long result = thread.attempt(call);
-  if (result == Tracee::kBlocked) return program.scheduler.wait({Event::kFiles});
+  if (result == Tracee::kBlocked)
+    return program.scheduler.wait({program.host != nullptr ? Event::kChild : Event::kFiles});
   if (result < 0) return;
   if (result == 0) program.scheduler.count_empty_poll();
   thread.store(call.args[index + 3], rusage{});
@@ -59,7 +60,7 @@ void handle_group_call(Program& program, Thread& thread, const Call& call) {
     return call.int_arg(index) == 0 || call.int_arg(index) == thread.process;
   };
   // Only because of launch() does the first process lead a session, in which these two would fail.
-  if (thread.process == program.threads.begin()->first) {
+  if (program.is_first_process(thread)) {
     if (call.number == SYS_setsid) return thread.answer(thread.process);
     if (call.number == SYS_setpgid && is_own(0) && is_own(1)) return thread.answer(0);
   }

@@ -14,7 +14,9 @@
 #include <utility>
 
 #include "nodes/base/hash.h"
+#include "scenarios/programs/supervisor/environment.h"
 #include "scenarios/programs/supervisor/traced/calls.h"
+#include "scenarios/programs/supervisor/traced/host.h"
 #include "scenarios/programs/supervisor/traced/launch.h"
 
 namespace plumbline::programs::supervisor {
@@ -30,34 +32,97 @@ pid_t real_parent_of(pid_t process) {
 
 }  // namespace
 
-Program::Program(const std::vector<std::string>& command, const Step& init,
-                 std::chrono::milliseconds hang_after)
-    : children(hang_after), salt_(combine(hash_name(init.dest), init.start)) {
+Program::Program(const std::vector<std::string>& command, const Step& init, Children& all_children)
+    : children(all_children), salt_(combine(hash_name(init.dest), init.start)) {
   scheduler.set_seed(combine(salt_, init.seed.value_or(0)));
-  const ThreadId id = first_id_ = last_id_ = kIdMin + static_cast<int>(scheduler.draw() % kIdMin);
-  const Tracee first = launch(command, streams.ends_of_program(), children);
-  real_pids[id] = first.tid();
-  scheduler.add(id);
-  on_exec(threads.emplace(id, Thread{first, id, id}).first->second);
+  start_command(0, {command, program_environment()}, scheduler.draw());
   scheduler.advance_to(init.now_ns);
   if (init.is_timed) scheduler.let_work_take_time();
+}
+
+Program::Program(std::uint64_t seed, Children& all_children) : children(all_children) {
+  scheduler.set_seed(seed);
+  scheduler.let_work_take_time();
+  scheduler.end_start();
+}
+
+ThreadId Program::unused_id(ThreadId lowest) const {
+  while (threads.contains(lowest) || real_pids.contains(lowest)) ++lowest;
+  return lowest;
+}
+
+void Program::add_process(ThreadId id, pid_t real) {
+  if (const ThreadId ended = id_of(real)) real_pids[ended] = kIdMin;
+  real_pids[id] = real;
+}
+
+void Program::start_command(CommandId command, const Invocation& invocation, std::uint64_t draw) {
+  const Tracee first =
+      launch(invocation, streams.standard[command].ends_of_program(), children, host != nullptr);
+  const ThreadId id = unused_id(kIdMin + static_cast<int>(draw % kIdMin));
+  commands_[command] = {id, id};
+  add_process(id, first.tid());
+  scheduler.add(id);
+  Thread& thread = threads.emplace(id, Thread{first, id, id}).first->second;
+  thread.command = command;
+  on_exec(thread);
+}
+
+void Program::signal_command(CommandId command, int signal) {
+  std::set<ThreadId> processes;
+  for (const auto& [id, thread] : threads) {
+    if (thread.command == command) processes.insert(thread.process);
+  }
+  for (const ThreadId process : processes) signal_process(*this, process, signal);
+}
+
+void Program::remove_command(CommandId command) {
+  signal_command(command, SIGKILL);
+  commands_.erase(command);
+  streams.standard.erase(command);
+}
+
+bool Program::is_first_process(const Thread& thread) const {
+  return commands_.at(thread.command).first == thread.process;
+}
+
+void Program::pass_output(CommandId command, FileKind stream, std::string bytes) {
+  const bool is_log = stream == FileKind::kStderr;
+  if (host == nullptr)
+    return is_log ? write_all(STDERR_FILENO, bytes) : streams.standard.at(0).add_output(bytes);
+  host->notes.push_back(process_note(is_log ? ProcessVerb::kLog : ProcessVerb::kOutput,
+                                     {.id = command, .bytes = std::move(bytes)}));
 }
 
 void Program::run(const Step& step) {
   children.begin_step();
   if (step.seed) scheduler.set_seed(combine(salt_, *step.seed));
-  scheduler.advance_to(step.now_ns);
-  set_wall_offset(step.wall_ns - step.now_ns);
-  streams.add_input(step.message);
+  set_clocks(step.now_ns, step.wall_ns);
+  streams.standard.at(0).add_input(step.message);
+  run_threads();
+  children.end_step();
+}
+
+std::optional<ThreadId> Program::next_thread() {
+  fire_timers(*this);
+  send_death_signals();
+  for (auto& [command, standard] : streams.standard) {
+    if (!standard.feed_input()) continue;
+    scheduler.wake({Event::kInput});
+    scheduler.wake({Event::kFiles});
+  }
+  if (scheduler.take_change_of_files()) watches.wake_ready(scheduler);
+  return scheduler.next();
+}
+
+void Program::run_threads() {
   for (;;) {
-    fire_timers(*this);
-    send_death_signals();
-    if (streams.feed_input()) {
-      scheduler.wake({Event::kInput});
-      scheduler.wake({Event::kFiles});
+    std::optional<ThreadId> id = next_thread();
+    if (!id && host != nullptr) {
+      for (const auto& model : host->models) model->settle();
+      id = next_thread();
     }
-    const std::optional<ThreadId> id = scheduler.next();
-    if (!id) return children.end_step();
+    if (!id) return;
     run_thread(threads.at(*id));
   }
 }
@@ -70,7 +135,9 @@ std::optional<Nanos> Program::next_deadline() const {
   return first;
 }
 
-void Program::set_wall_offset(Nanos offset) {
+void Program::set_clocks(Nanos now, Nanos wall) {
+  scheduler.advance_to(now);
+  const Nanos offset = wall - now;
   const Nanos jump = offset - std::exchange(wall_offset, offset);
   scheduler.move_wall_clock(jump);
   for (auto& [id, timer] : timers) {
@@ -86,6 +153,8 @@ void Program::send_death_signals() {
 }
 
 void Program::run_thread(Thread& thread) {
+  watches.remove(thread.id);
+  running_command = thread.command;
   try {
     if (thread.on_wake) std::exchange(thread.on_wake, {})(scheduler.woken_by(thread.id));
     clock_page.publish(scheduler, wall_offset);
@@ -116,6 +185,12 @@ void Program::on_call(Thread& thread) {
   if (!std::exchange(thread.traps_cpuid, true)) return trap_cpuid(thread);
   const Call call = thread.call();
   scheduler.begin_call();
+  if (host != nullptr) {
+    hash_of_calls = combine(combine(hash_of_calls, thread.id), call.number);
+    for (const auto& model : host->models) {
+      if (model->handle(thread, call)) return;
+    }
+  }
   for (const auto handle :
        {handle_futex_call, handle_time_call, handle_file_call, handle_poll_call, handle_timer_call,
         handle_option_call, handle_socket_call, handle_path_call, handle_process_call,
@@ -131,18 +206,20 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
   const auto tid = static_cast<pid_t>(message);
   const Call call = thread.call();
   const Word flags = call.number == SYS_clone ? call.args[0] : 0;
-  const ThreadId id = ++last_id_;
+  Ids& ids = commands_.at(thread.command);
+  const ThreadId id = ids.last = unused_id(ids.last + 1);
   Thread child{{children, tid}, id, thread.process, thread.parent};
+  child.command = thread.command;
   child.scratch = thread.scratch;
   child.settings = thread.settings;
   child.creator = flags & CLONE_THREAD ? thread.creator : thread.id;
   if ((flags & CLONE_THREAD) == 0) {
     child.process = id;
     child.parent = thread.process;
-    real_pids[id] = tid;
+    add_process(id, tid);
     children.add(tid);
   }
-  children.wait(tid);
+  children.wait_for_birth(tid);
   if (flags & CLONE_PARENT_SETTID) thread.store(call.args[2], id);
   if (flags & CLONE_CHILD_SETTID) child.store(call.args[3], id);
   if (flags & CLONE_CHILD_CLEARTID) child.clear_at_exit = call.args[3];
@@ -164,8 +241,11 @@ void Program::on_exec(Thread& thread) {
   clear_process(thread.process);
   thread.clear_at_exit = 0;
   thread.traps_cpuid = false;
+  thread.settings.keeps_privileges = false;
+  for (Identity* ids : {&thread.settings.user, &thread.settings.group}) ids->saved = ids->effective;
   streams.forget_files();
   prepare_executable(*this, thread);
+  if (host != nullptr) note_executable(*host, thread);
 
   scheduler.wake({Event::kExec, thread.process});
   scheduler.wake({Event::kFiles});
@@ -177,7 +257,7 @@ void Program::on_signal(Thread& thread, int signal) {
   if (signal == SIGSEGV && info.si_code == SI_KERNEL && emulate_instruction(*this, thread)) return;
   translate_signal(*this, info);
   ::ptrace(PTRACE_SETSIGINFO, thread.tid(), 0, &info);
-  if (thread.process != first_id_ && thread.is_fatal(signal))
+  if ((host != nullptr || !is_first_process(thread)) && thread.is_fatal(signal))
     abandon_mutexes_of_process(*this, thread.process);
   // After a handler the thread does not repeat its poll, and the next poll has its own timeout.
   if (thread.poll_deadline && thread.has_handler(signal)) thread.poll_deadline.reset();
@@ -192,6 +272,7 @@ void Program::remove_thread(ThreadId id) {
   threads.at(threads.at(id).process).cpu_time_of_ended += scheduler.cpu_time(id);
   streams.forget_files();
   children.forget(threads.at(id).tid());
+  watches.remove(id);
   scheduler.remove(id);
   threads.erase(id);
 }
@@ -206,14 +287,20 @@ void Program::clear_process(ThreadId process) {
   }
 }
 
-void Program::end_process(ThreadId process, int status) {
-  if (process == first_id_) {
+void Program::end_command(CommandId command, int status) const {
+  if (host == nullptr) {
     throw Stopped{"exit",
                   WIFEXITED(status)
                       ? fmt::format("the program exited with status {}", WEXITSTATUS(status))
                       : fmt::format("the program was killed by signal {} ({})", WTERMSIG(status),
                                     ::strsignal(WTERMSIG(status)))};
   }
+  host->notes.push_back(process_note(ProcessVerb::kEnded, {.id = command, .a = status}));
+}
+
+void Program::end_process(ThreadId process, int status) {
+  if (const Thread& first = threads.at(process); is_first_process(first))
+    end_command(first.command, status);
   const ThreadId parent = threads.at(process).parent;
   clear_process(process);
   remove_thread(process);
@@ -223,11 +310,16 @@ void Program::end_process(ThreadId process, int status) {
   }
   interrupt_process(parent);
   scheduler.wake({Event::kExec, process});
+  scheduler.wake({Event::kChild});
   scheduler.wake({Event::kFiles});
 }
 
 bool Program::interrupt(const Thread& thread) {
-  if (thread.is_in_vfork || thread.has_exited || !thread.has_signal()) return false;
+  if (thread.is_in_vfork || thread.has_exited || !thread.has_signal()) {
+    watches.wake(scheduler, thread.id);  // only the thread itself can poll its signalfd
+    return false;
+  }
+  watches.remove(thread.id);
   scheduler.interrupt(thread.id);
   scheduler.prefer(thread.id);  // the first thread that runs takes a signal to the process
   return true;

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -13,8 +12,10 @@
 #include "scenarios/programs/supervisor/scheduler.h"
 #include "scenarios/programs/supervisor/traced/children.h"
 #include "scenarios/programs/supervisor/traced/clock_page.h"
+#include "scenarios/programs/supervisor/traced/launch.h"
 #include "scenarios/programs/supervisor/traced/streams.h"
 #include "scenarios/programs/supervisor/traced/tracee.h"
+#include "scenarios/programs/supervisor/traced/watches.h"
 
 namespace plumbline::programs::supervisor {
 
@@ -36,6 +37,7 @@ struct ThreadSettings {
   Identity user = {};
   Identity group = {};
   std::vector<unsigned> groups = {};
+  bool keeps_privileges = false;  // as another user, until the next exec
 };
 
 struct Thread : Tracee {
@@ -57,6 +59,7 @@ struct Thread : Tracee {
   ThreadId creator = 0;  // when that thread ends, this process gets `death_signal`
   int death_signal = 0;
   Nanos cpu_time_of_ended = 0;  // in the first thread: of the other threads that have ended
+  CommandId command = 0;
 };
 
 struct SignalTimer {
@@ -91,10 +94,22 @@ struct Socket {
 // All processes and threads of one node. The functions of calls.h work on its public members.
 class Program {
  public:
-  Program(const std::vector<std::string>& command, const Step& init,
-          std::chrono::milliseconds hang_after);
+  // A Maelstrom node, which ends with its first process.
+  Program(const std::vector<std::string>& command, const Step& init, Children& all_children);
+  // For a host, at first without a command.
+  Program(std::uint64_t seed, Children& all_children);
 
+  // `draw` decides the ids of its processes. Throws Stopped.
+  void start_command(CommandId command, const Invocation& invocation, std::uint64_t draw);
+  void signal_command(CommandId command, int signal);
+  void remove_command(CommandId command);
+  bool is_first_process(const Thread& thread) const;
+  void pass_output(CommandId command, FileKind stream, std::string bytes);
+
+  void set_clocks(Nanos now, Nanos wall);
   // Runs threads, one at a time, until all wait or the step has taken its time. Throws Stopped.
+  void run_threads();
+  // Both, for a Maelstrom node.
   void run(const Step& step);
   std::optional<Nanos> next_deadline() const;
 
@@ -114,7 +129,8 @@ class Program {
   Host* host = nullptr;  // null for a Maelstrom node
   Scheduler scheduler;
   Streams streams;
-  Children children;
+  Children& children;
+  Watches watches;
   std::map<ThreadId, Thread> threads;
   std::map<int, SignalTimer> timers;
   std::map<ino_t, Socket> sockets;
@@ -122,21 +138,30 @@ class Program {
   std::map<ThreadId, pid_t> real_pids;  // includes ended processes, which a parent can wait for
   Nanos wall_offset = 0;                // wall clock minus monotonic clock
   std::set<std::string> warnings;       // that are in the log already
+  CommandId running_command = 0;
+  std::uint64_t hash_of_calls = 0;
 
  private:
+  struct Ids {
+    ThreadId first;
+    ThreadId last;
+  };
+
+  ThreadId unused_id(ThreadId lowest) const;
+  void add_process(ThreadId id, pid_t real);
+  std::optional<ThreadId> next_thread();
+  void end_command(CommandId command, int status) const;
   void run_thread(Thread& thread);
   void on_call(Thread& thread);
   void on_clone(Thread& thread, bool is_vfork);
   void on_exec(Thread& thread);
   void on_signal(Thread& thread, int signal);
-  void set_wall_offset(Nanos offset);
   void send_death_signals();
   // Removes what exec and exit take from a process: its timers, and all threads but the first.
   void clear_process(ThreadId process);
 
-  std::uint64_t salt_;  // differs between nodes, and between the starts of a node
-  ThreadId first_id_ = 0;
-  ThreadId last_id_ = 0;
+  std::uint64_t salt_ = 0;  // differs between nodes, and between the starts of a node
+  std::map<CommandId, Ids> commands_;
   std::map<ThreadId, int> death_signals_;  // that are due, by process
 };
 

@@ -18,6 +18,7 @@ constexpr const char* kFileAdvice =
 
 // A file that one run writes could change the next run.
 void refuse_change(Program& program, Thread& thread, const Call& call, int path_index) {
+  if (program.host != nullptr) return;  // its mounts protect the machine
   const std::string path = thread.read_text(call.args[path_index]);
   if (call.number == SYS_open || call.number == SYS_openat) {
     // Many nodes exit if they cannot open their log. A read or a sync of this descriptor fails, so
@@ -39,7 +40,8 @@ void refuse_change(Program& program, Thread& thread, const Call& call, int path_
 
 void warn_once(Program& program, const std::string& text) {
   if (program.warnings.insert(text).second)
-    write_all(STDERR_FILENO, std::string(kNotePrefix) + text + "\n");
+    program.pass_output(program.running_command, FileKind::kStderr,
+                        std::string(kNotePrefix) + text + "\n");
 }
 
 void fail_and_log(Program& program, Thread& thread, int error, const Stopped& refusal) {
@@ -48,6 +50,7 @@ void fail_and_log(Program& program, Thread& thread, int error, const Stopped& re
 }
 
 void refuse_call(Program& program, Thread& thread, const Call& call) {
+  if (is_harmless(call.number)) return;  // it has stopped only for the models of a host
   const auto is_any = [&](std::initializer_list<long> numbers) {
     return std::find(numbers.begin(), numbers.end(), call.number) != numbers.end();
   };
@@ -69,13 +72,16 @@ void refuse_call(Program& program, Thread& thread, const Call& call) {
     refuse_change(program, thread, call, 1);
   } else if (is_any({SYS_symlinkat, SYS_fchmod, SYS_fchown, SYS_utimensat, SYS_futimesat,
                      SYS_fsetxattr, SYS_fremovexattr})) {
-    fail_and_log(program, thread, EROFS, refused(name, kFileAdvice));
+    if (program.host == nullptr) fail_and_log(program, thread, EROFS, refused(name, kFileAdvice));
   } else {
     std::string option;
     if (is_any({SYS_clone, SYS_arch_prctl, SYS_personality}))
       option = fmt::format(" with {:#x}", call.args[0]);
     if (call.number == SYS_fcntl) option = fmt::format(" with command {}", call.int_arg(1));
-    throw refused(name + option, "avoid the call, or let the node speak the lockstep protocol");
+    throw refused(name + option,
+                  program.host != nullptr
+                      ? "avoid the call, or use `plumbline real`"
+                      : "avoid the call, or let the node speak the lockstep protocol");
   }
 }
 

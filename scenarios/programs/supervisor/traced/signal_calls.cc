@@ -12,17 +12,22 @@
 namespace plumbline::programs::supervisor {
 namespace {
 
+bool changes_pause(const Program& program, int signal) {
+  return program.host != nullptr && (signal == SIGSTOP || signal == SIGCONT);
+}
+
 // `real` is the thread's call with the kernel's ids. It reaches `processes`, or only `receiver`.
 void send_signal(Program& program, Thread& thread, const Call& real, int signal_index,
                  const std::vector<ThreadId>& processes, ThreadId receiver = 0) {
   const int signal = real.int_arg(signal_index);
-  if (signal == SIGSTOP || signal == SIGTSTP || signal == SIGTTIN || signal == SIGTTOU)
+  const bool is_modelled = signal == SIGKILL || changes_pause(program, signal);
+  if (!is_modelled &&
+      (signal == SIGSTOP || signal == SIGTSTP || signal == SIGTTIN || signal == SIGTTOU))
     throw refused("kill to pause a process", "let the simulator pause the node");
   // SIGKILL acts even on a stopped thread, so the kernel only checks the call.
-  if (thread.attempt(signal == SIGKILL ? real.with(signal_index, 0) : real) != 0 || signal == 0)
-    return;
+  if (thread.attempt(is_modelled ? real.with(signal_index, 0) : real) != 0 || signal == 0) return;
   for (const ThreadId process : processes) {
-    if (signal == SIGKILL) {
+    if (is_modelled) {
       signal_process(program, process, signal);
     } else if (receiver != 0) {
       program.interrupt(program.threads.at(receiver));
@@ -62,6 +67,12 @@ void signal_process(Program& program, ThreadId process, int signal) {
   if (signal == SIGKILL) {
     abandon_mutexes_of_process(program, process);
     return program.end_process(process, program.children.kill(real));
+  }
+  if (changes_pause(program, signal)) {
+    for (const auto& [id, thread] : program.threads) {
+      if (thread.process == process) program.scheduler.set_paused(id, signal == SIGSTOP);
+    }
+    return;
   }
   ::kill(real, signal);
   program.interrupt_process(process);

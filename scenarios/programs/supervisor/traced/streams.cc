@@ -14,16 +14,38 @@
 #include "scenarios/programs/supervisor/lines.h"
 
 namespace plumbline::programs::supervisor {
+namespace {
 
-Streams::Streams() {
+FileKind classify(const std::string& path, const struct stat& file) {
+  if (S_ISCHR(file.st_mode) && major(file.st_rdev) == 1) {  // /dev/null and its relatives
+    const bool is_random = minor(file.st_rdev) == 8 || minor(file.st_rdev) == 9;
+    return is_random ? FileKind::kRandom : FileKind::kNeverBlocks;
+  }
+  // Some kernels show an eventfd as an empty regular file.
+  if (S_ISREG(file.st_mode) && file.st_size > 0) return FileKind::kNeverBlocks;
+  if (S_ISFIFO(file.st_mode) || S_ISSOCK(file.st_mode)) return FileKind::kMayBlock;
+  std::error_code error;
+  const bool has_signals = std::filesystem::read_symlink(path, error) == "anon_inode:[signalfd]";
+  return has_signals ? FileKind::kSignals : FileKind::kMayBlock;
+}
+
+}  // namespace
+
+StandardStreams::StandardStreams() {
   for (int i = 0; i < 3; ++i) {
     if (::pipe2(pipes_[i], O_CLOEXEC) != 0 || ::fstat(pipes_[i][0], &files_[i]) != 0) {
       throw Stopped{"cannot-start", fmt::format("cannot make a pipe: {}", std::strerror(errno))};
     }
   }
   ::fcntl(pipes_[0][1], F_SETFL, O_NONBLOCK);
-  if (kind_of(::getpid(), pipes_[0][0]) != FileKind::kStdin) {
-    throw cannot_trace("/proc does not show this process");
+  struct stat file {};
+  ::stat(fmt::format("/proc/{}/fd/{}", ::getpid(), pipes_[0][0]).c_str(), &file);
+  if (kind_of(file) != FileKind::kStdin) throw cannot_trace("/proc does not show this process");
+}
+
+StandardStreams::~StandardStreams() {
+  for (const auto& ends : pipes_) {
+    for (const int end : ends) ::close(end);
   }
 }
 
@@ -33,41 +55,42 @@ OpenFile Streams::look_up(pid_t thread, int descriptor) const {
   const std::string path = fmt::format("/proc/{}/fd/{}", thread, descriptor);
   struct stat file {};
   if (::stat(path.c_str(), &file) != 0) return {};
-  return known_[{thread, descriptor}] = {classify(path, file),
-                                         S_ISFIFO(file.st_mode) ? file.st_ino : 0,
-                                         S_ISSOCK(file.st_mode) ? file.st_ino : 0};
+  OpenFile found{classify(path, file), S_ISFIFO(file.st_mode) ? file.st_ino : 0,
+                 S_ISSOCK(file.st_mode) ? file.st_ino : 0};
+  for (const auto& [command, streams] : standard) {
+    if (const auto kind = streams.kind_of(file)) found = {*kind, file.st_ino, 0, command};
+  }
+  return known_[{thread, descriptor}] = found;
 }
 
-FileKind Streams::classify(const std::string& path, const struct stat& file) const {
+std::optional<FileKind> StandardStreams::kind_of(const struct stat& file) const {
   for (int i = 0; i < 3; ++i) {
     if (file.st_dev == files_[i].st_dev && file.st_ino == files_[i].st_ino) return FileKind{i};
   }
-  if (S_ISCHR(file.st_mode) && major(file.st_rdev) == 1) {  // /dev/null and its relatives
-    const bool is_random = minor(file.st_rdev) == 8 || minor(file.st_rdev) == 9;
-    return is_random ? FileKind::kRandom : FileKind::kNeverBlocks;
-  }
-  // Some kernels show an eventfd as an empty regular file.
-  if (S_ISREG(file.st_mode) && file.st_size > 0) return FileKind::kNeverBlocks;
-  std::error_code error;
-  const bool has_signals = std::filesystem::read_symlink(path, error) == "anon_inode:[signalfd]";
-  return has_signals ? FileKind::kSignals : FileKind::kMayBlock;
+  return std::nullopt;
 }
 
-bool Streams::feed_input() {
+bool StandardStreams::feed_input() {
   const ssize_t written = input_.empty() ? 0 : ::write(pipes_[0][1], input_.data(), input_.size());
   if (written > 0) input_.erase(0, written);
-  return written > 0;
+  if (!input_.empty() || !std::exchange(is_input_ending_, false)) return written > 0;
+  ::close(std::exchange(pipes_[0][1], -1));
+  return true;
 }
 
-std::string Streams::take_input(std::size_t size_max) {
+std::size_t StandardStreams::bytes_in_pipe() const {
   int size = 0;
   ::ioctl(pipes_[0][0], FIONREAD, &size);
-  std::string bytes(std::min<std::size_t>(size, size_max), '\0');
+  return size;
+}
+
+std::string StandardStreams::take_input(std::size_t size_max) {
+  std::string bytes(std::min(bytes_in_pipe(), size_max), '\0');
   if (!bytes.empty()) bytes.resize(std::max(::read(pipes_[0][0], bytes.data(), bytes.size()), 0L));
   return bytes;
 }
 
-void Streams::add_output(std::string_view bytes) {
+void StandardStreams::add_output(std::string_view bytes) {
   constexpr std::size_t kLineMiBMax = 64;
   if (const std::size_t newline = bytes.rfind('\n'); newline != std::string_view::npos) {
     write_all(STDOUT_FILENO, output_.append(bytes, 0, newline + 1));

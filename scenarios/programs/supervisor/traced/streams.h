@@ -4,12 +4,16 @@
 #include <sys/types.h>
 
 #include <array>
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
 namespace plumbline::programs::supervisor {
+
+using CommandId = std::uint64_t;  // a Maelstrom node has only the command 0
 
 enum class FileKind { kStdin, kStdout, kStderr, kRandom, kNeverBlocks, kMayBlock, kSignals };
 
@@ -18,37 +22,53 @@ struct OpenFile {
   // These name a pipe or a socket in all threads, and also after dup and fork. Otherwise 0.
   ino_t pipe = 0;
   ino_t socket = 0;
+  CommandId command = 0;  // of a standard stream
 };
 
-// The program's stdin, stdout and stderr. All are pipes, so that the program can poll and duplicate
+// A command's stdin, stdout and stderr. All are pipes, so that the program can poll and duplicate
 // them. But the supervisor takes output from the program's memory, so those two pipes never fill.
-class Streams {
+class StandardStreams {
  public:
-  Streams();
+  StandardStreams();
+  StandardStreams(const StandardStreams&) = delete;
+  ~StandardStreams();
 
   std::array<int, 3> ends_of_program() const { return {pipes_[0][0], pipes_[1][1], pipes_[2][1]}; }
-  FileKind kind_of(pid_t thread, int descriptor) const { return look_up(thread, descriptor).kind; }
-  // Remembers its answers until forget_files(), which must follow each close of a descriptor.
-  OpenFile look_up(pid_t thread, int descriptor) const;
-  void forget_files() { known_.clear(); }
+  std::optional<FileKind> kind_of(const struct stat& file) const;
 
   void add_input(std::string_view bytes) { input_ += bytes; }
-  // Moves input into the pipe, as much as fits. Returns whether there was any.
+  void end_input() { is_input_ending_ = true; }
+  // Moves input into the pipe, as much as fits. Returns whether the pipe has changed.
   bool feed_input();
   // Reads from the pipe in place of the program, without blocking.
   std::string take_input(std::size_t size_max);
+  bool has_input() const { return !input_.empty() || bytes_in_pipe() > 0; }
   // Passes on whole lines.
   void add_output(std::string_view bytes);
   const std::string& unfinished() const { return output_; }
 
  private:
-  FileKind classify(const std::string& path, const struct stat& file) const;
+  std::size_t bytes_in_pipe() const;
 
-  mutable std::map<std::pair<pid_t, int>, OpenFile> known_;
   int pipes_[3][2] = {};
   struct stat files_[3] = {};
   std::string input_;
+  bool is_input_ending_ = false;
   std::string output_;
+};
+
+// What the descriptors of a program stand for.
+class Streams {
+ public:
+  FileKind kind_of(pid_t thread, int descriptor) const { return look_up(thread, descriptor).kind; }
+  // Remembers its answers until forget_files(), which must follow each close of a descriptor.
+  OpenFile look_up(pid_t thread, int descriptor) const;
+  void forget_files() { known_.clear(); }
+
+  std::map<CommandId, StandardStreams> standard;
+
+ private:
+  mutable std::map<std::pair<pid_t, int>, OpenFile> known_;
 };
 
 }  // namespace plumbline::programs::supervisor

@@ -13,8 +13,8 @@ const Case* cases = nullptr;
 
 }  // namespace
 
-Case::Case(const char* name, const char* refusal, Body body)
-    : name(name), refusal(refusal), body(body), next(cases) {
+Case::Case(const char* name, const char* refusal, bool needs_host, Body body)
+    : name(name), refusal(refusal), needs_host(needs_host), body(body), next(cases) {
   cases = this;
 }
 
@@ -97,11 +97,14 @@ const char* text_of(const char* format, int id) {
   return bytes;
 }
 
-// Runs the case that the argument names, or lists all with their refusals.
+// Runs the case that the argument names, or lists those for a node or for --hosts with their
+// refusals.
 int main(int argc, char** argv) {
   if (argc > 1) getchar();  // like a node, whose start ends when it reads init
   for (const Case* one = cases; one != nullptr; one = one->next) {
-    if (argc == 1) printf("%s:%s\n", one->name, one->refusal);
+    const bool is_for_hosts = one->needs_host || *one->refusal == 0;
+    if (argc == 1 ? !one->needs_host : is_for_hosts && strcmp(argv[1], "--hosts") == 0)
+      printf("%s:%s\n", one->name, one->refusal);
     if (argc > 1 && strcmp(argv[1], one->name) == 0) one->body();
   }
 }

@@ -10,9 +10,13 @@
 // the oracle. What it prints must not depend on the speed of the machine or on the user.
 #define CASE(name) REFUSED(name, "")
 // The supervisor has no model for this case, and must report these words.
-#define REFUSED(name, words)                  \
-  void name();                                \
-  const Case case_##name(#name, words, name); \
+#define REFUSED(name, words) DEFINE_CASE(name, words, false)
+// These two run only on a host, in its data folder. Each CASE runs there too.
+#define HOST_CASE(name) HOST_REFUSED(name, "")
+#define HOST_REFUSED(name, words) DEFINE_CASE(name, words, true)
+#define DEFINE_CASE(name, words, needs_host)              \
+  void name();                                            \
+  const Case case_##name(#name, words, needs_host, name); \
   void name()
 // Prints the expression with its value, and with errno if the value is -1.
 #define SHOW(...) show(#__VA_ARGS__, static_cast<long>(__VA_ARGS__))
@@ -20,10 +24,11 @@
 using Body = void (*)();
 
 struct Case {
-  Case(const char* name, const char* refusal, Body body);
+  Case(const char* name, const char* refusal, bool needs_host, Body body);
 
   const char* name;
   const char* refusal;
+  bool needs_host;
   Body body;
   const Case* next;
 };

@@ -1,0 +1,99 @@
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <set>
+
+#include "nodes/base/assert.h"
+#include "scenarios/programs/supervisor/traced/calls.h"
+#include "scenarios/programs/supervisor/traced/host.h"
+
+namespace plumbline::programs::supervisor {
+namespace {
+
+void note_machine_file(Host& host, const std::string& path) {
+  for (const char* own : {"/run/", "/proc/", "/sys/", "/dev/"}) {
+    if ((path + "/").starts_with(own) && !path.starts_with("/dev/shm/")) return;
+  }
+  if (std::ranges::count(kNameFiles, path) == 0 && host.machine_files.insert(path).second)
+    host.notes.push_back(process_note(ProcessVerb::kMachineFile, {.text = path}));
+}
+
+class ProcessModel : public Model {
+ public:
+  explicit ProcessModel(Host& host) : host_(host), program_(host.program) {}
+
+  bool handle(Thread& thread, const Call& call) override {
+    if (call.number == SYS_open) note_open(thread, AT_FDCWD, call.args[0], call.args[1]);
+    if (call.number == SYS_openat) note_open(thread, call.int_arg(0), call.args[1], call.args[2]);
+    return handle_user_call(program_, thread, call) || handle_ipc_call(program_, thread, call);
+  }
+
+  void take(const Note& note) override {
+    switch (ProcessVerb{note.verb}) {
+      case ProcessVerb::kEnvironment: next_ = {{}, split_list(note.bytes), note.text}; break;
+      case ProcessVerb::kLaunch: start(note); break;
+      case ProcessVerb::kInput:
+        program_.streams.standard.at(note.id).add_input(note.bytes);
+        unread_[note.id] += std::ssize(note.bytes);
+        break;
+      case ProcessVerb::kCloseInput: program_.streams.standard.at(note.id).end_input(); break;
+      case ProcessVerb::kSignal: program_.signal_command(note.id, static_cast<int>(note.a)); break;
+      default:
+        PLUMB_ASSERT(has_verb(note, ProcessVerb::kDrop));
+        program_.remove_command(note.id);
+        unread_.erase(note.id);
+    }
+  }
+
+  void settle() override {
+    std::erase_if(unread_, [&](const auto& entry) {
+      if (program_.streams.standard.at(entry.first).has_input()) return false;
+      host_.notes.push_back(
+          process_note(ProcessVerb::kInputRead, {.id = entry.first, .a = entry.second}));
+      return true;
+    });
+  }
+
+ private:
+  void note_open(const Thread& thread, int folder, Word path, Word flags) {
+    if ((flags & (O_WRONLY | O_TRUNC | O_PATH)) == 0)
+      note_machine_file(host_, absolute_path(thread, folder, thread.read_text(path)));
+  }
+
+  void start(const Note& note) {
+    next_.words = split_list(note.bytes);
+    next_.logs_stdout = note.b != 0;
+    try {
+      program_.start_command(note.id, next_, note.a);
+    } catch (const Stopped& stopped) {
+      if (stopped.kind != "cannot-start" || !program_.streams.standard.contains(note.id)) throw;
+      program_.pass_output(note.id, FileKind::kStderr, stopped.text + "\n");
+      host_.notes.push_back(
+          process_note(ProcessVerb::kEnded, {.id = note.id, .a = W_EXITCODE(127, 0)}));
+    }
+  }
+
+  Host& host_;
+  Program& program_;
+  Invocation next_;
+  std::map<CommandId, std::int64_t> unread_;  // bytes of input since its pipe was last empty
+};
+
+}  // namespace
+
+std::unique_ptr<Model> make_process_model(Host& host) {
+  return std::make_unique<ProcessModel>(host);
+}
+
+void note_executable(Host& host, const Thread& thread) {
+  std::error_code error;
+  note_machine_file(
+      host, std::filesystem::read_symlink(fmt::format("/proc/{}/exe", thread.tid()), error));
+}
+
+}  // namespace plumbline::programs::supervisor

@@ -1,0 +1,2 @@
+plumbline_tests(test_hosts DEPS scenarios_hosts)
+plumbline_script(conformance $<TARGET_FILE:on_hosts> $<TARGET_FILE:conformance_cases>)

@@ -1,0 +1,26 @@
+"""A test case that runs shell commands on simulated hosts."""
+
+import pathlib
+import subprocess
+import tempfile
+import unittest
+
+from support.program import given
+from support.waiting import SECONDS_MAX
+
+
+class Hosted(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def on_hosts(self, *words):
+        run = subprocess.run([given.on_hosts, *map(str, words)], text=True, capture_output=True,
+                             check=False, timeout=SECONDS_MAX)
+        if run.stderr.startswith("cannot create a user namespace"):
+            self.skipTest(run.stderr)
+        return run
+
+    def output(self, *words):
+        run = self.on_hosts(*words)
+        self.assertEqual((run.returncode, run.stderr), (0, ""), run.stdout)
+        return run.stdout.splitlines()

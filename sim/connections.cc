@@ -27,6 +27,7 @@ constexpr std::uint64_t kFreedShare = 4;
 // A backlog keeps its spacing up to this time, so that a late request can take effect before its
 // cancellation arrives.
 constexpr Duration kBacklogSpreadMax = milliseconds(100);
+constexpr Duration kSynRetry = seconds(1);
 
 int other(int side) { return 1 - side; }
 
@@ -62,7 +63,7 @@ void Connections::close(SimListener& listener) {
 }
 
 Result<std::unique_ptr<Stream>> Connections::connect(Yield& yield, Machine& machine,
-                                                     const Address& address) {
+                                                     const Address& address, Route route) {
   Machine* const server = find(address.host);
   if (server == nullptr) return Error{Errc::kRefused, "no node is called " + address.host};
   const Key nameless =
@@ -70,19 +71,14 @@ Result<std::unique_ptr<Stream>> Connections::connect(Yield& yield, Machine& mach
   const auto connection =
       std::make_shared<Connection>(nameless.with(attempts_.next(nameless.hash())).counted());
   connection->number = next_number_++;
+  connection->route = route;
   connection->ends[0].owner = machine.owner();
   connection->ends[1].owner = server->owner();
   open_.emplace(connection->number, connection);
   auto stream = std::make_unique<SimStream>(*this, connection, 0);
   engine_.tell(machine.id, machine.incarnation, kConnect, engine_.trace.name(server->name),
                address.port, connection->number);
-  // Nobody's event, for whoever answers is known only when it arrives: a listener, or the machine
-  // that has none.
-  net_.send_packet(machine.index, server->index, Owner{},
-                   arrival(*connection, 0, control_key(*connection, 0)),
-                   [this, connection, index = server->index, port = address.port] {
-                     syn_arrived(connection, index, port);
-                   });
+  send_syn(connection, address.port);
   ConnectionEnd& end = connection->ends[0];
   while (connection->state == Connection::State::kConnecting && !end.broken) {
     end.reader = yield.waker();
@@ -93,13 +89,29 @@ Result<std::unique_ptr<Stream>> Connections::connect(Yield& yield, Machine& mach
   return std::unique_ptr<Stream>(std::move(stream));
 }
 
+// Nobody's event, for whoever answers is known only when it arrives: a listener, or the machine
+// that has none.
+void Connections::send_syn(const Shared& connection, std::uint16_t port) {
+  const std::uint32_t server = connection->ends[1].owner.machine;
+  net_.send_packet(connection->ends[0].owner.machine, server, Owner{},
+                   arrival(*connection, 0, control_key(*connection, 0)),
+                   [this, connection, server, port] { syn_arrived(connection, server, port); });
+}
+
 void Connections::syn_arrived(const Shared& connection, std::uint32_t server, std::uint16_t port) {
   const Machine& machine = *machines_[server];
   const auto found = listeners_.find({server, port});
   // The client may have given up meanwhile.
   if (!connection->ends[0].attached) return;
   connection->ends[1].owner = machine.owner();
-  const bool accepted = found != listeners_.end() && machine.up() && !machine.runtime->ending();
+  const bool listens = found != listeners_.end() && machine.up() && !machine.runtime->ending();
+  const Admission admission = listens ? found->second->admit(*connection) : Admission::kRefuse;
+  if (admission == Admission::kIgnore) {
+    engine_.post(engine_.now + kSynRetry, Owner{},
+                 [this, connection, port] { send_syn(connection, port); });
+    return;
+  }
+  const bool accepted = admission == Admission::kAccept;
   engine_.tell(machine.id, machine.incarnation, accepted ? kAccepted : kRefused,
                connection->number);
   if (accepted) {
@@ -357,6 +369,7 @@ void Connections::node_died(const Machine& machine, bool silently) {
       ConnectionEnd& end = connection->ends[side];
       if (end.owner.machine != machine.index || end.broken) continue;
       end.broken = true;
+      end.death = silently ? ConnectionEnd::Death::kPower : ConnectionEnd::Death::kProcess;
       // Both ends may be on the machine that died.
       if (!alive(connection->ends[other(side)].owner)) continue;
       send_control(connection, side, silence,
@@ -368,10 +381,10 @@ void Connections::node_died(const Machine& machine, bool silently) {
 void Connections::reset_all_of(const Machine& machine) {
   const std::map<std::uint64_t, Shared> all = open_;
   for (const auto& [number, connection] : all) {
-    if (connection->ends[0].owner.machine == machine.index ||
-        connection->ends[1].owner.machine == machine.index) {
-      break_both(connection);
-    }
+    const std::uint32_t client = connection->ends[0].owner.machine;
+    const std::uint32_t server = connection->ends[1].owner.machine;
+    if (client == server && connection->route.source != 0) continue;  // a loopback never fails
+    if (client == machine.index || server == machine.index) break_both(connection);
   }
 }
 

@@ -19,12 +19,28 @@ namespace plumbline::sim {
 struct Machine;
 class SimListener;
 
+// The addresses of a connection that a socket has opened (scenarios/hosts). Otherwise zeros.
+struct Route {
+  std::int64_t source = 0;
+  std::int64_t destination = 0;
+};
+
+// The Streams of each simulated node.
+class RoutedStreams : public Streams {
+ public:
+  virtual Result<std::unique_ptr<Stream>> connect_on(Yield& yield, const Address& address,
+                                                     Route route) = 0;
+};
+
 // One end of a connection.
 struct ConnectionEnd {
+  enum class Death { kNone, kProcess, kPower };
+
   Owner owner;
-  bool attached = false;  // some Stream, or a listener's queue, holds it
-  bool broken = false;    // reset, or its node died
-  bool finished = false;  // this end wrote its last byte
+  Death death = Death::kNone;  // of its node, if that broke it
+  bool attached = false;       // some Stream, or a listener's queue, holds it
+  bool broken = false;         // reset, or its node died
+  bool finished = false;       // this end wrote its last byte
   bool peer_finished = false;
   Bytes inbox;  // arrived and not yet read, from `read_position` on
   std::size_t read_position = 0;
@@ -44,6 +60,7 @@ struct Connection {
 
   std::uint64_t number = 0;
   Key identity;  // client, its incarnation, server, port, attempt
+  Route route;
   State state = State::kConnecting;
   std::array<ConnectionEnd, 2> ends;  // client, server
   std::uint64_t control_packets = 0;
@@ -58,7 +75,8 @@ class Connections {
       : engine_(engine), net_(net), machines_(machines) {}
 
   Result<std::unique_ptr<Listener>> listen(Machine& machine, const Address& address);
-  Result<std::unique_ptr<Stream>> connect(Yield& yield, Machine& machine, const Address& address);
+  Result<std::unique_ptr<Stream>> connect(Yield& yield, Machine& machine, const Address& address,
+                                          Route route = {});
 
   // The node's incarnation ends: peers learn of it by a packet, or after a silence when the power
   // went.
@@ -98,6 +116,7 @@ class Connections {
   void release_backlog(Connection& connection, int side);
   void send_packet(const Connection& connection, int side, TrueTime arrival,
                    UniqueFunction<void()> arrive);
+  void send_syn(const Shared& connection, std::uint16_t port);
   void syn_arrived(const Shared& connection, std::uint32_t server, std::uint16_t port);
   void send_chunk(const Shared& connection, int side, BytesView bytes);
   void chunk_arrived(Connection& connection, int side, BytesView bytes, std::uint64_t sent_after,

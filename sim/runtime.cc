@@ -259,8 +259,13 @@ Result<std::unique_ptr<Listener>> Runtime::listen(const Address& address) {
 }
 
 Result<std::unique_ptr<Stream>> Runtime::connect(Yield& yield, const Address& address) {
+  return connect_on(yield, address, {});
+}
+
+Result<std::unique_ptr<Stream>> Runtime::connect_on(Yield& yield, const Address& address,
+                                                    Route route) {
   if (ending_) return Errc::kCrashed;
-  return connections_.connect(yield, machine_, address);
+  return connections_.connect(yield, machine_, address, route);
 }
 
 std::uint64_t Runtime::bits(const Key& key) {

@@ -53,7 +53,7 @@ class Timers {
 class Runtime final : private Clock,
                       private Tasks,
                       private Transport,
-                      private Streams,
+                      private RoutedStreams,
                       private Random,
                       private trace::TextSink {
  public:
@@ -121,6 +121,8 @@ class Runtime final : private Clock,
 
   Result<std::unique_ptr<Listener>> listen(const Address& address) override;
   Result<std::unique_ptr<Stream>> connect(Yield& yield, const Address& address) override;
+  Result<std::unique_ptr<Stream>> connect_on(Yield& yield, const Address& address,
+                                             Route route) override;
 
   std::uint64_t bits(const Key& key) override;
   std::uint64_t below(const Key& key, std::uint64_t bound) override;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <memory>
 
 #include "sim/connections.h"
@@ -28,11 +29,22 @@ class SimStream : public Stream {
   void finish_writing() override { connections_.finish_writing(connection_, side_); }
   void reset() override { connections_.reset(connection_, side_); }
 
+  const Connection& connection() const { return *connection_; }
+  const ConnectionEnd& peer() const { return connection_->ends[1 - side_]; }
+  // For the reader, after the last byte.
+  void wait_until_broken(Yield& yield) {
+    for (ConnectionEnd& end = connection_->ends[side_]; !end.broken; yield.suspend())
+      end.reader = yield.waker();
+  }
+
  private:
   Connections& connections_;
   std::shared_ptr<Connection> connection_;
   int side_;
 };
+
+// A client that is ignored asks again after a second.
+enum class Admission { kRefuse, kIgnore, kAccept };
 
 class SimListener : public Listener {
  public:
@@ -55,6 +67,10 @@ class SimListener : public Listener {
   }
   Owner owner() const { return owner_; }
   std::uint16_t port() const { return port_; }
+
+  std::function<Admission(const Connection&)> admit = [](const Connection&) {
+    return Admission::kAccept;
+  };
 
  private:
   Connections& connections_;

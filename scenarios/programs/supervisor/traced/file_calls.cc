@@ -3,56 +3,15 @@
 #include <unistd.h>
 #include <algorithm>
 #include <cerrno>
-#include <climits>
-#include <cstddef>
 #include <utility>
 
 #include "scenarios/programs/supervisor/traced/calls.h"
+#include "scenarios/programs/supervisor/traced/transfer.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
 
 constexpr long kCloseRange = 436;  // older headers lack its name
-
-struct Buffer {  // an iovec in the program's memory
-  Word address;
-  Word size;
-};
-
-// Any of the calls that read or write.
-struct Transfer {
-  Call call;
-  bool is_write;
-  OpenFile file;
-  std::vector<Buffer> buffers = {};
-  std::optional<Word> flags = {};  // of the calls for sockets
-};
-
-std::vector<Buffer> load_buffers(const Thread& thread, Word address, Word count) {
-  fail_unless(count <= IOV_MAX, EINVAL);
-  std::vector<Buffer> buffers(count);
-  thread.read(address, buffers.data(), count * sizeof(Buffer));
-  return buffers;
-}
-
-Transfer transfer_of(const Program& program, const Thread& thread, const Call& call,
-                     bool is_write) {
-  const auto& args = call.args;
-  const OpenFile file = program.streams.look_up(thread.tid(), call.int_arg(0));
-  switch (call.number) {
-    case SYS_readv:
-    case SYS_preadv:
-    case SYS_writev: return {call, is_write, file, load_buffers(thread, args[1], args[2])};
-    case SYS_recvmsg:
-    case SYS_sendmsg: {
-      const auto list = thread.load<Buffer>(args[1] + offsetof(msghdr, msg_iov));
-      return {call, is_write, file, load_buffers(thread, list.address, list.size), args[2]};
-    }
-    case SYS_recvfrom:
-    case SYS_sendto: return {call, is_write, file, {{args[1], args[2]}}, args[3]};
-    default: return {call, is_write, file, {{args[1], args[2]}}};
-  }
-}
 
 // The call for the next buffer after `done` bytes, if there is one.
 std::optional<Call> rest_of(const Transfer& transfer, Word done) {
@@ -224,6 +183,11 @@ void wake_after_call(Program& program, Thread& thread) {
     program.streams.forget_files();
     program.scheduler.wake({Event::kFiles});
   };
+}
+
+void attempt_or_wait(Program& program, Thread& thread, const Call& call, bool is_write) {
+  move_bytes(program, thread,
+             {call, is_write, program.streams.look_up(thread.tid(), call.int_arg(0))});
 }
 
 bool handle_file_call(Program& program, Thread& thread, const Call& call) {

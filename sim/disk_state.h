@@ -171,6 +171,7 @@ class DiskState {
   // `serial` distinguishes it from the disks of other machines.
   explicit DiskState(std::uint64_t serial) : serial_(serial) {}
   std::uint64_t serial() const { return serial_; }
+  void set_serial(std::uint64_t serial) { serial_ = serial; }
 
   const Names& names() const { return names_; }
   const Names& durable_names() const { return durable_names_; }

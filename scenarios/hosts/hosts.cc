@@ -7,6 +7,7 @@
 #include "scenarios/hosts/commands.h"
 #include "scenarios/hosts/inputs.h"
 #include "scenarios/hosts/part.h"
+#include "scenarios/hosts/socket_part.h"
 #include "scenarios/hosts/supervisor_process.h"
 
 namespace plumbline::hosts {
@@ -49,7 +50,7 @@ class SteppedHost : public Host {
               [this](Note note) { send(std::move(note)); }} {
     send(process_note(ProcessVerb::kBoot,
                       {.id = world.random.below(Key("host.seed"), std::uint64_t{1} << 53)}));
-    // SOCKETS: parts_[Note::Topic::kSockets] = make_socket_part(link_);
+    parts_[Note::Topic::kSockets] = make_socket_part(link_);
 
     // FILES: parts_[Note::Topic::kFiles] = make_file_part(link_);
   }

@@ -9,6 +9,7 @@
 
 #include "scenarios/programs/supervisor/traced/host.h"
 #include "scenarios/programs/supervisor/traced/namespaces.h"
+#include "scenarios/programs/supervisor/traced/sockets/socket_model.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -22,7 +23,7 @@ struct Incarnation {
     program.host = &host;
     program.set_clocks(step.a, step.b);
     host.models.push_back(make_process_model(host));
-    host.models.push_back(make_process_model(host));  // SOCKETS
+    host.models.push_back(make_socket_model(host));
 
     host.models.push_back(make_process_model(host));  // FILES
   }

@@ -19,10 +19,6 @@ Socket socket_of_type(int type) {
   return {.is_stream = (type & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)) == SOCK_STREAM};
 }
 
-Socket& socket_at(Program& program, const Thread& thread, int descriptor) {
-  return program.sockets[program.streams.look_up(thread.tid(), descriptor).socket];
-}
-
 void create_pair(Program& program, Thread& thread, const Call& call) {
   if (thread.attempt(call) != 0) return;
   for (const int end : thread.load<std::array<int, 2>>(call.args[3]))
@@ -85,6 +81,10 @@ void refuse_address(Program& program, Thread& thread, const Call& call) {
 }
 
 }  // namespace
+
+Socket& socket_at(Program& program, const Thread& thread, int descriptor) {
+  return program.sockets[program.streams.look_up(thread.tid(), descriptor).socket];
+}
 
 bool handle_socket_call(Program& program, Thread& thread, const Call& call) {
   switch (call.number) {

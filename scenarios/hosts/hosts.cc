@@ -5,15 +5,18 @@
 #include <utility>
 
 #include "scenarios/hosts/commands.h"
+#include "scenarios/hosts/file_part.h"
 #include "scenarios/hosts/inputs.h"
 #include "scenarios/hosts/part.h"
 #include "scenarios/hosts/socket_part.h"
 #include "scenarios/hosts/supervisor_process.h"
+#include "scenarios/programs/supervisor/socket_notes.h"
 
 namespace plumbline::hosts {
 namespace {
 
 using programs::supervisor::ProcessVerb;
+using programs::supervisor::SocketVerb;
 
 // Two runs that differ show it in their system calls long before their traffic does.
 constexpr trace::Kind kCalls{"host.calls", "its system calls so far have the hash {a:x}"};
@@ -52,7 +55,7 @@ class SteppedHost : public Host {
                       {.id = world.random.below(Key("host.seed"), std::uint64_t{1} << 53)}));
     parts_[Note::Topic::kSockets] = make_socket_part(link_);
 
-    // FILES: parts_[Note::Topic::kFiles] = make_file_part(link_);
+    parts_[Note::Topic::kFiles] = make_file_part(link_);
   }
 
   ~SteppedHost() override {
@@ -95,8 +98,14 @@ class SteppedHost : public Host {
   }
 
   void take(Note note) {
-    if (const Note::Topic topic = note.topic; topic != Note::Topic::kProcesses)
-      return parts_.at(topic)->take(std::move(note));
+    if (const Note::Topic topic = note.topic; topic != Note::Topic::kProcesses) {
+      const SocketVerb verb{note.verb};
+      parts_.at(topic)->take(std::move(note));
+      if (topic == Note::Topic::kSockets &&
+          (verb == SocketVerb::kBytes || verb == SocketVerb::kDatagram))
+        parts_.at(Note::Topic::kFiles)->after_send();
+      return;
+    }
     switch (ProcessVerb{note.verb}) {
       case ProcessVerb::kRoot: run_->roots[world_.self] = note.text; break;
       case ProcessVerb::kMachineFile: run_->machine_files.insert(note.text); break;

@@ -29,6 +29,8 @@ class Part {
   virtual ~Part() = default;
   // What it sends from here is part of that step.
   virtual void before_step() {}
+  // The host has sent bytes to the network.
+  virtual void after_send() {}
   // In an event of the host, in the order of the notes of all topics. It must not suspend.
   virtual void take(Note note) = 0;
   // For the notes of Model::shut_down(). The node is being taken down, so its ports have no effect.

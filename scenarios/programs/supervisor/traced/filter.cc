@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <seccomp.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 
 #include <asm/prctl.h>
@@ -46,7 +47,8 @@ bool stops_on_host(int call) {
       // sockets
       SYS_getsockname, SYS_getpeername,
       // files
-      SYS_fstat,
+      SYS_fstat, SYS_statfs, SYS_fstatfs, SYS_pwrite64, SYS_pwritev, SYS_ftruncate, SYS_fallocate,
+      SYS_fsync, SYS_fdatasync, SYS_msync, SYS_mmap, SYS_mprotect,
       // processes
       SYS_getuid, SYS_geteuid, SYS_getresuid, SYS_getgid, SYS_getegid, SYS_getresgid, SYS_getgroups,
       SYS_setuid, SYS_setreuid, SYS_setresuid, SYS_setfsuid, SYS_setgid, SYS_setregid,
@@ -82,8 +84,12 @@ bool install_filter(bool is_on_host) {
   allow_options(SYS_personality, 0, {~0U});  // only asks
   allow_if(SYS_arch_prctl, {0, SCMP_CMP_NE, ARCH_SET_CPUID});
   allow_if(SYS_clone, {0, SCMP_CMP_MASKED_EQ, ~kCloneFlagsWithModel, 0});
-  // With this flag, the two stand for fstat.
-  if (!is_on_host) {
+  if (is_on_host) {
+    // These cannot let the program write to a file.
+    allow_if(SYS_mmap, {3, SCMP_CMP_MASKED_EQ, MAP_SHARED, 0});
+    allow_if(SYS_mprotect, {2, SCMP_CMP_MASKED_EQ, PROT_WRITE, 0});
+  } else {
+    // With this flag, the two stand for fstat.
     allow_if(SYS_newfstatat, {3, SCMP_CMP_MASKED_EQ, AT_EMPTY_PATH, AT_EMPTY_PATH});
     allow_if(SYS_statx, {2, SCMP_CMP_MASKED_EQ, AT_EMPTY_PATH, AT_EMPTY_PATH});
   }

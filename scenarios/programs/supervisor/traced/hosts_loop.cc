@@ -7,6 +7,7 @@
 #include <span>
 #include <utility>
 
+#include "scenarios/programs/supervisor/traced/file_model.h"
 #include "scenarios/programs/supervisor/traced/host.h"
 #include "scenarios/programs/supervisor/traced/namespaces.h"
 #include "scenarios/programs/supervisor/traced/sockets/socket_model.h"
@@ -25,7 +26,7 @@ struct Incarnation {
     host.models.push_back(make_process_model(host));
     host.models.push_back(make_socket_model(host));
 
-    host.models.push_back(make_process_model(host));  // FILES
+    host.models.push_back(make_file_model(host));
   }
 
   Program program;

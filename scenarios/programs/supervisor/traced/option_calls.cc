@@ -7,6 +7,7 @@
 #include <cstddef>
 
 #include "scenarios/programs/supervisor/traced/calls.h"
+#include "scenarios/programs/supervisor/traced/mirror.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -22,7 +23,8 @@ void change_lock(Program& program, Thread& thread, const Call& call) {
 void handle_flock(Program& program, Thread& thread, const Call& call) {
   struct stat file {};
   fail_unless(::stat(thread.path_of(call.int_arg(0)).c_str(), &file) == 0, EBADF);
-  if ((call.args[1] & LOCK_EX) != 0 && file.st_nlink > 0 && !S_ISFIFO(file.st_mode))
+  if ((call.args[1] & LOCK_EX) != 0 && file.st_nlink > 0 && !S_ISFIFO(file.st_mode) &&
+      find_record(file) == nullptr)
     throw refused("flock with LOCK_EX for a file of the machine", "use a mutex");
   change_lock(program, thread, call);
 }

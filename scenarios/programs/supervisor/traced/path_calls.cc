@@ -126,6 +126,10 @@ std::string absolute_path(const Thread& thread, int folder, const std::string& p
   return std::filesystem::read_symlink(link_to_folder(thread, folder), error) / path;
 }
 
+std::string real_path_at(const Program& program, const Thread& thread, Word address) {
+  return load_path(program, thread, address).real;
+}
+
 Word pass_text(const Thread& thread, const std::string& text) {
   fail_unless(text.size() < PATH_MAX, ENAMETOOLONG);
   thread.write(thread.scratch, text + '\0');

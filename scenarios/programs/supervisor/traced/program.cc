@@ -157,6 +157,7 @@ void Program::run_thread(Thread& thread) {
   running_command = thread.command;
   try {
     if (thread.on_wake) std::exchange(thread.on_wake, {})(scheduler.woken_by(thread.id));
+    if (thread.waits_for_disk) return;
     clock_page.publish(scheduler, wall_offset);
     const int status = thread.run(std::exchange(thread.signal, 0));
     clock_page.count_reads(scheduler);
@@ -315,7 +316,7 @@ void Program::end_process(ThreadId process, int status) {
 }
 
 bool Program::interrupt(const Thread& thread) {
-  if (thread.is_in_vfork || thread.has_exited || !thread.has_signal()) {
+  if (thread.is_in_vfork || thread.waits_for_disk || thread.has_exited || !thread.has_signal()) {
     watches.wake(scheduler, thread.id);  // only the thread itself can poll its signalfd
     return false;
   }

@@ -46,6 +46,7 @@ struct Thread : Tracee {
   ThreadId parent = 1;     // of the process
   Word clear_at_exit = 0;  // the futex that pthread_join waits for
   bool is_in_vfork = false;
+  bool waits_for_disk = false;  // no signal ends that wait, and on_wake may begin the next one
   bool has_exited = false;
   bool traps_cpuid = true;
   int signal = 0;                        // delivered when the thread runs again

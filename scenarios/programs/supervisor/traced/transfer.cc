@@ -27,6 +27,7 @@ Transfer transfer_of(const Program& program, const Thread& thread, const Call& c
   switch (call.number) {
     case SYS_readv:
     case SYS_preadv:
+    case SYS_pwritev:
     case SYS_writev: return {call, is_write, file, load_buffers(thread, args[1], args[2])};
     case SYS_recvmsg:
     case SYS_sendmsg: {

@@ -14,10 +14,11 @@ constexpr std::uintmax_t kCopiedBytesMax = 4 << 20;
 
 }  // namespace
 
-std::string last_output(const std::string& path) {
+std::string last_output(const std::string& path) { return last_output_in(std::ifstream(path)); }
+
+std::string last_output_in(std::istream&& file) {
   constexpr std::size_t kLinesMax = 8;
   constexpr std::size_t kColumnsMax = 300;
-  std::ifstream file(path);
   std::deque<std::string> lines;
   for (std::string line; std::getline(file, line);) {
     if (!line.empty()) lines.push_back(line.substr(0, kColumnsMax));

@@ -30,5 +30,6 @@ class LogTail {
 
 // The last lines of a file, each on a new and indented line, for a message on a terminal.
 std::string last_output(const std::string& path);
+std::string last_output_in(std::istream&& file);
 
 }  // namespace plumbline::harness

@@ -314,32 +314,24 @@ std::optional<NodeId> ProcessCluster::leader_from(NodeId node) const {
   return script_ != nullptr ? script_->leaders().current(node) : leader();
 }
 
-// The clients get a moment to write what the fault may then lose.
 bool ProcessCluster::is_ready_for(const Fault& fault) {
-  constexpr Duration kServedFor = milliseconds(300);
-  TrueTime calm_since;
-  for (const scenarios::FaultPeriod& period : periods_) {
-    if (!period.fault.stays) calm_since = std::max(calm_since, period.ended);
-  }
-  if (calm_since > now() || is_curing() || !Cluster::is_ready_for(fault)) return false;
+  const TrueTime since = calm_since(periods_);
+  if (since > now() || is_curing() || !Cluster::is_ready_for(fault)) return false;
   if (script_ == nullptr) return has_recovered();
-  const auto is_back = [&](NodeId node) {
-    return is_lost(node) || script_->is_ready_since(node, calm_since);
-  };
   if (family_of(fault.kind) == scenarios::FaultFamily::kOperator &&
       !may_make_mistake(fault, nodes_.front()))
     return false;
-  const bool can_serve =
-      std::ranges::none_of(nodes_, [this](NodeId node) { return is_lost(node); });
-  return std::ranges::all_of(nodes_, is_back) && !script_->members().changing &&
-         (!can_serve || has_served(recorder_.history(), calm_since, now() - kServedFor));
+  return serves_again(*script_, lost_nodes(), recorder_.history(), since, now());
+}
+
+std::set<NodeId> ProcessCluster::lost_nodes() const {
+  std::set<NodeId> lost(nodes_.begin(), nodes_.end());
+  std::erase_if(lost, [this](NodeId node) { return !is_lost(node); });
+  return lost;
 }
 
 bool ProcessCluster::has_failed_over(const Fault& fault) const {
-  if (script_ == nullptr) return Cluster::has_failed_over(fault);
-  // If leader() never succeeds, the run has no verdict anyway.
-  return script_->leaders().failovers() > failovers_before_fault_ ||
-         (fault.at_leader && !script_->leaders().was_any_seen());
+  return script_ != nullptr ? script_->has_failed_over(fault) : Cluster::has_failed_over(fault);
 }
 
 const scenarios::Observer* ProcessCluster::observer() const {
@@ -381,9 +373,7 @@ std::string ProcessCluster::role_of(NodeId node) const {
       return "paused";
   }
   if (script_ == nullptr) return leader() == node ? "leader" : "up";
-  if (!script_->is_member(node)) return "removed";
-  if (script_->leads(node)) return "leader";
-  return script_->is_ready(node) ? "ready" : "not ready";
+  return script_->role_of(node);
 }
 
 void ProcessCluster::start_clients() {
@@ -509,17 +499,11 @@ void ProcessCluster::restart_client(std::uint32_t client) {
 }
 
 void ProcessCluster::pause_client(std::uint32_t client, bool begins) {
-  std::multiset<std::uint32_t>& paused = recorder_.stages().paused;
-  if (begins) paused.insert(client);
-  if (!begins) paused.extract(client);
-  for (const auto& [id, process] : script_clients_.all) {
-    if (id == client) process->signal(paused.contains(client) ? SIGSTOP : SIGCONT);
-  }
+  script_clients_.pause(client, begins, recorder_.stages());
 }
 
 void ProcessCluster::fault_started(const Fault& fault) {
-  if (script_ != nullptr && periods_.empty()) script_->count_failovers_anew();
-  if (script_ != nullptr) failovers_before_fault_ = script_->leaders().failovers();
+  if (script_ != nullptr) script_->note_fault();
   periods_.push_back({.fault = fault, .started = now(), .ended = TrueTime::never()});
   if (fault.id >= options_.first_upgrade)
     process(NodeId(fault.nodes.front())).set_program(options_.program);

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -83,6 +84,7 @@ class ProcessCluster : public scenarios::Cluster {
   virtual Status finish() { return {}; }
   // Whether the node has halted over damage that no start repairs.
   virtual bool is_lost(NodeId /*node*/) const { return false; }
+  std::set<NodeId> lost_nodes() const;
   // Whether the undoing of a fault is still under way.
   virtual bool is_curing() const { return false; }
   // After the run: why a fault that has struck has tested nothing.
@@ -230,7 +232,6 @@ class ProcessCluster : public scenarios::Cluster {
   scenarios::GroupObserver* group_ = nullptr;  // the observer, if it changes members
   bool faults_over_ = false;
   bool keeps_clients_running_ = false;
-  std::uint64_t failovers_before_fault_ = 0;
   std::vector<scenarios::FaultPeriod> periods_;
 };
 

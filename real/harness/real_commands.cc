@@ -1,11 +1,13 @@
 #include "real/harness/real_commands.h"
 
 #include <csignal>
+#include <filesystem>
 #include <fstream>
 #include <future>
 #include <list>
 
 #include "nodes/base/assert.h"
+#include "real/harness/log_tail.h"
 #include "real/harness/process_tree.h"
 #include "real/harness/server/client_pipes.h"
 
@@ -87,6 +89,14 @@ class RealCommands final : public Commands {
                                   *pipes ? (*pipes)->ends_of_process() : nullptr,
                                   std::move(started), release.get_future()));
     return std::make_unique<RealCommand>(std::move(*pipes), std::move(tree), std::move(release));
+  }
+
+  std::string last_output(const std::string& log) const override {
+    return harness::last_output(log);
+  }
+  void clear_output(const std::string& log) override {
+    std::error_code missing;
+    std::filesystem::resize_file(log, 0, missing);
   }
 
  private:

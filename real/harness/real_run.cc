@@ -4,11 +4,11 @@
 #include <fstream>
 #include <span>
 
-#include "nodes/base/for_terminal.h"
 #include "real/harness/hosts/host_cluster.h"
 #include "real/harness/server/client_protocol.h"
 #include "real/harness/server/own_check.h"
 #include "real/harness/server/script_phases.h"
+#include "real/harness/server/script_verdict.h"
 #include "scenarios/run/first_writes.h"
 
 namespace plumbline::harness {
@@ -19,7 +19,6 @@ using scenarios::Scenario;
 namespace {
 
 constexpr Duration kWatchEvery = milliseconds(50);
-constexpr const char* kLogProperty = "log-pattern";
 // In safety mode clients are told so long before the end that their last reads should begin.
 constexpr Duration kLastReads = seconds(3);
 
@@ -100,10 +99,7 @@ Status RealRun::run(UniqueFunction<bool()> interrupted,
 void RealRun::follow_faults() {
   const TrueTime end = faults_began_ + time_for_faults() + nemesis_->postponed();
   if (cluster_->now() < end) return cluster_->at(end, [this] { follow_faults(); });
-  const bool is_paced = std::ranges::any_of(scenario_.faults, [](const Fault& fault) {
-    return fault.await_recovery_ms || fault.await_failover_ms;
-  });
-  if (!is_paced) return end_of_faults();
+  if (!is_paced(scenario_)) return end_of_faults();
   // The evidence of the last fault needs one more turn.
   cluster_->at(cluster_->now() + kWatchEvery, [this, was_done = nemesis_->is_done()] {
     if (!was_done) return follow_faults();
@@ -116,13 +112,10 @@ void RealRun::follow_faults() {
 
 // The logs of a node are n1 and n1.NAME.
 void RealRun::read_log_line(const std::string& log, const std::string& line) {
-  const std::optional<Pattern>& pattern = options_.declared.fail_on_log;
   for (const NodeId node : cluster_->nodes()) {
     if (log.substr(0, log.find('.')) != scenarios::name_of(node)) continue;
     cluster_->note_log_line(node, line);
-    if (pattern && pattern->is_in(line))
-      cluster_->recorder().object(
-          kLogProperty, log + ".log matches FAIL_ON_LOG: " + for_terminal(line.substr(0, 500)));
+    judge_log_line(options_.declared, log, line, cluster_->recorder());
   }
 }
 
@@ -134,7 +127,9 @@ Status RealRun::run_own_check() {
   const checker::History& history = cluster_->recorder().history();
   const Result<std::string> call = prepare_own_check(history, options_.directory);
   if (!call) return call.error();
-  const std::unique_ptr<Command> check = script->check(workload, options_.seed, *call);
+  const std::unique_ptr<Command> check = real_commands()->start(
+      {}, script->check_command(workload, options_.seed, *call, options_.directory),
+      Commands::Lines::kLogged);
   while (!check->ended() && !interrupted_)
     interrupted_ = loop_.run_until(options_.interrupted, kWatchEvery);
   if (!interrupted_) own_reports_ = read_own_check(history, options_.directory, *check->ended());
@@ -156,9 +151,9 @@ Status RealRun::rehearse() {
   };
   while (!is_over()) {
     cluster_->run_until(is_over, kWatchEvery);
-    for (const auto& sentence :
-         {cluster_->mistake_at_start(), mistake(),
-          explain_failed_rehearsal(stages, recorder.history(), options_.directory)}) {
+    for (const auto& sentence : {cluster_->mistake_at_start(), mistake(),
+                                 explain_failed_rehearsal(stages, recorder.history(),
+                                                          options_.directory, *real_commands())}) {
       if (sentence) return Error{Errc::kInvalid, *sentence};
     }
   }
@@ -239,13 +234,9 @@ void RealRun::follow_ending() {
   scenarios::Stages& stages = cluster_->recorder().stages();
   const ScriptObserver* const script = cluster_->script();
   stages.absent = nemesis_->outside();
-  stages.awaits_nodes = script != nullptr && (cluster_->is_curing() || script->members().changing);
-  for (const NodeId node : cluster_->nodes()) {
-    if (cluster_->is_lost(node) || (script != nullptr && !script->is_member(node)))
-      stages.absent->insert(node);
-    if (script != nullptr && !stages.absent->contains(node) && !script->is_ready(node))
-      stages.awaits_nodes = true;
-  }
+  stages.absent->merge(cluster_->lost_nodes());
+  if (script != nullptr && !cluster_->nodes().empty())
+    await_members(*script, cluster_->is_curing(), stages);
   const auto in_peace =
       std::span(cluster_->recorder().history().operations).subspan(first_in_peace_);
   if (!stages.must_write.empty() && std::ranges::any_of(in_peace, scenarios::has_written))

@@ -8,11 +8,9 @@
 #include "checker/history/text.h"
 #include "nodes/base/for_terminal.h"
 #include "real/harness/real_run.h"
-#include "real/harness/server/own_workload.h"
 #include "real/harness/server/script_verdict.h"
 #include "scenarios/run/check_options.h"
 #include "scenarios/run/first_writes.h"
-#include "scenarios/workload/generators.h"
 
 namespace plumbline::harness {
 
@@ -28,14 +26,6 @@ void take(RunResult& result, RunVerdict verdict, const std::string& property,
   result.sentence = sentence;
 }
 
-// Without final reads of all nodes, an element that a read misses may only be late.
-void withdraw_losses(checker::CheckResult& checked) {
-  std::vector<checker::Report> reports = std::exchange(checked.reports, {});
-  std::erase_if(reports, [](const checker::Report& one) { return one.topic == "lost-element"; });
-  checked.verdict = checker::Verdict::kValid;
-  checked.add(std::move(reports));
-}
-
 }  // namespace
 
 RunResult RealRun::judge() const {
@@ -47,14 +37,10 @@ RunResult RealRun::judge() const {
   }
   result.first_writes = scenarios::first_writes(result.fault_periods, result.history, std::nullopt);
   const ScriptObserver* const script = cluster_->script();
-  result.checked.operations = result.history.operations.size();
-  if (script == nullptr || scenario_.workloads.front().kind != kOwnWorkload) {
-    result.checked = checker::check_history(
-        result.history, scenarios::check_options(scenario_, healed_at_, options_.system->check));
-  }
-  result.checked.add(own_reports_);
-  if (script != nullptr && std::ranges::none_of(result.history.operations, checker::is_final_read))
-    withdraw_losses(result.checked);
+  const auto options = scenarios::check_options(scenario_, healed_at_, options_.system->check);
+  result.checked = script != nullptr
+                       ? check_script_history(scenario_, result.history, options, own_reports_)
+                       : checker::check_history(result.history, options);
   decide(result);
   if (script != nullptr && result.verdict == RunVerdict::kPass)
     result.sentence = "tested: " + describe_tested(result, *script, cluster_->recorder().stages());
@@ -110,11 +96,7 @@ void RealRun::decide(RunResult& result) const {
 std::optional<std::string> RealRun::stuck() const {
   if (scenario_.mode != scenarios::Mode::kLiveness || finished_in_time_) return std::nullopt;
   const scenarios::Stages& stages = cluster_->recorder().stages();
-  // Where all serves, and a client only waits for lost writes to appear, the checker decides.
-  const checker::History& history = cluster_->recorder().history();
-  if (!stages.awaits_nodes && stages.refusals.empty() &&
-      checker::judge_ending(history, history.meta.semantics).loss)
-    return std::nullopt;
+  if (waits_only_for_loss(stages, cluster_->recorder().history())) return std::nullopt;
   std::string what =
       "unavailable " + std::to_string(scenario_.quiet_ms / 1000) + " s after the last fault";
   std::set<std::string> causes;
@@ -150,15 +132,7 @@ std::optional<std::string> RealRun::untested(const RunResult& result) const {
   if (cluster_->script() == nullptr) return std::nullopt;
   if (auto idle = idle_clients()) return idle;
   if (auto doubt = cluster_->doubt()) return doubt;
-  if (!leader_ && cluster_->script()->file().knows_leader() &&
-      std::ranges::any_of(scenario_.faults, &Fault::at_leader))
-    return "no fault could aim at the leader, because leader() has never succeeded";
-  const scenarios::GeneratorInfo* const workload =
-      scenarios::generator_named(scenario_.workloads.front().kind);
-  if (workload != nullptr && workload->reads != scenarios::GeneratorInfo::Reads::kNever &&
-      std::ranges::none_of(cluster_->recorder().history().operations, checker::is_final_read))
-    return "all nodes have halted over damaged files, so nothing could be read in the end";
-  return lack_of_evidence(result);
+  return untested_by_script(scenario_, result, *cluster_->script());
 }
 
 std::vector<std::string> RealRun::remarks() const {

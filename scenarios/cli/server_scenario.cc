@@ -6,9 +6,9 @@
 #include <algorithm>
 
 #include "checker/history/names.h"
-#include "checker/level_fit.h"
 #include "nodes/base/parse_number.h"
 #include "real/harness/server/own_workload.h"
+#include "real/harness/server/script_fit.h"
 #include "scenarios/explore/episodes.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
@@ -18,6 +18,7 @@
 namespace plumbline::cli {
 namespace {
 
+using harness::generator_for;
 using scenarios::Fault;
 using scenarios::FaultKind;
 using scenarios::Scenario;
@@ -41,31 +42,6 @@ Result<Fault> fault_named(const std::string& name, const harness::ServerFile& fi
   for (const scenarios::FaultShape& shape : scenarios::fault_shapes())
     known.emplace_back(shape.name);
   return Error{Errc::kInvalid, "--faults: " + checker::unknown_name("fault", name, known)};
-}
-
-// Empty if the level can judge this workload.
-std::string misfit_of(const scenarios::GeneratorInfo& workload, const std::string& level) {
-  const checker::GuaranteeInfo* const guarantee = checker::guarantee_behind(level);
-  if (guarantee == nullptr) return checker::misfit_of_level(workload.model, level);
-  const scenarios::GeneratorInfo* const other = scenarios::generator_named(guarantee->name);
-  if (other != nullptr && other->make != workload.make) return "it is the check of another one";
-  checker::History calls;
-  for (const checker::Function function : workload.functions)
-    calls.operations.emplace_back().function = function;
-  if (checker::applies(*guarantee, calls)) return {};
-  return "it judges operations that this workload never sends; choose another level";
-}
-
-Status check_level(const scenarios::GeneratorInfo& workload, const std::string& level) {
-  const std::string reason = misfit_of(workload, level);
-  if (reason.empty()) return {};
-  return Error{Errc::kInvalid, fmt::format("--level {} does not fit the workload {}: {}", level,
-                                           workload.name, reason)};
-}
-
-const scenarios::GeneratorInfo* generator_for(const std::string& name) {
-  return name == harness::kOwnWorkload ? &harness::own_generator()
-                                       : scenarios::generator_named(name);
 }
 
 // Takes "5" or "0.5..20" as seconds. An empty text leaves the range.
@@ -116,14 +92,27 @@ void add_workload(const ServerRun& run, const harness::ServerFile& file, Scenari
                          .timeout_ms = whole_ms(file.declared().answer_within)}};
 }
 
-}  // namespace
-
-void ServerRun::add_options(CLI::App& command) {
-  const auto add = [&](const char* name, auto& value, const std::string& text) {
+auto adder_of_options(CLI::App& command) {
+  return [&command](const char* name, auto& value, const std::string& text) {
     return command.add_option(name, value, "instead of SCENARIO: " + text)
         ->needs("--server")
         ->excludes("SCENARIO");
   };
+}
+
+}  // namespace
+
+void add_promise_options(CLI::App& command, std::string& level, bool& may_lose_writes) {
+  command.add_option("--level", level, "guarantee to check (default: the strictest)")
+      ->needs("--server");
+  command
+      .add_flag("--may-lose-writes", may_lose_writes,
+                "the server does not promise durability: only the level and agreement are judged")
+      ->needs("--server");
+}
+
+void ServerRun::add_options(CLI::App& command) {
+  const auto add = adder_of_options(command);
   const auto note = [](bool& is_named) {
     return [&is_named](const std::string&) { is_named = true; };
   };
@@ -141,11 +130,16 @@ void ServerRun::add_options(CLI::App& command) {
       ->each(note(names_nodes))
       ->capture_default_str()
       ->excludes("--target");
+  add("--rate", rate, "operations a second of all clients (default: about 20 of each)")
+      ->check(CLI::Range(1, 100'000));
+  add_finer_options(command);
+}
+
+void ServerRun::add_finer_options(CLI::App& command) {
+  const auto add = adder_of_options(command);
   add("--clients", clients, "number of clients (default: 5, and a reader for each node)")
       ->check(CLI::Range(1, 200));
   add("--keys", keys, "number of keys")->check(CLI::Range(1, 1'000))->capture_default_str();
-  add("--rate", rate, "operations a second of all clients (default: about 20 of each)")
-      ->check(CLI::Range(1, 100'000));
   add("--fault-length", fault_length,
       "seconds that a fault lasts, or a range A..B (default: up to 7)");
   add("--fault-interval", fault_interval,
@@ -161,6 +155,14 @@ void ServerRun::complete(const harness::ServerFile& file, std::size_t targets) {
 
 Result<Scenario> ServerRun::draw(const harness::ServerFile& file, std::int64_t seconds,
                                  std::uint64_t seed) const {
+  const Result<Plan> planned = plan(file, seconds);
+  if (!planned) return planned.error();
+  return with_paced_faults(planned->scenario, planned->kinds, planned->pacing, file.knows_leader(),
+                           seed);
+}
+
+Result<ServerRun::Plan> ServerRun::plan(const harness::ServerFile& file,
+                                        std::int64_t seconds) const {
   if (generator_for(workload) == nullptr) {
     return Error{Errc::kInvalid,
                  "--workload: " + checker::unknown_name("workload", workload, workload_names())};
@@ -194,7 +196,7 @@ Result<Scenario> ServerRun::draw(const harness::ServerFile& file, std::int64_t s
   const std::int64_t failover_ms =
       std::min(ms, kDefaultSeconds * 1000) * (file.knows_leader() ? 6 : 3) / 2;
   pacing.await_failover_ms = whole_ms(declared.failover_within.value_or(milliseconds(failover_ms)));
-  return with_paced_faults(std::move(scenario), kinds, pacing, file.knows_leader(), seed);
+  return Plan{std::move(scenario), std::move(kinds), pacing};
 }
 
 std::string settings_without_effect(const Scenario& scenario, const RealSetup& setup) {
@@ -223,42 +225,11 @@ std::string settings_without_effect(const Scenario& scenario, const RealSetup& s
 }
 
 Status fit_to_server(const Scenario& scenario, RealSetup& setup) {
-  const auto refuse = [&](const std::string& reason) {
-    return Error{Errc::kInvalid, scenario.name + reason};
-  };
-  if (scenario.workloads.size() > 1)
-    return refuse(
-        " has several workloads, but --server takes one; give each a scenario of its own");
-  if (const std::string idle = settings_without_effect(scenario, setup); !idle.empty())
-    return refuse(" has settings that have no effect on a real server: " + idle + "; remove them");
-  for (const Fault& fault : scenario.faults) {
-    if (fault.where != scenarios::Structure::kAny)
-      return refuse(" has a fault with \"where\"; set FILES_TO_DAMAGE in the script instead");
-    if (fault.kind == FaultKind::kOwn && !fault.only.empty() &&
-        !setup.server_file->defines("fault_" + fault.only))
-      return refuse(" needs a function fault_" + fault.only + "() in " + setup.server);
-  }
-  const scenarios::WorkloadSpec& spec = scenario.workloads.front();
-  const scenarios::GeneratorInfo& workload = *generator_for(spec.kind);
-  const harness::Declarations& declared = setup.server_file->declared();
-  if (!declared.serving.empty() && declared.serving.begin()->value > scenario.cluster.nodes.low)
-    return refuse(" has none of the SERVING_NODES; raise --nodes");
-  const std::int64_t readers = scenario.options.at(scenarios::kReadersOption).high;
-  if (readers > 0 && workload.reads != scenarios::GeneratorInfo::Reads::kAlways)
-    return refuse(" has readers, but " + spec.kind + " does not read during faults; remove them");
-  if (readers >= spec.clients.low) return refuse(" has only readers; give it more clients");
-  if (spec.kind == harness::kOwnWorkload) {
-    if (!setup.server_file->checks(spec.kind))
-      return refuse(" has the workload own, so " + setup.server +
-                    " must define generate() and check()");
-    return setup.level.empty()
-               ? Status()
-               : refuse(" has the workload own, which only check() judges; leave out --level");
-  }
-  // A script may serve several workloads, so its promise applies to those that it fits.
-  if (setup.level.empty() && check_level(workload, declared.level)) setup.level = declared.level;
-  if (setup.level.empty() && spec.kind == "set-full") setup.level = "linearizable";
-  return check_level(workload, setup.level);
+  const std::string idle = settings_without_effect(scenario, setup);
+  if (idle.empty()) return harness::fit_to_script(scenario, *setup.server_file, setup.level);
+  return Error{Errc::kInvalid, scenario.name +
+                                   " has settings that have no effect on a real server: " + idle +
+                                   "; remove them"};
 }
 
 }  // namespace plumbline::cli

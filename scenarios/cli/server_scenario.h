@@ -7,7 +7,7 @@
 
 #include "scenarios/cli/real_setup.h"
 
-// The scenarios of `real --server`. Errors: kInvalid.
+// The scenarios of `--server`. Errors: kInvalid.
 namespace plumbline::cli {
 
 // The options that stand for a scenario file.
@@ -24,13 +24,25 @@ struct ServerRun {
   std::string fault_length = {};
   std::string fault_interval = {};
 
+  // What the seeds have in common. The scenario has no faults yet.
+  struct Plan {
+    scenarios::Scenario scenario;
+    std::vector<scenarios::Fault> kinds;
+    scenarios::Pacing pacing;
+  };
+
   void add_options(CLI::App& command);
+  // Only those that `sim` does not have for --bin.
+  void add_finer_options(CLI::App& command);
   // Replaces the defaults by what the script declares, and by the number of targets, if any.
   void complete(const harness::ServerFile& file, std::size_t targets);
   // With the faults of that seed. `seconds` of 0 stands for the default.
   Result<scenarios::Scenario> draw(const harness::ServerFile& file, std::int64_t seconds,
                                    std::uint64_t seed) const;
+  Result<Plan> plan(const harness::ServerFile& file, std::int64_t seconds) const;
 };
+
+void add_promise_options(CLI::App& command, std::string& level, bool& may_lose_writes);
 
 // The paths of the settings that only the simulator obeys, separated by commas.
 std::string settings_without_effect(const scenarios::Scenario& scenario, const RealSetup& setup);

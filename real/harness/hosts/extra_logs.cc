@@ -7,14 +7,26 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <vector>
 
 #include "real/harness/hosts/handle.h"
+#include "real/harness/hosts/host_folders.h"
+#include "scenarios/cluster/cluster.h"
 
 namespace plumbline::harness {
 
-void ExtraLogs::follow(const std::string& pattern, const std::string& prefix) {
+void ExtraLogs::follow(const std::string& root, NodeId node,
+                       const std::vector<std::string>& patterns, const Take& take) {
+  constexpr std::string_view kTemporary = "$TMPDIR";
+  for (std::string pattern : patterns) {
+    if (pattern.starts_with(kTemporary)) pattern.replace(0, kTemporary.size(), host_tmpdir(node));
+    follow_files(root + (std::filesystem::path(host_data(node)) / pattern).string(),
+                 scenarios::name_of(node) + ".", take);
+  }
+}
+
+void ExtraLogs::follow_files(const std::string& pattern, const std::string& prefix,
+                             const Take& take) {
   constexpr off_t kStepBytesMax = 4 << 20;
   glob_t found{};
   ::glob(pattern.c_str(), 0, nullptr, &found);
@@ -33,7 +45,7 @@ void ExtraLogs::follow(const std::string& pattern, const std::string& prefix) {
     if (count <= 0) continue;
     copied += count;
     const std::string name = path.extension() == ".log" ? path.stem() : path.filename();
-    std::ofstream(prefix + name + ".log", std::ios::app).write(bytes.data(), count);
+    take(prefix + name, bytes.substr(0, static_cast<std::size_t>(count)));
   }
 }
 

@@ -118,7 +118,6 @@ class HostCluster final : public ProcessCluster {
   bool damage(NodeId node, const std::function<std::optional<std::string>(const DataFiles&)>& harm);
 
   // host_script.cc
-  std::string name_of_own(const Fault& fault) const;
   std::string log_of_own(NodeId node) const;
   bool may_halt_by_script(NodeId node) const;
   void supervise();

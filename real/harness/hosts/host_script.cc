@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <fstream>
 
 #include "real/harness/hosts/host_cluster.h"
 
@@ -16,12 +17,6 @@ constexpr Duration kRestartAfter = seconds(1);
 
 }  // namespace
 
-// A swarm draws no names.
-std::string HostCluster::name_of_own(const Fault& fault) const {
-  const std::vector<std::string> names = script()->file().own_faults();
-  return fault.only.empty() ? names[fault.id % names.size()] : fault.only;
-}
-
 std::string HostCluster::log_of_own(NodeId node) const {
   return options().directory + "/" + scenarios::name_of(node) + "-faults.log";
 }
@@ -30,18 +25,12 @@ void HostCluster::set_own_fault(const Fault& fault, NodeId node, bool begins) {
   Host& host = hosts_.at(node);
   if (!begins) return host.own_faults.at(fault.id).end();
   const ServerFile& file = script()->file();
-  const auto command = [&](const std::string& function) {
-    return ChildOptions{.program = ServerFile::kShell,
-                        .arguments = file.arguments(servers(), node, "cd $DATA; " + function),
-                        .output = log_of_own(node)};
-  };
-  const std::string name = name_of_own(fault);
+  const std::string name = name_of_own(file, fault);
   if (fault.only.empty()) note_place("fault_" + name);
-  std::optional<ChildOptions> cure;
-  if (file.defines("cure_" + name)) cure = command("cure_" + name);
   process(node).allow_halt(true);
-  host.own_faults.insert_or_assign(fault.id, OwnFault(command("fault_" + name), std::move(cure),
-                                                      script_clients().commands, node));
+  host.own_faults.insert_or_assign(
+      fault.id,
+      begin_own_fault(file, servers(), name, node, log_of_own(node), script_clients().commands));
 }
 
 bool HostCluster::has_own_fault_struck(const Fault& fault) const {
@@ -91,17 +80,13 @@ void HostCluster::supervise() {
   at(now() + kSuperviseEvery, [this] { supervise(); });
 }
 
-// The paths are those that the host sees.
 void HostCluster::copy_logs(NodeId node) {
-  constexpr std::string_view kTemporary = "$TMPDIR";
   Host& host = hosts_.at(node);
   if (!host.disk->has_power()) return;
   const std::string root = "/proc/" + std::to_string(host.namespaces->holder()) + "/root";
-  for (std::string pattern : options().declared.logs) {
-    if (pattern.starts_with(kTemporary)) pattern.replace(0, kTemporary.size(), host_tmpdir(node));
-    host.logs.follow(root + (std::filesystem::path(data_of(node)) / pattern).string(),
-                     options().directory + "/" + scenarios::name_of(node) + ".");
-  }
+  host.logs.follow(root, node, options().declared.logs, [&](const auto& name, const auto& bytes) {
+    std::ofstream(options().directory + "/" + name + ".log", std::ios::app) << bytes;
+  });
 }
 
 // A start may write settings and logs to $DATA, although the data goes elsewhere.
@@ -132,7 +117,7 @@ std::optional<std::string> HostCluster::doubt() const {
   std::map<std::string, bool> has_struck;
   for (const scenarios::FaultPeriod& period : fault_periods()) {
     if (period.fault.kind == FaultKind::kOwn)
-      has_struck[name_of_own(period.fault)] |= period.struck;
+      has_struck[name_of_own(script()->file(), period.fault)] |= period.struck;
   }
   for (const auto& [name, struck] : has_struck) {
     if (!struck) return "fault_" + name + "() has always failed; see the logs n*-faults.log";

@@ -35,4 +35,22 @@ void OwnFault::follow(TrueTime now) {
   curing_ = commands_->start(host_, *cure_, Commands::Lines::kLogged);
 }
 
+std::string name_of_own(const ServerFile& file, const scenarios::Fault& fault) {
+  const std::vector<std::string> names = file.own_faults();
+  return fault.only.empty() ? names[fault.id % names.size()] : fault.only;
+}
+
+OwnFault begin_own_fault(const ServerFile& file, const std::vector<scenarios::Server>& servers,
+                         const std::string& name, NodeId host, const std::string& log,
+                         std::shared_ptr<Commands> commands) {
+  const auto command = [&](const std::string& function) {
+    return ChildOptions{.program = ServerFile::kShell,
+                        .arguments = file.arguments(servers, host, "cd $DATA; " + function),
+                        .output = log};
+  };
+  std::optional<ChildOptions> cure;
+  if (file.defines("cure_" + name)) cure = command("cure_" + name);
+  return {command("fault_" + name), std::move(cure), std::move(commands), host};
+}
+
 }  // namespace plumbline::harness

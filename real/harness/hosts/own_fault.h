@@ -2,9 +2,12 @@
 
 #include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "nodes/base/time.h"
 #include "real/harness/real_commands.h"
+#include "real/harness/server/server_file.h"
 
 namespace plumbline::harness {
 
@@ -31,5 +34,11 @@ class OwnFault {
   TrueTime next_attempt_;
   bool has_ended_ = false;
 };
+
+// NAME of its function fault_NAME. A swarm draws no names.
+std::string name_of_own(const ServerFile& file, const scenarios::Fault& fault);
+OwnFault begin_own_fault(const ServerFile& file, const std::vector<scenarios::Server>& servers,
+                         const std::string& name, NodeId host, const std::string& log,
+                         std::shared_ptr<Commands> commands);
 
 }  // namespace plumbline::harness

@@ -1,9 +1,9 @@
 #include "real/harness/server/client_process.h"
 
 #include <algorithm>
+#include <csignal>
 
 #include "nodes/world/address.h"
-#include "real/harness/log_tail.h"
 #include "real/harness/server/client_protocol.h"
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/spec/fault_kinds.h"
@@ -30,6 +30,14 @@ std::string name_of_server(std::string_view given, const std::vector<scenarios::
 }
 
 }  // namespace
+
+void ScriptClients::pause(std::uint32_t client, bool begins, scenarios::Stages& stages) const {
+  if (begins) stages.paused.insert(client);
+  if (!begins) stages.paused.extract(client);
+  for (const auto& [id, process] : all) {
+    if (id == client) process->signal(stages.paused.contains(client) ? SIGSTOP : SIGCONT);
+  }
+}
 
 void ScriptClients::leave_out_starts(checker::History& history) const {
   if (unread_until.empty()) return;
@@ -73,7 +81,7 @@ void ClientProcess::signal(int number) {
 void ClientProcess::blame(const std::string& deed) {
   blame_client(context_.recorder, "the client c" + std::to_string(id_) + " " + deed +
                                       "; its log is " + command_.output +
-                                      last_output(command_.output));
+                                      clients_.commands->last_output(command_.output));
 }
 
 // Neither a pause nor the time until a new process reads counts for the limit.
@@ -154,7 +162,7 @@ checker::Operation ClientProcess::ask(Yield& yield, const checker::Operation& ca
 checker::Operation ClientProcess::exchange(Yield& yield, const checker::Operation& call) {
   checker::Operation unanswered = call;
   is_starting_ = !process_;
-  if (is_starting_) process_ = clients_.commands->start({}, command_, Commands::Lines::kExchanged);
+  if (is_starting_) process_ = clients_.commands->start_client(context_.world.self, command_);
   process_->send(request_line(call));
   const std::optional<std::string> line =
       is_starting_ ? await_first_answer(yield, call)

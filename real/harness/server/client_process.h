@@ -24,6 +24,8 @@ struct ScriptClients {
   // By process and time of a call: until when a client that was starting had not read it.
   std::map<std::pair<std::int64_t, std::int64_t>, TrueTime> unread_until = {};
 
+  // Each pause needs its own end.
+  void pause(std::uint32_t client, bool begins, scenarios::Stages& stages) const;
   // Moves these calls, so that their latency is the server's. REQUIRES: the run has ended.
   void leave_out_starts(checker::History& history) const;
 };

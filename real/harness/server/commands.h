@@ -3,6 +3,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "nodes/base/ids.h"
 #include "nodes/base/time.h"
@@ -41,6 +42,14 @@ class Commands {
   // Without a host, the command runs beside the clients.
   virtual std::unique_ptr<Command> start(std::optional<NodeId> host, ChildOptions options,
                                          Lines lines) = 0;
+  // The process of the client that runs as this node.
+  virtual std::unique_ptr<Command> start_client(NodeId /*client*/, ChildOptions options) {
+    return start({}, std::move(options), Lines::kExchanged);
+  }
+
+  // A log is named by ChildOptions::output. See last_output() of log_tail.h.
+  virtual std::string last_output(const std::string& log) const = 0;
+  virtual void clear_output(const std::string& log) = 0;
 };
 
 }  // namespace plumbline::harness

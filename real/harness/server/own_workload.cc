@@ -3,7 +3,6 @@
 #include <sstream>
 
 #include "nodes/base/for_terminal.h"
-#include "real/harness/log_tail.h"
 #include "real/harness/server/client_process.h"
 #include "real/harness/server/client_protocol.h"
 
@@ -101,7 +100,7 @@ Status generate_calls(Yield& yield, World& world, Commands& commands, const Serv
                    file.declared().start_within, !is_final, is_final ? final : calls.waiting);
     if (!read) {
       return Error{Errc::kInvalid,
-                   function + "() " + read.error().detail + last_output(command.output)};
+                   function + "() " + read.error().detail + commands.last_output(command.output)};
     }
     calls.final.assign(final.begin(), final.end());
   }

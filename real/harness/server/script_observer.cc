@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "real/harness/log_tail.h"
 #include "real/harness/server/own_workload.h"
 
 namespace plumbline::harness {
 namespace {
 
 constexpr Duration kAskServerEvery = milliseconds(500);
+constexpr Duration kAskSeldomEvery = seconds(5);
 // A script may try a command, and fall back on another one that has to wait for the server.
 constexpr Duration kMissingCommandFor = seconds(8);
 constexpr int kCommandNotFound = 127;
@@ -50,30 +50,55 @@ std::shared_ptr<OwnCalls> ScriptObserver::generate(const scenarios::WorkloadSpec
   return calls;
 }
 
-std::unique_ptr<Command> ScriptObserver::check(const scenarios::WorkloadSpec& workload,
-                                               std::uint64_t seed, const std::string& call) {
-  ChildOptions command = about_workload(workload, seed, folder_ + "/check.log");
+ChildOptions ScriptObserver::check_command(const scenarios::WorkloadSpec& workload,
+                                           std::uint64_t seed, const std::string& call,
+                                           const std::string& folder) const {
+  ChildOptions command = about_workload(workload, seed, folder + "/check.log");
   command.arguments = file_.arguments(servers_, NodeId(1), call);
-  return commands_->start({}, std::move(command), Commands::Lines::kLogged);
+  return command;
+}
+
+std::string ScriptObserver::role_of(NodeId node) const {
+  if (!is_member(node)) return "removed";
+  if (leads(node)) return "leader";
+  return is_ready(node) ? "ready" : "not ready";
+}
+
+void ScriptObserver::note_fault() {
+  if (!failovers_before_fault_) leaders_.begin();
+  failovers_before_fault_ = leaders_.failovers();
+}
+
+// If leader() never succeeds, the run has no verdict anyway.
+bool ScriptObserver::has_failed_over(const scenarios::Fault& fault) const {
+  return leaders_.failovers() > failovers_before_fault_ ||
+         (fault.at_leader && !leaders_.was_any_seen());
 }
 
 void ScriptObserver::note_start(NodeId node) {
   seen_.at(node) = {.starts = seen_.at(node).starts + 1};
   leaders_.note_silence(node);
-  ++restarts_;
+  restarts_.insert(node);
 }
 
 void ScriptObserver::pause(Yield& yield, Duration time) {
   world_.tasks.sleep_until(yield, world_.clock.now() + time);
 }
 
-std::vector<std::string> ScriptObserver::variables_of(NodeId node) const {
+std::vector<std::string> member_variables(const std::vector<scenarios::Server>& members,
+                                          NodeId node, bool joins, std::size_t restarts) {
   std::string others;
-  for (const scenarios::Server& server : servers_) {
-    if (server.node != node && is_member(server.node))
-      others += (others.empty() ? "" : " ") + server.address.host;
+  for (const scenarios::Server& member : members) {
+    if (member.node != node) others += (others.empty() ? "" : " ") + member.address.host;
   }
-  return {"OTHER_MEMBERS=" + others, renewed_.contains(node) ? "JOINS=yes" : "JOINS="};
+  return {"OTHER_MEMBERS=" + others,
+          joins ? "JOINS=yes" : "JOINS=", "NODE_RESTARTS=" + std::to_string(restarts)};
+}
+
+std::vector<std::string> ScriptObserver::variables_of(NodeId node) const {
+  std::vector<scenarios::Server> members = servers_;
+  std::erase_if(members, [this](const auto& one) { return !is_member(one.node); });
+  return member_variables(members, node, renewed_.contains(node), restarts_.count(node));
 }
 
 std::string ScriptObserver::failure_text(NodeId node, const std::string& function) const {
@@ -86,8 +111,7 @@ std::optional<bool> ScriptObserver::run(Yield& yield, NodeId node, const std::st
                                         Duration limit) {
   const std::string output =
       std::filesystem::path(folder_) / (scenarios::name_of(node) + "." + function);
-  std::error_code missing;
-  std::filesystem::resize_file(output, 0, missing);
+  commands_->clear_output(output);
   const auto process = commands_->start({},
                                         {.program = ServerFile::kShell,
                                          .arguments = file_.arguments(servers_, node, function),
@@ -102,7 +126,7 @@ std::optional<bool> ScriptObserver::run(Yield& yield, NodeId node, const std::st
     have_succeeded_.insert(function);
     return true;
   }
-  const std::string printed = last_output(output);
+  const std::string printed = commands_->last_output(output);
   const char* const variable =
       function == "ready" || function == "leader" ? "ANSWER_WITHIN" : "START_WITHIN";
   outputs_[{node, function}] =
@@ -120,10 +144,17 @@ std::optional<bool> ScriptObserver::run(Yield& yield, NodeId node, const std::st
   return end ? std::optional(false) : std::nullopt;
 }
 
+void ScriptObserver::await_next_round(Yield& yield, NodeId node) {
+  const Instant latest = world_.clock.now() + kAskSeldomEvery;
+  pause(yield, kAskServerEvery);
+  while (is_awaited_ && !is_awaited_(node) && world_.clock.now() < latest)
+    pause(yield, kAskServerEvery / 10);
+}
+
 // A node may lead although it is not ready, as while another node is down.
 void ScriptObserver::observe(Yield& yield, NodeId node) {
   const Duration limit = file_.declared().answer_within;
-  for (Seen& seen = seen_[node];; pause(yield, kAskServerEvery)) {
+  for (Seen& seen = seen_[node];; await_next_round(yield, node)) {
     const bool was_member = is_member(node);
     const std::uint64_t starts = seen.starts;
     const TrueTime asked = cluster_ != nullptr ? cluster_->now() : TrueTime();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -14,6 +15,11 @@ namespace plumbline::harness {
 
 struct OwnCalls;
 
+// OTHER_MEMBERS, JOINS and NODE_RESTARTS, as NAME=VALUE.
+std::vector<std::string> member_variables(const std::vector<scenarios::Server>& members,
+                                          NodeId node, bool joins = false,
+                                          std::size_t restarts = 0);
+
 // Runs the functions of a script that belong beside the clients: ready, leader, setup_cluster, and
 // those that change the members. The last output of each is in `folder`, as n1.ready for example.
 class ScriptObserver final : public scenarios::GroupObserver {
@@ -23,13 +29,17 @@ class ScriptObserver final : public scenarios::GroupObserver {
 
   // Comes before its tasks run.
   void use(std::shared_ptr<Commands> commands) { commands_ = std::move(commands); }
+  // Where each call is costly: a node is asked seldom, unless `is_awaited` holds for it.
+  void ask_seldom_unless(std::function<bool(NodeId)> is_awaited) {
+    is_awaited_ = std::move(is_awaited);
+  }
   // Starts the script's generator.
   std::shared_ptr<OwnCalls> generate(const scenarios::WorkloadSpec& workload, std::uint64_t seed);
-  // Starts the script's check, with the commands of own_check.h.
-  std::unique_ptr<Command> check(const scenarios::WorkloadSpec& workload, std::uint64_t seed,
-                                 const std::string& call);
+  // The script's check, with the commands of own_check.h for that folder.
+  ChildOptions check_command(const scenarios::WorkloadSpec& workload, std::uint64_t seed,
+                             const std::string& call, const std::string& folder) const;
 
-  // OTHER_MEMBERS and JOINS, as NAME=VALUE.
+  // Its member_variables().
   std::vector<std::string> variables_of(NodeId node) const;
 
   const ServerFile& file() const { return file_; }
@@ -45,8 +55,13 @@ class ScriptObserver final : public scenarios::GroupObserver {
   bool leads(NodeId node) const { return leaders_.leads(node); }
   const Leaders& leaders() const { return leaders_; }
   void count_failovers_anew() { leaders_.begin(); }
+  // Of a node that is up: "leader", "ready", "not ready" or "removed".
+  std::string role_of(NodeId node) const;
+  void note_fault();
+  // Whether another node has taken over since that fault, the latest, has begun.
+  bool has_failed_over(const scenarios::Fault& fault) const;
   void note_start(NodeId node);
-  std::uint64_t restarts() const { return restarts_; }
+  std::uint64_t restarts() const { return restarts_.size(); }
   std::size_t node_count() const { return servers_.size(); }
   // setup_cluster() runs, and has a limit of its own.
   bool is_setting_up() const { return is_setting_up_; }
@@ -87,6 +102,7 @@ class ScriptObserver final : public scenarios::GroupObserver {
   };
 
   void observe(Yield& yield, NodeId node);
+  void await_next_round(Yield& yield, NodeId node);
   void set_up_cluster(Yield& yield);
   // Nothing if the function has not ended in time.
   std::optional<bool> run(Yield& yield, NodeId node, const std::string& function, Duration limit);
@@ -104,8 +120,10 @@ class ScriptObserver final : public scenarios::GroupObserver {
   scenarios::Cluster* cluster_ = nullptr;
   std::shared_ptr<Commands> commands_ = real_commands();
   std::map<NodeId, Seen> seen_;
+  std::function<bool(NodeId)> is_awaited_;
   Leaders leaders_;
-  std::uint64_t restarts_ = 0;
+  std::optional<std::uint64_t> failovers_before_fault_;
+  std::multiset<NodeId> restarts_;
   std::map<std::pair<NodeId, std::string>, std::string> outputs_;  // of each last failure
   std::set<std::string> have_succeeded_;
   bool is_setting_up_ = false;

@@ -4,7 +4,6 @@
 #include <map>
 
 #include "nodes/base/for_terminal.h"
-#include "real/harness/log_tail.h"
 #include "scenarios/spec/fault_kinds.h"
 
 namespace plumbline::harness {
@@ -23,7 +22,8 @@ void begin_rehearsal(const Declarations& declared, scenarios::Stages& stages) {
 
 std::optional<std::string> explain_failed_rehearsal(const scenarios::Stages& stages,
                                                     const checker::History& history,
-                                                    const std::string& folder) {
+                                                    const std::string& folder,
+                                                    const Commands& commands) {
   if (stages.failed_rehearsals.empty()) return std::nullopt;
   const auto& [id, refusal] = *stages.failed_rehearsals.begin();
   const std::string client = "c" + std::to_string(id);
@@ -37,7 +37,7 @@ std::optional<std::string> explain_failed_rehearsal(const scenarios::Stages& sta
         "; if only some nodes serve, set READS_AT=any, WRITES_AT=any or SERVING_NODES in the "
         "script";
   return "before the first fault, " + for_terminal(refusal) + "; " + advice +
-         "; the log of the client " + client + " is " + log + last_output(log);
+         "; the log of the client " + client + " is " + log + commands.last_output(log);
 }
 
 bool has_served(const checker::History& history, TrueTime since, TrueTime until) {
@@ -49,6 +49,39 @@ bool has_served(const checker::History& history, TrueTime since, TrueTime until)
     return op.outcome == checker::Outcome::kOk && op.returned_at <= until.ns &&
            (!needs_write || writes(op));
   });
+}
+
+TrueTime calm_since(const std::vector<scenarios::FaultPeriod>& periods) {
+  TrueTime since;
+  for (const scenarios::FaultPeriod& period : periods) {
+    if (!period.fault.stays) since = std::max(since, period.ended);
+  }
+  return since;
+}
+
+// The clients get a moment to write what the fault may then lose.
+bool serves_again(const ScriptObserver& script, const std::set<NodeId>& lost,
+                  const checker::History& history, TrueTime since, TrueTime now) {
+  constexpr Duration kServedFor = milliseconds(300);
+  for (NodeId node(1); node.value <= script.node_count(); ++node.value) {
+    if (!lost.contains(node) && !script.is_ready_since(node, since)) return false;
+  }
+  return !script.members().changing &&
+         (!lost.empty() || has_served(history, since, now - kServedFor));
+}
+
+bool is_paced(const scenarios::Scenario& scenario) {
+  return std::ranges::any_of(scenario.faults, [](const scenarios::Fault& fault) {
+    return fault.await_recovery_ms || fault.await_failover_ms;
+  });
+}
+
+void await_members(const ScriptObserver& script, bool is_curing, scenarios::Stages& stages) {
+  stages.awaits_nodes = is_curing || script.members().changing;
+  for (NodeId node(1); node.value <= script.node_count(); ++node.value) {
+    if (!script.is_member(node)) stages.absent->insert(node);
+    if (!stages.absent->contains(node) && !script.is_ready(node)) stages.awaits_nodes = true;
+  }
 }
 
 std::optional<scenarios::Fault> further_try(const scenarios::Scenario& scenario,

@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
+#include "checker/check.h"
 #include "checker/guarantees/ending.h"
 #include "checker/history/text.h"
 #include "nodes/base/for_terminal.h"
+#include "real/harness/server/own_workload.h"
 #include "scenarios/spec/fault_kinds.h"
 
 namespace plumbline::harness {
@@ -56,6 +59,36 @@ std::string failovers_text(const ScriptObserver& script) {
 
 }  // namespace
 
+void judge_log_line(const Declarations& declared, const std::string& name, const std::string& line,
+                    scenarios::Recorder& recorder) {
+  if (!declared.fail_on_log || !declared.fail_on_log->is_in(line)) return;
+  recorder.object("log-pattern",
+                  name + ".log matches FAIL_ON_LOG: " + for_terminal(line.substr(0, 500)));
+}
+
+checker::CheckResult check_script_history(const scenarios::Scenario& scenario,
+                                          const checker::History& history,
+                                          const checker::CheckOptions& options,
+                                          std::vector<checker::Report> own_reports) {
+  checker::CheckResult checked;
+  checked.operations = history.operations.size();
+  if (scenario.workloads.front().kind != kOwnWorkload)
+    checked = checker::check_history(history, options);
+  checked.add(std::move(own_reports));
+  if (std::ranges::any_of(history.operations, checker::is_final_read)) return checked;
+  // Without final reads of all nodes, an element that a read misses may only be late.
+  std::vector<checker::Report> reports = std::exchange(checked.reports, {});
+  std::erase_if(reports, [](const checker::Report& one) { return one.topic == "lost-element"; });
+  checked.verdict = checker::Verdict::kValid;
+  checked.add(std::move(reports));
+  return checked;
+}
+
+bool waits_only_for_loss(const scenarios::Stages& stages, const checker::History& history) {
+  return !stages.awaits_nodes && stages.refusals.empty() &&
+         checker::judge_ending(history, history.meta.semantics).loss;
+}
+
 void count_evidence(const scenarios::Scenario& scenario, scenarios::RunResult& result) {
   std::map<scenarios::FaultKind, std::uint64_t> reached;
   for (const scenarios::FaultPeriod& period : result.fault_periods)
@@ -75,6 +108,20 @@ std::optional<std::string> lack_of_evidence(const scenarios::RunResult& result) 
       return missing_evidence(kind);
   }
   return std::nullopt;
+}
+
+std::optional<std::string> untested_by_script(const scenarios::Scenario& scenario,
+                                              const scenarios::RunResult& result,
+                                              const ScriptObserver& script) {
+  if (!script.leaders().was_any_seen() && script.file().knows_leader() &&
+      std::ranges::any_of(scenario.faults, &scenarios::Fault::at_leader))
+    return "no fault could aim at the leader, because leader() has never succeeded";
+  const scenarios::GeneratorInfo* const workload =
+      scenarios::generator_named(scenario.workloads.front().kind);
+  if (workload != nullptr && workload->reads != scenarios::GeneratorInfo::Reads::kNever &&
+      std::ranges::none_of(result.history.operations, checker::is_final_read))
+    return "all nodes have halted over damaged files, so nothing could be read in the end";
+  return lack_of_evidence(result);
 }
 
 std::string describe_tested(const scenarios::RunResult& result, const ScriptObserver& script,

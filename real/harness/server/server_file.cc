@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <sstream>
 
 #include "real/asio/typed_file.h"
 #include "real/harness/hosts/host_folders.h"
@@ -46,46 +47,69 @@ void replace_each(std::string& text, const std::string& part, const std::string&
     text.replace(at, part.size(), by);
 }
 
-}  // namespace
-
-// Only the shell knows what a script defines.
-Status ServerFile::inspect() {
+// Commands outside of the functions must not reach the network of the machine.
+Result<std::string> run_on_machine(const std::string& commands) {
   std::string folder = "/tmp/plumbline-XXXXXX";
   if (::mkdtemp(folder.data()) == nullptr) return system_failure("cannot create " + folder);
-  trial_data_ = folder + "/data";
+  const Status done = run_offline("TMPDIR=" + folder + "; exec >$TMPDIR/output; " + commands);
+  std::ifstream file(folder + "/output");
+  std::string output(std::istreambuf_iterator<char>(file), {});
+  std::error_code ignored;
+  std::filesystem::remove_all(folder, ignored);
+  if (!done) return done.error();
+  return output;
+}
+
+}  // namespace
+
+bool is_secret(const std::string& name, const std::string& value) {
+  constexpr std::array kSecrets = {"PASS", "PWD", "SECRET", "TOKEN", "KEY", "AUTH", "CRED"};
+  return value.find('@') != std::string::npos ||  // as in a URL with a password
+         std::ranges::any_of(kSecrets, [&](const char* part) {
+           return ::strcasestr(name.c_str(), part) != nullptr;
+         });
+}
+
+// Only the shell knows what a script defines. It prints a folder that stands for those of a host,
+// the functions and each variable, with a zero byte between them.
+Status ServerFile::inspect(const Reading& reading) {
   std::string names = "ready client leader generate generate_final check";
-  if (!has_targets_) names += " start setup_cluster add_member remove_member";
+  if (!reading.has_targets) names += " start setup_cluster add_member remove_member";
   for (const std::string& name : names_after("fault_", text_))
     names += " fault_" + name + " cure_" + name;
-  std::string commands = "cd " + folder + "; for name in " + names + R"sh(; do
+  std::string commands = "exec >&7; for name in " + names + R"sh(; do
   [ "$(command -v $name)" != $name ] || echo $name
-done >functions)sh";
-  for (const std::string& name : Declarations::variables())
-    commands += "\nprintf %s \"${" + name + ":-}\" >" + name;
-  std::string script = "export TMPDIR=" + folder + "/tmp; mkdir $TMPDIR; " + kShell;
+done; printf '\0%s')sh";
+  for (const std::string& name : Declarations::variables()) commands += " \"${" + name + ":-}\"";
+  std::string script = R"(top=${TMPDIR:-/tmp}/inspection; mkdir -p $top/tmp; printf '%s\0' $top
+TMPDIR=$top/tmp DATA=$top/data 7>&1 >&2 )" +
+                       std::string(kShell);
   const NodeId node(1);
   for (const std::string& word : arguments({{node, {host_address(node)}}}, node, commands))
     script += " " + quote_for_shell(word);
-  // Commands outside of the functions must not reach the network of the machine.
-  Status done = run_offline(script);
-  done = done ? read_inspection(folder)
-              : Error{Errc::kInvalid, "is no script of sh: " + done.error().detail};
-  trial_data_.clear();
-  std::error_code ignored;
-  std::filesystem::remove_all(folder, ignored);
-  return done;
+  const Result<std::string> output = reading.run ? reading.run(script) : run_on_machine(script);
+  is_inspected_ = true;
+  if (output) return read_inspection(*output);
+  if (output.error().code == Errc::kUnsupported) return output.error();
+  return Error{Errc::kInvalid, "is no script of sh: " + output.error().detail};
 }
 
-Status ServerFile::read_inspection(const std::string& folder) {
-  std::ifstream functions(folder + "/functions");
+Status ServerFile::read_inspection(const std::string& output) {
+  std::istringstream parts(output);
+  const auto next = [&] {
+    std::string part;
+    std::getline(parts, part, '\0');
+    return part;
+  };
+  const std::string folder = next();
+  std::istringstream functions(next());
   functions_ = {std::istream_iterator<std::string>(functions), {}};
   for (const std::string name : {"generate", "check"}) {
     if (calls_function(text_, name) && functions_.erase(name) > 0) helpers_.push_back(name);
   }
   for (const std::string& name : Declarations::variables()) {
-    std::string value;
-    std::getline(std::ifstream(folder + "/" + name), value, '\0');
-    replace_each(value, trial_data_ + "/", "");
+    std::string value = next();
+    replace_each(value, folder + "/data/", "");
     replace_each(value, folder + "/tmp", "$TMPDIR");
     if (Status good = declared_.set(name, value); !good) return good;
   }
@@ -96,26 +120,26 @@ bool ServerFile::checks(const std::string& workload) const {
   return defines("check") && defines("generate") == (workload == kOwnWorkload);
 }
 
-Result<ServerFile> ServerFile::read(const std::string& path) { return read_with(path, false); }
+Result<ServerFile> ServerFile::read(const std::string& path) { return read_with(path, {}); }
 Result<ServerFile> ServerFile::read_for_targets(const std::string& path) {
-  return read_with(path, true);
+  return read_with(path, {.needed = {"client"}, .has_targets = true});
 }
 
-Result<ServerFile> ServerFile::read_with(const std::string& path, bool has_targets) {
-  const auto lines = real::read_typed_file(path);
+Result<ServerFile> ServerFile::read_with(const std::string& path, const Reading& reading) {
+  const auto lines = reading.text ? std::vector{*reading.text} : real::read_typed_file(path);
   if (!lines) return lines.error();
   ServerFile file;
-  file.has_targets_ = has_targets;
+  for (const std::string& one : reading.variables) file.variables_ += " " + quote_for_shell(one);
+  file.has_targets_ = reading.has_targets;
   file.path_ = std::filesystem::absolute(path).string();
   for (const std::string& line : *lines) file.text_ += line + "\n";
   if (file.text_.size() > kServerFileBytesMax)
     return Error{Errc::kInvalid, path + " has more than 24 KiB; move its client to another file"};
-  if (const Status known = file.inspect(); !known)
+  if (const Status known = file.inspect(reading); !known)
     return Error{Errc::kInvalid, path + " " + known.error().detail};
   std::string missing;
-  for (const std::string name : {"start", "ready", "client"}) {
-    if (!file.defines(name) && (!has_targets || name == "client"))
-      missing.append(" ").append(name).append("()");
+  for (const std::string& name : reading.needed) {
+    if (!file.defines(name)) missing.append(" ").append(name).append("()");
   }
   if (!missing.empty()) return Error{Errc::kInvalid, path + " must define" + missing};
   return file;
@@ -148,12 +172,7 @@ std::string ServerFile::given_variables() const {
   for (const std::string& name : names) {
     const char* const value = std::getenv(name.c_str());
     if (value == nullptr) continue;
-    constexpr std::array kSecrets = {"PASS", "PWD", "SECRET", "TOKEN", "KEY", "AUTH", "CRED"};
-    const bool is_secret = std::strchr(value, '@') != nullptr ||  // as in a URL with a password
-                           std::ranges::any_of(kSecrets, [&](const char* part) {
-                             return ::strcasestr(name.c_str(), part) != nullptr;
-                           });
-    text += (text.empty() ? "" : " ") + name + "=" + (is_secret ? "(hidden)" : value);
+    text += (text.empty() ? "" : " ") + name + "=" + (is_secret(name, value) ? "(hidden)" : value);
   }
   return text;
 }
@@ -165,10 +184,9 @@ std::vector<std::string> ServerFile::arguments(const std::vector<scenarios::Serv
   for (const scenarios::Server& server : servers)
     hosts.append(hosts.empty() ? "" : " ").append(server.address.host);
   const std::string variables =
-      "export NODE=" + std::to_string(node.value) +
+      "export" + variables_ + " NODE=" + std::to_string(node.value) +
       " HOST=" + quote_for_shell(scenarios::address_of(node, servers).host) +
-      " HOSTS=" + quote_for_shell(hosts) +
-      " DATA=" + (trial_data_.empty() ? host_data(node) : trial_data_) +
+      " HOSTS=" + quote_for_shell(hosts) + (is_inspected_ ? " DATA=" + host_data(node) : "") +
       " HERE=" + quote_for_shell(std::filesystem::path(path_).parent_path());
   const std::uint16_t port = scenarios::address_of(node, servers).port;
   const std::string of_target = has_targets_ && port != 0 ? " PORT=" + std::to_string(port) : "";

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -22,6 +23,17 @@ class ServerFile {
   // For servers that run already. Only the functions that leave them as they are count.
   static Result<ServerFile> read_for_targets(const std::string& path);
 
+  struct Reading {
+    // The functions that it must define.
+    std::vector<std::string> needed = {"start", "ready", "client"};
+    bool has_targets = false;
+    std::vector<std::string> variables = {};  // NAME=VALUE, which each of its commands gets
+    std::optional<std::string> text = {};     // in place of the file
+    // Runs commands of the shell, and returns their output. By default, on this machine.
+    std::function<Result<std::string>(const std::string&)> run = {};
+  };
+  static Result<ServerFile> read_with(const std::string& path, const Reading& reading);
+
   // For kShell: runs `commands` with the functions of the file and the variables of one node.
   std::vector<std::string> arguments(const std::vector<scenarios::Server>& servers, NodeId node,
                                      const std::string& commands) const;
@@ -39,21 +51,25 @@ class ServerFile {
   // Whether its function check judges this workload.
   bool checks(const std::string& workload) const;
   const std::string& path() const { return path_; }
+  const std::string& text() const { return text_; }
   // "A=1 B=2": the variables of the environment that the script names, without their secrets.
   std::string given_variables() const;
 
  private:
-  static Result<ServerFile> read_with(const std::string& path, bool has_targets);
-  Status inspect();
-  Status read_inspection(const std::string& folder);
+  Status inspect(const Reading& reading);
+  Status read_inspection(const std::string& output);
 
   std::string path_;
   std::string text_;
-  std::string trial_data_;  // $DATA while there are no hosts
+  std::string variables_;  // each after a blank, and quoted
+  bool is_inspected_ = false;
   std::set<std::string> functions_;
   std::vector<std::string> helpers_;
   Declarations declared_;
   bool has_targets_ = false;
 };
+
+// Whether the name or the value of a variable suggests that no report may show it.
+bool is_secret(const std::string& name, const std::string& value);
 
 }  // namespace plumbline::harness

@@ -5,18 +5,6 @@
 #include "scenarios/workload/generated_client.h"
 
 namespace plumbline::harness {
-namespace {
-
-// A setup that a fault has interrupted is repeated. What it has made survives a loss of power.
-constexpr const char* kSetUpAndStart = R"(
-if [ ! -d $DATA ] || [ ! -e $DATA.complete ]; then
-  rm -rf $DATA.complete $DATA; mkdir $DATA; cd $DATA
-  (setup)
-  touch $DATA.complete; sync -f $DATA
-fi
-cd $DATA; start)";
-
-}  // namespace
 
 scenarios::System server_system(const ServerFile& file, const std::string& folder) {
   scenarios::System system{
@@ -29,7 +17,7 @@ scenarios::System server_system(const ServerFile& file, const std::string& folde
       .arguments =
           [file](const scenarios::ProcessContext& process) {
             return file.arguments(process.servers, process.node,
-                                  "export DATA=" + process.data + kSetUpAndStart);
+                                  "export DATA=" + process.data + kSetUp + kStart);
           },
       .make_observer =
           [file, folder](World& world, const std::vector<scenarios::Server>& servers) {

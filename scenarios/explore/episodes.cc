@@ -1,7 +1,10 @@
 #include "scenarios/explore/episodes.h"
 
 #include <algorithm>
+#include <array>
+#include <string>
 
+#include "scenarios/explore/swarm.h"
 #include "scenarios/explore/swarm_faults.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
@@ -35,6 +38,32 @@ Scenario with_paced_faults(Scenario scenario, const std::vector<Fault>& kinds, c
     const Duration excess = fault.at + fault.duration - faults_end(scenario);
     scenario.duration_ms +=
         std::max<std::int64_t>(0, excess.ns / 1'000'000 + 1 + pacing.interval_ms.low);
+  }
+  return scenario;
+}
+
+Scenario draw_with_paced_faults(Scenario scenario, KeyedRandom& random) {
+  constexpr std::array kMoments = {"unsynced-send", "unsynced-send", "unsynced-send",
+                                   "before-sync",   "before-sync",   "after-sync",
+                                   "before-rename", "after-rename"};
+  const ServerSpec server = *scenario.program->server;
+  const std::vector<FaultKind> named = scenario.swarm->kinds;
+  scenario.swarm.reset();
+  scenario = draw(scenario, random);
+  std::vector<Fault> kinds;
+  for (const FaultKind kind : named) {
+    if (scenario.cluster.nodes.low >= shape_of(kind).nodes_min()) kinds.push_back({.kind = kind});
+  }
+  for (const std::string& name : server.own_faults)
+    kinds.push_back({.kind = FaultKind::kOwn, .only = name});
+  scenario = with_paced_faults(std::move(scenario), kinds, *server.pacing, server.knows_leader,
+                               random.seed());
+  for (Fault& fault : scenario.faults) {
+    const Key key = Key("swarm.at_moment").with(fault.id);
+    const bool is_free = fault.await_recovery_ms && !fault.await_failover_ms && !fault.at_leader;
+    if (is_free && family_of(fault.kind) == FaultFamily::kProcess && may_be_triggered(fault.kind) &&
+        random.chance(key, 600'000))
+      fault.trigger = {.probe = kMoments[random.below(key.of("swarm.probe"), kMoments.size())]};
   }
   return scenario;
 }

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "nodes/base/keyed_random.h"
 #include "scenarios/spec/scenario.h"
 
 namespace plumbline::scenarios {
@@ -18,6 +19,10 @@ Pacing default_pacing(const Scenario& scenario, std::size_t kinds);
 // about all nodes. REQUIRES: the scenario is drawn, and has enough nodes for each kind.
 Scenario with_paced_faults(Scenario scenario, const std::vector<Fault>& kinds, const Pacing& pacing,
                            bool knows_leader, std::uint64_t seed);
+
+// draw() of swarm.h for a simulated server that has a pacing. Some of its faults strike at a sync
+// or a rename.
+Scenario draw_with_paced_faults(Scenario scenario, KeyedRandom& random);
 
 // Deprecated: those faults at the default pace, fitted into the scenario's time.
 std::vector<Fault> draw_episodes(const Scenario& scenario, const std::vector<Fault>& kinds,

@@ -23,14 +23,18 @@ std::string answer_with(const RunOutcome& outcome) {
                                          {"at_ns", outcome.at.ns},
                                          {"events", outcome.events},
                                          {"meetings", meetings},
+                                         {"operations_max", outcome.operations_max},
                                          {"event_limit_ns", outcome.event_limit.ns}}));
 }
 
-std::string answer_with(const RunResult& result) {
+std::string answer_with(const RunResult& result, const SimCluster& cluster) {
   const TrueTime at = result.at == TrueTime{} ? result.ended : std::min(result.at, result.ended);
   RunOutcome outcome{name_of(result.verdict), result.property, hex16(result.trace_hash),
                      at - TrueTime{}, result.events};
   outcome.kind = kind_of_failure(result);
+  for (const ClientSlot& slot : cluster.clients())
+    outcome.operations_max =
+        std::max(outcome.operations_max, static_cast<std::int64_t>(slot.next_operation));
   for (const FaultPeriod& period : result.fault_periods) {
     if (!period.met.empty())
       outcome.meetings[period.fault.id] = {period.started - TrueTime{}, period.met, period.picks};
@@ -64,7 +68,7 @@ bool RunOutcome::fails_like(const RunOutcome& other) const {
 
 std::string answer_with_outcome(SimRun& run) {
   run.run();
-  return answer_with(run.judge());
+  return answer_with(run.judge(), run.cluster());
 }
 
 std::string answer_as_variant(SimRun& run, const RunOutcome& failure) {
@@ -83,7 +87,8 @@ RunOutcome outcome_of(const JobEnd& end) {
             answer.value("events", std::uint64_t{0}),
             nanoseconds(answer.value("event_limit_ns", std::int64_t{0})),
             meetings_in(answer),
-            answer.value("kind", "")};
+            answer.value("kind", ""),
+            answer.value("operations_max", std::int64_t{0})};
   }
   if (end.how == JobEnd::How::kFinished || end.is_fault_of_machine()) return {};
   const Diagnosis found = diagnose(end);
@@ -132,9 +137,9 @@ Result<RunOutcome> record_run(const Recording& recording) {
     run->run();
     run.end_capture();
     const RunResult result = run->judge();
-    const Status written = write_run_directory(recording.directory, recording.file, result,
-                                               &run->simulation().trace());
-    return written ? answer_with(result) : written.error().detail;
+    const Status written =
+        write_run_directory(recording.directory, recording.file, result, run->cluster());
+    return written ? answer_with(result, run->cluster()) : written.error().detail;
   };
   const JobEnd end = ForkPool({}).run_all({job}).front();
   if (!end.has_answer()) {

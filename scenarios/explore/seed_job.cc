@@ -13,6 +13,7 @@
 
 #ifdef PLUMBLINE_PLANTS
 #include "plumbline_plants.h"
+#include "scenarios/explore/episodes.h"
 #endif
 
 namespace plumbline::scenarios {
@@ -80,6 +81,14 @@ void check_determinism(const std::string& run_json, const Scenario& scenario, Ru
           : "; look for a file, or an instruction such as rdrand, that gives the node other values";
 }
 
+Scenario draw_by_its_rules(const Scenario& scenario, KeyedRandom& random) {
+  if (!scenario.swarm || !scenario.program) return draw(scenario, random);
+  if (scenario.has_server() && scenario.program->server->pacing)
+    return draw_with_paced_faults(scenario, random);
+  return scenario.program->fault_interval_ms ? draw_with_alternating_faults(scenario, random)
+                                             : draw(scenario, random);
+}
+
 }  // namespace
 
 std::string SeedJob::run_directory() const { return "runs/" + run_name(request); }
@@ -102,9 +111,7 @@ LastWords SeedJob::last_words() const {
 RunRequest draw_request(const Systems& systems, const Scenario& scenario, std::uint64_t seed) {
   KeyedRandom random(seed);
   const System& system = systems.of(scenario);
-  const bool alternates = scenario.swarm && scenario.program && scenario.program->fault_interval_ms;
-  Scenario drawn =
-      alternates ? draw_with_alternating_faults(scenario, random) : draw(scenario, random);
+  Scenario drawn = draw_by_its_rules(scenario, random);
   if (scenario.swarm && system.keep_contract) system.keep_contract(drawn);
   return {.system = &system,
           .scenario = std::move(drawn),
@@ -163,8 +170,7 @@ std::string finish_seed(const SeedJob& job, SimRun& run) {
   }
   const bool failed = result.verdict != RunVerdict::kPass;
   if (failed) {
-    const Status written =
-        write_run_directory(directory.string(), file, result, &run.simulation().trace());
+    const Status written = write_run_directory(directory.string(), file, result, run.cluster());
     if (!written) {
       result.verdict = RunVerdict::kInfrastructure;
       result.property = "files";

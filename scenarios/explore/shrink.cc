@@ -17,7 +17,7 @@ namespace {
 
 // The order of the overrides does not count.
 std::uint64_t hash_of_run(const RunFile& run) {
-  std::uint64_t hash = scenario_hash(run.scenario);
+  std::uint64_t hash = combine(scenario_hash(run.scenario), run.seed);
   for (const Future& future : run.futures) {
     hash = combine(combine(hash, static_cast<std::uint64_t>(future.at.ns)), future.seed);
   }
@@ -59,6 +59,7 @@ std::optional<std::size_t> Shrinker::adopt_first(const std::vector<RunFile>& can
     if (!outcomes[i].fails_like(outcome_) || outcomes[i].kind != outcome_.kind) continue;
     run_ = candidates[i];
     outcome_ = outcomes[i];
+    drop_unused_operations();
     return i;
   }
   return std::nullopt;
@@ -69,7 +70,7 @@ bool Shrinker::out_of_budget() const {
          monotonic_seconds() - started_s_ >= options_.seconds_max;
 }
 
-bool Shrinker::reduce(std::vector<Piece> pieces, const Tick& tick) {
+bool Shrinker::reduce(std::vector<Piece> pieces, const Tick& tick, std::uint64_t seed_step) {
   bool any = false;
   std::size_t chunk = pieces.size();
   while (chunk > 0 && !pieces.empty() && !out_of_budget()) {
@@ -81,6 +82,7 @@ bool Shrinker::reduce(std::vector<Piece> pieces, const Tick& tick) {
       for (std::size_t at = from; at < pieces.size() && candidates.size() < options_.jobs;
            at += chunk) {
         RunFile& candidate = candidates.emplace_back(run_);
+        candidate.seed += seed_step;
         for (std::size_t i = at; i < std::min(at + chunk, pieces.size()); ++i) {
           for (const std::string& key : pieces[i]) candidate.overrides.push_back({key, 0});
         }
@@ -115,6 +117,24 @@ bool Shrinker::simplify(const Tick& tick) {
     any = true;
     tick(trials_, size());
   }
+  return any;
+}
+
+// The clients of a server work until its faults end, so their limit is far too high. No client has
+// reached the new one, and the run stays the same.
+void Shrinker::drop_unused_operations() {
+  if (!run_.scenario.has_server() || outcome_.operations_max == 0) return;
+  for (WorkloadSpec& workload : run_.scenario.workloads)
+    workload.operations = std::min(workload.operations.high, outcome_.operations_max + 1);
+}
+
+// Such runs are slow, so the steps that shorten them come first. Any change moves all later events
+// of a server, and the failure may then need another seed.
+bool Shrinker::reduce_server_run(const Tick& tick) {
+  constexpr std::uint64_t kOtherSeeds = 2;
+  bool any = simplify(tick);
+  for (std::uint64_t step = 1; step <= kOtherSeeds; ++step)
+    any = reduce(fault_pieces(), tick, step) || any;
   return any;
 }
 
@@ -173,15 +193,17 @@ ShrinkEnd Shrinker::shrink(const Tick& tick) {
   started_s_ = monotonic_seconds();
   options_.jobs = std::max(1U, options_.jobs);
   ShrinkEnd end;
-  end.before = size();
   const WholeRun whole =
       run_.whole.value_or(WholeRun{run_.scenario, run_.seed, run_.overrides, run_.futures});
   run_.whole.reset();
   outcome_ = try_all({run_}).front();
+  drop_unused_operations();
+  end.before = size();
   end.failed_at_all = outcome_.failed();
   const ShorterEventLimit limit(outcome_.event_limit);
   for (bool any = end.failed_at_all; any && !out_of_budget();) {
     any = reduce(fault_pieces(), tick);
+    if (run_.scenario.has_server()) any = reduce_server_run(tick) || any;
     any = reduce(operation_keys(run_), tick) || any;
     any = reduce(operation_pieces(), tick) || any;
     // Last, because a shorter run may have lost the failure that needs the fewest operations.

@@ -66,9 +66,12 @@ class Shrinker {
   std::vector<RunOutcome> try_all(const std::vector<RunFile>& candidates);
   bool out_of_budget() const;
   // Takes away as many of `pieces` as possible; true when any went.
-  bool reduce(std::vector<Piece> pieces, const Tick& tick);
+  // The candidates run under the seed that lies `seed_step` after that of the run.
+  bool reduce(std::vector<Piece> pieces, const Tick& tick, std::uint64_t seed_step = 0);
   // Takes each step that keeps the failure; true when any did.
   bool simplify(const Tick& tick);
+  void drop_unused_operations();
+  bool reduce_server_run(const Tick& tick);
   std::vector<Piece> fault_pieces() const;
   std::vector<Piece> operation_pieces() const;
   std::vector<Piece> picked_pieces() const;

@@ -7,6 +7,7 @@
 #include "scenarios/explore/futures.h"
 #include "scenarios/spec/fault_kinds.h"
 #include "scenarios/spec/scenario_file.h"
+#include "scenarios/workload/generated_client.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -107,6 +108,42 @@ void add_plainer_messages(Variants& variants, const RunFile& run) {
   }
 }
 
+// Each fault begins at most `gap` after the end of those before it.
+void close_gaps(RunFile& run, Duration gap) {
+  const std::vector<Fault> enabled = enabled_faults(run);
+  erase_faults(run, [&](const Fault& fault) { return std::ranges::count(enabled, fault) == 0; });
+  std::ranges::stable_sort(run.scenario.faults, {}, &Fault::at);
+  Duration end;
+  Duration saved;
+  for (Fault& fault : run.scenario.faults) {
+    saved = std::max(saved, fault.at - end - gap);
+    fault.at = fault.at - saved;
+    end = std::max(end, fault.stays ? fault.at : fault.at + fault.duration);
+  }
+  end_faults_at(run, end);
+}
+
+void halve_clients(Scenario& scenario, std::size_t workload) {
+  Range& clients = scenario.workloads[workload].clients;
+  clients = (clients.low + 1) / 2;
+  const auto readers = scenario.options.find(kReadersOption);
+  if (readers != scenario.options.end()) readers->second = readers->second.low / 2;
+}
+
+// Each second and each client of a server costs much, even without operations.
+void add_cheaper(Variants& variants, const RunFile& run) {
+  for (const Duration gap : {milliseconds(200), seconds(2)})
+    variants.add([&](RunFile& next) { close_gaps(next, gap); });
+  variants.add([](RunFile& next) {
+    for (Fault& fault : next.scenario.faults) fault.await_failover_ms.reset();
+  });
+  for (std::size_t i = 0; i < run.scenario.workloads.size(); ++i) {
+    const WorkloadSpec& workload = run.scenario.workloads[i];
+    variants.add([&](RunFile& next) { std::erase(next.scenario.workloads, workload); });
+    variants.add([&](RunFile& next) { halve_clients(next.scenario, i); });
+  }
+}
+
 Duration round_down(Duration time, Duration unit) { return unit * (time.ns / unit.ns); }
 
 // A time only ever goes down, and to a rounder one.
@@ -130,6 +167,7 @@ void add_simpler_fault(Variants& variants, const Fault& fault, std::size_t index
 
 std::vector<RunFile> simpler_runs(const RunFile& run, Duration failed_at) {
   Variants variants(run);
+  if (run.scenario.has_server()) add_cheaper(variants, run);
   add_shorter(variants, run, failed_at);
   add_smaller_cluster(variants, run);
   add_plainer_messages(variants, run);

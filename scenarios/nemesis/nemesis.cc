@@ -13,6 +13,7 @@ namespace {
 
 constexpr Duration kOperatorsGoOnFor = seconds(3);
 constexpr Duration kAgainAfter = milliseconds(20);
+constexpr Duration kTriggerWithin = seconds(1);
 
 // It names no probe, mark or kind of message, so a run in which it meets nothing is not vacuous.
 bool takes_what_comes(const Fault& fault) {
@@ -85,8 +86,9 @@ Duration Nemesis::postponed() const {
 }
 
 bool Nemesis::is_done() const {
-  return std::ranges::all_of(plan_, [](const Planned& one) {
-    return !one.armed || one.impossible || (one.has_begun && (!one.in_force || one.fault.stays));
+  return !wait_ && std::ranges::all_of(plan_, [](const Planned& one) {
+    return !one.armed || one.impossible || one.awaits_trigger ||
+           (one.has_begun && (!one.in_force || one.fault.stays));
   });
 }
 
@@ -97,8 +99,8 @@ void Nemesis::come_due(std::size_t index) {
     return cluster_.at(std::max(due, cluster_.now() + kAgainAfter),
                        [this, index] { come_due(index); });
   }
-  if (fault.trigger) return await_trigger(index);
-  fault.await_recovery_ms ? await(Wait::kRecovery, index) : begin(index);
+  if (fault.await_recovery_ms) return await(Wait::kRecovery, index);
+  fault.trigger ? await_trigger(index) : begin(index);
 }
 
 void Nemesis::await(Wait wait, std::size_t index) {
@@ -112,15 +114,34 @@ void Nemesis::await(Wait wait, std::size_t index) {
       return cluster_.at(cluster_.now() + kAgainAfter, [this, wait, index] { await(wait, index); });
     vain_waits_.insert(wait);
   }
-  wait_.reset();
-  postponed_ = postponed_ + waited;
+  if (is_before && fault.trigger) return await_trigger_briefly(index);
+  end_wait();
   if (is_before) return begin(index);
   cluster_.at(cluster_.now() + fault.duration, [this, index] { end(index); });
 }
 
+void Nemesis::end_wait() {
+  postponed_ = postponed();
+  wait_.reset();
+}
+
+// Later faults wait for this one, so it also begins if its moment does not come.
+void Nemesis::await_trigger_briefly(std::size_t index) {
+  await_trigger(index);
+  cluster_.at(cluster_.now() + kTriggerWithin, [this, index] {
+    if (!std::exchange(plan_[index].awaits_trigger, false)) return;
+    plan_[index].fault.trigger.reset();
+    end_wait();
+    begin(index);
+  });
+}
+
 void Nemesis::await_trigger(std::size_t index) {
+  plan_[index].awaits_trigger = true;
   cluster_.moments()->await(plan_[index].fault, [this, index](const Sighting& seen) {
+    if (!std::exchange(plan_[index].awaits_trigger, false)) return;
     Fault& fault = plan_[index].fault;
+    if (fault.await_recovery_ms) end_wait();
     if (!seen.peer) fault.trigger->at_peer = false;
     if (seen.peer && shape_of(fault.kind).targets == Targets::kPair) {
       fault.nodes = {seen.node.value, seen.peer->value};

@@ -50,7 +50,7 @@ class Nemesis {
   // By how much the waits so far have postponed the schedule.
   Duration postponed() const;
   bool has_waited_in_vain(Wait wait) const { return vain_waits_.contains(wait); }
-  // Whether each fault has begun and, unless it stays, ended.
+  // Whether each fault has begun and, unless it stays, ended. A trigger may never fire.
   bool is_done() const;
 
   std::map<FaultKind, Tally> tallies() const;
@@ -64,13 +64,16 @@ class Nemesis {
     bool in_force = false;
     bool struck = false;
     bool has_begun = false;
+    bool awaits_trigger = false;
   };
 
   void schedule(std::size_t index);
   void plan(std::size_t index);
   void come_due(std::size_t index);
   void await(Wait wait, std::size_t index);
+  void end_wait();
   void await_trigger(std::size_t index);
+  void await_trigger_briefly(std::size_t index);
   void begin(std::size_t index);
   void aim(Fault& fault) const;
   void put_first(Fault& fault, NodeId node) const;

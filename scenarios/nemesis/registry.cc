@@ -21,7 +21,7 @@ std::string describe(const FaultShape& shape) {
     text += "; amount: " + std::string(shape.amount) + " (" + std::to_string(shape.amount_low) +
             " to " + std::to_string(shape.amount_high) + ")";
   }
-  return text + (is_simulated(shape.kind) ? "" : "; not in the simulator") + "\n";
+  return text + (is_simulated(shape.kind) ? "" : "; only for the processes of a server") + "\n";
 }
 
 }  // namespace

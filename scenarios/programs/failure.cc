@@ -1,6 +1,7 @@
 #include "scenarios/programs/failure.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "reports/text.h"
@@ -53,6 +54,42 @@ Failure failure_of(const std::string& node, const Stopped& stopped, std::string_
     failure.sentence = node + " cannot run: " + text;
   }
   return failure;
+}
+
+void replace_verdict(scenarios::RunResult& result, scenarios::RunVerdict verdict,
+                     const std::string& property, std::string sentence) {
+  result.verdict = verdict;
+  result.property = property;
+  result.sentence = std::move(sentence);
+  result.stalls.clear();
+  result.stuck = result.nodes = result.cause = "";
+}
+
+// A campaign runs a seed with the verdict infrastructure again. The share of successes might still
+// have risen, but any other violation stays one.
+void judge_interrupted(scenarios::RunResult& result) {
+  result.is_interrupted = true;
+  const std::string when = "the run was interrupted at " + scenarios::seconds_text(result.ended);
+  if (result.verdict == scenarios::RunVerdict::kViolation && result.property != "availability") {
+    result.sentence += "; " + when;
+    return;
+  }
+  result.at = result.ended;
+  result.at_event = result.events;
+  replace_verdict(result, scenarios::RunVerdict::kInfrastructure, "interrupted",
+                  when + ", with no wrong answer among " +
+                      reports::counted(result.history.operations.size(), "operation") +
+                      "; repeat the command to run it again");
+}
+
+// The run was cut short, so it only looks stuck.
+void judge_failure(const Failure& failure, scenarios::RunResult& result) {
+  replace_verdict(result, failure.verdict, failure.property, failure.sentence);
+  result.at = result.ended;
+  result.at_event = result.events;
+  result.failed_node = failure.node;
+  result.last_output = failure.last_output;
+  if (failure.verdict == scenarios::RunVerdict::kCrash) result.cause = "node";
 }
 
 void append_log(std::string& log, std::string_view text) {

@@ -24,6 +24,12 @@ std::string last_lines_of(std::string_view log);
 
 Failure failure_of(const std::string& node, const Stopped& stopped, std::string_view log);
 
+void replace_verdict(scenarios::RunResult& result, scenarios::RunVerdict verdict,
+                     const std::string& property, std::string sentence);
+// For a run that has ended early, because of an interrupt or of this failure.
+void judge_interrupted(scenarios::RunResult& result);
+void judge_failure(const Failure& failure, scenarios::RunResult& result);
+
 // The likely reason why a node does not answer, and what to do. `last` ended its latest step.
 std::string explain_silence(const Done& last);
 

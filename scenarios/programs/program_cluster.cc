@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "reports/text.h"
 #include "scenarios/programs/checks.h"
 #include "scenarios/programs/latencies.h"
 #include "scenarios/programs/program_node.h"
@@ -13,32 +12,6 @@ namespace plumbline::programs {
 namespace {
 
 constexpr trace::Kind kProgramFailed{"program.failed", "fails the run: {a:name}"};
-
-void replace_verdict(scenarios::RunResult& result, scenarios::RunVerdict verdict,
-                     const char* property, std::string sentence) {
-  result.verdict = verdict;
-  result.property = property;
-  result.sentence = std::move(sentence);
-  result.stalls.clear();
-  result.stuck = result.nodes = result.cause = "";
-}
-
-// A campaign runs a seed with the verdict infrastructure again. The share of successes might still
-// have risen, but any other violation stays one.
-void judge_interrupted(scenarios::RunResult& result) {
-  result.is_interrupted = true;
-  const std::string when = "the run was interrupted at " + scenarios::seconds_text(result.ended);
-  if (result.verdict == scenarios::RunVerdict::kViolation && result.property != "availability") {
-    result.sentence += "; " + when;
-    return;
-  }
-  result.at = result.ended;
-  result.at_event = result.events;
-  replace_verdict(result, scenarios::RunVerdict::kInfrastructure, "interrupted",
-                  when + ", with no wrong answer among " +
-                      reports::counted(result.history.operations.size(), "operation") +
-                      "; repeat the command to run it again");
-}
 
 // Maelstrom demands only that each function succeeds at some time.
 void excuse_last_refusals(scenarios::RunResult& result) {
@@ -152,18 +125,7 @@ void ProgramCluster::revise_verdict(scenarios::RunResult& result) const {
   if (result.verdict == scenarios::RunVerdict::kIndeterminate && result.functions.empty())
     replace_verdict(result, result.verdict, "vacuous",
                     "the nodes ran without any request; raise --rate to test them");
-  if (!failure_) return;
-  result.verdict = failure_->verdict;
-  result.property = failure_->property;
-  result.sentence = failure_->sentence;
-  result.at = now();
-  result.at_event = simulation().events();
-  result.failed_node = failure_->node;
-  result.last_output = failure_->last_output;
-  // The run was cut short, so it only looks stuck.
-  result.stalls.clear();
-  result.stuck = result.nodes = "";
-  result.cause = failure_->verdict == scenarios::RunVerdict::kCrash ? "node" : "";
+  if (failure_) judge_failure(*failure_, result);
 }
 
 }  // namespace plumbline::programs

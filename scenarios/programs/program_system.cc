@@ -23,6 +23,7 @@ using scenarios::Scenario;
 std::string problem_of_program(const Scenario& scenario) {
   if (!scenario.program || scenario.program->command.empty())
     return "/program/command: is missing; `sim --bin` writes a scenario that has it";
+  if (scenario.has_server()) return R"(/program/server: needs "system": "server", or a store)";
   if (scenario.workloads.size() != 1) return "/workloads: a program takes only one";
   if (scenario.strict) return "/strict: is not possible with a program; remove it";
   if (scenario.cluster.spares.high > 0) return "/cluster/spares: a program has none; remove them";

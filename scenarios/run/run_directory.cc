@@ -148,6 +148,15 @@ Status write_text(const std::filesystem::path& path, const std::string& text) {
   return {};
 }
 
+Status write_further_files(const std::filesystem::path& directory, const SimCluster& cluster) {
+  for (const auto& [name, text] : cluster.further_files()) {
+    std::error_code ignored;
+    std::filesystem::create_directories((directory / name).parent_path(), ignored);
+    if (Status written = write_text(directory / name, text); !written) return written;
+  }
+  return {};
+}
+
 std::string verdict_json(const RunResult& result, const RunFile& run) {
   Json verdict;
   verdict["format"] = 1;
@@ -308,6 +317,33 @@ Status write_run_directory(const std::string& directory, const RunFile& file,
     return Error{Errc::kIo, saved.problem().text()};
   }
   return trace == nullptr ? Status() : trace->write((path / "trace.bin").string());
+}
+
+Status write_run_directory(const std::string& directory, const RunFile& file,
+                           const RunResult& result, const SimCluster& cluster) {
+  const Status written =
+      write_run_directory(directory, file, result, &cluster.simulation().trace());
+  return written ? write_further_files(directory, cluster) : written;
+}
+
+Status write_node_files(const std::string& directory, const SimCluster& cluster) {
+  for (const NodeId node : cluster.nodes()) {
+    const auto top = std::filesystem::path(directory) / "nodes" / cluster.simulation().name(node);
+    std::error_code ignored;
+    std::filesystem::create_directories(top.parent_path(), ignored);
+    if (!std::filesystem::create_directory(top, ignored))
+      return Error{Errc::kIo, "cannot create " + top.string() + "; name a new directory"};
+    for (const auto& [path, name] : cluster.simulation().disk(node).names()) {
+      if (name.is_directory()) {
+        std::filesystem::create_directory(top / path, ignored);
+        continue;
+      }
+      std::string bytes(name.file->size(), '\0');
+      name.file->read(0, bytes);
+      if (Status written = write_text(top / path, bytes); !written) return written;
+    }
+  }
+  return write_further_files(directory, cluster);
 }
 
 }  // namespace plumbline::scenarios

@@ -40,6 +40,14 @@ std::string run_name(const RunRequest& request);
 // Errors: kIo.
 Status write_run_directory(const std::string& directory, const RunFile& file,
                            const RunResult& result, const sim::TraceRecorder* trace);
+// The same, with the trace and the further files of a simulated cluster.
+Status write_run_directory(const std::string& directory, const RunFile& file,
+                           const RunResult& result, const SimCluster& cluster);
+// Writes the further files, and the disk of each node as it is now, as nodes/n1 for example.
+Status write_node_files(const std::string& directory, const SimCluster& cluster);
+
+// The further file with what the programs have read: in each line a hash, a tab and a name.
+inline constexpr const char* kInputsFile = "inputs.tsv";
 
 // The program and the state of the sources that it was built from.
 std::string build_id();

@@ -80,6 +80,10 @@ std::unique_ptr<Node> SimCluster::make_node(World& world) {
   return system_.make_node({world, scenario_, servers_});
 }
 
+std::unique_ptr<Node> SimCluster::make_client(const Workload& workload, ClientContext context) {
+  return make_client_with_stalls(workload, context);
+}
+
 void SimCluster::add_clients() {
   slots_ = client_slots(scenario_);
   servers_of_clients_ = servers_;
@@ -88,7 +92,7 @@ void SimCluster::add_clients() {
     PLUMB_ASSERT(workload != nullptr, "a drawn scenario has known workloads: " + slot.spec.kind);
     simulation_.add_node(NodeId(kFirstClient + slot.id - 1), "c" + std::to_string(slot.id),
                          [this, workload, &slot](World& world) {
-                           return make_client_with_stalls(
+                           return make_client(
                                *workload, {world, slot, recorder_, simulation_.random(), scenario_,
                                            servers_of_clients_, faults_over_});
                          });

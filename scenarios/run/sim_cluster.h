@@ -48,7 +48,12 @@ class SimCluster : public Cluster {
   bool all_clients_done() const;
   // From now on clients take their last reads.
   void set_faults_over() { faults_over_ = true; }
-  void start_everything();
+  virtual void start_everything();
+  // A cluster whose nodes take an unknown time for their start and their recovery returns true. It
+  // then arms the nemesis, calls `end_faults`, and aborts the simulation when the time is up.
+  virtual bool take_over_phases(Nemesis& /*nemesis*/, const std::function<void()>& /*end_faults*/) {
+    return false;
+  }
   // Starts a client that was done again. From now on, clients know only this server.
   void continue_client(std::uint32_t client, const Server& server);
 
@@ -83,6 +88,8 @@ class SimCluster : public Cluster {
   }
   // Has the last word, for failures that only the cluster sees.
   virtual void revise_verdict(RunResult& /*result*/) const {}
+  // Further files for the directory of the run, by their paths in it.
+  virtual std::map<std::string, std::string> further_files() const { return {}; }
   // The run continues under another seed.
   virtual void note_future() {}
   // One line about a node that is up.
@@ -177,6 +184,7 @@ class SimCluster : public Cluster {
   // Whether failed calls or a full disk justify a halt for this reason.
   bool may_halt_for_disk(NodeId node, const std::string& reason) const;
   virtual std::unique_ptr<Node> make_node(World& world);
+  virtual std::unique_ptr<Node> make_client(const Workload& workload, ClientContext context);
   virtual bool may_start(NodeId /*node*/) const { return true; }
   // Asks a node that is up to end in good order; `done` is called when it may be killed.
   virtual void wind_down(NodeId /*node*/, UniqueFunction<void()> done) { done(); }
@@ -190,6 +198,7 @@ class SimCluster : public Cluster {
   // Whether the store promises to survive this one now. If not, the fault waits and asks again. By
   // default all nodes must be up, and none may have an open mistake.
   virtual bool can_afford(FaultKind kind, NodeId node) const;
+  virtual bool may_go_missing(const std::string& /*path*/) const { return true; }
   // Called after the change, while the node is down. `undone`: it has its disk or its files back.
   virtual void disk_changed(NodeId /*node*/, FaultKind /*kind*/, bool /*undone*/) {}
   // The disk of this node in another store. A class that overrides this also allows the kind in

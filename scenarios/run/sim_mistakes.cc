@@ -11,11 +11,11 @@ namespace {
 constexpr trace::Kind kFileRemoved{"disk.file_removed", "the operator removes {a:name}"};
 
 // With an amount of 1 these are all empty files. Otherwise, or if none is empty, it is any one.
-std::vector<std::string> files_to_remove(const sim::DiskState& disk, const Fault& fault,
-                                         NodeId node, KeyedRandom& random) {
+std::vector<std::string> files_to_remove(const sim::Names& names, const Fault& fault, NodeId node,
+                                         KeyedRandom& random) {
   std::vector<std::string> all;
   std::vector<std::string> empty;
-  for (const auto& [path, name] : disk.names()) {
+  for (const auto& [path, name] : names) {
     if (name.is_directory()) continue;
     all.push_back(path);
     if (name.file->size() == 0) empty.push_back(path);
@@ -72,7 +72,9 @@ void SimCluster::make_mistake(const Fault& fault, NodeId node) {
     PLUMB_ASSERT(fault.kind == FaultKind::kMissingFile);
     sim::DiskState disk = simulation_.disk(node).copy();
     sim::Names removed;
-    for (const std::string& path : files_to_remove(disk, fault, node, random())) {
+    sim::Names exposed = disk.names();
+    std::erase_if(exposed, [this](const auto& one) { return !may_go_missing(one.first); });
+    for (const std::string& path : files_to_remove(exposed, fault, node, random())) {
       simulation_.tell(kFileRemoved, simulation_.trace().name(path));
       removed[path] = disk.take_out(path);
     }

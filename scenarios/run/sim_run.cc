@@ -69,7 +69,8 @@ std::set<FaultKind> possible_kinds(const RunRequest& request) {
   const auto cluster = make_cluster(*request.system, request.scenario, sim_options(request));
   std::set<FaultKind> kinds;
   for (const FaultShape& shape : fault_shapes()) {
-    if (is_simulated(shape.kind) && cluster->can(shape.kind)) kinds.insert(shape.kind);
+    if ((is_simulated(shape.kind) || request.scenario.has_server()) && cluster->can(shape.kind))
+      kinds.insert(shape.kind);
   }
   return kinds;
 }
@@ -144,8 +145,11 @@ SimRun::SimRun(const RunRequest& request)
   }
   simulation.set_on_halt(
       [this](NodeId node, const std::string& reason) { node_halted(node, reason); });
-  simulation.schedule(TrueTime{} + final_phase_of(scenario_), [this] { end_of_faults(); });
-  nemesis_.arm();
+  if (!cluster_.take_over_phases(nemesis_, [this] { end_of_faults(); })) {
+    end_ = TrueTime{} + milliseconds(scenario_.duration_ms);
+    simulation.schedule(TrueTime{} + final_phase_of(scenario_), [this] { end_of_faults(); });
+    nemesis_.arm();
+  }
   if (sim::vitals != nullptr) {
     sim::vitals->event_time_max = request.system->event_time_max;
     sim::vitals->stack_bytes = stack_bytes_of(*request.system);
@@ -170,7 +174,7 @@ sim::Stop SimRun::advance(TrueTime limit, std::uint64_t event) {
   const sim::TimedScope timed;
   sim::Simulation& simulation = cluster_.simulation();
   const TrueTime asked = limit;
-  limit = std::min(limit, TrueTime{} + milliseconds(scenario_.duration_ms));
+  limit = std::min(limit, end_);
   const std::function<bool()> done = [&] {
     if (observer_) observer_();
     begin_next_ending();

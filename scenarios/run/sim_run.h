@@ -103,6 +103,7 @@ class SimRun {
   Nemesis nemesis_;
   std::vector<Future> futures_;  // that have not begun
   std::function<void()> observer_;
+  TrueTime end_ = TrueTime::never();
   bool in_peace_ = false;
   std::optional<TrueTime> well_at_;  // the last time, in a run that only waits for other members
   std::set<NodeId> restarted_in_peace_;

@@ -85,7 +85,7 @@ struct FaultShape {
 // One per kind, in the order of the enumeration.
 std::span<const FaultShape> fault_shapes();
 const FaultShape& shape_of(FaultKind kind);
-// False for what only real processes can have.
+// False for what only processes can have, be they real or on simulated hosts.
 bool is_simulated(FaultKind kind);
 // Whether a swarm that names no kinds draws it. Not what must lose data, nor what the harness alone
 // was made to measure, nor the mistakes of an operator.

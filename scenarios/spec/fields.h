@@ -297,6 +297,25 @@ void fields(V& v, Fault& s) {
 }
 
 template <class V>
+void fields(V& v, Pacing& s) {
+  v("length_ms", s.length_ms,
+    {.doc = "Length of a fault.", .high = kDayMsMax, .required = true, .drawn = Drawn::kKept});
+  v("interval_ms", s.interval_ms,
+    {.doc = "Time between faults.", .high = kDayMsMax, .required = true, .drawn = Drawn::kKept});
+  v("await_recovery_ms", s.await_recovery_ms, {.doc = "As of a fault.", .high = kDayMsMax});
+  v("await_failover_ms", s.await_failover_ms, {.doc = "As of a fault.", .high = kDayMsMax});
+}
+
+template <class V>
+void fields(V& v, ServerSpec& s) {
+  v("launch", s.is_launched, {.doc = "The command is a line of --launch, not a script."});
+  v("variables", s.variables, {.doc = "NAME=VALUE, unless the environment has that name."});
+  v("may_lose_writes", s.may_lose_writes, {.doc = "The server does not promise durability."});
+  v("pacing", s.pacing, {.doc = "Each kind of the swarm occurs, one after another."});
+  v("own_faults", s.own_faults, {.doc = "Those of the script that a paced swarm adds."});
+}
+
+template <class V>
 void fields(V& v, ProgramSpec& s) {
   v("command", s.command, {.doc = "The program and its arguments.", .required = true});
   v("folder", s.folder, {.doc = "Where the command runs; by default, the current folder."});
@@ -324,6 +343,7 @@ void fields(V& v, ProgramSpec& s) {
      .high = kDayMsMax});
   v("as_maelstrom", s.as_maelstrom,
     {.doc = "Use the rules of maelstrom test where they differ from those of sim --bin."});
+  v("server", s.server, {.doc = "The command is the script of an unchanged server."});
 }
 
 template <class V>
@@ -363,7 +383,7 @@ void fields(V& v, Scenario& s) {
     {.doc = "Time after its end for which a fault explains failed requests in a strict run. "
             "Default: 2,000 and four election timeouts.",
      .high = kDayMsMax});
-  v("program", s.program, {.doc = "What the system program runs as each node."});
+  v("program", s.program, {.doc = "A program that runs as each node."});
   v("cluster", s.cluster, {.doc = "The store."});
   v("network", s.network, {.doc = "The network between store nodes."});
   v("disk", s.disk, {.doc = "The nodes' disks."});

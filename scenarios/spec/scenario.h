@@ -306,6 +306,19 @@ enum class Mode {
               // replicas catch up
 };
 
+// Makes a program an unchanged server on simulated hosts (scenarios/servers). Its command is then
+// one word: the path of its script, or a line for `--launch`.
+struct ServerSpec {
+  bool is_launched = false;
+  std::vector<std::string> variables = {};  // NAME=VALUE
+  bool may_lose_writes = false;
+  std::optional<Pacing> pacing = {};
+  std::vector<std::string> own_faults = {};
+  bool knows_leader = false;  // the system sets it; no file has it
+
+  friend bool operator==(const ServerSpec&, const ServerSpec&) = default;
+};
+
 // A program in any language that runs as each node (scenarios/programs).
 struct ProgramSpec {
   std::vector<std::string> command = {};
@@ -325,6 +338,7 @@ struct ProgramSpec {
   std::optional<std::int64_t> writes_per_key_max = {};
   std::optional<std::int64_t> fault_interval_ms = {};
   bool as_maelstrom = false;
+  std::optional<ServerSpec> server = {};
 
   friend bool operator==(const ProgramSpec&, const ProgramSpec&) = default;
 };
@@ -370,10 +384,12 @@ struct Scenario {
   std::vector<FaultKind> drawn_kinds = {};
   std::optional<ProgramSpec> program = {};
 
-  // "n1" for node 1. Programs know it as "n0", as under Maelstrom.
+  bool has_server() const { return program && program->server; }
+
+  // "n1" for node 1. The nodes of Maelstrom know it as "n0".
   std::string node_name(std::uint32_t node) const {
     if (program && node - 1 < program->node_names.size()) return program->node_names[node - 1];
-    return "n" + std::to_string(program ? node - 1 : node);
+    return "n" + std::to_string(program && !has_server() ? node - 1 : node);
   }
 
   // One of `options`. REQUIRES: the system has it, and the scenario is drawn.

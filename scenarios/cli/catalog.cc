@@ -59,7 +59,8 @@ CatalogTable fault_table(const System& system) {
   for (const scenarios::FaultShape& shape : shapes) {
     const bool is_drawn = system.make_cluster ? scenarios::is_drawn_unnamed(shape.kind)
                                               : std::ranges::count(ordinary, shape.kind) != 0;
-    const char* const unnamed = scenarios::is_simulated(shape.kind) ? "if named" : "only by real";
+    const char* const unnamed =
+        scenarios::is_simulated(shape.kind) ? "if named" : "only for servers";
     table.rows.push_back({shape.name, name_of(shape.family), is_drawn ? "by default" : unnamed,
                           shape.amount_low == shape.amount_high
                               ? ""

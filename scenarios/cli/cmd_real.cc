@@ -57,6 +57,7 @@ struct RealArguments {
   bool keep_running = false;
   bool trace = false;
   TerminalOptions terminal;
+  std::optional<scenarios::RunFile> simulated;  // the run that SCENARIO names
 };
 
 // What a run does about kinds of faults that processes cannot have.
@@ -86,6 +87,7 @@ void apply_demands(const FaultDemands& demands, RunResult& result) {
 
 Result<std::uint64_t> seed_of(const RealArguments& arguments) {
   if (!arguments.seed.empty()) return scenarios::parse_seed(arguments.seed);
+  if (arguments.simulated) return arguments.simulated->seed;
   std::uint32_t drawn = 0;
   if (::getrandom(&drawn, sizeof drawn, 0) != sizeof drawn)
     return Error{Errc::kIo, "cannot draw a random seed; choose one with --seed"};
@@ -313,6 +315,12 @@ Status check_setup(RealSetup& setup, const scenarios::System& system, const Scen
 
 Result<std::vector<Scenario>> scenarios_of(const Program& program, const RealArguments& arguments,
                                            std::uint64_t seed) {
+  if (arguments.simulated) {
+    Scenario scenario = arguments.simulated->scenario;
+    const Status known = program.systems.complete(scenario, arguments.scenarios.front());
+    if (!known) return known.error();
+    return std::vector{scenario};
+  }
   if (const auto& file = arguments.setup.server_file; file && arguments.scenarios.empty()) {
     const Result<Scenario> drawn = arguments.server_run.draw(*file, arguments.duration, seed);
     if (!drawn) return drawn.error();
@@ -390,6 +398,8 @@ Exit run_real_seed(const Program& program, const RealArguments& arguments, std::
 }
 
 Exit run_real(const Program& own, RealArguments arguments) {
+  if (arguments.scenarios.size() == 1)
+    arguments.simulated = arguments.setup.adopt_simulated_run(arguments.scenarios.front());
   arguments.setup.has_targets = !arguments.target.empty();
   const Result<scenarios::Systems> systems = arguments.setup.open(own.systems);
   if (!systems) return refuse_real(systems.error().detail);
@@ -423,12 +433,7 @@ void add_server_options(CLI::App& command, RealSetup& setup) {
                   "script with the functions start, ready and client of any server; needs root, "
                   "except with --target")
       ->excludes("--launch", "--plumbd", "--plant", "--trace");
-  command.add_option("--level", setup.level, "guarantee to check (default: the strictest)")
-      ->needs("--server");
-  command
-      .add_flag("--may-lose-writes", setup.may_lose_writes,
-                "the server does not promise durability: only the level and agreement are judged")
-      ->needs("--server");
+  add_promise_options(command, setup.level, setup.may_lose_writes);
   command
       .add_option("--upgrade-from", setup.upgrade_from,
                   "folder with the plumbd of an earlier release; the nodes begin with it, and "
@@ -442,9 +447,9 @@ void add_real(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<RealArguments>();
   CLI::App* command = app.add_subcommand(
       "real", "Run scenarios with real processes on this machine, and check the results");
-  command->add_option(
-      "SCENARIO", arguments->scenarios,
-      "scenario files, or folders of them (default: " + program.by_default("smoke") + ")");
+  command->add_option("SCENARIO", arguments->scenarios,
+                      "scenario files, folders of them, or a run of sim --server (default: " +
+                          program.by_default("smoke") + ")");
   command->add_option("--seed", arguments->seed,
                       "seed from which faults and operations are drawn (default: random)");
   command->add_option("--seeds", arguments->seeds,

@@ -6,6 +6,7 @@
 #include "nodes/base/hex.h"
 #include "reports/text.h"
 #include "reports/trace_reader.h"
+#include "scenarios/cli/changed_inputs.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/line_filter.h"
 #include "scenarios/cli/plant_switch.h"
@@ -41,6 +42,7 @@ struct Replayed {
   std::string line;  // of results.jsonl
   Result<std::vector<std::string>> events = std::vector<std::string>();
   std::optional<reports::Death> death = {};
+  std::vector<std::string> changes = {};  // of the machine, if the trace is not the recorded one
 };
 
 Result<scenarios::RunFile> choose_run(const Program& program, const ReplayArguments& arguments) {
@@ -94,6 +96,7 @@ void print_replay_json(const scenarios::RunFile& file, const Replayed& replayed,
     json["planted"] = scenarios::plant_executions();
   }
   json["recorded"] = {{"trace_hash", file.trace_hash}, {"build", file.build}};
+  if (!replayed.changes.empty()) json["changes"] = replayed.changes;
   if (file.is_edited) json["edited"] = true;
   if (is_filtered || replayed.result.verdict != scenarios::RunVerdict::kPass)
     json["last_events"] = *replayed.events;
@@ -148,6 +151,10 @@ void print_replay(const scenarios::RunFile& file, const Replayed& replayed, bool
                static_cast<unsigned long long>(result.events));
   } else if (file.trace_hash == hash) {
     print_text("trace hash %s, identical to the recorded run\n", hash.c_str());
+  } else if (!replayed.changes.empty()) {
+    print_text("trace hash %s; the run was recorded with %s, and since then:\n", hash.c_str(),
+               file.trace_hash.c_str());
+    print_events(replayed.changes);
   } else if (file.build != build_id_for(file.scenario)) {
     print_text("trace hash %s; the run was recorded with %s by another build (%s)\n", hash.c_str(),
                file.trace_hash.c_str(), file.build.c_str());
@@ -155,6 +162,14 @@ void print_replay(const scenarios::RunFile& file, const Replayed& replayed, bool
     print_text("trace hash %s, but the same build recorded %s: the run is not deterministic\n",
                hash.c_str(), file.trace_hash.c_str());
   }
+}
+
+// Those of shrunk.json are in the folder shrunk.
+std::string recorded_inputs(const fs::path& run) {
+  for (const fs::path& folder : {run, run.parent_path() / run.stem(), run.parent_path()}) {
+    if (const auto text = reports::file_content(folder / scenarios::kInputsFile)) return *text;
+  }
+  return {};
 }
 
 Exit report_replay(const ReplayArguments& arguments, const scenarios::RunFile& file,
@@ -180,6 +195,9 @@ Exit replay_here(const ReplayArguments& arguments, const RunPoint& until,
     const auto events =
         arguments.filter.choose_lines(read_recorded(simulation.trace()), simulation.now());
     if (!events) return refuse_replay(events.error());
+    const Status kept =
+        arguments.out.empty() ? Status() : write_node_files(arguments.out, run.cluster());
+    if (!kept) return refuse_replay(kept.error());
     diverted.reset();
     print_stop(run, *events, arguments.format);
     diverted.emplace();
@@ -189,9 +207,12 @@ Exit replay_here(const ReplayArguments& arguments, const RunPoint& until,
   guarded->end_capture();
   Replayed replayed{run.judge()};
   const scenarios::RunFile& file = recording.file;
+  if (!file.trace_hash.empty() && file.trace_hash != hex16(replayed.result.trace_hash))
+    replayed.changes = changed_inputs(recorded_inputs(arguments.run),
+                                      run.cluster().further_files()[scenarios::kInputsFile]);
   const sim::TraceRecorder& trace = run.simulation().trace();
   if (!arguments.out.empty()) {
-    const Status written = write_run_directory(arguments.out, file, replayed.result, &trace);
+    const Status written = write_run_directory(arguments.out, file, replayed.result, run.cluster());
     if (!written) complain(written.error().message());
   }
   replayed.line = scenarios::to_json(scenarios::ResultLine{.request = recording.request,
@@ -265,7 +286,9 @@ void add_replay(CLI::App& app, Program& program) {
                    "NAME=VALUE: change a field or option of the scenario, the seed or the plant")
       ->allow_extra_args(false);
   arguments->filter.add_options(*command);
-  command->add_option("--out", arguments->out, "write the files of the run to this directory");
+  command->add_option(
+      "--out", arguments->out,
+      "write the files of the run to this directory; with --until, those of the nodes");
   command->add_flag("--no-fork", arguments->no_fork,
                     "run in this process, as under a debugger; a crash then gets no report");
   add_format_option(*command, arguments->format);

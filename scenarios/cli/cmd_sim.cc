@@ -333,23 +333,34 @@ Exit run_sim(const Program& program, const SimArguments& arguments) {
   return interrupted() && exit != Exit::kViolation ? Exit::kInterrupted : exit;
 }
 
-// The scenario becomes a file, which reports can name and users can edit.
-Exit run_bin(const Program& program, SimArguments arguments, const Program::MakeScenario& make) {
-  const Result<scenarios::Scenario> scenario = make(arguments.scenarios);
-  if (!scenario) {
-    complain(scenario.error().detail);
+// The scenarios become files, which reports can name and users can edit.
+Exit run_made_suite(const Program& program, SimArguments arguments,
+                    const Result<std::vector<scenarios::Scenario>>& suite) {
+  if (!suite) {
+    complain(suite.error().detail);
     return Exit::kUsage;
   }
+  if (suite->empty()) return run_sim(program, with_suite_of_plant(program, arguments));
   std::error_code ignored;
   fs::create_directories(arguments.out, ignored);
-  const fs::path file = fs::path(arguments.out) / (scenario->name + ".json");
-  if (const Status written = replace_file(file, scenarios::to_json(*scenario)); !written) {
-    complain(written.error().detail);
-    return Exit::kInfrastructure;
+  arguments.scenarios.clear();
+  for (const scenarios::Scenario& scenario : *suite) {
+    const fs::path file = fs::path(arguments.out) / (scenario.name + ".json");
+    if (const Status written = replace_file(file, scenarios::to_json(scenario)); !written) {
+      complain(written.error().detail);
+      return Exit::kInfrastructure;
+    }
+    arguments.scenarios.push_back(file);
   }
-  arguments.scenarios = {file};
   if (!arguments.seeds) arguments.seeds = kSeedsWithBin;
   return run_sim(program, arguments);
+}
+
+Exit run_bin(const Program& program, const SimArguments& arguments,
+             const Program::MakeScenario& make) {
+  const Result<scenarios::Scenario> scenario = make(arguments.scenarios);
+  return scenario ? run_made_suite(program, arguments, std::vector{*scenario})
+                  : run_made_suite(program, arguments, scenario.error());
 }
 
 void add_campaign_options(CLI::App* command, const Program& program, SimArguments* arguments,
@@ -432,11 +443,13 @@ void add_sim(CLI::App& app, Program& program) {
   }
   add_campaign_options(command, program, arguments.get(), seeds_help);
   const auto make = program.add_bin_options ? program.add_bin_options(*command) : nullptr;
-  command->callback([arguments, command, make, &program] {
+  Program::MakeSuite make_suite = [](const auto&) { return std::vector<scenarios::Scenario>(); };
+  if (program.add_server_options) make_suite = program.add_server_options(*command, program);
+  command->callback([arguments, command, make, make_suite, &program] {
     arguments->names_determinism = command->count("--check-determinism") > 0;
     program.exit = make && command->count("--bin") > 0
                        ? run_bin(program, *arguments, make)
-                       : run_sim(program, with_suite_of_plant(program, *arguments));
+                       : run_made_suite(program, *arguments, make_suite(arguments->scenarios));
   });
 }
 

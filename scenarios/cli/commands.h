@@ -27,6 +27,11 @@ struct Program {
   // scenario; it gets the arguments for the node.
   using MakeScenario = std::function<Result<scenarios::Scenario>(const std::vector<std::string>&)>;
   std::function<MakeScenario(CLI::App& sim)> add_bin_options = {};
+  // Likewise for --server and --launch. The function gets the named scenarios, and makes none if
+  // neither option is given.
+  using MakeSuite =
+      std::function<Result<std::vector<scenarios::Scenario>>(const std::vector<std::string>&)>;
+  std::function<MakeSuite(CLI::App& sim, const Program&)> add_server_options = {};
   // What those two commands then run, for help texts.
   std::string simulated_by_default() const {
     return store_suites.empty() ? by_default("default") : "scenarios of all stores";

@@ -37,7 +37,7 @@ std::vector<std::string> hints_about_faults(const Program& program,
                                             const std::string& out) {
   if (suite.size() != 1 || !suite[0].program || !suite[0].faults.empty()) return {};
   const scenarios::Scenario& scenario = suite[0];
-  if (scenario.swarm && !scenario.swarm->kinds.empty()) return {};
+  if (scenario.has_server() || (scenario.swarm && !scenario.swarm->kinds.empty())) return {};
   const auto summary = reports::read_suite(out + "/results.jsonl", {});
   if (!summary || interrupted()) return {};
   std::vector<reports::Cluster> groups = summary.value().clusters;

@@ -7,10 +7,12 @@
 #include "scenarios/cli/bin_options.h"
 #include "scenarios/cli/commands.h"
 #include "scenarios/cli/doctor.h"
+#include "scenarios/cli/server_options.h"
 #include "scenarios/procedures/system.h"
 #include "scenarios/programs/child.h"
 #include "scenarios/programs/program_system.h"
 #include "scenarios/programs/supervisor/supervisor.h"
+#include "scenarios/servers/server_system.h"
 #include "scenarios/stores/controller/controller_system.h"
 #include "scenarios/stores/etcd/mvcc_system.h"
 #include "scenarios/stores/map/map_system.h"
@@ -22,6 +24,8 @@ int main(int argc, char** argv) {
   using namespace plumbline::scenarios;
   if (argc > 2 && argv[1] == plumbline::programs::kSuperviseCommand)
     return plumbline::programs::supervise({argv + 2, argv + argc});
+  if (argc > 1 && argv[1] == plumbline::programs::kSuperviseHostsCommand)
+    return plumbline::programs::supervise_hosts();
   // The standard error of `rerun` becomes part of a verdict.
   if (plumbline::kIsQuickBuild && argc > 1 && std::string(argv[1]) != "rerun")
     std::fprintf(stderr, "note: %s\n", plumbline::kQuickBuildNote);
@@ -36,16 +40,18 @@ int main(int argc, char** argv) {
   std::vector<System> all;
   std::vector<std::vector<std::string>> store_suites;
   for (const auto& [system, suites] : stores) {
-    all.push_back(plumbline::procedures::with_procedures(system));
+    all.push_back(plumbline::servers::with_servers(plumbline::procedures::with_procedures(system)));
     store_suites.push_back(suites);
   }
   all.push_back(plumbline::programs::program_system());
+  all.push_back(plumbline::servers::script_system());
   const Systems systems("plumbline", std::move(all));
   Program program{.systems = systems, .suites = "scenarios/suites", .store_suites = store_suites};
   const auto add_full_doctor = +[](CLI::App& app, Program& self) {
     add_doctor_with(app, self, plumbline::programs::probe_machine);
   };
   program.add_bin_options = add_bin_options;
+  program.add_server_options = add_server_options;
   CLI::App app{"Tests the Plumbline store: simulates clusters with faults and checks the results.",
                "plumbline"};
   for (const auto add :

@@ -91,6 +91,9 @@ Status check_simulated_faults(const scenarios::Systems& systems, const Scenario&
     const std::set<FaultKind> possible = scenarios::possible_kinds(request);
     std::set<FaultKind> kinds = named_kinds(scenario);
     for (const FaultKind kind : possible) kinds.erase(kind);
+    if (scenario.has_server() && !kinds.empty())
+      return refuse_faults(scenario, "with this server", kinds,
+                           "remove them, or see in any-server.md which functions they need");
     if (!std::ranges::all_of(kinds, scenarios::is_simulated))
       return refuse_faults(scenario, "in the simulator", kinds, "test them with real");
     if (!kinds.empty()) {

@@ -1,5 +1,6 @@
 #include "scenarios/cli/real_setup.h"
 
+#include <cstdlib>
 #include <filesystem>
 
 #include "nodes/base/json/json.h"
@@ -9,6 +10,7 @@
 #include "reports/json_fields.h"
 #include "reports/text.h"
 #include "scenarios/cli/suite_files.h"
+#include "scenarios/explore/futures.h"
 
 namespace plumbline::cli {
 namespace {
@@ -52,6 +54,34 @@ Status RealSetup::save(const std::string& run) const {
   if (may_lose_writes) json["may_lose_writes"] = true;
   if (server_file) json["variables"] = server_file->given_variables();
   return replace_file(setup_file(run), dump_json_lossy(json) + "\n");
+}
+
+std::optional<scenarios::RunFile> RealSetup::adopt_simulated_run(const std::string& run) {
+  std::error_code unknown;
+  auto file = scenarios::load_run(fs::is_directory(run, unknown) ? run + "/run.json" : run);
+  if (!file || !file->scenario.has_server()) return std::nullopt;
+  scenarios::Scenario& scenario = file->scenario;
+  const scenarios::ProgramSpec program = *scenario.program;
+  // The clients of a store meet the servers of a script only in the simulator.
+  if (program.command.empty() || (scenario.system != "server" && !program.server->is_launched))
+    return *file;
+  const fs::path script = fs::path(program.folder) / program.command.front();
+  if (server.empty() && launch.empty())
+    (program.server->is_launched ? launch : server) =
+        fs::exists(script, unknown) ? script.string() : program.command.front();
+  if (level.empty() && !program.levels.empty()) level = program.levels.front();
+  may_lose_writes = may_lose_writes || program.server->may_lose_writes;
+  for (const std::string& one : program.server->variables)
+    ::setenv(one.substr(0, one.find('=')).c_str(), one.substr(one.find('=') + 1).c_str(), 0);
+  scenario.program.reset();
+  scenario.network = {};
+  scenario.disk = {};
+  scenario.clock = {};
+  scenario.faults = scenarios::enabled_faults(*file);
+  for (scenarios::Fault& fault : scenario.faults) fault.trigger.reset();
+  // Real clients have another speed, so they work until the faults end.
+  for (scenarios::WorkloadSpec& workload : scenario.workloads) workload.operations = 900'000;
+  return *file;
 }
 
 Result<scenarios::Systems> RealSetup::open(const scenarios::Systems& own) {

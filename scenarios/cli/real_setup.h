@@ -5,6 +5,7 @@
 
 #include "real/harness/process_cluster.h"
 #include "real/harness/server/server_file.h"
+#include "scenarios/spec/run_file.h"
 #include "scenarios/system/systems.h"
 
 namespace plumbline::cli {
@@ -25,6 +26,9 @@ struct RealSetup {
   static bool is_saved_in(const std::string& run);
   static Result<RealSetup> load(const std::string& run);
   Status save(const std::string& run) const;
+  // If `run` is one of `sim --server` or `sim --launch`: takes its server and its variables, and
+  // returns it without what only the simulator obeys.
+  std::optional<scenarios::RunFile> adopt_simulated_run(const std::string& run);
 
   // Checks the settings, and returns the systems that scenarios can name.
   Result<scenarios::Systems> open(const scenarios::Systems& own);

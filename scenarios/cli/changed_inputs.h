@@ -1,0 +1,13 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace plumbline::cli {
+
+// Compares two texts of scenarios::kInputsFile: "/usr/bin/etcd has changed". What both runs have
+// read comes first, because the rest may only follow from it.
+std::vector<std::string> changed_inputs(std::string_view recorded, std::string_view now);
+
+}  // namespace plumbline::cli

@@ -1,0 +1,166 @@
+// The options of `sim` for unchanged servers, and the scenarios that they stand for.
+
+#include "scenarios/cli/server_options.h"
+
+#include <algorithm>
+#include <cmath>
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "nodes/base/for_terminal.h"
+#include "scenarios/cli/server_scenario.h"
+#include "scenarios/cli/suite_files.h"
+#include "scenarios/servers/prepared_server.h"
+#include "scenarios/spec/scenario_file.h"
+
+namespace plumbline::cli {
+namespace {
+
+using scenarios::Scenario;
+
+constexpr const char* kServerGroup = "An unchanged server";
+constexpr const char* kLaunchSuite = "examples/servers/etcd-api";
+constexpr const char* kSharedWithBin[] = {"--workload", "--nodes", "--rate", "--faults"};
+// A simulated operation costs far more than a real one, so the clients pause longer.
+constexpr std::int64_t kSlowerClients = 8;
+
+struct ServerArguments {
+  std::string script;
+  std::string launch;
+  std::string level;
+  bool may_lose_writes = false;
+  std::int64_t seconds = 20;
+  ServerRun run;
+};
+
+scenarios::ProgramSpec server_program(const ServerArguments& given) {
+  std::error_code error;
+  scenarios::ProgramSpec program{.command = {given.script + given.launch},
+                                 .folder = std::filesystem::current_path(error)};
+  if (!given.level.empty()) program.levels = {given.level};
+  program.server = {.is_launched = !given.launch.empty(), .may_lose_writes = given.may_lose_writes};
+  return program;
+}
+
+// "redis-set". Several servers can then share a folder of results.
+std::string name_with_server(const ServerArguments& given, const std::string& name) {
+  const std::string word = given.script + given.launch.substr(0, given.launch.find(' '));
+  const std::string plain = regression_name(word);
+  return plain.substr(plain.find('-') + 1) + "-" + name;
+}
+
+void read_shared_options(const CLI::App& sim, ServerRun& run) {
+  const auto read = [&](const char* name, auto& value) {
+    if (sim.count(name) > 0) sim.get_option(name)->results(value);
+    return sim.count(name) > 0;
+  };
+  run.names_workload = read("--workload", run.workload);
+  run.names_nodes = read("--nodes", run.nodes);
+  run.names_faults = read("--faults", run.faults);
+  if (double rate = 0; read("--rate", rate))
+    run.rate = std::max<std::int64_t>(1, std::llround(rate));
+}
+
+Result<std::vector<Scenario>> suite_of_options(ServerArguments given) {
+  Scenario bare{.system = servers::kScriptSystem, .program = server_program(given)};
+  const Result<servers::PreparedServer> server = servers::read_server(bare);
+  if (!server) return Error{Errc::kInvalid, "--server " + server.error().detail};
+  given.run.complete(server->file, 0);
+  Result<ServerRun::Plan> plan = given.run.plan(server->file, given.seconds);
+  if (!plan) return plan.error();
+  Scenario& scenario = plan->scenario;
+  scenario.name = name_with_server(given, given.run.workload);
+  scenario.program = bare.program;
+  scenario.program->server->pacing = plan->pacing;
+  if (!plan->kinds.empty()) scenario.swarm.emplace();
+  for (const scenarios::Fault& one : plan->kinds) {
+    if (one.only.empty()) scenario.swarm->kinds.push_back(one.kind);
+    if (!one.only.empty()) scenario.program->server->own_faults.push_back(one.only);
+  }
+  scenarios::WorkloadSpec& workload = scenario.workloads.front();
+  workload.think_ms.high *= kSlowerClients;
+  // Enough for the longest waits, but few enough for the lists of `why`.
+  const std::int64_t longest_ms = 4 * (scenario.duration_ms + plan->pacing.await_failover_ms);
+  workload.operations =
+      std::min(workload.operations.high, given.run.rate ? *given.run.rate * longest_ms / 1'000
+                                                        : 2 * longest_ms / workload.think_ms.high);
+  return std::vector{scenario};
+}
+
+Result<std::vector<Scenario>> suite_of_files(const Program& program, const ServerArguments& given,
+                                             std::vector<std::string> paths) {
+  if (paths.empty())
+    paths = {find_in_tree(kLaunchSuite).empty() ? kLaunchSuite : find_in_tree(kLaunchSuite)};
+  std::vector<Scenario> suite;
+  for (const std::string& path : suite_paths(program, paths, "")) {
+    Result<Scenario> scenario = scenarios::load_scenario(path);
+    if (!scenario) return scenario.error();
+    if (scenario->system.empty()) scenario->system = servers::kScriptSystem;
+    const auto speaks_etcd = [&](const scenarios::System& one) {
+      return one.speaks_etcd && one.name == scenario->system;
+    };
+    if (!given.launch.empty() && std::ranges::none_of(program.systems.all(), speaks_etcd)) {
+      return Error{Errc::kInvalid, "--launch starts servers of etcd's API, but " + path +
+                                       " is no scenario of the system mvcc; others need --server"};
+    }
+    scenario->name = name_with_server(given, scenario->name);
+    scenario->program = server_program(given);
+    if (const Status known = program.systems.complete(*scenario, path); !known)
+      return known.error();
+    suite.push_back(std::move(*scenario));
+  }
+  if (suite.empty()) return Error{Errc::kInvalid, "found no *.json file; name a scenario"};
+  return suite;
+}
+
+Result<std::vector<Scenario>> suite_of(const CLI::App& sim, const Program& program,
+                                       ServerArguments given,
+                                       const std::vector<std::string>& paths) {
+  const bool has_options = sim.count("--server") > 0 && paths.empty();
+  for (const std::string name : kSharedWithBin) {
+    if (sim.count(name) > 0 && !has_options)
+      return Error{Errc::kInvalid, name + " requires --bin, or --server without a SCENARIO"};
+  }
+  if (sim.count("--server") + sim.count("--launch") == 0) return std::vector<Scenario>();
+  std::ranges::replace(given.launch, '\n', ' ');
+  const scenarios::ProgramSpec named = server_program(given);
+  if (const std::string all = named.command.front() + " in " + named.folder;
+      for_terminal(all) != all)
+    return Error{Errc::kInvalid, for_terminal(all) + " is not printable UTF-8; use another name"};
+  read_shared_options(sim, given.run);
+  return has_options ? suite_of_options(given) : suite_of_files(program, given, paths);
+}
+
+}  // namespace
+
+Program::MakeSuite add_server_options(CLI::App& sim, const Program& program) {
+  const auto given = std::make_shared<ServerArguments>();
+  for (const char* const name : kSharedWithBin)
+    sim.get_option(name)->remove_needs(sim.get_option("--bin"));
+  const std::string usual_group = sim.option_defaults()->get_group();
+  sim.option_defaults()->group(kServerGroup);
+  sim.add_option("--server", given->script,
+                 "script of any server, as for real; it takes --workload, --nodes, --rate and "
+                 "--faults too, and --seeds is 20")
+      ->excludes("--bin", "--plant");
+  sim.add_option("--launch", given->launch,
+                 "shell command that starts one server of etcd's API, as for real (default "
+                 "SCENARIO: " +
+                     std::string(kLaunchSuite) + ")")
+      ->excludes("--bin", "--plant", "--server");
+  sim.add_option("--time", given->seconds, "instead of SCENARIO: simulated seconds of faults")
+      ->check(CLI::Range(1, 3'600))
+      ->capture_default_str()
+      ->needs("--server")
+      ->excludes("SCENARIO");
+  given->run.add_finer_options(sim);
+  add_promise_options(sim, given->level, given->may_lose_writes);
+  sim.option_defaults()->group(usual_group);
+  return [&sim, &program, given](const std::vector<std::string>& paths) {
+    return suite_of(sim, program, *given, paths);
+  };
+}
+
+}  // namespace plumbline::cli

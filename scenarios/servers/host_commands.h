@@ -1,0 +1,58 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "real/harness/server/commands.h"
+#include "scenarios/hosts/hosts.h"
+
+namespace plumbline::servers {
+
+// The node for the commands that run beside the clients.
+inline constexpr NodeId kScriptNode{998};
+
+// The commands of a script, on simulated hosts. Their logs stay in memory.
+class HostCommands final : public harness::Commands {
+ public:
+  using TakeLine = std::function<void(NodeId, const std::string& log, const std::string& line)>;
+
+  explicit HostCommands(std::shared_ptr<hosts::Hosts> hosts, TakeLine take_line = {});
+
+  // For a NodeFactory: a host, and on it what `make_tenant` returns. This object outlives it.
+  std::unique_ptr<Node> boot(World& world,
+                             const std::function<std::unique_ptr<Node>()>& make_tenant = {});
+  hosts::Hosts& hosts() const { return *hosts_; }
+
+  // `on_end` is not called if the command ends with its host.
+  std::unique_ptr<harness::Command> launch(NodeId host, const harness::ChildOptions& options,
+                                           Lines lines, std::function<void()> on_end = {});
+  std::unique_ptr<harness::Command> start(std::optional<NodeId> host, harness::ChildOptions options,
+                                          Lines lines) override {
+    return launch(host.value_or(kScriptNode), options, lines);
+  }
+  std::unique_ptr<harness::Command> start_client(NodeId client,
+                                                 harness::ChildOptions options) override {
+    return launch(client, options, Lines::kExchanged);
+  }
+
+  // The lines of a log whose name ends in ".log" also go to the trace.
+  void add_output(NodeId host, const std::string& log, std::string_view bytes);
+  std::string last_output(const std::string& log) const override;
+  void clear_output(const std::string& log) override { logs_.erase(log); }
+  // The end of each, by its name.
+  const std::map<std::string, std::string>& logs() const { return logs_; }
+
+ private:
+  class Booted;
+
+  std::shared_ptr<hosts::Hosts> hosts_;
+  TakeLine take_line_;
+  std::map<NodeId, Booted*> booted_;
+  std::map<std::string, std::string> logs_;
+};
+
+}  // namespace plumbline::servers

@@ -1,0 +1,179 @@
+#include "scenarios/servers/prepared_server.h"
+
+#include <sys/utsname.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "nodes/base/hash.h"
+#include "nodes/world/address.h"
+#include "real/harness/hosts/host_folders.h"
+#include "real/harness/hosts/network_scripts.h"
+#include "real/harness/launch_command.h"
+#include "real/harness/server/script_observer.h"
+#include "real/harness/server/server_system.h"
+#include "scenarios/run/sim_cluster.h"
+#include "scenarios/servers/host_commands.h"
+#include "scenarios/servers/variables.h"
+
+namespace plumbline::servers {
+namespace {
+
+// A short simulation, in which each host runs one command.
+class Errands {
+ public:
+  // Errors: kUnsupported, kInvalid.
+  Status run(hosts::Options options, const std::map<NodeId, harness::ChildOptions>& errands,
+             Duration limit) {
+    options.on_stop = [this](auto, const auto&, const auto& text) { simulation.abort_run(text); };
+    const auto hosts = hosts::Hosts::open(simulation, std::move(options));
+    if (!hosts) return hosts.error();
+    commands.emplace(*hosts);
+    for (const auto& [node, errand] : errands) {
+      simulation.add_node(node, scenarios::name_of(node),
+                          [this](World& world) { return commands->boot(world); });
+      simulation.start(node);
+      running_[node] = commands->launch(node, errand, harness::Commands::Lines::kLogged);
+    }
+    const auto has_ended = [](const auto& one) { return one.second->ended().has_value(); };
+    simulation.run_until([&] { return std::ranges::all_of(running_, has_ended); },
+                         TrueTime{} + limit);
+    if (simulation.aborted().empty()) return {};
+    return Error{Errc::kUnsupported, simulation.aborted()};
+  }
+
+  bool has_succeeded(NodeId node) const {
+    const std::optional<harness::ProcessEnd> end = running_.at(node)->ended();
+    return end && end->code == 0;
+  }
+
+  std::optional<HostCommands> commands;
+  sim::Simulation simulation{{}};
+
+ private:
+  std::map<NodeId, std::unique_ptr<harness::Command>> running_;
+};
+
+// The log has both outputs, so errors go there only after a failure.
+Result<std::string> output_on_host(hosts::Options options, const std::string& commands) {
+  const NodeId node(1);
+  const harness::ChildOptions errand{
+      .program = harness::ServerFile::kShell,
+      .arguments = {"-c", "(" + commands +
+                              ") >$TMPDIR/out 2>$TMPDIR/errors && exec cat $TMPDIR/out\n"
+                              "cat $TMPDIR/errors; exit 1"},
+      .output = "inspection"};
+  options.servers = 1;
+  Errands errands;
+  if (const Status ran = errands.run(std::move(options), {{node, errand}}, seconds(60)); !ran)
+    return Error{Errc::kUnsupported, "cannot run: " + ran.error().detail};
+  if (errands.has_succeeded(node)) return errands.commands->logs().at(errand.output);
+  return Error{Errc::kInvalid, "its first commands fail or do not end" +
+                                   errands.commands->last_output(errand.output)};
+}
+
+// The script that a line of --launch stands for.
+Result<std::string> script_for_launch(std::string line,
+                                      const std::vector<scenarios::Server>& servers) {
+  std::ranges::replace(line, '\n', ' ');
+  const auto peer_url = [](const scenarios::Server& one) {
+    return "http://" + one.address.host + ":2380";
+  };
+  std::string all;
+  for (const scenarios::Server& one : servers)
+    all += (all.empty() ? "" : ",") + scenarios::name_of(one.node) + "=" + peer_url(one);
+  std::string script = "start() { cd \"$HERE\"; case $NODE in\n";
+  for (const scenarios::Server& one : servers) {
+    const Result<std::string> command =
+        harness::fill_in(line, {{"name", scenarios::name_of(one.node)},
+                                {"data", harness::host_data(one.node) + "/store"},
+                                {"client_url", "http://" + text_of(one.address)},
+                                {"listen_peer_url", peer_url(one)},
+                                {"advertise_peer_url", peer_url(one)},
+                                {"initial_cluster", all}});
+    if (!command) return command.error();
+    script += std::to_string(one.node.value) + ") exec " + *command + "\n;;\n";
+  }
+  return script + "esac }";
+}
+
+void add_variables(const std::vector<std::string>& variables, PreparedServer& server) {
+  for (const std::string& one : variables) {
+    const std::string name = one.substr(0, one.find('='));
+    server.inputs["the variable " + name] = harness::is_secret(name, one) ? 0 : hash_bytes(one);
+  }
+}
+
+void add_machine(PreparedServer& server) {
+  utsname names{};
+  ::uname(&names);
+  server.inputs["the kernel"] = hash_name(names.release);
+  std::ifstream processors("/proc/cpuinfo");
+  std::string line;
+  while (std::getline(processors, line) && !line.starts_with("model name")) continue;
+  server.inputs["the processor"] = hash_bytes(line);
+  server.inputs["the working directory"] = hash_bytes(server.hosts.folder);
+}
+
+}  // namespace
+
+harness::ChildOptions PreparedServer::command(NodeId node, const std::string& commands) const {
+  return {.program = harness::ServerFile::kShell,
+          .arguments = file.arguments(addresses, node, commands),
+          .output = "nodes/" + scenarios::name_of(node) + ".log"};
+}
+
+Result<PreparedServer> read_server(scenarios::Scenario& scenario) {
+  scenarios::ProgramSpec& program = *scenario.program;
+  constexpr std::uint16_t kPort = scenarios::SimCluster::kClientPort;
+  PreparedServer server;
+  server.hosts = {scenario.cluster.nodes.low, program.folder, variables_of_runtimes()};
+  for (NodeId node(1); node.value <= server.hosts.servers; ++node.value)
+    server.addresses.push_back({node, {harness::host_address(node), kPort}});
+  harness::ServerFile::Reading reading{.variables = record_variables(program),
+                                       .run = std::bind_front(output_on_host, server.hosts)};
+  add_variables(reading.variables, server);
+  add_variables(server.hosts.environment, server);
+  add_machine(server);
+  if (scenario.system != kScriptSystem) {
+    reading.needed = {"start"};
+    reading.variables.push_back("PORT=" + std::to_string(kPort));
+  }
+  std::string name = program.command.front();
+  if (program.server->is_launched) {
+    const Result<std::string> text =
+        script_for_launch(std::exchange(name, "--launch"), server.addresses);
+    if (!text) return text.error();
+    reading.text = *text;
+  }
+  auto file = harness::ServerFile::read_with(std::filesystem::path(program.folder) / name, reading);
+  if (!file) return file.error();
+  server.file = std::move(*file);
+  server.hosts.host_folders = server.file.declared().host_folders;
+  server.inputs[server.file.path()] =
+      hash_bytes(reading.text ? program.command.front() : server.file.text());
+  return server;
+}
+
+// What a setup leaves outside of the disk would be missing in the seeds.
+void run_setup(PreparedServer& server) {
+  std::map<NodeId, harness::ChildOptions> setups;
+  for (const scenarios::Server& one : server.addresses) {
+    setups[one.node] =
+        server.command(one.node, harness::kSetUp + std::string("\n[ -z \"$(ls $TMPDIR)\" ]"));
+    setups[one.node].environment = harness::member_variables(server.addresses, one.node);
+  }
+  Errands errands;
+  if (!errands.run(server.hosts, setups, server.file.declared().start_within)) return;
+  for (const auto& [node, setup] : setups) {
+    if (errands.has_succeeded(node)) server.disks[node] = errands.simulation.disk(node).copy();
+  }
+  server.setup_time = errands.simulation.now() - TrueTime{};
+  server.inputs.merge(errands.commands->hosts().inputs());
+}
+
+}  // namespace plumbline::servers

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "real/harness/server/server_file.h"
+#include "scenarios/hosts/hosts.h"
+#include "sim/disk_state.h"
+
+namespace plumbline::servers {
+
+// The system whose clients are those of a script. With any other, they are those of that store.
+inline constexpr const char* kScriptSystem = "server";
+
+// What all seeds of a server share.
+struct PreparedServer {
+  harness::ServerFile file;
+  hosts::Options hosts;
+  std::vector<scenarios::Server> addresses;  // as the programs see them
+  // Of the nodes whose setup() has run already, and how long that took.
+  std::map<NodeId, sim::DiskState> disks = {};
+  Duration setup_time = {};
+  // Hashes of what the programs have got from the machine so far: files, and variables.
+  std::map<std::string, std::uint64_t> inputs = {};
+
+  harness::ChildOptions command(NodeId node, const std::string& commands) const;
+};
+
+// Reads the script on a simulated host, and completes the variables of the scenario's program.
+// Errors: kInvalid.
+Result<PreparedServer> read_server(scenarios::Scenario& scenario);
+
+// Runs setup() on each host. One that fails, or waits for a server, is left to each seed.
+void run_setup(PreparedServer& server);
+
+}  // namespace plumbline::servers

@@ -1,0 +1,112 @@
+// The part of ServerCluster that knows the disks of its hosts.
+
+#include <fnmatch.h>
+
+#include <algorithm>
+#include <tuple>
+
+#include "scenarios/servers/server_cluster.h"
+
+namespace plumbline::servers {
+namespace {
+
+constexpr trace::Kind kTruncated{"disk.truncated", "{a:name} loses all after its first {b} bytes"};
+
+// Then the node restarts, because its page cache hides the damage.
+constexpr Duration kRunsOnDamageFor = seconds(1);
+
+}  // namespace
+
+void ServerCluster::insert_prepared_disks() {
+  for (const auto& [node, prepared] : server_->disks) {
+    sim::DiskState disk = prepared.copy();
+    disk.set_serial(simulation().disk(node).serial());
+    simulation().swap_disk(node, disk);
+  }
+  // Otherwise the prepared files would be of the future.
+  for (const NodeId node : simulation().nodes())
+    simulation().step_wall_clock(node, server_->setup_time);
+}
+
+bool ServerCluster::has_disk_errors(NodeId node) const {
+  const sim::DiskFaults& faults = simulation().disk_faults(node);
+  return faults.full || faults.read_error_ppm + faults.write_error_ppm + faults.sync_error_ppm > 0;
+}
+
+void ServerCluster::set_disk_fault(NodeId node, const scenarios::DiskFault& fault) {
+  SimCluster::set_disk_fault(node, fault);
+  nodes_state_.at(node).had_disk_errors |= has_disk_errors(node);
+}
+
+bool ServerCluster::may_go_missing(const std::string& path) const {
+  const std::string data = area_of({}).prefix;
+  const std::vector<std::string>& patterns = file().files_to_damage();
+  const auto matches = [&](const std::string& pattern) {
+    return ::fnmatch(pattern.c_str(), path.c_str() + data.size(), 0) == 0;
+  };
+  return path.starts_with(data) && (patterns.empty() || std::ranges::any_of(patterns, matches));
+}
+
+std::optional<std::string> ServerCluster::choose_file(NodeId node, const Key& which) {
+  std::vector<std::string> paths;
+  for (const auto& [path, name] : simulation().disk(node).names()) {
+    if (!name.is_directory() && name.file->durable_size() > 0 && may_go_missing(path))
+      paths.push_back(path);
+  }
+  if (paths.empty()) return std::nullopt;
+  return paths[random().below(which.of("server.damaged_file"), paths.size())];
+}
+
+bool ServerCluster::rot(NodeId node, scenarios::Structure /*where*/, const Key& which) {
+  const std::optional<std::string> path = choose_file(node, which);
+  if (!path || !simulation().rot(node, which, {*path})) return false;
+  nodes_state_.at(node).restarts_at = now() + kRunsOnDamageFor;
+  return true;
+}
+
+bool ServerCluster::truncate_file(NodeId node, std::int64_t bytes, const Key& which) {
+  kill(node);  // its server may have ended by itself
+  const std::optional<std::string> path = choose_file(node, which);
+  if (!path) return false;
+  sim::Inode& content = **simulation().disk(node).find(*path);
+  content.resize_durably(content.size() -
+                         std::min(content.size(), static_cast<std::uint64_t>(bytes)));
+  simulation().tell(kTruncated, simulation().trace().name(*path), content.size());
+  ++nodes_state_.at(node).truncations;
+  return true;
+}
+
+std::uint64_t ServerCluster::damages(NodeId node) const {
+  return SimCluster::damages(node) +
+         (nodes_state_.contains(node) ? nodes_state_.at(node).truncations : 0);
+}
+
+// A store survives one mistake at a time, and nobody can look into this one. So each mistake waits
+// until all nodes have been ready for a while.
+bool ServerCluster::can_afford(FaultKind kind, NodeId node) const {
+  const bool is_disturbed = std::ranges::any_of(fault_periods(), [](const auto& period) {
+    return period.ended == TrueTime::never() &&
+           family_of(period.fault.kind) != scenarios::FaultFamily::kOperator;
+  });
+  return SimCluster::can_afford(kind, node) && !is_disturbed && script_->has_recovered() &&
+         std::ranges::all_of(nodes_state_, [this](const auto& one) {
+           return now() > one.second.started + seconds(3) && !disk_was_damaged(one.first);
+         });
+}
+
+void ServerCluster::disk_changed(NodeId node, FaultKind /*kind*/, bool undone) {
+  nodes_state_.at(node).had_mistake = !undone;
+}
+
+// Since the faults have begun.
+bool ServerCluster::has_written(NodeId node) const {
+  const auto facts = [](const sim::Names::value_type& one) {
+    const auto& [path, name] = one;
+    return std::tuple(path, name.is_directory() ? 0 : name.file->size(),
+                      name.attributes ? name.attributes->modified_ns : 0);
+  };
+  return !std::ranges::equal(nodes_state_.at(node).disk_before_faults.names(),
+                             simulation().disk(node).names(), {}, facts, facts);
+}
+
+}  // namespace plumbline::servers

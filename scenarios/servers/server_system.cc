@@ -1,0 +1,207 @@
+#include "scenarios/servers/server_system.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <tuple>
+#include <utility>
+
+#include "nodes/base/hash.h"
+#include "nodes/base/hex.h"
+#include "real/harness/server/own_workload.h"
+#include "real/harness/server/script_fit.h"
+#include "real/harness/server/server_system.h"
+#include "scenarios/programs/command.h"
+#include "scenarios/programs/trial_start.h"
+#include "scenarios/run/sim_run.h"
+#include "scenarios/servers/server_cluster.h"
+#include "scenarios/servers/variables.h"
+#include "scenarios/workload/generated_client.h"
+
+namespace plumbline::servers {
+namespace {
+
+namespace fs = std::filesystem;
+using scenarios::Scenario;
+using scenarios::System;
+
+// "/path: what", or empty.
+std::string problem_of_server(const Scenario& scenario) {
+  if (!scenario.program) return "/program: is missing; name the script with --server";
+  if (!scenario.has_server())
+    return "/program: " + scenario.system + R"( runs none; set "system": "program")";
+  if (scenario.program->command.size() != 1 || scenario.program->command.front().empty())
+    return "/program/command: must have one word, which is the script of the server";
+  for (const std::string& one : scenario.program->server->variables) {
+    if (one.find('=') == std::string::npos) return "/program/server/variables: write NAME=VALUE";
+  }
+  if (scenario.cluster.spares.high > 0) return "/cluster/spares: a server has none; remove them";
+  if (scenario.mode == scenarios::Mode::kSafety) return "/mode: a server needs liveness";
+  if (scenario.strict || scenario.recovery_timeouts + scenario.steady_timeouts > 0)
+    return "/strict, /recovery_timeouts and /steady_timeouts: are not possible with a server";
+  const auto& pacing = scenario.program->server->pacing;
+  if (pacing && scenario.swarm && !scenario.faults.empty())
+    return "/faults: are not possible beside a paced swarm; remove one of the two";
+  return {};
+}
+
+// A scenario of a suite may name its script from any folder above itself.
+std::string find_folder(const scenarios::ProgramSpec& program, std::string_view origin) {
+  const fs::path usual = programs::choose_folder(program, origin);
+  std::error_code error;
+  const auto has_script = [&](const fs::path& folder) {
+    return program.server->is_launched || fs::exists(folder / program.command.front(), error);
+  };
+  for (fs::path above = fs::absolute(origin, error).lexically_normal();
+       !has_script(usual) && above.has_relative_path(); above = above.parent_path()) {
+    if (has_script(above)) return above;
+  }
+  return usual;
+}
+
+// Folders change with each new file, such as our results. Shards may run on other machines.
+std::string fingerprint_of(const std::map<std::string, std::uint64_t>& inputs) {
+  std::uint64_t sum = 0;
+  for (const auto& [name, hash] : inputs) {
+    std::error_code error;
+    if (name.starts_with("the variable") || fs::is_regular_file(name, error)) sum += hash;
+  }
+  return hex16(sum).substr(0, 12);
+}
+
+// Prepares each server once. The process of a seed inherits that.
+class Preparations {
+ public:
+  explicit Preparations(System system) : system_(std::move(system)) {}
+
+  struct Entry {
+    std::shared_ptr<PreparedServer> server;
+    Status works;
+    std::string fingerprint = {};
+  };
+
+  Result<Entry> of(Scenario scenario, std::int64_t nodes) {
+    const scenarios::ProgramSpec& program = *scenario.program;
+    const std::string workload =
+        system_.name == kScriptSystem ? scenario.workloads.front().kind : "";
+    const Name name{program.command, program.folder, program.server->variables, workload, nodes};
+    if (known_.contains(name)) return known_.at(name);
+    scenario.cluster.nodes = nodes;
+    Result<PreparedServer> read = read_server(scenario);
+    if (!read) return read.error();
+    if (const Status fits = fit_script(scenario, read->file); !fits) return fits.error();
+    Entry entry{std::make_shared<PreparedServer>(std::move(*read)), {}};
+    run_setup(*entry.server);
+    try_out(scenario, entry);
+    // The server may need something that its setup has left outside of the disk.
+    if (!entry.works && entry.server->file.text().find("setup") != std::string::npos) {
+      entry.server->disks.clear();
+      try_out(scenario, entry);
+    }
+    return known_[name] = entry;
+  }
+
+  Status complete(Scenario& scenario, std::string_view origin) {
+    if (const std::string problem = problem_of_server(scenario); !problem.empty())
+      return Error{Errc::kInvalid, std::string(origin) + ": " + problem};
+    scenarios::ProgramSpec& program = *scenario.program;
+    program.folder = find_folder(program, origin);
+    program.machine_lacks = programs::lacks_of_machine(program);
+    record_variables(program);
+    // Wrong clocks are a fault that the user has to name.
+    if (scenario.clock == scenarios::ClockSpec()) scenario.clock = {0, 0};
+    using enum FaultKind;
+    if (scenario.swarm)
+      scenario.swarm->default_kinds = {kPartition, kDelay,     kKill,
+                                       kPause,     kPowerLoss, kPowerLossAll};
+    for (std::int64_t nodes = scenario.cluster.nodes.low; nodes <= scenario.cluster.nodes.high;
+         ++nodes) {
+      const Result<Entry> entry = of(scenario, nodes);
+      if (!entry || !entry->works) return entry ? entry->works : entry.error();
+      if (Status fits = fit_script(scenario, entry->server->file); !fits) return fits;
+      program.fingerprint = entry->fingerprint;
+      program.server->knows_leader =
+          system_.has_raft_settings || entry->server->file.knows_leader();
+    }
+    return {};
+  }
+
+ private:
+  using Words = std::vector<std::string>;
+  using Name = std::tuple<Words, std::string, Words, std::string, std::int64_t>;
+
+  Status fit_script(Scenario& scenario, const harness::ServerFile& file) const {
+    if (system_.name != kScriptSystem) return {};
+    std::vector<std::string>& levels = scenario.program->levels;
+    levels.resize(1);
+    Status fits = harness::fit_to_script(scenario, file, levels.front());
+    std::erase(levels, "");
+    return fits;
+  }
+
+  // The same short run for all scenarios of a server, so that they get the same fingerprint.
+  void try_out(const Scenario& given, Entry& entry) const {
+    Scenario plain{.name = given.name, .system = given.system, .options = given.options};
+    plain.cluster.nodes = given.cluster.nodes;
+    plain.clock = {0, 0};
+    plain.program = given.program;
+    const scenarios::WorkloadSpec& first = given.workloads.front();
+    plain.workloads = {{.kind = first.kind,
+                        .clients = system_.name == kScriptSystem ? plain.cluster.nodes : 0,
+                        .keys = first.keys.low,
+                        .timeout_ms = first.timeout_ms,
+                        .read_ppm = first.read_ppm,
+                        .cas_ppm = first.cas_ppm}};
+    plain.options.erase(scenarios::kReadersOption);
+    ServerCluster cluster(system_, plain,
+                          scenarios::sim_options({.system = &system_, .scenario = plain}),
+                          entry.server);
+    entry.works = cluster.run_preflight();
+    entry.fingerprint = fingerprint_of(cluster.inputs());
+  }
+
+  const System system_;
+  std::map<Name, Entry> known_;
+};
+
+// A swarm adds these by itself, but they need marks and hooks in the node.
+void remove_idle_draws(Scenario& drawn) {
+  drawn.reload = false;
+  std::erase_if(drawn.faults, [](const Fault& fault) {
+    return family_of(fault.kind) == scenarios::FaultFamily::kMoment;
+  });
+}
+
+}  // namespace
+
+System with_servers(System store) {
+  const auto preparations = std::make_shared<Preparations>(store);
+  store.prepare_program = [preparations](Scenario& scenario, std::string_view origin) {
+    const bool is_usual = !scenario.program && scenario.system != kScriptSystem;
+    return is_usual ? Status() : preparations->complete(scenario, origin);
+  };
+  store.make_cluster = [preparations, usual = store.make_cluster](
+                           const System& self, const Scenario& scenario,
+                           sim::Options options) -> std::unique_ptr<scenarios::SimCluster> {
+    if (!scenario.program) return usual(self, scenario, std::move(options));
+    const auto entry = preparations->of(scenario, scenario.cluster.nodes.low);
+    PLUMB_ASSERT(entry.ok(), entry.error().detail);
+    return std::make_unique<ServerCluster>(self, scenario, std::move(options), entry->server);
+  };
+  store.keep_contract = [usual = store.keep_contract](Scenario& drawn) {
+    drawn.program ? remove_idle_draws(drawn) : usual(drawn);
+  };
+  return store;
+}
+
+// The cluster makes the clients, because they need its script.
+System script_system() {
+  System system = harness::server_system({}, "");
+  system.description = "an unchanged server with a script and a client of its own: sim --server";
+  system.workloads.push_back({harness::kOwnWorkload, "", {}});
+  for (scenarios::Workload& workload : system.workloads) workload.description = "see any-server.md";
+  return with_servers(std::move(system));
+}
+
+}  // namespace plumbline::servers

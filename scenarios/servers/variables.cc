@@ -1,0 +1,109 @@
+#include "scenarios/servers/variables.h"
+
+#include <algorithm>
+#include <cctype>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <map>
+#include <set>
+#include <sstream>
+
+#include "nodes/base/for_terminal.h"
+#include "real/harness/node_process.h"
+#include "real/harness/server/server_file.h"
+#include "scenarios/programs/supervisor/environment.h"
+
+namespace plumbline::servers {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr const char* kOwnPrograms = "PLUMBLINE_BIN";
+
+// A word has letters, digits and those of `others`.
+std::set<std::string> words_in(std::string text, std::string_view others) {
+  const auto separates = [&](char c) {
+    return std::isalnum(c & 0xff) == 0 && others.find(c) == std::string_view::npos;
+  };
+  std::ranges::replace_if(text, separates, ' ');
+  std::istringstream words(text);
+  return {std::istream_iterator<std::string>(words), {}};
+}
+
+// Empty for a compiled program, whose libraries name many variables.
+std::string source_in(const fs::path& path) {
+  std::error_code missing;
+  if (fs::file_size(path, missing) > 1 << 20) return {};
+  std::ifstream file(path, std::ios::binary);
+  std::string text(std::istreambuf_iterator<char>(file), {});
+  std::erase(text, '\0');  // of UTF-16
+  return text.starts_with("\177ELF") ? "" : text;
+}
+
+std::string text_with_named_files(const fs::path& script) {
+  constexpr std::string_view kHere = "HERE/";
+  std::string all;
+  std::vector<fs::path> files = {script};
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    std::string text = source_in(files[i]);
+    all += text + "\n";
+    std::erase_if(text, [](char c) { return c == '}' || c == '"'; });
+    for (const std::string& word : words_in(text, "_-./")) {
+      if (!word.starts_with(kHere)) continue;
+      const fs::path named = script.parent_path() / word.substr(kHere.size());
+      if (std::ranges::count(files, named) == 0) files.push_back(named);
+    }
+  }
+  return all;
+}
+
+// Plumbline or the shell sets it, or it describes the user's session.
+bool is_not_inherited(const std::string& name) {
+  static const std::set<std::string> kNames = words_in(
+      "NODE HOST HOSTS HERE DATA PORT OTHER_MEMBERS JOINS WORKLOAD KEYS CLIENT_ID SEED TMPDIR "
+      "NODE_RESTARTS HOSTNAME PATH HOME PWD OLDPWD SHLVL USER LOGNAME TERM LANG TZ CI",
+      "_");
+  return kNames.contains(name) || name.starts_with("LC_") || name.starts_with("MALLOC_") ||
+         std::ranges::none_of(name, [](char c) { return std::isupper(c & 0xff) != 0; });
+}
+
+}  // namespace
+
+std::vector<std::string> record_variables(scenarios::ProgramSpec& program) {
+  scenarios::ServerSpec& server = *program.server;
+  const std::string& command = program.command.front();
+  std::set<std::string> names = words_in(
+      server.is_launched ? command : text_with_named_files(fs::path(program.folder) / command),
+      "_");
+  for (const std::string& name : harness::Declarations::variables()) names.insert(name);
+  std::map<std::string, std::string> values;
+  for (const std::string& one : server.variables)
+    values[one.substr(0, one.find('='))] = one.substr(one.find('=') + 1);
+  for (const std::string& name : names) {
+    const char* const value = std::getenv(name.c_str());
+    if (value != nullptr && !is_not_inherited(name)) values[name] = value;
+  }
+  std::vector<std::string> all;
+  server.variables.clear();
+  for (const auto& [name, value] : values) {
+    all.push_back(name + "=" + value);
+    if (!harness::is_secret(name, value) && for_terminal(value) == value)
+      server.variables.push_back(all.back());
+  }
+  if (names.contains(kOwnPrograms) && !values.contains(kOwnPrograms))
+    all.push_back(kOwnPrograms + ("=" + fs::path(harness::this_program()).parent_path().string()));
+  return all;
+}
+
+// Scripts are written for root, whose PATH has the folders of servers.
+std::vector<std::string> variables_of_runtimes() {
+  std::vector<std::string> variables = programs::program_environment();
+  for (std::string& one : variables) {
+    if (one.starts_with("PATH=")) one += ":/usr/sbin:/sbin";
+  }
+  return variables;
+}
+
+}  // namespace plumbline::servers

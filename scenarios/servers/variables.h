@@ -1,0 +1,18 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "scenarios/spec/scenario.h"
+
+// A run must not depend on the whole environment. So a script gets only the variables that it
+// names, itself or in a file $HERE/NAME, and those with which runtimes find their libraries.
+namespace plumbline::servers {
+
+// Returns the named ones as NAME=VALUE: those of the environment, and then those that the program
+// has recorded. The program then records them, but for secrets.
+std::vector<std::string> record_variables(scenarios::ProgramSpec& program);
+
+std::vector<std::string> variables_of_runtimes();
+
+}  // namespace plumbline::servers

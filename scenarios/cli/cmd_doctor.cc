@@ -93,14 +93,15 @@ Status try_each_store(Doctor& doctor, const Program& program) {
   return {};
 }
 
-// Only `sim --bin` has these needs, so a machine without them is still healthy.
+// Only unchanged programs have these needs, so a machine without them is still healthy.
 reports::Json report_needs(const Doctor& doctor, const std::vector<programs::MachineNeed>& needs) {
   reports::Json rows = reports::Json::array();
   for (const programs::MachineNeed& need : needs) {
     rows.push_back(
         {{"ok", need.is_met}, {"what", need.name}, {"advice", need.is_met ? "" : need.remedy}});
-    const std::string line = need.is_met ? "ok   sim --bin has " + need.name
-                                         : "note sim --bin lacks " + need.name + ": " + need.remedy;
+    const std::string line =
+        need.is_met ? "ok   " + need.command + " has " + need.name
+                    : "note " + need.command + " lacks " + need.name + ": " + need.remedy;
     if (!doctor.is_json) std::puts(line.c_str());
   }
   return rows;

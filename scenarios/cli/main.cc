@@ -48,7 +48,11 @@ int main(int argc, char** argv) {
   const Systems systems("plumbline", std::move(all));
   Program program{.systems = systems, .suites = "scenarios/suites", .store_suites = store_suites};
   const auto add_full_doctor = +[](CLI::App& app, Program& self) {
-    add_doctor_with(app, self, plumbline::programs::probe_machine);
+    add_doctor_with(app, self, [] {
+      auto needs = plumbline::programs::probe_machine();
+      needs.push_back(plumbline::programs::probe_namespaces());
+      return needs;
+    });
   };
   program.add_bin_options = add_bin_options;
   program.add_server_options = add_server_options;

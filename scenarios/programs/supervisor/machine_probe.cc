@@ -69,7 +69,7 @@ const std::vector<MachineNeed>& probe_machine() {
 }
 
 MachineNeed probe_namespaces() {
-  MachineNeed need{"user namespaces", remedy_for_namespaces(), false, true};
+  MachineNeed need{"user namespaces", remedy_for_namespaces(), false, true, "sim --server"};
 #ifdef PLUMBLINE_TRACING
   need.is_met = works_in_child(supervisor::enter_user_namespace);
 #endif

@@ -10,7 +10,8 @@ struct MachineNeed {
   std::string name;
   std::string remedy;
   bool is_met = false;
-  bool is_essential = false;  // otherwise programs run without it, but some do not repeat
+  bool is_essential = false;          // otherwise programs run without it, but some do not repeat
+  std::string command = "sim --bin";  // the simplest that has this need
 };
 
 // Tries each need in a child process, at the first call.

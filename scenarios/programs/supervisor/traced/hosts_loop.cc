@@ -20,7 +20,7 @@ constexpr std::chrono::seconds kHangAfter(20);
 struct Incarnation {
   Incarnation(const Note& open, const Note& step, std::uint64_t seed, Children& children)
       : program(seed, children),
-        host{static_cast<std::int64_t>(step.id), open.a, split_list(open.bytes), program} {
+        host{static_cast<std::int64_t>(step.id), open.a, split_list(open.bytes), program, seed} {
     program.host = &host;
     program.set_clocks(step.a, step.b);
     host.models.push_back(make_process_model(host));

@@ -69,6 +69,8 @@ std::optional<long> answer_about_scheduling(Program& program, Thread& thread, co
       fail_unless(thread.load<int>(args[2]) == 0, EPERM);
       settings(0).policy = call.int_arg(1);
       return 0;
+    case SYS_ioprio_get: return settings(1).io_priority;
+    case SYS_ioprio_set: settings(1).io_priority = call.int_arg(2); return 0;
     case SYS_getpriority:
     case SYS_setpriority:
       if (call.int_arg(0) != PRIO_PROCESS) return std::nullopt;

@@ -3,6 +3,7 @@
 #include <fstream>
 #include <map>
 #include <sstream>
+#include <utility>
 
 #include "scenarios/programs/supervisor/traced/calls.h"
 
@@ -36,7 +37,7 @@ std::string cpuinfo_text() {
   return rewrite_lines("/proc/cpuinfo", values) + "\n";
 }
 
-std::string status_text(const Thread& thread) {
+std::string status_text(const Program& program, const Thread& thread) {
   std::map<std::string, std::string> values = {{"State", "R (running)"},
                                                {"Tgid", std::to_string(thread.process)},
                                                {"Pid", std::to_string(thread.id)},
@@ -49,6 +50,12 @@ std::string status_text(const Thread& thread) {
   for (const char* name : {"Name", "Umask", "Uid", "Gid", "Groups", "Threads", "SigPnd", "ShdPnd",
                            "SigBlk", "SigIgn", "SigCgt", "CapEff", "Mems_allowed"})
     values[name];
+  if (program.host != nullptr) {
+    for (const auto& [name, ids] :
+         {std::pair("Uid", thread.settings.user), {"Gid", thread.settings.group}})
+      values[name] = fmt::format("{0}\t{1}\t{2}\t{1}", ids.real, ids.effective, ids.saved);
+    values["Groups"] = fmt::format("{} ", fmt::join(thread.settings.groups, " "));
+  }
   return rewrite_lines(fmt::format("/proc/{}/status", thread.tid()), values);
 }
 
@@ -87,7 +94,7 @@ std::vector<std::string> stat_fields_of(pid_t thread) {
 std::optional<std::string> text_of_thread_file(const Program& program, const Thread& thread,
                                                const std::string& name) {
   if (name == "/stat") return stat_text(program, thread);
-  if (name == "/status") return status_text(thread);
+  if (name == "/status") return status_text(program, thread);
   if (name == "/statm") return fmt::format("{0} {0} 0 0 0 {0} 0\n", kProcessBytes / kPageBytes);
   return std::nullopt;
 }

@@ -36,8 +36,7 @@ std::filesystem::path link_to_folder(const Thread& thread, int folder) {
   return folder == AT_FDCWD ? fmt::format("/proc/{}/cwd", thread.tid()) : thread.path_of(folder);
 }
 
-Path load_path(const Program& program, const Thread& thread, Word address) {
-  const std::string given = thread.read_text(address);
+Path translate_path(const Program& program, const Thread& thread, const std::string& given) {
   // Runtimes would size their heaps by the container's use of memory, which changes.
   fail_unless(!given.starts_with("/sys/fs/cgroup/"), ENOENT);
   if (!given.starts_with("/proc/")) return {given, given};
@@ -48,6 +47,7 @@ Path load_path(const Program& program, const Thread& thread, Word address) {
                         : part == "thread-self" ? thread.id
                                                 : number;
     const bool is_own = program.threads.contains(number) || program.real_pids.contains(number);
+    fail_unless(is_own || number == 0 || path.real != "/proc" || program.host == nullptr, ENOENT);
     path.real += "/" + (is_own ? std::to_string(program.real_id(id)) : part);
     if (!part.empty()) path.below_owner += "/" + part;
     if (!program.threads.contains(id)) continue;
@@ -55,6 +55,28 @@ Path load_path(const Program& program, const Thread& thread, Word address) {
     path.below_owner.clear();
   }
   return path;
+}
+
+Path load_path(const Program& program, const Thread& thread, Word address) {
+  return translate_path(program, thread, thread.read_text(address));
+}
+
+std::optional<std::string> text_of(const Program& program, const Path& path) {
+  return path.owner != nullptr ? text_of_thread_file(program, *path.owner, path.below_owner)
+                               : text_of_machine_file(program, path.given);
+}
+
+// The other files of /proc have counters of the real machine.
+bool is_steady(const Path& path) {
+  if (path.owner != nullptr) {
+    return matches_any(path.below_owner,
+                       {"", "/auxv", "/cmdline", "/comm", "/coredump_filter", "/cwd", "/environ",
+                        "/exe", "/fd", "/limits", "/maps", "/oom_*adj"}) ||
+           path.below_owner.starts_with("/fd/");
+  }
+  return (path.given.starts_with("/proc/sys/") ||
+          matches_any(path.given, {"/proc/filesystems", "/proc/version"})) &&
+         !matches_any(path.given, {"/proc/sys/fs/*-nr", "/proc/sys/fs/*-state"});
 }
 
 void pass_path(Thread& thread, const Call& call, int index, const Path& path) {
@@ -67,13 +89,6 @@ void open_text(Thread& thread, const std::string& text, int flags) {
   if (file >= 0) std::ofstream(thread.path_of(static_cast<int>(file))) << text;
 }
 
-// The other end of a named pipe is outside the run, and the open would wait for it in real time.
-void refuse_named_pipe(const Thread& thread, int folder, const std::string& path) {
-  if (path.starts_with("/dev/") || path.starts_with("/proc/")) return;
-  if (std::error_code error; std::filesystem::is_fifo(link_to_folder(thread, folder) / path, error))
-    throw refused("open for the named pipe " + path, "use pipe or socketpair");
-}
-
 bool handle_open(Program& program, Thread& thread, const Call& call, int index) {
   const Path path = load_path(program, thread, call.args[index]);
   const int flags = call.int_arg(index + 1);
@@ -83,9 +98,7 @@ bool handle_open(Program& program, Thread& thread, const Call& call, int index) 
                                  : matches_any(path.given, {"/dev/null", "/dev/zero", "/dev/full",
                                                             "/dev/tty", "/dev/std*", "/dev/fd/*"});
     if (!is_harmless) return false;
-  } else if (const auto text = path.owner != nullptr
-                                   ? text_of_thread_file(program, *path.owner, path.below_owner)
-                                   : text_of_machine_file(program, path.given)) {
+  } else if (const auto text = text_of(program, path)) {
     open_text(thread, *text, flags);
     return true;
   }
@@ -94,7 +107,8 @@ bool handle_open(Program& program, Thread& thread, const Call& call, int index) 
   // Before its first line, a logger looks for the time zone.
   if (path.given.ends_with("/UTC0") || path.given.ends_with("/zoneinfo.zip"))
     program.scheduler.count_glance();
-  refuse_named_pipe(thread, index == 0 ? AT_FDCWD : call.int_arg(0), path.given);
+  if (program.host == nullptr)
+    refuse_named_pipe(thread, index == 0 ? AT_FDCWD : call.int_arg(0), path.given);
   pass_path(thread, call, index, path);
   return true;
 }
@@ -119,6 +133,32 @@ void add_silent_watch(Program& program, Thread& thread, const Call& call) {
 }
 
 }  // namespace
+
+// The other end of a named pipe may be outside the run, and the open would wait for it in real
+// time.
+void refuse_named_pipe(const Thread& thread, int folder, const std::string& path) {
+  if (path.starts_with("/dev/fd/") || path.starts_with("/dev/std") || path.starts_with("/proc/"))
+    return;
+  if (std::error_code error; std::filesystem::is_fifo(link_to_folder(thread, folder) / path, error))
+    throw refused("open for the named pipe " + path, "use pipe or socketpair");
+}
+
+void open_in_proc(Program& program, Thread& thread, const Call& call, int index,
+                  const std::string& path) {
+  Path found = translate_path(program, thread, path);
+  const int flags = call.int_arg(index + 1);
+  if (call.number != SYS_chdir && (flags & O_ACCMODE) == O_RDONLY) {
+    auto text = text_of_host_file(program, thread, found.below_owner);
+    if (!text) text = text_of(program, found);
+    if (text) return open_text(thread, *text, flags);
+  }
+  if (path == "/proc" || found.below_owner == "/task") {
+    found.real = list_ids(program, found.owner);
+  } else {
+    fail_unless(is_steady(found), ENOENT);
+  }
+  thread.attempt(call.with(index, pass_text(thread, found.real)));
+}
 
 std::string absolute_path(const Thread& thread, int folder, const std::string& path) {
   if (path.starts_with('/')) return path;

@@ -28,9 +28,11 @@ class ProcessModel : public Model {
   explicit ProcessModel(Host& host) : host_(host), program_(host.program) {}
 
   bool handle(Thread& thread, const Call& call) override {
-    if (call.number == SYS_open) note_open(thread, AT_FDCWD, call.args[0], call.args[1]);
-    if (call.number == SYS_openat) note_open(thread, call.int_arg(0), call.args[1], call.args[2]);
-    return handle_user_call(program_, thread, call) || handle_ipc_call(program_, thread, call);
+    if (call.number == SYS_open || call.number == SYS_creat || call.number == SYS_chdir)
+      return handle_open(thread, call, 0);
+    if (call.number == SYS_openat) return handle_open(thread, call, 1);
+    return handle_user_call(program_, thread, call) || handle_ipc_call(program_, thread, call) ||
+           decline_on_host(program_, thread, call);
   }
 
   void take(const Note& note) override {
@@ -60,9 +62,18 @@ class ProcessModel : public Model {
   }
 
  private:
-  void note_open(const Thread& thread, int folder, Word path, Word flags) {
-    if ((flags & (O_WRONLY | O_TRUNC | O_PATH)) == 0)
-      note_machine_file(host_, absolute_path(thread, folder, thread.read_text(path)));
+  bool handle_open(Thread& thread, const Call& call, int index) {
+    const std::string given = thread.read_text(call.args[index]);
+    const std::string path = absolute_path(thread, index == 0 ? AT_FDCWD : call.int_arg(0), given);
+    if (const auto in_proc = path_in_proc(program_, path, path != given)) {
+      open_in_proc(program_, thread, call, index, *in_proc);
+      return true;
+    }
+    if (call.number == SYS_chdir) return false;
+    refuse_named_pipe(thread, AT_FDCWD, path);
+    if (call.number != SYS_creat && (call.args[index + 1] & (O_WRONLY | O_TRUNC | O_PATH)) == 0)
+      note_machine_file(host_, path);
+    return false;
   }
 
   void start(const Note& note) {

@@ -33,6 +33,7 @@ struct Identity {
 struct ThreadSettings {
   int nice = 0;
   int policy = 0;
+  int io_priority = 0;
   int dumpable = 1;
   Identity user = {};
   Identity group = {};

@@ -49,6 +49,21 @@ void fail_and_log(Program& program, Thread& thread, int error, const Stopped& re
   thread.answer(-error);
 }
 
+bool decline_on_host(Program& program, Thread& thread, const Call& call) {
+  constexpr long kMissing[] = {
+      SYS_keyctl,   SYS_add_key,       SYS_request_key, SYS_seccomp,
+      SYS_bpf,      SYS_userfaultfd,   SYS_kcmp,        SYS_name_to_handle_at,
+      SYS_adjtimex, SYS_clock_adjtime, SYS_move_pages,  SYS_sched_setattr};
+  constexpr long kForbidden[] = {SYS_mount,  SYS_umount2,     SYS_unshare,       SYS_setns,
+                                 SYS_chroot, SYS_sethostname, SYS_clock_settime, SYS_settimeofday,
+                                 SYS_ptrace, SYS_syslog};
+  const bool is_missing = std::ranges::count(kMissing, call.number) > 0;
+  if (!is_missing && std::ranges::count(kForbidden, call.number) == 0) return false;
+  fail_and_log(program, thread, is_missing ? ENOSYS : EPERM,
+               refused(name_of_call(call.number), "it fails, as in a container"));
+  return true;
+}
+
 void refuse_call(Program& program, Thread& thread, const Call& call) {
   if (is_harmless(call.number)) return;  // it has stopped only for the models of a host
   const auto is_any = [&](std::initializer_list<long> numbers) {

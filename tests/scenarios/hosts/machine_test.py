@@ -1,0 +1,80 @@
+"""machine_test.py ON_HOSTS: what the commands of a simulated host see of their machine."""
+
+import os
+import shutil
+import subprocess
+import tempfile
+
+from hosted import Hosted
+from support.program import given, main
+
+
+class Machine(Hosted):
+    def test_hosts_know_their_names(self):
+        self.assertEqual(self.output("2:uname -n; cat /proc/sys/kernel/hostname;"
+                                     "getent hosts n3 | xargs"), ["n2", "n2", "192.0.2.3 n3"])
+
+    def test_no_file_of_the_machine_changes(self):
+        for parent in ("/tmp", "/var/tmp", "/dev/shm", os.path.dirname(given.on_hosts)):
+            with self.subTest(parent), tempfile.TemporaryDirectory(dir=parent) as folder:
+                os.symlink("text", f"{folder}/old")
+                run = self.on_hosts(f"1:cd {folder} && readlink old && (rm old; mkdir new)")
+                self.assertEqual((run.stdout, os.listdir(folder)), ("text\n", ["old"]))
+
+    def test_temporary_folders_are_writable_and_shared_memory_is_of_one_host(self):
+        files = [f"{top}/{self.folder.name}-x" for top in ("/dev/shm", "/run", "/tmp", "/var/tmp")]
+        words = " ".join(files)
+        run = self.on_hosts(f"1:touch {words}", f"9:sleep 1; ls {words}")
+        self.assertEqual((run.stdout.split(), run.stderr.count("\n")), (files[1:], 1))
+        self.assertFalse(any(map(os.path.exists, files)))
+
+    def test_a_process_changes_its_user_once(self):
+        change = "setpriv --reuid 7 --regid 8 --groups 9"
+        self.assertEqual(self.output(f"1:{change} sh -c 'id -u; id -G; grep Uid /proc/self/status';"
+                                     "id -u"), ["7", "8 9", "Uid:\t7\t7\t7\t7", "0"])
+        self.assertIn("not permitted", self.on_hosts(f"1:{change} setpriv --reuid 0 true").stderr)
+
+    def test_proc_lists_only_the_processes_of_the_host(self):
+        for names in ("/proc/[0-9]*/comm", "[0-9]*/comm"):
+            lines = self.output("1:sleep 9 &", "2:sleep 9", f"1:sleep 1; cd /proc; cat {names}; :")
+            self.assertCountEqual(lines, ["sh", "sleep"])
+
+    def test_a_command_pauses_and_signals_another(self):
+        self.assertEqual(self.output(
+            "1:echo $$ >id; trap 'echo ends; exit' TERM; while :; do sleep 1; done",
+            "1:sleep 1; read id <id; kill -STOP $id; kill $id; sleep 5; echo continues;"
+            "kill -CONT $id; sleep 2"), ["continues", "ends"])
+
+    def test_a_seed_decides_all_that_proc_shows(self):
+        command = ("1:cat /proc/sys/kernel/random/*id /proc/vmstat /proc/diskstats /proc/mounts "
+                   "/proc/self/sched /proc/self/io; ls /proc /proc/self/task; cd /proc/$$; cat stat")
+        one, same, other = (self.on_hosts("--summary", 1, "--seed", seed, command).stdout
+                            for seed in (1, 1, 2))
+        self.assertEqual(one, same)
+        self.assertNotEqual(one[:36], other[:36])
+
+    def test_inputs_name_what_has_changed(self):
+        def inputs():
+            return set(self.output("--summary", 1, f"1:cd {self.folder}; cat file >/dev/null"))
+        (self.folder / "file").write_text("a")
+        before = inputs()
+        self.assertIn(os.path.realpath(shutil.which("cat")), [line.split()[1] for line in before])
+        (self.folder / "file").write_text("b")
+        self.assertEqual([line.split()[1] for line in inputs() - before], [f"{self.folder}/file"])
+
+    def test_a_named_pipe_is_refused_and_does_not_block_the_run(self):
+        run = self.on_hosts("1:mkfifo /run/pipe; echo >/run/pipe")
+        self.assertRegex(run.stderr, "refused: .*named pipe /run/pipe")
+
+    def test_a_limit_on_namespaces_is_named(self):
+        self.output("1:true")
+        # The limit belongs to the new namespace of `unshare`.
+        script = 'echo 0 >/proc/sys/user/max_user_namespaces && exec "$0" 1:true'
+        run = subprocess.run(["unshare", "-Ur", "sh", "-c", script, given.on_hosts], text=True,
+                             capture_output=True, check=False)
+        if "Read-only" in run.stderr:
+            self.skipTest(run.stderr)
+        self.assertIn("sysctl user.max_user_namespaces=", run.stderr)
+
+
+main("on_hosts")

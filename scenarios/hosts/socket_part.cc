@@ -24,6 +24,8 @@ using DatagramHeader = std::array<std::int64_t, 3>;  // the note's verb, a and b
 class SocketPart : public Part {
  public:
   explicit SocketPart(Link& link) : link_(link), world_(link.world) {
+    link.simulation.set_link_settings(
+        world_.self, world_.self, {.delay_min = microseconds(5), .delay_max = microseconds(50)});
     world_.transport.set_receiver([this](NodeId, BytesView bytes) { receive_datagram(bytes); });
   }
 

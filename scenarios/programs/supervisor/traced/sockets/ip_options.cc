@@ -111,6 +111,7 @@ std::optional<std::string> value_of(const SocketCall& call, Name name) {
                            : socket.type == SOCK_DGRAM ? IPPROTO_UDP
                                                        : 0);
     case SO_ACCEPTCONN: return bytes_of<int>(socket.state == IpSocket::kListening);
+    case SO_INCOMING_NAPI_ID: return bytes_of(0);
     case SO_PEERCRED: return bytes_of(ucred{0, ~0U, ~0U});
     default: return std::nullopt;
   }

@@ -105,7 +105,8 @@ void Network::send_to_node(Note note) {
   const Endpoint to = Endpoint::unpack(note.b);
   std::int64_t node = to.ip - kSubnet <= host_.servers ? to.ip - kSubnet : 0;
   if (is_own(to.ip)) node = host_.node;
-  if (to.ip == kClientsIp && client_at_port.contains(to.port)) node = client_at_port[to.port];
+  const bool is_for_client = to.ip == kClientsIp || (is_own(to.ip) && !host_.is_server());
+  if (is_for_client && client_at_port.contains(to.port)) node = client_at_port[to.port];
   if (node == host_.node && static_cast<Verb>(note.verb) != Verb::kConnect)
     return on_datagram(note);
   note.text = std::to_string(node);

@@ -110,6 +110,7 @@ bool is_unconnected(const IpSocket& socket) {
 void receive(const SocketCall& call) {
   Thread& thread = call.thread;
   const Word flags = transfer_of(call.program, thread, call, false).flags.value_or(0);
+  if (flags & MSG_TRUNC) throw refused("recv with MSG_TRUNC for TCP", "read the bytes");
   fail_unless((flags & MSG_ERRQUEUE) == 0, EAGAIN);
   fail_unless(!is_unconnected(call.socket), ENOTCONN);
   if (!call.socket.inbox.empty()) call.network.poll();

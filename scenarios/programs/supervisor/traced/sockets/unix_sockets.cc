@@ -37,8 +37,13 @@ std::pair<dev_t, ino_t> file_at(const Thread& thread, std::string path) {
 }  // namespace
 
 void UnixSockets::bind(Thread& thread, const Call& call) {
-  if (call.int_arg(2) == sizeof(sa_family_t))
-    throw refused("bind for a Unix socket without a name", "give it one");
+  if (call.int_arg(2) == sizeof(sa_family_t)) {  // the kernel would draw such a name at random
+    sockaddr_un name{AF_UNIX, {}};
+    fmt::format_to(name.sun_path + 1, "{:05x}", ++names_);
+    thread.store(thread.scratch, name);
+    thread.attempt(call.with(1, thread.scratch).with(2, sizeof(sa_family_t) + 6));
+    return;
+  }
   const std::string path = load_path(thread, call.args[1], call.int_arg(2));
   if (thread.attempt(call) == 0 && !path.empty()) bound_.insert(file_at(thread, path));
 }

@@ -24,6 +24,7 @@ class UnixSockets {
 
   Program& program_;
   std::set<std::pair<dev_t, ino_t>> bound_;
+  int names_ = 0;
 };
 
 }  // namespace plumbline::programs::supervisor

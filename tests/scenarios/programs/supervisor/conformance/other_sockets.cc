@@ -95,6 +95,13 @@ HOST_CASE(unix_datagram_to_a_path) {
   SHOW(read(ends[0], bytes, 9));
 }
 
+HOST_CASE(unix_name_from_the_kernel) {
+  for (int& end : ends)
+    SHOW(bind(end = socket(AF_UNIX, SOCK_DGRAM, 0), socket_path(), sizeof(sa_family_t)));
+  SHOW(name_of(ends[0]).size);
+  SHOW(dial(ends[1], name_of(ends[0])));
+}
+
 HOST_CASE(interface_of_the_loopback) {
   ifaddrs* one = nullptr;
   SHOW(getifaddrs(&one));

@@ -108,6 +108,21 @@ std::string other_findings(const RunFiles& run) {
   return items.empty() ? "" : "<h3>Other findings</h3>\n<ul>\n" + items + "</ul>\n";
 }
 
+std::string losses_of_power(const Trace& trace) {
+  constexpr std::size_t kRowsMax = 40;
+  Table table("What losses of power took from the disks", {{"time, s", true}, {"node"}, {"what"}});
+  std::size_t count = 0;
+  for (const TraceRecord& record : trace.records) {
+    if (trace.name_of(record) != "disk.bytes_lost" || ++count > kRowsMax) continue;
+    table.row({seconds_number(record.time_ns, 3), cell(trace.node_name(record.node)),
+               cell(trace.text_of(record))});
+  }
+  if (count == 0) return "";
+  return std::move(table).finish() + (count > kRowsMax ? "<p>replay --grep bytes_lost prints all " +
+                                                             with_commas(count) + ".</p>\n"
+                                                       : "");
+}
+
 std::string what_went_wrong(const RunFiles& run, const Diagram& diagram) {
   if (run.verdict == SeedVerdict::kPass) return "";
   const checker::Report* finding = run.finding();
@@ -132,7 +147,8 @@ std::string what_went_wrong(const RunFiles& run, const Diagram& diagram) {
       run.reports, [](const checker::Report& report) { return report.valid_order.has_value(); });
   if (ordered != run.reports.end()) html += valid_order_figure(run.history, *ordered);
   html += "<h3>Context (not part of the proof)</h3>\n" + faults_before_failure(diagram, run);
-  return section("wrong", "What went wrong", html + other_findings(run));
+  return section("wrong", "What went wrong",
+                 html + losses_of_power(run.trace) + other_findings(run));
 }
 
 // ---- tables of the run ----

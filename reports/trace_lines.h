@@ -21,6 +21,11 @@ struct TraceLine {
 // The records, logs, output and changes of status, in the order of the run.
 std::vector<TraceLine> list_trace_lines(const Trace& trace);
 
+// Such a record only serves to compare two runs, and tells a reader nothing.
+inline bool is_checksum(const Trace& trace, const TraceRecord& record) {
+  return trace.name_of(record) == "host.calls";
+}
+
 // "log", "stderr", "status" or "state".
 const char* text_type_name(TraceText::Type type);
 

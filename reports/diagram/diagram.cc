@@ -9,6 +9,7 @@
 #include "reports/diagram/messages.h"
 #include "reports/operation_text.h"
 #include "reports/standstill.h"
+#include "reports/trace_lines.h"
 
 namespace plumbline::reports {
 namespace {
@@ -89,7 +90,9 @@ class DiagramBuilder {
 
   void add_events(const std::vector<TracedMessage>& messages) {
     places_ = story_places();
-    for (const auto& one : trace_.records) places_.push_back({one.time_ns, one.event, one.node});
+    for (const auto& one : trace_.records) {
+      if (!is_checksum(trace_, one)) places_.push_back({one.time_ns, one.event, one.node});
+    }
     for (const auto& one : trace_.texts) places_.push_back({one.time_ns, one.event, one.node});
     for (const auto& [place, call] : failed_calls()) places_.push_back(place);
     for (const TracedMessage& message : messages) places_.push_back(message.sent);
@@ -106,7 +109,7 @@ class DiagramBuilder {
     std::uint64_t number = trace_.first;
     for (const TraceRecord& record : trace_.records) {
       for (; text != trace_.texts.end() && text->before <= number; ++text) add_text(*text);
-      add_record(record);
+      if (!is_checksum(trace_, record)) add_record(record);
       ++number;
     }
     for (; text != trace_.texts.end(); ++text) add_text(*text);

@@ -7,6 +7,7 @@
 #include "checker/history/text.h"
 #include "reports/operation_text.h"
 #include "reports/text.h"
+#include "reports/trace_lines.h"
 
 namespace plumbline::reports {
 namespace {
@@ -29,7 +30,9 @@ class DeedList {
       : run_(run), moment_(moment), texts_(texts) {}
 
   std::vector<Deed> collect(std::uint32_t sender) && {
-    for (const TraceRecord* record : moment_.records) add_record(*record, sender);
+    for (const TraceRecord* record : moment_.records) {
+      if (!is_checksum(run_.trace, *record)) add_record(*record, sender);
+    }
     for (const std::string_view line : moment_.logs) {
       add(Deed::Type::kDecision, "log " + without_numbers(line),
           [&] { return "logs \"" + shortened(line, kQuoteCharactersMax) + "\""; });

@@ -54,7 +54,10 @@ std::vector<std::string> render_last_lines(const reports::Trace& trace, TrueTime
   // A crash may follow a long silence.
   const std::int64_t last_record_ns = trace.records.empty() ? 0 : trace.records.back().time_ns;
   const reports::TimeWindow window{std::min(end.ns, last_record_ns) - kLastLinesSpan.ns, end.ns};
-  std::erase_if(last, [&](const auto& line) { return !window.contains(line.time_ns); });
+  std::erase_if(last, [&](const auto& line) {
+    return !window.contains(line.time_ns) ||
+           (line.record != nullptr && is_checksum(trace, *line.record));
+  });
   const std::size_t skipped = last.size() - std::min(last.size(), kLastLinesMax);
   std::vector<std::string> lines;
   if (skipped > 0) {

@@ -17,6 +17,13 @@ constexpr trace::Kind kWriteBack{"disk.write_back", "the kernel writes {a} files
 
 void flush(Inode& file) { file.finish_sync(file.begin_sync()); }
 
+// Whether the disk may have no block yet for this byte.
+bool is_in_hole(const Inode& file, std::uint64_t offset) {
+  Page page{};
+  file.read_durable(offset - offset % kPageBytes, page);
+  return page == Page{};
+}
+
 }  // namespace
 
 FileSystem::FileSystem(World& world)
@@ -85,16 +92,21 @@ void FileSystem::rename(const std::string& from, const std::string& to) {
 
 void FileSystem::write(const Name& file, std::string_view path, std::uint64_t offset,
                        BytesView bytes) {
-  dirty_.insert({file.file->id(), {file.file, disk_.engine_.now + kDirtyMax}});
+  Dirty& dirty =
+      dirty_.insert({file.file->id(), {file.file, disk_.engine_.now + kDirtyMax}}).first->second;
+  dirty.needs_blocks = dirty.needs_blocks || is_in_hole(*file.file, offset) ||
+                       is_in_hole(*file.file, offset + bytes.size() - 1);
   if (!disk_.damage_write(*file.file, offset, bytes)) file.file->write(offset, bytes);
   disk_.tell(disk_records::kWrite, name_in_trace(path), offset, bytes.size(), hash_bytes(bytes));
   crash_if_armed();
 }
 
 void FileSystem::resize(const Name& file, std::string_view path, std::uint64_t size) {
-  if (size == file.file->size()) return;
-  commit(state_.last_change());
+  const std::uint64_t old_size = file.file->size(), reserved = file.file->reserved();
   file.file->resize_durably(size);
+  file.file->reserve(size > old_size ? reserved : std::min(reserved, size));
+  if (size == old_size) return;
+  commit(state_.last_change());
   // ext4 does not delay the new bytes of a file that was emptied.
   if (size == 0) dirty_[file.file->id()] = {file.file, {}};
   disk_.tell(disk_records::kResize, name_in_trace(path), size);
@@ -130,7 +142,13 @@ Status FileSystem::sync(Yield& yield, const Name& file, std::string_view path, b
                  std::any_of(state_.pending_.begin(), state_.pending_.end(),
                              [&](const NameChange& one) { return one.meaning.file == file.file; });
   if (inode != nullptr && inode->is_dirty()) {
-    commits = commits || !is_data_only || inode->size() != inode->durable_size();
+    commits = commits || !is_data_only || inode->size() != inode->durable_size() ||
+              (dirty_.contains(inode->id()) && dirty_.at(inode->id()).needs_blocks);
+    // A sync may store the new size although it fails, or although the node dies in it.
+    const auto keep_order = [&, synced = inode->durable_size()](const Inode* grown) {
+      if (grown->durable_size() != synced) commit(last_change);
+    };
+    const std::unique_ptr<Inode, decltype(keep_order)> at_end(inode, keep_order);
     // A failure also forgets the bytes of the other syncs in flight.
     std::uint64_t& failures = failed_syncs_[inode->id()];
     const std::uint64_t before = failures;

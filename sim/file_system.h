@@ -59,6 +59,7 @@ class FileSystem {
   struct Dirty {
     std::shared_ptr<Inode> file;
     TrueTime due;  // for its write-back
+    bool needs_blocks = false;
   };
 
   void change(NameChange change);

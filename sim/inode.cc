@@ -184,7 +184,8 @@ void Inode::resize_durably(std::uint64_t size) {
   if (finished_sync_ < sync_number_) finish_sync(begin_sync());
   durable_size_ = size > size_ ? size : std::min(size, durable_size_);
   size_ = size;
-  reserved_pages_ = pages_for(size);
+  // A hole at the end takes no space, unless the caller reserves it.
+  reserved_pages_ = std::min<std::uint64_t>(pages_for(size), slots_.size());
   if (slots_.size() < pages_for(size)) return;
   slots_.resize(pages_for(size));
   const std::uint64_t used = size % kPageBytes;

@@ -128,8 +128,10 @@ void lose_ordered_bytes(Engine& engine, Machine& machine, Inode& file, Temper te
     lose(sector * kSectorBytes, end);
     return SectorFate{SectorFate::Kind::kOld};
   };
+  const std::uint64_t reserved = file.reserved();
   file.lose_power(fate, /*keep_size=*/[] { return true; });
   file.resize_durably(kept);
+  file.reserve(reserved < size + kPageBytes ? std::min(reserved, kept) : reserved);
   lose(kept, size);
   const std::string path = machine.disk.path_of(file);
   if (path.empty()) return;
@@ -150,11 +152,15 @@ void lose_power(Engine& engine, Machine& machine) {
       engine.random.below(loss.of("disk.temper"), static_cast<std::uint64_t>(Temper::kCount));
   const Temper temper = drawn >= 2 ? Temper::kEachOnItsOwn : static_cast<Temper>(drawn);
   const bool has_journal = machine.disk.has_journal();
-  for (const auto& file : files)
-    (has_journal ? lose_ordered_bytes : lose_bytes)(engine, machine, *file, temper);
   const std::uint64_t pending = machine.disk.pending_names().size();
-  const std::uint64_t committed =
+  std::uint64_t committed =
       has_journal ? draw_prefix(engine, temper, loss.of("disk.survive_name"), pending) : 0;
+  for (const auto& file : files) {
+    const std::uint64_t synced = file->durable_size();
+    (has_journal ? lose_ordered_bytes : lose_bytes)(engine, machine, *file, temper);
+    // The journal has the new size after the earlier changes of names.
+    if (file->size() > synced) committed = pending;
+  }
   std::uint64_t seen = 0;
   Attempts attempts;
   machine.disk.lose_names([&](const NameChange& change) {

@@ -94,16 +94,22 @@ class FilePart final : public Part {
       link_.send(file_note(FileVerb::kTime, id, path, attributes.modified_ns));
   }
 
-  // Most of a new log consists of zeros, which become a hole.
-  void restore_bytes(std::uint64_t id, const sim::Inode& file) {
-    const auto size = static_cast<std::int64_t>(file.size());
-    for (std::int64_t offset = 0; offset < size;) {
-      const std::string piece = read_piece(file, offset);
+  // After a sync, the copy lists the sectors that are no holes.
+  void restore_bytes(std::uint64_t id, sim::Inode copy) {
+    const auto send = [&](FileVerb verb, std::uint64_t offset, std::string bytes = {}) {
+      link_.send(file_note(verb, id, "", static_cast<std::int64_t>(offset), 0, std::move(bytes)));
+    };
+    copy.finish_sync(copy.begin_sync());
+    for (std::uint64_t end = 0; const std::uint64_t sector : copy.durable_sectors()) {
+      const std::uint64_t offset = sector * sim::kSectorBytes;
+      if (offset < end) continue;
+      std::string piece = read_piece(copy, offset);
+      end = offset + piece.size();
       const bool is_zero = piece[0] == 0 && piece.starts_with(std::string_view(piece).substr(1));
-      if (!is_zero) link_.send(file_note(FileVerb::kWrite, id, "", offset, 0, piece));
-      offset += std::ssize(piece);
+      if (!is_zero) send(FileVerb::kWrite, offset, std::move(piece));
     }
-    link_.send(file_note(FileVerb::kResize, id, "", size));
+    send(FileVerb::kResize, copy.size());
+    send(FileVerb::kReserve, copy.reserved());
   }
 
   // The machine's directories in HOST_FOLDERS come to the disk when a change needs them.
@@ -153,6 +159,7 @@ class FilePart final : public Part {
         [[fallthrough]];
       case FileVerb::kWrite: return disk_.write(name, path, note.a, note.bytes);
       case FileVerb::kResize: return disk_.resize(name, path, note.a);
+      case FileVerb::kReserve: return name.file->reserve(note.a);
       case FileVerb::kRemove: return disk_.remove(path);
       case FileVerb::kRename: return rename(path, note.bytes);
       case FileVerb::kFull: return disk_.record_failure(Failure::kFull, path, 0, 0);
@@ -173,16 +180,15 @@ class FilePart final : public Part {
     }
   }
 
-  // Time passes between two moments, so that a fault strikes at only one of them.
   Status serve(Yield& yield, const Note& note, const File& file) {
     const FileVerb verb{note.verb};
+    const bool is_sync = verb == FileVerb::kSync || verb == FileVerb::kSyncAll;
+    mark_moment(is_sync                           ? "before-sync"
+                : verb == FileVerb::kBeforeRename ? "before-rename"
+                                                  : "after-rename");
+    disk_.wait(yield, file.path);  // the fault strikes in a later event
     Status status;
-    if (verb == FileVerb::kBeforeRename || verb == FileVerb::kAfterRename) {
-      mark_moment(verb == FileVerb::kBeforeRename ? "before-rename" : "after-rename");
-      disk_.wait(yield, file.path);
-      return status;
-    }
-    mark_moment("before-sync");
+    if (!is_sync) return status;
     if (verb == FileVerb::kSyncAll) disk_.sync_all(yield);
     if (verb == FileVerb::kSync) status = disk_.sync(yield, file.name, file.path, note.a != 0);
     mark_moment("after-sync");

@@ -89,6 +89,28 @@ TEST(FileSystem, NamesSurviveInTheirOrder) {
   EXPECT_EQ(after_power_loss(work), (Outcomes{"", "d: ", "d: d/f: ", "e: e/f: "}));
 }
 
+TEST(FileSystem, AnAppendSurvivesOnlyWithTheNamesBeforeIt) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put_synced("f", "a");
+    m.put("g", "");
+    m.files.write(file, "f", 1, "b");
+    m.simulation.crash_in_disk_call(kOne, CrashKind::kPower);
+    static_cast<void>(m.files.sync(m.yield, file, "f", /*is_data_only=*/true));
+  };
+  EXPECT_EQ(after_power_loss(work), (Outcomes{"f:1a ", "f:1a g: ", "f:1a1b g: "}));
+}
+
+TEST(FileSystem, ASyncThatFillsAHoleCommitsAllNames) {
+  const auto work = [](Mounted& m) {
+    const Name file = m.put("f", "");
+    m.files.resize(file, "f", 9);
+    m.put("g", "");
+    m.files.write(file, "f", 0, "b");
+    EXPECT_TRUE(m.files.sync(m.yield, file, "f", /*is_data_only=*/true).ok());
+  };
+  EXPECT_EQ(after_power_loss(work), Outcomes{"f:1b8_ g: "});
+}
+
 TEST(FileSystem, AReplacedFileIsOldOrNewButNeverEmpty) {
   const auto work = [](Mounted& m) {
     m.put_synced("f", "a");

@@ -12,13 +12,14 @@ namespace plumbline::programs::supervisor {
 // about a directory has its path, and the id 0.
 enum class FileVerb : std::uint8_t {
   // In both directions: the supervisor reports changes, and the simulator restores files at boot.
-  kCreate,  // id, text; a: the type, as in st_mode; bytes: durable contents, or a link's target
-  kLink,    // id, text
-  kWrite,   // id, bytes; a: the offset
-  kResize,  // id; a: the size
-  kMode,    // id or text; a: st_mode; b: the flags of chattr
-  kOwner,   // id or text; a: the user; b: the group
-  kTime,    // id or text; a: of the last change, in nanoseconds
+  kCreate,   // id, text; a: the type, as in st_mode; bytes: durable contents, or a link's target
+  kLink,     // id, text
+  kWrite,    // id, bytes; a: the offset
+  kResize,   // id; a: the size
+  kReserve,  // id; a: the size up to which the file has space
+  kMode,     // id or text; a: st_mode; b: the flags of chattr
+  kOwner,    // id or text; a: the user; b: the group
+  kTime,     // id or text; a: of the last change, in nanoseconds
 
   // To the simulator.
   kPage,         // like kWrite, for a page of a mapping that may have changed

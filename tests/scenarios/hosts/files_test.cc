@@ -183,6 +183,13 @@ TEST_F(Files, AFullDiskTakesOnlyWhatFits) {
             "seq: write error: No space left on device\n");
 }
 
+TEST_F(Files, AHoleTakesNoSpaceAfterABoot) {
+  simulation.set_disk_capacity(kServer, 40'960);
+  EXPECT_EQ(run("fallocate -l 8192 f; truncate -s 1T g; echo a 1<>g; stat -fc %a ."), "7\n");
+  simulation.power_loss(kServer);
+  EXPECT_EQ(run("stat -fc %a ."), "7\n");
+}
+
 TEST_F(Files, ErrorsAndDelaysOfTheDiskReachTheProgram) {
   const auto fails = [&](const sim::DiskFaults& faults, const std::string& command) {
     simulation.set_disk_faults(kServer, faults);

@@ -123,6 +123,7 @@ void allocate(Mirror& mirror, Thread& thread, const Call& call) {
   if (mode != kPunch) {
     mirror.require_space(*file, to <= mirror.size_max(*file));
     mirror.reserve(*file, to);
+    mirror.send(FileVerb::kReserve, *file, to);
   }
   if (mode & ~FALLOC_FL_KEEP_SIZE) {
     ::fallocate(file->handle.get(), kPunch, from, to - from);

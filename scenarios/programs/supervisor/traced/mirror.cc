@@ -109,9 +109,8 @@ void Mirror::restore(const Note& note) {
     case FileVerb::kWrite:
       return check(::pwrite(reopen(file, O_WRONLY).get(), note.bytes.data(), note.bytes.size(),
                             note.a) == std::ssize(note.bytes));
-    case FileVerb::kResize:
-      reserve(file, note.a);
-      return check(::truncate(path.c_str(), note.a) == 0);
+    case FileVerb::kReserve: return reserve(file, note.a);
+    case FileVerb::kResize: return check(::truncate(path.c_str(), note.a) == 0);
     case FileVerb::kMode:
       record.flags = static_cast<unsigned>(note.b);
       return check(S_ISLNK(note.a) || ::chmod(path.c_str(), note.a & ALLPERMS) == 0);

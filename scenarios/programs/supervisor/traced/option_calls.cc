@@ -34,6 +34,7 @@ bool handle_fcntl(Program& program, Thread& thread, const Call& call) {
     case F_SETFL:
       if (call.args[2] & O_ASYNC) throw refused("fcntl with O_ASYNC", "poll the descriptor");
       break;
+    case F_SET_RW_HINT: thread.answer(0); break;  // RocksDB gives it, for the wear of a disk
     case F_SETPIPE_SZ: wake_after_call(program, thread); break;
     case F_GETLK:
     case F_OFD_GETLK:

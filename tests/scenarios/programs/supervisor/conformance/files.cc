@@ -109,6 +109,8 @@ HOST_CASE(syncs_succeed_despite_signals) {
   pipe(ends);
   SHOW(fsync(ends[0]));
   SHOW(fsync(99));
+  const long hint = RWH_WRITE_LIFE_SHORT;
+  SHOW(fcntl(file, F_SET_RW_HINT, &hint));
 }
 
 HOST_CASE(a_process_is_killed_in_a_sync) {

@@ -1,4 +1,4 @@
-"""Three nodes are upgraded one at a time under load: upgrade_test.py OLD_BIN NEW_BIN.
+"""Three nodes are upgraded and rolled back under load: upgrade_test.py OLD_BIN NEW_BIN.
 
 Both are folders with plumbd and plumbctl; OLD_BIN has those of release 0.2.0 or later.
 """
@@ -8,6 +8,7 @@ import os
 import unittest
 
 from support import NODES, RAFT_STORES, STORES, given, insist, main, until
+from support.growing_store import DISCOVERY, Store
 from support.released_nodes import Nodes
 
 WRITES_PER_STAGE = 30
@@ -109,6 +110,73 @@ class Upgrade(unittest.TestCase):
                 self.check_former_protocol(nodes, running=(1, 2))
                 nodes.launch(3)
                 nodes.await_healing(3, 4 if joined else 3)
+
+
+class Rollback(unittest.TestCase):
+    def setUp(self):
+        with Nodes("map", given.old) as nodes:
+            if protocol_of(nodes) == 1:
+                self.skipTest("no store returns to protocol 1")
+
+    def restart_each(self, nodes, programs):
+        """No node may give up its data, and so return as a new replica."""
+        replicas = until(nodes.replicas) if nodes.kind in RAFT_STORES else None
+        nodes.programs = programs
+        with nodes.load():
+            for node, end in ((1, nodes[1].stop), (2, nodes[2].kill), (3, nodes[3].stop)):
+                await_writes(nodes)
+                end()
+                nodes.launch(node)
+                nodes.await_all()
+            await_writes(nodes)
+        if replicas:
+            self.assertEqual(until(nodes.replicas), replicas)
+        self.assertNotRegex(nodes.logs(), "aside|old copy|has lost synced data")
+
+    def test_upgraded_store_keeps_its_writes_and_can_be_upgraded_again(self):
+        for kind in STORES:
+            with self.subTest(kind), Nodes(kind, given.old) as nodes:
+                nodes.launch()
+                nodes.await_all()
+                self.restart_each(nodes, given.new)
+                for programs in (given.old, given.new):
+                    self.restart_each(nodes, programs)
+                    self.assertEqual(nodes.lost(), [])
+
+    def test_store_from_init_and_peer_keeps_its_writes(self):
+        for kind in STORES:
+            with self.subTest(kind), Nodes(kind, given.new) as nodes:
+                insist(nodes.plumbd, "init", *nodes[1].command("--no-bootstrap")[1:])
+                # In this order, the numbers of the replicas differ from those of the nodes.
+                start = nodes.start if kind in RAFT_STORES else nodes.launch
+                for node in (1, 3, 2):
+                    start(node, flags=["--no-bootstrap"])
+                nodes.await_all()
+                if kind in RAFT_STORES:
+                    for node, replica in until(nodes.replicas).items():
+                        nodes[node].flags = ("--join", f"--replica={replica}")
+                self.restart_each(nodes, given.old)
+                self.assertEqual(nodes.lost(), [])
+
+    def test_store_from_init_and_join_to_keeps_its_writes(self):
+        for kind in STORES:
+            with self.subTest(kind), Store(kind, programs=given.new) as store:
+                flags = ["--join-to=" + ",".join(map(store.address, NODES))]
+                if kind == "ring":
+                    store.start_discovery()
+                    flags.append(f"--discovery={store.address(DISCOVERY)}")
+                insist(store.plumbd, "init", *store.command(1, "--no-bootstrap", *flags))
+                for node in NODES:
+                    store.launch(node, "--no-bootstrap", *flags).await_ready()
+                store.await_members(3).await_three_copies()
+                store.programs = given.old
+                for node in NODES:
+                    store.do("put", f"key{node}", "value")
+                    store.nodes[node].stop()
+                    has_created_ring = kind == "ring" and node == 1
+                    store.launch(node, *(flags[1:] if has_created_ring else flags)).await_ready()
+                    store.await_members(3)
+                self.assertEqual(store.pairs(), {f"key{node}": "value" for node in NODES})
 
 
 if __name__ == "__main__":

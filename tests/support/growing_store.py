@@ -19,8 +19,8 @@ def to_lines(pairs):
 class Store(Place):
     """plumbctl knows only node 1."""
 
-    def __init__(self, kind, base=None):
-        super().__init__(base=base)
+    def __init__(self, kind, base=None, programs=None):
+        super().__init__(programs=programs, base=base)
         self.kind = kind
         self.nodes = {n: Server(self, f"n{n}") for n in range(1, 10)}
         self.space = ["-n", "app"] if kind == "controller" else []

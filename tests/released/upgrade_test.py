@@ -173,8 +173,8 @@ class Rollback(unittest.TestCase):
                 for node in NODES:
                     store.do("put", f"key{node}", "value")
                     store.nodes[node].stop()
-                    has_created_ring = kind == "ring" and node == 1
-                    store.launch(node, *(flags[1:] if has_created_ring else flags)).await_ready()
+                    own = ["--node=1", *flags[1:]] if kind == "ring" and node == 1 else flags
+                    store.launch(node, *own).await_ready()
                     store.await_members(3)
                 self.assertEqual(store.pairs(), {f"key{node}": "value" for node in NODES})
 

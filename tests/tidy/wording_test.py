@@ -5,6 +5,9 @@
 Users read Markdown pages, what programs print, help texts, the descriptions of scenarios and the
 titles and notes of plants. In sources that is each string with a space in it: a string without one
 is a key, an option, a path or the name of a trace record. Code inside of text is left out too.
+
+The README and the manual also avoid some names that released commands and reports keep. A page may
+give such a name in italics beside the field's term, and the glossary maps them all.
 """
 
 import ast
@@ -29,7 +32,37 @@ TERMS = [
     (r"wish(?:es|ed|ing)?", 'write "request"'),
     (r"stretch(?:es|ed|ing)?", 'write "catch-up round", "range" or "time"'),
 ]
-WORD = re.compile("|".join(rf"\b({words})\b" for words, _ in TERMS), re.I)
+MANUAL_TERMS = [
+    (r"plant(?:s|ed)?", 'write "injected bug"'),
+    (r"hunts?", 'write "search"'),
+    (r"futures|(?:a|each)\s+future", 'write "forked run"'),
+    (r"neighbours?", 'write "reseeded run", or "adjacent"'),
+    (r"story|stories|deeds?", 'write "chain of causes", or "step"'),
+    (r"referees?", 'write "oracle"'),
+    (r"squeezes|a\s+squeeze", 'write "compound fault"'),
+    (r"found(?:s|ed|ing|ers?)", 'write "bootstrap", or "initial member"'),
+    (r"second\s+stores?", 'write "split brain"'),
+    (r"heal(?:s|ed|ing)?", 'a node is "rebuilt"; a fault "ends"'),
+    (r"going\s+back", 'write "rollback"'),
+    (r"night\s+after\s+night", 'write "nightly"'),
+]
+# The last two are generated from the programs.
+PAGES_OF_NAMES = ("docs/start/glossary.md", "docs/operating/flags.md",
+                  "docs/testing/scenario-reference.md")
+# What readers search for, by the page that they should find.
+SEARCHED = {
+    "README.md": ["deterministic simulation", "fault injection", "Jepsen"],
+    "docs/internals/finding-bugs.md": ["mutation testing"],
+    "docs/operating/bootstrap.md": ["split brain"],
+    "docs/operating/disks.md": ["corruption"],
+    "docs/operating/limits.md": ["backpressure"],
+    "docs/operating/tls.md": ["mTLS"],
+    "docs/operating/upgrading.md": ["rollback"],
+    "docs/stores/accounts.md": ["RBAC"],
+    "docs/stores/ring.md": ["consistent hashing", "virtual nodes"],
+    "docs/testing/rare-moments.md": ["failpoint"],
+}
+QUOTED = re.compile(r"```.*?```|\]\([^)]*\)|(?<!\*)\*\w+\*", re.S)  # output, an address, a name
 CODE = re.compile(
     r"`[^`\n]+`"                                   # in Markdown and in messages
     r"|</?[a-z][\w-]*(?:\s+[\w:-]+=[^<>]*|\s*/?>)"  # markup, also the first piece of a tag
@@ -106,14 +139,20 @@ def texts_of(path, text):
     return []
 
 
+def find_terms(terms, path, first, text):
+    pattern = "|".join(rf"\b({words})\b" for words, _ in terms)
+    for match in re.finditer(pattern, blanked(text, CODE), re.I):
+        number = first + text.count("\n", 0, match.start())
+        yield f'{path}:{number}: "{match.group()}": {terms[match.lastindex - 1][1]}'
+
+
 def check(tree_, below=()):
     findings = []
     for path in tree_.paths(below=below):
         for first, text in texts_of(path, tree_.texts[path]):
-            for match in WORD.finditer(blanked(text, CODE)):
-                number = first + text.count("\n", 0, match.start())
-                advice = TERMS[match.lastindex - 1][1]
-                findings.append(f'{path}:{number}: "{match.group()}": {advice}')
+            findings += find_terms(TERMS, path, first, text)
+            if path.startswith(("README.md", "docs/")) and path not in PAGES_OF_NAMES:
+                findings += find_terms(MANUAL_TERMS, path, first, blanked(text, QUOTED))
     return findings
 
 
@@ -121,6 +160,11 @@ class ThisTree(unittest.TestCase):
     def test_users_read_the_terms_of_the_field(self):
         findings = check(tree.Tree.here())
         self.assertFalse(findings, tree.tell(findings))
+
+    def test_readers_find_the_terms_that_they_search_for(self):
+        for page, terms in SEARCHED.items():
+            text = " ".join(tree.read(tree.ROOT / page).split())
+            self.assertEqual([term for term in terms if term not in text], [], page)
 
 
 class BadSamples(unittest.TestCase):
@@ -138,6 +182,15 @@ class BadSamples(unittest.TestCase):
         self.assertEqual(self.lines("a.md", "```\n  CHECKER HOUSE\n```\n"), [2])
         self.assertEqual(self.lines("a.md", "`torment.h`, `a room`, nodes/room/x, plumbline_room, "
                                             "KvTwin, log.mend, warehouse, recommend\n"), [])
+
+    def test_the_manual_only_quotes_released_names(self):
+        bad = "A **plant**.\n[It heals](a.md) a second\nstore.\n"
+        for path in ("README.md", "docs/a.md"):
+            self.assertEqual(self.lines(path, bad), [1, 2, 2])
+        for path in ("nodes/README.md", "docs/start/glossary.md"):
+            self.assertEqual(self.lines(path, bad), [])
+        good = "A bug (*plant*), `--heal`, [b](#plants), found in the future\n```\nfutures\n```\n"
+        self.assertEqual(self.lines("docs/a.md", good), [])
 
     def test_sources(self):
         bad = 'print("the twin is wrong");\nhelp("a bug "\n     "woven");\n'

@@ -10,6 +10,24 @@
 #include "scenarios/spec/scenario_file.h"
 
 namespace plumbline::scenarios {
+namespace {
+
+Scenario draw_paced(Scenario scenario, KeyedRandom& random) {
+  const ServerSpec server = *scenario.program->server;
+  const std::vector<FaultKind> named = scenario.swarm->kinds;
+  scenario.swarm.reset();
+  scenario = draw(scenario, random);
+  std::vector<Fault> kinds;
+  for (const FaultKind kind : named) {
+    if (scenario.cluster.nodes.low >= shape_of(kind).nodes_min()) kinds.push_back({.kind = kind});
+  }
+  for (const std::string& name : server.own_faults)
+    kinds.push_back({.kind = FaultKind::kOwn, .only = name});
+  return with_paced_faults(std::move(scenario), kinds, *server.pacing, server.knows_leader,
+                           random.seed());
+}
+
+}  // namespace
 
 Pacing default_pacing(const Scenario& scenario, std::size_t kinds) {
   constexpr std::int64_t kTurnMsMax = 7'000;
@@ -42,30 +60,23 @@ Scenario with_paced_faults(Scenario scenario, const std::vector<Fault>& kinds, c
   return scenario;
 }
 
-Scenario draw_with_paced_faults(Scenario scenario, KeyedRandom& random) {
+Scenario draw_for_server(const Scenario& scenario, KeyedRandom& random) {
+  // A trigger without a name favours rare moments, and would hardly ever pick the first ones here.
   constexpr std::array kMoments = {"unsynced-send", "unsynced-send", "unsynced-send",
                                    "before-sync",   "before-sync",   "after-sync",
                                    "before-rename", "after-rename"};
-  const ServerSpec server = *scenario.program->server;
-  const std::vector<FaultKind> named = scenario.swarm->kinds;
-  scenario.swarm.reset();
-  scenario = draw(scenario, random);
-  std::vector<Fault> kinds;
-  for (const FaultKind kind : named) {
-    if (scenario.cluster.nodes.low >= shape_of(kind).nodes_min()) kinds.push_back({.kind = kind});
-  }
-  for (const std::string& name : server.own_faults)
-    kinds.push_back({.kind = FaultKind::kOwn, .only = name});
-  scenario = with_paced_faults(std::move(scenario), kinds, *server.pacing, server.knows_leader,
-                               random.seed());
-  for (Fault& fault : scenario.faults) {
+  Scenario drawn =
+      scenario.program->server->pacing ? draw_paced(scenario, random) : draw(scenario, random);
+  for (Fault& fault : drawn.faults) {
     const Key key = Key("swarm.at_moment").with(fault.id);
-    const bool is_free = fault.await_recovery_ms && !fault.await_failover_ms && !fault.at_leader;
-    if (is_free && family_of(fault.kind) == FaultFamily::kProcess && may_be_triggered(fault.kind) &&
-        random.chance(key, 600'000))
+    const bool can_wait = fault.await_recovery_ms && !fault.await_failover_ms && !fault.at_leader &&
+                          family_of(fault.kind) == FaultFamily::kProcess &&
+                          may_be_triggered(fault.kind);
+    const bool is_given = std::ranges::count(scenario.faults, fault.id, &Fault::id) > 0;
+    if (!is_given && (can_wait || fault.trigger) && random.chance(key, 600'000))
       fault.trigger = {.probe = kMoments[random.below(key.of("swarm.probe"), kMoments.size())]};
   }
-  return scenario;
+  return drawn;
 }
 
 std::vector<Fault> draw_episodes(const Scenario& scenario, const std::vector<Fault>& kinds,

@@ -20,9 +20,9 @@ Pacing default_pacing(const Scenario& scenario, std::size_t kinds);
 Scenario with_paced_faults(Scenario scenario, const std::vector<Fault>& kinds, const Pacing& pacing,
                            bool knows_leader, std::uint64_t seed);
 
-// draw() of swarm.h for a simulated server that has a pacing. Some of its faults strike at a sync
-// or a rename.
-Scenario draw_with_paced_faults(Scenario scenario, KeyedRandom& random);
+// draw() of swarm.h for a simulated server, at its pacing if it has one. Some faults strike at a
+// sync or a rename.
+Scenario draw_for_server(const Scenario& scenario, KeyedRandom& random);
 
 // Deprecated: those faults at the default pace, fitted into the scenario's time.
 std::vector<Fault> draw_episodes(const Scenario& scenario, const std::vector<Fault>& kinds,

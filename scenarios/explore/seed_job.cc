@@ -83,8 +83,7 @@ void check_determinism(const std::string& run_json, const Scenario& scenario, Ru
 
 Scenario draw_by_its_rules(const Scenario& scenario, KeyedRandom& random) {
   if (!scenario.swarm || !scenario.program) return draw(scenario, random);
-  if (scenario.has_server() && scenario.program->server->pacing)
-    return draw_with_paced_faults(scenario, random);
+  if (scenario.has_server()) return draw_for_server(scenario, random);
   return scenario.program->fault_interval_ms ? draw_with_alternating_faults(scenario, random)
                                              : draw(scenario, random);
 }

@@ -89,6 +89,13 @@ TEST_F(Sockets, ListenersOfTheLoopbackAndOfIpv6RefuseOtherHosts) {
             "ECONNREFUSED;ECONNREFUSED;EADDRNOTAVAIL;");
 }
 
+TEST_F(Sockets, OneSocketDialsUntilTheServerListens) {
+  python(kTwo, R"(import select; s = socket(); s.settimeout(1)
+while s.connect_ex(('n1', 80)): select.select([], [], [], 0.3)
+s.send(b'a'))");
+  EXPECT_EQ(python(kOne, "show(create_server(('', 80)).accept()[0].recv, 1)"), "b'a';");
+}
+
 TEST_F(Sockets, PathOfAnotherHostIsRefusedByName) {
   const std::string start = "s = socket(AF_UNIX); path = '/run/plumbline-hosts/n1-tmp/socket'\n";
   EXPECT_EQ(python(kOne, start + "s.bind(path); s.listen()"), "");

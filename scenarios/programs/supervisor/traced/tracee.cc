@@ -97,6 +97,21 @@ long Tracee::attempt(const Call& call) {
 
 void Tracee::repeat() { change_registers().rax = kRestartAlways; }
 
+long Tracee::attempt_next(const Call& call) {
+  repeat();
+  without_signals([this] { resume_within_call(PTRACE_CONT); });
+  return attempt(call);
+}
+
+void Tracee::without_signals(const std::function<void()>& work) const {
+  Word blocked = 0;
+  const Word all = ~Word{0};
+  ::ptrace(PTRACE_GETSIGMASK, tid_, sizeof blocked, &blocked);
+  ::ptrace(PTRACE_SETSIGMASK, tid_, sizeof all, &all);
+  work();
+  ::ptrace(PTRACE_SETSIGMASK, tid_, sizeof blocked, &blocked);
+}
+
 void Tracee::before_entry(const std::function<void()>& work) {
   constexpr long kSyscallInLoop = 0xfceb050f;  // 1: syscall; jmp 1b
   finish();
@@ -104,12 +119,7 @@ void Tracee::before_entry(const std::function<void()>& work) {
   const long code = ::ptrace(PTRACE_PEEKTEXT, tid_, entry.rip, 0);
   if (::ptrace(PTRACE_POKETEXT, tid_, entry.rip, kSyscallInLoop) != 0)
     throw cannot_trace(fmt::format("no access to its code: {}", std::strerror(errno)));
-  Word blocked = 0;
-  const Word all = ~Word{0};
-  ::ptrace(PTRACE_GETSIGMASK, tid_, sizeof blocked, &blocked);
-  ::ptrace(PTRACE_SETSIGMASK, tid_, sizeof all, &all);
-  work();
-  ::ptrace(PTRACE_SETSIGMASK, tid_, sizeof blocked, &blocked);
+  without_signals(work);
   ::ptrace(PTRACE_POKETEXT, tid_, entry.rip, code);
   change_registers() = entry;
 }

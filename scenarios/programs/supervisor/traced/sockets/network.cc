@@ -210,13 +210,6 @@ void Network::on_connection_note(IpSocket& socket, const Note& note) {
 }
 
 void Network::on_failure(IpSocket& socket, int error) {
-  // No poll needs to see this error, so the end can stay for another connect().
-  if (socket.state == IpSocket::kConnecting && socket.blocks_in_connect) {
-    socket.state = IpSocket::kFresh;
-    socket.error = error;
-    socket.end.unplug();
-    return wake();
-  }
   const bool is_after_end = socket.peer_has_finished && socket.inbox.empty();
   retire(socket, error == ECONNRESET && is_after_end ? EPIPE : error);
 }

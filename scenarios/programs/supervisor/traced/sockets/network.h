@@ -47,10 +47,9 @@ struct IpSocket {
 
   // Of a connection.
   bool is_connect_pending = false;  // no connect() has returned its outcome yet
-  bool blocks_in_connect = false;
-  std::string inbox;          // what the kernel has no room for
-  std::size_t unsent = 0;     // bytes in the simulator's buffer
-  bool has_finished = false;  // it writes no more
+  std::string inbox;                // what the kernel has no room for
+  std::size_t unsent = 0;           // bytes in the simulator's buffer
+  bool has_finished = false;        // it writes no more
   bool peer_has_finished = false;
   bool is_closed = false;
 };

@@ -41,25 +41,26 @@ const sockaddr* listener_name() { return reinterpret_cast<const sockaddr*>(&kLis
 }  // namespace
 
 void SocketEnd::listen() {
-  descriptor_ = checked(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  checked(::bind(descriptor_, listener_name(), sizeof kListenerName));
-  checked(::listen(descriptor_, 1));
+  descriptor_ = Descriptor(checked(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0)));
+  checked(::bind(descriptor_.get(), listener_name(), sizeof kListenerName));
+  checked(::listen(descriptor_.get(), 1));
 }
 
 void SocketEnd::connect(const SocketEnd& listener, int theirs) {
   checked(::connect(theirs, listener_name(), sizeof kListenerName));
-  descriptor_ = checked(::accept4(listener.descriptor_, nullptr, nullptr, SOCK_CLOEXEC));
-  set_send_buffer(descriptor_, kLargeBuffer);
+  descriptor_ =
+      Descriptor(checked(::accept4(listener.descriptor_.get(), nullptr, nullptr, SOCK_CLOEXEC)));
+  set_send_buffer(descriptor_.get(), kLargeBuffer);
   ::send(theirs, "", 1, kFlags);
 }
 
 std::size_t SocketEnd::send(std::string_view bytes) const {
-  const ssize_t count = ::send(descriptor_, bytes.data(), bytes.size(), kFlags);
+  const ssize_t count = ::send(descriptor_.get(), bytes.data(), bytes.size(), kFlags);
   if (count < 0 && errno == EPIPE) return bytes.size();  // the program has shut down its reading
   return std::max(count, 0L);
 }
 
-void SocketEnd::finish() const { ::shutdown(descriptor_, SHUT_WR); }
+void SocketEnd::finish() const { ::shutdown(descriptor_.get(), SHUT_WR); }
 
 void SocketEnd::plug(int theirs) {
   static constexpr char kFiller[2 * kSmallBuffer] = {};
@@ -71,27 +72,23 @@ void SocketEnd::plug(int theirs) {
 }
 
 void SocketEnd::unplug() {
-  if (std::exchange(is_plugged_, false)) discard_bytes(descriptor_, unread_bytes(descriptor_) - 1);
+  if (std::exchange(is_plugged_, false))
+    discard_bytes(descriptor_.get(), unread_bytes(descriptor_.get()) - 1);
 }
 
 void SocketEnd::close() {
-  discard_bytes(descriptor_, unread_bytes(descriptor_));
+  discard_bytes(descriptor_.get(), unread_bytes(descriptor_.get()));
   reset();
-}
-
-void SocketEnd::reset() {
-  if (descriptor_ >= 0) ::close(std::exchange(descriptor_, -1));
 }
 
 Borrowed::Borrowed(Program& program, const Thread& thread, int descriptor)
     : descriptor_(borrow_descriptor(program, thread, descriptor)) {
-  fail_unless(descriptor_ >= 0 || ::access(thread.path_of(descriptor).c_str(), F_OK) == 0, EBADF);
-  checked(descriptor_);
+  fail_unless(descriptor_.get() >= 0 || ::access(thread.path_of(descriptor).c_str(), F_OK) == 0,
+              EBADF);
+  checked(descriptor_.get());
 }
 
-Borrowed::~Borrowed() { ::close(descriptor_); }
-
-bool Borrowed::blocks() const { return (::fcntl(descriptor_, F_GETFL) & O_NONBLOCK) == 0; }
+bool Borrowed::blocks() const { return (::fcntl(descriptor_.get(), F_GETFL) & O_NONBLOCK) == 0; }
 
 int unread_bytes(int socket) {
   int count = 0;

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <string_view>
 
+#include "scenarios/programs/supervisor/traced/descriptor.h"
 #include "scenarios/programs/supervisor/traced/program.h"
 
 namespace plumbline::programs::supervisor {
@@ -12,16 +13,11 @@ namespace plumbline::programs::supervisor {
 // side always stays unread, because the kernel then reports a close of this end as a reset.
 class SocketEnd {
  public:
-  SocketEnd() = default;
-  ~SocketEnd() { reset(); }
-  SocketEnd(const SocketEnd&) = delete;
-  SocketEnd& operator=(const SocketEnd&) = delete;
-
   // Makes this the host's listener, from which connect() takes the other ends.
   void listen();
   // `theirs` is always a copy of the program's descriptor.
   void connect(const SocketEnd& listener, int theirs);
-  int descriptor() const { return descriptor_; }  // or -1
+  int descriptor() const { return descriptor_.get(); }  // or -1
   // Returns the number of bytes that fit.
   std::size_t send(std::string_view bytes) const;
   void finish() const;
@@ -30,10 +26,10 @@ class SocketEnd {
   void unplug();
   bool is_plugged() const { return is_plugged_; }
   void close();
-  void reset();
+  void reset() { descriptor_ = Descriptor(); }
 
  private:
-  int descriptor_ = -1;
+  Descriptor descriptor_;
   bool is_plugged_ = false;
 };
 
@@ -41,15 +37,11 @@ class SocketEnd {
 class Borrowed {
  public:
   Borrowed(Program& program, const Thread& thread, int descriptor);
-  ~Borrowed();
-  Borrowed(const Borrowed&) = delete;
-  Borrowed& operator=(const Borrowed&) = delete;
-
-  operator int() const { return descriptor_; }
+  operator int() const { return descriptor_.get(); }
   bool blocks() const;
 
  private:
-  int descriptor_;
+  Descriptor descriptor_;
 };
 
 int unread_bytes(int socket);

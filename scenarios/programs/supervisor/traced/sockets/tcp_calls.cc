@@ -1,3 +1,4 @@
+#include <fcntl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -10,14 +11,10 @@
 namespace plumbline::programs::supervisor {
 namespace {
 
-void refuse_if_over(const IpSocket& socket, const std::string& name) {
-  if (socket.state == IpSocket::kOver)
-    throw refused(name + " for a socket that has failed or ended", "use a new socket");
-}
-
 void listen(const SocketCall& call) {
   IpSocket& socket = call.socket;
-  refuse_if_over(socket, "listen");
+  if (socket.state == IpSocket::kOver)
+    throw refused("listen for a socket that has ended", "use a new socket");
   fail_unless(socket.state == IpSocket::kFresh || socket.state == IpSocket::kListening, EINVAL);
   call.network.listen(socket, static_cast<unsigned>(call.args[1]));
   call.thread.answer(0);
@@ -42,9 +39,7 @@ void accept(const SocketCall& call) {
 
 void begin_connect(const SocketCall& call, const Borrowed& theirs) {
   IpSocket& socket = call.socket;
-  refuse_if_over(socket, "connect");
   fail_unless(socket.state == IpSocket::kFresh, EISCONN);
-  if (socket.chose_source) socket.local = {socket.family == AF_INET ? kAnyIp4 : kAnyIp, 0};
   socket.chose_source = socket.local.port == 0;
   const auto [from, to] = call.network.route(socket, call.load_address(call.args[1], call.args[2]));
   socket.local = from;
@@ -58,12 +53,36 @@ void begin_connect(const SocketCall& call, const Borrowed& theirs) {
 
 void wait_for_connection(const SocketCall& call) {
   call.wait_to_write();
-  call.socket.blocks_in_connect = true;
-  call.thread.on_wake = [call, go_on = std::move(call.thread.on_wake)](WokenBy cause) {
-    call.socket.blocks_in_connect = false;
+  call.thread.on_wake = [&thread = call.thread,
+                         go_on = std::move(call.thread.on_wake)](WokenBy cause) {
     go_on(cause);
-    if (cause == WokenBy::kDeadline) call.thread.answer(-EINPROGRESS);
+    if (cause == WokenBy::kDeadline) thread.answer(-EINPROGRESS);
   };
+}
+
+// A Unix socket connects only once, so a new one takes over the descriptor.
+void renew(const SocketCall& call, bool blocks) {
+  Thread& thread = call.thread;
+  Program& program = call.program;
+  if (!blocks)
+    warn_once(program, refused("connect for a socket that has failed",
+                               "it connects, but leaves each epoll set")
+                           .text);
+  const Socket timeouts = socket_at(program, thread, call.int_arg(0));
+  const Word flags = thread.attempt({SYS_fcntl, {call.args[0], F_GETFD}}) != 0 ? O_CLOEXEC : 0;
+  const Word type = SOCK_STREAM | (blocks ? 0 : SOCK_NONBLOCK);
+  const Word created = thread.attempt_next({SYS_socket, {AF_UNIX, type}});
+  if (static_cast<long>(created) < 0) return;
+  thread.attempt_next({SYS_dup3, {created, call.args[0], flags}});
+  thread.attempt_next({SYS_close, {created}});
+  thread.repeat();
+  program.streams.forget_files();
+  IpSocket& socket = call.network.create(call.socket.family, SOCK_STREAM);
+  call.network.attach(socket, thread, call.int_arg(0));
+  socket_at(program, thread, call.int_arg(0)) = timeouts;
+  socket.options = call.socket.options;
+  socket.lingers = call.socket.lingers;
+  if (!call.socket.chose_source) socket.local = call.socket.local;
 }
 
 void connect(const SocketCall& call) {
@@ -74,6 +93,7 @@ void connect(const SocketCall& call) {
   }
   const Borrowed theirs = call.borrow();
   const bool is_first = !socket.is_connect_pending;
+  if (is_first && socket.state == IpSocket::kOver) return renew(call, theirs.blocks());
   if (is_first) begin_connect(call, theirs);
   if (socket.state == IpSocket::kConnecting) {
     fail_unless(theirs.blocks(), is_first ? EINPROGRESS : EALREADY);

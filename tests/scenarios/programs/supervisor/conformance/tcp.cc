@@ -159,9 +159,10 @@ HOST_CASE(tcp_refusal) {
   SHOW(call_listener(SOCK_NONBLOCK));
   SHOW(events_after(client, POLLOUT));
   for (int i = 0; i < 2; ++i) SHOW(option_of(client, SOL_SOCKET, SO_ERROR));
-  SHOW(call_listener());
+  SHOW(call_listener(SOCK_CLOEXEC));
   listen(listener, 1);
   SHOW(dial(client, name_of(listener)));
+  SHOW(fcntl(client, F_GETFD) + accept_one() - client);
 }
 
 HOST_CASE(tcp_listener_has_one_address) {

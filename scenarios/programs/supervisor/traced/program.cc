@@ -30,6 +30,13 @@ pid_t real_parent_of(pid_t process) {
   return fields.size() > 3 ? std::stoi(fields[3]) : 0;
 }
 
+// A call may fail after it has waited.
+void fail_call(Thread& thread, int error) {
+  thread.poll_deadline.reset();
+  thread.bytes_written = 0;
+  thread.answer(-error);
+}
+
 }  // namespace
 
 Program::Program(const std::vector<std::string>& command, const Step& init, Children& all_children)
@@ -176,9 +183,9 @@ void Program::run_thread(Thread& thread) {
       default: return on_signal(thread, WSTOPSIG(status));
     }
   } catch (const BadAddress&) {
-    thread.answer(-EFAULT);
+    fail_call(thread, EFAULT);
   } catch (const CallError& error) {
-    thread.answer(-error.number);
+    fail_call(thread, error.number);
   }
 }
 

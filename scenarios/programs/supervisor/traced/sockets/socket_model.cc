@@ -76,13 +76,7 @@ class SocketModel : public Model {
       return true;
     IpSocket* const socket = network_.find(thread, call.int_arg(0));
     if (socket == nullptr) return unix_.handle(thread, call);
-    try {
-      return handle_ip_call({call, program_, thread, network_, *socket});
-    } catch (...) {
-      thread.poll_deadline.reset();  // the call may fail after a wait
-      thread.bytes_written = 0;
-      throw;
-    }
+    return handle_ip_call({call, program_, thread, network_, *socket});
   }
   void take(const Note& note) override { network_.take(note); }
   void settle() override { network_.poll(); }

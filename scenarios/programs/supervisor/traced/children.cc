@@ -34,7 +34,8 @@ void pin_to_core(pid_t thread, int core) {
 
 }  // namespace
 
-Children::Children(std::chrono::milliseconds hang_after) : hang_after_(hang_after) {
+Children::Children(std::chrono::milliseconds hang_after, unsigned steps_on_one_core)
+    : hang_after_(hang_after), steps_on_one_core_(steps_on_one_core) {
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   ::sched_getaffinity(0, sizeof allowed_cores_, &allowed_cores_);
   std::signal(SIGCHLD, SIG_DFL);
@@ -62,11 +63,15 @@ Children::~Children() {
 
 void Children::begin_step() {
   cpu_time_before_.reset();
+  if (steps_ % steps_on_one_core_ != 0) return;
   core_ = ::sched_getcpu();
   pin_to_core(0, core_);
 }
 
-void Children::end_step() { ::sched_setaffinity(0, sizeof allowed_cores_, &allowed_cores_); }
+void Children::end_step() {
+  if (++steps_ % steps_on_one_core_ == 0)
+    ::sched_setaffinity(0, sizeof allowed_cores_, &allowed_cores_);
+}
 
 void Children::move_to_own_core(pid_t thread, int& core) const {
   if (core != core_) pin_to_core(thread, core = core_);

@@ -13,7 +13,7 @@ namespace plumbline::programs::supervisor {
 // The real processes of the program: waits for them, limits their CPU time, and ends them.
 class Children {
  public:
-  explicit Children(std::chrono::milliseconds hang_after);
+  explicit Children(std::chrono::milliseconds hang_after, unsigned steps_on_one_core = 1);
   Children(const Children&) = delete;
   ~Children();
 
@@ -21,7 +21,7 @@ class Children {
   // Returns the status of waitpid.
   int kill(pid_t process);
   // During a step, the supervisor and the running thread stay on one core, because they take turns
-  // and waking another core is slow. Between steps, the kernel may move the supervisor.
+  // and waking another core is slow. After some steps, the kernel may move the supervisor.
   void begin_step();
   void end_step();
   // `core` is where the thread was last, and is updated.
@@ -38,8 +38,10 @@ class Children {
   void check_cpu_time(pid_t thread);
 
   std::chrono::milliseconds hang_after_;
+  unsigned steps_on_one_core_;
   std::optional<std::chrono::nanoseconds> cpu_time_before_;
   cpu_set_t allowed_cores_{};
+  unsigned steps_ = 0;
   int core_ = -1;
   std::set<pid_t> processes_;
   std::map<pid_t, int> early_;  // statuses that came during a wait for another thread

@@ -1,3 +1,4 @@
+#include <fcntl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -81,6 +82,33 @@ long move_bytes(Program& program, Thread& thread, const Transfer& transfer) {
   return result;
 }
 
+// On a host, a plain read of a socket that need not wait saves the stop of an attempt.
+bool receive_without_attempt(Program& program, Thread& thread, const Transfer& transfer) {
+  const Call& call = transfer.call;
+  const bool is_plain = call.number == SYS_read ||
+                        (call.number == SYS_recvfrom && call.int_arg(3) == 0 && call.args[4] == 0);
+  if (program.host == nullptr || transfer.file.socket == 0 || !is_plain || call.args[2] == 0)
+    return false;
+  const int copy = program.copy_of(thread, call.int_arg(0))->get();
+  char bytes[64 << 10];
+  // The bytes stay in the socket if there are too many, or if the thread's address is bad.
+  const long size =
+      ::recv(copy, bytes, std::min(call.args[2], sizeof bytes), MSG_DONTWAIT | MSG_PEEK);
+  const long result = size < 0 ? -errno : size;
+  if (size == 0 || size == sizeof bytes ||
+      (result == -EAGAIN && (::fcntl(copy, F_GETFL) & O_NONBLOCK) == 0))
+    return false;
+  thread.poll_deadline.reset();
+  if (size > 0) {
+    thread.write(call.args[1], {bytes, static_cast<std::size_t>(size)});
+    ::recv(copy, bytes, size, MSG_DONTWAIT);
+    program.scheduler.wake({Event::kFiles});
+  }
+  size > 0 ? program.scheduler.count_progress() : program.scheduler.count_empty_poll();
+  thread.answer(result);
+  return true;
+}
+
 bool give_input(Program& program, Thread& thread, CommandId command, Buffer buffer) {
   const auto streams = program.streams.standard.find(command);
   if (streams == program.streams.standard.end()) return false;
@@ -129,7 +157,7 @@ void handle_read(Program& program, Thread& thread, const Call& call) {
   } else if (kind == FileKind::kSignals || timer != nullptr) {
     read_records(program, thread, transfer, timer);
   } else if (kind != FileKind::kNeverBlocks) {
-    move_bytes(program, thread, transfer);
+    if (!receive_without_attempt(program, thread, transfer)) move_bytes(program, thread, transfer);
   } else if (program.scheduler.is_starting() || program.host != nullptr) {
     program.scheduler.count_progress();  // so that one more library causes no nap
   }

@@ -50,9 +50,9 @@ bool stops_on_host(int call) {
       SYS_fstat, SYS_statfs, SYS_fstatfs, SYS_pwrite64, SYS_pwritev, SYS_ftruncate, SYS_fallocate,
       SYS_fsync, SYS_fdatasync, SYS_msync, SYS_mmap, SYS_mprotect,
       // processes
-      SYS_getuid, SYS_geteuid, SYS_getresuid, SYS_getgid, SYS_getegid, SYS_getresgid, SYS_getgroups,
-      SYS_setuid, SYS_setreuid, SYS_setresuid, SYS_setfsuid, SYS_setgid, SYS_setregid,
-      SYS_setresgid, SYS_setfsgid, SYS_setgroups};
+      SYS_signalfd, SYS_signalfd4, SYS_getuid, SYS_geteuid, SYS_getresuid, SYS_getgid, SYS_getegid,
+      SYS_getresgid, SYS_getgroups, SYS_setuid, SYS_setreuid, SYS_setresuid, SYS_setfsuid,
+      SYS_setgid, SYS_setregid, SYS_setresgid, SYS_setfsgid, SYS_setgroups};
   return calls.contains(call);
 }
 

@@ -41,6 +41,7 @@ struct Host {
   std::vector<Note> notes = {};                     // for the simulator, at the end of the step
   std::vector<std::unique_ptr<Model>> models = {};  // in the order of Note::Topic
   std::set<std::string> machine_files = {};         // that the simulator knows of
+  bool has_signalfd = false;                        // which only its own process can poll
 };
 
 // hosts_loop.cc: answers `open` and each later step. Returns the exit status.

@@ -16,6 +16,7 @@ namespace plumbline::programs::supervisor {
 namespace {
 
 constexpr std::chrono::seconds kHangAfter(20);
+constexpr unsigned kStepsOnOneCore = 256;
 
 struct Incarnation {
   Incarnation(const Note& open, const Note& step, std::uint64_t seed, Children& children)
@@ -100,7 +101,7 @@ class AllHosts {
   }
 
   const Note& open_;
-  Children children_{kHangAfter};
+  Children children_{kHangAfter, kStepsOnOneCore};
   Namespaces shared_;
   std::map<std::uint64_t, Namespaces> namespaces_;  // also of hosts that are down, for their files
   std::map<std::uint64_t, Incarnation> running_;

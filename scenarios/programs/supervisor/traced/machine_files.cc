@@ -72,7 +72,7 @@ std::string stat_text(const Program& program, const Thread& thread) {
   set(14, program.cpu_time_of(thread.process) / kTick);
   set(18, 20 + thread.settings.nice);
   set(19, thread.settings.nice);
-  set(22, kUptimeAtStart / kTick);
+  set(22, (kUptimeAtStart + thread.started) / kTick);
   set(23, kProcessBytes);
   set(24, kProcessBytes / kPageBytes);
   return fmt::format("{}\n", fmt::join(fields, " "));

@@ -148,10 +148,10 @@ void mount_names(std::int64_t servers) {
   }
 }
 
-int hold(const char* path) {
+Descriptor hold(const char* path) {
   const int file = ::open(path, O_RDONLY | O_CLOEXEC);
   require(file >= 0, std::string("open ") + path);
-  return file;
+  return Descriptor(file);
 }
 
 }  // namespace
@@ -183,13 +183,9 @@ Namespaces::Namespaces()
     : namespaces_{hold("/proc/self/ns/mnt"), hold("/proc/self/ns/net"), hold("/proc/self/ns/ipc")},
       root_(hold("/")) {}
 
-Namespaces::~Namespaces() {
-  for (const int file : namespaces_) ::close(file);
-  ::close(root_);
-}
-
 void Namespaces::enter() const {
-  for (const int file : namespaces_) require(::setns(file, 0) == 0, "enter a namespace");
+  for (const Descriptor& file : namespaces_)
+    require(::setns(file.get(), 0) == 0, "enter a namespace");
 }
 
 void Namespaces::enter_new_host() const {
@@ -202,6 +198,8 @@ void Namespaces::enter_new_host() const {
   }
 }
 
-std::string Namespaces::root() const { return fmt::format("/proc/{}/fd/{}", ::getpid(), root_); }
+std::string Namespaces::root() const {
+  return fmt::format("/proc/{}/fd/{}", ::getpid(), root_.get());
+}
 
 }  // namespace plumbline::programs::supervisor

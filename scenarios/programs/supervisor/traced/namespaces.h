@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <string>
 
+#include "scenarios/programs/supervisor/traced/descriptor.h"
+
 namespace plumbline::programs::supervisor {
 
 // Makes this process root of a user namespace, in which the machine's files are read-only. Returns
@@ -16,8 +18,6 @@ void leave_machine(std::int64_t servers);
 class Namespaces {
  public:
   Namespaces();
-  Namespaces(const Namespaces&) = delete;
-  ~Namespaces();
 
   void enter() const;
   // Enters new namespaces, which begin with the mounts of these.
@@ -26,8 +26,8 @@ class Namespaces {
   std::string root() const;
 
  private:
-  std::array<int, 3> namespaces_;
-  int root_;
+  std::array<Descriptor, 3> namespaces_;
+  Descriptor root_;
 };
 
 }  // namespace plumbline::programs::supervisor

@@ -1,16 +1,24 @@
+#include <sys/epoll.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
-#include <cstring>
 #include <utility>
 
 #include "scenarios/programs/supervisor/traced/calls.h"
+#include "scenarios/programs/supervisor/traced/host.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
 
 constexpr long kEpollPwait2 = 441;  // older headers lack its name
+constexpr int kEventsMax = 4096;
+
+bool is_epoll(const Call& call) {
+  return call.number == SYS_epoll_wait || call.number == SYS_epoll_pwait ||
+         call.number == kEpollPwait2;
+}
 
 // Three calls reduce their timeout by the time that has passed.
 void store_time_left(const Program& program, const Thread& thread, std::optional<Nanos> deadline) {
@@ -50,6 +58,7 @@ std::vector<pollfd> files_of_select(const Thread& thread, const Call& call) {
 
 // REQUIRES: the kernel has accepted the call.
 std::vector<pollfd> files_of(const Thread& thread, const Call& call) {
+  if (is_epoll(call)) return {{call.int_arg(0), POLLIN, 0}};
   switch (call.number) {
     case SYS_poll:
     case SYS_ppoll: {
@@ -59,11 +68,35 @@ std::vector<pollfd> files_of(const Thread& thread, const Call& call) {
     }
     case SYS_select:
     case SYS_pselect6: return files_of_select(thread, call);
-    case SYS_epoll_wait:
-    case SYS_epoll_pwait:
-    case kEpollPwait2: return {{call.int_arg(0), POLLIN, 0}};
     default: return {};
   }
+}
+
+// Collects the events of an epoll in the thread's place, and returns their number or -1.
+int give_events(Program& program, Thread& thread, const Call& call) {
+  epoll_event events[kEventsMax];
+  const int count = ::epoll_wait(program.copy_of(thread, call.int_arg(0))->get(), events,
+                                 std::min(call.int_arg(2), kEventsMax), 0);
+  if (count <= 0) return count;
+  thread.write(call.args[1], {reinterpret_cast<const char*>(events), count * sizeof(epoll_event)});
+  thread.answer(count);
+  return count;
+}
+
+// Servers wait in epoll most of the time. On a host that takes one stop, where attempts take four.
+bool wait_without_attempt(Program& program, Thread& thread, const Call& endless,
+                          std::optional<Nanos> deadline) {
+  if (program.host == nullptr || program.host->has_signalfd || !is_epoll(endless)) return false;
+  const int count = give_events(program, thread, endless);
+  if (count > 0) program.scheduler.count_glance(Scheduler::kEmptyPoll);
+  if (count != 0) return count > 0;
+  wait_for_files(program, thread, files_of(thread, endless), deadline);
+  thread.on_wake = [=, &program, &thread](WokenBy cause) {
+    if (cause == WokenBy::kDeadline) return thread.answer(0);
+    if (!program.host->has_signalfd && give_events(program, thread, endless) > 0) return;
+    if (thread.attempt(endless) == Tracee::kBlocked) thread.poll_deadline = deadline;
+  };
+  return true;
 }
 
 // `endless` is the thread's call without its timeout, so that the kernel's clock plays no part.
@@ -71,6 +104,7 @@ std::vector<pollfd> files_of(const Thread& thread, const Call& call) {
 long handle_poll(Program& program, Thread& thread, const Call& endless,
                  std::optional<Nanos> deadline, bool unblocks_signals) {
   if (thread.poll_deadline) deadline = std::exchange(thread.poll_deadline, {});
+  if (!unblocks_signals && wait_without_attempt(program, thread, endless, deadline)) return 0;
   const long result = thread.attempt(endless);
   if (result != Tracee::kBlocked) {
     // Some runtimes poll stderr before each write.
@@ -105,18 +139,12 @@ void wait_for_files(Program& program, Thread& thread, const std::vector<pollfd>&
   program.scheduler.wait({Event::kReady, thread.id}, deadline);
   if (deadline && deadline <= program.scheduler.now()) return;
   for (const pollfd& file : files) {
-    if (file.fd < 0) continue;
-    const int copy = borrow_descriptor(program, thread, file.fd);
-    if (copy < 0) throw cannot_trace(std::string("pidfd_getfd: ") + std::strerror(errno));
-    program.watches.add(thread.id, {copy, file.events, 0});
+    if (file.fd >= 0) program.watches.add(thread.id, program.copy_of(thread, file.fd), file.events);
   }
 }
 
 int borrow_descriptor(Program& program, const Thread& thread, int descriptor) {
-  const long process = ::syscall(SYS_pidfd_open, program.real_pids.at(thread.process), 0);
-  const long copy = ::syscall(SYS_pidfd_getfd, process, descriptor, 0);
-  ::close(static_cast<int>(process));
-  return static_cast<int>(copy);
+  return ::dup(program.copy_of(thread, descriptor)->get());
 }
 
 bool handle_poll_call(Program& program, Thread& thread, const Call& call) {

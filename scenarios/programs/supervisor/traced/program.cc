@@ -72,6 +72,7 @@ void Program::start_command(CommandId command, const Invocation& invocation, std
   scheduler.add(id);
   Thread& thread = threads.emplace(id, Thread{first, id, id}).first->second;
   thread.command = command;
+  thread.started = scheduler.now();
   on_exec(thread);
 }
 
@@ -194,6 +195,8 @@ void Program::on_call(Thread& thread) {
   const Call call = thread.call();
   scheduler.begin_call();
   if (host != nullptr) {
+    if (std::exchange(thread.last_call, call.number) != call.number) thread.repeats_of_call = -1;
+    ++thread.repeats_of_call;
     hash_of_calls = combine(combine(hash_of_calls, thread.id), call.number);
     for (const auto& model : host->models) {
       if (model->handle(thread, call)) return;
@@ -218,6 +221,7 @@ void Program::on_clone(Thread& thread, bool is_vfork) {
   const ThreadId id = ids.last = unused_id(ids.last + 1);
   Thread child{{children, tid}, id, thread.process, thread.parent};
   child.command = thread.command;
+  if (host != nullptr) child.started = scheduler.now();
   child.scratch = thread.scratch;
   child.settings = thread.settings;
   child.creator = flags & CLONE_THREAD ? thread.creator : thread.id;

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -62,6 +63,10 @@ struct Thread : Tracee {
   int death_signal = 0;
   Nanos cpu_time_of_ended = 0;  // in the first thread: of the other threads that have ended
   CommandId command = 0;
+  // Only on a host.
+  Nanos started = 0;
+  long last_call = -1;
+  long repeats_of_call = 0;
 };
 
 struct SignalTimer {
@@ -127,6 +132,9 @@ class Program {
   // it returns one that the kernel never uses, so that no call reaches a stranger.
   pid_t real_id(ThreadId id) const;
   Nanos cpu_time_of(ThreadId process) const;
+  std::shared_ptr<Descriptor> copy_of(const Thread& thread, int descriptor) {
+    return streams.copy_of(real_pids.at(thread.process), descriptor);
+  }
 
   Host* host = nullptr;  // null for a Maelstrom node
   Scheduler scheduler;

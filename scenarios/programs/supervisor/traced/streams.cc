@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <sys/ioctl.h>
+#include <sys/syscall.h>
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -61,6 +62,21 @@ OpenFile Streams::look_up(pid_t thread, int descriptor) const {
     if (const auto kind = streams.kind_of(file)) found = {*kind, file.st_ino, 0, command};
   }
   return known_[{thread, descriptor}] = found;
+}
+
+std::shared_ptr<Descriptor> Streams::copy_of(pid_t process, int descriptor) {
+  std::shared_ptr<Descriptor>& copy = copies_[{process, descriptor}];
+  if (copy && copy->get() >= 0) return copy;
+  const Descriptor owner(static_cast<int>(::syscall(SYS_pidfd_open, process, 0)));
+  const long number = ::syscall(SYS_pidfd_getfd, owner.get(), descriptor, 0);
+  if (number < 0 && (errno != EBADF || owner.get() < 0))
+    throw cannot_trace(fmt::format("pidfd_getfd: {}", std::strerror(errno)));
+  return copy = std::make_shared<Descriptor>(static_cast<int>(number));
+}
+
+void Streams::forget_files() {
+  known_.clear();
+  copies_.clear();
 }
 
 std::optional<FileKind> StandardStreams::kind_of(const struct stat& file) const {

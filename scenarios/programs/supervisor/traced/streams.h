@@ -6,10 +6,13 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+
+#include "scenarios/programs/supervisor/traced/descriptor.h"
 
 namespace plumbline::programs::supervisor {
 
@@ -63,12 +66,15 @@ class Streams {
   FileKind kind_of(pid_t thread, int descriptor) const { return look_up(thread, descriptor).kind; }
   // Remembers its answers until forget_files(), which must follow each close of a descriptor.
   OpenFile look_up(pid_t thread, int descriptor) const;
-  void forget_files() { known_.clear(); }
+  // A copy of the descriptor, or -1, which is remembered in the same way.
+  std::shared_ptr<Descriptor> copy_of(pid_t process, int descriptor);
+  void forget_files();
 
   std::map<CommandId, StandardStreams> standard;
 
  private:
   mutable std::map<std::pair<pid_t, int>, OpenFile> known_;
+  std::map<std::pair<pid_t, int>, std::shared_ptr<Descriptor>> copies_;
 };
 
 }  // namespace plumbline::programs::supervisor

@@ -4,25 +4,16 @@
 
 #include <cerrno>
 #include <set>
+#include <utility>
 
 namespace plumbline::programs::supervisor {
 
-Watches::~Watches() {
-  for (const pollfd& copy : copies_) ::close(copy.fd);
-}
-
-void Watches::add(ThreadId thread, pollfd copy) {
-  copies_.push_back(copy);
-  threads_.push_back(thread);
+void Watches::add(ThreadId thread, std::shared_ptr<Descriptor> copy, short events) {
+  watches_.push_back({thread, std::move(copy), events});
 }
 
 void Watches::remove(ThreadId thread) {
-  for (auto i = std::ssize(threads_) - 1; i >= 0; --i) {
-    if (threads_[i] != thread) continue;
-    ::close(copies_[i].fd);
-    copies_.erase(copies_.begin() + i);
-    threads_.erase(threads_.begin() + i);
-  }
+  std::erase_if(watches_, [&](const Watch& watch) { return watch.thread == thread; });
 }
 
 void Watches::wake(Scheduler& scheduler, ThreadId thread) {
@@ -31,10 +22,12 @@ void Watches::wake(Scheduler& scheduler, ThreadId thread) {
 }
 
 void Watches::wake_ready(Scheduler& scheduler) {
-  if (copies_.empty() || TEMP_FAILURE_RETRY(::poll(copies_.data(), copies_.size(), 0)) == 0) return;
+  std::vector<pollfd> files;
+  for (const Watch& watch : watches_) files.push_back({watch.copy->get(), watch.events, 0});
+  if (files.empty() || TEMP_FAILURE_RETRY(::poll(files.data(), files.size(), 0)) == 0) return;
   std::set<ThreadId> ready;
-  for (std::size_t i = 0; i < copies_.size(); ++i) {
-    if (copies_[i].revents != 0) ready.insert(threads_[i]);
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    if (files[i].revents != 0) ready.insert(watches_[i].thread);
   }
   for (const ThreadId thread : ready) wake(scheduler, thread);
 }

@@ -2,9 +2,11 @@
 
 #include <poll.h>
 
+#include <memory>
 #include <vector>
 
 #include "scenarios/programs/supervisor/scheduler.h"
+#include "scenarios/programs/supervisor/traced/descriptor.h"
 
 namespace plumbline::programs::supervisor {
 
@@ -12,20 +14,20 @@ namespace plumbline::programs::supervisor {
 // which is much cheaper than to let each thread try its call again.
 class Watches {
  public:
-  Watches() = default;
-  Watches(const Watches&) = delete;
-  ~Watches();
-
-  // Takes over the descriptor.
-  void add(ThreadId thread, pollfd copy);
+  void add(ThreadId thread, std::shared_ptr<Descriptor> copy, short events);
   void remove(ThreadId thread);
   // These two end the wait for Event::kReady.
   void wake(Scheduler& scheduler, ThreadId thread);
   void wake_ready(Scheduler& scheduler);
 
  private:
-  std::vector<pollfd> copies_;
-  std::vector<ThreadId> threads_;  // for each copy
+  struct Watch {
+    ThreadId thread;
+    std::shared_ptr<Descriptor> copy;
+    short events;
+  };
+
+  std::vector<Watch> watches_;
 };
 
 }  // namespace plumbline::programs::supervisor

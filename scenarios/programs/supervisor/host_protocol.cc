@@ -1,5 +1,6 @@
 #include "scenarios/programs/supervisor/host_protocol.h"
 
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -67,6 +68,9 @@ void send_notes(int socket, const std::vector<Note>& notes) {
 std::vector<Note> receive_notes(int socket) {
   std::string frame;  // the two ends take turns, so nothing follows it
   while (frame.size() < sizeof(std::size_t) || frame.size() < load<std::size_t>(frame.data())) {
+    // A wait in read would also be woken when the other end takes our bytes.
+    pollfd input{socket, POLLIN, 0};
+    ::poll(&input, 1, -1);
     char piece[32 << 10];
     const ssize_t size = TEMP_FAILURE_RETRY(::read(socket, piece, sizeof piece));
     if (size <= 0) return {};

@@ -66,6 +66,16 @@ class Machine(Hosted):
         run = self.on_hosts("1:mkfifo /run/pipe; echo >/run/pipe")
         self.assertRegex(run.stderr, "refused: .*named pipe /run/pipe")
 
+    def test_a_mount_in_tmp_stays_readable(self):
+        self.output("1:true")
+        script = ('mount -t tmpfs own "$1" && echo text >"$1/old" && '
+                  'exec "$0" "1:cat $1/old && touch $1-new && ! touch $1/new"')
+        with tempfile.TemporaryDirectory(dir="/tmp") as folder:
+            run = subprocess.run(["unshare", "-Urm", "sh", "-c", script, given.on_hosts, folder],
+                                 text=True, capture_output=True, check=False)
+            self.assertEqual((run.returncode, run.stdout), (0, "text\n"), run.stderr)
+            self.assertFalse(os.path.exists(f"{folder}-new"))
+
     def test_a_limit_on_namespaces_is_named(self):
         self.output("1:true")
         # The limit belongs to the new namespace of `unshare`.

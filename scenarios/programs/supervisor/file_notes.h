@@ -29,7 +29,7 @@ enum class FileVerb : std::uint8_t {
   kFull,         // id or text
   kReadFailed,   // id; a: the offset
   kWriteFailed,  // id; a: the offset; b: the size
-  // Thread `b` waits for kDone.
+  // From here on, thread `b` waits for kDone.
   kSync,  // id or text; a: 1 for fdatasync
   kSyncAll,
   kBeforeRename,  // text

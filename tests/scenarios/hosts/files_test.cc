@@ -1,6 +1,8 @@
 #include <gtest/gtest.h>
 
-#include <functional>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
 #include <memory>
 #include <set>
 #include <string>
@@ -25,7 +27,7 @@ class Files : public testing::Test, public sim::Interceptor {
   void SetUp() override {
     const auto stop = [](NodeId, const std::string&, const std::string& text) { FAIL() << text; };
     auto all =
-        Hosts::open(simulation, {.servers = 2, .host_folders = {"/var/cache"}, .on_stop = stop});
+        Hosts::open(simulation, {.servers = 2, .host_folders = host_folders, .on_stop = stop});
     if (!all && all.error().detail.starts_with("cannot create a user namespace"))
       GTEST_SKIP() << all.error().detail;
     simulation.add_node(kServer, "n1",
@@ -68,6 +70,7 @@ class Files : public testing::Test, public sim::Interceptor {
   sim::Hold* hold_parcel(const sim::Parcel&) override { return nullptr; }
   bool takes_unusual_path(NodeId, std::string_view) override { return false; }
 
+  std::vector<std::string> host_folders;
   std::string kill_at;
   sim::Simulation simulation{{}};
 };
@@ -221,14 +224,38 @@ TEST_F(Files, AnArmedCrashStrikesWithoutASync) {
   EXPECT_FALSE(simulation.is_up(kServer));
 }
 
-TEST_F(Files, ChangesInHostFoldersGoToTheDisk) {
-  EXPECT_EQ(run("cd /var/cache; mkdir own; echo a >own/t; mv own/t own/f; chown 5 own; sync own/f"),
-            "");
+TEST_F(Files, OnlyASendBeforeTheSyncIsAMoment) {
+  simulation.add_node(NodeId(2), "n2", {});
+  kill_at = "unsynced-send";
+  EXPECT_EQ(run("send() { bash -c 'echo >/dev/udp/n2/9'; sleep 1; echo sent; }; echo a >f; sync f; "
+                "send; echo b >>f; send"),
+            "sent\n");
+  EXPECT_FALSE(simulation.is_up(kServer));
+}
+
+class FilesInHostFolder : public Files {
+ protected:
+  FilesInHostFolder() {
+    host_folders = {::mkdtemp(folder.data())};
+    for (const char* name : {"/f", "/g"}) std::ofstream(folder + name) << "old\n";
+  }
+  ~FilesInHostFolder() override { std::filesystem::remove_all(folder); }
+  std::string run_there(const std::string& command) {
+    return run("cd '" + folder + "'; " + command);
+  }
+
+  std::string folder = std::filesystem::absolute("host-folder-XXXXXX");
+};
+
+TEST_F(FilesInHostFolder, ChangesGoToTheDisk) {
+  EXPECT_EQ(run_there("mkdir d; chown 5 d; mv g d; echo new >>f; sync f"),
+            "plumbline: " + folder +
+                "/g belongs to the machine, and returns when the host starts again\n");
   simulation.power_loss(kServer);
-  EXPECT_EQ(run("cd /var/cache; cat own/f; stat -c %u own"), "a\n5\n");
+  EXPECT_EQ(run_there("cat f d/g; stat -c %u d"), "old\nnew\nold\n5\n");
   simulation.kill(kServer);
   simulation.wipe_disk(kServer);
-  EXPECT_EQ(run("test -e /var/cache/own || echo gone"), "gone\n");
+  EXPECT_EQ(run_there("ls; cat f"), "f\ng\nold\n");
 }
 
 TEST_F(Files, AHostCannotChangeTheDiskOfAnother) {

@@ -100,7 +100,7 @@ bool copy_range(Mirror& mirror, Thread& thread, CopyEnd from, CopyEnd to, Word s
 
 void truncate_file(Mirror& mirror, Thread& thread, const Call& call, const PathArgument& where) {
   const off_t old_size = find_file(mirror.program, thread, call, where).status.st_size;
-  if (thread.attempt(call) != 0) return;
+  if (thread.complete(call) != 0) return;
   RealFile file = find_file(mirror.program, thread, call, where);
   if (file.status.st_nlink == 0) return;
   mirror.report_size(file, file.status.st_size);

@@ -24,6 +24,12 @@ void log_read_only(Program& program, const std::string& path) {
                 ", which is read-only; use $DATA or $TMPDIR, or name its folder in HOST_FOLDERS");
 }
 
+// In HOST_FOLDERS, the disk has only what the host has added or changed.
+void log_if_of_machine(Program& program, const RealFile& file, const std::string& path) {
+  if (file.record == nullptr && S_ISREG(file.status.st_mode))
+    warn_once(program, path + " belongs to the machine, and returns when the host starts again");
+}
+
 // The last step of each change of a name, because the thread may have to wait.
 void change_folder(Mirror& mirror, Thread& thread, const std::string& path) {
   RealFile folder = find_parent(path);
@@ -52,15 +58,11 @@ bool open_file(Mirror& mirror, Thread& thread, const Call& call) {
   const std::string path = locate(mirror.program, thread, call, {0, 1});
   const bool has_no_name = (flags & O_TMPFILE) == O_TMPFILE;
   const RealFile old = find_file(path);
-  // The kernel would wait for a reader in real time.
-  if (S_ISFIFO(old.status.st_mode) && old.path().starts_with('/') &&
-      (old.record == nullptr || (flags & (O_RDWR | O_NONBLOCK)) == 0))
-    throw refused("open for the named pipe " + old.path(), "use pipe or socketpair");
   if (old.exists() && !has_no_name &&
       (!S_ISREG(old.status.st_mode) || old.path().starts_with("/proc/")))
     return false;
   // Before Linux 6.6, a file in memory refuses O_DIRECT. The flag makes nothing durable.
-  const long descriptor = thread.attempt(call.with(2, flags & ~Word{O_DIRECT}));
+  const long descriptor = thread.complete(call.with(2, flags & ~Word{O_DIRECT}));
   if (descriptor == -EROFS) log_read_only(mirror.program, thread.read_text(call.args[1]));
   if (descriptor < 0) return true;
   RealFile file = find_file(thread.path_of(static_cast<int>(descriptor)));
@@ -81,7 +83,7 @@ void add_name(Mirror& mirror, Thread& thread, const Call& call, const PathArgume
   // On a full ext4, an empty file still fits, but a directory needs a block.
   if ((call.number == SYS_mkdir || call.number == SYS_mkdirat) && mirror.free_bytes() == 0)
     mirror.require_space(find_parent(path), find_file(path).exists());
-  const long result = thread.attempt(call);
+  const long result = thread.complete(call);
   if (result == -EROFS) log_read_only(mirror.program, thread.read_text(call.args[where.path]));
   if (result != 0) return;
   RealFile file = find_file(path, /*follows_link=*/false);
@@ -97,8 +99,9 @@ void remove_name(Mirror& mirror, Thread& thread, const Call& call, const PathArg
       find_file(locate(mirror.program, thread, call, where), /*follows_link=*/false);
   const std::string path = file.path();
   const std::optional<std::string> name = mirror.name_on_disk(file);
-  if (thread.attempt(call) != 0) return;
+  if (thread.complete(call) != 0) return;
   if (name) mirror.host.notes.push_back(file_note(FileVerb::kRemove, 0, *name));
+  if (name) log_if_of_machine(mirror.program, file, path);
   mirror.release(file);
   change_folder(mirror, thread, path);
 }
@@ -111,13 +114,14 @@ void rename_now(Mirror& mirror, Thread& thread, const Call& call, const std::str
   const std::string old_path = moved.path();
   const std::optional<std::string> old_name = mirror.name_on_disk(moved);
   // A rename between two names of one file does nothing.
-  if (thread.attempt(call) != 0 || moved.path() == old_path) return;
+  if (thread.complete(call) != 0 || moved.path() == old_path) return;
   const std::string path = moved.path();
   const auto finish = [&mirror, &thread, path] { change_folder(mirror, thread, path); };
   mirror.touch(old_folder);
   if (!old_name) return finish();
   const std::string name = mirror.name_on_disk(moved).value();
   mirror.host.notes.push_back(file_note(FileVerb::kRename, 0, *old_name, 0, 0, name));
+  log_if_of_machine(mirror.program, moved, old_path);
   mirror.release(replaced);
   RealFile file = find_file(path, /*follows_link=*/false);
   mirror.track(file);

@@ -78,7 +78,7 @@ void Tracee::answer(long result) {
   registers_.rax = result;
 }
 
-long Tracee::attempt(const Call& call) {
+long Tracee::replace_call(const Call& call, bool may_block) {
   const user_regs_struct before = registers_;
   user_regs_struct& r = change_registers();
   r.orig_rax = call.number;
@@ -86,8 +86,8 @@ long Tracee::attempt(const Call& call) {
   // To the call, the pending interrupt looks like a signal: it does what it can at once, and
   // returns where it would sleep. The interrupt then stops the thread before the kernel restarts
   // the call.
-  ::ptrace(PTRACE_INTERRUPT, tid_, 0, 0);
-  resume_within_call(PTRACE_CONT);
+  if (may_block) ::ptrace(PTRACE_INTERRUPT, tid_, 0, 0);
+  resume_within_call(may_block ? PTRACE_CONT : PTRACE_SYSCALL);
   long result = static_cast<long>(r.rax);
   if (result == -EINTR || result == kRestartLater) result = kBlocked;
   change_registers() = before;

@@ -1,6 +1,7 @@
 #include "sim/disk_state.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "nodes/base/hash.h"
 
@@ -216,10 +217,19 @@ void DiskState::evict_lost() {
 
 DiskState DiskState::copy() const {
   std::map<std::uint64_t, std::shared_ptr<Inode>> copies;
-  std::map<const Attributes*, std::shared_ptr<Attributes>> attributes;
+  // Each original with its copy, by the id of its file; 0 for directories.
+  std::map<std::uint64_t, std::vector<std::pair<const Attributes*, std::shared_ptr<Attributes>>>>
+      attributes;
+  const auto copy_attributes = [&](const Name& name) {
+    auto& known = attributes[name.is_directory() ? 0 : name.file->id()];
+    for (const auto& [original, copied] : known) {
+      if (original == name.attributes.get()) return copied;
+    }
+    return known.emplace_back(name.attributes.get(), std::make_shared<Attributes>(*name.attributes))
+        .second;
+  };
   const auto detach = [&](Name& name) {
-    if (const Attributes* const own = name.attributes.get())
-      name.attributes = attributes.emplace(own, std::make_shared<Attributes>(*own)).first->second;
+    if (name.attributes) name.attributes = copy_attributes(name);
     if (name.is_directory()) return;
     std::shared_ptr<Inode>& file = copies[name.file->id()];
     if (file == nullptr) file = std::make_shared<Inode>(*name.file);

@@ -30,7 +30,7 @@ struct Mounted {
     EXPECT_TRUE(files.sync(yield, file, path, /*is_data_only=*/true).ok());
     return file;
   }
-  void sleep(Duration time) { world.tasks.sleep_until(yield, world.clock.now() + time); }
+  void let_pass(Duration time) { world.tasks.sleep_until(yield, world.clock.now() + time); }
 };
 
 // Such as "f:2a1b " for a file f with the bytes "aab".
@@ -145,7 +145,7 @@ TEST(FileSystem, BytesThatWereCutOffDuringASyncDoNotReturn) {
 TEST(FileSystem, WriteBackSavesAllNamesAndOldBytes) {
   const auto work = [](Mounted& m) {
     m.put("f", "a");
-    m.sleep(FileSystem::kDirtyMax);
+    m.let_pass(FileSystem::kDirtyMax);
     m.put("g", "b");
     m.files.write_back();
   };

@@ -180,8 +180,20 @@ class FilePart final : public Part {
     }
   }
 
+  Status sync_servers(Yield& yield, std::int64_t only) {
+    for (std::int64_t server = 1; server <= link_.options.servers; ++server) {
+      const auto host = link_.running.find(NodeId(server));
+      if (host == link_.running.end() || (only != 0 && server != only)) continue;
+      const auto sync = host->second->launch({.command = {"sync"}, .name = "sync"});
+      while (!sync->status())
+        link_.world.tasks.sleep_until(yield, link_.world.clock.now() + milliseconds(1));
+    }
+    return {};
+  }
+
   Status serve(Yield& yield, const Note& note, const File& file) {
     const FileVerb verb{note.verb};
+    if (verb == FileVerb::kSyncServers) return sync_servers(yield, note.a);
     const bool is_sync = verb == FileVerb::kSync || verb == FileVerb::kSyncAll;
     mark_moment(is_sync                           ? "before-sync"
                 : verb == FileVerb::kBeforeRename ? "before-rename"

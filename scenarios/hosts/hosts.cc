@@ -40,6 +40,7 @@ struct Run : Hosts, std::enable_shared_from_this<Run> {
   Options options;
   SupervisorProcess supervisor;
   bool has_stopped = false;
+  std::map<NodeId, Host*> running;
   std::map<NodeId, std::string> roots;
   std::set<std::string> machine_files;
 };
@@ -49,8 +50,9 @@ class SteppedHost : public Host {
   SteppedHost(std::shared_ptr<Run> run, World& world)
       : run_(std::move(run)),
         world_(world),
-        link_{world, run_->simulation, run_->options,
+        link_{world, run_->simulation, run_->options, run_->running,
               [this](Note note) { send(std::move(note)); }} {
+    run_->running[world.self] = this;
     send(process_note(ProcessVerb::kBoot,
                       {.id = world.random.below(Key("host.seed"), std::uint64_t{1} << 53)}));
     parts_[Note::Topic::kSockets] = make_socket_part(link_);
@@ -59,6 +61,7 @@ class SteppedHost : public Host {
   }
 
   ~SteppedHost() override {
+    run_->running.erase(world_.self);
     if (!has_booted_) return;
     for (const Note& note : exchange({process_note(ProcessVerb::kShutDown)})) {
       if (note.topic != Note::Topic::kProcesses) parts_.at(note.topic)->take_last(note);

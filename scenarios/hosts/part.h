@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 
 #include "scenarios/hosts/hosts.h"
 #include "scenarios/programs/supervisor/host_protocol.h"
@@ -18,6 +19,7 @@ struct Link {
   World& world;
   sim::Simulation& simulation;
   const Options& options;
+  const std::map<NodeId, Host*>& running;
   // Queues a note for a step in a later event of the same instant. What a Part sends from its
   // constructor arrives before any command starts.
   std::function<void(Note)> send;

@@ -32,6 +32,7 @@ enum class FileVerb : std::uint8_t {
   // From here on, thread `b` waits for kDone.
   kSync,  // id or text; a: 1 for fdatasync
   kSyncAll,
+  kSyncServers,   // from a client; a: the server, or 0 for all
   kBeforeRename,  // text
   kAfterRename,   // text
 

@@ -22,7 +22,7 @@ constexpr const char* kListFiles =
 
 class Files : public testing::Test, public sim::Interceptor {
  protected:
-  static constexpr NodeId kServer{1};
+  static constexpr NodeId kServer{1}, kClient{9};
 
   void SetUp() override {
     const auto stop = [](NodeId, const std::string&, const std::string& text) { FAIL() << text; };
@@ -30,17 +30,18 @@ class Files : public testing::Test, public sim::Interceptor {
         Hosts::open(simulation, {.servers = 2, .host_folders = host_folders, .on_stop = stop});
     if (!all && all.error().detail.starts_with("cannot create a user namespace"))
       GTEST_SKIP() << all.error().detail;
-    simulation.add_node(kServer, "n1",
-                        [hosts = all.value()](World& world) { return hosts->boot(world); });
+    for (const NodeId node : {kServer, kClient})
+      simulation.add_node(node, "n" + std::to_string(node.value),
+                          [hosts = all.value()](World& world) { return hosts->boot(world); });
     simulation.set_interceptor(this);
   }
 
   // Starts the host if it is down, and returns what the command prints.
-  std::string run(const std::string& command) {
-    simulation.start(kServer);
+  std::string run(const std::string& command, NodeId node = kServer) {
+    simulation.start(node);
     std::string text;
     const auto process =
-        static_cast<Host*>(simulation.node(kServer))
+        static_cast<Host*>(simulation.node(node))
             ->launch({.command = {"sh", "-ec", "cd /run/plumbline-hosts/n1/data; " + command},
                       .on_log = [&](std::string_view bytes) { text += bytes; }});
     simulation.run_until([&] { return process->status().has_value(); },
@@ -90,6 +91,16 @@ TEST_F(Files, ACopyOfTheDiskRebuildsAllFiles) {
   simulation.kill(kServer);
   simulation.wipe_disk(kServer);
   EXPECT_EQ(run("find ."), ".\n");
+}
+
+TEST_F(Files, AClientCanSyncTheDiskOfAServer) {
+  for (const std::string command : {"sync -f .", "sync f", "sync"}) {
+    run("printf '" + command + "' >f");
+    EXPECT_EQ(run("sync -f /tmp ../../n2/data", kClient), "");
+    EXPECT_NE(durable("f"), command);
+    EXPECT_EQ(run(command, kClient), "");
+    EXPECT_EQ(durable("f"), command);
+  }
 }
 
 TEST_F(Files, RandomCallsLeaveTheDiskEqualToTheFolder) {

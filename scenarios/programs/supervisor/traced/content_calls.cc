@@ -148,6 +148,11 @@ void sync_file(Mirror& mirror, Thread& thread, const Call& call) {
   } else if (mirror.is_on_disk(file)) {
     mirror.sync_all(thread);
   }
+  if (mirror.host.is_server()) return;
+  for (std::int64_t server = 1; server <= mirror.host.servers; ++server) {
+    if (file.path().starts_with(folder_of_host(server) + "/"))
+      mirror.ask(thread, file_note(FileVerb::kSyncServers, 0, "", server));
+  }
 }
 
 void fail_read_by_chance(Mirror& mirror, const Thread& thread, const Call& call) {
@@ -188,7 +193,8 @@ bool handle_content_call(Mirror& mirror, Thread& thread, const Call& call) {
     case SYS_syncfs: sync_file(mirror, thread, call); break;
     case SYS_sync:
       thread.answer(0);
-      if (mirror.host.is_server()) mirror.sync_all(thread);
+      mirror.host.is_server() ? mirror.sync_all(thread)
+                              : mirror.ask(thread, file_note(FileVerb::kSyncServers, 0));
       break;
     default: return false;
   }

@@ -9,8 +9,8 @@
 namespace plumbline::programs::supervisor {
 
 // These differ from the machine's.
-inline constexpr const char* kNameFiles[] = {"/etc/hosts", "/etc/nsswitch.conf",
-                                             "/etc/resolv.conf"};
+inline constexpr const char* kNameFiles[] = {"/etc/hosts", "/etc/nsswitch.conf", "/etc/resolv.conf",
+                                             "/etc/shadow"};
 inline constexpr const char* kHostsFolder = "/run/plumbline-hosts";
 // It has the folder `data`.
 inline std::string folder_of_host(std::int64_t node) {

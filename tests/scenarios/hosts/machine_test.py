@@ -34,6 +34,10 @@ class Machine(Hosted):
                                      "id -u"), ["7", "8 9", "Uid:\t7\t7\t7\t7", "0"])
         self.assertIn("not permitted", self.on_hosts(f"1:{change} setpriv --reuid 0 true").stderr)
 
+    def test_su_works_without_the_passwords_of_the_machine(self):
+        run = self.on_hosts("1:su nobody -s /bin/sh -c 'id -un'")
+        self.assertEqual(run.stdout, "nobody\n", run.stderr)
+
     def test_proc_lists_only_the_processes_of_the_host(self):
         for names in ("/proc/[0-9]*/comm", "[0-9]*/comm"):
             lines = self.output("1:sleep 9 &", "2:sleep 9", f"1:sleep 1; cd /proc; cat {names}; :")
@@ -47,7 +51,7 @@ class Machine(Hosted):
 
     def test_a_seed_decides_all_that_proc_shows(self):
         command = ("1:cat /proc/sys/kernel/random/*id /proc/vmstat /proc/diskstats /proc/mounts "
-                   "/proc/self/sched /proc/self/io; ls /proc /proc/self/task; cd /proc/$$; cat stat")
+                   "/proc/self/sched /proc/self/io; ls /proc /proc/$$/task; cd /proc/$$; cat stat")
         one, same, other = (self.on_hosts("--summary", 1, "--seed", seed, command).stdout
                             for seed in (1, 1, 2))
         self.assertEqual(one, same)

@@ -136,11 +136,21 @@ void mount_temporary(const std::string& folder) {
   for (const fs::path& name : hidden_names()) uncover(folder, name);
 }
 
+// `su` needs an entry for its user, and only the real root could read the machine's.
+std::string accounts_without_passwords() {
+  std::string text;
+  std::ifstream users("/etc/passwd");
+  for (std::string line; std::getline(users, line);)
+    text += line.substr(0, line.find(':')) + ":*:::::::\n";
+  return text;
+}
+
 void mount_names(std::int64_t servers) {
   std::string hosts = "127.0.0.1 localhost\n192.0.2.254 clients\n";
   for (std::int64_t node = 1; node <= servers; ++node)
     hosts += fmt::format("192.0.2.{0} n{0}\n", node);
-  const std::string texts[] = {hosts, "passwd: files\ngroup: files\nhosts: files\n", ""};
+  const std::string texts[] = {hosts, "passwd: files\ngroup: files\nhosts: files\n", "",
+                               accounts_without_passwords()};
   for (int i = 0; const std::string path : kNameFiles) {
     const std::string own = fmt::format("{}/.names{}", kHostsFolder, i);
     require(write_file(own, texts[i++]) && (!fs::exists(path) || bind_mount(own, path)),

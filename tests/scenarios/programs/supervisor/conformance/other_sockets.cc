@@ -90,7 +90,7 @@ HOST_CASE(unix_path) {
 
 HOST_CASE(unix_datagram_to_a_path) {
   for (int& end : ends) end = socket(AF_UNIX, SOCK_DGRAM, 0);
-  bind(ends[0], socket_path(), sizeof kSocketPath);
+  SHOW(bind(ends[0], socket_path(), sizeof kSocketPath));
   in_thread([] { nap(), sendto(ends[1], "ab", 2, 0, socket_path(), sizeof kSocketPath); });
   SHOW(read(ends[0], bytes, 9));
 }

@@ -367,6 +367,7 @@ Result<std::shared_ptr<machine::Machine>> Snapshots::state_of(Yield& yield, log:
 
 void Snapshots::note_replaced() {
   ++replacements_;
+  checkpoint_ = nullptr;  // it would keep all files of the former machine
   applied_bytes_ = 0;
   segments_ = log_.segments_created();
 }

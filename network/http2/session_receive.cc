@@ -4,6 +4,7 @@
 #include <array>
 
 #include "network/http2/session_call.h"
+#include "nodes/base/assert.h"
 
 namespace plumbline::http2 {
 namespace {
@@ -226,6 +227,7 @@ void Session::close(Call& call, std::uint32_t error) {
   unread_ -= call.unread;
   if (call.has_open_headers) headers_by_ = Instant::never();
   calls_.erase(call.id);
+  PLUMB_ASSERT(!calls_.empty() || unread_ + reserved_ == 0, "an idle connection holds no bytes");
 }
 
 }  // namespace plumbline::http2

@@ -81,7 +81,7 @@ mkv::Reply Writer::write(Yield& yield, GroupId group, mkv::Command command, Inst
   if (auto refusal = wait_out_pause(yield, command, deadline)) return *refusal;
   const Place place(*this, group);
   Queue& queue = place.queue_;
-  if (!context_.parts->leads(group) || queue.hand_overs > 0)
+  if (!context_.parts->leads(group) || queue.hand_overs.used() > 0)
     return make_reply(mkv::Reply::ELSEWHERE);
   // Decisions and steps pass a full queue, because requests in it may wait for them.
   mkv::Shape shape;
@@ -92,7 +92,7 @@ mkv::Reply Writer::write(Yield& yield, GroupId group, mkv::Command command, Inst
     if (auto full = place.refusal()) return *full;
     shape = part->shape();
   }
-  ++queue.writes;
+  const Budget::Share open = queue.writes.take();
   // Stages may suspend. The ticket keeps a later write from overtaking this one meanwhile.
   const std::uint64_t ticket = queue.window.take_ticket();
   Staged staged{.status = run_stages(yield, shape, command),
@@ -122,7 +122,6 @@ mkv::Reply Writer::write(Yield& yield, GroupId group, mkv::Command command, Inst
         (command.has_step() && !placement::guarantee_of(reply.shape().policy()).replicated);
     if (must_save) is_safe = context_.save_once(yield, command, mkv::Call::EXECUTE, deadline);
   }
-  --queue.writes;
   // A command that was applied, but is not as safe as promised, has neither succeeded nor failed.
   return is_safe ? reply : make_reply(mkv::Reply::UNKNOWN);
 }
@@ -274,12 +273,11 @@ void Writer::announce_commit(GroupId group) const {
 
 void Writer::hand_over(Yield& yield, GroupId group, Instant deadline, ReplicaId to) {
   const Place place(*this, group);
-  ++place.queue_.hand_overs;
-  while (place.queue_.writes > 0 && context_.pause(yield, kPollEvery * 2, deadline)) {
+  const Budget::Share open = place.queue_.hand_overs.take();
+  while (place.queue_.writes.used() > 0 && context_.pause(yield, kPollEvery * 2, deadline)) {
   }
   if (context_.parts->leads(group))
     context_.node.group(group)->transfer_leadership(to, [](const replica::Reply&) {});
-  --place.queue_.hand_overs;
 }
 
 }  // namespace plumbline::partition

@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "nodes/base/budget.h"
 #include "nodes/partition/context.h"
 #include "nodes/partition/pipeline/window.h"
 
@@ -55,8 +56,8 @@ class Writer {
   };
   struct Queue {
     std::size_t places = 0;
-    std::size_t writes = 0;
-    int hand_overs = 0;
+    Budget writes;
+    Budget hand_overs;
     pipeline::Window<Staged> window;
     std::vector<replica::Proposal> logged;
     std::vector<replica::Proposal> unlogged;

@@ -33,18 +33,17 @@ std::optional<client::Server> Relay::find_leader(const Group& group,
 
 void Relay::forward(const Group& group, client::Server leader, wire::ClientRequest request,
                     TakeReply take) {
-  if (running_ == kRelayedAtOnce)
+  if (running_.used() == kRelayedAtOnce)
     return take(reply_to(request.id(), wire::ClientReply::OVERLOADED));
-  ++running_;
   request.set_is_forwarded(true);
   // Another store may be at the leader's address by now.
   if (group.identity()) request.set_store(group.identity().value);
   world_.tasks.spawn("relay",
                      [this, &group, leader = std::move(leader), request = std::move(request),
-                      take = std::move(take)](Yield& yield) mutable {
+                      take = std::move(take), place = running_.take()](Yield& yield) mutable {
                        wire::ClientReply reply = call(yield, leader, request);
                        reply.set_store(group.identity().value);
-                       --running_;
+                       place.reset();
                        take(std::move(reply));
                      });
 }

@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "nodes/base/budget.h"
 #include "nodes/client/channel.h"
 #include "nodes/replica/group.h"
 
@@ -30,7 +31,7 @@ class Relay {
 
   World& world_;
   std::vector<std::unique_ptr<client::Channel>> idle_;
-  int running_ = 0;
+  Budget running_;
 };
 
 }  // namespace plumbline::replica

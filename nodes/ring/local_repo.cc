@@ -148,12 +148,18 @@ void LocalKVRepo::get_all_no_value(Yield& yield,
 void LocalKVRepo::add_or_update(std::uint64_t stamp, quorum::Origin origin,
                                 std::vector<Entry> entries, Done done) {
   ++counts_.requests;
-  if (waiting_bytes_ > options_.waiting_bytes_max) {
+  if (waiting_bytes_.used() > options_.waiting_bytes_max) {
     ++counts_.errors;
     return done(false);
   }
-  waiting_bytes_ += bytes_of(entries);
-  jobs_.push({stamp, origin, std::move(entries), std::move(done), world_.clock.now()});
+  Budget::Share bytes = waiting_bytes_.take(bytes_of(entries));
+  jobs_.push({stamp,
+              origin,
+              std::move(entries),
+              std::move(done),
+              world_.clock.now(),
+              {},
+              std::move(bytes)});
 }
 
 void LocalKVRepo::run_alone(Yield& yield, const std::function<void(Yield&)>& call) {
@@ -189,7 +195,7 @@ void LocalKVRepo::store(Yield& yield, std::vector<Job> jobs) {
   if (!edits.empty()) marks::may_stall(yield, "ring.copies_admitted");
   commit(yield, edits);
   for (std::size_t i = 0; i < jobs.size(); ++i) {
-    waiting_bytes_ -= bytes_of(jobs[i].entries);
+    jobs[i].bytes.reset();
     ++(stored[i] ? counts_.writes : counts_.errors);
     counts_.time = counts_.time + (world_.clock.now() - jobs[i].called);
     jobs[i].done(static_cast<bool>(stored[i]));

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "nodes/base/budget.h"
 #include "nodes/fiber/sync.h"
 #include "nodes/ring/digests.h"
 #include "nodes/ring/hash_ring/layout.h"
@@ -95,6 +96,7 @@ class LocalKVRepo {
     Done done;
     Instant called;
     std::function<void(Yield&)> alone;
+    Budget::Share bytes = {};
   };
   // What a batch does to one row.
   struct Edit {
@@ -138,7 +140,7 @@ class LocalKVRepo {
   hash_ring::Layout layout_;
   Digests digests_;
   fiber::Channel<Job> jobs_;
-  std::size_t waiting_bytes_ = 0;
+  Budget waiting_bytes_;
   fiber::Event must_count_;
   std::vector<std::function<void()>> view_listeners_;
   std::function<void()> counted_ = [] {};

@@ -16,20 +16,19 @@ void Owner::receive(NodeId from, Message request) {
   if (request.kind == Kind::kWrite || request.kind == Kind::kWriteBack) {
     return store(from, std::move(request));
   }
-  if (open_ >= options_.requests_max) return;  // the sender asks again
-  ++open_;
-  world_.tasks.spawn("ring.owner", [this, from, request = std::move(request)](Yield& yield) {
-    Message answer = request.kind == Kind::kCompare ? compare(from)
-                     : request.kind == Kind::kPull  ? pull(yield, request)
-                                                    : get(yield, request);
-    marks::may_stall(yield, "ring.answer_read");
-    --open_;
-    // Under a later view, the node may have removed what it was asked for.
-    if (request.stamp != local_.stamp()) answer = {.kind = answer.kind, .refused = true};
-    answer.stamp = request.stamp;
-    answer.call = request.call;
-    remote_.send(from, std::move(answer));
-  });
+  if (open_.used() >= options_.requests_max) return;  // the sender asks again
+  world_.tasks.spawn(
+      "ring.owner", [this, from, request = std::move(request), place = open_.take()](Yield& yield) {
+        Message answer = request.kind == Kind::kCompare ? compare(from)
+                         : request.kind == Kind::kPull  ? pull(yield, request)
+                                                        : get(yield, request);
+        marks::may_stall(yield, "ring.answer_read");
+        // Under a later view, the node may have removed what it was asked for.
+        if (request.stamp != local_.stamp()) answer = {.kind = answer.kind, .refused = true};
+        answer.stamp = request.stamp;
+        answer.call = request.call;
+        remote_.send(from, std::move(answer));
+      });
 }
 
 // A joining node without the members' fence could take a version that was deleted long ago.

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 
+#include "nodes/base/budget.h"
 #include "nodes/ring/local_repo.h"
 #include "nodes/ring/remote_repo.h"
 
@@ -29,7 +30,7 @@ class Owner {
   const Options& options_;
   LocalKVRepo& local_;
   RemoteKVRepo& remote_;
-  std::size_t open_ = 0;  // reads
+  Budget open_;  // reads
 };
 
 }  // namespace plumbline::ring

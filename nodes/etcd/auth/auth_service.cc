@@ -150,12 +150,11 @@ GrpcStatus AuthService::authenticate(Yield& yield, http2::ServerCall& call) {
 
 GrpcStatus AuthService::run_bcrypt(Yield& yield, const http2::ServerCall& call,
                                    const std::function<void()>& work) {
-  if (passwords_ == kPasswordsMax) return failure_of({.how = replica::Ended::kOverloaded});
-  ++passwords_;
+  if (passwords_.used() == kPasswordsMax) return failure_of({.how = replica::Ended::kOverloaded});
+  const Budget::Share place = passwords_.take();
   const fiber::Lock turn(bcrypt_, yield);
   const bool is_awaited = !call.over();
   if (is_awaited) world_.workers.run(yield, [&] { work(); });
-  --passwords_;
   return is_awaited ? GrpcStatus() : GrpcStatus{GrpcCode::kCancelled, "the client has left"};
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "network/http2/server.h"
+#include "nodes/base/budget.h"
 #include "nodes/etcd/auth/account_options.h"
 #include "nodes/etcd/auth/account_requests.h"
 #include "nodes/etcd/auth/guard.h"
@@ -44,7 +45,7 @@ class AuthService {
   const Guard& guard_;
   const AccountOptions& options_;
   fiber::Mutex bcrypt_;
-  std::size_t passwords_ = 0;
+  Budget passwords_;
 };
 
 }  // namespace plumbline::etcd

@@ -187,6 +187,7 @@ void Watches::remove(Stream& stream, Number number) {
   ranges_.remove(watcher.selection.keys, number);
   stream.range_bytes -= bytes_of(watcher.selection.keys);
   stream.watchers.erase(watcher.id);
+  PLUMB_ASSERT(!stream.watchers.empty() || stream.range_bytes == 0);
   stream.behind.erase(number);
   stream.for_progress.erase(number);
   stream.ahead.erase(number);

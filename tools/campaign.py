@@ -225,6 +225,29 @@ def problems_of(campaign: Campaign) -> list[tuple[int, str]]:
     return problems
 
 
+def unmet_pairs(campaign: Campaign) -> list[str]:
+    """The options and faults of each store that were in some seed, but never in the same one."""
+    met: dict[str, dict[str, set[str]]] = {}
+    for suite in passing_suites(campaign.suites):
+        if not campaign.result_of(suite):
+            continue
+        scenarios = [json.loads(file.read_text()) for file in suite.rglob("*.json")]
+        stores = {one.get("name"): one.get("system", "map") for one in scenarios}
+        lines = (campaign.out_of(suite) / "results.jsonl").read_text().split("\n")[:-1]
+        for seed in map(json.loads, lines):
+            struck = {kind for kind, tally in seed.get("faults", {}).items() if tally["struck"]}
+            for option, value in seed.get("options", {}).items():
+                if value:
+                    store = stores.get(seed["scenario"], suite.name)
+                    met.setdefault(store, {}).setdefault(option, set()).update(struck)
+    return [
+        f"{store}: {option} never met {fault}\n"
+        for store, options in sorted(met.items())
+        for option, struck in sorted(options.items())
+        for fault in sorted(set().union(*options.values()) - struck)
+    ]
+
+
 def report(campaign: Campaign) -> int:
     results = {
         suite.name: result
@@ -236,6 +259,9 @@ def report(campaign: Campaign) -> int:
     counts = ["seeds", "passed", "failed", "indeterminate", "operations"]
     print(markdown_table(["suite", *counts, "simulated time", "CPU time"], rows))
     print(f"\nThe first seed is {campaign.first_seed}.")
+    unmet, file = unmet_pairs(campaign), campaign.folder / "unmet.txt"
+    file.write_text("".join(unmet))
+    print(f"Pairs of an option and a fault that never met: {len(unmet)}, in {file}")
     problems = problems_of(campaign)
     passed = f"All suites pass, and the {len(campaign.controls())} controls fail as they must."
     print("\n" + ("\n".join(text for _, text in problems) or passed))

@@ -97,6 +97,15 @@ class Campaign(unittest.TestCase):
         self.assertEqual(self.seeds(), [7, 8])
         self.assertIn("from seed 0x7", self.campaign("2", "--seed-base=9", status=2))
 
+    def test_options_and_faults_that_never_met_are_listed(self):
+        self.add("b", {**CALM, "options": {"upgrade": 1}})
+        pause = {"id": 1, "kind": "pause", "at_us": 500_000, "duration_us": 1000, "nodes": [1]}
+        self.add("c", {**CALM, "faults": [pause]})
+        self.campaign("1")
+        unmet = (self.path / "out/campaign/unmet.txt").read_text()
+        self.assertIn("map: upgrade never met pause", unmet)
+        self.assertNotIn("nodes", unmet)
+
     def test_builds_are_not_mixed(self):
         self.campaign("1")
         (self.path / "program").write_text("#!/bin/false\n")

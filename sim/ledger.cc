@@ -11,14 +11,13 @@ void Ledger::begin(const void* handle, Request request) {
 }
 
 void Ledger::end(const void* handle, TrueTime now, marks::Answer answer, std::string_view detail) {
-  constexpr std::size_t kDetailBytes = 200;
+  constexpr std::size_t kDetailBytes = 400;
   const auto found = open_.extract(std::bit_cast<std::uintptr_t>(handle));
   if (!found) return;
   Request& request = requests_[found.mapped()];
   request.ended = now;
   request.answer = answer;
-  if (answer == marks::Answer::kFailed || answer == marks::Answer::kNone)
-    request.detail = detail.substr(0, kDetailBytes);
+  if (answer != marks::Answer::kServed) request.detail = detail.substr(0, kDetailBytes);
 }
 
 void Ledger::note_end_of(NodeId client, TrueTime now) {

@@ -80,9 +80,17 @@ void mark_end(const Client* client, int status, const Bytes& body) {
   if (!marks::are_read()) return;
   // 501 and 505 answer a request that the server does not know.
   const bool has_failed = status == 429 || (status >= 500 && status != 501 && status != 505);
-  if (has_failed)
-    marks::end_request(client, marks::Answer::kFailed, std::to_string(status) + " " + body);
-  marks::end_request(client, status < 400 ? marks::Answer::kServed : marks::Answer::kDeclined);
+  if (status < 400) return marks::end_request(client, marks::Answer::kServed);
+  marks::end_request(client, has_failed ? marks::Answer::kFailed : marks::Answer::kDeclined,
+                     std::to_string(status) + " " + body);
+}
+
+// The reason of a refusal follows its head, and the caller of a stream does not wait for it.
+void mark_head(const Client* client, const Reply& reply, const Bytes& received) {
+  const bool has_body = reply.header("content-length") == std::to_string(received.size()) ||
+                        received.ends_with("0\r\n\r\n");
+  if (reply.status < 400 || has_body) return mark_end(client, reply.status, received);
+  marks::end_request(client, marks::Answer::kNone);
 }
 
 }  // namespace
@@ -167,7 +175,7 @@ Reply Client::begin(Yield& yield, const Request& request, Instant deadline) {
   drop();
   Reply reply = ask(yield, request, deadline);
   if (reply.status == 0) return reply;
-  mark_end(this, reply.status, connection_->received);  // the reason of a refusal follows its head
+  mark_head(this, reply, connection_->received);
   const SizeLimits endless{limits_.head_bytes, std::numeric_limits<std::size_t>::max()};
   if (expect_body(request, reply, endless, connection_->body)) return reply;
   return fail(std::move(reply), "the length of the answer is malformed");

@@ -144,6 +144,7 @@ ClientCall Client::begin(Yield& yield, const std::string& method, const CallOpti
     marks::begin_request(call.state_.get(), server_.host, method);
     return call;
   }
+  if (problem.empty()) problem = "the connection has ended";
   marks::end_request(&problem, marks::Answer::kFailed, problem);
   return ClientCall(GrpcStatus{GrpcCode::kUnavailable, std::move(problem)});
 }

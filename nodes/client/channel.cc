@@ -41,8 +41,7 @@ void mark_request(const void* handle, const Server& server, const wire::ClientRe
 void mark_reply(const void* handle, const wire::ClientReply& reply) {
   if (!marks::are_read()) return;
   std::string answer = wire::ClientReply::Result_Name(reply.result());
-  if (reply.result() == wire::ClientReply::OVERLOADED && !reply.detail().empty())
-    answer += ": " + reply.detail();
+  if (!reply.detail().empty()) answer += ": " + reply.detail();
   marks::end_request(handle, class_of(reply), answer);
 }
 

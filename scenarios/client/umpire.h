@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "nodes/base/ids.h"
@@ -31,6 +32,10 @@ class Umpire {
   virtual TrueTime last_round() = 0;
   // Whether the client has sent a valid form of request before, but not in the last round.
   virtual bool has_forms_left(std::uint32_t client) = 0;
+  // The client begins its operation `n`.
+  virtual void note_operation(std::uint32_t /*client*/, std::uint64_t /*n*/) {}
+  // An earlier operation that has sent such a form. Each is returned only once.
+  virtual std::optional<std::uint64_t> next_to_repeat(std::uint32_t /*client*/) { return {}; }
 };
 
 }  // namespace plumbline::scenarios

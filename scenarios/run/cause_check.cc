@@ -13,16 +13,9 @@ namespace {
 
 using marks::Answer;
 
-constexpr std::size_t kUnluckyInARow = 5;
+constexpr const char* kAmongFaults = "a request is not served while faults or losses go on";
 constexpr int kStepsOfRequest = 20;
 constexpr Duration kLookAtServiceEvery = milliseconds(100);
-constexpr Duration kRestartMax = milliseconds(100);
-
-bool has_any_of(const std::string& text, const std::vector<std::string>& parts) {
-  return parts.empty() || std::ranges::any_of(parts, [&](const std::string& part) {
-           return text.find(part) != std::string::npos;
-         });
-}
 
 // The model may refuse the other functions: a comparison fails, or a lock is taken.
 bool has_no_refusal(checker::Function function) {
@@ -36,20 +29,12 @@ const ClientSlot& client_of(const SimCluster& cluster, const sim::Request& reque
   return cluster.clients().at(request.client.value - SimCluster::kFirstClient);
 }
 
-bool has_timed_out(const sim::Request& failed) {
-  return has_any_of(failed.detail, {"in time", "time limit", "timed out"});
-}
-
 // As at the last attempt of an operation, which gets what is left of its time.
 bool has_hardly_waited(const sim::Request& failed, const Scenario& scenario) {
   const Duration step = microseconds(scenario.network.latency_us.high + scenario.disk.sync_us.high +
                                      scenario.cluster.apply_pause_us.low);
-  return has_timed_out(failed) &&
+  return has_any_of(failed.detail, {"in time", "time limit", "timed out"}) &&
          failed.ended - failed.began < milliseconds(100) + step * kStepsOfRequest;
-}
-
-bool has_timed_out_connecting(const sim::Request& failed) {
-  return has_any_of(failed.detail, {"no connection"}) && has_timed_out(failed);
 }
 
 // At its limit, a node closes the connection that has been idle longest, and a request may cross
@@ -64,40 +49,44 @@ bool has_crossed_a_closing(const sim::Request& failed, const SimCluster& cluster
       });
 }
 
-// The request that finds old damage is answered first, and then its server restarts by itself.
-bool has_found_damage(const sim::Request& failed, SimCluster& cluster) {
-  return failed.server && cluster.disk_was_damaged(failed.server) &&
-         cluster.excuses()
-             .touched_between(failed.ended, failed.ended + kRestartMax)
-             .contains(failed.server);
+// Until the faults end, the network of most seeds loses or delays some messages, and some clients
+// stall.
+bool is_left_to_chance(const sim::Request& failed, const SimCluster& cluster) {
+  const Scenario& scenario = cluster.scenario();
+  const TrueTime end = TrueTime{} + final_phase_of(scenario);
+  if (client_of(cluster, failed).spec.stall_ppm.low != 0)
+    return failed.began < end + settling_time(scenario);
+  // What was delayed before the end may still be on its way.
+  return failed.began <= end + microseconds(scenario.network.slow_latency_us.low) &&
+         (scenario.network.loss_ppm.low != 0 || scenario.network.slow_ppm.low != 0);
 }
 
-// The attempts, and then the operations that have succeeded or that no attempt explains.
-std::vector<sim::Request> requests_of(const SimCluster& cluster) {
+// The failed operations that no attempt explains.
+std::vector<sim::Request> bare_failures_of(const SimCluster& cluster) {
   const std::vector<sim::Request>& attempts = cluster.simulation().ledger().requests();
-  std::vector<sim::Request> all = attempts;
+  std::vector<sim::Request> all;
   for (const checker::Operation& one : cluster.recorder().history().operations) {
+    const bool is_refused = one.outcome == checker::Outcome::kFail;
+    if (one.outcome == checker::Outcome::kOk || (is_refused && !has_no_refusal(one.function)))
+      continue;
     sim::Request whole{NodeId(SimCluster::kFirstClient + one.process - 1),
                        NodeId(),
                        std::string(one.name()),
                        TrueTime{one.invoked_at},
                        TrueTime{one.returned_at},
-                       Answer::kServed};
+                       Answer::kFailed,
+                       one.note().str()};
     // A refusal within an answer is for the workload's model to judge.
     const auto explains = [&](const sim::Request& attempt) {
       return attempt.client == whole.client && attempt.answer != Answer::kNone &&
-             (attempt.answer != Answer::kServed || one.outcome == checker::Outcome::kFail) &&
-             attempt.ended >= whole.began && attempt.began <= whole.ended;
+             (attempt.answer != Answer::kServed || is_refused) && attempt.ended >= whole.began &&
+             attempt.began <= whole.ended;
     };
-    if (one.outcome != checker::Outcome::kOk) {
-      const bool is_refused = one.outcome == checker::Outcome::kFail;
-      whole.answer = Answer::kFailed;
-      whole.detail = one.note().str();
-      if (whole.detail == "the client ended" || whole.detail == "the run ended") continue;
-      if ((is_refused && !has_no_refusal(one.function)) || std::ranges::any_of(attempts, explains))
-        continue;
-      if (whole.detail.empty()) whole.detail = is_refused ? "refused" : "outcome unknown";
-    }
+    if (whole.detail == "the client ended" || whole.detail == "the run ended" ||
+        std::ranges::any_of(attempts, explains))
+      continue;
+    if (whole.detail.empty()) whole.detail = is_refused ? "refused" : "outcome unknown";
+    if (!is_refused && !is_unanswered(whole)) whole.detail += "; outcome unknown";
     all.push_back(std::move(whole));
   }
   return all;
@@ -116,6 +105,17 @@ void CauseCheck::after_event() {
   if (absent_.empty() || absent_.rbegin()->second != absent) absent_[cluster_.now()] = absent;
   const Needs needs = cluster_.needs();
   if (needs_.empty() || needs_.rbegin()->second != needs) needs_[cluster_.now()] = needs;
+}
+
+void CauseCheck::note_facts(NodeId node) {
+  const Reasons* const reasons = cluster_.system().reasons.get();
+  if (reasons == nullptr || !node || node.value >= SimCluster::kFirstClient) return;
+  Facts now;
+  if (cluster_.simulation().node(node) != nullptr) {
+    for (const auto& observe : reasons->observers) observe(cluster_, node, now);
+  }
+  auto& changes = facts_[node];
+  if (changes.empty() || changes.rbegin()->second != now) changes.emplace(cluster_.now(), now);
 }
 
 // Its server and all that it needs were healthy, also in the settling time before.
@@ -175,43 +175,66 @@ bool CauseCheck::is_allowed(const sim::Request& failed, const Allowance& allowan
          std::ranges::any_of(cluster_.simulation().ledger().requests(), is_cause);
 }
 
-// Until the faults end, the network of most seeds loses or delays some messages, and some clients
-// stall. That explains single failures, but not a form that keeps failing.
-bool CauseCheck::is_chance(const sim::Request& failed) {
-  const Scenario& scenario = cluster_.scenario();
-  const TrueTime end = TrueTime{} + final_phase_of(scenario);
-  if (client_of(cluster_, failed).spec.stall_ppm.low != 0)
-    return failed.began < end + settling_time(scenario);
-  // What was delayed before the end may still be on its way.
-  if (failed.began > end + microseconds(scenario.network.slow_latency_us.low)) return false;
-  if (scenario.network.loss_ppm.low == 0 && scenario.network.slow_ppm.low == 0) return false;
-  if (has_timed_out_connecting(failed)) return true;  // no server has seen its form
-  std::vector<TrueTime>& row = failures_in_a_row_[failed.form];
-  row.push_back(failed.began);
-  return row.size() <= kUnluckyInARow || failed.began < row.front() + settling_time(scenario);
+bool CauseCheck::count(const std::string& excuse) const {
+  cluster_.excuses().count(excuse);
+  return true;
 }
 
-bool CauseCheck::has_cause(const sim::Request& failed) {
-  Excuses& excuses = cluster_.excuses();
-  const auto count = [&](const std::string& excuse) {
-    excuses.count(excuse);
-    return true;
-  };
-  if (!was_spared(failed)) {
-    if (excuses.excuses_between(Excuse::kFailedRequest, NodeId(), failed.began, failed.ended))
+bool CauseCheck::has_allowance(const sim::Request& failed, bool only_outages) const {
+  return std::ranges::any_of(cluster_.system().allowances, [&](const Allowance& one) {
+    return one.only_outages == only_outages && is_allowed(failed, one) && count(one.name);
+  });
+}
+
+bool CauseCheck::has_excuse_without_fault(const sim::Request& failed) const {
+  if (is_left_to_chance(failed, cluster_)) return count(kAmongFaults);
+  if (has_allowance(failed, /*only_outages=*/true)) return true;
+  if (has_crossed_a_closing(failed, cluster_))
+    return count("a full node closes an idle connection");
+  return has_hardly_waited(failed, cluster_.scenario()) &&
+         count("a client gives up within a few round trips");
+}
+
+bool CauseCheck::may_lack_nodes(const sim::Request& failed) const {
+  // The request that finds old damage fails first, and then its server restarts by itself.
+  const bool is_damaged = failed.server && cluster_.disk_was_damaged(failed.server);
+  sim::Request longer = failed;
+  if (is_damaged) longer.ended = failed.ended + kLookAtServiceEvery;
+  if (!was_spared(longer)) {
+    if (cluster_.excuses().excuses_between(Excuse::kFailedRequest, NodeId(), longer.began,
+                                           longer.ended))
       return true;
     if (was_out_of_service(failed))
       return count("a request fails because a node is out of service");
   }
-  for (const Allowance& allowance : cluster_.system().allowances) {
-    if (is_allowed(failed, allowance)) return count(allowance.name);
+  return has_excuse_without_fault(failed);
+}
+
+bool CauseCheck::may_be_unavailable(const sim::Request& failed) const {
+  if (cluster_.excuses().is_among_faults(failed.began, failed.ended)) return count(kAmongFaults);
+  return may_lack_nodes(failed);
+}
+
+std::optional<std::string> CauseCheck::find_objection(const sim::Request& failed) const {
+  const Reasons none;
+  const Reasons& reasons = cluster_.system().reasons ? *cluster_.system().reasons : none;
+  const Refused refused{failed, cluster_, *this, facts_};
+  std::optional<std::string> untrue;
+  for (const Reason& reason : reasons.all) {
+    if (!failed.server || !has_any_of(failed.detail, reason.answers)) continue;
+    if (reason.was_true(refused)) return std::nullopt;
+    untrue = "but it is not true that " + reason.claim;
   }
-  if (has_found_damage(failed, cluster_)) return count("a request finds damage on a disk");
-  if (has_crossed_a_closing(failed, cluster_))
-    return count("a full node closes an idle connection");
-  if (has_hardly_waited(failed, cluster_.scenario()))
-    return count("a client gives up within a few round trips");
-  return is_chance(failed) && count("a request fails by a chance loss, delay or stall");
+  if (untrue) return untrue;
+  const bool is_silence = is_unanswered(failed) || (reasons.has_model && !failed.server);
+  if (reasons.has_model && !is_silence) {
+    if (reasons.has_model(refused)) return std::nullopt;
+    return "which is no reason that a model judges";
+  }
+  if (failed.answer == Answer::kDeclined ||
+      (is_silence ? may_be_unavailable(failed) : may_lack_nodes(failed)))
+    return std::nullopt;
+  return "although no fault explains that";
 }
 
 std::optional<Violation> CauseCheck::judge() {
@@ -219,22 +242,26 @@ std::optional<Violation> CauseCheck::judge() {
     cluster_.excuses().skip("failed requests, because a majority of the disks is damaged");
     return std::nullopt;
   }
-  for (const sim::Request& one : requests_of(cluster_)) {
-    // The testbed's operator is a fault, and no client.
-    if (one.client.value >= SimCluster::kFirstClient + cluster_.clients().size()) continue;
-    if (one.answer == Answer::kServed) failures_in_a_row_.erase(one.form);
-    if (one.answer != Answer::kFailed || has_cause(one)) continue;
-    const sim::Simulation& simulation = cluster_.simulation();
-    return Violation{.property = "failure-has-cause",
-                     .sentence = simulation.name(one.client) + " sent " + one.form +
-                                 (one.server ? " to " + simulation.name(one.server) : "") + " at " +
-                                 seconds_text(one.began) + ", and it failed at " +
-                                 seconds_text(one.ended) + " with " + quote_json(one.detail) +
-                                 ", although no fault explains that",
-                     .at = one.ended,
-                     .event = cluster_.event_recorded_at(one.ended),
-                     .stuck = one.form + " fails without a cause",
-                     .cause = one.form.substr(one.form.starts_with('/') ? 1 : 0)};
+  const sim::Simulation& simulation = cluster_.simulation();
+  const std::vector<sim::Request> operations = bare_failures_of(cluster_);
+  for (const auto* const requests : {&simulation.ledger().requests(), &operations}) {
+    for (const sim::Request& one : *requests) {
+      // The testbed's operator is a fault, and no client.
+      if (one.client.value >= SimCluster::kFirstClient + cluster_.clients().size()) continue;
+      if (one.answer == Answer::kServed || one.answer == Answer::kNone) continue;
+      const std::optional<std::string> objection = find_objection(one);
+      if (!objection || has_allowance(one, /*only_outages=*/false)) continue;
+      return Violation{.property = "failure-has-cause",
+                       .sentence = simulation.name(one.client) + " sent " + one.form +
+                                   (one.server ? " to " + simulation.name(one.server) : "") +
+                                   " at " + seconds_text(one.began) + ", and it failed at " +
+                                   seconds_text(one.ended) + " with " + quote_json(one.detail) +
+                                   ", " + *objection,
+                       .at = one.ended,
+                       .event = cluster_.event_recorded_at(one.ended),
+                       .stuck = one.form + " fails without a cause",
+                       .cause = one.form.substr(one.form.starts_with('/') ? 1 : 0)};
+    }
   }
   return std::nullopt;
 }

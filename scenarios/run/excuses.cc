@@ -12,6 +12,8 @@ namespace plumbline::scenarios {
 namespace {
 
 constexpr Duration kTimeForLastOperations = seconds(3);
+// The same choices may lead to another request, because the state has changed.
+constexpr std::size_t kOriginalsPerForm = 3;
 
 // A fault excuses only what its nodes do while it lasts.
 struct Terms {
@@ -121,8 +123,10 @@ TrueTime Excuses::last_round() {
   const Scenario& scenario = cluster_.scenario();
   if (!scenario.strict || last_round_ != TrueTime::never()) return last_round_;
   TrueTime calm = handlings_.rbegin()->first;
-  for (const FaultPeriod& period : cluster_.fault_periods())
-    calm = std::max(calm, std::min(period.ended, cluster_.now()));
+  for (FaultPeriod period : cluster_.fault_periods()) {
+    period.ended = std::min(period.ended, cluster_.now());
+    calm = std::max(calm, last_effect_of(period));
+  }
   const Duration settling = settling_time(scenario);
   if (scenario.mode == Mode::kSafety ||
       settling + kTimeForLastOperations > milliseconds(scenario.quiet_ms) ||
@@ -130,27 +134,69 @@ TrueTime Excuses::last_round() {
     skip("the last round of a client");
     return TrueTime::never();
   }
+  overtime_ = late_effects_ = std::max(Duration(), calm - cluster_.now());
   return last_round_ = std::max(
              calm + settling, cluster_.now() + microseconds(scenario.network.slow_latency_us.low));
 }
 
-bool Excuses::has_forms_left(std::uint32_t client) {
-  std::map<std::string_view, bool> is_repeated;
+bool Excuses::is_among_faults(TrueTime from, TrueTime to) const {
+  from = TrueTime{from.ns - settling_time(cluster_.scenario()).ns};
+  bool has_begun = false;
+  bool goes_on = false;
+  for (const FaultPeriod& period : cluster_.fault_periods()) {
+    if (!can_hinder_requests(period.fault.kind)) continue;
+    has_begun |= period.started <= to;
+    goes_on |= last_effect_of(period) >= from;
+  }
+  return has_begun && goes_on;
+}
+
+std::map<std::string_view, std::vector<TrueTime>> Excuses::forms_left(std::uint32_t client) const {
+  std::map<std::string_view, std::vector<TrueTime>> sent;
   for (const sim::Request& one : cluster_.simulation().ledger().requests()) {
     if (one.client.value != SimCluster::kFirstClient + client - 1) continue;
     const bool is_valid =
         one.answer == marks::Answer::kServed || one.answer == marks::Answer::kFailed;
-    if (is_valid || one.began > last_round_) is_repeated[one.form] = one.began > last_round_;
+    if (is_valid || one.began > last_round_) sent[one.form].push_back(one.began);
   }
   for (const checker::Operation& one : cluster_.recorder().history().operations) {
-    if (one.process == client) is_repeated[one.name()] = one.invoked_at > last_round_.ns;
+    if (one.process == client) sent[one.name()].push_back(TrueTime{one.invoked_at});
   }
-  return std::ranges::any_of(is_repeated, [](const auto& form) { return !form.second; });
+  std::erase_if(sent, [this](const auto& form) { return form.second.back() > last_round_; });
+  return sent;
+}
+
+bool Excuses::has_forms_left(std::uint32_t client) { return !forms_left(client).empty(); }
+
+void Excuses::note_operation(std::uint32_t client, std::uint64_t n) {
+  if (cluster_.scenario().strict) operations_[client].begun[cluster_.now()] = n;
+}
+
+std::optional<std::uint64_t> Excuses::next_to_repeat(std::uint32_t client) {
+  auto& [begun, repeated, since] = operations_[client];
+  if (!since) since = cluster_.now();
+  overtime_ = std::max(overtime_, late_effects_ + (cluster_.now() - *since));
+  if (!cluster_.system().repeats_choices) return std::nullopt;
+  for (const auto& [form, times] : forms_left(client)) {
+    std::set<std::uint64_t> tried;
+    for (auto at = times.rbegin(); at != times.rend() && tried.size() < kOriginalsPerForm; ++at) {
+      const auto after = begun.upper_bound(*at);
+      if (after == begun.begin()) break;
+      const std::uint64_t original = std::prev(after)->second;
+      if (repeated.insert(original).second) return original;
+      tried.insert(original);
+    }
+  }
+  return std::nullopt;
 }
 
 void Excuses::add_to(RunResult& result) const {
   result.excuses = used_;
   result.skipped = skipped_;
+  for (const auto& [client, own] : operations_) {
+    if (own.repeats_since && !forms_left(client).empty())
+      ++result.skipped["a form of request that the last round cannot repeat"];
+  }
 }
 
 }  // namespace plumbline::scenarios

@@ -2,8 +2,11 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "scenarios/client/umpire.h"
 #include "scenarios/run/run_result.h"
@@ -26,6 +29,12 @@ class Excuses final : public Umpire {
   void skip(const std::string& check) override { ++skipped_[check]; }
   TrueTime last_round() override;
   bool has_forms_left(std::uint32_t client) override;
+  void note_operation(std::uint32_t client, std::uint64_t n) override;
+  std::optional<std::uint64_t> next_to_repeat(std::uint32_t client) override;
+  // By how much the last round extends the run, so that it takes no time from the recovery.
+  Duration overtime() const { return overtime_; }
+  // Whether this time overlaps that from the first fault until the last one has settled.
+  bool is_among_faults(TrueTime from, TrueTime to) const;
 
   // A node was started or stopped, or members have changed. That explains failures as a fault does.
   void note_handling(NodeId node = {});  // by default, all nodes
@@ -38,10 +47,22 @@ class Excuses final : public Umpire {
   void add_to(RunResult& result) const;
 
  private:
+  struct Operations {
+    std::map<TrueTime, std::uint64_t> begun;
+    std::set<std::uint64_t> repeated;
+    std::optional<TrueTime> repeats_since;
+  };
+
+  // When the client has sent each form that the last round lacks.
+  std::map<std::string_view, std::vector<TrueTime>> forms_left(std::uint32_t client) const;
+
   const SimCluster& cluster_;
   std::multimap<TrueTime, NodeId> handlings_;
   std::map<NodeId, TrueTime> starts_;
   TrueTime last_round_ = TrueTime::never();
+  Duration late_effects_;  // by which the last round begins later
+  Duration overtime_;
+  std::map<std::uint32_t, Operations> operations_;  // by client
   std::map<std::string, std::uint64_t> used_;
   std::map<std::string, std::uint64_t> skipped_;
 };

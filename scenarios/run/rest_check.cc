@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "nodes/base/budget.h"
 #include "sim/disk_state.h"
 
 namespace plumbline::scenarios {
@@ -15,13 +16,22 @@ constexpr std::uint64_t kSpareObjects = 2;
 constexpr Duration kPinsKeptFor = seconds(120);
 constexpr const char* kOfClients = "connections of clients";
 constexpr const char* kOfNodes = "connections of nodes";
-constexpr const char* kOnlyForClients[] = {kOfClients, "bytes of memory for clients",
-                                           "waiters for memory", "open exports"};
+constexpr const char* kOnlyForRequests[] = {"bytes of memory for clients", "waiters for memory",
+                                            "open exports", Budget::kNameInBooks};
+
+std::optional<std::string> find_held_for_requests(const sim::Holdings& held) {
+  for (const char* const name : kOnlyForRequests) {
+    const auto found = held.find(name);
+    if (found != held.end() && found->second != 0)
+      return "still has " + std::to_string(found->second) + " " + name;
+  }
+  return std::nullopt;
+}
 
 sim::Holdings read_books(const SimCluster& cluster, NodeId node) {
   const sim::Simulation& simulation = cluster.simulation();
   sim::Holdings held = simulation.holdings(node);
-  held[kOfNodes] = 0;
+  held[kOfNodes] = held[kOfClients] = 0;
   for (const NodeId peer : simulation.connections_of(node))
     ++held[peer.value >= SimCluster::kFirstClient && !simulation.is_up(peer) ? kOfClients
                                                                              : kOfNodes];
@@ -36,16 +46,18 @@ std::string last_segment_of(const SimCluster& cluster, NodeId node) {
   return last;
 }
 
-// What a node may hold beyond twice of what it holds after a restart. A leak grows with the
-// operations of the run, and soon exceeds this.
-std::uint64_t spare_of(const std::string& name, const sim::Holdings& held, std::size_t nodes) {
+// What a node may hold beyond what it holds after a restart, which is `fresh`.
+std::uint64_t spare_of(const std::string& name, const sim::Holdings& held, std::uint64_t fresh,
+                       std::size_t nodes) {
   // A node opens connections and tables when it needs them. Each connection has its tasks, also the
   // few from a node to itself.
   if (name == kOfNodes) return 4 * nodes;
   if (name.starts_with("tasks ")) return 8 + held.at(kOfNodes);
   if (name == "open files") return held.at("files");
   if (name == "timers") return kSpareTimers;
-  return name == "bytes on its disk" ? 256 << 10 : kSpareObjects;
+  // An engine may merge its tables when it starts.
+  if (name == "bytes on its disk") return fresh + (256 << 10);
+  return kSpareObjects + (name == "files" ? fresh : 0);
 }
 
 Violation violation_at_rest(const SimCluster& cluster, const char* property, NodeId node,
@@ -72,6 +84,23 @@ void RestCheck::after_event() {
                                  name_of(node) + " " + *deed + " (" + duty.name + ")");
     }
   }
+}
+
+// A client may still poll or watch, so one moment without holdings is enough for each node.
+bool RestCheck::has_checked_idle_nodes(const std::set<NodeId>& outside) {
+  if (!idle_since_) idle_since_ = cluster_.now();
+  for (const NodeId node : cluster_.nodes()) {
+    if (were_idle_.contains(node) || outside.contains(node) || !cluster_.is_up(node) ||
+        !cluster_.is_in_service(node))
+      continue;
+    if (const auto kept = find_held_for_requests(cluster_.simulation().holdings(node))) {
+      if (cluster_.now() < *idle_since_ + kRestWithin) return false;
+      cluster_.recorder().object("books-balance",
+                                 "with idle clients, " + name_of(node) + " " + *kept);
+    }
+    were_idle_.insert(node);
+  }
+  return true;
 }
 
 void RestCheck::begin(const std::set<NodeId>& outside) {
@@ -129,12 +158,10 @@ void RestCheck::look(TrueTime until) {
 }
 
 std::optional<Violation> RestCheck::find_unrest(NodeId node, const sim::Holdings& held) const {
-  for (const char* const name : kOnlyForClients) {
-    const auto found = held.find(name);
-    if (found == held.end() || found->second == 0) continue;
-    return violation_at_rest(cluster_, "books-balance", node,
-                             "still has " + std::to_string(found->second) + " " + name);
-  }
+  std::optional<std::string> kept = find_held_for_requests(held);
+  if (const std::uint64_t count = held.at(kOfClients))
+    kept = "still has " + std::to_string(count) + " " + kOfClients;
+  if (kept) return violation_at_rest(cluster_, "books-balance", node, *kept);
   for (const Duty& duty : cluster_.system().duties) {
     if (const auto left = duty.find_undone ? duty.find_undone(cluster_, node) : std::nullopt)
       return violation_at_rest(cluster_, "work-is-done", node, *left + " (" + duty.name + ")");
@@ -153,7 +180,7 @@ void RestCheck::compare_with_restart() {
     }
     for (const auto& [name, count] : books.held) {
       if (violation_ ||
-          count <= 2 * fresh[name] + spare_of(name, books.held, cluster_.nodes().size()))
+          count <= fresh[name] + spare_of(name, books.held, fresh[name], cluster_.nodes().size()))
         continue;
       violation_ =
           violation_at_rest(cluster_, "books-balance", node,

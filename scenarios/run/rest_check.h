@@ -12,9 +12,10 @@ namespace plumbline::scenarios {
 // The checks `work-has-cause`, `work-is-done` and `books-balance` of a strict run. The last two
 // follow its last operation:
 //
-// 1. The clients end. The nodes must then come to rest: they hold nothing for clients, and no Duty
+// 1. While the clients are still connected, the nodes must hold nothing for requests.
+// 2. The clients end. The nodes must then come to rest: they hold nothing for clients, and no Duty
 //    of their system is left to do.
-// 2. If the run restarts them (ReloadCheck), no node may have held much more than it holds now.
+// 3. If the run restarts them (ReloadCheck), no node may have held more than it holds now.
 class RestCheck {
  public:
   // Longer than any store keeps a request of a client that has gone.
@@ -24,8 +25,11 @@ class RestCheck {
 
   // Until begin(), it looks for needless work.
   void after_event();
-  // Nodes that are `outside` need not rest.
+  // Nodes that are `outside` need not rest. The first is called until it returns true.
+  bool has_checked_idle_nodes(const std::set<NodeId>& outside);
   void begin(const std::set<NodeId>& outside);
+  // By how much that wait may extend the run.
+  Duration overtime() const { return idle_since_ ? kRestWithin * 2 : Duration(); }
   bool has_begun() const { return has_begun_; }
   bool is_done() const { return is_done_; }
   // Before and after that restart.
@@ -47,6 +51,8 @@ class RestCheck {
 
   SimCluster& cluster_;
   TrueTime next_look_;
+  std::optional<TrueTime> idle_since_;
+  std::set<NodeId> were_idle_;
   bool has_begun_ = false;
   bool is_done_ = false;
   std::map<NodeId, Books> books_;

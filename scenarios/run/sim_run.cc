@@ -128,6 +128,7 @@ SimRun::SimRun(const RunRequest& request)
     if (details != nullptr) record_node_state(cluster_, node);
     if (checks) damage_.after_event(node);
     if (is_reloading() && restore_ && checks) cluster_.after_event_at_rest(node);
+    if (causes_) causes_->note_facts(node);
     if (is_reloading()) return;
     if (service_) service_->after_event();
     if (causes_) causes_->after_event();
@@ -173,29 +174,35 @@ void SimRun::end_of_faults() {
 sim::Stop SimRun::advance(TrueTime limit, std::uint64_t event) {
   const sim::TimedScope timed;
   sim::Simulation& simulation = cluster_.simulation();
-  const TrueTime asked = limit;
-  limit = std::min(limit, end_);
+  const auto end = [&] {
+    const Duration overtime =
+        rest_ ? cluster_.excuses().overtime() + rest_->overtime() : Duration();
+    return std::min(limit, end_ + overtime);
+  };
   const std::function<bool()> done = [&] {
     if (observer_) observer_();
     begin_next_ending();
     if (in_peace_ && nemesis_.waits_for_members() && all_is_well()) well_at_ = cluster_.now();
     return simulation.events() >= event || finished();
   };
-  while (!futures_.empty() && TrueTime{} + futures_.front().at <= limit) {
+  while (!futures_.empty() && TrueTime{} + futures_.front().at <= end()) {
     const sim::Stop stop = simulation.run_until(done, TrueTime{} + futures_.front().at);
     if (stop != sim::Stop::kTime) return stop;
     begin_future(futures_.front());
     futures_.erase(futures_.begin());
   }
-  const sim::Stop stop = simulation.run_until(done, std::max(limit, simulation.now()));
+  sim::Stop stop = simulation.run_until(done, std::max(end(), simulation.now()));
+  while (stop == sim::Stop::kTime && simulation.now() < end())
+    stop = simulation.run_until(done, end());
   // Once they have begun, the last checks of a strict run have their own limits of time.
-  const bool goes_on = stop == sim::Stop::kTime && rest_ && rest_->has_begun() && asked > limit;
-  return goes_on ? simulation.run_until(done, asked) : stop;
+  const bool goes_on = stop == sim::Stop::kTime && rest_ && rest_->has_begun() && limit > end();
+  return goes_on ? simulation.run_until(done, limit) : stop;
 }
 
 void SimRun::begin_next_ending() {
   if (!is_reloading()) {
     if ((!rest_ && !reload_) || !has_settled()) return;
+    if (rest_ && !rest_->has_checked_idle_nodes(nemesis_.outside())) return;
     end_checks();
     if (rest_) rest_->begin(nemesis_.outside());
   }

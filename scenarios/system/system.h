@@ -27,6 +27,7 @@ struct Options;
 namespace scenarios {
 
 class SimCluster;
+struct Reasons;
 
 // REQUIRES: the node is among the servers.
 const Address& address_of(NodeId node, const std::vector<Server>& servers);
@@ -141,6 +142,8 @@ struct Allowance {
   std::vector<std::string> causes = {};
   std::function<bool(const Scenario& drawn)> applies = {};  // absent: always
   bool needs_fault = false;  // on any node, for a request that needs all of them
+  // It covers missing answers and true outages, but makes no reason of a refusal true.
+  bool only_outages = false;
 };
 
 // Work that a node does by itself when a condition holds. The functions get a node that is up and
@@ -247,6 +250,12 @@ struct System {
   // For a system that runs Scenario::program: checks and completes it. `origin` is the scenario's
   // file. Errors: kInvalid.
   std::function<Status(Scenario&, std::string_view origin)> prepare_program = {};
+
+  // For strict runs: when the system's refusals are true (scenarios/run/reasons.h).
+  std::shared_ptr<const Reasons> reasons = {};
+  // The last round may repeat the random choices of an earlier operation. The workloads must then
+  // take all that is unique from the operation's number, and not from ClientLoop::key_for().
+  bool repeats_choices = false;
 
   const Workload* find_workload(std::string_view workload) const;
 };

@@ -7,7 +7,7 @@ constexpr Duration kPollFaultsOver = milliseconds(100);
 // In peace a client that was held up does not catch up on everything: a few operations show that
 // all is well again.
 constexpr int kOperationsInPeace = 3;
-constexpr Duration kLastRoundMax = seconds(1);
+constexpr Duration kDrawFor = seconds(1);
 constexpr std::int64_t kValuesPerClient = 1'000'000;
 
 }  // namespace
@@ -17,7 +17,9 @@ ClientLoop::ClientLoop(ClientContext context, Pace pace) : context_(context) {
 }
 
 Key ClientLoop::key_for(const char* purpose, std::uint64_t n) const {
-  return Key(purpose).with(context_.slot.id).with(n);
+  const Key key = Key(purpose).with(context_.slot.id);
+  const auto original = originals_.find(n);
+  return original == originals_.end() ? key.with(n) : key.with(original->second).counted();
 }
 
 std::string ClientLoop::key_name(std::uint64_t number) const {
@@ -33,7 +35,15 @@ std::int64_t ClientLoop::unique_value(std::uint64_t n) const {
   return context_.slot.id * kValuesPerClient + static_cast<std::int64_t>(n);
 }
 
-// Operations are drawn, so the client goes on until it has drawn each of its forms again.
+void ClientLoop::run_operation(Yield& yield, std::uint64_t n) {
+  if (!context_.random.enabled(Key("op.enabled").with(context_.slot.id).with(n))) return;
+  if (Umpire* const umpire = context_.recorder.umpire())
+    umpire->note_operation(context_.slot.id, n);
+  operate(yield, n);
+}
+
+// New operations soon send the frequent forms. For each other form, the client repeats the choices
+// of an operation that has sent it.
 void ClientLoop::run_last_round(Yield& yield) {
   Umpire* const umpire = context_.recorder.umpire();
   const TrueTime begin = umpire == nullptr ? TrueTime::never() : umpire->last_round();
@@ -43,10 +53,12 @@ void ClientLoop::run_last_round(Yield& yield) {
   while (context_.recorder.now() <= begin)
     world.tasks.sleep_until(yield, world.clock.now() + kPollFaultsOver);
   for (std::uint64_t left = slot.next_operation / 5 + 2; umpire->has_forms_left(slot.id); --left) {
-    if (left == 0 || context_.recorder.now() > begin + kLastRoundMax)
-      return umpire->skip("a rare form of request in the last round");
-    const std::uint64_t n = slot.next_operation++;
-    if (context_.random.enabled(key_for("op.enabled", n))) operate(yield, n);
+    if (left == 0 || context_.recorder.now() > begin + kDrawFor) break;
+    run_operation(yield, slot.next_operation++);
+  }
+  while (const auto original = umpire->next_to_repeat(slot.id)) {
+    originals_[slot.next_operation] = *original;
+    run_operation(yield, slot.next_operation++);
   }
 }
 
@@ -66,7 +78,7 @@ void ClientLoop::run(Yield& yield, Pace pace) {
                                 milliseconds(slot.spec.think_ms.high));
     next = (pace == Pace::kSchedule ? next : world.clock.now()) + think;
     world.tasks.sleep_until(yield, next);
-    if (context_.random.enabled(key_for("op.enabled", n))) operate(yield, n);
+    run_operation(yield, n);
   }
   while (!context_.faults_over) {
     world.tasks.sleep_until(yield, world.clock.now() + kPollFaultsOver);

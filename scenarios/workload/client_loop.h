@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <string>
 
 #include "scenarios/workload/workload.h"
@@ -40,7 +42,10 @@ class ClientLoop : public Node {
 
  private:
   void run(Yield& yield, Pace pace);
+  void run_operation(Yield& yield, std::uint64_t n);
   void run_last_round(Yield& yield);
+
+  std::map<std::uint64_t, std::uint64_t> originals_;  // of the operations that repeat choices
 };
 
 }  // namespace plumbline::scenarios

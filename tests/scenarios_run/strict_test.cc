@@ -4,11 +4,15 @@
 #include <gtest/gtest.h>
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "nodes/base/budget.h"
 #include "nodes/base/ledger_marks.h"
 #include "nodes/fiber/sync.h"
+#include "scenarios/run/reasons.h"
+#include "scenarios/workload/client_loop.h"
 #include "tests/scenarios_run/scripted_client.h"
 #include "tests/scenarios_run/small_run.h"
 
@@ -19,6 +23,7 @@ using testing::HasSubstr;
 
 struct Hoarder : Node {
   std::vector<marks::Holding> held;
+  Budget::Share share;
 };
 
 class StrictRuns : public testing::Test {
@@ -57,6 +62,15 @@ class StrictRuns : public testing::Test {
     succeeds_at = [](Duration now) { return now < seconds(5) || now > seconds(6); };
   }
 
+  void answer_in_the_sixth_second(marks::Answer answer, const char* detail) {
+    succeeds_at = [=, this](Duration now) {
+      if (now < seconds(5) || now > seconds(6)) return true;
+      marks::begin_request(this, "n2", "PUT /k");
+      marks::end_request(this, answer, detail);
+      return true;
+    };
+  }
+
   System system{.name = "scripted"};
   Scenario scenario;
   std::function<bool(Duration)> succeeds_at = [](Duration) { return true; };
@@ -81,12 +95,7 @@ TEST_F(StrictRuns, AFaultExcusesRefusalsUntilTheSystemHasSettled) {
 }
 
 TEST_F(StrictRuns, AFaultExcusesOnlyRequestsThatNeedItsNodes) {
-  succeeds_at = [this](Duration now) {
-    if (now < seconds(5) || now > seconds(6)) return true;
-    marks::begin_request(this, "n2", "PUT /k");
-    marks::end_request(this, marks::Answer::kFailed, "busy");
-    return true;
-  };
+  answer_in_the_sixth_second(marks::Answer::kFailed, "busy");
   const auto passes_with_pause_of = [&](const std::vector<std::uint32_t>& nodes) {
     scenario.faults = {fault(1, FaultKind::kPause, seconds(4), seconds(2), nodes)};
     return result().verdict == RunVerdict::kPass;
@@ -102,6 +111,74 @@ TEST_F(StrictRuns, AFaultExcusesOnlyRequestsThatNeedItsNodes) {
   EXPECT_TRUE(passes_with_pause_of({3}));
   scenario.faults = {};
   EXPECT_EQ(result().property, "failure-has-cause");
+}
+
+TEST_F(StrictRuns, ARefusalPassesOnlyIfItsReasonWasTrue) {
+  const auto observe = [](const SimCluster& cluster, NodeId node, Facts& facts) {
+    facts.flags = cluster.simulation().disk_faults(node).full ? 1 : 0;
+  };
+  const auto was_full = [](const Refused& one) { return one.had(1, one.request.server); };
+  system.reasons = std::make_shared<Reasons>(
+      Reasons{{observe}, {{"its disk was full", {"no space"}, was_full}}});
+  answer_in_the_sixth_second(marks::Answer::kFailed, "no space");
+  scenario.faults = {fault(1, FaultKind::kDiskFull, seconds(3), seconds(4), {2})};
+  EXPECT_EQ(result().verdict, RunVerdict::kPass);
+  scenario.faults.front().kind = FaultKind::kPause;
+  EXPECT_THAT(result().sentence, HasSubstr("it is not true that its disk was full"));
+  system.allowances = {{.name = "a wait", .only_outages = true}};
+  EXPECT_EQ(result().property, "failure-has-cause");
+  system.allowances.front().only_outages = false;
+  EXPECT_EQ(result().verdict, RunVerdict::kPass);
+}
+
+TEST_F(StrictRuns, ADeclinedRequestNeedsAModel) {
+  answer_in_the_sixth_second(marks::Answer::kDeclined, "no");
+  EXPECT_EQ(result().verdict, RunVerdict::kPass);
+  system.reasons =
+      std::make_shared<Reasons>(Reasons{.has_model = [](const Refused&) { return false; }});
+  EXPECT_THAT(result().sentence, HasSubstr("no reason that a model judges"));
+}
+
+TEST_F(StrictRuns, SilenceIsJudgedOnlyBeforeAndAfterTheFaults) {
+  answer_in_the_sixth_second(marks::Answer::kFailed, "the connection has broken");
+  const Fault early = fault(1, FaultKind::kPause, seconds(1), seconds(1), {1});
+  const Fault late = fault(2, FaultKind::kPause, seconds(8), seconds(1), {1});
+  scenario.faults = {early, late};
+  EXPECT_EQ(result().verdict, RunVerdict::kPass);
+  for (const Fault& one : {early, late}) {
+    scenario.faults = {one};
+    EXPECT_EQ(result().property, "failure-has-cause");
+  }
+}
+
+// Only the choices of its fourth operation lead to the rare request, which fails after the faults.
+struct RareClient : ClientLoop {
+  using ClientLoop::ClientLoop;
+
+  void operate(Yield& /*yield*/, std::uint64_t n) override {
+    if (key_for("kind", n).hash() != key_for("kind", 3).hash()) return;
+    marks::begin_request(this, "n1", "rare");
+    marks::end_request(this,
+                       context_.faults_over ? marks::Answer::kFailed : marks::Answer::kServed);
+  }
+};
+
+TEST_F(StrictRuns, TheLastRoundRepeatsARareForm) {
+  system.workloads.front().make_client = [](ClientContext context) {
+    return std::make_unique<RareClient>(context);
+  };
+  EXPECT_TRUE(result().skipped.contains("a form of request that the last round cannot repeat"));
+  system.repeats_choices = true;
+  EXPECT_THAT(result().sentence, HasSubstr("sent rare to n1"));
+}
+
+TEST_F(StrictRuns, OneShareThatIsKeptIsALeak) {
+  Budget budget;
+  each_second = [&](World&, Hoarder& node) { (node.share = budget.take(3)).reset(); };
+  EXPECT_EQ(result().verdict, RunVerdict::kPass);
+  each_second = [&](World&, Hoarder& node) { node.share = budget.take(3); };
+  EXPECT_EQ(result().sentence, "with idle clients, n1 still has 1 shares of budgets");
+  EXPECT_EQ(budget.used(), 0U);
 }
 
 TEST_F(StrictRuns, AnAllowanceCoversOnlyItsForms) {

@@ -14,6 +14,7 @@
 #include "scenarios/stores/controller/backup_workload.h"
 #include "scenarios/stores/controller/duties.h"
 #include "scenarios/stores/controller/own_token.h"
+#include "scenarios/stores/controller/reasons.h"
 #include "scenarios/stores/controller/workloads.h"
 #include "scenarios/stores/raft/monitor_workload.h"
 #include "scenarios/stores/raft/raft_cluster.h"
@@ -123,6 +124,8 @@ System controller_system() {
   };
   controller.description = "typed settings over HTTP, streamed to the caches of clients";
   controller.memory = describe_memory;
+  controller.reasons = controller_reasons();
+  controller.repeats_choices = true;
   controller.duties = controller_duties();
   controller.restorable = restorable_controller();
   controller.workloads = {

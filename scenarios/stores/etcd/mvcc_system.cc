@@ -9,6 +9,7 @@
 #include "scenarios/stores/etcd/clients/status_observer.h"
 #include "scenarios/stores/etcd/compared_cluster.h"
 #include "scenarios/stores/etcd/duties.h"
+#include "scenarios/stores/etcd/reasons.h"
 #include "scenarios/stores/etcd/restorable.h"
 #include "scenarios/stores/etcd/settings.h"
 #include "scenarios/stores/etcd/workloads/backup_workload.h"
@@ -79,6 +80,8 @@ System mvcc_system() {
   System mvcc = replica_system("mvcc", {}, {"--store", "mvcc"});
   mvcc.description = "the store for etcd's clients, with transactions, watches and leases";
   mvcc.speaks_etcd = true;
+  mvcc.reasons = mvcc_reasons();
+  mvcc.repeats_choices = true;
   mvcc.duties = mvcc_duties();
   mvcc.restorable = restorable_mvcc();
   mvcc.keep_contract = [keep = mvcc.keep_contract](Scenario& drawn) {

@@ -16,6 +16,7 @@
 #include "scenarios/stores/map/workloads.h"
 #include "scenarios/stores/raft/monitor_workload.h"
 #include "scenarios/stores/raft/operator_workload.h"
+#include "scenarios/stores/raft/reasons.h"
 #include "scenarios/stores/raft/replica_system.h"
 #include "scenarios/stores/raft/session_memory.h"
 
@@ -105,6 +106,9 @@ System map_system() {
                                                                         std::move(options));
   };
   map.description = "a map in memory, replicated by Raft";
+  map.reasons =
+      with_shared_reasons({.has_model = judged_by_models({"own-keys"}, {"SESSION_UNKNOWN"})});
+  map.repeats_choices = true;
   map.memory = memory_of_map;
   map.restorable = restorable_map();
   map.workloads = {

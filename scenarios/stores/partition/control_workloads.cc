@@ -8,6 +8,8 @@
 #include "nodes/partition/placement/policy.h"
 #include "nodes/partition/placement/range.h"
 #include "nodes/world/address.h"
+#include "scenarios/stores/partition/audit.h"
+#include "scenarios/stores/partition/control_judge.h"
 #include "scenarios/stores/partition/workloads.h"
 #include "scenarios/workload/choosing_loop.h"
 
@@ -25,8 +27,15 @@ class ControlLoop : public ChoosingLoop {
       : ChoosingLoop(context), store_(context.world, client_options(context)) {}
 
  protected:
-  void call(Yield& yield, const char* method, const google::protobuf::MessageLite& request) {
-    store_.control(yield, method, request.SerializeAsString(), deadline());
+  void call(Yield& yield, const auto& request) {
+    PartitionAudit* const audit = audit_of(context_);
+    const auto since = audit == nullptr ? reference::ControlJudge::Age() : audit->control().now();
+    const http2::Reply reply = store_.control(yield, reference::method_of(request),
+                                              request.SerializeAsString(), deadline());
+    // The judge does not know the members.
+    if (audit != nullptr && !reply.status.ok() &&
+        reply.status.message.find("is no member") == std::string::npos)
+      audit->control().check(request, since, reply);
   }
 
   partition::Client store_;
@@ -46,13 +55,13 @@ class PartitionOperator : public ControlLoop {
     if (kind < 6) {
       mkv::MergeRequest request;
       request.set_id(any.id());
-      return call(yield, "Merge", request);
+      return call(yield, request);
     }
     if (kind < 9 && placement::guarantee_of(any.policy()).replicated) return move(yield, any);
     // The values stay, so clients must find them again.
     mkv::RmPartRequest request;
     request.set_id(any.id());
-    call(yield, "RmPart", request);
+    call(yield, request);
     add(yield, placement::range_of(any));
   }
 
@@ -87,7 +96,7 @@ class PartitionOperator : public ControlLoop {
     placement::set_range(request, range);
     request.set_policy(policy_of(context_.scenario));
     for (const std::string& stage : stages_of(context_.scenario)) request.add_stages(stage);
-    call(yield, "AddPartition", request);
+    call(yield, request);
   }
 
   void split(Yield& yield, const std::vector<mkv::Partition>& all) {
@@ -97,7 +106,7 @@ class PartitionOperator : public ControlLoop {
     for (const mkv::Partition& one : all) {
       if (placement::range_of(one).contains(request.keys(0))) request.set_id(one.id());
     }
-    call(yield, "Split", request);
+    call(yield, request);
   }
 
   // Mostly to three nodes, sometimes to two.
@@ -110,7 +119,7 @@ class PartitionOperator : public ControlLoop {
     request.set_id(partition.id());
     for (std::size_t i = 0; i < count; ++i)
       request.add_nodes(servers[(first + i) % servers.size()].node.value);
-    call(yield, "Move", request);
+    call(yield, request);
   }
 };
 
@@ -126,7 +135,7 @@ class ExportClient : public ControlLoop {
     mkv::SnapshotRequest request;
     request.set_id(all[draw("operator.partition", all.size())].id());
     request.set_path(std::to_string(unique_value(n)));
-    call(yield, "Snapshot", request);
+    call(yield, request);
   }
 };
 

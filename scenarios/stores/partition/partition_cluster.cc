@@ -234,21 +234,6 @@ void PartitionCluster::check_resets(const placement::Registry& registry) {
   }
 }
 
-// An allowance excuses this answer after any removal. This checks that the answer was true.
-void PartitionCluster::check_claims_of_no_partition() {
-  for (const sim::Request& one : simulation().ledger().requests()) {
-    if (one.detail.find("the store has no partitions") == std::string::npos) continue;
-    const std::map<TrueTime, bool>& states = has_partition_[one.server];
-    const auto after = states.upper_bound(one.began);
-    if (after == states.begin() || std::any_of(std::prev(after), states.upper_bound(one.ended),
-                                               [](const auto& state) { return !state.second; }))
-      continue;
-    audit_.fail("answers follow the model",
-                name_of(one.server) + " answers " + one.form + " at " + seconds_text(one.ended) +
-                    " that the store has no partitions, although its registry has one");
-  }
-}
-
 void PartitionCluster::check_merge(const mkv::Step& step) {
   for (const mkv::Replica& replica : step.replicas()) {
     const auto mirror = mirrors_.find(NodeId(replica.node()));
@@ -323,8 +308,6 @@ void PartitionCluster::after_event(NodeId node) {
   if (const std::uint64_t digest = own->state().digest();
       std::exchange(registry_digests_[node], digest) != digest) {
     audit_.control().observe(own->registry());
-    has_partition_[node][now()] = std::ranges::any_of(
-        own->registry().placements(), [](const auto& one) { return one.second.shape().id() != 0; });
   }
   if (own->applied() > registry_checked_) {
     registry_checked_ = own->applied();
@@ -353,7 +336,6 @@ void PartitionCluster::at_end() {
     }
   }
   for (const auto& [node, mirror] : mirrors_) mirror->check();
-  check_claims_of_no_partition();
   take_violation();
 }
 

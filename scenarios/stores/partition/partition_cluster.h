@@ -58,7 +58,6 @@ class PartitionCluster : public RaftCluster {
   std::unique_ptr<state_store::StateStore> make_watched_store(World& world);
   pipeline::Stage make_slow_stage(World& world);
   void check_resets(const placement::Registry& registry);
-  void check_claims_of_no_partition();
   void check_merge(const mkv::Step& step);
   void follow_in_sync_sets(const partition::Node& own);
   void follow_promotions(const placement::Registry& registry);
@@ -75,8 +74,6 @@ class PartitionCluster : public RaftCluster {
   LogIndex registry_checked_;
   NodeId to_drain_;
   std::map<NodeId, std::uint64_t> registry_digests_;
-  // From each time on: whether the node's registry has a partition.
-  std::map<NodeId, std::map<TrueTime, bool>> has_partition_;
   std::map<NodeId, std::shared_ptr<StoreMirror>> mirrors_;
   std::map<GroupId, LogIndex> awaiting_votes_;  // the last write under the policy two-phase
   std::uint64_t arrivals_ = 0;                  // at slow stages

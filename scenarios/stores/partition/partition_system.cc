@@ -14,6 +14,7 @@
 #include "scenarios/stores/partition/contract.h"
 #include "scenarios/stores/partition/duties.h"
 #include "scenarios/stores/partition/partition_cluster.h"
+#include "scenarios/stores/partition/reasons.h"
 #include "scenarios/stores/partition/workloads.h"
 #include "scenarios/stores/raft/monitor_workload.h"
 
@@ -120,6 +121,8 @@ System partition_system() {
   };
   partition.keep_contract = keep_partition_contract;
   partition.memory = partition_memory;
+  partition.reasons = partition_reasons();
+  partition.repeats_choices = true;
   partition.duties = partition_duties();
   partition.restorable = restorable_partition();
   partition.workloads = {

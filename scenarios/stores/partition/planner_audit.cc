@@ -34,6 +34,8 @@ void PlannerAudit::check_jobs(const placement::Registry& registry, TrueTime now)
     if (is_of_planner(job) && job.number() > numbered_at_.rbegin()->first) check_job(registry, job);
   }
   if (numbered_at_.try_emplace(registry.state().last_number(), now).second) changed_at_ = now;
+  if (audit_.model() != nullptr)
+    ticks_.try_emplace(registry.state().last_number(), audit_.model()->now());
 }
 
 void PlannerAudit::check_job(const placement::Registry& registry, const mkv::Job& job) {
@@ -49,6 +51,8 @@ void PlannerAudit::check_job(const placement::Registry& registry, const mkv::Job
     require(groups.front()->pin() == mkv::FREE && groups.back()->pin() == mkv::FREE,
             "undoes an operator's work by a merge of ");
     require(step.kind() == mkv::Step::MERGE, "lets a merge change the replicas of ");
+    require(!is_latest || (was_small(groups.front()->shape()) && was_small(groups.back()->shape())),
+            "has no reason to merge ");
   }
   if (job.kind() == mkv::Job::SPLIT && is_latest && groups.size() == 1)
     require(was_half_full(groups.front()->shape()), "has no reason to split ");
@@ -123,6 +127,20 @@ bool PlannerAudit::was_half_full(const mkv::Shape& shape) const {
     if (2 * bytes >= limits_.partition_bytes_max) return true;
   }
   return false;
+}
+
+// A report counts only for one version of a partition, but may be as old as that. Two partitions
+// merge at a quarter of the limit, by sizes that may be stale.
+bool PlannerAudit::was_small(const mkv::Shape& shape) const {
+  const auto made = ticks_.lower_bound(shape.version());
+  if (made == ticks_.begin() || shape.id() == 0) return true;
+  for (reference::Tick tick = audit_.model()->now();; --tick) {
+    std::uint64_t bytes = 0;
+    for (const mkv::Row* row : audit_.model()->rows().visible(shape.start(), shape.end(), tick))
+      bytes += row->key().size() + row->value().size();
+    if (2 * bytes <= limits_.partition_bytes_max) return true;
+    if (tick <= std::prev(made)->second) return false;
+  }
 }
 
 bool PlannerAudit::is_too_large(const mkv::Shape& shape) const {

@@ -47,12 +47,14 @@ class PlannerAudit {
   std::string problem_of_nodes(const mkv::Placement& one,
                                const std::set<std::uint32_t>& usable) const;
   bool was_half_full(const mkv::Shape& shape) const;
+  bool was_small(const mkv::Shape& shape) const;
   bool is_too_large(const mkv::Shape& shape) const;
 
   const Scenario& scenario_;
   const planner::Limits limits_;
   PartitionAudit& audit_;
   std::map<std::uint64_t, TrueTime> numbered_at_{{0, {}}};  // last numbers of the registry
+  std::map<std::uint64_t, reference::Tick> ticks_;          // of the model, at those numbers
   std::map<std::uint32_t, TrueTime> down_since_;
   Sample last_;
   TrueTime changed_at_;

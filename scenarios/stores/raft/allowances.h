@@ -5,7 +5,7 @@
 
 #include "scenarios/system/system.h"
 
-// All failures that our five stores may answer without a fault.
+// When our five stores may leave a request unserved without a fault. reasons.h judges refusals.
 namespace plumbline::scenarios {
 
 // For System::allowances of the store with this name.

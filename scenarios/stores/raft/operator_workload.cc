@@ -8,6 +8,7 @@
 
 #include "nodes/client/admin.h"
 #include "scenarios/cluster/cluster.h"
+#include "scenarios/stores/raft/reasons.h"
 #include "scenarios/workload/choosing_loop.h"
 
 namespace plumbline::scenarios {
@@ -25,6 +26,7 @@ class OperatorClient : public ChoosingLoop {
   // What the servers have answered. It may be out of date.
   struct Survey {
     std::optional<Server> leader;
+    ReplicaId leading_replica;
     wire::Members members;  // according to that leader
     Change newest;          // the replica with the highest id, and its node
   };
@@ -34,11 +36,27 @@ class OperatorClient : public ChoosingLoop {
     const Survey found = survey(yield);
     if (!found.leader) return;
     client::Admin admin = admin_of(*found.leader);
+    client::AdminOutcome outcome;
+    bool is_valid = false;
     if (const std::optional<Change> change = choose_change(found)) {
-      admin.change_members(yield, {.changes = {*change}, .force = true}, deadline());
+      is_valid = allows(found.members, *change);
+      outcome = admin.change_members(yield, {.changes = {*change}, .force = true}, deadline());
     } else {
-      admin.transfer_leadership(yield, choose(found.members.voters()), deadline());
+      const ReplicaId to = choose(found.members.voters());
+      is_valid = to != found.leading_replica;
+      outcome = admin.transfer_leadership(yield, to, deadline());
     }
+    const bool is_declined = outcome.result == wire::ClientReply::INVALID ||
+                             outcome.result == wire::ClientReply::MEMBERS_DIFFER;
+    if (is_valid && is_declined) report_unforeseen_refusal(*found.leader, outcome.detail);
+  }
+
+  // A node has one seat, and a learner may be about to replace the same voter.
+  static bool allows(const wire::Members& members, const Change& change) {
+    const auto has_node = [&](const wire::Member& one) { return one.node() == change.node.value; };
+    return std::none_of(members.voters().begin(), members.voters().end(), has_node) &&
+           std::none_of(members.learners().begin(), members.learners().end(), has_node) &&
+           (!change.replaces || members.learners().empty());
   }
 
   Survey survey(Yield& yield) {
@@ -55,6 +73,7 @@ class OperatorClient : public ChoosingLoop {
       }
       if (found.leader || status->role() != "leader") continue;
       found.leader = server;
+      found.leading_replica = ReplicaId(status->replica());
       found.members = status->members();
     }
     return found;

@@ -12,6 +12,7 @@
 #include "scenarios/stores/raft/allowances.h"
 #include "scenarios/stores/raft/duties.h"
 #include "scenarios/stores/raft/raft_cluster.h"
+#include "scenarios/stores/raft/reasons.h"
 #include "scenarios/stores/raft/replica_observer.h"
 
 namespace plumbline::scenarios {
@@ -199,6 +200,7 @@ System replica_system(std::string name, MakeReplicaOf make_replica,
   system.has_raft_settings = true;
   system.has_identity = true;
   system.allowances = allowances_of(system.name);
+  system.reasons = with_shared_reasons();
   system.duties = replica_duties();
   system.keep_contract = [](Scenario& drawn) {
     keep_majority(drawn);

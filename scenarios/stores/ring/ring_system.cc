@@ -17,6 +17,7 @@
 #include "scenarios/stores/ring/backup_workload.h"
 #include "scenarios/stores/ring/duties.h"
 #include "scenarios/stores/ring/node_status.h"
+#include "scenarios/stores/ring/reasons.h"
 #include "scenarios/stores/ring/ring_audit.h"
 #include "scenarios/stores/ring/ring_cluster.h"
 #include "scenarios/stores/ring/ring_contract.h"
@@ -235,6 +236,8 @@ System ring_system() {
       monitor_workload()};
   ring.options = options_of_ring();
   ring.allowances = allowances_of(ring.name);
+  ring.reasons = ring_reasons();
+  ring.repeats_choices = true;
   ring.duties = ring_duties();
   ring.restorable = restorable_ring();
   ring.keep_contract = keep_ring_contract;

@@ -186,9 +186,17 @@ class MaintenanceClient : public JudgingLoop {
         one_in(4) ? status.leader() + (1ULL << 32) : 1 + roll(context_.servers.size());
     pb::MoveLeaderRequest request;
     request.set_targetid(target);
-    const auto moved = ask_here<pb::MoveLeaderResponse>(yield, "Maintenance/MoveLeader", request);
-    if (!moved) return;
-    note_leader(moved->header().raft_term(), target);
+    const CallResult result =
+        call_here(yield, "/etcdserverpb.Maintenance/MoveLeader", request.SerializeAsString());
+    // After a fault, a member may have returned under another number.
+    const bool is_voter = target <= context_.servers.size() && context_.scenario.faults.empty() &&
+                          context_.scenario.cluster.spares.low == 0 &&
+                          context_.scenario.option("upgrade") == 0;
+    expect(!is_voter || !result.problem.ends_with("bad leader transferee"), "members",
+           "refuses a voter as the next leader");
+    pb::MoveLeaderResponse moved;
+    if (result.fate != CallResult::Fate::kOk || !moved.ParseFromString(result.message)) return;
+    note_leader(moved.header().raft_term(), target);
     ask_status(yield);
   }
 

@@ -13,6 +13,7 @@
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/stores/etcd/clients/store_client.h"
 #include "scenarios/stores/raft/operator_workload.h"
+#include "scenarios/stores/raft/reasons.h"
 #include "scenarios/workload/choosing_loop.h"
 
 namespace plumbline::scenarios {
@@ -83,7 +84,7 @@ class MembersClient : public ChoosingLoop {
     if (!response) return {};
     std::vector<pb::Member> members(response->members().begin(), response->members().end());
     check(members);
-    return members;
+    return listed_ = members;
   }
 
   void check(const std::vector<pb::Member>& members) {
@@ -183,7 +184,38 @@ class MembersClient : public ChoosingLoop {
       const CallResult result = client_.call_at(
           yield, server, "/etcdserverpb.Maintenance/MoveLeader", request.SerializeAsString());
       if (result.fate == CallResult::Fate::kOk) return context_.world.trace.reached(kLeaderMoved);
+      check_refusal(request, result);
     }
+  }
+
+  // Whether this listed member is a reason for the answer.
+  template <class Request>
+  bool explains(const pb::Member& member, const Request& request, const std::string& answer) const {
+    if constexpr (requires { request.peerurls(); }) {
+      const auto& taken = member.peerurls();  // a founder's are unknown until it has started
+      if (answer.ends_with("Peer URLs already exists"))
+        return taken.empty() ||
+               std::count(taken.begin(), taken.end(), *request.peerurls().rbegin()) != 0;
+    }
+    if constexpr (requires { request.islearner(); }) {
+      if (answer.ends_with("too many learner members in cluster"))
+        return request.islearner() && member.islearner();
+    }
+    if constexpr (requires { request.targetid(); })
+      return member.id() == request.targetid() && member.islearner();
+    return answer.ends_with("not enough started members") &&
+           (member.name().empty() ||
+            std::ranges::count(listed_, false, &pb::Member::islearner) == 1);
+  }
+
+  // The facts of the simulator judge the answers about leaders and lag.
+  void check_refusal(const auto& request, const CallResult& result) const {
+    if (result.fate != CallResult::Fate::kRefused ||
+        has_any_of(result.problem, {"not leader", "in sync with leader", "for learner"}) ||
+        std::ranges::any_of(
+            listed_, [&](const pb::Member& one) { return explains(one, request, result.problem); }))
+      return;
+    report_unforeseen_refusal(client_.server(), result.problem);
   }
 
   template <class Response, class Request>
@@ -191,6 +223,7 @@ class MembersClient : public ChoosingLoop {
                                bool only_reads = false) {
     const CallResult result =
         client_.call(yield, "/etcdserverpb." + method, request.SerializeAsString(), only_reads);
+    check_refusal(request, result);
     Response response;
     const bool is_done =
         result.fate == CallResult::Fate::kOk && response.ParseFromString(result.message);
@@ -198,6 +231,7 @@ class MembersClient : public ChoosingLoop {
   }
 
   StoreClient client_;
+  std::vector<pb::Member> listed_;  // last
   std::set<std::uint64_t> seen_;
   std::set<std::uint64_t> removed_;
   std::set<std::uint64_t> voters_;

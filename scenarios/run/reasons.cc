@@ -1,0 +1,68 @@
+#include "scenarios/run/reasons.h"
+
+#include <algorithm>
+#include <iterator>
+#include <string_view>
+
+namespace plumbline::scenarios {
+
+bool has_any_of(const std::string& text, const std::vector<std::string>& parts) {
+  return parts.empty() || std::ranges::any_of(parts, [&](const std::string& part) {
+           return text.find(part) != std::string::npos;
+         });
+}
+
+bool is_unanswered(const sim::Request& request) {
+  constexpr std::string_view kSigns[] = {"no connection",
+                                         "connection refused",
+                                         "connection reset",
+                                         "the connection",
+                                         "in time",
+                                         "time limit",
+                                         "timed out",
+                                         "is incomplete",
+                                         "has reset the call",
+                                         "outcome unknown",
+                                         "UNKNOWN"};
+  return request.answer == marks::Answer::kFailed &&
+         std::ranges::any_of(kSigns, [&](std::string_view sign) {
+           return request.detail.find(sign) != std::string::npos;
+         });
+}
+
+std::vector<Facts> Refused::facts(NodeId node) const {
+  std::vector<Facts> found;
+  for (const auto& [id, changes] : history) {
+    if (node && id != node) continue;
+    auto one = changes.lower_bound(request.began);
+    found.push_back(one == changes.begin() ? Facts() : std::prev(one)->second);
+    for (; one != changes.end() && one->first <= request.ended; ++one) found.push_back(one->second);
+  }
+  return found;
+}
+
+bool Refused::had(std::uint32_t any_flag, NodeId node) const {
+  return std::ranges::any_of(facts(node), [=](Facts one) { return (one.flags & any_flag) != 0; });
+}
+
+bool Refused::had_rivals(std::int64_t count,
+                         const std::function<bool(const sim::Request&)>& is_of_kind,
+                         Duration before) const {
+  const std::vector<sim::Request>& all = cluster.simulation().ledger().requests();
+  auto one = std::ranges::upper_bound(all, request.ended, {}, &sim::Request::began);
+  while (count > 0 && one != all.begin()) {
+    const sim::Request& other = *--one;
+    const bool is_dropped = other.answer == marks::Answer::kNone;
+    if (&other == &request || (is_dropped && !other.detail.empty())) continue;
+    const bool was_open =
+        request.began - other.ended <= before || is_dropped || is_unanswered(other);
+    if (was_open && is_of_kind(other)) --count;
+  }
+  return count <= 0;
+}
+
+const std::string& Refused::workload() const {
+  return cluster.clients().at(request.client.value - SimCluster::kFirstClient).spec.kind;
+}
+
+}  // namespace plumbline::scenarios

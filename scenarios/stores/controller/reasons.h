@@ -1,0 +1,12 @@
+#pragma once
+
+#include <memory>
+
+#include "scenarios/run/reasons.h"
+
+namespace plumbline::scenarios {
+
+// For System::reasons of the controller.
+std::shared_ptr<const Reasons> controller_reasons();
+
+}  // namespace plumbline::scenarios

@@ -1,0 +1,62 @@
+#include "scenarios/stores/ring/reasons.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+
+#include "nodes/ring/node.h"
+#include "scenarios/stores/raft/duties.h"
+#include "scenarios/stores/raft/reasons.h"
+
+namespace plumbline::scenarios {
+namespace {
+
+constexpr std::uint32_t kLacksRing = kFirstFlagOfStore;
+
+void observe_ring_node(const SimCluster& cluster, NodeId node, Facts& facts) {
+  const auto* const own = dynamic_cast<const ring::Node*>(cluster.simulation().node(node));
+  if (own == nullptr) return;
+  if (own->local().is_full()) facts.flags |= kLacksSpace;
+  if (own->local().stamp() == 0) facts.flags |= kLacksRing;
+  if (own->local().record().identity != 0) facts.flags |= kHasIdentity;
+  // A node goes by the last report of another one.
+  const auto lacks_space = [own](const auto& range) {
+    return own->remote().lacks_space(range.plan);
+  };
+  if (own->local().stamp() != 0 && may_have_been_full(cluster, NodeId()) &&
+      std::ranges::any_of(own->local().layout().ranges(), lacks_space))
+    facts.flags |= kLacksSpace;
+}
+
+bool had_all_requests(const Refused& refused) {
+  return refused.had_rivals(
+      std::int64_t{1} << refused.cluster.scenario().option("requests_log2"),
+      [&](const sim::Request& one) { return one.server == refused.request.server; });
+}
+
+}  // namespace
+
+std::shared_ptr<const Reasons> ring_reasons() {
+  Reasons own;
+  own.observers = {observe_ring_node};
+  own.all = {
+      {"the server had all its open requests", {"too many open requests"}, had_all_requests},
+      {"the server was waiting for its ring",
+       {"does not know the ring yet"},
+       [](const Refused& one) {
+         return one.had(kLacksRing, one.request.server) && was_unavailable(one);
+       }},
+      {"a node that it needs had a fault",
+       {"too few of the key's nodes", "too few nodes of some keys", "keys have no quorum"},
+       has_lacked_nodes},
+      {"the request had a cycle",
+       {"the request has returned to"},
+       [](const Refused& one) { return one.workload() == "routes"; }},
+  };
+  own.has_model = judged_by_models(
+      {"registry", "routes"},
+      {"the key has no value", "the key was deleted", "unknown request GET /v1/backup"});
+  return with_shared_reasons(std::move(own));
+}
+
+}  // namespace plumbline::scenarios

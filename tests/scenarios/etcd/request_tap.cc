@@ -81,7 +81,7 @@ void note_request(Yield& yield, const http1::Server* server, const std::string& 
 }
 
 http2::GrpcStatus sabotage_call(Yield& yield, http2::ServerCall& call) {
-  if (tap->sabotage.refuses) return {http2::GrpcCode::kUnavailable, "try again"};
+  if (tap->sabotage.refuses) return tap->sabotage.reason;
   while (call.read(yield)) call.write(yield, "");
   return {};
 }
@@ -95,7 +95,7 @@ void sabotage_frame(wire::ClientRequest& request) {
                   : request.has_transfer() ? "Transfer"
                                            : "Status");
   tap->parts.tasks_and_frames.insert(frame);
-  if (frame != tap->sabotage.part) return;
+  if (!tap->sabotage.breaks(frame)) return;
   request.set_store(1);
   if (tap->sabotage.refuses) {
     request.mutable_get();
@@ -111,7 +111,7 @@ TaskId tap_spawn_task(fiber::Scheduler* scheduler, const char* name,
   if (tap != nullptr && sim::running_context().starts_with("[n")) {
     const std::string task = std::string("task ") + name;
     tap->parts.tasks_and_frames.insert(task);
-    if (task == tap->sabotage.part) body = [](Yield&) {};
+    if (tap->sabotage.breaks(task)) body = [](Yield&) {};
   }
   return real_spawn_task(scheduler, name, std::move(body));
 }
@@ -131,8 +131,9 @@ void tap_add_route(http1::Server* server, std::string method, const std::string&
   const auto handler = std::make_shared<http1::Server::Handler>(std::move(run));
   if (route == "route GET /openapi.json") tap->openapi[server] = handler;
   real_add_route(server, std::move(method), path, [=](Yield& yield, const http1::Request& request) {
-    if (route == tap->sabotage.part)
-      return http1::Response{.status = tap->sabotage.refuses ? 503 : 200};
+    if (const Sabotage& own = tap->sabotage; own.breaks(route))
+      return own.refuses ? http1::Response{.status = own.status, .body = own.reason.message}
+                         : http1::Response();
     http1::Response response = (*handler)(yield, request);
     if (response.status != 401 && response.status != 403)
       note_request(yield, server, route, request);
@@ -145,7 +146,7 @@ void tap_add_method(http2::Server* server, std::string method, http2::Server::Me
   tap->parts.served.insert("method " + method);
   tap->fields.add_declared(tap->fields.request_of(method), tap->parts.served);
   auto observed = [run = std::move(run)](Yield& yield, http2::ServerCall call) mutable {
-    if ("method " + call.method() == tap->sabotage.part) return sabotage_call(yield, call);
+    if (tap->sabotage.breaks("method " + call.method())) return sabotage_call(yield, call);
     const auto tapped = std::make_shared<TappedCall>(call);
     return call.when_ended(run(yield, call),
                            [tapped](const auto&, const http2::GrpcStatus& status) {

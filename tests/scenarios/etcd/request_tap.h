@@ -1,7 +1,9 @@
 #pragma once
 
 #include <functional>
+#include <string>
 
+#include "network/http2/status.h"
 #include "tests/scenarios/etcd/proto_fields.h"
 
 namespace plumbline::scenarios {
@@ -17,6 +19,12 @@ struct RequestParts {
 struct Sabotage {
   std::string part = {};
   bool refuses = false;  // otherwise it does nothing, and a request gets an empty success
+  // The refusal, by gRPC and by HTTP.
+  http2::GrpcStatus reason = {http2::GrpcCode::kUnavailable, "try again"};
+  int status = 503;
+  std::function<bool()> is_active = [] { return true; };
+
+  bool breaks(const std::string& name) const { return name == part && is_active(); }
 };
 
 // Observes all servers that `simulate` creates and destroys. The linker puts the tap between the

@@ -9,7 +9,9 @@
 #include <iostream>
 #include <regex>
 #include <sstream>
+#include <tuple>
 
+#include "nodes/base/hash.h"
 #include "scenarios/explore/fork_pool.h"
 #include "scenarios/explore/processors.h"
 #include "tests/scenarios/etcd/named_runs.h"
@@ -25,6 +27,7 @@ struct Trial {
   std::string name;
   Sabotage sabotage;
   std::vector<std::string> users;  // runs that have used the part; see choose_varied()
+  bool needs_fault = false;
 };
 
 std::vector<JobEnd> run_forked(const std::vector<ForkPool::Job>& jobs) {
@@ -120,11 +123,48 @@ std::string run_for(const Trial& trial, std::size_t seed) {
   return seed < count ? user : *runs_of_round({user}, kFirstSweptRound + seed).begin();
 }
 
-std::string verdict_with(const std::string& run, const Sabotage& sabotage) {
-  const RunRequest request = request_named(run);
+std::string verdict_with(const std::string& run, const Trial& trial) {
+  RunRequest request = request_named(run);
+  const SimCluster* cluster = nullptr;
+  request.before_start = [&](SimRun& one) { cluster = &one.cluster(); };
+  Sabotage sabotage = trial.sabotage;
+  sabotage.is_active = [&] {
+    return !trial.needs_fault || std::ranges::count(cluster->fault_periods(), TrueTime::never(),
+                                                    &FaultPeriod::ended) != 0;
+  };
   RunVerdict verdict{};
   tap_requests([&] { verdict = run_and_judge(request).verdict; }, sabotage);
   return name_of(verdict);
+}
+
+// One of the store's own refusals. A frame is refused as one for another store.
+void give_untrue_reason(Trial& trial) {
+  using enum http2::GrpcCode;
+  const std::map<std::string, std::vector<std::pair<int, http2::GrpcStatus>>> of_stores{
+      {"map",
+       {{503, {kUnavailable, "the disk is full"}},
+        {503, {kUnavailable, "this member reaches no leader; ask another one"}}}},
+      {"mvcc",
+       {{429, {kResourceExhausted, "etcdserver: mvcc: database space exceeded"}},
+        {429, {kResourceExhausted, "etcdserver: too many requests"}},
+        {500, {kDataLoss, "etcdserver: corrupt cluster"}},
+        {503, {kUnavailable, "etcdserver: no leader"}}}},
+      {"controller",
+       {{507, {kResourceExhausted, "the disk of the server is full"}},
+        {503, {kUnavailable, "too many requests; repeat this one later"}},
+        {503, {kUnavailable, "the leader has changed; repeat the request"}}}},
+      {"partition",
+       {{503, {kResourceExhausted, "the leader's disk is full; free space there"}},
+        {503, {kResourceExhausted, "the service takes 20 calls a second; try again"}},
+        {503, {kResourceExhausted, "another change is in progress; try again"}}}},
+      {"ring",
+       {{507, {kResourceExhausted, "the disks of the key's nodes are full"}},
+        {503, {kUnavailable, "this node has too many open requests"}},
+        {503, {kUnavailable, "this node does not know the ring yet"}}}}};
+  const auto& own = of_stores.at(trial.name.substr(0, trial.name.find(' ')));
+  std::tie(trial.sabotage.status, trial.sabotage.reason) =
+      own[hash_name(trial.name.c_str()) % own.size()];
+  trial.needs_fault = true;
 }
 
 bool has_failed(const JobEnd& end) { return end.answer != "pass" && end.answer != "indeterminate"; }
@@ -136,7 +176,7 @@ std::vector<Trial> try_seed(const std::vector<Trial>& trials, std::size_t seed,
   jobs.reserve(trials.size());
   for (const Trial& one : trials) {
     jobs.emplace_back([&one, seed] {
-      return one.users.empty() ? "pass" : verdict_with(run_for(one, seed), one.sabotage);
+      return one.users.empty() ? "pass" : verdict_with(run_for(one, seed), one);
     });
   }
   const auto passes_unbroken = [&](const std::string& run) {
@@ -170,6 +210,19 @@ TEST(Sweep, SuitesNoticeEachSabotageExceptTheKnownGaps) {
   }
   for (const std::string& known : lines_in(std::ifstream("unnoticed.txt"))) unnoticed.erase(known);
   EXPECT_EQ(as_text(unnoticed), "") << "to list these in unnoticed.txt, set PLUMBLINE_REWRITE=1";
+}
+
+TEST(Sweep, SuitesNoticeNineInTenUntrueRefusalsDuringFaults) {
+  std::vector<Trial> trials = list_trials();
+  std::erase_if(trials, [](const Trial& one) { return !one.sabotage.refuses; });
+  for (Trial& one : trials) give_untrue_reason(one);
+  const std::size_t count = trials.size();
+  ASSERT_GT(count, 100U);
+  std::map<std::string, bool> passes;
+  for (std::size_t seed = 0; seed < kSweptSeeds; ++seed) trials = try_seed(trials, seed, passes);
+  for (const Trial& one : trials) std::cout << "unnoticed: " << one.name << "\n";
+  std::cout << count - trials.size() << " of " << count << " noticed" << std::endl;
+  EXPECT_LE(10 * trials.size(), count);
 }
 
 }  // namespace

@@ -98,6 +98,12 @@ std::unique_ptr<Node> make_any_client(ClientContext context) {
   return kAnyWorkloads.at(static_cast<std::size_t>(context.scenario.option("any")))(context);
 }
 
+void add_strict_rules(System& controller) {
+  controller.reasons = controller_reasons();
+  controller.repeats_choices = true;
+  controller.duties = controller_duties();
+}
+
 }  // namespace
 
 controller::Options simulated_controller_options(const Scenario& scenario) {
@@ -124,9 +130,7 @@ System controller_system() {
   };
   controller.description = "typed settings over HTTP, streamed to the caches of clients";
   controller.memory = describe_memory;
-  controller.reasons = controller_reasons();
-  controller.repeats_choices = true;
-  controller.duties = controller_duties();
+  add_strict_rules(controller);
   controller.restorable = restorable_controller();
   controller.workloads = {
       {"value", "reads, writes and deletes of single keys with all types and awkward names",

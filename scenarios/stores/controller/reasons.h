@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "scenarios/run/reasons.h"
+#include "scenarios/system/system.h"
 
 namespace plumbline::scenarios {
 

@@ -80,9 +80,10 @@ std::shared_ptr<const Reasons> partition_reasons() {
         "snapshots; try again", "503 cannot read"},
        was_unavailable},
   };
-  own.has_model = judged_by_models({"partition-admin", "partition-exports", "partition-operator",
-                                    "partition-requests", "partition-steerer"},
-                                   {"bytes; the limit is", "can be read from position"});
+  own.has_model = judged_by_models(
+      {"partition-admin", "partition-exports", "partition-operator", "partition-requests",
+       "partition-steerer"},
+      {"bytes; the limit is", "can be read from position", "without the stage binlog"});
   return with_shared_reasons(std::move(own));
 }
 

@@ -193,8 +193,7 @@ std::vector<Trial> try_seed(const std::vector<Trial>& trials, std::size_t seed,
   return left;
 }
 
-TEST(Sweep, SuitesNoticeEachSabotageExceptTheKnownGaps) {
-  std::vector<Trial> trials = list_trials();
+void expect_only_known_gaps(std::vector<Trial> trials, const char* file) {
   const std::size_t count = trials.size();
   ASSERT_GT(count, 200U);
   std::map<std::string, bool> passes;
@@ -205,24 +204,21 @@ TEST(Sweep, SuitesNoticeEachSabotageExceptTheKnownGaps) {
               << " seeds" << std::endl;
     unnoticed.clear();
     for (const Trial& one : trials) unnoticed.insert(one.name);
-    if (std::getenv("PLUMBLINE_REWRITE") != nullptr)
-      std::ofstream("unnoticed.txt") << as_text(unnoticed);
+    if (std::getenv("PLUMBLINE_REWRITE") != nullptr) std::ofstream(file) << as_text(unnoticed);
   }
-  for (const std::string& known : lines_in(std::ifstream("unnoticed.txt"))) unnoticed.erase(known);
-  EXPECT_EQ(as_text(unnoticed), "") << "to list these in unnoticed.txt, set PLUMBLINE_REWRITE=1";
+  for (const std::string& known : lines_in(std::ifstream(file))) unnoticed.erase(known);
+  EXPECT_EQ(as_text(unnoticed), "") << "to list these in " << file << ", set PLUMBLINE_REWRITE=1";
 }
 
-TEST(Sweep, SuitesNoticeNineInTenUntrueRefusalsDuringFaults) {
+TEST(Sweep, SuitesNoticeEachSabotageExceptTheKnownGaps) {
+  expect_only_known_gaps(list_trials(), "unnoticed.txt");
+}
+
+TEST(Sweep, SuitesNoticeUntrueReasonsDuringFaultsExceptTheKnownGaps) {
   std::vector<Trial> trials = list_trials();
   std::erase_if(trials, [](const Trial& one) { return !one.sabotage.refuses; });
   for (Trial& one : trials) give_untrue_reason(one);
-  const std::size_t count = trials.size();
-  ASSERT_GT(count, 100U);
-  std::map<std::string, bool> passes;
-  for (std::size_t seed = 0; seed < kSweptSeeds; ++seed) trials = try_seed(trials, seed, passes);
-  for (const Trial& one : trials) std::cout << "unnoticed: " << one.name << "\n";
-  std::cout << count - trials.size() << " of " << count << " noticed" << std::endl;
-  EXPECT_LE(10 * trials.size(), count);
+  expect_only_known_gaps(trials, "unnoticed_reasons.txt");
 }
 
 }  // namespace

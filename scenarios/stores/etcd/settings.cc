@@ -69,7 +69,8 @@ etcd::Options simulated_mvcc_options(const Scenario& scenario, World& world) {
   options.members = member_options(scenario);
   options.maintenance = maintenance_of(scenario);
   options.accounts = simulated_accounts(scenario, world);
-  options.lease_checkpoint_interval = kShortCheckpointInterval;
+  // A checkpoint of a forged lease would change the digest of only one member.
+  if (scenario.option("forgery") == 0) options.lease_checkpoint_interval = kShortCheckpointInterval;
   return with_drawn_limits(scenario, options);
 }
 

@@ -54,9 +54,8 @@ bool Refused::had_rivals(std::int64_t count,
     const sim::Request& other = *--one;
     const bool is_dropped = other.answer == marks::Answer::kNone;
     if (&other == &request || (is_dropped && !other.detail.empty())) continue;
-    const bool was_open =
-        request.began - other.ended <= before || is_dropped || is_unanswered(other);
-    if (was_open && is_of_kind(other)) --count;
+    if (!is_of_kind(other)) continue;
+    if (request.began - other.ended <= before || is_dropped || is_unanswered(other)) --count;
   }
   return count <= 0;
 }

@@ -34,9 +34,9 @@ void observe_registry(const SimCluster& cluster, NodeId node, Facts& facts) {
 bool has_exceeded_rate(const Refused& refused) {
   const bool is_control = refused.request.form.starts_with("/mkv.ControlPlane/");
   const auto was_admitted = [&](const sim::Request& one) {
-    return one.form.starts_with(is_control ? "/mkv.ControlPlane/" : "/mkv.DataPlane/") &&
-           !one.detail.ends_with("calls a second; try again") &&
-           !one.detail.ends_with("connection refused");
+    return !one.detail.ends_with("a second; try again") &&
+           !one.detail.ends_with("connection refused") &&
+           one.form.starts_with(is_control ? "/mkv.ControlPlane/" : "/mkv.DataPlane/");
   };
   const std::int64_t rate =
       refused.cluster.scenario().option(is_control ? "control_rate" : "data_rate");

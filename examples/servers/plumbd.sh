@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2086 # the flags are several words
+# shellcheck shell=sh disable=SC2086,SC2034 # flags are several words; plumbline reads declarations
 # plumbd as the manual deploys it, for the scenarios in plumbd/. It needs openssl. The nodes use
 # mutual TLS, and join the cluster that `plumbd init` has made on the first one.
 # STORE is a command of plumbd with its flags. With UPGRADE=yes, a node runs FORMER_PLUMBD until its

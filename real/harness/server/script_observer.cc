@@ -144,17 +144,23 @@ std::optional<bool> ScriptObserver::run(Yield& yield, NodeId node, const std::st
   return end ? std::optional(false) : std::nullopt;
 }
 
-void ScriptObserver::await_next_round(Yield& yield, NodeId node) {
-  const Instant latest = world_.clock.now() + kAskSeldomEvery;
-  pause(yield, kAskServerEvery);
-  while (is_awaited_ && !is_awaited_(node) && world_.clock.now() < latest)
+// The longer a wait lasts, the less a late answer matters.
+void ScriptObserver::await_next_round(Yield& yield, NodeId node, Instant& awaited_since) {
+  if (!is_awaited_) return pause(yield, kAskServerEvery);
+  const Instant now = world_.clock.now();
+  pause(yield, std::clamp((now - awaited_since) / 3, kAskServerEvery, kAskSeldomEvery));
+  while (!is_awaited_(node)) {
+    awaited_since = world_.clock.now();
+    if (awaited_since >= now + kAskSeldomEvery) return;
     pause(yield, kAskServerEvery / 10);
+  }
 }
 
 // A node may lead although it is not ready, as while another node is down.
 void ScriptObserver::observe(Yield& yield, NodeId node) {
   const Duration limit = file_.declared().answer_within;
-  for (Seen& seen = seen_[node];; await_next_round(yield, node)) {
+  Instant awaited_since = began_;
+  for (Seen& seen = seen_[node];; await_next_round(yield, node, awaited_since)) {
     const bool was_member = is_member(node);
     const std::uint64_t starts = seen.starts;
     const TrueTime asked = cluster_ != nullptr ? cluster_->now() : TrueTime();

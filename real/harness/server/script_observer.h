@@ -102,7 +102,7 @@ class ScriptObserver final : public scenarios::GroupObserver {
   };
 
   void observe(Yield& yield, NodeId node);
-  void await_next_round(Yield& yield, NodeId node);
+  void await_next_round(Yield& yield, NodeId node, Instant& awaited_since);
   void set_up_cluster(Yield& yield);
   // Nothing if the function has not ended in time.
   std::optional<bool> run(Yield& yield, NodeId node, const std::string& function, Duration limit);

@@ -140,6 +140,15 @@ class Long(Simulated):
                     self.toy("RECOVER_WITHIN=20"), "--workload=set", "--time=10",
                     f"--faults={kind}", f"--out={bug}", code=VIOLATION, BUG=bug))
 
+    def test_the_commands_of_the_manual(self):
+        page = (SERVERS / "../../docs/testing/simulated-servers.md").read_text("utf-8")
+        self.place.environment["PATH"] = f"{self.place.programs}:{self.place.environment['PATH']}"
+        self.place.environment["PLUMBLINE_EXPLAIN"] = "0"
+        ran = [self.place.run("sh", "-c", line, text=True, timeout=None)
+               for line in re.findall(r"^\$ (.*)", page, re.M)]
+        self.assertEqual([one.returncode for one in ran], [PASSED, VIOLATION, VIOLATION, PASSED])
+        self.assertIn("unsynced bytes of data/journal", ran[2].stdout)
+
     def test_damage_reaches_the_server(self):
         cut = fault("truncate-file", 2, amount=200)
         self.assertIn("lost", self.sim(self.toy(), self.scenario(cut), code=VIOLATION))
@@ -157,6 +166,7 @@ class Long(Simulated):
         merged = self.tool("merge", "part1", "part2", "--out=out", "--ledger=ledger.db",
                            "--explain=0", code=VIOLATION)
         run = re.search(r"plumbline replay (\S+)", merged)[1]
+        (self.place.path / "saved").mkdir()
         self.tool("shrink", run, "--out=saved/lost.json", code=PASSED)
         self.sim(*words, "--regressions=saved", "--out=before", code=VIOLATION)
         self.toy(QUICK, toy_server=('BUG == "forgets"', "False"))

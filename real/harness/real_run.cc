@@ -127,9 +127,11 @@ Status RealRun::run_own_check() {
   const checker::History& history = cluster_->recorder().history();
   const Result<std::string> call = prepare_own_check(history, options_.directory);
   if (!call) return call.error();
-  const std::unique_ptr<Command> check = real_commands()->start(
-      {}, script->check_command(workload, options_.seed, *call, options_.directory),
-      Commands::Lines::kLogged);
+  // It must outlive the command, since its destructor waits for that.
+  const std::shared_ptr<Commands> commands = real_commands();
+  const std::unique_ptr<Command> check =
+      commands->start({}, script->check_command(workload, options_.seed, *call, options_.directory),
+                      Commands::Lines::kLogged);
   while (!check->ended() && !interrupted_)
     interrupted_ = loop_.run_until(options_.interrupted, kWatchEvery);
   if (!interrupted_) own_reports_ = read_own_check(history, options_.directory, *check->ended());

@@ -131,7 +131,7 @@ class Plumbd(Simulated):
 
 class Long(Simulated):
     def test_each_bug_of_the_toy_is_found(self):
-        for bug, kind, told in (("diverges", "kill-all", "diverged"),
+        for bug, kind, told in (("diverges", "kill-all", "lost, all at n3"),
                                 ("read-only", "kill-all", "no add"),
                                 ("hangs", "kill-all", "no add"),
                                 ("fails-over", "partition", "lost")):

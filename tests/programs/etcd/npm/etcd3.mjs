@@ -90,3 +90,5 @@ await locksAndElections();
 show("members", (await client.cluster.memberList({})).members.map((one) => one.name).sort());
 show("version", (await client.maintenance.status()).version);
 client.close();
+// If a renewal is answered after its lease's revocation began, etcd3 leaves a timer of the whole TTL.
+process.stdout.write("", () => process.exit());

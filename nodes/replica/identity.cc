@@ -132,8 +132,9 @@ bool Group::has_its_own_data(Yield& yield) {
   const raft::Configuration wanted = first_configuration();
   if (first_members == checksum_of(raft::Raft::bootstrap(wanted).entries.front())) return true;
   const raft::Configuration& members = core_->configuration();
+  // The number of a member that has joined is not in the options.
   const auto is_seat = [&](const raft::Seat& seat) {
-    return raft::node_of(members, seat.id) == seat.node;
+    return std::ranges::count(members.seats, seat.node, &raft::Seat::node) != 0;
   };
   if (std::all_of(wanted.seats.begin(), wanted.seats.end(), is_seat)) return true;
   for (int i = 0; identity_.origin.identity && i < kFarewells; ++i) {

@@ -266,5 +266,22 @@ TEST(GroupIdentity, DataOfOtherFirstMembersIsNotServed) {
   EXPECT_EQ(count_of(alone, "alone", 10), 10);
 }
 
+// Members that have joined got their numbers in the order of their arrival, which no option says.
+TEST(GroupIdentity, OptionsMayNameTheMembersUnderOtherNumbers) {
+  bool has_started = false;
+  const auto swap_two_and_three = [&](ReplicaOptions& options) {
+    if (has_started) return;
+    std::swap(options.members[1].node, options.members[2].node);
+    if (options.self != ReplicaId(1)) options.self = ReplicaId(5 - options.self.value);
+  };
+  Cluster cluster({.seed = 1, .tune = swap_two_and_three});
+  cluster.elect();
+  put(cluster, "a", 10);
+  has_started = true;
+  for (const NodeId node : {NodeId(1), NodeId(2)}) cluster.simulation.kill(node);
+  cluster.simulation.start(NodeId(1));
+  EXPECT_EQ(count_of(cluster, "a", 10), 10);
+}
+
 }  // namespace
 }  // namespace plumbline::replica::test

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "scenarios/hosts/hosts.h"
+#include "scenarios/programs/supervisor/machine_probe.h"
 #include "sim/disk_state.h"
 #include "sim/interceptor.h"
 
@@ -25,11 +26,10 @@ class Files : public testing::Test, public sim::Interceptor {
   static constexpr NodeId kServer{1}, kClient{9};
 
   void SetUp() override {
+    if (const auto need = programs::probe_namespaces(); !need.is_met) GTEST_SKIP() << need.remedy;
     const auto stop = [](NodeId, const std::string&, const std::string& text) { FAIL() << text; };
     auto all =
         Hosts::open(simulation, {.servers = 2, .host_folders = host_folders, .on_stop = stop});
-    if (!all && all.error().detail.starts_with("cannot create a user namespace"))
-      GTEST_SKIP() << all.error().detail;
     for (const NodeId node : {kServer, kClient})
       simulation.add_node(node, "n" + std::to_string(node.value),
                           [hosts = all.value()](World& world) { return hosts->boot(world); });

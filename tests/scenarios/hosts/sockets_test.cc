@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "scenarios/hosts/hosts.h"
+#include "scenarios/programs/supervisor/machine_probe.h"
 
 namespace plumbline::hosts {
 namespace {
@@ -27,12 +28,11 @@ class Sockets : public testing::Test {
   static constexpr NodeId kOne{1}, kTwo{2}, kCaller{10}, kOtherCaller{11};
 
   void SetUp() override {
+    if (const auto need = programs::probe_namespaces(); !need.is_met) GTEST_SKIP() << need.remedy;
     const auto stop = [this](NodeId, const std::string&, const std::string& text) {
       output += text;
     };
     const auto all = Hosts::open(simulation, {.servers = 2, .on_stop = stop});
-    if (!all && all.error().detail.starts_with("cannot create a user namespace"))
-      GTEST_SKIP() << all.error().detail;
     ASSERT_TRUE(all.ok()) << all.error().detail;
     for (const NodeId id : {kOne, kTwo, kCaller, kOtherCaller}) {
       simulation.add_node(id, "n" + std::to_string(id.value),

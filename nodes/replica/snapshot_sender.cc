@@ -80,13 +80,19 @@ void SnapshotSender::look_at_clock(Instant now) {
   if (state_ != State::kSending) return;
   if (now >= progress_at_ + options_.give_up) {
     state_ = State::kGaveUp;
-  } else if (now >= sent_at_ + options_.retry && next_ > acknowledged_) {
+    return;
+  }
+  if (now < sent_at_ + options_.retry) return;
+  if (next_ > acknowledged_) {
     go_back(acknowledged_);
-  } else if (now >= sent_at_ + options_.retry && acknowledged_ == bytes_) {
+  } else if (acknowledged_ == bytes_) {
     // Asks again with the last piece, for the answer that it is done may be lost.
     next_ = bytes_ - std::min<std::uint64_t>(bytes_, options_.chunk_bytes);
     acknowledged_ = next_;
   }
+  // After this pause no answer is overtaken, and the last piece gets only one.
+  went_back_ = false;
+  standing_still_ = kStandingStillMax - 1;
 }
 
 Instant SnapshotSender::next_deadline() const {

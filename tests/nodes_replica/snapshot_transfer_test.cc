@@ -101,6 +101,19 @@ TEST(SnapshotSender, BeginsAgainForAReceiverThatWasRestarted) {
   EXPECT_EQ(offsets_sent(sender, kStart), (Offsets{0, 10, 20}));
 }
 
+TEST(SnapshotSender, OneAnswerAfterATimeoutShowsThatTheReceiverWasRestarted) {
+  for (const std::uint64_t received : {90, 100}) {
+    SnapshotSender sender(kOptions, 1, 100, kStart);
+    sender.acknowledged(ack(received), kStart);
+    offsets_sent(sender, kStart);
+    const Instant later = kStart + kOptions.retry;
+    sender.look_at_clock(later);
+    EXPECT_EQ(offsets_sent(sender, later), Offsets{90});
+    sender.acknowledged(ack(0), later);
+    EXPECT_EQ(offsets_sent(sender, later), (Offsets{0, 10, 20}));
+  }
+}
+
 // What is sent again is answered again: were each pair of such answers a reason to send a window
 // once more, one lost piece would flood the link.
 TEST(SnapshotSender, AnswersToRepeatsBringForthNoFurtherRepeats) {

@@ -80,6 +80,7 @@ bool Group::continue_from(Yield& yield, const GroupLog& found,
         "entries: " +
         loaded->group.doubt);
   }
+  if (loaded->machine != machine_ && machine_->durable()) snapshots_.keep_former(machine_);
   machine_ = std::move(loaded->machine);
   applied_ = loaded->applied;
   // The machine's own files may be all that there is of the state.
@@ -91,6 +92,7 @@ bool Group::continue_from(Yield& yield, const GroupLog& found,
 void Group::defer_snapshot(std::shared_ptr<machine::Machine> own, LogIndex applied) {
   const raft::SnapshotMeta& loaded = recovered_->snapshot;
   snapshots_.keep_incoming({loaded.index, loaded.term}, std::exchange(machine_, std::move(own)));
+  snapshots_.keep_former(nullptr);
   applied_ = applied;
 }
 

@@ -196,6 +196,7 @@ Status Snapshots::take_snapshot(Yield& yield) {
   if (group_.applied() > taken.meta.index) world_.trace.reached(kChangedMeanwhile);
   world_.trace.reached(kTakes);
   world_.trace.emit(kTaken, taken.meta.index.value, bytes);
+  former_ = nullptr;
   applied_bytes_ -= taken.applied_bytes;
   segments_ = taken.segments;
   const bool for_segment =

@@ -54,6 +54,9 @@ class Snapshots {
   bool is_shortening() const;
   void leave_oldest_segment();
   bool save_machine();
+  // A machine removes its files only if it ends after its successor has taken over. That has
+  // happened by the next snapshot, so this keeps it until then.
+  void keep_former(std::shared_ptr<machine::Machine> state) { former_ = std::move(state); }
 
   // Transfers. A scheduler may change the ports before it opens a box; until then the box is null.
   SnapshotOutbox::Ports outbox_ports();
@@ -102,6 +105,7 @@ class Snapshots {
   std::shared_ptr<Checkpoint> checkpoint_;  // the newest
   std::uint64_t checkpoints_ = 0;           // taken since the start
   std::optional<std::pair<log::SnapshotId, std::shared_ptr<machine::Machine>>> incoming_;
+  std::shared_ptr<machine::Machine> former_;
   // How often a leader's snapshot has replaced the machine.
   std::uint64_t replacements_ = 0;
   bool is_discarded_ = false;

@@ -40,7 +40,8 @@ struct FrozenPages {
 Result<backup::Downloads::AddPage> begin_backup(Yield& yield, World& world, replica::Group& group) {
   // Without a leader, this member cannot know whether it has all acknowledged writes.
   if (!replica::catch_up(yield, world, group, world.clock.now() + kLeaderWait))
-    return Error{Errc::kRefused, "this member reaches no leader; ask another one"};
+    return Error{Errc::kRefused,
+                 "this member has not caught up with a leader in time; ask another one"};
   const auto state = std::dynamic_pointer_cast<replica::MapMachine>(group.machine());
   if (!state) return Error{Errc::kUnsupported, "this program has a state machine without backups"};
   FrozenPages pages{state, state->freeze()};

@@ -13,6 +13,7 @@ namespace {
 constexpr trace::Kind kStalled{"moment.stalled", "fault {a} suspends a task: {b:name}"};
 constexpr trace::Kind kContinued{"moment.continued", "a task continues {a:ms} late: {b:name}"};
 constexpr trace::Kind kUnusual{"moment.unusual", "takes the unusual path {a:name}"};
+constexpr trace::Kind kAnswerLost{"moment.answer_lost", "fault {a} drops the answer to {b:name}"};
 constexpr trace::Kind kHeldBack{"moment.held", "fault {a} holds back {b:name} to n{c}"};
 constexpr trace::Kind kCopyKept{"moment.copied", "fault {a} keeps a copy of {b:name} to n{c}"};
 constexpr trace::Kind kAnswerHeld{"moment.answer_held",
@@ -48,18 +49,30 @@ bool Interception::applies_to(const Machine& machine) const {
 void Interception::stall_at_mark(Yield& yield, const Machine& machine, std::string_view mark) {
   if (!applies_to(machine)) return;
   interceptor_->reached(machine.id, mark);
-  if (yield.can_suspend()) stall(yield, machine, mark, /*is_marked=*/true);
+  if (yield.can_suspend())
+    stall(yield, machine, mark, interceptor_->hold_task(machine.id, mark, /*is_marked=*/true));
 }
 
 void Interception::stall_at_port(Yield& yield, const Machine& machine, std::string_view place) {
   if (!applies_to(machine)) return;
   subject_.assign(yield.scheduler().running_name()).append(" ").append(place);
-  stall(yield, machine, subject_, /*is_marked=*/false);
+  stall(yield, machine, subject_,
+        interceptor_->hold_task(machine.id, subject_, /*is_marked=*/false));
 }
 
-void Interception::stall(Yield& yield, const Machine& machine, std::string_view point,
-                         bool is_marked) {
-  Hold* const hold = interceptor_->hold_task(machine.id, point, is_marked);
+// With the name of its task, a rare background job does not vanish among the requests of clients.
+bool Interception::loses_answer(Yield& yield, const Machine& machine, std::string_view mark) {
+  if (!applies_to(machine) || !yield.can_suspend()) return false;
+  subject_.assign(mark).append(" of ").append(yield.scheduler().running_name());
+  Hold* const hold = interceptor_->drop_answer(machine.id, subject_);
+  if (hold == nullptr) return false;
+  engine_.tell(machine.id, machine.incarnation, kAnswerLost, hold->fault,
+               engine_.trace.name(subject_));
+  stall(yield, machine, subject_, hold);
+  return true;
+}
+
+void Interception::stall(Yield& yield, const Machine& machine, std::string_view point, Hold* hold) {
   if (hold == nullptr) return;
   const std::uint64_t name = engine_.trace.name(point);
   const TrueTime since = engine_.now;

@@ -30,6 +30,7 @@ class Interception {
   void stall_at_mark(Yield& yield, const Machine& machine, std::string_view mark);
   // The point is named by the running task and `place`, such as "after a sleep".
   void stall_at_port(Yield& yield, const Machine& machine, std::string_view place);
+  bool loses_answer(Yield& yield, const Machine& machine, std::string_view mark);
   bool takes_unusual_path(const Machine& machine, std::string_view mark);
 
   // Names last until they are used, or to the end of the event. An empty `host` stands for any.
@@ -51,7 +52,7 @@ class Interception {
   };
 
   bool applies_to(const Machine& machine) const;
-  void stall(Yield& yield, const Machine& machine, std::string_view point, bool is_marked);
+  void stall(Yield& yield, const Machine& machine, std::string_view point, Hold* hold);
 
   Engine& engine_;
   Interceptor* interceptor_ = nullptr;

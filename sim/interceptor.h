@@ -44,6 +44,8 @@ class Interceptor {
   virtual Hold* hold_parcel(const Parcel& parcel) = 0;
   virtual Hold* hold_task(NodeId node, std::string_view point, bool is_marked) = 0;
   virtual bool takes_unusual_path(NodeId node, std::string_view mark) = 0;
+  // The hold is that of the task which has lost the answer.
+  virtual Hold* drop_answer(NodeId /*node*/, std::string_view /*call*/) { return nullptr; }
 };
 
 }  // namespace plumbline::sim

@@ -104,6 +104,11 @@ void may_stall(Yield& yield, std::string_view name) {
   running_machine->runtime->interception().stall_at_mark(yield, *running_machine, name);
 }
 
+bool loses_answer(Yield& yield, std::string_view name) {
+  return simulated &&
+         running_machine->runtime->interception().loses_answer(yield, *running_machine, name);
+}
+
 bool unusual(std::string_view name) {
   return simulated &&
          running_machine->runtime->interception().takes_unusual_path(*running_machine, name);

@@ -22,6 +22,7 @@ namespace marks {
 namespace simulator {
 [[gnu::weak]] void may_stall(Yield& yield, std::string_view name);
 [[gnu::weak]] bool unusual(std::string_view name);
+[[gnu::weak]] bool loses_answer(Yield& yield, std::string_view name);
 [[gnu::weak]] void name_message(std::string_view kind);
 [[gnu::weak]] void name_call(std::string_view host, std::string_view kind);
 }  // namespace simulator
@@ -38,6 +39,12 @@ inline void may_stall(Yield& yield, std::string_view name) {
 // answer is false once the faults have ended.
 inline bool unusual(std::string_view name) {
   return simulator::unusual != nullptr && simulator::unusual(name);
+}
+
+// Whether to go on as if the call that has just ended had timed out, so that its outcome is
+// unknown. The task may first be suspended until others have taken over its work.
+inline bool loses_answer(Yield& yield, std::string_view name) {
+  return simulator::loses_answer != nullptr && simulator::loses_answer(yield, name);
 }
 
 // Late messages are chosen by the kind in their MessageLabel. If one label covers several kinds,

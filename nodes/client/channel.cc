@@ -11,6 +11,7 @@ namespace plumbline::client {
 namespace {
 
 const char* kind_of_call(const wire::ClientRequest& request) {
+  if (request.command().kind() == wire::Command::OPEN_SESSION) return "open-session-command";
   if (request.has_command())
     return request.command().session() != 0 ? "session-command" : "command";
   if (request.has_change()) return "change-members";
@@ -131,6 +132,7 @@ Attempt Channel::call(Yield& yield, const wire::ClientRequest& request, Instant 
     if (state->reply) {
       Attempt attempt{.result = Attempt::Result::kReplied, .reply = std::move(*state->reply)};
       state->reply.reset();
+      if (marks::loses_answer(yield, kind_of_call(request))) break;
       mark_reply(this, attempt.reply);
       return attempt;
     }

@@ -185,7 +185,17 @@ std::function<bool()> Router::while_leading(NodeId node, const mkv::Call& call) 
 }
 
 mkv::Reply Router::ask(Yield& yield, NodeId node, const mkv::Call& call, Instant deadline) {
-  if (node == context_.world.self) return try_here(yield, call, deadline);
+  mkv::Reply reply = node == context_.world.self ? try_here(yield, call, deadline)
+                                                 : ask_other(yield, node, call, deadline);
+  if (reply.fate() == mkv::Reply::ELSEWHERE) return reply;
+  const bool is_done = reply.fate() == mkv::Reply::DONE;
+  if (marks::loses_answer(yield,
+                          is_done ? std::string_view(kind_of(call)) : "partition.failed_call"))
+    return make_reply(mkv::Reply::UNKNOWN);
+  return reply;
+}
+
+mkv::Reply Router::ask_other(Yield& yield, NodeId node, const mkv::Call& call, Instant deadline) {
   const std::optional<Address> route = route_to(context_.world.streams, node);
   const Result<Address> address = route ? *route : parse_address(directory_.address_of(node));
   if (!address) return make_reply(mkv::Reply::ELSEWHERE);

@@ -33,6 +33,7 @@ class Router {
   bool has_token(const http2::Metadata& metadata) const;
 
  private:
+  mkv::Reply ask_other(Yield& yield, NodeId node, const mkv::Call& call, Instant deadline);
   GroupId group_of(const mkv::Call& call) const;
   NodeId next_node(GroupId group);
   bool is_hopeless(const mkv::Call& call, const mkv::Reply& reply) const;

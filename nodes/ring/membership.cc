@@ -312,6 +312,8 @@ Status Membership::propose(Yield& yield, const Record& next) {
   // The record is adopted only after the discovery has accepted it, because another node may have
   // proposed a different one for this epoch.
   Status stored = discovery_->propose(yield, next);
+  if (marks::loses_answer(yield, "ring.proposal"))
+    return Error{Errc::kReset, "the discovery has not answered in time"};
   if (!stored) return stored;
   marks::may_stall(yield, "ring.record_accepted");
   adopt(yield, {next});

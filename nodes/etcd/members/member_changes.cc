@@ -239,9 +239,11 @@ membership::Outcome MemberChanges::carry_out(Yield& yield, const membership::Cha
     if (auto refusal = check_caller(group_, change); refusal.code() != 0) return refusal;
   }
   request.changes.push_back(step);
-  const replica::Reply changed = replica::wait_for(
-      yield, world_, deadline,
-      [&](replica::Done done) { group_.change_members(request, std::move(done)); });
+  replica::Reply changed = replica::wait_for(yield, world_, deadline, [&](replica::Done done) {
+    group_.change_members(request, std::move(done));
+  });
+  if (marks::loses_answer(yield, "members.change"))
+    changed = {.how = replica::Ended::kUnknown, .cause = replica::Cause::kTime};
   membership::Outcome outcome = outcome_of_change(executor_.with_cause(changed, term, deadline));
   if (adds) outcome.set_added(step.id.value);
   return outcome;

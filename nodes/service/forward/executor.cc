@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "nodes/base/marks.h"
 #include "nodes/fiber/sync.h"
 #include "nodes/raft/membership.h"
 #include "nodes/replica/attempts.h"
@@ -129,6 +130,9 @@ replica::Reply Executor::execute(Yield& yield, const Blob& command, Instant dead
   replica::Reply last = try_until(yield, world_, limit, [&] {
     replica::Reply reply = begun ? wait_for_first(yield, *std::exchange(begun, nullptr), limit)
                                  : wait_for(yield, world_, limit, begin);
+    if (marks::loses_answer(yield, reply.how == replica::Ended::kDone ? "forward.command"
+                                                                      : "forward.failed_command"))
+      reply = {.how = replica::Ended::kUnknown, .cause = replica::Cause::kConnection};
     if (reply.how != replica::Ended::kUnknown || repeat == replica::Repeat::kUnsafe) return reply;
     unknown = std::move(reply);
     return replica::Reply{.how = replica::Ended::kNotLeader};
@@ -346,6 +350,8 @@ http2::Reply Executor::call_leader(Yield& yield, const char* method, Bytes reque
     reply = client->call(yield, method, std::move(request),
                          {.deadline = deadline,
                           .is_wanted = replica::until_deposed(world_.clock, repeat, is_deposed)});
+    if (marks::loses_answer(yield, method))
+      reply = {.status = {http2::GrpcCode::kDeadlineExceeded, "no answer in time"}};
   }
   if (reply.status.ok()) return reply;
   // The leader's machine may have restarted, and then nothing ends the connection soon.

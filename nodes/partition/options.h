@@ -10,6 +10,7 @@
 #include "nodes/partition/host/parts.h"
 #include "nodes/partition/pipeline/stages.h"
 #include "nodes/partition/planner/limits.h"
+#include "nodes/partition/planner/planner.h"
 #include "nodes/partition/state_store/stores.h"
 #include "nodes/raft/types.h"
 
@@ -60,6 +61,8 @@ struct Options {
   std::string zone = {};
   // Of the node's disk. Without it, the planner learns only that a disk is full.
   std::function<std::uint64_t()> free_bytes = {};
+  // Sees each plan, with the reasons of its steps, before they begin.
+  std::function<void(const placement::Registry&, const planner::Plan&)> on_plan = {};
 };
 
 // The job that creates the store, without its replicas.

@@ -13,6 +13,7 @@
 #include "nodes/world/address.h"
 #include "scenarios/run/identity.h"
 #include "scenarios/stores/partition/contract.h"
+#include "scenarios/stores/partition/step_reasons.h"
 #include "scenarios/stores/partition/workloads.h"
 #include "scenarios/stores/raft/replica_of.h"
 
@@ -192,6 +193,9 @@ std::unique_ptr<replica::Replica> PartitionCluster::make(World& world,
     if (state.shape().policy() != mkv::TWO_PHASE) return;
     LogIndex& last = awaiting_votes_[GroupId(state.shape().group())];
     last = std::max(last, index);
+  };
+  options.on_plan = [this, node = world.self](const auto& registry, const auto& plan) {
+    if (!makes_sibling_ && simulation().has_own_disk(node)) judge_reasons(*this, registry, plan);
   };
   return std::make_unique<partition::Node>(world, std::move(replica), std::move(options));
 }

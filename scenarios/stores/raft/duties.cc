@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
-#include "nodes/base/hex.h"
 #include "nodes/replica/replica.h"
+#include "scenarios/stores/raft/file_owners.h"
 #include "sim/disk_state.h"
 
 namespace plumbline::scenarios {
@@ -93,34 +93,6 @@ Finding find_unrecorded_start(SimCluster& cluster, NodeId node, replica::Group& 
   return seat != members.seats.end() && seat->start ? Finding() : "has no recorded start";
 }
 
-// An engine has the folder of one generation, such as mvcc/3, and that of one checkpoint, such as
-// mvcc/3.1. A transfer to a node whose fault stays may keep an older one. A start that loads a
-// snapshot leaves the former generation until the next start.
-Finding find_former_state(SimCluster& cluster, NodeId node) {
-  if (std::ranges::any_of(cluster.scenario().faults, &Fault::stays)) return {};
-  for (const char* const engine : {"mvcc", "namespaces", "state", "cache"}) {
-    int generations = cluster.simulation().incarnation(node).value > 1 ? 2 : 1;
-    int checkpoints = 1;
-    for (const std::string& name : sim::names_in(cluster.simulation().disk(node).names(), engine)) {
-      if (--(name.find('.') == std::string::npos ? generations : checkpoints) < 0)
-        return "keeps an unused folder beside " + (engine + ("/" + name));
-    }
-  }
-  return {};
-}
-
-// What a crash or damage has left is removed only with the next snapshot.
-Finding find_former_snapshot(SimCluster& cluster, NodeId node, replica::Group& group) {
-  if (cluster.simulation().incarnation(node).value > 1 || cluster.disk_was_damaged(node)) return {};
-  const std::string own = "snapshot-" + hex16(group.core()->snapshot().index.value);
-  for (const std::string& name :
-       sim::names_in(cluster.simulation().disk(node).names(),
-                     replica::Group::snapshot_directory(group.options().group))) {
-    if (name.ends_with(".snap") && name < own) return "keeps the file " + name;
-  }
-  return {};
-}
-
 }  // namespace
 
 Duty::Find in_each_group(Finding (*find)(SimCluster&, NodeId, replica::Group&)) {
@@ -167,12 +139,11 @@ std::vector<Duty> replica_duties() {
       {"a snapshot follows snapshot_entries", in_each_group(find_due_snapshot)},
       {"a snapshot shortens the log to trailing_entries", in_each_group(find_long_log),
        in_each_group(find_short_log)},
-      {"a state replaces the files of the one before", find_former_state},
-      {"a snapshot replaces the older ones", in_each_group(find_former_snapshot)},
       {"each request ends", in_each_group(find_waiters)},
       {"writes pause while the disk is full", in_each_group(find_refused_writes),
        in_each_group(find_false_lack)},
       {"the group records the starts of its members", in_each_group(find_unrecorded_start)},
+      {"each file has an owner", find_unowned_file},
   };
 }
 

@@ -35,6 +35,7 @@ struct DiskFault {
   std::uint64_t slow_percent = 100;  // latency factor
   bool full = false;
   bool lies_about_sync = false;  // control only: says synced, keeps nothing
+  bool reuses_space = false;     // if it is full: what a node frees, it can use again
 };
 
 class Group;

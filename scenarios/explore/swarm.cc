@@ -109,7 +109,9 @@ std::vector<FaultKind> kinds_by_chance(const Scenario& drawn, const std::vector<
   std::set<FaultKind> kinds(drawn.drawn_kinds.begin(), drawn.drawn_kinds.end());
   const bool may_lack_kinds = std::cmp_less(drawn.swarm->on_ppm, kMillion);
   for (const Fault& fault : drawn.faults) {
-    if (may_lack_kinds && std::ranges::count(own, fault.kind, &Fault::kind) == 0)
+    const bool is_extra = fault.kind == FaultKind::kLostAnswer ||
+                          (fault.kind == FaultKind::kDiskFull && fault.amount == 2);
+    if ((may_lack_kinds || is_extra) && std::ranges::count(own, fault.kind, &Fault::kind) == 0)
       kinds.insert(fault.kind);
   }
   return {kinds.begin(), kinds.end()};

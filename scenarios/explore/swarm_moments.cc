@@ -30,6 +30,7 @@ class MomentDraw {
     if (allows({kStall, kPause, kSlowProcessor})) lasting_.push_back(kStall);
     if (allows({kLateMessage, kDelay, kSlowLink, kOneWayDelay})) lasting_.push_back(kLateMessage);
     if (allows({kLateDuplicate, kDuplicate})) lasting_.push_back(kLateDuplicate);
+    if (allows({kLostAnswer})) lasting_.push_back(kLostAnswer);
     for (const Fault& fault : scenario.faults) id_ = std::max(id_, fault.id);
   }
 
@@ -38,11 +39,13 @@ class MomentDraw {
     std::vector<Fault> faults;
     for (i_ = 0; i_ < count; ++i_) {
       if (!lasting_.empty() && (triggered_.empty() || one_in("lasts", 2))) {
-        faults.push_back(draw_lasting());
+        faults.push_back(draw_lasting(one_of("kind", lasting_)));
       } else if (!triggered_.empty()) {
         faults.push_back(draw_triggered());
       }
     }
+    if (has_extra("loses_answers")) faults.push_back(draw_lasting(FaultKind::kLostAnswer));
+    if (has_extra("limits_disks")) faults.push_back(draw_limited_disks());
     return faults;
   }
 
@@ -58,9 +61,27 @@ class MomentDraw {
   }
   bool one_in(const char* what, std::int64_t cases) { return between(what, {1, cases}) == 1; }
 
+  bool has_extra(const char* what) {
+    ++i_;
+    const std::optional<Range>& ppm = scenario_.swarm->extras_ppm;
+    return ppm && between(what, {1, 1'000'000}) <= ppm->low;
+  }
+
+  // A leader hands over to a node with space, so often no node has any.
+  Fault draw_limited_disks() {
+    Fault fault{.id = ++id_, .kind = FaultKind::kDiskFull, .amount = 2};
+    const std::int64_t at = between("at", {end_ / 10, end_ * 2 / 3});
+    fault.at = microseconds(at);
+    fault.duration = microseconds(between("duration", {(end_ - at) / 4 + 1, end_ - at}));
+    const std::int64_t nodes = scenario_.cluster.nodes.low;
+    const std::int64_t count = one_in("all", 2) ? nodes : between("nodes", {1, nodes});
+    for (std::uint32_t node = 1; node <= count; ++node) fault.nodes.push_back(node);
+    return fault;
+  }
+
   // Each kind at most once. Some begin with the run, whose first messages never occur again.
-  Fault draw_lasting() {
-    Fault fault{.id = ++id_, .kind = one_of("kind", lasting_)};
+  Fault draw_lasting(FaultKind kind) {
+    Fault fault{.id = ++id_, .kind = kind};
     std::erase(lasting_, fault.kind);
     const std::int64_t at = one_in("at_start", 2) ? 1 : between("at", {1, end_ / 2});
     fault.at = microseconds(at);
@@ -72,6 +93,7 @@ class MomentDraw {
 
   std::vector<std::int64_t> amounts_of(FaultKind kind) const {
     if (kind == FaultKind::kStall) return {timeout_, 4 * timeout_, end_ / 5};
+    if (kind == FaultKind::kLostAnswer) return {4 * timeout_, end_ / 8 + 1, end_ / 3 + 1};
     if (kind == FaultKind::kUnusualPath) return {50'000, 250'000, 750'000};
     if (kind == FaultKind::kLateMessage) return {1, 2, 4};
     return {2, 6, 20};

@@ -27,7 +27,7 @@ bool start_sync_error(Torment& torment, const Fault& fault) {
 }
 
 bool start_full(Torment& torment, const Fault& fault) {
-  const bool struck = strike(torment, fault, {.full = true});
+  const bool struck = strike(torment, fault, {.full = true, .reuses_space = fault.amount == 2});
   if (fault.amount != 1) return struck;
   for (const NodeId node : torment.targets(fault)) {
     torment.take_down(fault.id, node, Torment::Death::kKill);

@@ -22,6 +22,7 @@ constexpr NemesisEntry kMomentNemeses[] = {
     {FaultKind::kUnusualPath, start_moments, met_a_moment},
     {FaultKind::kLateMessage, start_moments, met_a_moment},
     {FaultKind::kLateDuplicate, start_moments, met_a_moment},
+    {FaultKind::kLostAnswer, start_moments, met_a_moment},
 };
 
 }  // namespace

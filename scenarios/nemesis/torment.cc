@@ -24,6 +24,7 @@ void add(DiskFault& whole, const DiskFault& part) {
   whole.read_error_ppm = sum_ppm(whole.read_error_ppm, part.read_error_ppm);
   whole.sync_error_ppm = sum_ppm(whole.sync_error_ppm, part.sync_error_ppm);
   whole.slow_percent = std::max(whole.slow_percent, part.slow_percent);
+  if (part.full) whole.reuses_space = part.reuses_space && (whole.reuses_space || !whole.full);
   whole.full |= part.full;
   whole.lies_about_sync |= part.lies_about_sync;
 }

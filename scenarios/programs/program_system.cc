@@ -59,7 +59,8 @@ Status prepare_program(Scenario& scenario, std::string_view origin) {
 void remove_idle_faults(Scenario& drawn) {
   std::erase_if(drawn.faults, [](const scenarios::Fault& fault) {
     return fault.kind == scenarios::FaultKind::kUnusualPath ||
-           fault.kind == scenarios::FaultKind::kStall;
+           fault.kind == scenarios::FaultKind::kStall ||
+           fault.kind == scenarios::FaultKind::kLostAnswer;
   });
 }
 

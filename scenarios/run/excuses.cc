@@ -151,7 +151,7 @@ bool Excuses::is_among_faults(TrueTime from, TrueTime to) const {
   return has_begun && goes_on;
 }
 
-std::map<std::string_view, std::vector<TrueTime>> Excuses::forms_left(std::uint32_t client) const {
+std::map<std::string_view, std::vector<TrueTime>> Excuses::forms_of(std::uint32_t client) const {
   std::map<std::string_view, std::vector<TrueTime>> sent;
   for (const sim::Request& one : cluster_.simulation().ledger().requests()) {
     if (one.client.value != SimCluster::kFirstClient + client - 1) continue;
@@ -162,6 +162,11 @@ std::map<std::string_view, std::vector<TrueTime>> Excuses::forms_left(std::uint3
   for (const checker::Operation& one : cluster_.recorder().history().operations) {
     if (one.process == client) sent[one.name()].push_back(TrueTime{one.invoked_at});
   }
+  return sent;
+}
+
+std::map<std::string_view, std::vector<TrueTime>> Excuses::forms_left(std::uint32_t client) const {
+  auto sent = forms_of(client);
   std::erase_if(sent, [this](const auto& form) { return form.second.back() > last_round_; });
   return sent;
 }
@@ -190,13 +195,34 @@ std::optional<std::uint64_t> Excuses::next_to_repeat(std::uint32_t client) {
   return std::nullopt;
 }
 
+std::map<std::string, std::uint32_t> Excuses::lacking_forms() const {
+  std::map<std::string, std::uint32_t> lacking;
+  std::set<std::string> sent;
+  for (const auto& [client, own] : operations_) {
+    if (!own.repeats_since) continue;
+    for (const auto& [form, times] : forms_of(client)) {
+      lacking.emplace(form, client);
+      if (times.back() > last_round_) sent.emplace(form);
+    }
+  }
+  std::erase_if(lacking, [&](const auto& one) { return sent.contains(one.first); });
+  return lacking;
+}
+
+std::set<std::uint32_t> Excuses::choose_clients_to_restart() {
+  std::set<std::uint32_t> clients;
+  for (const auto& [name, client] : lacking_forms()) {
+    clients.insert(client);
+    operations_.at(client).repeated.clear();
+  }
+  return clients;
+}
+
 void Excuses::add_to(RunResult& result) const {
   result.excuses = used_;
   result.skipped = skipped_;
-  for (const auto& [client, own] : operations_) {
-    if (own.repeats_since && !forms_left(client).empty())
-      ++result.skipped["a form of request that the last round cannot repeat"];
-  }
+  for (const auto& [name, client] : lacking_forms())
+    ++result.skipped["the last round lacks " + name];
 }
 
 }  // namespace plumbline::scenarios

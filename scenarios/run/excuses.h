@@ -31,6 +31,9 @@ class Excuses final : public Umpire {
   bool has_forms_left(std::uint32_t client) override;
   void note_operation(std::uint32_t client, std::uint64_t n) override;
   std::optional<std::uint64_t> next_to_repeat(std::uint32_t client) override;
+  // One for each form that no client has sent in the last round. They may then
+  // repeat their operations once more.
+  std::set<std::uint32_t> choose_clients_to_restart();
   // By how much the last round extends the run, so that it takes no time from the recovery.
   Duration overtime() const { return overtime_; }
   // Whether this time overlaps that from the first fault until the last one has settled.
@@ -53,8 +56,11 @@ class Excuses final : public Umpire {
     std::optional<TrueTime> repeats_since;
   };
 
-  // When the client has sent each form that the last round lacks.
+  // When the client has sent each form, and each that the last round lacks.
+  std::map<std::string_view, std::vector<TrueTime>> forms_of(std::uint32_t client) const;
   std::map<std::string_view, std::vector<TrueTime>> forms_left(std::uint32_t client) const;
+  // The forms that no client has sent in the last round, each with one that has before.
+  std::map<std::string, std::uint32_t> lacking_forms() const;
 
   const SimCluster& cluster_;
   std::multimap<TrueTime, NodeId> handlings_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "nodes/base/budget.h"
 #include "sim/disk_state.h"
@@ -12,6 +13,7 @@ namespace {
 constexpr Duration kLookAtBooksEvery = milliseconds(100);
 constexpr std::uint64_t kSpareTimers = 24;
 constexpr std::uint64_t kSpareObjects = 2;
+constexpr std::uint64_t kSpareBytes = 256 << 10;
 // For a backup whose end a node has missed. The jobs that a slow disk has delayed get as long.
 constexpr Duration kPinsKeptFor = seconds(120);
 constexpr const char* kOfClients = "connections of clients";
@@ -35,6 +37,16 @@ sim::Holdings read_books(const SimCluster& cluster, NodeId node) {
   for (const NodeId peer : simulation.connections_of(node))
     ++held[peer.value >= SimCluster::kFirstClient && !simulation.is_up(peer) ? kOfClients
                                                                              : kOfNodes];
+  // RocksDB may merge its tables and drop its empty logs when it starts, so a restart says nothing
+  // about those.
+  held["files"] = held["bytes on its disk"] = held["tables"] = 0;
+  for (const auto& [path, name] : simulation.disk(node).names()) {
+    const bool is_table =
+        path.ends_with(".sst") ||
+        (path.ends_with(".log") && !name.is_directory() && name.file->size() == 0);
+    ++held[is_table ? "tables" : "files"];
+    if (!is_table && !name.is_directory()) held["bytes on its disk"] += name.file->reserved();
+  }
   return held;
 }
 
@@ -46,18 +58,16 @@ std::string last_segment_of(const SimCluster& cluster, NodeId node) {
   return last;
 }
 
-// What a node may hold beyond what it holds after a restart, which is `fresh`.
-std::uint64_t spare_of(const std::string& name, const sim::Holdings& held, std::uint64_t fresh,
-                       std::size_t nodes) {
+// What a node may hold beyond what it holds after a restart.
+std::uint64_t spare_of(const std::string& name, const sim::Holdings& held, std::size_t nodes) {
   // A node opens connections and tables when it needs them. Each connection has its tasks, also the
   // few from a node to itself.
   if (name == kOfNodes) return 4 * nodes;
   if (name.starts_with("tasks ")) return 8 + held.at(kOfNodes);
-  if (name == "open files") return held.at("files");
+  if (name == "open files") return held.at("files") + held.at("tables");
+  if (name == "tables") return held.at(name);
   if (name == "timers") return kSpareTimers;
-  // An engine may merge its tables when it starts.
-  if (name == "bytes on its disk") return fresh + (256 << 10);
-  return kSpareObjects + (name == "files" ? fresh : 0);
+  return name == "bytes on its disk" ? kSpareBytes : kSpareObjects;
 }
 
 Violation violation_at_rest(const SimCluster& cluster, const char* property, NodeId node,
@@ -103,6 +113,16 @@ bool RestCheck::has_checked_idle_nodes(const std::set<NodeId>& outside) {
   return true;
 }
 
+// A client sends some forms only when it starts. Others, such as a change of members, would excuse
+// failures in the last round. So both come now.
+bool RestCheck::restart_clients_with_forms_left() {
+  if (std::exchange(has_restarted_clients_, true) || !cluster_.system().repeats_choices)
+    return false;
+  const std::set<std::uint32_t> clients = cluster_.excuses().choose_clients_to_restart();
+  for (const std::uint32_t client : clients) cluster_.recall_client(client);
+  return !clients.empty();
+}
+
 void RestCheck::begin(const std::set<NodeId>& outside) {
   has_begun_ = true;
   for (const NodeId node : cluster_.nodes()) {
@@ -142,16 +162,19 @@ void RestCheck::look(TrueTime until) {
     cluster_.excuses().count("the scenario slows down the work of a node at rest");
     until = cluster_.now() + kRestWithin;
   }
-  std::optional<Violation> unrest;
   bool may_run_out = false;  // what the nodes keep for a time after a request
   for (auto& [node, books] : books_) {
-    if (!unrest) unrest = find_unrest(node, books.held);
     may_run_out |= books.held["timers"] > kSpareTimers && cluster_.now() < until;
     may_run_out |=
         (books.held["snapshots of its engine"] > kSpareObjects || books.held["waiting jobs"] > 0) &&
         cluster_.now() < until + kPinsKeptFor;
   }
-  if (unrest ? cluster_.now() < until : may_run_out && cluster_.scenario().reload)
+  const bool waits = may_run_out && cluster_.scenario().reload;
+  std::optional<Violation> unrest;
+  for (const auto& [node, books] : books_) {
+    if (!unrest && (!waits || cluster_.now() >= until)) unrest = find_unrest(node, books.held);
+  }
+  if (unrest ? cluster_.now() < until : waits)
     return cluster_.at(cluster_.now() + kLookAtBooksEvery, [this, until] { look(until); });
   violation_ = unrest;
   is_done_ = true;
@@ -179,8 +202,7 @@ void RestCheck::compare_with_restart() {
       for (const char* const name : {"files", "bytes on its disk"}) fresh[name] = books.held[name];
     }
     for (const auto& [name, count] : books.held) {
-      if (violation_ ||
-          count <= fresh[name] + spare_of(name, books.held, fresh[name], cluster_.nodes().size()))
+      if (violation_ || count <= fresh[name] + spare_of(name, books.held, cluster_.nodes().size()))
         continue;
       violation_ =
           violation_at_rest(cluster_, "books-balance", node,

@@ -27,8 +27,10 @@ class RestCheck {
   void after_event();
   // Nodes that are `outside` need not rest. The first is called until it returns true.
   bool has_checked_idle_nodes(const std::set<NodeId>& outside);
+  // True: the run must settle again. Only the first call does anything.
+  bool restart_clients_with_forms_left();
   void begin(const std::set<NodeId>& outside);
-  // By how much that wait may extend the run.
+  // By how much these may extend the run.
   Duration overtime() const { return idle_since_ ? kRestWithin * 2 : Duration(); }
   bool has_begun() const { return has_begun_; }
   bool is_done() const { return is_done_; }
@@ -53,6 +55,7 @@ class RestCheck {
   TrueTime next_look_;
   std::optional<TrueTime> idle_since_;
   std::set<NodeId> were_idle_;
+  bool has_restarted_clients_ = false;
   bool has_begun_ = false;
   bool is_done_ = false;
   std::map<NodeId, Books> books_;

@@ -19,6 +19,8 @@ namespace {
 
 constexpr trace::Kind kFaultStarted{"fault.started", "fault {a} begins: {b:name}"};
 constexpr trace::Kind kFaultEnded{"fault.ended", "fault {a} ends: {b:name}"};
+// Of operations, which a client may have used without counting them.
+constexpr std::uint64_t kNumbersAtEnd = 10;
 constexpr trace::Kind kClientRestarted{"client.restarted", "client {a} restarts"};
 
 sim::DamageKind damage_of(FaultKind kind) {
@@ -162,11 +164,17 @@ void SimCluster::set_disk_fault(NodeId node, const DiskFault& fault) {
   const bool harmless = fault.write_error_ppm == 0 && fault.read_error_ppm == 0 &&
                         fault.sync_error_ppm == 0 && !fault.full;
   if (!harmless) tormented_.insert(node);
+  if (fault.reuses_space && limited_.insert(node).second)
+    simulation_.set_disk_capacity(node, simulation_.disk(node).reserved());
+  if (!fault.reuses_space && limited_.erase(node) != 0) {
+    const auto kib = static_cast<std::uint64_t>(scenario().disk.capacity_kib.low);
+    simulation_.set_disk_capacity(node, kib == 0 ? UINT64_MAX : kib << 10);
+  }
   simulation_.set_disk_faults(node,
                               {.read_error_ppm = static_cast<std::uint32_t>(fault.read_error_ppm),
                                .write_error_ppm = static_cast<std::uint32_t>(fault.write_error_ppm),
                                .sync_error_ppm = static_cast<std::uint32_t>(fault.sync_error_ppm),
-                               .full = fault.full,
+                               .full = fault.full && !fault.reuses_space,
                                .lying_sync = fault.lies_about_sync,
                                .slow_percent = fault.slow_percent});
 }
@@ -229,16 +237,19 @@ void SimCluster::restart_client(std::uint32_t client) {
   simulation_.start(node);
 }
 
-void SimCluster::continue_client(std::uint32_t client, const Server& server) {
-  // A client may have used some numbers at its end.
-  constexpr std::uint64_t kSkipped = 10;
-  std::ranges::fill(servers_of_clients_, server);
+void SimCluster::recall_client(std::uint32_t client) {
   ClientSlot& slot = slots_.at(client - 1);
   slot.done = false;
-  slot.next_operation += kSkipped;
-  slot.spec.operations = static_cast<std::int64_t>(slot.next_operation + kSkipped);
+  slot.next_operation += kNumbersAtEnd;
   slot.spec.think_ms = 1;
   restart_client(client);
+}
+
+void SimCluster::continue_client(std::uint32_t client, const Server& server) {
+  std::ranges::fill(servers_of_clients_, server);
+  ClientSlot& slot = slots_.at(client - 1);
+  slot.spec.operations = static_cast<std::int64_t>(slot.next_operation + 2 * kNumbersAtEnd);
+  recall_client(client);
 }
 
 void SimCluster::fault_started(const Fault& fault) {

@@ -56,10 +56,14 @@ class SimCluster : public Cluster {
   }
   // Starts a client that was done again. From now on, clients know only this server.
   void continue_client(std::uint32_t client, const Server& server);
+  // Restarts a client that is done, so that it does its last round again.
+  void recall_client(std::uint32_t client);
 
   // What was done to a disk so far: calls failed, which excuses a node for halting; bytes were
   // changed or all taken, which may excuse it for what its disk no longer keeps of its promises.
   bool disk_was_tormented(NodeId node) const;
+  // A fault keeps its disk from growing.
+  bool has_limited_disk(NodeId node) const { return limited_.contains(node); }
   bool disk_was_damaged(NodeId node) const { return damages(node) > 0; }
   // How often the disk was changed; a wipe is more than once.
   virtual std::uint64_t damages(NodeId node) const;
@@ -227,6 +231,7 @@ class SimCluster : public Cluster {
   std::vector<ClientSlot> slots_;
   bool faults_over_ = false;
   std::set<NodeId> tormented_;
+  std::set<NodeId> limited_;
   std::set<NodeId> wiped_;
   std::map<NodeId, std::map<std::uint32_t, sim::DiskState>> old_copies_;  // by fault
   std::map<NodeId, OpenMistake> open_mistakes_;

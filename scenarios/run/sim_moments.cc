@@ -22,6 +22,8 @@ constexpr std::uint64_t kMarkedStallPpm = 1'000'000;
 constexpr std::uint64_t kPortStallPpm = 150'000;
 constexpr std::uint64_t kMessagePpm = 500'000;  // for each unit of the fault's amount
 constexpr std::uint64_t kCallPpm = 300'000;     // less, because it holds up its connection
+constexpr std::uint64_t kAnswerPpm = 500'000;
+constexpr std::uint64_t kAnyAnswerPpm = 10'000;  // in addition, for each occurrence
 constexpr std::uint64_t kProbeCuePpm = 1'000'000;
 // A trigger becomes less selective while it waits, so that it fires in the end.
 constexpr std::uint64_t kTriggerPpm = 120'000;
@@ -206,6 +208,26 @@ class SimMoments final : public Moments, private sim::Interceptor {
     return nullptr;
   }
 
+  // The task repeats its call soon, or under another leader, or when all others have given up on
+  // it.
+  sim::Hold* drop_answer(NodeId node, std::string_view call) override {
+    for (const Fault& fault : active_) {
+      if (fault.kind != FaultKind::kLostAnswer || !is_store(node) || !covers(fault, node, call))
+        continue;
+      const Occurrence one = count(answers_, call);
+      if (!picks(fault.id, one, kAnyAnswerPpm + kAnswerPpm / one.number)) continue;
+      const Key key = one.key("moment.cue", fault.id);
+      const Duration most = microseconds(fault.amount);
+      switch (random_.below(key, 4)) {
+        case 0: return holds_.add({fault.id}, {Cue::Type::kNewLeader}, most);
+        case 1: return holds_.add({fault.id}, {}, most);
+        case 2: return holds_.add({fault.id}, {}, draw_time(key, most));
+        default: return holds_.add({fault.id}, {}, Duration());
+      }
+    }
+    return nullptr;
+  }
+
   bool takes_unusual_path(NodeId node, std::string_view mark) override {
     if (!is_store(node)) return false;
     const Occurrence one = count(paths_, mark);
@@ -240,6 +262,7 @@ class SimMoments final : public Moments, private sim::Interceptor {
   sim::Attempts parcels_;
   sim::Attempts points_;
   sim::Attempts paths_;
+  sim::Attempts answers_;
 };
 
 }  // namespace

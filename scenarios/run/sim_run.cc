@@ -203,6 +203,7 @@ void SimRun::begin_next_ending() {
   if (!is_reloading()) {
     if ((!rest_ && !reload_) || !has_settled()) return;
     if (rest_ && !rest_->has_checked_idle_nodes(nemesis_.outside())) return;
+    if (rest_ && rest_->restart_clients_with_forms_left()) return;
     end_checks();
     if (rest_) rest_->begin(nemesis_.outside());
   }

@@ -30,7 +30,8 @@ void ServerCluster::insert_prepared_disks() {
 
 bool ServerCluster::has_disk_errors(NodeId node) const {
   const sim::DiskFaults& faults = simulation().disk_faults(node);
-  return faults.full || faults.read_error_ppm + faults.write_error_ppm + faults.sync_error_ppm > 0;
+  return faults.full || has_limited_disk(node) ||
+         faults.read_error_ppm + faults.write_error_ppm + faults.sync_error_ppm > 0;
 }
 
 void ServerCluster::set_disk_fault(NodeId node, const scenarios::DiskFault& fault) {

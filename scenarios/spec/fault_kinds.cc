@@ -134,8 +134,8 @@ constexpr FaultShape kShapes[] = {
     {kDiskSyncError, "disk-sync-error", kDsk, kNodes, kSpan, 1, kMillion, kPpm,
      "Syncs fail; a node that halts because of this is started again at the end.", kTakesDown,
      kApplied, levels({1'000, 10'000}, {50'000, 300'000}, {900'000, 1'000'000})},
-    {kDiskFull, "disk-full", kDsk, kNodes, kSpan, 0, 1,
-     "0: the nodes keep running; 1: they restart",
+    {kDiskFull, "disk-full", kDsk, kNodes, kSpan, 0, 2,
+     "0: the nodes keep running; 1: they restart; 2: they can use the space that they free",
      "The disks are full; a node that halts because of this is started again at the end.",
      kOnHosts | kMayStay | kTakesDown, kComplaint, levels({0, 0}, {0, 1}, {1, 1})},
     {kBitRot, "bit-rot", kDsk, kNodes, kInstant, 1, 64, "bits",
@@ -214,6 +214,9 @@ constexpr FaultShape kShapes[] = {
     {kOwn, "own", kProc, kNodes, kSpan, 0, 0, "",
      "A function fault_NAME of the server's script runs on the hosts, and cure_NAME at the end.",
      kNotSimulated | kMayBeAimed},
+    {kLostAnswer, "lost-answer", kMom, Targets::kAny, kSpan, 1, kMinuteUs, kMicros,
+     "At failpoints, a few tasks lose the answer to a call, and wait for up to this time.",
+     kOnlyIfNamed},
 };
 
 constexpr bool in_order() {
@@ -223,7 +226,7 @@ constexpr bool in_order() {
   return true;
 }
 static_assert(in_order(), "shape_of() indexes by kind");
-static_assert(std::size(kShapes) == static_cast<std::size_t>(kOwn) + 1);
+static_assert(std::size(kShapes) == static_cast<std::size_t>(kLostAnswer) + 1);
 
 }  // namespace
 

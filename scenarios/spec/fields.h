@@ -241,6 +241,10 @@ void fields(V& v, Swarm& s) {
     {.doc = "Number of further faults that wait for a probe, or affect marks or kinds of messages. "
             "Default: a few; 0: none.",
      .high = 100});
+  v("extras_ppm", s.extras_ppm,
+    {.doc = "Share of the simulated seeds that also get `disk-full` with amount 2, and of those "
+            "that get `lost-answer`, per million.",
+     .high = kPpmMax});
 }
 
 template <class V>

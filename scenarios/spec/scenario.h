@@ -94,6 +94,7 @@ enum class FaultKind {
   kTruncateFile,
   kClientPause,
   kOwn,
+  kLostAnswer,
 };
 
 enum class FaultFamily {
@@ -198,6 +199,8 @@ struct Swarm {
   // How many faults with a trigger, or of FaultFamily::kMoment, are added to `count`. By default a
   // few, which do only what `kinds` allows anyway (explore/swarm_moments.h).
   std::optional<Range> moments = {};
+  // The share of seeds with limited disks, and of those with lost answers, whatever `kinds` has.
+  std::optional<Range> extras_ppm = {};
 
   friend bool operator==(const Swarm&, const Swarm&) = default;
 };

@@ -52,8 +52,9 @@ void ClientLoop::run_last_round(Yield& yield) {
   World& world = context_.world;
   while (context_.recorder.now() <= begin)
     world.tasks.sleep_until(yield, world.clock.now() + kPollFaultsOver);
+  const TrueTime end = (has_started_in_peace_ ? context_.recorder.now() : begin) + kDrawFor;
   for (std::uint64_t left = slot.next_operation / 5 + 2; umpire->has_forms_left(slot.id); --left) {
-    if (left == 0 || context_.recorder.now() > begin + kDrawFor) break;
+    if (left == 0 || context_.recorder.now() > end) break;
     run_operation(yield, slot.next_operation++);
   }
   while (const auto original = umpire->next_to_repeat(slot.id)) {

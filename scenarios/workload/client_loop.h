@@ -37,6 +37,9 @@ class ClientLoop : public Node {
   std::string key_name(std::uint64_t number) const;
   // Unique over the run: client and operation number.
   std::int64_t unique_value(std::uint64_t n) const;
+  // Whether it may send what excuses the failures of others, such as a change of members: during
+  // the faults, and if it has started after them.
+  bool may_disturb() const { return !context_.faults_over || has_started_in_peace_; }
 
   ClientContext context_;
 
@@ -45,6 +48,7 @@ class ClientLoop : public Node {
   void run_operation(Yield& yield, std::uint64_t n);
   void run_last_round(Yield& yield);
 
+  bool has_started_in_peace_ = context_.faults_over;
   std::map<std::uint64_t, std::uint64_t> originals_;  // of the operations that repeat choices
 };
 

@@ -443,6 +443,19 @@ TEST(Swarm, MomentsDoOnlyWhatTheKindsAllow) {
   EXPECT_EQ(added_to(kPause), Kinds{});
 }
 
+TEST(Swarm, ExtrasLeaveTheOtherFaultsOfASeedAsTheyAre) {
+  Scenario plain = suite("smoke/three");
+  plain.strict = false;
+  Scenario more = plain;
+  more.swarm->extras_ppm = 1'000'000;
+  for (std::uint64_t seed = 0; seed < 30; ++seed) {
+    std::vector<Fault> faults = drawn(more, seed).faults;
+    for (const FaultKind extra : {FaultKind::kLostAnswer, FaultKind::kDiskFull})
+      EXPECT_EQ(std::erase_if(faults, [&](const Fault& one) { return one.kind == extra; }), 1U);
+    EXPECT_EQ(faults, drawn(plain, seed).faults);
+  }
+}
+
 TEST(Swarm, TinyClustersAndRunsAreDrawnToo) {
   Scenario scenario = suite("default/general");
   scenario.quiet_ms = 1;

@@ -157,6 +157,26 @@ TEST_F(RareMoments, MarksActOnlyDuringTheirFault) {
   EXPECT_FALSE(marks::unusual("test.path"));
 }
 
+TEST_F(RareMoments, TaskThatLosesAnAnswerGoesOnAtOnceOrMuchLater) {
+  std::vector<Duration> waits;
+  int kept = 0;
+  step_ = [&](Yield& yield, World&, int) {
+    const Duration before = now();
+    if (!marks::loses_answer(yield, "test.call")) return static_cast<void>(++kept);
+    EXPECT_LE(now(), seconds(4));
+    waits.push_back(now() - before);
+  };
+  run_with(lasting(FaultKind::kStall, 500'000, ""));
+  EXPECT_TRUE(waits.empty());
+  kept = 0;
+  for (std::uint64_t seed = 1; seed <= 4; ++seed)
+    run_with(lasting(FaultKind::kLostAnswer, 500'000, ""), seed);
+  ASSERT_FALSE(waits.empty());
+  EXPECT_EQ(std::ranges::min(waits), Duration());
+  EXPECT_EQ(std::ranges::max(waits), milliseconds(500));
+  EXPECT_GT(kept, 10 * std::ssize(waits));
+}
+
 TEST(NamedMeetings, TriggerThatNamesItsProbeFiresAtTheSameTime) {
   RunRequest request = small_request();
   request.scenario.duration_ms = 12'000;

@@ -167,9 +167,29 @@ TEST_F(StrictRuns, TheLastRoundRepeatsARareForm) {
   system.workloads.front().make_client = [](ClientContext context) {
     return std::make_unique<RareClient>(context);
   };
-  EXPECT_TRUE(result().skipped.contains("a form of request that the last round cannot repeat"));
+  EXPECT_TRUE(result().skipped.contains("the last round lacks rare"));
   system.repeats_choices = true;
   EXPECT_THAT(result().sentence, HasSubstr("sent rare to n1"));
+}
+
+struct GreetingClient : ClientLoop {
+  using ClientLoop::ClientLoop;
+
+  void operate(Yield& /*yield*/, std::uint64_t /*n*/) override {}
+  void before_first_operation(Yield& /*yield*/) override {
+    marks::begin_request(this, "n1", "hello");
+    marks::end_request(this,
+                       context_.faults_over ? marks::Answer::kFailed : marks::Answer::kServed);
+  }
+};
+
+TEST_F(StrictRuns, AClientRestartsToRepeatWhatItSendsOnlyAtItsStart) {
+  system.workloads.front().make_client = [](ClientContext context) {
+    return std::make_unique<GreetingClient>(context);
+  };
+  EXPECT_EQ(result().verdict, RunVerdict::kPass);
+  system.repeats_choices = true;
+  EXPECT_THAT(result().sentence, HasSubstr("sent hello to n1"));
 }
 
 TEST_F(StrictRuns, OneShareThatIsKeptIsALeak) {

@@ -33,6 +33,13 @@ class DownloadClient final : public BackupLoop {
                                                 : checker::Outcome::kUnknown;
   }
 
+  bool write_and_delete(Yield& yield, const std::string& key) override {
+    if (write(yield, key) != checker::Outcome::kOk) return false;
+    const http1::Request request =
+        as_administrator(context_.scenario, key_request("DELETE", "saved", key));
+    return store_.ask(yield, request).status == 204;
+  }
+
   void back_up(Yield& yield, const Server& server, const std::string& name) override {
     download(yield, server, name, as_administrator(context_.scenario, {}).headers);
   }

@@ -1,5 +1,6 @@
 #include "scenarios/stores/etcd/reasons.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -20,6 +21,21 @@ void observe_alarms(const SimCluster& cluster, NodeId node, Facts& facts) {
   const auto& alarms = etcd::machine_of(*member->group(GroupId(1))).alarms();
   if (alarms.has(etcdserverpb::NOSPACE)) facts.flags |= kHasSpaceAlarm;
   if (alarms.has(etcdserverpb::CORRUPT)) facts.flags |= kHasCorruptAlarm;
+}
+
+// A repeated command gets the answer that the store has kept from an earlier attempt. So the
+// request begins with the client's first attempt since its last definite answer.
+bool had_alarm(const Refused& refused, std::uint32_t alarm) {
+  if (refused.had(alarm)) return true;
+  sim::Request whole = refused.request;
+  for (const sim::Request& one : refused.cluster.simulation().ledger().requests()) {
+    if (&one == &refused.request) break;
+    if (one.client != whole.client || one.form != whole.form) continue;
+    if (is_unanswered(one)) whole.began = std::min(whole.began, one.began);
+    if (one.answer == marks::Answer::kServed || one.detail == whole.detail)
+      whole.began = refused.request.began;
+  }
+  return Refused{whole, refused.cluster, refused.check, refused.history}.had(alarm);
 }
 
 // etcd gives these refusals the code UNKNOWN. The referee judges each.
@@ -43,10 +59,10 @@ std::shared_ptr<const Reasons> mvcc_reasons() {
   own.all = {
       {"the alarm NOSPACE was active",
        {"database space exceeded", "activated: NOSPACE", R"("health":"false")"},
-       [](const Refused& one) { return one.had(kHasSpaceAlarm); }},
+       [](const Refused& one) { return had_alarm(one, kHasSpaceAlarm); }},
       {"the alarm CORRUPT was active",
        {"corrupt cluster", "activated: CORRUPT", R"("health":"false")"},
-       [](const Refused& one) { return one.had(kHasCorruptAlarm); }},
+       [](const Refused& one) { return had_alarm(one, kHasCorruptAlarm); }},
       {"the limit on responses was small",
        {"response is too large", "too many for one message"},
        [](const Refused& one) { return one.cluster.scenario().option("limits") >= 2; }},

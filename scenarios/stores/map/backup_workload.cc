@@ -17,6 +17,11 @@ class MapBackupClient final : public BackupLoop {
     return is_done ? checker::Outcome::kOk : checker::Outcome::kUnknown;
   }
 
+  bool write_and_delete(Yield& yield, const std::string& key) override {
+    if (write(yield, key) != checker::Outcome::kOk) return false;
+    return store_.remove(yield, key, deadline()).fate == client::Fate::kOk;
+  }
+
   void back_up(Yield& yield, const Server& server, const std::string& name) override {
     download(yield, server, name);
   }

@@ -8,6 +8,8 @@ client::Options client_options(const ClientContext& context, bool session) {
   options.servers = context.servers;
   options.attempt_timeout = milliseconds(context.slot.spec.attempt_ms.low);
   options.session = session;
+  // Under another name it opens a new session. A restored store must meet the former ones.
+  if (context.faults_over && !context.scenario.restore) options.name += "-late";
   return options;
 }
 

@@ -68,7 +68,7 @@ class PartitionAdmin final : public ChoosingLoop {
     seen_.push_back(pick(all));
     const mkv::Partition one = one_in(8) ? pick(seen_) : seen_.back();
     inquire(yield, one, "admin-" + std::to_string(unique_value(n)));
-    if (context_.faults_over) return;
+    if (!may_disturb()) return;
     const ControlRequest change = draw_change(all, one);
     if (scenario_.option("token") != 0 && one_in(6)) expect_refusal(yield, stranger_, change);
     call(yield, change);

@@ -1,5 +1,6 @@
 #include "scenarios/stores/partition/backup_workload.h"
 
+#include <functional>
 #include <memory>
 #include <sstream>
 #include <string>
@@ -15,6 +16,13 @@
 namespace plumbline::scenarios {
 namespace {
 
+// Only the policy raft has transactions across partitions.
+bool writes_siblings(const Scenario& scenario) { return scenario.option("policy") == 0; }
+
+http1::Headers admin_headers(const Scenario& scenario) {
+  return {{"authorization", "Bearer " + token_of(scenario)}};
+}
+
 class PartitionBackupClient final : public BackupLoop {
  public:
   explicit PartitionBackupClient(ClientContext context)
@@ -27,6 +35,7 @@ class PartitionBackupClient final : public BackupLoop {
       mkv::Item& item = *request.add_items();
       item.set_key(name);
       item.set_value(key);
+      if (!writes_siblings(context_.scenario)) break;
     }
     const partition::Outcome outcome = store_.upsert(yield, request, deadline());
     const bool is_done = outcome.fate == partition::Outcome::Fate::kAnswered &&
@@ -34,9 +43,19 @@ class PartitionBackupClient final : public BackupLoop {
     return is_done ? checker::Outcome::kOk : checker::Outcome::kUnknown;
   }
 
+  bool write_and_delete(Yield& yield, const std::string& key) override {
+    if (write(yield, key) != checker::Outcome::kOk) return false;
+    mkv::RemoveRequest request;
+    request.set_key(key);
+    const partition::Outcome outcome = store_.remove(yield, request, deadline());
+    return outcome.fate == partition::Outcome::Fate::kAnswered &&
+           outcome.response.status() == mkv::SUCCESS;
+  }
+
   void back_up(Yield& yield, const Server& server, const std::string& name) override {
-    if (backups_++ % 2 == 0) return download(yield, server, name);
-    partition::Client node(context_.world, {.servers = {server.address}});
+    if (backups_++ % 2 == 0) return download(yield, server, name, admin_headers(context_.scenario));
+    partition::Client node(context_.world,
+                           {.servers = {server.address}, .token = token_of(context_.scenario)});
     const Instant limit = deadline();
     for (const mkv::Partition& one : node.list(yield, limit)) {
       mkv::SnapshotRequest request;
@@ -80,7 +99,8 @@ std::optional<BackedUp> scan_restored(Yield& yield, World& world, const Address&
 }
 
 // A removed range keeps its values, but only a backup shows them.
-std::optional<BackedUp> read_restored(Yield& yield, World& world, const Address& server) {
+std::optional<BackedUp> read_restored(bool has_siblings, Yield& yield, World& world,
+                                      const Address& server) {
   constexpr std::size_t kRowHeadBytes = 16;
   partition::Client store(world, {.servers = {server}});
   const Instant deadline = world.clock.now() + seconds(10);
@@ -88,7 +108,7 @@ std::optional<BackedUp> read_restored(Yield& yield, World& world, const Address&
   auto found = store.list(yield, deadline).size() == ranges
                    ? scan_restored(yield, world, server)
                    : read_archive(yield, world, server, "partition", kRowHeadBytes);
-  if (found) found->has_siblings = true;
+  if (found) found->has_siblings = has_siblings;
   return found;
 }
 
@@ -139,7 +159,7 @@ Restoring restoring_of_partitions(const Scenario& scenario) {
     options.nodes = [] { return std::map<NodeId, replica::NodeAddresses>(); };
     return std::make_unique<partition::Node>(world, std::move(options), store);
   };
-  return {1, restore, make_node, read_restored};
+  return {1, restore, make_node, std::bind_front(read_restored, writes_siblings(scenario))};
 }
 
 }  // namespace
@@ -166,7 +186,7 @@ std::optional<Violation> check_partition_backups(SimCluster& cluster) {
 Restorable restorable_partition() {
   const auto back_up = [](Yield& yield, World& world, const Scenario& scenario,
                           const Address& server) {
-    return fetch_backup(yield, world, server, {{"authorization", "Bearer " + token_of(scenario)}});
+    return fetch_backup(yield, world, server, admin_headers(scenario));
   };
   const auto restore = [](NodeContext context, const Bytes& file) {
     return restore_alone(restoring_of_partitions(context.scenario), context, file);

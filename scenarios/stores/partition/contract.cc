@@ -75,7 +75,7 @@ void keep_partition_contract(Scenario& scenario) {
   // A full disk can come with a restart, after which such a policy may lack writes.
   if (!placement::guarantee_of(policy_of(scenario)).survives_restart) {
     for (Fault& fault : scenario.faults) {
-      if (fault.kind == FaultKind::kDiskFull) fault.amount = 0;
+      if (fault.kind == FaultKind::kDiskFull && fault.amount == 1) fault.amount = 0;
     }
   }
   const bool loses_a_node = first && !changes_a_member(*first);

@@ -48,7 +48,7 @@ class PartitionOperator : public ControlLoop {
  private:
   void operate(Yield& yield, std::uint64_t) override {
     const std::vector<mkv::Partition> all = store_.list(yield, deadline());
-    if (fill_gap(yield, all) || context_.faults_over) return;
+    if (fill_gap(yield, all) || !may_disturb()) return;
     const mkv::Partition& any = all[draw("operator.partition", all.size())];
     const std::uint64_t kind = draw("operator.kind", 10);
     if (kind < 3 && all.size() < kPartitionsMax) return split(yield, all);

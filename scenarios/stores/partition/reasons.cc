@@ -15,11 +15,16 @@ namespace {
 constexpr std::uint32_t kHasJob = kFirstFlagOfStore;
 constexpr std::uint32_t kHasNoPartition = kFirstFlagOfStore << 1;
 constexpr std::uint32_t kHasFirstProtocol = kFirstFlagOfStore << 2;
+constexpr std::uint32_t kEndsPartition = kFirstFlagOfStore << 3;
 
 void observe_registry(const SimCluster& cluster, NodeId node, Facts& facts) {
   const auto* const own = dynamic_cast<const partition::Node*>(cluster.simulation().node(node));
   if (own == nullptr || own->core() == nullptr) return;
-  if (!own->registry().state().jobs().empty()) facts.flags |= kHasJob;
+  for (const mkv::Job& job : own->registry().state().jobs()) {
+    facts.flags |= kHasJob;
+    if (job.kind() == mkv::Job::MERGE || job.kind() == mkv::Job::REMOVE)
+      facts.flags |= kEndsPartition;
+  }
   if (std::ranges::all_of(own->registry().placements(),
                           [](const auto& one) { return one.second.shape().id() == 0; }))
     facts.flags |= kHasNoPartition;
@@ -55,6 +60,14 @@ bool may_fill_log(const Refused& refused) {
          drawn.cluster.uncommitted_bytes != ClusterSpec().uncommitted_bytes;
 }
 
+// The client of backups asks for the partitions of a list, which may lag.
+bool had_old_list(const Refused& refused) {
+  sim::Request so_far = refused.request;
+  so_far.began = {};
+  return refused.workload() == "backups" && so_far.detail.starts_with("there is no partition ") &&
+         Refused{so_far, refused.cluster, refused.check, refused.history}.had(kEndsPartition);
+}
+
 }  // namespace
 
 std::shared_ptr<const Reasons> partition_reasons() {
@@ -80,10 +93,11 @@ std::shared_ptr<const Reasons> partition_reasons() {
         "snapshots; try again", "503 cannot read"},
        was_unavailable},
   };
-  own.has_model = judged_by_models(
+  const auto is_judged = judged_by_models(
       {"partition-admin", "partition-exports", "partition-operator", "partition-requests",
        "partition-steerer"},
       {"bytes; the limit is", "can be read from position", "without the stage binlog"});
+  own.has_model = [is_judged](const Refused& one) { return is_judged(one) || had_old_list(one); };
   return with_shared_reasons(std::move(own));
 }
 

@@ -153,7 +153,8 @@ void BackupLoop::write_new_key(Yield& yield, std::uint64_t n) {
   const std::string key = pick_key(n) + "-" + std::to_string(unique_value(n));
   const std::size_t index = context_.recorder.invoked(context_.slot.id, checker::Function::kWrite,
                                                       key, {checker::Value(key)});
-  context_.recorder.answered(index, write(yield, key));
+  const bool has_deleted = write_and_delete(yield, kDeletedPrefix + key);
+  context_.recorder.answered(index, has_deleted ? write(yield, key) : checker::Outcome::kUnknown);
 }
 
 std::string BackupLoop::next_name() {

@@ -15,8 +15,8 @@
 namespace plumbline::scenarios {
 
 inline constexpr const char* kBackupWorkload = "backups";
-// Beside a key, a client may write one with this prefix in the same transaction, or write and
-// delete one before it.
+// Beside a key, a client may write one with this prefix in the same transaction. Before it, the
+// client writes and deletes one with the second prefix.
 inline constexpr const char* kSiblingPrefix = "!with-";
 inline constexpr const char* kDeletedPrefix = "!deleted-";
 
@@ -27,6 +27,8 @@ class BackupLoop : public ChoosingLoop {
 
  protected:
   virtual checker::Outcome write(Yield& yield, const std::string& key) = 0;
+  // False: the key may remain.
+  virtual bool write_and_delete(Yield& /*yield*/, const std::string& /*key*/) { return true; }
   // The name tells when the backup began.
   virtual void back_up(Yield& yield, const Server& server, const std::string& name) = 0;
 

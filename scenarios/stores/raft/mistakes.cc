@@ -8,6 +8,7 @@
 #include "nodes/raft/membership.h"
 #include "nodes/replica/member_file.h"
 #include "scenarios/spec/fault_kinds.h"
+#include "scenarios/spec/timeouts.h"
 #include "scenarios/stores/raft/other_store.h"
 #include "scenarios/stores/raft/raft_cluster.h"
 
@@ -53,6 +54,7 @@ bool RaftCluster::copy_disk(const Fault& fault, NodeId node) {
   const auto past = replica::read_member_file(Yield::never(), *simulation().current_image(node));
   Copy& copy = copies_[{fault.id, node}];
   if (past && *past) copy = {.replica = (*past)->replica, .starts = (*past)->starts};
+  copy.taken = now();
   if (const replica::Replica* const running = replica_on(node)) {
     copy.last_index = running->core()->last_index();
   }
@@ -69,6 +71,21 @@ bool RaftCluster::is_sound(NodeId node, const raft::Raft& leader) const {
          std::min(member->applied(), core.durable_index()) >= leader.configuration_index();
 }
 
+// The group has had time to record the last start of each member. Its records can only bring a
+// mistake forward, so a store that records too little gets no milder faults.
+bool RaftCluster::must_know_starts() const {
+  const TrueTime since{now().ns - settling_time(scenario()).ns};
+  const auto has_settled = [&](const auto& one) {
+    return is_up(one.first) && !has_open_mistake(one.first) &&
+           excuses().last_start_of(one.first) < since;
+  };
+  const auto is_recent = [&](const FaultPeriod& period) {
+    return family_of(period.fault.kind) != FaultFamily::kOperator && period.ended >= since;
+  };
+  return outdated_.empty() && std::ranges::all_of(identities_, has_settled) &&
+         std::ranges::none_of(fault_periods(), is_recent);
+}
+
 // A majority must keep its data, and must have recorded a start of the node.
 bool RaftCluster::can_afford(FaultKind kind, NodeId node) const {
   const std::optional<NodeId> leading = leader();
@@ -76,7 +93,8 @@ bool RaftCluster::can_afford(FaultKind kind, NodeId node) const {
   const raft::Raft& core = *replica_on(*leading)->core();
   const raft::Configuration& members = core.configuration();
   if (members.seats.size() == 1) return kind == FaultKind::kMissingFile && is_sound(node, core);
-  if (members.joint() || !recorded_start(members, identities_.at(node).replica)) return false;
+  if (members.joint()) return false;
+  if (!recorded_start(members, identities_.at(node).replica) && !must_know_starts()) return false;
   if (kind != FaultKind::kEmptied && !is_sound(node, core)) return false;
   std::size_t sound = 0;
   for (const auto& [other, identity] : identities_) {
@@ -100,6 +118,7 @@ bool RaftCluster::may_make_mistake(const Fault& fault, NodeId node) const {
   if (copy.replica < self || copy.starts < recorded_start(core.configuration(), self).number) {
     return true;
   }
+  if (copy.taken < excuses().last_start_of(node) && must_know_starts()) return true;
   // The copy has the present start. What the node has done since is only in the memory of peers.
   if (!copy.last_index || !is_calm()) return false;
   const auto& peers = core.leading()->peers;

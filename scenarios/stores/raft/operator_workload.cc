@@ -32,7 +32,7 @@ class OperatorClient : public ChoosingLoop {
   };
 
   void operate(Yield& yield, std::uint64_t /*n*/) override {
-    if (context_.faults_over) return;
+    if (!may_disturb()) return;
     const Survey found = survey(yield);
     if (!found.leader) return;
     client::Admin admin = admin_of(*found.leader);

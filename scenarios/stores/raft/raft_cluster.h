@@ -111,6 +111,7 @@ class RaftCluster : public SimCluster, public Group {
     ReplicaId replica;
     std::uint32_t starts = 0;
     LogIndex last_index = {};  // zero: the node did not run
+    TrueTime taken = {};
   };
   // A wish is made for the members as they are, and refused when they are others by then.
   struct PendingWish {
@@ -135,6 +136,7 @@ class RaftCluster : public SimCluster, public Group {
 
   // mistakes.cc
   void plan_upgrade();
+  bool must_know_starts() const;
   bool is_sound(NodeId node, const raft::Raft& leader) const;
   bool is_calm() const;
   void follow_healing(NodeId node);

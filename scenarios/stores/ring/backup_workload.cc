@@ -18,20 +18,18 @@ class RingBackupClient final : public BackupLoop {
 
  private:
   checker::Outcome write(Yield& yield, const std::string& key) override {
-    const std::string deleted = kDeletedPrefix + key;
-    const bool is_done = put(yield, deleted) &&
-                         ask(yield, {"DELETE", "/kv/" + http1::encode_percent(deleted)}) &&
-                         put(yield, key);
+    const nlohmann::json pair{{"key", key}, {"value", encode_base64(key)}};
+    const bool is_done = ask(yield, {.method = "POST", .path = "/kv", .body = dump_json(pair)});
     return is_done ? checker::Outcome::kOk : checker::Outcome::kUnknown;
+  }
+
+  bool write_and_delete(Yield& yield, const std::string& key) override {
+    if (write(yield, key) != checker::Outcome::kOk) return false;
+    return ask(yield, {"DELETE", "/kv/" + http1::encode_percent(key)});
   }
 
   void back_up(Yield& yield, const Server& server, const std::string& name) override {
     download(yield, server, name, ring_headers(context_.scenario));
-  }
-
-  bool put(Yield& yield, const std::string& key) {
-    const nlohmann::json pair{{"key", key}, {"value", encode_base64(key)}};
-    return ask(yield, {.method = "POST", .path = "/kv", .body = dump_json(pair)});
   }
 
   bool ask(Yield& yield, http1::Request request) {

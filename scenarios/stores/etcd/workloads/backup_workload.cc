@@ -34,6 +34,14 @@ class SnapshotClient final : public BackupLoop {
                                                 : checker::Outcome::kUnknown;
   }
 
+  bool write_and_delete(Yield& yield, const std::string& key) override {
+    if (write(yield, key) != checker::Outcome::kOk) return false;
+    pb::DeleteRangeRequest request;
+    request.set_key(key);
+    return store_.call(yield, "/etcdserverpb.KV/DeleteRange", request.SerializeAsString(), false)
+               .fate == CallResult::Fate::kOk;
+  }
+
   void back_up(Yield& yield, const Server& server, const std::string& name) override {
     http2::Client member(context_.world, server.address);
     if (const auto file = read_snapshot(yield, member, {deadline(), as_root(context_.recorder)}))

@@ -181,7 +181,7 @@ class MaintenanceClient : public JudgingLoop {
   }
 
   void move_leader(Yield& yield, const pb::StatusResponse& status) {
-    if (context_.faults_over) return;
+    if (!may_disturb()) return;
     const std::uint64_t target =
         one_in(4) ? status.leader() + (1ULL << 32) : 1 + roll(context_.servers.size());
     pb::MoveLeaderRequest request;

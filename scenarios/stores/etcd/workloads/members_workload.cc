@@ -50,7 +50,7 @@ class MembersClient : public ChoosingLoop {
   void operate(Yield& yield, std::uint64_t /*n*/) override {
     client_.move_to(draw("members.server", context_.servers.size()));
     const std::vector<pb::Member> members = list(yield);
-    if (members.empty() || context_.faults_over) return;
+    if (members.empty() || !may_disturb()) return;
     const pb::Member& member = members[draw("members.member", members.size())];
     const std::uint64_t kind = has_spares() ? draw("members.kind", 8) : 0;
     if (kind == 0) return move_leader(yield, member.id());

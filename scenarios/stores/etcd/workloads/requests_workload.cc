@@ -64,7 +64,7 @@ class RequestsClient : public JudgingLoop {
     // Later grants may all exceed the quota.
     if (newest() == 0) replace_lease(yield);
     if (one_in(4)) move_to_any_server();
-    if (context_.faults_over) watches_.end();
+    if (!may_disturb()) watches_.end();
     const std::int64_t kind = roll(24);
     if (kind < 3) return send(yield, any_put());
     if (kind < 6) return send(yield, many_puts());
@@ -321,7 +321,7 @@ class RequestsClient : public JudgingLoop {
 
   // Two watches that differ in one option must not share their pages.
   void change_watches(Yield& yield) {
-    if (context_.faults_over) return;
+    if (!may_disturb()) return;
     if (one_in(5)) watches_.move_to(roll(context_.servers.size()));
     if (watches_.count() >= 4) return watches_.cancel(yield, roll(4));
     Interval keys = any_keys(true);

@@ -16,7 +16,7 @@ constexpr int kName = 1;
 constexpr int kFiles = 1;
 constexpr int kPackage = 2, kFileMessages = 4, kFileEnums = 5, kServices = 6;
 constexpr int kMembers = 2, kInnerMessages = 3, kInnerEnums = 4;
-constexpr int kFieldNumber = 3, kFieldType = 6, kValueNumber = 2, kInputType = 2;
+constexpr int kFieldNumber = 3, kFieldType = 6, kOneof = 9, kValueNumber = 2, kInputType = 2;
 
 // An empty list is absent too.
 constexpr const char* kAbsent = " absent";
@@ -87,7 +87,8 @@ void ProtoFields::read_type(const std::string& scope, BytesView descriptor, bool
     Occurrences member = split_fields(one.bytes);
     const std::uint64_t number = member[is_enum ? kValueNumber : kFieldNumber].at(0).number;
     if (number != 0)
-      type.members[number] = {member[kName].at(0).bytes, type_in(member[kFieldType])};
+      type.members[number] = {member[kName].at(0).bytes, type_in(member[kFieldType]),
+                              member[kOneof].empty() ? number << 8 : member[kOneof][0].number};
   }
   if (is_enum) return;
   for (const Occurrence& one : parts[kInnerMessages]) read_type(name + ".", one.bytes, false);
@@ -103,6 +104,10 @@ void ProtoFields::add_declared(const std::string& type, Names& names) const {
     const std::string name = "field " + type + "." + field.name;
     if (!names.insert(name).second) continue;
     names.insert(name + kAbsent);
+    for (const auto& [later, other] : types_.at(type).members) {
+      if (later > number && other.choice != field.choice)
+        names.insert(name + " with " + other.name);
+    }
     if (const Type& inner = types_.at(field.type); inner.is_enum) {
       for (const auto& value : inner.members) names.insert(name + "=" + value.second.name);
     } else {
@@ -123,6 +128,9 @@ void ProtoFields::add_present(const std::string& type, BytesView message, Names&
     const Member& field = fields.at(number);
     const std::string name = "field " + type + "." + field.name;
     names.insert(name);
+    for (const auto& [later, other] : fields) {
+      if (later > number && present.contains(later)) names.insert(name + " with " + other.name);
+    }
     const Type& inner = types_.at(field.type);
     for (const Occurrence& one : occurrences) {
       if (!inner.is_enum) {

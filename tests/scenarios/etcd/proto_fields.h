@@ -26,7 +26,8 @@ class ProtoFields {
  private:
   struct Member {
     std::string name;
-    std::string type;  // of a field that is a message or an enum
+    std::string type;          // of a field that is a message or an enum
+    std::uint64_t choice = 0;  // fields with the same exclude each other
   };
   struct Type {
     bool is_enum = false;

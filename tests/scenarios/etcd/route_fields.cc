@@ -44,6 +44,18 @@ void add_members(const json& value, const std::string& prefix, int levels, Names
   }
 }
 
+// Adds the options of one route, and each pair of those that are not within another.
+void add_with_pairs(const std::string& route, const Names& options, Names& names) {
+  const auto is_outer = [](const std::string& one) { return one.find('.') == one.rfind('.'); };
+  for (const std::string& one : options) {
+    names.insert(route + one);
+    for (const std::string& other : options) {
+      if (one < other && is_outer(one) && is_outer(other))
+        names.insert((route + one).append(" with").append(other));
+    }
+  }
+}
+
 }  // namespace
 
 Names fields_in_openapi(BytesView document) {
@@ -52,13 +64,14 @@ Names fields_in_openapi(BytesView document) {
   Names names;
   for (const auto& [path, operations] : parsed.at("paths").items()) {
     for (const auto& [method, operation] : operations.items()) {
-      const std::string route = route_name(method, path);
+      Names options;
       for (const json& parameter : operation.at("parameters")) {
         const std::string name = parameter.at("name");
-        if (parameter.at("in") == "query") names.insert(route + " query " + name);
-        if (parameter.at("in") == "header") names.insert(route + " header " + lower_case(name));
+        if (parameter.at("in") == "query") options.insert(" query " + name);
+        if (parameter.at("in") == "header") options.insert(" header " + lower_case(name));
       }
-      if (operation.contains(body)) add_properties(parsed, operation[body], route + " body", names);
+      if (operation.contains(body)) add_properties(parsed, operation[body], " body", options);
+      add_with_pairs(route_name(method, path), options, names);
     }
   }
   return names;
@@ -66,12 +79,14 @@ Names fields_in_openapi(BytesView document) {
 
 Names fields_in_request(const std::string& route, const http1::Request& request) {
   constexpr int kLevelsMax = 8;  // a bad request may nest deeper than a fiber's stack allows
-  Names names;
-  for (const auto& header : request.headers) names.insert(route + " header " + header.first);
+  Names options;
+  for (const auto& header : request.headers) options.insert(" header " + header.first);
   for (const auto& parameter : http1::parse_query(request.query).value_or(http1::Headers())) {
-    names.insert(route + " query " + parameter.first);
+    options.insert(" query " + parameter.first);
   }
-  add_members(parse_json_text(request.body), route + " body", kLevelsMax, names);
+  add_members(parse_json_text(request.body), " body", kLevelsMax, options);
+  Names names;
+  add_with_pairs(route, options, names);
   return names;
 }
 

@@ -55,7 +55,7 @@ std::string step_html(const Why::Step& step, std::size_t number) {
 
 std::string story_text(const Why& why) {
   if (why.story.empty())
-    return "This run has no complete trace, and so no story. Shrink it first.\n\n";
+    return "This run has no complete trace, and so no chain of causes. Shrink it first.\n\n";
   std::vector<std::string> lines;
   const Why::Step* decisive = nullptr;
   std::size_t decisive_line = 0;
@@ -81,7 +81,7 @@ std::string story_text(const Why& why) {
   std::string out = "The chain of causes:\n";
   for (const std::string& line : lines) out += line;
   if (decisive != nullptr)
-    out += "\n> marks the most likely place of the mistake. The report has the folded deeds.\n";
+    out += "\n> marks the most likely place of the mistake. The report has the folded steps.\n";
   if (decisive == nullptr && why.verdict == "violation")
     out += "\nNo line is marked, because no answer shows when the mistake happened.\n";
   return out + "\n";

@@ -287,7 +287,7 @@ std::string SuiteSummary::describe_excuses() const {
     for (const auto& [name, count] : counts) sum += count;
     return with_commas(sum);
   };
-  return "Excuses used: " + sum_of(excuses) + ". Checks skipped: " + sum_of(skipped) + ".";
+  return "Expected errors: " + sum_of(excuses) + ". Checks skipped: " + sum_of(skipped) + ".";
 }
 
 bool SuiteSummary::lacks_probes() const { return !lacking_probes().empty(); }

@@ -62,7 +62,7 @@ std::string curves_figure(const Why& why) {
   const auto y = [](double share) { return kTop + kHeight * (1 - share); };
   const double height = kTop + kHeight + 8 + kAxis;
   Svg svg(kGutter + kPlot + 8, height,
-          "Share of the futures that fail, by the time at which they begin");
+          "Share of the forked runs that fail, by the time at which they begin");
   draw_axis(svg, shown, scale, height);
   for (const double share : {0.0, 0.5, 1.0}) {
     svg.line(kGutter, y(share), kGutter + kPlot, y(share), "rule");
@@ -113,7 +113,7 @@ std::string why_text(const Why& why) {
   out += "\n" + rise_sentence(why) + "\n" + (why.rise ? event_lines(*why.rise) : "");
   if (why.faults.empty()) return out;
   row(fmt::format("\n{:<24}{:>12}  {:<16}{:<24}{}", "fault", "begins", "run without it",
-                  "futures without it", "futures with it"));
+                  "forked runs without it", "forked runs with it"));
   for (const Why::Fault& fault : why.faults) {
     row(fmt::format("{:<24}{:>12}  {:<16}{:<24}{}",
                     fmt::format("{} {}", fault.id, plain(fault.kind)), us_text(fault.at_us),
@@ -126,7 +126,7 @@ std::string why_text(const Why& why) {
 std::string why_section(const Why& why) {
   if (why.planned_faults.empty() && why.new_faults.empty()) return "";
   std::string html = fmt::format(
-      "<p>{} The curves show how many futures fail in the same way, with 95&#160;% confidence "
+      "<p>{} The curves show how many forked runs fail alike, with 95&#160;% confidence "
       "intervals.</p>\n<div class=\"scroll\" tabindex=\"0\" role=\"region\" aria-label=\"Figure of "
       "the futures\">\n{}</div>\n<p>{}</p>\n",
       kWhatAFutureIs, curves_figure(why), markup(rise_sentence(why)));
@@ -134,8 +134,8 @@ std::string why_section(const Why& why) {
   Table faults("Failures without each fault", {{"fault"},
                                                {"begins", true},
                                                {"run without it"},
-                                               {"futures without it", true},
-                                               {"futures with it", true}});
+                                               {"forked runs without it", true},
+                                               {"forked runs with it", true}});
   for (const Why::Fault& fault : why.faults) {
     faults.row({fmt::format("{} {}", fault.id, markup(fault.kind)), us_text(fault.at_us),
                 fault.run_fails_without ? "still fails" : "does not fail",

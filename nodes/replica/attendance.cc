@@ -195,11 +195,11 @@ void Attendance::listen_before_founding(Yield& yield) {
     explain_at = Instant::never();
     if (awaited.contains(NodeId())) {
       notice(
-          "has an empty directory, and founds no store while the handshake with a peer fails, "
+          "has an empty directory, and bootstraps no store while the handshake with a peer fails, "
           "because that peer may have one; correct the certificates");
       continue;
     }
-    notice("has an empty directory, and founds no store before it knows that node " +
+    notice("has an empty directory, and bootstraps no store before it knows that node " +
            std::to_string(awaited.begin()->value) +
            " has none; check that both run and reach each other. If that node belongs to another "
            "store, stop it, and start this node again");

@@ -267,7 +267,7 @@ Status Membership::found_ring(Yield& yield) {
   if (remote_.carrier().has_failed_handshake())
     return Error{
         Errc::kRefused,
-        "it founds no ring while the handshake with a peer fails; correct the certificates"};
+        "it bootstraps no ring while the handshake with a peer fails; correct the certificates"};
   Record first = founding_record(options_);
   first.ring = local_.restored_ring() != 0 ? local_.restored_ring() : new_disk_;
   return propose(yield, first);

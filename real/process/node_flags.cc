@@ -129,10 +129,10 @@ Result<std::string> read_token(const std::string& path) {
 Status select_plant(const std::string& id) {
 #ifdef PLUMBLINE_PLANTS
   if (plants::select(id)) return {};
-  return invalid("--plant " + id + ": this build has no such plant");
+  return invalid("--plant " + id + ": this build has no such injected bug");
 #else
   if (id.empty()) return {};
-  return invalid("--plant " + id + ": this build has no plants; use the plants build");
+  return invalid("--plant " + id + ": this build has no injected bugs; use the plants build");
 #endif
 }
 

@@ -411,11 +411,12 @@ void add_model_check(CLI::App& app, Program& program) {
       "--out", arguments->out,
       "save violations and unfinished work to this directory; the same command continues "
       "from there");
-  command->add_option("--plant", arguments->plant, "switch on this plant (needs the plants build)");
+  command->add_option("--plant", arguments->plant,
+                      "switch on this injected bug (needs the plants build)");
   // With one thread what is found, and after how many states, is the same each time.
   command
       ->add_flag("--plants", arguments->plants,
-                 "look for each plant with one thread, and print the scope that finds it")
+                 "look for each injected bug with one thread, and print the scope that finds it")
       ->excludes("--jobs");
   command->add_option("--format", arguments->format, "text or json")
       ->check(CLI::IsMember({"text", "json"}));

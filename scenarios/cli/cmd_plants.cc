@@ -87,7 +87,8 @@ Exit run_plants(const Program& program, const PlantsArguments& arguments) {
   for (const std::string& id : arguments.only) {
     if (id == "clean" || std::find(names.begin(), names.end(), id) != names.end()) continue;
     const std::string nearest = nearest_name(id, names);
-    complain("unknown plant " + id + (nearest.empty() ? "" : "; did you mean " + nearest + "?"));
+    complain("unknown injected bug " + id +
+             (nearest.empty() ? "" : "; did you mean " + nearest + "?"));
     return Exit::kUsage;
   }
   catch_interrupts();
@@ -146,19 +147,19 @@ Exit run_plants(const Program& program, const PlantsArguments& arguments) {
 
 void add_plants(CLI::App& app, Program& program) {
   auto arguments = std::make_shared<PlantsArguments>();
-  CLI::App* command = app.add_subcommand(
-      "plants", "Count the seeds until each plant, a bug compiled in on purpose, is found");
+  CLI::App* command =
+      app.add_subcommand("plants", "Count the seeds until each injected bug is found");
   command->add_option(
       "SCENARIO", arguments->scenarios,
-      "scenario files, or folders of them (default: the suite that each plant names)");
+      "scenario files, or folders of them (default: the suite that each bug names)");
   command->add_option("--plant", arguments->only,
-                      "only this plant, repeatable; clean is the program without a plant "
+                      "only this bug, repeatable; clean is the program without one "
                       "(default: each bug)");
   command->add_option("--seeds", arguments->seeds, "maximum number of seeds from each start")
       ->capture_default_str();
   command
       ->add_option("--starts", arguments->starts,
-                   "number of starts for each plant; the median counts")
+                   "number of starts for each bug; the median counts")
       ->capture_default_str();
   command->add_option("--jobs", arguments->jobs, "number of seeds that run at the same time")
       ->capture_default_str();
@@ -167,7 +168,7 @@ void add_plants(CLI::App& app, Program& program) {
                    "output directory; the same command continues from its plants.jsonl")
       ->capture_default_str();
   command->add_flag("--only-regressions", arguments->only_regressions,
-                    "hunt nothing; only require that each regression fails with its plant");
+                    "only require that each regression fails with its injected bug");
   add_format_option(*command, arguments->format);
   command->callback([arguments, &program] { program.exit = run_plants(program, *arguments); });
 }

@@ -468,8 +468,9 @@ void add_real(CLI::App& app, Program& program) {
                      "HOST:PORT,... of an empty store, or with --server of any servers, that run "
                      "already: starts no server and refuses faults")
         ->delimiter(',');
-    command->add_option("--plant", arguments->plant,
-                        "switch on this plant in the nodes (needs the plants build of plumbd)");
+    command->add_option(
+        "--plant", arguments->plant,
+        "switch on this injected bug in the nodes (needs the plants build of plumbd)");
     command->add_flag("--trace", arguments->trace, "write the trace of each node to its log");
     command
         ->add_option("--launch", arguments->setup.launch,

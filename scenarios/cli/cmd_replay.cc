@@ -283,7 +283,7 @@ void add_replay(CLI::App& app, Program& program) {
       "stop at an event (81234) or a time (12.05s), and print the state of each node");
   command
       ->add_option("--set", arguments->settings,
-                   "NAME=VALUE: change a field or option of the scenario, the seed or the plant")
+                   "NAME=VALUE: change a field or option of the scenario, `seed` or `plant`")
       ->allow_extra_args(false);
   arguments->filter.add_options(*command);
   command->add_option(

@@ -124,7 +124,7 @@ void add_retest(CLI::App& app, Program& program) {
   if (program.systems.first().program) {
     command->add_option_function<std::string>(
         "--plant", [arguments](const std::string& id) { arguments->plant = id; },
-        "this plant, or none, in place of the one that the run had");
+        "this injected bug, or none, in place of the one that the run had");
   }
   add_format_option(*command, arguments->format);
   command->callback([arguments, &program] { program.exit = run_retest(program, *arguments); });

@@ -395,7 +395,7 @@ void add_campaign_options(CLI::App* command, const Program& program, SimArgument
       ->capture_default_str();
   if (program.systems.first().program) {
     command->add_option("--plant", arguments->plant,
-                        "switch on this plant (needs the plants build)");
+                        "switch on this injected bug (needs the plants build)");
   }
   command
       ->add_option("--search", arguments->search,

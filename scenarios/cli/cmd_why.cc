@@ -72,7 +72,8 @@ Exit run_why(const Program& program, const WhyArguments& arguments) {
   };
   const auto why =
       scenarios::find_causes(program.systems, *file, options, [&](std::uint64_t futures) {
-        if (is_watched) std::fprintf(stderr, "\r%s", reports::counted(futures, "future").c_str());
+        if (is_watched)
+          std::fprintf(stderr, "\r%s", reports::counted(futures, "forked run").c_str());
       });
   if (is_watched) std::fputs("\r\033[K", stderr);
   if (!why) {
@@ -102,9 +103,8 @@ void add_why(CLI::App& app, Program& program) {
       app.add_subcommand("why", "Show the chain of causes of a failure, and when it became likely");
   command->add_option("RUN", arguments->run, "directory of a run, or its run.json")->required();
   command
-      ->add_option(
-          "--futures", arguments->options.futures,
-          "number of futures for each point (default: 32, fewer for a long run, none for --bin)")
+      ->add_option("--futures", arguments->options.futures,
+                   "forked runs for each point (default: 32, fewer for a long run, none for --bin)")
       ->check(CLI::Range(4, 10'000));
   command->add_option("--jobs", arguments->options.jobs, "number of runs at the same time")
       ->check(CLI::Range(1, 10'000))

@@ -127,7 +127,7 @@ Walked hunt_one(const ModelHunt& hunt, const PlantInfo& plant) {
     all_ended = all_ended && last.ended;
   }
   last.scope = "all " + std::to_string(hunt.scopes.size());
-  last.property = plant.id.empty() || planted ? "nothing" : "nothing: the planted code never ran";
+  last.property = plant.id.empty() || planted ? "nothing" : "nothing: the injected code never ran";
   if (!all_ended) last.property += ", and a scope was not completed";
   return last;
 }

@@ -69,7 +69,7 @@ Result<std::vector<std::string>> move_results(const fs::path& out, const Campaig
   if (!written) return written.error();
   const reports::SuiteSummary moved = reports::summarize(outdated);
   return std::vector{reports::counted(moved.total(), "result") +
-                     " of another build, plant or version of a scenario, with " +
+                     " of another build, injected bug or version of a scenario, with " +
                      reports::counted(moved.failures(), "failure") + ", moved to " +
                      aside.string()};
 }

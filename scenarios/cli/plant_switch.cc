@@ -17,7 +17,7 @@ constexpr const char* kHowToBuild =
 Status require_plants() {
   // The first is always the unchanged program.
   if (scenarios::woven_plants().size() > 1) return {};
-  return Error{Errc::kInvalid, std::string("this build has no plants") + kHowToBuild};
+  return Error{Errc::kInvalid, std::string("this build has no injected bugs") + kHowToBuild};
 }
 
 Status switch_plant_on(const std::string& id) {
@@ -28,8 +28,8 @@ Status switch_plant_on(const std::string& id) {
   std::vector<std::string> names;
   for (const scenarios::PlantInfo& plant : scenarios::woven_plants()) names.push_back(plant.id);
   const std::string nearest = nearest_name(id, names);
-  return Error{Errc::kInvalid,
-               "unknown plant " + id + (nearest.empty() ? "" : "; did you mean " + nearest + "?")};
+  return Error{Errc::kInvalid, "unknown injected bug " + id +
+                                   (nearest.empty() ? "" : "; did you mean " + nearest + "?")};
 }
 
 }  // namespace plumbline::cli

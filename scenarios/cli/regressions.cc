@@ -100,7 +100,8 @@ Result<Teeth> test_teeth(const Program& program, const std::vector<std::string>&
     if (!run) return run.error();
     if (!plants.empty() && std::ranges::count(plants, run->reversed_by) == 0) continue;
     if (run->reversed_by.empty())
-      return Error{Errc::kInvalid, file + " lacks reversed_by; name the plant that undoes its fix"};
+      return Error{Errc::kInvalid,
+                   file + " lacks reversed_by; name the injected bug that undoes its fix"};
     if (const Status known = switch_plant_on(run->reversed_by); !known)
       return Error{Errc::kInvalid, file + ": " + known.error().detail};
     scenarios::select_plant("");

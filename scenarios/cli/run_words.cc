@@ -12,7 +12,7 @@ void add_verdicts(std::vector<checker::GlossaryEntry>& words) {
   words.insert(
       words.end(),
       {word("pass", "", "no check failed, and enough happened",
-            "The verdict is about one seed. The report says what was excused or skipped."),
+            "The verdict is about one seed. The report counts expected errors and skipped checks."),
        word("crash", "endless event", "the code crashed, hung, or failed an assertion",
             "The page of the run has the message and the stack. An endless event computes or "
             "blocks without letting simulated time pass."),
@@ -56,7 +56,7 @@ void add_causes_of_stalls(std::vector<checker::GlossaryEntry>& words) {
       words.end(),
       {word("no-leader", "several-leaders", "the nodes have not agreed on one leader",
             "Look at the terms and votes in the table of what repeats."),
-       word("node-down", "halt", "a node has stopped, although no fault excuses that",
+       word("node-down", "halt", "a node has stopped, although no fault explains that",
             "The rest of the identity is the beginning of the reason that the node gave."),
        word("not-ready", "", "the script's ready() does not succeed after the last fault",
             "Read the server's log. If its recovery is only slow, raise RECOVER_WITHIN."),
@@ -98,9 +98,9 @@ void add_campaign_words(std::vector<checker::GlossaryEntry>& words) {
             "them. Explain takes a whole identity too."),
        word("neighbour", "neighbours, neighbouring-runs",
             "a run with the faults and clients of a failed run, under another seed",
-            "A change of timing can make one run pass, but seldom all its neighbours."),
+            "A change of timing can make one run pass, but seldom all its reseeded runs."),
        word("regression", "whole-run", "a saved failure that runs before the seeds",
-            "It holds the shrunk run and the whole one. Both run, and so do ten neighbours."),
+            "It holds the shrunk run and the whole one. Both run, and so do ten reseeded runs."),
        word("new", "", "no earlier campaign of the ledger or baseline had this failure",
             "The campaign shrinks and explains its first seed."),
        word("known", "", "an earlier campaign had this failure, and it still fails",
@@ -108,9 +108,9 @@ void add_campaign_words(std::vector<checker::GlossaryEntry>& words) {
        word("back-again", "", "this failure was fixed, and has returned",
             "Jobs fail until it is fixed again, or accepted with another last day."),
        word("fixed", "gone", "a retest has passed so often that chance does not explain it",
-            "The neighbours failed often enough when the run was saved, and none fails now."),
+            "The reseeded runs failed often enough when the run was saved, and none fails now."),
        word("not-seen", "unproven", "no run has this failure now, but that proves nothing",
-            "Too few neighbours failed when the run was saved, or they were never counted."),
+            "Too few reseeded runs failed when the run was saved, or they were never counted."),
        word("not-run", "", "the campaign has none of the scenarios of this failure",
             "It says nothing about the failure, which stays in the ledger."),
        word("accepted", "", "a failure that does not fail the job, up to a day",
@@ -124,7 +124,7 @@ void add_campaign_words(std::vector<checker::GlossaryEntry>& words) {
        word("excuse", "excused", "a reason for which a judge has allowed what it would refuse",
             "The page of a campaign counts each excuse."),
        word("future", "", "a run that equals another up to some time, and then has another seed",
-            "The share of futures that fail shows when a failure became likely.")});
+            "The share of forked runs that fail shows when a failure became likely.")});
 }
 
 }  // namespace

@@ -181,7 +181,7 @@ Hunt PlantHunt::hunt(const PlantInfo& plant, std::uint64_t start,
   hunt.seeds = hunt.found ? lowest + 1 : next;
   if (hunt.found && must_be_found(plant) && fails_without_plant(job_of(lowest), options_)) {
     hunt.found = false;
-    hunt.property += " (also fails without the plant)";
+    hunt.property += " (also fails without the bug)";
   }
   return hunt;
 }

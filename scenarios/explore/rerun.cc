@@ -156,7 +156,7 @@ int rerun_main(const Systems& systems, const std::string& run_json, const std::s
     return 2;
   }
   if (!select_plant(file->plant)) {
-    std::fprintf(stderr, "this build has no plant %s\n", file->plant.c_str());
+    std::fprintf(stderr, "this build has no injected bug %s\n", file->plant.c_str());
     return 2;
   }
   RunRequest request = request_of(systems, *file);

@@ -138,7 +138,7 @@ class Client final : public Node {
 scenarios::System with_procedures(scenarios::System store) {
   store.workloads.push_back(
       {kWorkload,
-       "in the simulator: the first client carries out procedures of the manual with slips, and "
+       "in the simulator: the first client carries out procedures of the manual with errors, and "
        "then follows the advice; the others write and read. Needs 7 nodes and spares",
        [](const scenarios::ClientContext& context) { return std::make_unique<Client>(context); }});
   store.make_cluster = [usual = store.make_cluster](

@@ -41,7 +41,7 @@ void fields(V& v, WholeRun& s) {
 
 template <class V>
 void fields(V& v, NeighbourCounts& s) {
-  v("runs", s.runs, {.doc = "Number of neighbours that ran.", .high = 10'000, .required = true});
+  v("runs", s.runs, {.doc = "Number of reseeded runs.", .high = 10'000, .required = true});
   v("failed", s.failed, {.doc = "Numbers of those that failed.", .low = 1, .high = 10'000});
 }
 
@@ -61,14 +61,14 @@ void fields(V& v, Document& s) {
   v("format", s.format,
     {.doc = "Version of the format.", .low = kFormat, .high = kFormat, .required = true});
   input_fields(v, run);
-  v("plant", run.plant, {.doc = "Plant that was on."});
+  v("plant", run.plant, {.doc = "Injected bug that was on."});
   v("build", run.build, {.doc = "Build that made the run."});
   v("trace_hash", run.trace_hash, {.doc = "Hash of all trace records."});
   v("verdict", run.verdict, {.doc = "Verdict of the run."});
   v("property", run.property, {.doc = "Invariant or guarantee that was violated."});
   v("identity", run.identity, {.doc = "What equal failures have in common."});
   v("replay", run.replay, {.doc = "Command that replays it."});
-  v("reversed_by", run.reversed_by, {.doc = "Plant that undoes the fix of the failure."});
+  v("reversed_by", run.reversed_by, {.doc = "Injected bug that undoes the fix."});
   v("neighbours", run.neighbours, {.doc = "How its faults ended under other seeds."});
   v("whole", run.whole, {.doc = "Run from which this one was shrunk."});
   v("input_hash", s.input_hash, {.doc = "Shows whether the file was edited."});

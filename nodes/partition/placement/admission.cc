@@ -179,7 +179,7 @@ Registry::Refusal Registry::find_range(mkv::Job& job) const {
     const mkv::Shape& next = find(wanted.end())->shape();
     if (wanted.end().empty() || next.id() == 0)
       return invalid("no partition begins where " + title(wanted) +
-                     " ends; name the first of two neighbours");
+                     " ends; name the first of two adjacent partitions");
     wanted.set_end(next.end());
   }
   // A job reserves whole groups, because two jobs on different keys of one group would collide.

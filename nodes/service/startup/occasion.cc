@@ -69,7 +69,7 @@ class Preparation {
   Error refuse_fork(const char* flag) const {
     world_.trace.reached(kForkRefused);
     return refuse(std::string(flag) +
-                      " would make a second store, because a running store has node " +
+                      " would cause a split brain, because a running store has node " +
                       std::to_string(world_.self.value) + " as its member",
                   Action::kStopFormer, flag);
   }

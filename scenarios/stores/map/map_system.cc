@@ -133,7 +133,7 @@ System map_system() {
        .allowed = {0, 100}},
       {.name = kGroupsOption,
        .description = "in the simulator: the Raft groups that share each node's log. Only the "
-                      "first has clients, and can change or heal its members",
+                      "first has clients, and can change or rebuild its members",
        .value = 1,
        .allowed = {1, 3}},
   };

@@ -118,7 +118,7 @@ bool RaftCluster::has_recovered(GroupId group, const std::set<NodeId>& outside) 
 std::vector<Stall> RaftCluster::stalls(const std::set<NodeId>& outside) const {
   std::vector<Stall> found;
   if (const auto node = find_unhealed(outside))
-    found.push_back({"not-healed", *node, name_of(*node) + " has not healed"});
+    found.push_back({"not-healed", *node, name_of(*node) + " is not rebuilt"});
   const std::vector<GroupId> all = groups();
   for (const GroupId group : all) {
     for (Stall& stall : stalls_of(group, outside)) {

@@ -74,7 +74,7 @@ class Stores(unittest.TestCase):
         store[3].start(members=(3,))
         store.fill("alone", 10, nodes=(3,))
         # Node 3 has no address to answer to, so it could as well be a survivor.
-        store.start(1, 2)[0].await_line("founds no store", "node 3")
+        store.start(1, 2)[0].await_line("bootstraps no store", "node 3")
         store[3].stop()
         store.start(1, 2)
         store.fill("here", 20, nodes=(1, 2))

@@ -100,7 +100,7 @@ class EachRaftStore(EachStore):
         store = self.store.begin()
         insist(store.ctl, "backup", "file")
         store.unmount(1)
-        self.assertIn("a second store", store.launch_first("--restore=file").await_exit(2))
+        self.assertIn("a split brain", store.launch_first("--restore=file").await_exit(2))
         # With one caller, the restore listens for longer than this test takes.
         store.kill(2)
         store.launch_first("--restore=file", "--election-timeout-ms=100000")
@@ -182,7 +182,7 @@ class Mvcc(EachRaftStore, unittest.TestCase):
         store.again(1).await_line("ignores --force-new-cluster")
         store.await_members(3)
         launch().await_ready()
-        self.assertIn("a second store", launch("--force-new-cluster").await_exit(2))
+        self.assertIn("a split brain", launch("--force-new-cluster").await_exit(2))
         self.assertEqual(store.pairs(store.at(2)), PAIRS)
 
 

@@ -40,7 +40,7 @@ class EachStore:
         store.unmount(1)
         store.empty_discovery()
         for flags in (flags_of("other"), []):
-            store.launch_first(*flags).await_line("founds no", "handshake")
+            store.launch_first(*flags).await_line("bootstraps no", "handshake")
             self.assertFalse(store.is_ready(1))
 
 

@@ -216,8 +216,7 @@ void add_flags(CLI::App& command, RingFlags& flags) {
                    "listen on addresses that other machines can reach, without any protection");
   add_local_locks(command, flags.options.allow_local_locks);
   command.add_flag("--trace", flags.trace, "print every event on standard error");
-  add("--plant", flags.plant,
-      "switch a plant on, a bug compiled in on purpose (plants build only)");
+  add("--plant", flags.plant, "switch on an injected bug (only in the build `plants`)");
 }
 
 Exit run_ring(const RingFlags& given) {

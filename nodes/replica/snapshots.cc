@@ -419,7 +419,10 @@ SnapshotInbox::Ports Snapshots::inbox_ports() {
   in.deliver = [this](raft::Message message) {
     group_.drive(raft::Receive{std::move(message)});
     const raft::SnapshotMeta& now = core().snapshot();
-    if (incoming_ && incoming_->first != log::SnapshotId{now.index, now.term}) incoming_.reset();
+    // A machine whose files were ahead of the log stays.
+    const bool is_needless = group_.applied() >= now.index;
+    if (incoming_ && (is_needless || incoming_->first != log::SnapshotId{now.index, now.term}))
+      incoming_.reset();
   };
   in.no_space = [this] { log_.want_space(); };
   in.failed = [this](const Error& error) {

@@ -107,7 +107,9 @@ class ControlService final : public Service {
     call.set_group(found->shape().group());
     call.set_path(request.path());
     const mkv::Reply reply = router_.send(yield, call, jobs_.soon(deadline));
-    return reply.fate() == mkv::Reply::DONE ? Answer(reply.position()) : failure_of(reply);
+    if (reply.fate() == mkv::Reply::DONE) return reply.position();
+    return context_.members().contains(NodeId(request.node())) ? failure_of(reply)
+                                                               : no_member(request.node());
   }
 
   Answer snapshot(Yield& yield, mkv::SnapshotRequest& request, Instant deadline) {

@@ -35,6 +35,8 @@ bool had_alarm(const Refused& refused, std::uint32_t alarm) {
     if (one.answer == marks::Answer::kServed || one.detail == whole.detail)
       whole.began = refused.request.began;
   }
+  // That workload also repeats puts that were answered.
+  if (refused.workload() == "permissions" && whole.form.ends_with("/Put")) whole.began = {};
   return Refused{whole, refused.cluster, refused.check, refused.history}.had(alarm);
 }
 

@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "nodes/base/marks.h"
 #include "nodes/storage/large_commit.h"
@@ -248,6 +249,8 @@ std::unique_ptr<Cursor> Engine::cursor_in_writes() const {
 
 Status Engine::status() const { return parts_->reads->failure; }
 
+bool Engine::may_go_on() const { return parts_->reads->failure && parts_->reads->may_move(); }
+
 std::unique_ptr<Snapshot> Engine::snapshot(ReadFrom from) const {
   if (parts_->large) return make_snapshot(parts_->database(), from, parts_->large->before());
   return make_snapshot(parts_->database(), from);
@@ -276,6 +279,17 @@ std::uint64_t Engine::compaction_bytes() const {
   });
   // One compaction merges all new tables with the first level, which is half of the usual amount.
   return std::clamp<std::uint64_t>(std::stoull(new_tables.at("data_size")) + usual / 2, usual, all);
+}
+
+std::vector<Engine::Table> Engine::tables() const {
+  return parts_->database()->run([&] {
+    std::vector<rocksdb::LiveFileMetaData> files;
+    parts_->rocks().GetLiveFilesMetaData(&files);
+    std::vector<Table> all;
+    all.reserve(files.size());
+    for (const auto& file : files) all.push_back({file.smallestkey, file.largestkey, file.size});
+    return all;
+  });
 }
 
 void Engine::lend_cache(std::uint64_t bytes) {

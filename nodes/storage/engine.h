@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "nodes/base/bytes.h"
 #include "nodes/base/result.h"
@@ -41,6 +42,8 @@ class Reader {
   // It may find only keys that are less than `end`, and so need not pass erased keys after that.
   virtual std::unique_ptr<Cursor> cursor_before(BytesView end) const = 0;
   virtual Status status() const = 0;
+  // Counts work of the caller as one move of a cursor. False: status() is an error, so stop.
+  virtual bool may_go_on() const { return static_cast<bool>(status()); }
 };
 
 // The committed state at one moment. Also usable on a worker while tasks use the engine, and after
@@ -129,6 +132,7 @@ class Engine final : public Reader {
   // It may find only what was written since the last commit, and so need not search the tables.
   std::unique_ptr<Cursor> cursor_in_writes() const;
   Status status() const override;
+  bool may_go_on() const override;
   std::unique_ptr<Snapshot> snapshot(ReadFrom from) const;
   // Also shows the writes since the last commit. For one long read on a worker, which does not
   // displace other blocks from the cache.
@@ -138,6 +142,13 @@ class Engine final : public Reader {
   // About the free space that its next compaction needs. That exceeds rewritten_bytes_max() of the
   // options if new tables have piled up, as they do while compactions lack space.
   std::uint64_t compaction_bytes() const;
+  struct Table {
+    Bytes first;
+    Bytes last;
+    std::uint64_t bytes = 0;
+  };
+  // Their ranges of keys may overlap.
+  std::vector<Table> tables() const;
   // The caller now uses this much of EngineOptions::cache_bytes itself.
   void lend_cache(std::uint64_t bytes);
 

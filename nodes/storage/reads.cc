@@ -126,6 +126,7 @@ class RocksSnapshot final : public Snapshot {
   std::unique_ptr<Cursor> cursor_before(BytesView end) const override {
     return make_cursor(reads_, Within::kAll, nullptr, end);
   }
+  bool may_go_on() const override { return reads_->failure && reads_->may_move(); }
   Status status() const override { return reads_->failure; }
   bool missed() const override { return reads_->missed; }
 

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "nodes/base/marks.h"
 #include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/maintenance/maintenance_requests.h"
+#include "nodes/etcd/maintenance/rewrite_plan.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -55,6 +57,7 @@ bool Sweeper::free_garbage(Yield& yield, Instant deadline) {
   if (machine_of(group_).compacted() <= swept_ && live_.erased.count == 0 && !is_rewriting_)
     return true;
   const std::uint64_t earlier = asked_;
+  asked_for_all_ = earlier + 1;
   finish(yield, deadline);
   return finished_ > earlier;
 }
@@ -69,8 +72,11 @@ void Sweeper::run(Yield& yield) {
     if (group_.core() != nullptr && !group_.disk_is_full()) {
       const bool has_garbage = machine_of(group_).compacted() > swept_;
       if (has_garbage && (is_asked || executor_.leads())) sweep(yield, {});
+      // A measurement that is under way may have begun before the sweep.
+      for (int i = 0; i < 2 && is_asked && space_ != nullptr; ++i)
+        space_->refresh(yield, Instant::never());
       is_rewriting_ = is_rewrite_due() || is_asked;
-      if (is_rewriting_) rewrite(yield);
+      if (is_rewriting_) rewrite(yield, asked_for_all_ > finished_);
       is_rewriting_ = false;
     }
     finished_ = asked;
@@ -90,17 +96,40 @@ bool Sweeper::is_rewrite_due() {
   return sizes.all - sizes.in_use >= std::max(sizes.in_use, kUnusedBytesForRewrite);
 }
 
-void Sweeper::rewrite(Yield& yield) {
-  const ErasedVersions erased = std::exchange(live_.erased, {});
-  if (erased.count == 0) return;
-  const Instant begun = world_.clock.now();
-  Status done = machine_of(group_).engine()->flush(yield);
-  for (std::optional<Bytes> from = erased.first; done && from && *from <= erased.last;) {
-    Result<std::optional<Bytes>> next = machine_of(group_).engine()->rewrite_tables(yield, *from);
-    if (!next) done = next.error();
-    if (next) from = std::move(*next);
+std::uint64_t Sweeper::worth_of_rewrite() {
+  const Space::Sizes sizes = space_ != nullptr ? space_->sizes() : Space::Sizes();
+  return worth_of_garbage(live_.erased.count, sizes.all - sizes.in_use);
+}
+
+Status Sweeper::rewrite_tables(Yield& yield, const ErasedVersions& erased, bool is_whole_span) {
+  if (Status flushed = machine_of(group_).engine()->flush(yield); !flushed) return flushed;
+  const std::vector<Bytes> samples = erased.sorted_samples();
+  for (std::optional<Bytes> from = is_whole_span ? erased.first : Bytes();
+       from && *from <= erased.last;) {
+    const auto sample = std::ranges::lower_bound(samples, *from);
+    if (!is_whole_span && sample == samples.end()) break;
+    auto next = machine_of(group_).engine()->rewrite_tables(yield, is_whole_span ? *from : *sample);
     group_.renew_snapshot();  // the last one keeps the old tables
+    if (!next) return next.error();
+    from = std::move(*next);
   }
+  return {};
+}
+
+void Sweeper::rewrite(Yield& yield, bool frees_all) {
+  if (live_.erased.count == 0) return;
+  const storage::Engine& engine = *machine_of(group_).engine();
+  const std::uint64_t worth = worth_of_rewrite();
+  const bool is_whole_span = frees_all || worth >= engine.bytes();
+  // Any rewrite first merges the new tables, because these have the erasures.
+  const std::uint64_t bytes_min = engine.compaction_bytes();
+  if (!is_whole_span && worth < bytes_min) return;
+  const ErasedVersions erased = is_whole_span
+                                    ? std::exchange(live_.erased, {})
+                                    : take_dense(live_.erased, worth, engine.tables(), bytes_min);
+  if (erased.samples.empty() && !is_whole_span) return;
+  const Instant begun = world_.clock.now();
+  const Status done = rewrite_tables(yield, erased, is_whole_span);
   // After a failed sync, the engine stays stopped until the next start.
   if (!done && (done.error().code == Errc::kCorrupt || done.error().code == Errc::kIo))
     group_.report_damage(done.error());

@@ -15,7 +15,7 @@ namespace plumbline::etcd {
 //
 //  1. The leader erases the unreadable records through the log.
 //  2. Each member rewrites its tables where many were erased, because reads pass them one by one.
-//     It also does that for few records that take much space.
+//     It also does that for few records that take much space. Tables with little garbage stay.
 class Sweeper {
  public:
   // REQUIRES: all live as long as the node, as this does.
@@ -27,13 +27,15 @@ class Sweeper {
   // For a physical compaction: takes both steps at once. The compaction has succeeded in any case,
   // so this returns well before the deadline, while the steps go on.
   void finish(Yield& yield, Instant deadline);
-  // The same, if there is anything to free. False: the steps have not ended in time.
+  // The same for all garbage, whatever that costs. False: the steps have not ended in time.
   bool free_garbage(Yield& yield, Instant deadline);
 
  private:
   void run(Yield& yield);
   bool is_rewrite_due();
-  void rewrite(Yield& yield);
+  std::uint64_t worth_of_rewrite();
+  void rewrite(Yield& yield, bool frees_all);
+  Status rewrite_tables(Yield& yield, const ErasedVersions& erased, bool is_whole_span);
 
   World& world_;
   replica::Group& group_;
@@ -44,7 +46,8 @@ class Sweeper {
   std::int64_t swept_ = 0;  // a compacted revision
   std::uint64_t erased_before_ = 0;
   Instant rests_until_;
-  std::uint64_t asked_ = 0;  // calls of finish()
+  std::uint64_t asked_ = 0;          // calls of finish()
+  std::uint64_t asked_for_all_ = 0;  // the last of them that free_garbage() has made
   std::uint64_t finished_ = 0;
   fiber::Event was_asked_;
   fiber::Event has_finished_;

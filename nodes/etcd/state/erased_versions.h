@@ -1,6 +1,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <vector>
 
 #include "nodes/base/bytes.h"
 
@@ -8,20 +10,15 @@ namespace plumbline::etcd {
 
 // Where records of versions were erased from a storage engine, whose tables may still have them.
 struct ErasedVersions {
-  void add(BytesView key, std::uint64_t records = 1) {
-    if (count == 0 || key < first) first = key;
-    if (count == 0 || key > last) last = key;
-    count += records;
-  }
-  void add(const ErasedVersions& others) {
-    if (others.count == 0) return;
-    add(others.first, others.count);
-    add(others.last, 0);
-  }
+  void add(BytesView key, std::uint64_t records = 1);
+  void add(const ErasedVersions& others);
+  std::vector<Bytes> sorted_samples() const;
 
   std::uint64_t count = 0;
   Bytes first;
   Bytes last;
+  // The keys with the least hashes. Each stands for an equal share of `count`.
+  std::map<std::uint64_t, Bytes> samples = {};
 };
 
 }  // namespace plumbline::etcd

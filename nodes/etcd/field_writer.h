@@ -17,12 +17,12 @@ using gateway::FieldWriter;
 inline void write_key_value(FieldWriter& out, BytesView key, const mvcc::KeyScan& scan,
                             bool keys_only) {
   using Fields = etcdserverpb::KeyValue;
-  const mvcc::Version& version = scan.version();
+  const auto [position, version] = scan.head();
   out.bytes(Fields::kKeyFieldNumber, key);
   out.number(Fields::kCreateRevisionFieldNumber, version.create_revision.value);
-  out.number(Fields::kModRevisionFieldNumber, scan.mod_revision().value);
+  out.number(Fields::kModRevisionFieldNumber, position.revision.value);
   out.number(Fields::kVersionFieldNumber, static_cast<std::uint64_t>(version.version));
-  if (!keys_only) out.bytes(Fields::kValueFieldNumber, version.value);
+  if (!keys_only) out.bytes(Fields::kValueFieldNumber, scan.version().value);
   out.number(Fields::kLeaseFieldNumber, static_cast<std::uint64_t>(version.lease.value));
 }
 

@@ -27,11 +27,15 @@ class NodeStore final : public replica::Store {
   // The live state must not outlive the node, because it holds snapshots of the engine.
   replica::MakeMachine machines() override {
     const std::weak_ptr<LiveState> live = live_;
-    return [&world = world_, engine = options_.engine, slicing = options_.slicing,
-            live]() -> std::unique_ptr<machine::Machine> {
-      if (!engine) return std::make_unique<MemoryMachine>(world, live.lock(), slicing);
-      return std::make_unique<DiskMachine>(world, Node::kDirectory, *engine, live.lock(), slicing);
-    };
+    return
+        [&world = world_, engine = options_.engine, slicing = options_.slicing,
+         key_index_bytes = options_.key_index_bytes, live]() -> std::unique_ptr<machine::Machine> {
+          if (!engine) return std::make_unique<MemoryMachine>(world, live.lock(), slicing);
+          auto disk =
+              std::make_unique<DiskMachine>(world, Node::kDirectory, *engine, live.lock(), slicing);
+          disk->limit_key_index(key_index_bytes);
+          return disk;
+        };
   }
 
   void attach(replica::Replica& replica) override {

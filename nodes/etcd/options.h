@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -42,6 +43,8 @@ struct Options {
   Duration lease_checkpoint_interval = lease::kCheckpointInterval;
   Slicing slicing = {};
   bool has_gateway = true;
+  // For the index of keys and revisions (state/live_index.h). None: 1/16 of the memory budget.
+  std::optional<std::uint64_t> key_index_bytes = {};
 };
 
 }  // namespace plumbline::etcd

@@ -11,6 +11,18 @@
 #include "nodes/etcd/requests.h"
 
 namespace plumbline::etcd {
+namespace {
+
+// Room that is never written takes no memory, so a response grows in few steps. If it is known how
+// many keys follow the `keys` that have taken these `bytes`, one step usually suffices.
+std::uint64_t growth_of_response(const mvcc::RangeRequest& range, const mvcc::KeyScan& scan,
+                                 std::uint64_t keys, std::uint64_t bytes) {
+  constexpr std::uint64_t kGrowthMax = 256;
+  if (range.limit > 0 || !scan.has_index() || bytes < MemoryBudget::kSmallBytes) return 3 * bytes;
+  return std::clamp(bytes / keys * scan.keys_left() / 8 * 9, bytes, kGrowthMax * bytes);
+}
+
+}  // namespace
 
 std::uint64_t response_limit(const MemoryBudget& budget, std::uint64_t chosen) {
   // The default budget is a quarter of the memory, so a response and one copy of it still fit.
@@ -51,15 +63,18 @@ bool is_written_directly(const mvcc::Operation& operation) {
 machine::Answer answer_range(mvcc::Store& store, const mvcc::Operation& range,
                              mvcc::Reading reading) {
   using Fields = etcdserverpb::RangeResponse;
-  const bool keys_only = std::get<mvcc::RangeRequest>(range.request).keys_only;
+  const auto& request = std::get<mvcc::RangeRequest>(range.request);
+  const bool keys_only = request.keys_only;
+  std::uint64_t keys = 0;
   Bytes response;
   FieldWriter out{&response};
   reading.take = [&](BytesView key, const mvcc::KeyScan& scan) {
     FieldWriter measured;
     write_key_value(measured, key, scan, keys_only);
-    // Room that is never written takes no memory, so the response grows in few steps.
     const std::size_t needed = response.size() + measured.size + kAfterKeysBytes;
-    if (needed > response.capacity()) response.reserve(needed + 3 * response.size());
+    if (needed > response.capacity())
+      response.reserve(needed + growth_of_response(request, scan, keys, response.size()));
+    ++keys;
     out.length(Fields::kKvsFieldNumber, measured.size);
     write_key_value(out, key, scan, keys_only);
   };

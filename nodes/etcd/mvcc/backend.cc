@@ -8,9 +8,7 @@ namespace plumbline::mvcc {
 std::optional<Head> Backend::head_of(BytesView key) const {
   KeyScan scan(*this, KeyRange{Bytes(key), {}}, KeyScan::kNewest);
   if (!scan.next()) return std::nullopt;
-  Head head{scan.position(), scan.version()};
-  head.version.value = {};
-  return head;
+  return scan.head();
 }
 
 Segment Backend::segment_before(BytesView key) const {

@@ -8,6 +8,8 @@
 
 namespace plumbline::mvcc {
 
+class KeyIndex;
+
 // A place in the order of a backend's keys. It shows what was written before it was made, and must
 // not be used after a later write. Its views are good until it moves.
 class Cursor {
@@ -49,6 +51,17 @@ class Backend {
   virtual std::optional<Head> head_of(BytesView key) const;
   // The last segment that begins before the key.
   virtual Segment segment_before(BytesView key) const;
+
+  // A backend may have an index of all its versions. Like a cursor, it is good until a write.
+  struct Index {
+    const KeyIndex* keys = nullptr;
+    Revision last;  // later revisions of the index are not in this backend
+  };
+  virtual Index index() const { return {}; }
+  // False if finding this record would take a search.
+  virtual bool copy_hot(BytesView /*version_key*/, Bytes& /*record*/) const { return false; }
+  // Counts work in memory as one move of a cursor. False: the backend has failed.
+  virtual bool may_go_on() const { return true; }
 };
 
 }  // namespace plumbline::mvcc

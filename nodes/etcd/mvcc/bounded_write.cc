@@ -63,8 +63,8 @@ class Estimate {
   std::uint64_t size_of(const RangeRequest& range) const {
     const bool sorts = !range.in_order_of_keys();
     const bool has_values = !range.keys_only || range.target == SortTarget::kValue;
-    const auto cost_of = [&](BytesView key, BytesView value) {
-      const std::uint64_t bytes = key.size() + (has_values ? value.size() : 0);
+    const auto cost_of = [&](BytesView key, std::size_t value_bytes) {
+      const std::uint64_t bytes = key.size() + (has_values ? value_bytes : 0);
       return sorts ? memory_for(bytes) : kTakenKeyBytes + bytes;
     };
     std::uint64_t sum = 0;
@@ -75,13 +75,13 @@ class Estimate {
                  gaps_);
     while (bytes_ + sum <= bytes_max_ && (sorts || keys < limit_of(range)) && scan.next()) {
       if (!passes(range, scan)) continue;
-      const std::uint64_t cost = cost_of(scan.key(), scan.version().value);
+      const std::uint64_t cost = cost_of(scan.key(), scan.value_bytes());
       largest = std::max(largest, cost);
       keys = std::min<std::uint64_t>(keys + 1, 2 * limit_of(range));  // see read_sorted()
       sum = std::min(sum + cost, keys * largest);
     }
     for (const PutRequest* const put : puts_) {
-      if (range.keys.contains(put->key)) sum += cost_of(put->key, put->value);
+      if (range.keys.contains(put->key)) sum += cost_of(put->key, put->value.size());
     }
     return sum;
   }
@@ -113,7 +113,7 @@ Answer<OperationResponse> Store::write(const Operation& operation, std::uint64_t
 }
 
 bool Store::has_room_for(const KeyScan& scan) {
-  if (!is_over_limit()) read_bytes_ += memory_for(scan.key().size() + scan.version().value.size());
+  if (!is_over_limit()) read_bytes_ += memory_for(scan.key().size() + scan.value_bytes());
   return !is_over_limit();
 }
 

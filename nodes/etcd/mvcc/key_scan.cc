@@ -32,24 +32,46 @@ Span versions_at(const KeyRange& keys, Revision at) {
 
 }  // namespace
 
-KeyScan::KeyScan(const Backend& backend, std::unique_ptr<Cursor> cursor, Span versions, Revision at,
-                 const GapMemory& gaps)
-    : backend_(&backend),
-      gaps_(gaps),
-      cursor_(std::move(cursor)),
-      end_(std::move(versions.end)),
-      at_(at) {
+KeyScan::KeyScan(const Backend& backend, Span versions, Revision at, const GapMemory& gaps)
+    : KeyScan(backend, at) {
+  if (const Backend::Index index = backend.index(); index.keys != nullptr) {
+    indexed_ = std::make_unique<IndexScan>(backend, index, std::move(versions), at);
+  } else {
+    open_records(backend.cursor(), std::move(versions), gaps);
+  }
+}
+
+KeyScan::KeyScan(const Backend& backend, const KeyRange& keys, Revision at, const GapMemory& gaps)
+    : KeyScan(backend, at) {
+  if (const Backend::Index index = backend.index(); index.keys != nullptr) {
+    indexed_ = std::make_unique<IndexScan>(backend, index, versions_in(keys), at);
+  } else {
+    open_records(keys, gaps);
+  }
+}
+
+// An index knows only the ends of revisions.
+KeyScan KeyScan::after(const Backend& backend, const KeyRange& keys, Position change) {
+  KeyScan scan(backend, change.revision);
+  scan.last_sub_ = change.sub;
+  scan.open_records(keys, {});
+  return scan;
+}
+
+void KeyScan::open_records(const KeyRange& keys, const GapMemory& gaps) {
+  open_records(keys.single() ? backend_->cursor_in_group() : backend_->cursor(),
+               versions_at(keys, at_), keys.single() ? GapMemory() : gaps);
+}
+
+void KeyScan::open_records(std::unique_ptr<Cursor> cursor, Span versions, const GapMemory& gaps) {
+  gaps_ = gaps;
+  cursor_ = std::move(cursor);
+  end_ = std::move(versions.end);
   cursor_->seek(versions.begin);
 }
 
-KeyScan::KeyScan(const Backend& backend, Span versions, Revision at, const GapMemory& gaps)
-    : KeyScan(backend, backend.cursor(), std::move(versions), at, gaps) {}
-
-KeyScan::KeyScan(const Backend& backend, const KeyRange& keys, Revision at, const GapMemory& gaps)
-    : KeyScan(backend, keys.single() ? backend.cursor_in_group() : backend.cursor(),
-              versions_at(keys, at), at, keys.single() ? GapMemory() : gaps) {}
-
 bool KeyScan::next() {
+  if (indexed_) return indexed_->next();
   if (!walk_ && ends_after(end_, group_)) return false;
   if (!group_.empty()) leave_group();
   for (; cursor_->valid() && cursor_->key() < end_; leave_absent_key()) {
@@ -70,6 +92,7 @@ void KeyScan::leave_absent_key() {
 }
 
 bool KeyScan::skip_to(BytesView key) {
+  if (indexed_) return indexed_->skip_to(key);
   if (!group_.empty()) leave_group();
   group_ = first_version_key(key);
   if (cursor_->valid() && cursor_->key() < group_) cursor_->seek(group_);
@@ -77,18 +100,46 @@ bool KeyScan::skip_to(BytesView key) {
 }
 
 std::uint64_t KeyScan::count() {
+  if (indexed_) return keys_left();
   std::uint64_t keys = 0;
   while (next()) ++keys;
   return keys;
 }
 
+const Version& KeyScan::version() const {
+  if (indexed_) {
+    version_ = head().version;
+    version_.value = indexed_->value();
+  }
+  return version_;
+}
+
+Head KeyScan::head() const {
+  if (indexed_) return indexed_->walk().entry().head();
+  return {position(), {version_.create_revision, version_.version, version_.lease}};
+}
+
+std::size_t KeyScan::value_bytes() const {
+  return indexed_ ? indexed_->walk().entry().value_bytes : version_.value.size();
+}
+
+Position KeyScan::position() const {
+  return indexed_ ? indexed_->walk().entry().head().position : position_of(cursor_->key());
+}
+
 KeyValue KeyScan::key_value(bool with_value) const {
+  const auto [at, numbers] = head();
   return {.key = key(),
-          .value = Bytes(with_value ? version_.value : BytesView()),
-          .create_revision = version_.create_revision,
-          .mod_revision = mod_revision(),
-          .version = version_.version,
-          .lease = version_.lease};
+          .value = Bytes(with_value ? version().value : BytesView()),
+          .create_revision = numbers.create_revision,
+          .mod_revision = at.revision,
+          .version = numbers.version,
+          .lease = numbers.lease};
+}
+
+Bytes KeyScan::value_of(BytesView key) const {
+  KeyScan one(*backend_, KeyRange{Bytes(key), {}}, at_);
+  return one.next() ? Bytes(one.version().value) : Bytes();
 }
 
 bool KeyScan::in_group() const { return cursor_->valid() && cursor_->key().starts_with(group_); }

@@ -51,9 +51,13 @@ Bytes first_version_key(BytesView key) { return group_key(key); }
 
 Bytes version_key(BytesView key, Position at) {
   Bytes bytes = group_key(key);
-  append_ordered(bytes, ~at.revision.value);
-  append_ordered(bytes, ~at.sub);
+  append_position(bytes, at);
   return bytes;
+}
+
+void append_position(Bytes& group, Position at) {
+  append_ordered(group, ~at.revision.value);
+  append_ordered(group, ~at.sub);
 }
 
 Span versions_in(const KeyRange& keys) {

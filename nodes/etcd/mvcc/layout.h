@@ -52,6 +52,7 @@ inline constexpr BytesView kVersionRecords = "v";
 inline constexpr std::size_t kPositionBytes = 12;
 Bytes first_version_key(BytesView key);  // less than or equal to the keys of all its versions
 Bytes version_key(BytesView key, Position at);
+void append_position(Bytes& group, Position at);  // makes it the key of that version
 Span versions_in(const KeyRange& keys);
 // The parts of a version's key. What comes before the position is the same for all versions of a
 // key, and has the key.

@@ -116,7 +116,8 @@ std::vector<Store::Deleted> Store::find_all(std::vector<Bytes> keys) const {
   KeyScan scan(backend_, range, KeyScan::kNewest);
   std::vector<Deleted> found;
   for (Bytes& key : keys) {
-    if (scan.skip_to(key)) found.push_back({std::move(key), scan.position(), scan.version().lease});
+    if (scan.skip_to(key))
+      found.push_back({std::move(key), scan.position(), scan.head().version.lease});
   }
   return found;
 }

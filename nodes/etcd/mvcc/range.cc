@@ -4,6 +4,7 @@
 #include <compare>
 #include <limits>
 #include <utility>
+#include <vector>
 
 #include "nodes/etcd/mvcc/change_scan.h"
 #include "nodes/etcd/mvcc/key_scan.h"
@@ -55,8 +56,9 @@ std::optional<std::int64_t> count_added(const Backend& backend, const KeyRange& 
 }  // namespace
 
 bool passes(const RangeRequest& request, const KeyScan& scan) {
-  return within(scan.mod_revision(), request.min_mod_revision, request.max_mod_revision) &&
-         within(scan.version().create_revision, request.min_create_revision,
+  const Head head = scan.head();
+  return within(head.position.revision, request.min_mod_revision, request.max_mod_revision) &&
+         within(head.version.create_revision, request.min_create_revision,
                 request.max_create_revision);
 }
 
@@ -110,7 +112,7 @@ void Store::read_in_order(const RangeRequest& request, Revision at, RangeRespons
     if (is_taken) {
       Bytes key = scan.key();
       const std::uint64_t bytes =
-          kTakenKeyBytes + key.size() + (request.keys_only ? 0 : scan.version().value.size());
+          kTakenKeyBytes + key.size() + (request.keys_only ? 0 : scan.value_bytes());
       read_bytes_ += bytes;
       if (is_over_limit() && !reading_->ends_early) return;
       response.more = is_over_limit() && returned > 0;
@@ -130,43 +132,55 @@ void Store::read_in_order(const RangeRequest& request, Revision at, RangeRespons
   response.count = count_page(request.keys, at, is_taken ? last : response.kvs.back().key, passed);
 }
 
-// With a limit, it holds at most twice as many keys.
+// With a limit, it holds at most twice as many keys. With an index, it reads only the values that
+// it returns. Their memory counts all the same, so that all members find the same size.
 std::uint64_t read_sorted(const RangeRequest& request, KeyScan scan, std::uint64_t bytes_max,
                           RangeResponse& response) {
   std::uint64_t bytes = 0;
   const bool by_value = request.target == SortTarget::kValue;
+  const bool has_values = !request.keys_only || by_value;
+  const bool reads_later = has_values && !by_value && request.limit > 0 && scan.has_index();
   const std::size_t limit = limit_of(request);
-  std::vector<KeyValue>& kvs = response.kvs;
+  using Candidate = std::pair<KeyValue, std::uint64_t>;  // with its memory
+  std::vector<Candidate> kvs;
   const auto keep_first = [&] {
-    std::ranges::stable_sort(kvs, std::bind_front(comes_before, std::cref(request)));
+    std::ranges::stable_sort(kvs, std::bind_front(comes_before, std::cref(request)),
+                             &Candidate::first);
     for (; kvs.size() > limit; kvs.pop_back()) {
-      bytes -= memory_of(kvs.back());
+      bytes -= kvs.back().second;
       response.more = true;
     }
   };
   while (scan.next()) {
     ++response.count;
     if (!passes(request, scan)) continue;
-    if (response.more && !comes_before(request, scan.key_value(by_value), kvs[limit - 1])) continue;
-    kvs.push_back(scan.key_value(!request.keys_only || by_value));
-    bytes += memory_of(kvs.back());
+    KeyValue kv = scan.key_value(by_value);
+    if (response.more && !comes_before(request, kv, kvs[limit - 1].first)) continue;
+    const std::uint64_t memory = memory_for(kv.key.size() + (has_values ? scan.value_bytes() : 0));
+    bytes += memory;
     if (bytes > bytes_max) return bytes;
+    if (has_values && !by_value && !reads_later) kv.value = scan.version().value;
+    kvs.emplace_back(std::move(kv), memory);
     if (kvs.size() / 2 >= limit) keep_first();
   }
   keep_first();
-  if (request.keys_only && by_value) {
-    for (KeyValue& kv : kvs) kv.value.clear();
+  response.kvs.reserve(kvs.size());
+  for (auto& [kv, memory] : kvs) {
+    if (reads_later) kv.value = scan.value_of(kv.key);
+    if (request.keys_only) kv.value.clear();
+    response.kvs.push_back(std::move(kv));
   }
   return bytes;
 }
 
-// A walk reads the values, however large they are. The changes since an earlier count have none.
+// A walk over records reads the values too. The changes since an earlier count have none.
 // If the range had 100 keys at revision 50, and revisions 51 to 53 have created two of its keys and
 // deleted one, it has 101 at revision 53.
 std::uint64_t Store::count(const KeyRange& keys, Revision at) {
   const PageCounts::Page* known = pages_.find_latest(keys, at);
   if (known == nullptr && known_ != nullptr) known = known_->find_latest(keys, at);
   if (known != nullptr && known->at == at) return known->keys;
+  if (backend_.index().keys != nullptr) return KeyScan(backend_, keys, at).count();
   std::optional<std::int64_t> added;
   // An earlier count helps only if no compaction has removed changes after it.
   if (known != nullptr && number_of(known->at) >= compacted_) {

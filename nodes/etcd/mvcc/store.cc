@@ -1,6 +1,6 @@
 // The data model of etcd's v3 API: each request that changes keys makes one revision, and earlier
-// revisions can be read until a compaction. etcd keeps an index of all keys in memory. Here the
-// backend has two records for each change, one ordered by key and one by revision (FORMAT.md).
+// revisions can be read until a compaction. The backend has two records for each change, one
+// ordered by key and one by revision (FORMAT.md). So, unlike etcd, it also works without an index.
 
 #include "nodes/etcd/mvcc/store.h"
 
@@ -107,7 +107,7 @@ std::optional<Position> Store::sweep(Position from, std::uint64_t changes_max) {
   const Bytes end = change_key({kept.next(), 0});
   std::vector<Bytes> replaced;
   std::optional<Position> next;
-  const std::unique_ptr<Cursor> cursor = backend_.cursor();
+  const std::unique_ptr<Cursor> cursor = backend_.cursor_for_changes(kept);
   cursor->seek(change_key({kept, from.revision == kept ? from.sub : 0}));
   for (std::uint64_t seen = 0; cursor->valid() && cursor->key() < end; cursor->next()) {
     if (seen++ == changes_max) {
@@ -178,7 +178,7 @@ DeleteResponse Store::execute(const DeleteRequest& request) {
         rest = {scan.key(), request.keys.end};
         break;
       }
-      slice.push_back({scan.key(), scan.position(), scan.version().lease});
+      slice.push_back({scan.key(), scan.position(), scan.head().version.lease});
       size.add(slice.back().key);
       if (request.prev_kv && has_room_for(scan)) response.prev_kvs.push_back(scan.key_value());
     }
@@ -231,7 +231,7 @@ void Store::drop_unreadable(std::uint64_t changes_max) {
 bool Store::drop_slice(std::uint64_t& changes_max) {
   std::vector<Bytes> unreadable;
   SliceSize size;
-  const std::unique_ptr<Cursor> cursor = backend_.cursor();
+  const std::unique_ptr<Cursor> cursor = backend_.cursor_for_changes(dropped_.revision);
   for (cursor->seek(change_key(dropped_));; cursor->next()) {
     const bool is_change = cursor->valid() && cursor->key().starts_with(kChanges);
     dropped_ = is_change ? position_of_change(cursor->key()) : Position{revision_.next(), 0};

@@ -59,7 +59,9 @@ bool Store::holds(const Compare& compare) const {
            related(compared(Version(), Revision(), compare), compare.relation);
   }
   do {
-    const auto order = compared(scan.version(), scan.mod_revision(), compare);
+    const Version version =
+        compare.target == CompareTarget::kValue ? scan.version() : scan.head().version;
+    const auto order = compared(version, scan.mod_revision(), compare);
     if (!related(order, compare.relation)) return false;
   } while (scan.next());
   return true;

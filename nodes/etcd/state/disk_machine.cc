@@ -7,6 +7,7 @@
 #include "nodes/etcd/requests.h"
 #include "nodes/fiber/fiber.h"
 #include "nodes/world/aside.h"
+#include "nodes/world/memory_budget.h"
 
 namespace plumbline::etcd {
 namespace {
@@ -21,6 +22,12 @@ constexpr std::size_t kPositionBytes = 20;
 constexpr std::uint32_t kReadsAhead = 100;
 // Of the cache. A head or a hot value spares a whole block, so it makes better use of the memory.
 constexpr std::uint64_t kEighthsForIndex = 6;
+
+std::uint64_t usual_key_index_bytes(World& world) {
+  constexpr std::uint64_t kWithoutBudget = 1 << 30;
+  const std::uint64_t budget = memory_of(world)->limit();
+  return budget == 0 ? kWithoutBudget : budget / 16;
+}
 
 Bytes session_key(SessionId id) { return kSessions + hex16(id.value); }
 
@@ -93,7 +100,9 @@ Status DiskMachine::use(Yield& yield, std::unique_ptr<storage::Engine> engine) {
   const Status read = engine_->attempt(yield, [&] { restored = restore(); });
   durable_ = applied_;
   backend_->note_commit(committed_);
-  return read ? restored : read;
+  if (!read || !restored) return read ? restored : read;
+  backend_->start_index(yield, world_, key_index_bytes_.value_or(usual_key_index_bytes(world_)));
+  return {};
 }
 
 // Repeatable, because the engine may at first miss something.
@@ -143,6 +152,7 @@ void DiskMachine::expect(Yield& yield, const std::vector<Blob>& commands) {
 
 void DiskMachine::enter_batch() {
   is_in_batch_ = true;
+  backend_->live_index().enter_batch();
   next_visit_.reset();  // its snapshot will be too old for later gets
 }
 
@@ -159,6 +169,7 @@ Status DiskMachine::change(Yield& yield, const Call& call) {
     call(*next);
   });
   if (!done) return done;
+  if (next->compacted() != compacted()) backend_->live_index().note_compaction();
   backend_->keep_attempt();
   // A batch of many commands that each fit the event loop must not occupy it either.
   records_ += backend_->take_writes();
@@ -192,6 +203,7 @@ Status DiskMachine::save_batch(Yield& yield, LogIndex applied) {
   if (Status saved = engine_->commit(yield); !saved) return saved;
   committed_ = revision();
   backend_->note_commit(committed_);
+  backend_->forget_changes_before(store_->dropped());
   is_in_batch_ = false;
   return {};
 }
@@ -206,8 +218,9 @@ Result<std::shared_ptr<machine::Capture>> DiskMachine::capture_beside(
 }
 
 Status DiskMachine::show(Yield& yield, const View& view) const {
-  const auto show = [&view, gaps = gaps_](const storage::Snapshot& snapshot) {
-    EngineBackend backend(snapshot);
+  const Remembered remembered = backend_->remembered();
+  const auto show = [&, gaps = gaps_](const storage::Snapshot& snapshot) {
+    IndexedSnapshot backend(snapshot, remembered);
     mvcc::Store store(backend);
     store.set_gaps(gaps);
     view(store, backend);
@@ -231,13 +244,14 @@ struct DiskMachine::Pages {
 
   const mvcc::PageCounts& known;
   mvcc::Gaps known_gaps;
+  Remembered remembered;
   mvcc::PageCounts found = {};
   mvcc::Gaps found_gaps = {};
 };
 
 Result<machine::Answer> DiskMachine::read_from(const storage::Snapshot& snapshot, BytesView request,
                                                Pages& pages) {
-  EngineBackend backend(snapshot);
+  IndexedSnapshot backend(snapshot, pages.remembered);
   mvcc::Store store(backend, &pages.known);
   store.set_gaps(pages.known_gaps);
   machine::Answer answer = answer_read(store, request);
@@ -250,7 +264,7 @@ Result<machine::Answer> DiskMachine::read_from(const storage::Snapshot& snapshot
 void DiskMachine::read_store(BytesView request, Answered done) {
   if (auto key = is_in_batch_ ? std::nullopt : present_key_read_by(request))
     return read_key(std::move(*key), request, std::move(done));
-  Pages pages{pages_, gaps_};
+  Pages pages{pages_, gaps_, backend_->remembered()};
   const auto snapshot = engine_->snapshot(storage::ReadFrom::kMemoryIfShort);
   auto answer = read_from(*snapshot, request, pages);
   if (snapshot->missed()) return read_on_worker(Bytes(request), std::move(done));
@@ -261,7 +275,7 @@ void DiskMachine::read_store(BytesView request, Answered done) {
 void DiskMachine::read_on_worker(Bytes request, Answered done) {
   auto read = [this, request = std::move(request), done = std::move(done)](Yield& yield) mutable {
     const mvcc::PageCounts known = pages_;  // which change meanwhile
-    Pages pages{known, gaps_};
+    Pages pages{known, gaps_, backend_->remembered()};
     Result<machine::Answer> answer = Errc::kCrashed;
     const auto snapshot = engine_->snapshot(storage::ReadFrom::kDisk);
     world_.workers.run(yield, [&] { answer = read_from(*snapshot, request, pages); });

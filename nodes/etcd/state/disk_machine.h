@@ -38,6 +38,9 @@ class DiskMachine final : public Machine {
     options_.group_of = mvcc::group_in;
   }
 
+  // Before open() or load(). See Options::key_index_bytes.
+  void limit_key_index(std::optional<std::uint64_t> bytes) { key_index_bytes_ = bytes; }
+
   Status open(Yield& yield) override;
   Status supersede_former(Yield& yield) override { return engine_->take_over(yield); }
   Status discard(Yield& yield) override;
@@ -100,6 +103,7 @@ class DiskMachine final : public Machine {
   const std::string root_;
   storage::EngineOptions options_;
   const Slicing slicing_;
+  std::optional<std::uint64_t> key_index_bytes_;
   std::uint64_t records_ = 0;  // written in this slice
   std::unique_ptr<storage::Engine> engine_;
   std::optional<IndexedBackend> backend_;  // on engine_

@@ -23,6 +23,7 @@ class EngineBackend : public mvcc::Backend {
   std::unique_ptr<mvcc::Cursor> cursor_before(BytesView end) const override {
     return wrap(reader_.cursor_before(end));
   }
+  bool may_go_on() const override { return reader_.may_go_on(); }
   // REQUIRES: made of an engine, as for erase().
   void put(BytesView key, BytesView value) override { engine_->put(key, value); }
   void erase(BytesView key) override { engine_->erase(key); }

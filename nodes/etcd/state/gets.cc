@@ -1,4 +1,4 @@
-// Reads of the present version of one key. The index of heads names its record, so one lookup finds
+// Reads of the present version of one key. An index names its record, so one lookup finds
 // it: among the hot values, or otherwise in the engine. A store with only that record then answers
 // by the same code as for any range.
 //
@@ -92,6 +92,8 @@ struct DiskMachine::Visit {
 
 void DiskMachine::read_key(Bytes key, BytesView request, Answered done) {
   Bytes version = backend_->known_version_of(key);
+  if (version.empty() && backend_->knows_head_of(key))
+    return done(Get::answer_with({{}, {}}, *store_, request));
   if (const Bytes* const record = version.empty() ? nullptr : backend_->hot_record(version)) {
     world_.trace.reached(kHotValue);
     return done(Get::answer_with({version, *record}, *store_, request));

@@ -1,6 +1,7 @@
 #include "nodes/etcd/state/hot_values.h"
 
 #include <deque>
+#include <mutex>
 #include <utility>
 
 #include "nodes/base/hash.h"
@@ -23,7 +24,13 @@ struct HotValues::Table {
   };
   NumberMap<Value> values;
   std::deque<std::uint64_t> arrivals;
+  std::mutex mutex;  // between changes and copy()
 };
+
+std::uint64_t HotValues::memory_for(std::uint64_t keys, std::uint64_t value_bytes) {
+  static const std::uint64_t of_key = memory_of_hot(mvcc::encode(mvcc::Version()));
+  return keys * of_key + value_bytes / 8 * 9;
+}
 
 HotValues::HotValues() : table_(std::make_unique<Table>()) {}
 
@@ -35,7 +42,15 @@ const Bytes* HotValues::find(BytesView version_key) const {
   return is_same ? &value->record : nullptr;
 }
 
+bool HotValues::copy(BytesView version_key, Bytes& record) const {
+  const std::lock_guard lock(table_->mutex);
+  const Bytes* const found = find(version_key);
+  if (found != nullptr) record = *found;
+  return found != nullptr;
+}
+
 void HotValues::put(BytesView version_key, Bytes record) {
+  const std::lock_guard lock(table_->mutex);
   const std::uint64_t hash = hash_bytes(mvcc::group_of(version_key));
   const mvcc::Position position = mvcc::position_of(version_key);
   Table::Value& value = table_->values[hash];
@@ -50,6 +65,7 @@ void HotValues::put(BytesView version_key, Bytes record) {
 }
 
 void HotValues::shrink_to(std::uint64_t bytes_max) {
+  const std::lock_guard lock(table_->mutex);
   for (; bytes_ > bytes_max; table_->arrivals.pop_front())
     bytes_ -= memory_of_hot(table_->values.take(table_->arrivals.front()).record);
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -11,18 +12,29 @@
 #include "nodes/etcd/state/erased_versions.h"
 #include "nodes/etcd/state/head_index.h"
 #include "nodes/etcd/state/hot_values.h"
+#include "nodes/etcd/state/indexed_snapshot.h"
+#include "nodes/etcd/state/live_index.h"
 #include "nodes/etcd/state/read_ahead.h"
+#include "nodes/etcd/state/recent_changes.h"
 
 namespace plumbline::etcd {
 
-// The records that commands change. It remembers heads and segments, so that a put needs no search.
-// The memory that these leave goes to hot values.
+// The records that commands change. A put needs no search: its head is in the key index, or among
+// the heads that are remembered while there is none. The memory that these heads and the segments
+// leave goes to hot values.
 //
 // The engine may take an attempt back, and the reads of such an attempt may be wrong. So the owner
 // ends each attempt with keep_attempt() or drop_attempt().
 class IndexedBackend final : public BatchBackend {
  public:
   IndexedBackend(storage::Engine& engine, std::uint64_t bytes_max);
+
+  // Gives the key index and the recent changes this much further memory. REQUIRES: note_commit()
+  // was the last call, and the owner makes the calls that live_index() needs from now on.
+  void start_index(Yield& yield, World& world, std::uint64_t bytes_max);
+  LiveIndex& live_index() { return keys_; }
+  void forget_changes_before(mvcc::Position dropped) { changes_.forget_before(dropped); }
+  Remembered remembered() const { return {keys_.for_readers(), committed_, values_}; }
 
   void keep_attempt();
   void drop_attempt();
@@ -32,9 +44,9 @@ class IndexedBackend final : public BatchBackend {
   bool knows_head_of(BytesView key) const;
 
   // For gets. REQUIRES: all writes are committed.
-  // The key of the head's record; empty if that is unknown.
+  // The key of the head's record; empty if that is unknown, or the key is absent.
   Bytes known_version_of(BytesView key) const;
-  const Bytes* hot_record(BytesView version_key) const { return values_.find(version_key); }
+  const Bytes* hot_record(BytesView version_key) const { return values_->find(version_key); }
   void learn_head(BytesView key, const KnownRecord& newest);
   void keep_hot(KnownRecord version);
 
@@ -42,6 +54,8 @@ class IndexedBackend final : public BatchBackend {
   std::optional<mvcc::Head> head_of(BytesView key) const override;
   mvcc::Segment segment_before(BytesView key) const override;
   std::unique_ptr<mvcc::Cursor> cursor_for_changes(Revision first) const override;
+  Index index() const override;
+  bool copy_hot(BytesView version_key, Bytes& record) const override;
   void put(BytesView key, BytesView value) override;
   void erase(BytesView key) override;
 
@@ -53,6 +67,7 @@ class IndexedBackend final : public BatchBackend {
   using Segments = std::map<Bytes, KnownSegment, std::less<>>;  // by their first keys
 
   std::optional<KnownRecord> find_hot(BytesView group) const override;
+  bool do_all_values_fit() const;
   void share_memory();
   void note_version(BytesView key, BytesView record);
   void note_count(BytesView first, std::uint64_t keys);
@@ -62,15 +77,18 @@ class IndexedBackend final : public BatchBackend {
   const std::uint64_t bytes_max_;
   Revision committed_;
   ErasedVersions erased_;
+  mutable LiveIndex keys_;
+  RecentChanges changes_;
   HeadIndex heads_;
   std::vector<std::pair<Bytes, mvcc::Head>> heads_of_attempt_;
   const std::uint64_t segment_bytes_max_;
   mutable std::uint64_t segment_bytes_ = 0;  // also of those that were removed
   mutable Segments segments_;
   mutable std::vector<Bytes> segments_of_attempt_;
-  HotValues values_;
+  const std::shared_ptr<HotValues> values_ = std::make_shared<HotValues>();
   bool is_in_attempt_ = false;
-  mutable std::vector<KnownRecord> versions_of_events_;  // of this batch
+  mutable std::vector<KnownRecord> new_versions_;  // hot after this batch
+  std::size_t new_versions_of_attempt_ = 0;
 };
 
 }  // namespace plumbline::etcd

@@ -1,5 +1,5 @@
 plumbline_tests(test_nodes_etcd
-  DEPS nodes_etcd nodes_client plumbline_sim sim_tripwire sim_rocksdb
+  DEPS nodes_etcd nodes_client plumbline_sim sim_tripwire sim_rocksdb real_meters
   LIBS rapidcheck rapidcheck_gtest ${CMAKE_DL_LIBS})
 target_sources(test_nodes_etcd
   PRIVATE ${plumbline_SOURCE_DIR}/tests/network/http2/raw_client.cc

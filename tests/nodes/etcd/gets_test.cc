@@ -68,10 +68,11 @@ Bytes get_from(std::uint64_t bits, Revision revision) {
 }
 
 // Gets are left open while later batches are applied.
-void compare_gets(Yield& yield, World& world, std::uint64_t cache_bytes) {
+void compare_gets(Yield& yield, World& world, std::uint64_t cache_bytes, bool has_index) {
   storage::EngineOptions options = storage::kSmall;
   options.cache_bytes = cache_bytes;
   DiskMachine disk(world, "kv", options);
+  if (!has_index) disk.limit_key_index(0);
   MemoryMachine memory;
   expect_ok(disk.open(yield));
   int open = 0;
@@ -97,8 +98,11 @@ void compare_gets(Yield& yield, World& world, std::uint64_t cache_bytes) {
 
 TEST(Gets, AreAnsweredAsByAMachineInMemory) {
   for (const std::uint64_t bytes : {100, 4 << 10, 16 << 10, 1 << 20}) {
-    storage::OneEngine one;
-    EXPECT_TRUE(one.run([&](Yield& yield, World& world) { compare_gets(yield, world, bytes); }));
+    for (const bool has_index : {false, true}) {
+      storage::OneEngine one;
+      EXPECT_TRUE(one.run(
+          [&](Yield& yield, World& world) { compare_gets(yield, world, bytes, has_index); }));
+    }
   }
 }
 

@@ -83,7 +83,7 @@ class Settings {
   PLUMB_FIELDS(etcd::Slicing, records, pause, large_commit_bytes)
   PLUMB_FIELDS(etcd::Options, engine, watches, members, requests, connections, progress_interval,
                maintenance, report_process, accounts, origins, lease_checkpoint_interval, slicing,
-               has_gateway)
+               has_gateway, key_index_bytes)
   PLUMB_FIELDS(controller::Options, admin_token, origins, history_age, history_bytes,
                shared_event_bytes, page_bytes, streams_max)
   PLUMB_FIELDS(planner::Limits, partition_bytes_max, move_bytes_per_second, rebuild_after,

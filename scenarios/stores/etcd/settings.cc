@@ -37,6 +37,12 @@ std::vector<Option> protocol_and_limit_options() {
                       "20 revisions",
        .value = 0,
        .allowed = {0, 2}},
+      {.name = "key_index",
+       .description =
+           "in the simulator, the memory for the key index. 0: as in plumbd; 1: from 2 to "
+           "32 KiB; 2: none",
+       .value = 0,
+       .allowed = {0, 2}},
   };
 }
 
@@ -66,6 +72,10 @@ etcd::Options simulated_mvcc_options(const Scenario& scenario, World& world) {
     options.engine->flush_bytes = 4 << 10;  // parts of a command reach the tables
   }
   if (scenario.option("engine") == 0) options.engine.reset();
+  // Members differ, so some have an index while others search their records.
+  if (scenario.option("key_index") == 1)
+    options.key_index_bytes = 2048U << (world.self.value % 3 * 2);
+  if (scenario.option("key_index") == 2) options.key_index_bytes = 0;
   options.members = member_options(scenario);
   options.maintenance = maintenance_of(scenario);
   options.accounts = simulated_accounts(scenario, world);

@@ -1,12 +1,14 @@
 """Finds requests that cost more than their answer: cliffs_bench.py PROGRAMS [STORE...].
 
 Each kind of request meets each kind of state, at one size and at ten times that size, on one node.
-The cost is the server's CPU time. The MVCC store runs beside etcd, which $ETCD may name.
+Each request draws its keys and revisions anew, so that no cache of the last one helps. The cost is
+the server's mean CPU time. The MVCC store runs beside etcd, which $ETCD may name.
 The program prints the cells whose cost grows three times as fast as their answer, or is above twice
 etcd's. Differences below 0.3 ms are noise, and do not count."""
 
 import os
 import pathlib
+import random
 import sys
 import time
 
@@ -15,7 +17,7 @@ from support import STORES, given, until
 
 NOISE_MS = 0.3
 GROWTH_MAX = 3
-REPEATS = 10
+REQUESTS = 40
 
 
 def keys(count):
@@ -32,6 +34,16 @@ def overwrite(store, count):
         store.write(keys(100))
 
 
+def delete_most(store, count):
+    store.write(keys(count))
+    store.write([key for key in keys(count) if not key.endswith(b"0")], value=None)
+
+
+def rewrite(store, count):
+    for turn in range(6):
+        store.write(random.Random(turn).sample(keys(count), count), os.urandom(500).hex().encode())
+
+
 def restart(store, count):
     delete_many(store, count)
     store.write([key + b"+" for key in keys(count)[count // 2:]])
@@ -44,6 +56,8 @@ STATES = {
     "large values": (100, "write", lambda store, count: store.write(
         keys(count), os.urandom(50_000).hex().encode(), batch=8)),
     "deleted keys": (2000, "write", delete_many),
+    "sparse keys": (900, "write", delete_most),
+    "old versions": (300, "write", rewrite),
     "long history": (2000, "write", overwrite),
     "many leases": (1000, "lease", lambda store, count: store.lease(keys(count))),
     "many watchers": (1000, "watch", lambda store, count: store.watch(count)),
@@ -57,14 +71,12 @@ def cpu_ms(store):
     return time.clock_gettime(~store.node.process.pid << 3 | 2) * 1000
 
 
-def measure(store, request, rounds):
-    """Returns the cost and the bytes of the answer. Background work falls into only some rounds."""
-    costs = []
-    for _ in range(rounds):
-        began = cpu_ms(store)
-        size = max(request() for _ in range(REPEATS))
-        costs.append((cpu_ms(store) - began) / REPEATS)
-    return min(costs), max(size, 100)
+def measure(store, request):
+    """Returns the mean cost, and the mean bytes of an answer. All stores get the same draws."""
+    store.random.seed(1)
+    began = cpu_ms(store)
+    size = sum(request() for _ in range(REQUESTS))
+    return (cpu_ms(store) - began) / REQUESTS, max(size / REQUESTS, 100)
 
 
 def settle(store):
@@ -81,9 +93,9 @@ def measure_all(kind, state, factor):
         store.write([b"p/z", b"quiet"])
         make(store, size * factor)
         settle(store)
-        # After a restart, the first requests are those that matter.
-        return {name: measure(store, request, 1 if needed == "restart" else 3)
-                for name, request in store.requests().items()}
+        store.keys = keys(100 if make is overwrite else size * factor)
+        requests = store.requests() | store.puts()
+        return {name: measure(store, request) for name, request in requests.items()}
 
 
 def main(programs, *kinds):

@@ -4,6 +4,7 @@ import base64
 import contextlib
 import http.client
 import json
+import random
 
 import grpc
 from etcd3 import etcdrpc as pb
@@ -34,7 +35,16 @@ class Store:
 
     def __init__(self, node, waiters):
         self.node, self.waiters = node, waiters
+        self.keys, self.random = [b"p/z"], random.Random()
         self.connect()
+
+    def key(self):
+        """One of the state's keys, which may be deleted."""
+        return self.random.choice(self.keys)
+
+    def create_and_delete(self):
+        key = self.key() + b"new"
+        return self.write([key]) + self.write([key], None)
 
     def connect(self):
         until(lambda: ask_http(self.node.address, "GET", "/health")[0] == 200)
@@ -47,16 +57,16 @@ class Store:
         self.node.start()
         self.connect()
 
-    def ask(self, method, path, body=None):
+    def ask(self, method, path, body=None, may_lack=False):
         headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
         self.http.request(method, path, body and json.dumps(body).encode(), headers)
         response = self.http.getresponse()
         answer = response.read()
-        assert response.status < 300, (path, answer)
+        assert response.status < 300 or may_lack and response.status == 404, (path, answer)
         return len(answer)
 
     def browse(self, name, **body):
-        return self.ask("POST", f"/plumbctl/v1/{name}", body | self.space)
+        return self.ask("POST", f"/plumbctl/v1/{name}", body | self.space, name == "entry")
 
     def write(self, keys, value=b"v" * 100, batch=100, **more):
         change = {"delete": True} if value is None else {"value": b64(value), **more}
@@ -64,13 +74,16 @@ class Store:
                    for some in batches(keys, batch))
 
     def requests(self):
-        return {"get": lambda: self.browse("entry", key=b64(b"p/z")),
-                "put": lambda: self.write([b"p/z"]),
-                "create and delete": lambda: self.write([b"p/new"]) + self.write([b"p/new"], None),
+        return {"get": lambda: self.browse("entry", key=b64(self.key())),
+                "create and delete": self.create_and_delete,
                 "first page": lambda: self.browse("list", prefix=b64(b"p/"), values=True),
                 "empty prefix": lambda: self.browse("list", prefix=b64(b"o/")),
                 "probe": lambda: self.ask("GET", "/readyz"),
                 "metrics": lambda: self.ask("GET", "/metrics")}
+
+    def puts(self):
+        """These come last, because they change the state."""
+        return {"put": lambda: self.write([self.key()])}
 
 
 class Expiring(Store):
@@ -81,8 +94,8 @@ class Expiring(Store):
 class Partitions(Expiring):
     def requests(self):
         scan = self.channel.unary_unary("/mkv.DataPlane/Scan")
-        first = mkv.ScanRequest(start=b"p/", end=b"p0", max_count=1).SerializeToString()
-        return super().requests() | {"first key": lambda: len(scan(first))}
+        return super().requests() | {"first key": lambda: len(scan(
+            mkv.ScanRequest(start=self.key(), end=b"p0", max_count=1).SerializeToString()))}
 
 
 class Controller(Expiring):
@@ -166,35 +179,67 @@ class Mvcc(Store):
     def range(self, **fields):
         return len(self.call("KV/Range", pb.RangeRequest(**fields)))
 
+    def rest(self, **fields):
+        return self.range(key=self.key(), range_end=b"p0", **fields)
+
+    def some(self, **fields):
+        """A tenth of the keys."""
+        first = self.random.randrange(len(self.keys) * 9 // 10)
+        end = self.keys[first + len(self.keys) // 10]
+        return self.range(key=self.keys[first], range_end=end, **fields)
+
     def lock(self):
         oldest = PREFIX | {"limit": 1, "sort_target": "CREATE", "sort_order": "ASCEND"}
-        return (self.txn({"request_put": {"key": b"p/0000500me"}}, {"request_range": oldest})
-                + self.write([b"p/0000500me"], None))
+        key = self.key() + b"me"
+        return (self.txn({"request_put": {"key": key}}, {"request_range": oldest})
+                + self.write([key], None))
 
-    def catch_up(self):
-        stream = self.open("Watch/Watch",
-                           pb.WatchRequest(create_request={"key": b"quiet", "start_revision": 1}))
-        size = len(next(stream)) + len(next(stream))
+    def catch_up(self, last, **request):
+        """Until an event of the revision `last`, or a later one."""
+        stream = self.open("Watch/Watch", pb.WatchRequest(create_request=request))
+        size = 0
+        for message in stream:
+            size += len(message)
+            events = pb.WatchResponse.FromString(message).events
+            if events and events[-1].kv.mod_revision >= last:
+                break
         stream.cancel()
         return size
 
-    def requests(self):
+    def read_last(self):
         last = pb.RangeResponse.FromString(self.call("KV/Range", pb.RangeRequest(key=b"p/z")))
-        revision, lease = last.header.revision, last.kvs[0].lease or self.grant()
+        return last.header.revision, last.kvs[0].lease or self.grant()
+
+    def puts(self):
+        lease = self.read_last()[1]
+        return super().puts() | {
+            "put with a lease": lambda: self.write([self.key()], lease=lease),
+            "put and count": lambda: self.write([self.key()]) + self.rest(count_only=True)}
+
+    def requests(self):
+        self.write([b"p/y"])
+        revision, lease = self.read_last()
+
+        def old(first=1):
+            return self.random.randint(first, revision)
+
         return {
-            "get": lambda: self.range(key=b"p/z"),
-            "old get": lambda: self.range(key=b"p/0000001", revision=min(3, revision)),
-            "put": lambda: self.write([b"p/z"]),
-            "put with a lease": lambda: self.write([b"p/z"], lease=lease),
-            "create and delete": lambda: self.write([b"p/new"]) + self.write([b"p/new"], None),
-            "compare": lambda: self.txn(compare=[{"key": b"p/z", "version": 1}]),
-            "first key": lambda: self.range(**PREFIX, limit=1),
-            "old first key": lambda: self.range(**PREFIX, limit=1, revision=revision // 2 + 1),
-            "put and count": lambda: self.write([b"p/z"]) + self.range(**PREFIX, count_only=True),
-            "page of names": lambda: self.range(**PREFIX, limit=100, keys_only=True),
+            "get": lambda: self.range(key=self.key()),
+            "old get": lambda: self.range(key=self.key(), revision=old()),
+            "compare": lambda: self.txn(compare=[{"key": self.key(), "version": 1}]),
+            "first key": lambda: self.rest(limit=1),
+            "old first key": lambda: self.rest(limit=1, revision=old()),
+            "last key": lambda: self.some(limit=1, sort_order="DESCEND"),
+            "count": lambda: self.some(count_only=True),
+            "range": self.some,
+            "old range": lambda: self.some(revision=old()),
+            "page of names": lambda: self.rest(limit=100, keys_only=True),
             "empty prefix": lambda: self.range(key=b"o/", range_end=b"o0"),
+            "old watch": lambda: self.catch_up(1, key=b"p/y", start_revision=old()),
+            "old events": lambda: self.catch_up(
+                revision, **PREFIX, start_revision=old(revision * 9 // 10 + 1)),
+            "create and delete": self.create_and_delete,
             "lock": self.lock,
-            "old watch": self.catch_up,
             "keep-alive": lambda: len(next(self.open(
                 "Lease/LeaseKeepAlive", pb.LeaseKeepAliveRequest(ID=lease)))),
             "grant and revoke": lambda: len(self.call(

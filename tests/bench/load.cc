@@ -1,11 +1,13 @@
 #include "tests/bench/load.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include "nodes/base/hash.h"
 #include "nodes/base/little_endian.h"
 #include "nodes/fiber/fiber.h"
+#include "real/harness/child_process.h"
 #include "real/tls/context.h"
 
 namespace plumbline::bench {
@@ -21,13 +23,30 @@ Bytes make_value(std::size_t size) {
   return value;
 }
 
+const std::string& shared_certificate() {
+  static const Scratch folder;
+  static const std::string file = folder.path() + "/shared.pem";
+  if (std::filesystem::exists(file)) return file;
+  const auto openssl = harness::ChildProcess::start(
+      {"/usr/bin/openssl",
+       {"req", "-x509", "-nodes", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-subj",
+        "/CN=bench", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", file + ".key", "-out",
+        file},
+       folder.path() + "/openssl.log"});
+  if (!openssl) give_up(openssl.error().message());
+  (*openssl)->wait();
+  return file;
+}
+
 StoreClients::StoreClients(bool tls) : tls_(tls) {
   real::AsioWorldOptions options;
   options.self = NodeId(900);
   options.seed = 1;
   if (tls) {
-    const auto context = std::make_shared<tls::Context>(
-        tls::Context::Setup{.verifies_servers = false, .offers_http2 = true});
+    const std::string& file = shared_certificate();
+    const auto context = std::make_shared<tls::Context>(tls::Context::Setup{
+        .settings = {.cert_file = file, .key_file = file + ".key", .trusted_ca_file = file},
+        .offers_http2 = true});
     if (const Status loaded = context->load(); !loaded) give_up(loaded.error().message());
     options.encryption.servers = context;
   }

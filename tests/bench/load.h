@@ -19,10 +19,14 @@ inline constexpr Duration kCallMax = seconds(30);
 // compresses to about half.
 Bytes make_value(std::size_t size);
 
+// The file of a certificate that all clients and servers present and trust. That of its key has
+// the further suffix ".key".
+const std::string& shared_certificate();
+
 // The world of a benchmark's clients. They run in this thread, while one of the methods waits.
 class StoreClients {
  public:
-  // With `tls` they accept any certificate.
+  // With `tls` they use shared_certificate().
   explicit StoreClients(bool tls = false);
   ~StoreClients();
 

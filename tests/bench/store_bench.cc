@@ -1,7 +1,8 @@
 // `plumbd replica --store mvcc` and etcd under the same load, on the same disk:
 //
 //   store_bench           about an hour
-//   store_bench --writes  only the puts and the mix of Kubernetes, without TLS
+//   store_bench --writes  only the puts and the mix of Kubernetes
+//   store_bench --k8s     only that mix
 //   store_bench --quick   whether it works, in seconds; its figures mean nothing
 //
 // The variable ETCD names the path of another etcd than Debian's.
@@ -42,7 +43,7 @@ class Comparison {
         etcd_(clients_, Product::kEtcd, made("etcd"), nodes, tls),
         plumbd_(clients_, Product::kPlumbd, made("plumbd"), nodes, tls) {
     std::printf("\n%" PRIu32 " node%s, %" PRIu64 " keys, TLS %s; etcd %s\n", nodes,
-                nodes == 1 ? "" : "s", keys, tls ? "on" : "off", etcd_.version().c_str());
+                nodes == 1 ? "" : "s", keys, tls ? "mutual" : "off", etcd_.version().c_str());
   }
 
   static void print_head() {
@@ -193,8 +194,9 @@ void compare_all(bool tls, const Scale& scale) {
 }
 
 void compare_kubernetes(const Scale& scale) {
-  for (const std::uint32_t nodes : {3, 1})
-    Comparison(nodes, scale.objects, false, scale).compare_kubernetes();
+  for (const bool tls : {false, true})
+    Comparison(3, scale.objects, tls, scale).compare_kubernetes();
+  Comparison(1, scale.objects, false, scale).compare_kubernetes();
 }
 
 // The mean, because a median would leave out the rounds with a compaction of the tables.
@@ -222,8 +224,9 @@ void measure_growth(const Scale& scale) {
 int run(int argc, char** argv) {
   const bool quick = argc == 2 && std::strcmp(argv[1], "--quick") == 0;
   const bool only_writes = argc == 2 && std::strcmp(argv[1], "--writes") == 0;
-  if (argc != 1 && !quick && !only_writes) {
-    std::fprintf(stderr, "usage: store_bench [--writes | --quick]\n");
+  const bool only_kubernetes = argc == 2 && std::strcmp(argv[1], "--k8s") == 0;
+  if (argc != 1 && !quick && !only_writes && !only_kubernetes) {
+    std::fprintf(stderr, "usage: store_bench [--writes | --k8s | --quick]\n");
     return 2;
   }
   const Scale scale = quick ? kQuick : Scale();
@@ -240,8 +243,9 @@ int run(int argc, char** argv) {
       "  watchers  %u of them watch one key, which 16 clients write\n",
       PLUMBLINE_VERSION, std::thread::hardware_concurrency(), scale.rounds, scale.seconds,
       scale.clients);
-  measure_growth(scale);
   compare_kubernetes(scale);
+  if (only_kubernetes) return 0;
+  measure_growth(scale);
   if (only_writes) {
     Comparison(3, scale.keys / 10, false, scale).compare_puts();
     Comparison(1, scale.keys, false, scale).compare_puts();

@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <time.h>
 
+#include "tests/bench/load.h"
 #include "tests/bench/measure.h"
 
 namespace plumbline::bench {
@@ -14,6 +15,14 @@ std::string variable_or(const char* name, const char* otherwise) {
 }
 
 std::string name_of(std::size_t node) { return "n" + std::to_string(node + 1); }
+
+void add_mutual_tls(std::vector<std::string>& flags) {
+  const std::string& file = shared_certificate();
+  for (const std::string port : {"--", "--peer-"}) {
+    flags.insert(flags.end(), {port + "cert-file", file, port + "key-file", file + ".key",
+                               port + "trusted-ca-file", file, port + "client-cert-auth"});
+  }
+}
 
 }  // namespace
 
@@ -121,7 +130,7 @@ void StoreServers::start(const std::vector<std::string>& more_flags) {
 void StoreServers::start(std::size_t node, const std::vector<std::string>& more_flags) {
   harness::ChildOptions command = command_of(node);
   command.arguments.insert(command.arguments.end(), more_flags.begin(), more_flags.end());
-  if (tls_) command.arguments.insert(command.arguments.end(), {"--auto-tls", "--peer-auto-tls"});
+  if (tls_) add_mutual_tls(command.arguments);
   auto process = harness::ChildProcess::start(command);
   if (!process) give_up(process.error().message());
   nodes_[node]->process = std::move(*process);

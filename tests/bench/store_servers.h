@@ -34,7 +34,7 @@ std::string program_of(Product product);
 class StoreServers {
  public:
   // The processes keep their data and their messages in `directory`, which must exist. With `tls`,
-  // etcd and the MVCC store encrypt all connections, with certificates that they make themselves.
+  // etcd and the MVCC store use mutual TLS on all connections.
   StoreServers(Product product, const std::string& directory, std::uint32_t nodes,
                bool tls = false);
 

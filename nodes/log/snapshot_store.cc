@@ -287,6 +287,11 @@ Result<std::unique_ptr<SnapshotWriter>> SnapshotStore::resume(Yield& yield,
                                                               const SnapshotHeader& header) {
   const std::string path =
       directory_ + "/" + snapshot_name(header.id) + std::string(kPartialSuffix);
+  // Otherwise the parts of snapshots that did not fit would fill the disk.
+  if (const std::string former = std::exchange(resumed_, path); !former.empty() && former != path) {
+    const Status removed = disk_.remove(yield, former);
+    if (!removed && removed.error().code != Errc::kNotFound) return removed.error();
+  }
   const Result<std::unique_ptr<SnapshotReader>> there = open_file(yield, path, header.id);
   if (!there && there.error().code == Errc::kIo) return there.error();
   if (!there || !((*there)->header() == header)) return create(yield, header);

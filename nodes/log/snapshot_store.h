@@ -109,6 +109,7 @@ class SnapshotStore {
   // Begins a snapshot; a partial one of the same name is dropped.
   Result<std::unique_ptr<SnapshotWriter>> create(Yield& yield, const SnapshotHeader& header);
   // Goes on with the partial one of the very same header, behind its last good chunk; else begins.
+  // Removes the part of another snapshot that the last call has left.
   Result<std::unique_ptr<SnapshotWriter>> resume(Yield& yield, const SnapshotHeader& header);
   // Errors: kNotFound; kCorrupt, kInvalid for a header that does not pass, or is another's.
   Result<std::unique_ptr<SnapshotReader>> read(Yield& yield, SnapshotId id);
@@ -132,6 +133,7 @@ class SnapshotStore {
   trace::Sink& trace_;
   std::string directory_;
   Identity identity_;
+  std::string resumed_;
 };
 
 }  // namespace plumbline::log

@@ -12,6 +12,15 @@
 
 namespace plumbline::etcd {
 
+static std::unique_ptr<machine::Machine> make_machine(World& world, const Options& options,
+                                                      const std::shared_ptr<LiveState>& live) {
+  if (!options.engine) return std::make_unique<MemoryMachine>(world, live, options.slicing);
+  auto disk = std::make_unique<DiskMachine>(world, Node::kDirectory, *options.engine, live,
+                                            options.slicing);
+  disk->limit_key_index(options.key_index_bytes);
+  return disk;
+}
+
 class NodeStore final : public replica::Store {
  public:
   NodeStore(World& world, Options options) : world_(world), options_(std::move(options)) {}
@@ -27,15 +36,9 @@ class NodeStore final : public replica::Store {
   // The live state must not outlive the node, because it holds snapshots of the engine.
   replica::MakeMachine machines() override {
     const std::weak_ptr<LiveState> live = live_;
-    return
-        [&world = world_, engine = options_.engine, slicing = options_.slicing,
-         key_index_bytes = options_.key_index_bytes, live]() -> std::unique_ptr<machine::Machine> {
-          if (!engine) return std::make_unique<MemoryMachine>(world, live.lock(), slicing);
-          auto disk =
-              std::make_unique<DiskMachine>(world, Node::kDirectory, *engine, live.lock(), slicing);
-          disk->limit_key_index(key_index_bytes);
-          return disk;
-        };
+    return [&world = world_, options = options_, live] {
+      return make_machine(world, options, live.lock());
+    };
   }
 
   void attach(replica::Replica& replica) override {

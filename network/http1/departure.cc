@@ -30,6 +30,8 @@ Departure::Departure(Tasks& tasks, const Request& request, UniqueFunction<void()
       reading_(tasks.spawn("http1 departure", [&request, left = std::move(left),
                                                ahead = std::size_t{0}](Yield& yield) mutable {
         if (has_left(yield, static_cast<const ServedRequest&>(request), ahead)) left();
-      })) {}
+      })) {
+  static_cast<const ServedRequest&>(request).stop_reading();
+}
 
 }  // namespace plumbline::http1

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <functional>
+
 #include "network/http1/message.h"
 #include "network/http1/request_reader.h"
 #include "nodes/world/streams.h"
@@ -11,6 +13,7 @@ namespace plumbline::http1 {
 struct ServedRequest : Request {
   Stream& stream;
   RequestReader& reader;
+  std::function<void()> stop_reading = [] {};  // the server leaves that to a Departure
 };
 
 // Notices when the client of a request leaves, for answers that may wait for ever. A client that

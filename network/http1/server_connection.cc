@@ -40,6 +40,7 @@ ServerConnection::ServerConnection(Server& server, std::unique_ptr<Stream> strea
 void ServerConnection::serve(Yield& yield) {
   while (!has_ended_ && !yield.rests()) {
     if (exchange_) {
+      yield.set_cancellation(presence_->cancellation());
       answer(yield, *exchange_);
     } else if (reader_) {
       receive(yield);
@@ -56,6 +57,8 @@ void ServerConnection::receive(Yield& yield) {
     head_end_.reset();
     next->certified_name = peer_name_of(*stream_);
     exchange_.emplace(Exchange{{std::move(*next), *stream_, *reader_}});
+    presence_.emplace(world_, exchange_->request,
+                      [this](Yield& own, BytesView bytes) { return write(own, bytes); });
   } else if (reader_->error() != 0) {
     write(yield, reader_->refusal());
     close();
@@ -142,6 +145,7 @@ void ServerConnection::answer(Yield& yield, Exchange& exchange) {
   const bool is_complete = !has_body || !response.chunks || write_chunks(yield, response);
   if (yield.rests()) return;
   const bool is_last = exchange.is_last || !is_complete;
+  presence_.reset();
   exchange_.reset();
   room_ = nullptr;
   yield.leave_share();
@@ -167,8 +171,9 @@ bool ServerConnection::write_answer(Yield& yield, Exchange& exchange) {
   }
   const bool has_long_body =
       response.body.size() > kReadBytes && response.status != 204 && request.method != "HEAD";
-  if (!has_long_body) return write(yield, encode(response, request.method, exchange.is_last));
-  return write(yield, encode(response, "HEAD", exchange.is_last)) && write(yield, response.body);
+  const Bytes first = encode(response, has_long_body ? "HEAD" : request.method, exchange.is_last);
+  return write(yield, BytesView(first).substr(presence_->finish(yield))) &&
+         (!has_long_body || write(yield, response.body));
 }
 
 bool ServerConnection::write(Yield& yield, BytesView bytes) {

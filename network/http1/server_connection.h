@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "network/http1/departure.h"
+#include "network/http1/presence.h"
 #include "network/http1/server.h"
 #include "nodes/fiber/sync.h"
 #include "nodes/world/stall_limit.h"
@@ -53,6 +54,7 @@ class ServerConnection {
   fiber::Event has_room_;
   Room room_;  // of the current request
   std::optional<Exchange> exchange_;
+  std::optional<Presence> presence_;  // of that exchange
   bool has_ended_ = false;
 };
 

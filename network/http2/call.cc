@@ -1,6 +1,8 @@
 #include "network/http2/call.h"
 
+#include <string>
 #include "network/http2/connection.h"
+#include "network/http2/gzip.h"
 #include "nodes/world/memory_budget.h"
 
 namespace plumbline::http2 {
@@ -15,7 +17,7 @@ std::optional<Bytes> Call::read(Yield& yield) {
 std::optional<Bytes> Call::read_or_rest(Yield& yield) {
   state_->room = nullptr;
   if (!state_->over) connection_->session().release_taken(state_->id);
-  std::optional<HeldBytes> message = state_->messages.pop_or_rest(yield);
+  std::optional<Received> message = state_->messages.pop_or_rest(yield);
   state_->is_awaited = yield.rests();
   if (!message) return std::nullopt;
   state_->room = std::move(message->room);
@@ -23,7 +25,37 @@ std::optional<Bytes> Call::read_or_rest(Yield& yield) {
     connection_->session().taken(state_->id, message->bytes.size());
     connection_->update();
   }
-  return std::move(message->bytes);
+  if (state_->on_message != nullptr) (*state_->on_message)(state_->metadata);
+  if (!message->is_compressed) return std::move(message->bytes);
+  GrpcStatus status = decompress(yield, message->bytes);
+  if (status.ok()) return std::move(message->bytes);
+  connection_->session().abort(state_->id, std::move(status));
+  connection_->update();
+  while (state_->messages.try_pop()) continue;
+  return std::nullopt;
+}
+
+// A long message has room for the longest result already. A short one must not wait for room,
+// because it may hold some of the same share.
+GrpcStatus Call::decompress(Yield& yield, Bytes& message) {
+  const std::size_t size = size_in_gzip(message);
+  if (const std::size_t most = connection_->session().limits().message_bytes; size > most) {
+    return {GrpcCode::kResourceExhausted, "received a message of " + std::to_string(size) +
+                                              " bytes after decompression; the limit is " +
+                                              std::to_string(most)};
+  }
+  if (!state_->room && size > kCallBufferBytes) {
+    state_->room = connection_->memory().try_take(MemoryUse::kRequest, size);
+    if (!state_->room) return no_memory_for_request();
+  }
+  if (state_->room) state_->room->resize(size);
+  std::optional<Bytes> plain;
+  const bool is_long = size + message.size() > MemoryBudget::kSmallBytes && !yield.rests();
+  connection_->workers().run_for_client(is_long ? yield : Yield::never(), ClientWork::kShort,
+                                        cancellation(), [&] { plain = gunzip(message); });
+  if (!plain) return {GrpcCode::kInternal, "a compressed message is no valid gzip"};
+  message = std::move(*plain);
+  return {};
 }
 
 void Call::wait_until_writable(Yield& yield) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -8,6 +9,7 @@
 
 #include "network/http2/session.h"
 #include "nodes/fiber/sync.h"
+#include "nodes/world/cancellation.h"
 #include "nodes/world/room.h"
 
 namespace plumbline::http2 {
@@ -50,6 +52,8 @@ class Call {
   void wait_until_writable(Yield& yield);
 
   bool over() const { return state_->over; }
+  // At a server: cancelled when the call is over.
+  const Cancellation& cancellation() const { return state_->cancellation; }
   // Suspends until the call is over.
   void wait_until_over(Yield& yield) { state_->ended.wait(yield); }
 
@@ -62,13 +66,16 @@ class Call {
   friend class Client;
   friend class Connection;
 
+  struct Received : HeldBytes {
+    bool is_compressed = false;
+  };
   struct State {
     CallId id = 0;
     std::string method;
     Instant deadline = Instant::never();
     Metadata metadata;
-    fiber::Channel<HeldBytes> messages;  // closed after the last
-    bool is_awaited = false;             // a task waits for a message
+    fiber::Channel<Received> messages;  // closed after the last
+    bool is_awaited = false;            // a task waits for a message
     fiber::Event writable;
     bool over = false;
     fiber::Event ended;
@@ -80,6 +87,8 @@ class Call {
     UniqueFunction<GrpcStatus(Yield&, ServerCall&)> step;  // until its server takes it
     enum class Pause : std::uint8_t { kNone, kAsked, kWithoutTask };
     Pause pause = Pause::kNone;
+    Cancellation cancellation;
+    const std::function<void(const Metadata&)>* on_message = nullptr;  // of its server
   };
 
   Call(std::shared_ptr<Connection> connection, std::shared_ptr<State> state)
@@ -89,6 +98,7 @@ class Call {
   std::shared_ptr<State> state_;
 
  private:
+  GrpcStatus decompress(Yield& yield, Bytes& message);
   bool needs_room(std::size_t bytes) const;
   // Suspends until a message that is built already may be queued. `room` may be null.
   Room room_to_write(Yield& yield, std::size_t bytes, Room room);

@@ -11,6 +11,7 @@ constexpr std::size_t kReadBytes = 16u << 10;
 constexpr std::size_t kWriteBytes = 64u << 10;
 // For the peer to read the last frames and to close its end.
 constexpr Duration kLinger = seconds(5);
+constexpr Duration kFirstProbeAfter = milliseconds(5);
 
 }  // namespace
 
@@ -95,6 +96,20 @@ void Connection::read_stream(Yield& yield) {
   }
   session_.receive_end();
   update();
+  probe_after(kFirstProbeAfter);
+}
+
+// A client that has closed its socket looks like one that has only finished writing. But it answers
+// GOAWAY with a reset, so the next GOAWAY fails, and that ends its calls.
+void Connection::probe_after(Duration pause) {
+  if (calls_.empty() || pause > kLinger) return;
+  world_.tasks.call_at(world_.clock.now() + pause, [weak = weak_from_this(), pause] {
+    const auto self = weak.lock();
+    if (self == nullptr || self->calls_.empty()) return;
+    self->session_.shut_down();
+    self->update();
+    self->probe_after(pause * 4);
+  });
 }
 
 void Connection::lose() {
@@ -172,6 +187,7 @@ void Connection::deliver(Event event) {
     state->method = std::move(event.method);
     state->deadline = event.deadline;
     state->metadata = std::move(event.metadata);
+    state->cancellation = Cancellation::make();
     calls_.emplace(event.call, state);
     if (place_) place_->set_busy();
     if (place_ && calls_.size() == calls_max_) {
@@ -186,7 +202,7 @@ void Connection::deliver(Event event) {
   Call::State& state = *found->second;
   switch (event.kind) {
     case Event::Kind::kMessage:
-      state.messages.push({std::move(event.message), std::move(event.room)});
+      state.messages.push({{std::move(event.message), std::move(event.room)}, event.is_compressed});
       break;
     case Event::Kind::kFinished: state.messages.close(); break;
     case Event::Kind::kWritable: state.writable.set(); break;
@@ -207,6 +223,7 @@ void Connection::end(CallId id) {
   calls_.erase(found);
   if (place_ && calls_.empty()) output_.set();  // the connection may be idle now
   state->over = true;
+  state->cancellation.cancel();
   state->messages.close();
   state->writable.set();
   state->ended.set();

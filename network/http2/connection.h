@@ -30,6 +30,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Session& session() { return session_; }
   void update();
   MemoryBudget& memory() { return *memory_of(world_); }
+  Workers& workers() { return world_.workers; }
   std::size_t calls() const { return calls_.size(); }
   bool is_server() const { return static_cast<bool>(on_call_); }
   const Stream& stream() const { return *stream_; }
@@ -56,6 +57,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void read_stream(Yield& yield);
   bool write(Yield& yield, BytesView bytes);
   void write_stream(Yield& yield);
+  void probe_after(Duration pause);
   void lose();
   void close();
   void deliver(Event event);

@@ -32,7 +32,8 @@ std::optional<Bytes> MessageReader::next(BytesView& bytes) {
 void MessageReader::read_prefix() {
   std::size_t length = 0;
   for (const char c : message_.substr(1)) length = length << 8 | static_cast<unsigned char>(c);
-  if (message_[0] != 0) {
+  is_compressed_ = allows_compression_ && message_[0] == 1;
+  if (message_[0] != 0 && !is_compressed_) {
     problem_ = {GrpcCode::kInternal,
                 "a message is marked as compressed, but grpc-encoding names no compression"};
   } else if (length > length_max_) {

@@ -20,7 +20,7 @@ class MessageReader {
   // Takes bytes from the front of `bytes`, up to the end of a message. Returns that message, or
   // nothing when more bytes are needed or there is a problem.
   std::optional<Bytes> next(BytesView& bytes);
-  // Not OK after a message that is too long or compressed. The stream is then useless.
+  // Not OK after a message that is too long or wrongly marked. The stream is then useless.
   const GrpcStatus& problem() const { return problem_; }
 
   // Of the message whose bytes are arriving; 0 between messages and before its length is known.
@@ -30,6 +30,9 @@ class MessageReader {
     return between_messages() ? 0 : length_.value_or(kPrefixBytes) - message_.size();
   }
   bool between_messages() const { return !length_ && message_.empty(); }
+  void allow_compression() { allows_compression_ = true; }
+  // Of the message that is arriving, or that next() has just returned.
+  bool is_compressed() const { return is_compressed_; }
   // Makes space for the whole message at once.
   void reserve() { message_.reserve(length()); }
 
@@ -40,6 +43,8 @@ class MessageReader {
   std::optional<std::size_t> length_;
   Bytes message_;  // its prefix, until the length is known
   GrpcStatus problem_;
+  bool allows_compression_ = false;
+  bool is_compressed_ = false;
 };
 
 }  // namespace plumbline::http2

@@ -40,6 +40,7 @@ void ServerCall::drop() {
 
 GrpcStatus ServerCall::continue_with(Step step) {
   state_->metadata.shrink_to_fit();
+  if (server_->on_message_) state_->on_message = &server_->on_message_;
   state_->step = std::move(step);
   return {};
 }
@@ -154,6 +155,7 @@ void Server::run(Yield& yield, Turn& turn) {
   using Pause = ServerCall::State::Pause;
   ServerCall& call = turn.call;
   if (!yield.enter(call.method())) return world_.trace.reached(kCallWaited);
+  yield.set_cancellation(call.cancellation());
   if (!turn.step) {
     GrpcStatus status = answer(yield, call, call.offered_->run);
     if (!call.state_->step || !status.ok()) call.finish(std::move(status));

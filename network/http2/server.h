@@ -105,6 +105,9 @@ class Server {
   std::vector<std::string> methods() const;
   // The last one that is added runs first.
   void wrap(Wrapper wrapper) { wrappers_.push_back(std::move(wrapper)); }
+  // Called with the metadata of a call whenever a step of continue_with(), or a task beside it,
+  // reads a message.
+  void on_message(std::function<void(const Metadata&)> note) { on_message_ = std::move(note); }
   // Serves a new connection in tasks of its own. `received` are the bytes that the caller has read
   // from it already, to find out its protocol.
   void serve(std::unique_ptr<Stream> stream, Bytes received = {}, Place place = {});
@@ -138,6 +141,7 @@ class Server {
   ServerOptions options_;
   std::map<std::string, OfferedMethod, std::less<>> methods_;
   std::vector<Wrapper> wrappers_;
+  std::function<void(const Metadata&)> on_message_;
   std::vector<std::weak_ptr<Connection>> connections_;
   fiber::Channel<ServerCall> ready_;
   std::size_t spare_tasks_ = 0;  // they will take from ready_, and have not begun yet

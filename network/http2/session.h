@@ -55,6 +55,8 @@ struct SessionMemory {
   std::function<std::shared_ptr<void>(Stall, UniqueFunction<void()> end)> note_stall = {};
 };
 
+GrpcStatus no_memory_for_request();
+
 // Bytes that wait to be sent.
 struct Piece {
   HeldBytes own;
@@ -84,7 +86,8 @@ struct Event {
   GrpcStatus status;
   // Client: the server has certainly not begun the call.
   bool unprocessed = false;
-  Room room = {};  // of a long `message`
+  Room room = {};              // of a long `message`
+  bool is_compressed = false;  // `message`, by gzip
 };
 
 // One end of a connection that carries gRPC calls over HTTP/2: a value without I/O or clock. Bytes
@@ -100,6 +103,7 @@ class Session {
   Session& operator=(const Session&) = delete;
 
   // -- The connection.
+  const Limits& limits() const { return limits_; }
   // Before the first receive().
   void use_memory(SessionMemory memory) { memory_ = std::move(memory); }
   // False while all calls wait for room, and further bytes would take scarce memory.

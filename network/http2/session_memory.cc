@@ -7,6 +7,12 @@
 
 namespace plumbline::http2 {
 
+GrpcStatus no_memory_for_request() {
+  return {GrpcCode::kResourceExhausted,
+          "too many requests wait for the server's memory; send fewer at a time, "
+          "or raise --memory-mib-max"};
+}
+
 // Flow control cannot hold these bytes back, because each call begins with an open window. Nor can
 // the server stop reading: the messages that have room share the connection.
 bool Session::count_early(Call& call) {
@@ -37,7 +43,9 @@ bool Session::ask_for_room(Call& call) {
   // A relayed message is converted, so it exists twice for a while.
   const std::size_t copies = memory_.use == MemoryUse::kRelayed ? 2 : 1;
   if (!call.room) {
-    call.room = memory_.budget->ask(memory_.use, copies * call.reader.length(), memory_.wake);
+    const std::size_t bytes =
+        call.reader.is_compressed() ? limits_.message_bytes : call.reader.length();
+    call.room = memory_.budget->ask(memory_.use, copies * bytes, memory_.wake);
   }
   asking_ = call.room->granted() ? 0 : call.id;
   return asking_ == 0;

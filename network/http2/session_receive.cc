@@ -81,10 +81,12 @@ void Session::read_request(Call& call) {
   if (value_of(call.headers, ":method") != "POST") return reject(call, "405");
   if (!is_grpc(value_of(call.headers, "content-type"))) return reject(call, "415");
   const std::string& encoding = value_of(call.headers, "grpc-encoding");
-  if (!encoding.empty() && encoding != "identity") {
-    call.response = {{"grpc-accept-encoding", "identity"}};
+  if (encoding == "gzip") {
+    call.reader.allow_compression();
+  } else if (!encoding.empty() && encoding != "identity") {
+    call.response = {{"grpc-accept-encoding", "identity,gzip"}};
     return abort(call.id, {GrpcCode::kUnimplemented, "messages are compressed by " + encoding +
-                                                         "; this server accepts only identity"});
+                                                         "; this server accepts only gzip"});
   }
   if (const std::string* const timeout = http2::find(call.headers, "grpc-timeout")) {
     const std::optional<Duration> time = decode_timeout(*timeout);
@@ -142,15 +144,14 @@ void Session::read_data(Call& call, BytesView bytes) {
     events_.push_back({.kind = Event::Kind::kMessage,
                        .call = call.id,
                        .message = std::move(*message),
-                       .room = std::exchange(call.room, nullptr)});
+                       .room = std::exchange(call.room, nullptr),
+                       .is_compressed = call.reader.is_compressed()});
   }
   if (!call.reader.problem().ok()) return abort(call.id, call.reader.problem());
   open_window(call);
   if (!count_early(call)) {
     events_.resize(earlier_events);  // a refused request must not take effect
-    return abort(call.id, {GrpcCode::kResourceExhausted,
-                           "too many requests wait for the server's memory; send fewer at a time, "
-                           "or raise --memory-mib-max"});
+    return abort(call.id, no_memory_for_request());
   }
   if (!call.reader.between_messages()) check_stalls_soon();
 }

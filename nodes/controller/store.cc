@@ -12,6 +12,7 @@ namespace {
 const trace::Probe kReadExpiresKeys{"controller.read_expires_keys", trace::Probe::Need::kOptional};
 const trace::Probe kTokenChanged{"controller.token_changed", trace::Probe::Need::kOptional};
 const trace::Probe kWriteRepeated{"controller.write_repeated", trace::Probe::Need::kOptional};
+const trace::Probe kViewDropped{"controller.read_dropped", trace::Probe::Need::kOptional};
 const trace::Probe kDeniedInLog{"controller.denied_in_log", trace::Probe::Need::kOptional};
 
 // Clients give up after 5 s.
@@ -189,6 +190,10 @@ std::optional<Refusal> Store::show(Yield& yield, const Access& access,
     shown = tables.revision();
     view(tables);
   });
+  if (!done && is_abandoned(done.error())) {
+    world_.trace.reached(kViewDropped);
+    return Refusal{503, done.error().detail};
+  }
   if (!done) return report_damage(done.error());
   // The rights must be at least as new as the data.
   live_->wait_for(yield, shown);

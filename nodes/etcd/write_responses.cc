@@ -72,7 +72,8 @@ Result<mvcc::Answer<Bytes>> WriteResponses::read(Yield& yield, const replica::Re
   if (pin != nullptr) {
     const FrozenState& state = pin->state;
     const fiber::Lock lock(pin->reading, yield);
-    world_.workers.run(yield, [&] { read_from(state.records->backend(), state.compacted); });
+    world_.workers.run_for_client(yield, ClientWork::kShort, {},
+                                  [&] { read_from(state.records->backend(), state.compacted); });
     shown = state.records->status();
   } else {
     shown = show_on_worker(yield, world_, machine_of(group_),

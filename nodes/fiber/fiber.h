@@ -6,11 +6,13 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "nodes/base/ids.h"
 #include "nodes/base/time.h"
 #include "nodes/base/unique_function.h"
+#include "nodes/world/cancellation.h"
 #include "nodes/world/tasks.h"
 
 namespace plumbline {
@@ -76,12 +78,17 @@ class Yield {
   // The number of tasks that wait for a stack of the same share. It lives as long as the scheduler.
   const std::size_t& rivals() const;
 
+  // Of the request that this task serves. A server sets it, also after each rest.
+  const Cancellation& cancellation() const { return cancellation_; }
+  void set_cancellation(Cancellation cancellation) { cancellation_ = std::move(cancellation); }
+
  private:
   friend class fiber::Scheduler;
   Yield(fiber::Scheduler* scheduler, fiber::Fiber* fiber) : scheduler_(scheduler), fiber_(fiber) {}
   fiber::Scheduler* scheduler_;
   fiber::Fiber* fiber_;
   bool rests_ = false;
+  Cancellation cancellation_;
 };
 
 namespace fiber {

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "nodes/base/bytes.h"
@@ -14,8 +15,9 @@
 #include "nodes/machine/answer.h"
 
 namespace plumbline {
+class Cancellation;
 class Yield;
-}
+}  // namespace plumbline
 
 namespace plumbline::machine {
 
@@ -27,6 +29,8 @@ class Snapshot {
   // Returns at least one and at most `most` bytes, from `offset` on. REQUIRES: offset < bytes(),
   // most > 0.
   virtual Result<Bytes> read(Yield& yield, std::uint64_t offset, std::size_t most) = 0;
+  // For a backup whose copies differ in their bytes: a SHA-256 of their content. Otherwise empty.
+  virtual Bytes content_hash() const { return {}; }
 };
 
 // A snapshot that a machine makes of itself while it goes on applying commands.
@@ -105,6 +109,11 @@ class Machine {
   virtual Status end_batch(Yield& /*yield*/, LogIndex /*applied*/) { return {}; }
   // Answers from the current state, before this function returns or later. An error halts the node.
   virtual void read(BytesView request, Answered done) = 0;
+  // The same for a client that may leave. The answer may then be the error abandoned().
+  virtual void read_for_client(BytesView request, const Cancellation& /*cancellation*/,
+                               Answered done) {
+    read(request, std::move(done));
+  }
 
   // The number of changes of the state.
   virtual Revision revision() const = 0;

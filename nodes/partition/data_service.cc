@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "nodes/fiber/read_in_room.h"
+#include "nodes/fiber/write_window.h"
 #include "nodes/partition/service.h"
 #include "nodes/partition/two_phase/coordinator.h"
 #include "nodes/world/address.h"
@@ -156,7 +157,9 @@ class DataService final : public Service {
       return make_reply(mkv::Reply::INVALID, *problem);
     call.set_kind(mkv::Call::REQUEST);
     call.set_key(call.command().operations(0).key());
-    return route(yield, call, deadline);
+    if (pipeline::only_reads(call.command())) return route(yield, call, deadline);
+    const WriteWindow::Pass pass = window_.enter(yield, call.ByteSizeLong(), deadline);
+    return pass ? route(yield, call, deadline) : make_reply(mkv::Reply::UNKNOWN);
   }
 
   mkv::Reply route(Yield& yield, const mkv::Call& call, Instant deadline) {
@@ -192,6 +195,8 @@ class DataService final : public Service {
     response.clear_rows();
     return answer_of(std::move(reply));
   }
+
+  WriteWindow window_{context_.world};
 };
 
 }  // namespace

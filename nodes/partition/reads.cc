@@ -22,6 +22,7 @@
 namespace plumbline::partition {
 namespace {
 
+const trace::Probe kReadDropped{"partition.read_dropped", trace::Probe::Need::kOptional};
 const trace::Probe kReadWaited{"partition.read_waited_for_decision", trace::Probe::Need::kOptional};
 
 // Returns whether the row is alive, and then lowers `first_expiry` to its end.
@@ -126,6 +127,7 @@ std::optional<Reading> Reads::settle(Yield& yield, GroupId group, Instant deadli
   if (is_gone() || !part->changed.wait(yield, context_.world, deadline, is_settled) || is_gone())
     return std::nullopt;
   Reading reading{part->record, context_.parts->storage().view()};
+  reading.view->serve_client({});
   // Without a log, rows are visible before they are durable, and a crash could take them back.
   if (writer_.is_saving(group) && !context_.save(yield, deadline)) return std::nullopt;
   return reading;
@@ -160,12 +162,17 @@ mkv::Reply Reads::read(Yield& yield, GroupId group, const mkv::Call& call, Insta
     if (!range_of(shape).contains(call.key()) || !pipeline::serves(shape, call.command())) break;
     std::uint64_t first_expiry = UINT64_MAX;
     marks::may_stall(yield, "partition.read_has_view");
+    at->view->serve_client(yield.cancellation());
     Room reading = wait_to_read(yield, context_.world, two_phase::kAnswerBytesMax);
     Result<mkv::Reply> reply =
         call.kind() == mkv::Call::SCAN     ? scan(yield, *at, call.scan(), first_expiry)
         : call.kind() == mkv::Call::BINLOG ? read_binlog(yield, *at, call.binlog())
                                            : get(yield, *at, call.command(), first_expiry);
     reading.reset();
+    if (!reply && is_abandoned(reply.error())) {
+      context_.world.trace.reached(kReadDropped);
+      return make_reply(mkv::Reply::UNKNOWN);
+    }
     if (!reply) {
       context_.parts->storage().halt(reply.error());
       break;

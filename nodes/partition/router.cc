@@ -132,6 +132,7 @@ mkv::Reply Router::send(Yield& yield, const mkv::Call& call, Instant deadline) {
     if (found.group() != 0) directory_.learn(found);
     node = NodeId(found.leader());
     const Duration pause = kRoutePause * std::min(attempt, kRoutePausesMax);
+    if (call.kind() == mkv::Call::SCAN && yield.cancellation().is_cancelled()) return reply;
     if (is_hopeless(call, reply) || !context_.pause(yield, pause, deadline)) return reply;
   }
 }
@@ -204,6 +205,11 @@ mkv::Reply Router::ask_other(Yield& yield, NodeId node, const mkv::Call& call, I
   options.metadata.emplace_back(kStoreField,
                                 hex16(context_.node.group(kRegistryGroup)->identity().value));
   options.is_wanted = while_leading(node, call);
+  if (call.kind() == mkv::Call::SCAN) {
+    options.is_wanted = [&yield, leads = std::move(options.is_wanted)] {
+      return !yield.cancellation().is_cancelled() && (!leads || leads());
+    };
+  }
   marks::name_call(address->host, kind_of(call));
   const http2::Reply sent =
       connections_.call(yield, *address, kPeerMethod, call.SerializeAsString(), options);

@@ -63,8 +63,10 @@ class Group {
   // how far it must have applied. With `from_here` it is answered at once from what this replica
   // has applied, however old that is. Before has_replayed(), such a read waits or needs a leader.
   // `begun` is called when only the state machine's own work is left.
-  void read(Bytes request, bool from_here, Done done, UniqueFunction<void()> begun = {}) {
-    requests_.begin_read({std::move(request), std::move(done), std::move(begun)}, from_here);
+  void read(Bytes request, bool from_here, Done done, UniqueFunction<void()> begun = {},
+            const Cancellation& cancellation = {}) {
+    requests_.begin_read(
+        {std::move(request), std::move(done), std::move(begun), false, cancellation}, from_here);
   }
   // Done when such a read could begin.
   void catch_up(bool from_here, Done done) {

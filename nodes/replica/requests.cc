@@ -19,6 +19,7 @@ const trace::Probe kReadWaitedForApply{"replica.read_waited_for_apply"};
 const trace::Probe kCommandsAbandoned{"replica.commands_abandoned"};
 const trace::Probe kOverwrittenProposal{"replica.proposal_overwritten",
                                         trace::Probe::Need::kOptional};
+const trace::Probe kReadDropped{"replica.read_dropped", trace::Probe::Need::kOptional};
 const trace::Probe kSessionRefused{"replica.session_refused", trace::Probe::Need::kOptional};
 
 // Election time-outs between two attempts to hand over leadership because of this node's disk.
@@ -247,12 +248,16 @@ void Requests::answer_read(Read read) {
                    done = std::move(read.done)](Result<machine::Answer> answer) mutable {
     --reads_in_machine_;
     if (answer) return done({.answer = std::move(*answer)});
+    if (is_abandoned(answer.error())) {
+      world_.trace.reached(kReadDropped);
+      return done({.how = Ended::kUnknown});
+    }
     group_.machine_failed("cannot read from the state machine: ", answer.error(),
                           core().configuration());
   };
   ++reads_in_machine_;
   if (read.begun) read.begun();
-  group_.machine()->read(*read.request, std::move(answered));
+  group_.machine()->read_for_client(*read.request, read.cancellation, std::move(answered));
 }
 
 void Requests::change_members(const raft::ChangeMembers& change, Done done) {

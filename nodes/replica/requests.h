@@ -33,6 +33,7 @@ class Requests {
     Done done;
     UniqueFunction<void()> begun;
     bool wants_only_index = false;  // it does not wait for the state machine
+    Cancellation cancellation = {};
   };
 
   Requests(Group& group, World& world, NodeLog& log);

@@ -123,7 +123,7 @@ class DiskStorage final : public Storage {
     std::optional<Bytes> found = snapshot->get(name);
     if (snapshot->missed() || marks::unusual("ring.read_misses_cache")) {
       snapshot = engine_->snapshot(storage::ReadFrom::kDisk);
-      world_.workers.run(yield, [&] { found = snapshot->get(name); });
+      read_on_worker(yield, ClientWork::kShort, [&] { found = snapshot->get(name); });
     }
     if (const Status status = snapshot->status(); !status) return status.error();
     return found;
@@ -134,7 +134,7 @@ class DiskStorage final : public Storage {
     const auto snapshot = engine_->snapshot(storage::ReadFrom::kDisk);
     Page page{.until = until};
     const Rows newer = first_uncommitted(from, page.until, bytes);
-    world_.workers.run(yield, [&] {
+    read_on_worker(yield, ClientWork::kScan, [&] {
       const auto cursor = snapshot->cursor();
       cursor->seek(from);
       fill_page(*cursor, newer, bytes, page);
@@ -199,6 +199,12 @@ class DiskStorage final : public Storage {
   }
 
  private:
+  // The task that writes has no client, and must not wait for the reads of those that have one.
+  void read_on_worker(Yield& yield, ClientWork kind, UniqueFunction<void()> read) {
+    if (!yield.cancellation().has_client()) return world_.workers.run(yield, std::move(read));
+    world_.workers.run_for_client(yield, kind, {}, std::move(read));
+  }
+
   std::string folder() const { return name_of_folder(*folders_.rbegin()); }
 
   std::uint64_t segment_bytes() const {

@@ -19,6 +19,7 @@ void Owner::receive(NodeId from, Message request) {
   if (open_.used() >= options_.requests_max) return;  // the sender asks again
   world_.tasks.spawn(
       "ring.owner", [this, from, request = std::move(request), place = open_.take()](Yield& yield) {
+        yield.set_cancellation(Cancellation::make());  // the sender is its client
         Message answer = request.kind == Kind::kCompare ? compare(from)
                          : request.kind == Kind::kPull  ? pull(yield, request)
                                                         : get(yield, request);

@@ -23,6 +23,7 @@ namespace {
 using quorum::Operation;
 
 const trace::Probe kSentOn{"ring.read_sends_copy_on", trace::Probe::Need::kOptional};
+const trace::Probe kRequestDropped{"ring.request_dropped", trace::Probe::Need::kOptional};
 const trace::Probe kRedirected{"ring.operation_meets_new_ring", trace::Probe::Need::kOptional};
 
 // The copies of the owners, and the joined one.
@@ -61,20 +62,24 @@ Answer Processor::get(Yield& yield, const Bytes& key) {
 }
 
 Answer Processor::add_or_update(Yield& yield, const Bytes& key, Bytes value) {
-  return run(yield, key, Operation(std::move(value)));
+  const std::size_t bytes = value.size();
+  return run(yield, key, Operation(std::move(value)), bytes);
 }
 
 Answer Processor::remove(Yield& yield, const Bytes& key) {
   return run(yield, key, Operation(std::nullopt));
 }
 
-Answer Processor::run(Yield& yield, const Bytes& key, Operation operation) {
+Answer Processor::run(Yield& yield, const Bytes& key, Operation operation, std::size_t bytes) {
   ++counts_.requests;
   const Instant begin = world_.clock.now();
   const Done done = listener_ ? listener_(key, operation.writes()) : Done();
   bool has_space = true;
+  const Instant end = begin + options_.timeout;
+  const WriteWindow::Pass pass = operation.writes() ? window_.enter(yield, bytes, end) : nullptr;
   const bool is_overloaded = open_.size() >= options_.requests_max;
-  if (!is_overloaded) has_space = coordinate(yield, key, operation);
+  if (!is_overloaded && (pass || !operation.writes()))
+    has_space = coordinate(yield, key, operation, end);
   // An operation that is still open fails here, or its outcome is unknown if it may be stored.
   operation.give_up();
   const std::optional<Bytes>& value = operation.copy().value;
@@ -89,8 +94,7 @@ Answer Processor::run(Yield& yield, const Bytes& key, Operation operation) {
   return {operation.outcome(), operation.copy(), !has_space, is_overloaded};
 }
 
-bool Processor::coordinate(Yield& yield, const Bytes& key, Operation& operation) {
-  const Instant end = world_.clock.now() + options_.timeout;
+bool Processor::coordinate(Yield& yield, const Bytes& key, Operation& operation, Instant end) {
   std::uint64_t stamp = 0;
   RemoteKVRepo::Call call(remote_, [&](NodeId from, Message answer) {
     // A refusal is no vote: the owner stays silent() and is asked again. An answer under another
@@ -107,6 +111,11 @@ bool Processor::coordinate(Yield& yield, const Bytes& key, Operation& operation)
   fiber::Event& changed = open_[call.number()];
   bool has_space = true;
   while (operation.outcome() == quorum::Outcome::kOpen && world_.clock.now() < end) {
+    // In step 2, giving up would only leave the work to hints and repairs.
+    if (operation.phase() == Operation::Phase::kAsk && yield.cancellation().is_cancelled()) {
+      world_.trace.reached(kRequestDropped);
+      break;
+    }
     // Under a new view, the operation counts its quorum again, among the owners of that view.
     if (stamp != local_.stamp()) {
       if (stamp != 0) world_.trace.reached(kRedirected);

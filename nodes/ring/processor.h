@@ -1,11 +1,13 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <utility>
 
 #include "nodes/fiber/sync.h"
+#include "nodes/fiber/write_window.h"
 #include "nodes/ring/hints.h"
 #include "nodes/ring/local_repo.h"
 #include "nodes/ring/quorum/operation.h"
@@ -43,9 +45,9 @@ class Processor {
   void receive_mark(std::int64_t mark) { clock_.advance_to(mark); }
 
  private:
-  Answer run(Yield& yield, const Bytes& key, quorum::Operation operation);
+  Answer run(Yield& yield, const Bytes& key, quorum::Operation operation, std::size_t bytes = 0);
   // Returns false if it has stopped because the owners lack space.
-  bool coordinate(Yield& yield, const Bytes& key, quorum::Operation& operation);
+  bool coordinate(Yield& yield, const Bytes& key, quorum::Operation& operation, Instant end);
   void ask_silent(RemoteKVRepo::Call& call, const Bytes& key, const quorum::Operation& operation);
 
   World& world_;
@@ -58,6 +60,7 @@ class Processor {
   std::map<std::uint64_t, fiber::Event> open_;
   Counts counts_;
   Listener listener_;
+  WriteWindow window_{world_};
 };
 
 }  // namespace plumbline::ring

@@ -15,13 +15,16 @@ constexpr Duration kSourcePatience = seconds(2);
 }  // namespace
 
 Result<Scanned> Scanner::scan(Yield& yield, const Bytes& after, Instant deadline) {
+  auto turn = turns_.take(yield, yield.cancellation());
   Scanned page;
   Bytes from = after.empty() ? row_of({INT64_MIN, INT64_MIN}, "")
                              : row_of(options_.hash(after), after) + '\0';
   for (std::size_t bytes = 0; from != kCopiesEnd;) {
     if (bytes > options_.page_bytes / 4) return page;
+    if (yield.cancellation().is_cancelled()) return abandoned();
     std::optional<Span> span = plan_span(from);
     if (!span || !fetch(yield, from, *span) || !resolve_gaps(yield, *span)) {
+      turn = nullptr;
       if (world_.clock.now() + kScanPause >= deadline)
         return Error{Errc::kRefused, "too few nodes of some keys answer; see `plumbctl status`"};
       world_.tasks.sleep_until(yield, world_.clock.now() + kScanPause);

@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "nodes/fiber/turns.h"
 #include "nodes/ring/processor.h"
 #include "nodes/ring/repair.h"
 
@@ -56,6 +57,7 @@ class Scanner {
   const Repair& repair_;
   Processor& processor_;
   NodeId silent_;  // has not answered a pull, so other owners are asked first
+  fiber::Turns turns_{2};
 };
 
 }  // namespace plumbline::ring

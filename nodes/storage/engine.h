@@ -56,6 +56,8 @@ class Snapshot : public Reader {
   // About the space that the keys from `from` on and before `to` take. It reads no records from the
   // disk, and counts replaced ones too.
   virtual std::uint64_t estimate_bytes(BytesView /*from*/, BytesView /*to*/) const { return 0; }
+  // Soon after the cancellation, reads find nothing more, and status() is abandoned().
+  virtual void stop_on(const Cancellation& /*cancellation*/) {}
 };
 
 enum class ReadFrom {

@@ -8,6 +8,8 @@ namespace plumbline::storage {
 namespace {
 
 constexpr int kMovesOfShortRead = 64;
+// In the simulator a read is cancelled before it begins, and should stop in its middle too.
+constexpr std::uint64_t kStepsBeforeStop = 8;
 
 rocksdb::Slice slice_of(BytesView bytes) { return {bytes.data(), bytes.size()}; }
 BytesView view_of(const rocksdb::Slice& slice) { return {slice.data(), slice.size()}; }
@@ -129,6 +131,7 @@ class RocksSnapshot final : public Snapshot {
   bool may_go_on() const override { return reads_->failure && reads_->may_move(); }
   Status status() const override { return reads_->failure; }
   bool missed() const override { return reads_->missed; }
+  void stop_on(const Cancellation& cancellation) override { reads_->cancellation = cancellation; }
 
  private:
   std::shared_ptr<Reads> reads_;
@@ -156,13 +159,23 @@ void Reads::note(const rocksdb::Status& status) {
   missed = status.IsIncomplete();
 }
 
+bool Reads::must_stop() {
+  if (!cancellation.has_client() || ++steps < kStepsBeforeStop || !cancellation.is_cancelled())
+    return false;
+  if (failure) failure = abandoned();
+  missed = true;
+  return true;
+}
+
 bool Reads::may_move() {
+  if (must_stop()) return false;
   if (options.read_tier != rocksdb::kBlockCacheTier || moves_left-- > 0) return true;
   note(rocksdb::Status::Incomplete("a long read"));
   return false;
 }
 
 std::optional<Bytes> Reads::value_of(BytesView key) {
+  if (must_stop()) return std::nullopt;
   if (const Layer::Write* const write = layers.find(key)) return std::optional<Bytes>(write->value);
   return get([&](Bytes& value) { return database->rocks->Get(options, slice_of(key), &value); });
 }

@@ -30,12 +30,16 @@ struct Reads {
   };
   std::array<Spare, 2> spares = {};  // by Within
   bool keeps_iterators = false;
+  Cancellation cancellation = {};
+  std::uint64_t steps = 0;
 
   // Must not wait for the disk from now on, or may.
   void read_from(ReadFrom from);
   void note(const rocksdb::Status& status);
   // Counts a move of a cursor. False: it is one too many, and the read has missed.
   bool may_move();
+  // Counts a step. True: the read is cancelled, and has missed.
+  bool must_stop();
   // From the layers or the tables.
   std::optional<Bytes> value_of(BytesView key);
   // `find` reads one value.

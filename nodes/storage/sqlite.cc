@@ -139,6 +139,15 @@ void Sqlite::run(const char* sql, std::initializer_list<SqlValue> values, const 
   sqlite3_reset(statement);
 }
 
+void Sqlite::stop_on(const Cancellation& cancellation) {
+  constexpr int kInstructionsPerSlice = 200;
+  cancellation_ = cancellation;
+  sqlite3_progress_handler(
+      database_.get(), kInstructionsPerSlice,
+      [](void* asked) { return static_cast<Cancellation*>(asked)->is_cancelled() ? 1 : 0; },
+      &cancellation_);
+}
+
 std::int64_t Sqlite::changes() const { return sqlite3_changes64(database_.get()); }
 
 std::uint64_t Sqlite::cached_bytes() const {
@@ -186,6 +195,7 @@ Status Sqlite::status_of(int code, const char* what) {
   const std::string where = "SQLite database " + path_ + ": ";
   if (problem && problem->code == Errc::kCorrupt) return *problem;
   if (problem) return Error{problem->code, where + problem->message(), true};
+  if (kind == SQLITE_INTERRUPT) return abandoned();
   const bool is_damaged = kind == SQLITE_CORRUPT || kind == SQLITE_NOTADB;
   const char* const reason = database_ ? sqlite3_errmsg(database_.get()) : sqlite3_errstr(code);
   return Error{is_damaged ? Errc::kCorrupt : Errc::kInvalid, where + what + ": " + reason, true};

@@ -62,6 +62,8 @@ class Sqlite {
   // Executes one statement, and shows its rows. `sql` must be a literal; `values` stand for its
   // "?".
   void run(const char* sql, std::initializer_list<SqlValue> values = {}, const Visit& visit = {});
+  // Soon after the cancellation, a statement ends with the error abandoned().
+  void stop_on(const Cancellation& cancellation);
   // Rows that the last INSERT, UPDATE or DELETE has changed.
   std::int64_t changes() const;
   const Status& status() const { return status_; }
@@ -107,6 +109,7 @@ class Sqlite {
   std::unique_ptr<sqlite3, Closer> database_;
   std::map<std::string_view, std::unique_ptr<sqlite3_stmt, Closer>> statements_;
   Status status_;
+  Cancellation cancellation_;
   std::uint64_t first_pages_ = 0;  // when it was opened
   std::uint64_t log_pages_ = 0;
 };

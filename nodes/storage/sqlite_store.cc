@@ -44,7 +44,7 @@ class SqliteStore::Captured final : public machine::Capture {
   std::uint64_t bytes() const override { return image_->bytes; }
   Result<Bytes> read(Yield& yield, std::uint64_t offset, std::size_t most) override {
     Result<Bytes> bytes = Errc::kCrashed;
-    store_->run_as_reader(yield, [&](Reader&) {
+    store_->run_as_reader(yield, {}, [&](Reader&) {
       bytes = store_->database_->pages().read_image(*image_, offset, most);
     });
     return bytes;
@@ -142,28 +142,34 @@ Status SqliteStore::write(Yield& yield, const std::function<Status()>& call) {
   return done;
 }
 
-void SqliteStore::run_as_reader(Yield& yield, const std::function<void(Reader&)>& call) {
+void SqliteStore::run_as_reader(Yield& yield, const Cancellation& cancellation,
+                                const std::function<void(Reader&)>& call) {
+  const auto turn = reading_.take(yield, cancellation);
+  if (!turn) return;
   Reader* const reader = *idle_readers_.pop(yield);
-  world_.workers.run(yield, [&] { call(*reader); });
+  world_.workers.run_for_client(yield, ClientWork::kScan, cancellation, [&] { call(*reader); });
   idle_readers_.push(reader);
 }
 
 void SqliteStore::run_alone(Yield& yield, UniqueFunction<void()> call) {
   const fiber::Lock lock(writing_, yield);
+  reading_.set_capacity(0);  // commands wait for this call, so it passes the waiting reads
   for (std::size_t i = 0; i < kReaders; ++i) idle_readers_.pop(yield);
   world_.workers.run(yield, std::move(call));
   sizes_.log_pages = database_->log_pages();
   for (Reader& reader : readers_) idle_readers_.push(&reader);
+  reading_.set_capacity(kReaders);
 }
 
 Status SqliteStore::read(Yield& yield, const std::function<void(Sqlite&)>& view) {
-  Status done;
-  run_as_reader(yield, [&](Reader& reader) {
+  Status done = abandoned();
+  run_as_reader(yield, yield.cancellation(), [&](Reader& reader) {
     auto open = reader ? std::exchange(reader, nullptr) : Sqlite::open_reader(world_, *database_);
     if (!open) {
       done = open.error();
       return;
     }
+    (*open)->stop_on(yield.cancellation());
     (*open)->run("BEGIN");
     view(**open);
     done = (*open)->commit();

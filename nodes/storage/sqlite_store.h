@@ -8,6 +8,7 @@
 #include <string>
 
 #include "nodes/fiber/sync.h"
+#include "nodes/fiber/turns.h"
 #include "nodes/machine/machine.h"
 #include "nodes/storage/sqlite.h"
 #include "nodes/world/world.h"
@@ -43,7 +44,7 @@ class SqliteStore : public std::enable_shared_from_this<SqliteStore> {
   // REQUIRES: `call` leaves no transaction open.
   Status write(Yield& yield, const std::function<Status()>& call);
   // Shows the last commit to `view`, in one transaction. After an error, what `view` has found does
-  // not count.
+  // not count. The error is abandoned() if the task's request is cancelled.
   Status read(Yield& yield, const std::function<void(Sqlite&)>& view);
   Status checkpoint(Yield& yield);
   // The database file after take_over() and a checkpoint. Later commits do not change the capture.
@@ -60,12 +61,12 @@ class SqliteStore : public std::enable_shared_from_this<SqliteStore> {
 
  private:
   class Captured;
-  // With the writer, they occupy all threads that a real process has for such calls.
   static constexpr std::size_t kReaders = 3;
   using Reader = std::unique_ptr<Sqlite>;  // opened at its first use
 
   SqliteStore(World& world, std::string root, std::uint64_t state);
-  void run_as_reader(Yield& yield, const std::function<void(Reader&)>& call);
+  void run_as_reader(Yield& yield, const Cancellation& cancellation,
+                     const std::function<void(Reader&)>& call);
   void run_alone(Yield& yield, UniqueFunction<void()> call);
   Status open_database();
 
@@ -78,6 +79,7 @@ class SqliteStore : public std::enable_shared_from_this<SqliteStore> {
   fiber::Mutex writing_;
   std::array<Reader, kReaders> readers_;
   fiber::Channel<Reader*> idle_readers_;
+  fiber::Turns reading_{kReaders};
   bool waits_to_take_over_ = false;
 };
 

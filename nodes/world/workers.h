@@ -1,13 +1,24 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <utility>
 
 #include "nodes/base/time.h"
 #include "nodes/base/unique_function.h"
+#include "nodes/world/cancellation.h"
 
 namespace plumbline {
 
 class Yield;
+
+// Each kind has its own threads, so it waits for no other kind.
+enum class ClientWork : std::uint8_t {
+  kShort,  // such as reading one key
+  kScan,
+  kPassword,
+};
+inline constexpr std::size_t kKindsOfClientWork = 3;
 
 // Runs calls that compute or wait for the disk for long, such as those of a storage engine, while
 // the node's tasks go on.
@@ -29,6 +40,14 @@ class Workers {
   // A job that has failed calls this before it tries again. It blocks the job's thread, if the job
   // has one of its own.
   virtual void back_off(Duration) {}
+  // As run(), for work of which clients can ask any amount. It never delays a call of run(), and so
+  // not the log's commands. False: it was cancelled, and `call` has not run.
+  virtual bool run_for_client(Yield& yield, ClientWork /*kind*/, const Cancellation& cancellation,
+                              UniqueFunction<void()> call) {
+    if (cancellation.is_cancelled()) return false;
+    run(yield, std::move(call));
+    return true;
+  }
 };
 
 }  // namespace plumbline

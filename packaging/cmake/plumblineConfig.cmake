@@ -28,6 +28,7 @@ if(plumbline_testbed_FOUND OR plumbline_embed_FOUND OR plumbline_partition_FOUND
   find_dependency(Boost 1.81 COMPONENTS context)
   find_dependency(fmt)
   find_dependency(SQLite3)
+  find_dependency(ZLIB)
   find_package(Protobuf CONFIG QUIET)
   if(NOT Protobuf_FOUND)
     find_dependency(Protobuf)

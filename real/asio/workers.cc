@@ -8,6 +8,8 @@
 #include <thread>
 
 #include "nodes/fiber/fiber.h"
+#include "nodes/fiber/turns.h"
+#include "real/asio/machine_cores.h"
 
 namespace plumbline::real {
 namespace {
@@ -41,16 +43,51 @@ class WorkerCall {
 
 }  // namespace
 
+// There are more turns than threads, so that a thread need not wait for the event loop.
+struct AsioWorkers::Lane {
+  explicit Lane(ClientWork kind)
+      : threads(kind == ClientWork::kPassword ? usable_cores() : 4),
+        turns(threads * (kind == ClientWork::kShort ? 64 : 2)),
+        pool(static_cast<int>(threads)) {}
+
+  const std::size_t threads;
+  fiber::Turns turns;
+  WorkerPool pool;
+};
+
+AsioWorkers::AsioWorkers(std::shared_ptr<Life> life) : life_(std::move(life)) {}
+
+AsioWorkers::~AsioWorkers() = default;
+
 void AsioWorkers::run(Yield& yield, UniqueFunction<void()> call) {
+  run_in(calls_, yield, std::move(call));
+}
+
+bool AsioWorkers::run_for_client(Yield& yield, ClientWork kind, const Cancellation& cancellation,
+                                 UniqueFunction<void()> call) {
+  if (!yield.can_suspend())
+    return Workers::run_for_client(yield, kind, cancellation, std::move(call));
+  std::unique_ptr<Lane>& lane = lanes_.at(static_cast<std::size_t>(kind));
+  if (!lane) lane = std::make_unique<Lane>(kind);
+  const auto turn = lane->turns.take(yield, cancellation);
+  if (!turn) return false;
+  bool is_awaited = false;
+  run_in(lane->pool, yield, [&] {
+    is_awaited = !cancellation.is_cancelled();
+    if (is_awaited) call();
+  });
+  return is_awaited;
+}
+
+void AsioWorkers::run_in(WorkerPool& pool, Yield& yield, UniqueFunction<void()> call) {
   if (!yield.can_suspend()) return call();
   WorkerCall waiting(std::move(call));
   auto stays = boost::asio::make_work_guard(life_->loop());
-  calls_.submit(
-      [&waiting, waker = yield.waker(), life = life_, stays = std::move(stays)]() mutable {
-        waiting.run();
-        auto& loop = life->loop();
-        boost::asio::post(loop, [waker, life = std::move(life)] { waker.wake(); });
-      });
+  pool.submit([&waiting, waker = yield.waker(), life = life_, stays = std::move(stays)]() mutable {
+    waiting.run();
+    auto& loop = life->loop();
+    boost::asio::post(loop, [waker, life = std::move(life)] { waker.wake(); });
+  });
   yield.suspend();
 }
 

@@ -169,9 +169,10 @@ class EtcdStore final : public Store {
     if (auto refusal = caller ? check({*caller, Needs::kRead}) : std::nullopt) return refusal;
     replica::Group& group = *node_.group(node_.options().group);
     const auto& machine = etcd::machine_of(group);
-    const Status shown = machine.show(
+    const Status shown = machine.scan(
         yield, [&](const auto& store, const auto& backend) { look(MvccView(store, backend)); });
     if (shown) return std::nullopt;
+    if (is_abandoned(shown.error())) return Refusal{503, shown.error().detail};
     group.report_damage(shown.error());
     return Refusal{500, "the database cannot be read: " + shown.error().message()};
   }

@@ -94,8 +94,8 @@ http2::CallOptions options_of(const http1::Request& request, Instant now) {
 
 template <class Convert>
 void convert(Yield& yield, World& world, std::size_t bytes, const Convert& run) {
-  bytes > kShortBytes || marks::unusual("gateway.on_worker") ? world.workers.run(yield, run)
-                                                             : run();
+  if (bytes <= kShortBytes && !marks::unusual("gateway.on_worker")) return run();
+  world.workers.run_for_client(yield, ClientWork::kShort, {}, run);
 }
 
 // Appends the response to `json`.
@@ -114,7 +114,8 @@ http1::Response respond_in_pieces(World& world, const Route& route, http2::Reply
     bool goes_on = true;
     for (JsonWriter writer(*route.response, reply.message); goes_on && !writer.is_done();) {
       Bytes json;
-      world.workers.run(yield, [&] { goes_on = writer.append(json, kShortBytes); });
+      world.workers.run_for_client(yield, ClientWork::kShort, {},
+                                   [&] { goes_on = writer.append(json, kShortBytes); });
       goes_on = goes_on && write(json);
     }
     return goes_on;
@@ -199,8 +200,9 @@ http1::Response answer(Yield& yield, World& world, http2::LocalClient& grpc,
     return failure({GrpcCode::kPermissionDenied, *why});
   Result<std::vector<Bytes>> messages = read_requests(yield, world, route, request.body);
   if (!messages) return failure({GrpcCode::kInvalidArgument, messages.error().detail});
-  const http2::CallOptions options = options_of(request, world.clock.now());
+  http2::CallOptions options = options_of(request, world.clock.now());
   if (route.shape == Route::Shape::kUnary) {
+    options.is_wanted = [&yield] { return !yield.cancellation().is_cancelled(); };
     return respond(yield, world, route,
                    grpc.call(yield, route.method, std::move(messages->front()), options,
                              request.certified_name));

@@ -37,7 +37,7 @@ Status send_backup(Yield& yield, World& world, machine::Snapshot& file, http2::C
     marks::may_stall(yield, "etcd.backup_piece");
     const std::size_t most = marks::unusual("etcd.short_backup_piece") ? 1000 : kBackupPieceBytes;
     Result<Bytes> piece = Errc::kCrashed;
-    world.workers.run(yield, [&] {
+    world.workers.run_for_client(yield, ClientWork::kScan, {}, [&] {
       piece = file.read(Yield::never(), sent, most);
       if (!piece) return;
       if (sent + piece->size() == file.bytes()) piece->append(padding, '\0');

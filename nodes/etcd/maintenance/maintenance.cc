@@ -104,6 +104,7 @@ GrpcStatus Maintenance::answer_status(Yield& yield, http2::ServerCall& call) {
 }
 
 GrpcStatus Maintenance::unreadable(const Error& error) {
+  if (is_abandoned(error)) return {GrpcCode::kCancelled, error.detail};
   group_.report_damage(error);
   return {GrpcCode::kUnavailable, "the history cannot be read"};
 }
@@ -118,7 +119,7 @@ GrpcStatus Maintenance::answer_hash(Yield& yield, http2::ServerCall& call) {
     state.advance(backend, UINT64_MAX);
     response.set_hash(static_cast<std::uint32_t>(state.value()));
   };
-  if (const Status read = machine().show(yield, hash); !read) return unreadable(read.error());
+  if (const Status read = machine().scan(yield, hash); !read) return unreadable(read.error());
   call.write(yield, header_at(group_, last) + response.SerializeAsString());
   return {};
 }
@@ -144,7 +145,7 @@ GrpcStatus Maintenance::answer_hash_kv(Yield& yield, http2::ServerCall& call) {
     response.set_compact_revision(store.compacted());
     if (!options_.storage_version().empty()) response.set_hash_revision(wanted);
   };
-  if (const Status read = machine().show(yield, hash); !read) return unreadable(read.error());
+  if (const Status read = machine().scan(yield, hash); !read) return unreadable(read.error());
   if (refusal) return grpc_status(*refusal);
   call.write(yield, header_at(group_, last) + response.SerializeAsString());
   return {};

@@ -268,7 +268,8 @@ Result<std::unique_ptr<machine::Snapshot>> export_records(
   auto file = std::make_unique<Export>(world, std::move(records), scratch_path, limits);
   while (!file->is_prepared()) {
     Status done = Errc::kReset;
-    if (is_wanted()) world.workers.run(yield, [&] { done = file->prepare(); });
+    if (is_wanted())
+      world.workers.run_for_client(yield, ClientWork::kScan, {}, [&] { done = file->prepare(); });
     if (!done) return done.error();
   }
   return std::unique_ptr<machine::Snapshot>(std::move(file));

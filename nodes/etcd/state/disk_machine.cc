@@ -218,6 +218,15 @@ Result<std::shared_ptr<machine::Capture>> DiskMachine::capture_beside(
 }
 
 Status DiskMachine::show(Yield& yield, const View& view) const {
+  return show_as(yield, ClientWork::kShort, {}, view);
+}
+
+Status DiskMachine::scan(Yield& yield, const View& view) const {
+  return show_as(yield, ClientWork::kScan, yield.cancellation(), view);
+}
+
+Status DiskMachine::show_as(Yield& yield, ClientWork kind, const Cancellation& cancellation,
+                            const View& view) const {
   const Remembered remembered = backend_->remembered();
   const auto show = [&, gaps = gaps_](const storage::Snapshot& snapshot) {
     IndexedSnapshot backend(snapshot, remembered);
@@ -231,7 +240,9 @@ Status DiskMachine::show(Yield& yield, const View& view) const {
   if (!memory->missed()) return shown;
   // This machine may be replaced meanwhile, but the snapshot stays.
   const auto disk = engine_->snapshot(storage::ReadFrom::kDisk);
-  world_.workers.run(yield, [&] { shown = show(*disk); });
+  disk->stop_on(cancellation);
+  shown = abandoned();
+  world_.workers.run_for_client(yield, kind, cancellation, [&] { shown = show(*disk); });
   return shown;
 }
 
@@ -261,28 +272,34 @@ Result<machine::Answer> DiskMachine::read_from(const storage::Snapshot& snapshot
   return answer;
 }
 
-void DiskMachine::read_store(BytesView request, Answered done) {
+void DiskMachine::read_store_for_client(BytesView request, const Cancellation& cancellation,
+                                        Answered done) {
   if (auto key = is_in_batch_ ? std::nullopt : present_key_read_by(request))
     return read_key(std::move(*key), request, std::move(done));
   Pages pages{pages_, gaps_, backend_->remembered()};
   const auto snapshot = engine_->snapshot(storage::ReadFrom::kMemoryIfShort);
   auto answer = read_from(*snapshot, request, pages);
-  if (snapshot->missed()) return read_on_worker(Bytes(request), std::move(done));
+  if (snapshot->missed()) return read_on_worker(Bytes(request), cancellation, std::move(done));
   pages.give_to(*this);
   done(std::move(answer));
 }
 
-void DiskMachine::read_on_worker(Bytes request, Answered done) {
-  auto read = [this, request = std::move(request), done = std::move(done)](Yield& yield) mutable {
+void DiskMachine::read_on_worker(Bytes request, const Cancellation& cancellation, Answered done) {
+  const bool is_get = decode(request)->method == Method::kMapRead || present_key_read_by(request);
+  const ClientWork kind = is_get ? ClientWork::kShort : ClientWork::kScan;
+  auto read = [this, kind, cancellation, request = std::move(request),
+               done = std::move(done)](Yield& yield) mutable {
     const mvcc::PageCounts known = pages_;  // which change meanwhile
     Pages pages{known, gaps_, backend_->remembered()};
-    Result<machine::Answer> answer = Errc::kCrashed;
+    Result<machine::Answer> answer = abandoned();
     const auto snapshot = engine_->snapshot(storage::ReadFrom::kDisk);
-    world_.workers.run(yield, [&] { answer = read_from(*snapshot, request, pages); });
+    snapshot->stop_on(cancellation);
+    world_.workers.run_for_client(yield, kind, cancellation,
+                                  [&] { answer = read_from(*snapshot, request, pages); });
     pages.give_to(*this);
     done(std::move(answer));
   };
-  world_.tasks.spawn("read", std::move(read));
+  world_.tasks.spawn(is_get ? "read" : "scan", std::move(read));
 }
 
 }  // namespace plumbline::etcd

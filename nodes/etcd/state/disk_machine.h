@@ -47,6 +47,7 @@ class DiskMachine final : public Machine {
   Status load(Yield& yield, LogIndex index, machine::Snapshot& from) override;
   std::optional<LogIndex> durable() const override { return durable_; }
   Status show(Yield& yield, const View& view) const override;
+  Status scan(Yield& yield, const View& view) const override;
   std::uint64_t digest() const override { return digest_; }
   void expect(Yield& yield, const std::vector<Blob>& commands) override;
   Result<std::shared_ptr<machine::Capture>> capture(Yield& yield) override {
@@ -79,7 +80,11 @@ class DiskMachine final : public Machine {
     enter_batch();
     return engine_->attempt(yield, call);
   }
-  void read_store(BytesView request, Answered done) override;
+  void read_store(BytesView request, Answered done) override {
+    read_store_for_client(request, {}, std::move(done));
+  }
+  void read_store_for_client(BytesView request, const Cancellation& cancellation,
+                             Answered done) override;
   std::unique_ptr<FrozenRecords> freeze() const override;
   Status save_batch(Yield& yield, LogIndex applied) override;
   ErasedVersions take_erased() override { return backend_->take_erased(); }
@@ -92,7 +97,9 @@ class DiskMachine final : public Machine {
   Status restore();
   static Result<machine::Answer> read_from(const storage::Snapshot& snapshot, BytesView request,
                                            Pages& pages);
-  void read_on_worker(Bytes request, Answered done);
+  void read_on_worker(Bytes request, const Cancellation& cancellation, Answered done);
+  Status show_as(Yield& yield, ClientWork kind, const Cancellation& cancellation,
+                 const View& view) const;
   void enter_batch();
   // These are in gets.cc.
   void read_key(Bytes key, BytesView request, Answered done);

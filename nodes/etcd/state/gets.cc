@@ -117,7 +117,7 @@ std::shared_ptr<DiskMachine::Visit> DiskMachine::begin_visit() {
     marks::may_stall(yield, "etcd.gets_collected");
     if (next_visit_.lock() == visit) next_visit_.reset();
     if (visit->gets.size() > 1) world_.trace.reached(kSharedVisit);
-    world_.workers.run(yield, [&] {
+    world_.workers.run_for_client(yield, ClientWork::kShort, {}, [&] {
       for (Get& one : visit->gets) one.read(*visit->snapshot, visit->present);
     });
     for (Get& one : visit->gets) finish(one, visit->present.revision());

@@ -194,6 +194,10 @@ Result<machine::Answer> Machine::execute(Yield& yield, LogIndex index, const acc
 }
 
 void Machine::read(BytesView request, Answered done) {
+  read_for_client(request, {}, std::move(done));
+}
+
+void Machine::read_for_client(BytesView request, const Cancellation& cancellation, Answered done) {
   const std::optional<Request> read = decode(request);
   PLUMB_ASSERT(read);
   const access::Caller caller = decode_origin(read->origin).caller;
@@ -201,7 +205,8 @@ void Machine::read(BytesView request, Answered done) {
     return done(read_accounts(accounts_, caller, read->message, revision()));
   }
   const access::Denied denial = check_permissions(accounts_, caller, *read, nullptr);
-  denial ? done(denied(revision(), *denial)) : read_store(request, std::move(done));
+  denial ? done(denied(revision(), *denial))
+         : read_store_for_client(request, cancellation, std::move(done));
 }
 
 machine::Answer Machine::answer_read(mvcc::Store& store, BytesView request) {

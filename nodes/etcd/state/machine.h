@@ -37,6 +37,7 @@ class Machine : public machine::Machine {
   std::optional<std::string> refusal(BytesView command) const override;
   Result<machine::Answer> apply(Yield& yield, LogIndex index, BytesView command) override;
   void read(BytesView request, Answered done) final;
+  void read_for_client(BytesView request, const Cancellation& cancellation, Answered done) override;
   Revision revision() const override { return store().revision(); }
   // Those that override it write in save_batch().
   Status end_batch(Yield& yield, LogIndex applied) final;
@@ -62,6 +63,8 @@ class Machine : public machine::Machine {
   // Shows the state after the last batch, without blocking the event loop. `view` may run more than
   // once, also on a worker. An error: records could not be read.
   virtual Status show(Yield& yield, const View& view) const = 0;
+  // The same for a long read. The error is abandoned() if the task's request is cancelled.
+  virtual Status scan(Yield& yield, const View& view) const { return show(yield, view); }
 
  protected:
   using Call = std::function<void(mvcc::Store&)>;
@@ -76,6 +79,10 @@ class Machine : public machine::Machine {
   virtual Status attempt(Yield& yield, const std::function<void()>& call) = 0;
   // As read(), for a request about keys or leases that is permitted.
   virtual void read_store(BytesView request, Answered done) = 0;
+  virtual void read_store_for_client(BytesView request, const Cancellation& /*cancellation*/,
+                                     Answered done) {
+    read_store(request, std::move(done));
+  }
   // With the changes of this batch so far.
   virtual std::unique_ptr<FrozenRecords> freeze() const = 0;
   // As end_batch().

@@ -33,7 +33,7 @@ Status show_on_worker(Yield& yield, World& world, const Machine& machine,
                       const Machine::View& view) {
   if (machine.engine() == nullptr) return machine.show(yield, view);
   const auto snapshot = machine.engine()->snapshot(storage::ReadFrom::kDisk);
-  world.workers.run(yield, [&] {
+  world.workers.run_for_client(yield, ClientWork::kShort, {}, [&] {
     EngineBackend backend(*snapshot);
     view(mvcc::Store(backend), backend);
   });

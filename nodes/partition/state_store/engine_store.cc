@@ -24,15 +24,15 @@ class EngineView final : public View {
   Result<std::optional<Bytes>> get(Yield& yield, BytesView key) override {
     std::optional<Bytes> value = memory_->get(key);
     if (value || memory_->status()) return value;
-    workers_.run(yield, [&] { value = disk_->get(key); });
-    if (const Status read = disk_->status(); !read) return read.error();
+    const Status read = run(yield, ClientWork::kShort, [&] { value = disk_->get(key); });
+    if (!read) return read.error();
     return value;
   }
 
   // Even a short page may need a long walk over erased keys.
   Result<Page> scan(Yield& yield, BytesView from, BytesView to, std::size_t count) override {
     Page page;
-    workers_.run(yield, [&] {
+    const Status read = run(yield, ClientWork::kScan, [&] {
       std::size_t bytes = 0;
       const auto cursor = disk_->cursor_before(to);
       for (cursor->seek(from); cursor->valid() && cursor->key() < to; cursor->next()) {
@@ -41,7 +41,7 @@ class EngineView final : public View {
         if (page.size() >= count || bytes >= kPageBytes) break;
       }
     });
-    if (const Status read = disk_->status(); !read) return read.error();
+    if (!read) return read.error();
     return page;
   }
 
@@ -51,8 +51,23 @@ class EngineView final : public View {
     return bytes;
   }
 
+  void serve_client(const Cancellation& cancellation) override {
+    client_ = cancellation;
+    disk_->stop_on(cancellation);
+  }
+
  private:
+  Status run(Yield& yield, ClientWork kind, UniqueFunction<void()> read) {
+    if (!client_) {
+      workers_.run(yield, std::move(read));
+    } else if (!workers_.run_for_client(yield, kind, *client_, std::move(read))) {
+      return abandoned();
+    }
+    return disk_->status();
+  }
+
   Workers& workers_;
+  std::optional<Cancellation> client_;
   std::unique_ptr<storage::Snapshot> memory_;
   std::unique_ptr<storage::Snapshot> disk_;
 };

@@ -37,6 +37,9 @@ class View {
     }
     return bytes;
   }
+  // From now on it reads for a client, and so must not delay commits. After the cancellation, reads
+  // may fail with abandoned().
+  virtual void serve_client(const Cancellation& /*cancellation*/) {}
 };
 
 // An ordered map of bytes that holds all partitions of a node (R-mkv-24). A crash may take back

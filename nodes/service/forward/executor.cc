@@ -94,8 +94,8 @@ Executor::Begun Executor::pause(const http2::ServerCall& call) {
 Executor::Begun Executor::begin_command(const http2::ServerCall& call, const Blob& command) {
   Begun begun = pause(call);
   if (begun)
-    submit(command,
-           [this, begun](replica::Reply reply) { paused_->end(*begun, std::move(reply)); });
+    admit(call.cancellation(), command,
+          [this, begun](replica::Reply reply) { paused_->end(*begun, std::move(reply)); });
   return begun;
 }
 
@@ -125,7 +125,9 @@ replica::Reply Executor::execute(Yield& yield, const Blob& command, Instant dead
                                  replica::Repeat repeat, Begun begun) {
   const Instant limit = limit_of(begun ? begun->began : world_.clock.now(), deadline, time_max());
   const Term first = begun ? begun->term : term();
-  const auto begin = [&](replica::Done done) { submit(command, std::move(done)); };
+  const auto begin = [&](replica::Done done) {
+    admit(yield.cancellation(), command, std::move(done));
+  };
   std::optional<replica::Reply> unknown;  // of an earlier attempt
   replica::Reply last = try_until(yield, world_, limit, [&] {
     replica::Reply reply = begun ? wait_for_first(yield, *std::exchange(begun, nullptr), limit)
@@ -160,7 +162,8 @@ replica::Reply Executor::read(Yield& yield, const Bytes& request, bool from_here
           wait->reply = std::move(reply);
           wait->ended.set();
         },
-        [wait] { wait->has_begun = true; });
+        [wait] { wait->has_begun = true; },
+        request == options_.empty_read ? Cancellation() : yield.cancellation());
     wait->ended.wait_until(yield, world_.tasks, limit);
     // A read that is merely long would fail in each attempt, so only its client limits it.
     if (wait->has_begun && !wait->reply && long_limit > limit)
@@ -204,6 +207,19 @@ replica::Ended Executor::admit_member(Yield& yield, const http2::ServerCall& cal
 
 replica::Reply Executor::catch_up(Yield& yield, Instant deadline) {
   return read(yield, options_.empty_read, false, deadline);
+}
+
+// The node's own commands never wait, nor do those that will be refused for lack of a leader.
+void Executor::admit(const Cancellation& cancellation, const Blob& command, replica::Done done) {
+  if (!cancellation.has_client() || !leader()) return submit(command, std::move(done));
+  auto begin = [this, command, done = std::move(done)](WriteWindow::Pass pass) mutable {
+    if (!pass) return done({.how = replica::Ended::kOverloaded});
+    submit(command, [pass = std::move(pass), done = std::move(done)](replica::Reply reply) mutable {
+      pass = nullptr;
+      done(std::move(reply));
+    });
+  };
+  window_.enter(cancellation, command.size(), std::move(begin));
 }
 
 void Executor::submit(const Blob& command, replica::Done done) {

@@ -11,6 +11,7 @@
 #include "network/forward/messages.pb.h"
 #include "network/http2/client.h"
 #include "network/http2/server.h"
+#include "nodes/fiber/write_window.h"
 #include "nodes/replica/group.h"
 #include "nodes/replica/later_term.h"
 #include "nodes/world/world.h"
@@ -108,6 +109,7 @@ class Executor {
   std::shared_ptr<http2::Client> client_of(ReplicaId member);
 
  private:
+  void admit(const Cancellation& cancellation, const Blob& command, replica::Done done);
   Begun pause(const http2::ServerCall& call);
   replica::Reply wait_for_first(Yield& yield, FirstAttempt& attempt, Instant limit);
   void catch_up_for_waiting();
@@ -137,6 +139,7 @@ class Executor {
   std::optional<std::string> problem_;
   Address leader_;  // of the client
   std::shared_ptr<http2::Client> client_;
+  WriteWindow window_{world_};
 };
 
 }  // namespace plumbline::forward

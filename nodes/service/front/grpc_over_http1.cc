@@ -12,6 +12,7 @@
 #include "network/http1/departure.h"
 #include "network/http2/local_client.h"
 #include "network/http2/message_reader.h"
+#include "nodes/fiber/read_in_room.h"
 #include "nodes/service/access/origin.h"
 
 namespace plumbline::service {
@@ -50,6 +51,7 @@ struct RelayedCall {
 
 http2::GrpcStatus check_messages(BytesView body) {
   http2::MessageReader reader(UINT32_MAX);
+  reader.allow_compression();  // the server compares that with grpc-encoding
   while (!body.empty() && reader.next(body)) {
   }
   if (!reader.problem().ok() || reader.between_messages()) return reader.problem();
@@ -72,10 +74,7 @@ http1::Response relay_call(Yield& yield, World& world, http2::LocalClient& grpc,
   }
   const auto open = std::make_shared<RelayedCall>(
       world, request, grpc.begin(yield, method, options, request.certified_name));
-  http2::MessageReader reader(request.body.size());
-  for (BytesView rest = request.body; !rest.empty();) {
-    if (!open->call->write(yield, *reader.next(rest))) break;
-  }
+  open->call->write_part(yield, shared(request.body));
   open->call->finish_writing();
   return {.content_type = kGrpcType,
           .headers = {{"trailer", "grpc-status, grpc-message"}},

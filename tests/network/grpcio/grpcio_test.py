@@ -47,7 +47,7 @@ class GrpcioTest(unittest.TestCase):
         self.assertEqual(self.refusal("None", b"").code(), grpc.StatusCode.UNIMPLEMENTED)
         self.assertEqual(self.refusal("Echo", b"x" * (2 * MEBIBYTE + 1)).code(),
                          grpc.StatusCode.RESOURCE_EXHAUSTED)
-        error = self.refusal("Echo", b"x" * 10_000, compression=grpc.Compression.Gzip)
+        error = self.refusal("Echo", b"x" * 10_000, compression=grpc.Compression.Deflate)
         self.assertEqual(error.code(), grpc.StatusCode.UNIMPLEMENTED)
 
     def test_a_stream_carries_messages_in_both_directions(self):

@@ -29,6 +29,11 @@ class ServerNode : public Node {
     server_.add("POST", "/echo", [](Yield&, const Request& request) {
       return Response{.content_type = "application/json", .body = request.body};
     });
+    server_.add("GET", "/slow", [this, &world](Yield& yield, const Request&) {
+      world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
+      cancelled_ += yield.cancellation().is_cancelled() ? 1 : 0;
+      return Response{.body = std::to_string(cancelled_) + " cancelled"};
+    });
     server_.add("GET", "/half", [](Yield&, const Request&) {
       return Response{.chunks = [](Yield&, WriteBody write) {
         write("half");
@@ -48,6 +53,7 @@ class ServerNode : public Node {
 
  private:
   Server server_;
+  int cancelled_ = 0;
 };
 
 // What one connection has received until its end.
@@ -98,6 +104,22 @@ Received run(const ClientTask& client) {
 
 Received send(const Bytes& bytes) {
   return run([&](Yield& yield, World&, Stream& stream) { (void)stream.write(yield, bytes); });
+}
+
+TEST(Server, CancelsTheRequestOfAClientThatHasLeftButNotOfOneThatHasFinishedWriting) {
+  const Bytes request = "GET /slow HTTP/1.1\r\nHost: localhost\r\n\r\n";
+  const Received received = run([&](Yield& yield, World& world, Stream& stream) {
+    for (const bool finishes_first : {false, true}) {
+      const std::unique_ptr<Stream> leaving = std::move(*world.streams.connect(yield, kAddress));
+      (void)leaving->write(yield, request);
+      if (finishes_first) leaving->finish_writing();
+      world.tasks.sleep_until(yield, world.clock.now() + milliseconds(100));
+    }
+    (void)stream.write(yield, request);
+    stream.finish_writing();
+  });
+  EXPECT_TRUE(received.bytes.starts_with("HTTP/1.1 200 OK\r\n")) << received.bytes;
+  EXPECT_TRUE(received.bytes.ends_with("2 cancelled")) << received.bytes;
 }
 
 TEST(Server, AnswersRequestsOfAConnectionInTheirOrder) {

@@ -294,13 +294,13 @@ TEST(Limits, AClientWithoutCallsSendsNoPings) {
   EXPECT_FALSE(pair.client.session.has_output());
 }
 
-TEST(Refusals, CompressedMessagesAreUnimplemented) {
+TEST(Refusals, OtherCompressionsThanGzipAreUnimplemented) {
   Pair pair;
-  pair.client.session.begin(pair.now, kPut, "n1", {{"grpc-encoding", "gzip"}}, Instant::never());
+  pair.client.session.begin(pair.now, kPut, "n1", {{"grpc-encoding", "snappy"}}, Instant::never());
   pair.run();
   EXPECT_EQ(pair.client.last(Kind::kOver).status.code, GrpcCode::kUnimplemented);
   EXPECT_EQ(pair.client.last(Kind::kOver).metadata,
-            (Metadata{{"grpc-accept-encoding", "identity"}}));
+            (Metadata{{"grpc-accept-encoding", "identity,gzip"}}));
   EXPECT_TRUE(pair.server.events.empty());
 }
 

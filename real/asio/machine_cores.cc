@@ -1,0 +1,31 @@
+#include "real/asio/machine_cores.h"
+
+#include <sched.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <fstream>
+#include <string>
+
+#include "nodes/base/control_groups.h"
+
+namespace plumbline::real {
+
+unsigned usable_cores() {
+  cpu_set_t allowed{};
+  ::sched_getaffinity(0, sizeof allowed, &allowed);
+  std::int64_t cores = CPU_COUNT(&allowed);
+  std::ifstream groups("/proc/self/cgroup");
+  for (const std::string& folder : parse_control_groups(groups, "cpu")) {
+    std::int64_t quota = 0;
+    std::int64_t period = 0;
+    std::ifstream("/" + folder + "/cpu.max") >> quota >> period;
+    std::ifstream("/" + folder + "/cpu.cfs_quota_us") >> quota;
+    std::ifstream("/" + folder + "/cpu.cfs_period_us") >> period;
+    // Rounded down, because a process that has used up its quota stops, with its event loop.
+    if (quota > 0 && period > 0) cores = std::min(cores, quota / period);
+  }
+  return static_cast<unsigned>(std::max<std::int64_t>(cores, 1));
+}
+
+}  // namespace plumbline::real

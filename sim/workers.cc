@@ -31,6 +31,15 @@ void SimWorkers::run(Yield& yield, UniqueFunction<void()> call) {
   engine_.interception.stall_at_port(yield, machine_, "after a worker call");
 }
 
+// A client may also leave during the stall before the call. The call then finds its cancellation,
+// as a real one does in the middle.
+bool SimWorkers::run_for_client(Yield& yield, ClientWork kind, const Cancellation& cancellation,
+                                UniqueFunction<void()> call) {
+  fiber::Turns& turns = turns_.at(static_cast<std::size_t>(kind));
+  const auto turn = yield.can_suspend() ? turns.take(yield, cancellation) : nullptr;
+  return Workers::run_for_client(yield, kind, cancellation, std::move(call));
+}
+
 void SimWorkers::post_end(std::list<Wait>::iterator wait) {
   wait->event = engine_.post(wait->end.at, machine_.owner(), [this, wait] {
     const fiber::Waker waker = wait->waker;

@@ -1,11 +1,13 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <list>
 #include <optional>
 
 #include "nodes/fiber/fiber.h"
+#include "nodes/fiber/turns.h"
 #include "nodes/world/workers.h"
 #include "sim/engine.h"
 
@@ -23,6 +25,8 @@ class SimWorkers final : public Workers {
   void run(Yield& yield, UniqueFunction<void()> call) override;
   void post(const void* owner, UniqueFunction<void()> job) override;
   std::size_t withdraw(const void* owner) override;
+  bool run_for_client(Yield& yield, ClientWork kind, const Cancellation& cancellation,
+                      UniqueFunction<void()> call) override;
 
   // Runs the oldest posted job now, for a call that cannot go on before another thread has done
   // something. False when there is none. Also works while the node ends.
@@ -61,6 +65,8 @@ class SimWorkers final : public Workers {
   Machine& machine_;
   std::deque<Job> jobs_;
   std::list<Wait> waits_;
+  std::array<fiber::Turns, kKindsOfClientWork> turns_{fiber::Turns(256), fiber::Turns(8),
+                                                      fiber::Turns(4)};
   End last_job_;
   std::optional<EventHandle> armed_;
   std::uint64_t ids_ = 0;

@@ -1,6 +1,7 @@
 #include "nodes/replica/client_port.h"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <utility>
 
@@ -127,8 +128,9 @@ struct KeyRequest {
   bool from_here = false;
 };
 
-void run_request(const std::shared_ptr<const KeyRequest>& request, Room room = nullptr) {
-  Done done = [request, client = request->client.lock(),
+void run_request(const std::shared_ptr<const KeyRequest>& request, Room room = nullptr,
+                 WriteWindow::Pass pass = {}) {
+  Done done = [request, pass = std::move(pass), client = request->client.lock(),
                room = std::move(room)](Reply reply) mutable {
     const bool may_repeat =
         !request->command || reply.answer.outcome == machine::Outcome::kMismatch;
@@ -139,6 +141,19 @@ void run_request(const std::shared_ptr<const KeyRequest>& request, Room room = n
   };
   if (request->command) return request->group->propose(*request->command, std::move(done));
   request->group->read(request->read, request->from_here, std::move(done));
+}
+
+// Drops the command a little before its client gives up, so that the client keeps its connection.
+void enter_within(World& world, WriteWindow& window, std::size_t bytes, Duration timeout,
+                  UniqueFunction<void(WriteWindow::Pass)> begin) {
+  const Cancellation late = Cancellation::make();
+  const TimerId timer =
+      world.tasks.call_at(world.clock.now() + timeout * 3 / 4, [late] { late.cancel(); });
+  window.enter(late, bytes,
+               [&world, timer, begin = std::move(begin)](WriteWindow::Pass pass) mutable {
+                 world.tasks.cancel_timer(timer);
+                 begin(std::move(pass));
+               });
 }
 
 }  // namespace
@@ -214,7 +229,19 @@ void ClientPort::handle(const std::shared_ptr<Connection>& client, BytesView byt
   if (options_.authorize && (is_about_members(request) || !group->has_replayed())) {
     return execute_with_current_rights(client, group, std::move(request));
   }
-  execute(client, group, request, client->room_of_request());
+  // A forwarded command has passed the window of its first node.
+  if (!request.has_command() || request.is_forwarded())
+    return execute(client, group, request, client->room_of_request());
+  const Duration timeout = milliseconds(request.forward_ms());
+  auto begin = [this, group, request = std::move(request), room = client->room_of_request()](
+                   const std::shared_ptr<Connection>& same, WriteWindow::Pass pass) mutable {
+    // After a refusal, a client would send the command to the next server at once.
+    if (!pass) return same->reply(to_wire(request.id(), {.how = Ended::kUnknown}));
+    execute(same, group, request, std::move(room), std::move(pass));
+  };
+  if (timeout == Duration())
+    return Connection::enter(client, window_, bytes.size(), std::move(begin));
+  enter_within(world_, window_, bytes.size(), timeout, std::bind_front(std::move(begin), client));
 }
 
 // The machine decides again on each command. But it never sees a change of members or of the
@@ -235,7 +262,7 @@ void ClientPort::execute_with_current_rights(const std::shared_ptr<Connection>& 
 }
 
 void ClientPort::execute(const std::shared_ptr<Connection>& client, Group* group,
-                         wire::ClientRequest& request, Room room) {
+                         wire::ClientRequest& request, Room room, WriteWindow::Pass pass) {
   const auto refuse = [&](std::string why) {
     client->reply(invalid(request.id(), std::move(why)));
   };
@@ -253,7 +280,7 @@ void ClientPort::execute(const std::shared_ptr<Connection>& client, Group* group
   if (auto leader = request.has_get() ? std::nullopt : relay_->find_leader(*group, request)) {
     return relay_->forward(
         *group, *leader, std::move(request),
-        [client, room](wire::ClientReply reply) { client->reply(std::move(reply)); });
+        [client, room, pass](wire::ClientReply reply) { client->reply(std::move(reply)); });
   }
   KeyRequest keys{client, group, request.id(), std::move(room)};
   if (request.has_get()) {
@@ -287,7 +314,7 @@ void ClientPort::execute(const std::shared_ptr<Connection>& client, Group* group
   Blob encoded = group->options().encode_command(std::move(*command));
   if (!caller->empty()) encoded = Blob(std::move(caller->append(encoded.view())));
   keys.command = std::move(encoded);
-  run_request(std::make_shared<KeyRequest>(std::move(keys)));
+  run_request(std::make_shared<KeyRequest>(std::move(keys)), nullptr, std::move(pass));
 }
 
 void ClientPort::handle_status(Connection& client, std::uint64_t request, const Group& group) {

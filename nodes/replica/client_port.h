@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "nodes/fiber/write_window.h"
 #include "nodes/replica/connection.h"
 #include "nodes/replica/group.h"
 #include "nodes/world/world.h"
@@ -45,7 +46,7 @@ class ClientPort {
   void execute_with_current_rights(const std::shared_ptr<Connection>& client, Group* group,
                                    wire::ClientRequest request);
   void execute(const std::shared_ptr<Connection>& client, Group* group,
-               wire::ClientRequest& request, Room room);
+               wire::ClientRequest& request, Room room, WriteWindow::Pass pass = {});
   void handle_status(Connection& client, std::uint64_t request, const Group& group);
   std::string unknown_group(GroupId id) const;
 
@@ -56,6 +57,7 @@ class ClientPort {
   const std::shared_ptr<Clients> clients_;
   std::function<void(wire::Status&)> add_to_status_;
   std::shared_ptr<Relay> relay_;  // from start() on
+  WriteWindow window_{world_};
 };
 
 }  // namespace plumbline::replica

@@ -17,7 +17,6 @@
 namespace plumbline::replica {
 namespace {
 
-constexpr std::size_t kFrameReadBytes = 4096;
 constexpr std::size_t kFrameWriteBytes = 64u << 10;
 // Within a request, and until the client has read more of a reply.
 constexpr Duration kFrameSilence = seconds(60);
@@ -40,6 +39,7 @@ void Connection::serve(World& world, std::unique_ptr<Stream> stream, Handler han
     read_requests(yield, self, handler);
     if (yield.rests()) return;
     self->request_room_ = nullptr;
+    self->cancellation_.cancel();
     self->replies_.close();
     self->work_.set();
   });
@@ -53,6 +53,16 @@ void Connection::read_requests(Yield& yield, const std::shared_ptr<Connection>& 
     if (self->admit(*request)) handler(self, *request);
     self->request_room_ = nullptr;
   }
+}
+
+void Connection::enter(const std::shared_ptr<Connection>& self, WriteWindow& window,
+                       std::size_t bytes, Begin begin) {
+  self->entering_.push_back(std::move(begin));
+  window.enter(self->cancellation_, bytes, [self](WriteWindow::Pass pass) {
+    Begin oldest = std::move(self->entering_.front());
+    self->entering_.pop_front();
+    oldest(self, std::move(pass));
+  });
 }
 
 bool Connection::admit(BytesView bytes) {
@@ -72,7 +82,7 @@ std::optional<Bytes> Connection::read_request(Yield& yield) {
   const auto take_room = [&](std::size_t bytes) {
     request_room_ = wait_for_room(yield, *world_, MemoryUse::kRequest, bytes);
   };
-  std::array<char, kFrameReadBytes> chunk;
+  std::array<char, MemoryBudget::kBufferBytes> chunk;
   while (owes_at_most(yield, has_all_requests_ ? 0 : kOwedMax - 1) && !has_all_requests_) {
     Result<std::optional<Bytes>> request = frames_.next();
     if (!request) {
@@ -92,7 +102,8 @@ std::optional<Bytes> Connection::read_request(Yield& yield) {
     }
     if (frames_.buffered() != 0 && !within_frame_)
       within_frame_.emplace(*world_, *stream_, place_.get(), Stall::kSending, kFrameSilence);
-    const Result<std::size_t> got = stream_->read_or_rest(yield, chunk);
+    const std::size_t most = chunk.size() - (request_room_ ? 0 : frames_.buffered());
+    const Result<std::size_t> got = stream_->read_or_rest(yield, {chunk.data(), most});
     if (yield.rests()) break;
     within_frame_.reset();
     if (!got) break;

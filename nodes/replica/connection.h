@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -10,6 +11,7 @@
 #include "network/wire/frame.h"
 #include "network/wire/messages.pb.h"
 #include "nodes/fiber/sync.h"
+#include "nodes/fiber/write_window.h"
 #include "nodes/world/clients.h"
 #include "nodes/world/room.h"
 #include "nodes/world/stall_limit.h"
@@ -47,6 +49,11 @@ class Connection {
   const Stream& stream() const { return *stream_; }
   // Sees each reply (port_observer.h). May be null.
   std::shared_ptr<RequestObserver>& observer() { return observer_; }
+  // Calls `begin` when the window admits a command, or drops it because the connection has broken.
+  // The commands of one connection keep their order.
+  using Begin = UniqueFunction<void(const std::shared_ptr<Connection>&, WriteWindow::Pass)>;
+  static void enter(const std::shared_ptr<Connection>& self, WriteWindow& window, std::size_t bytes,
+                    Begin begin);
 
  private:
   // These four may rest.
@@ -84,6 +91,8 @@ class Connection {
   std::size_t owed_ = 0;
   fiber::Event owes_less_;
   std::shared_ptr<RequestObserver> observer_;
+  const Cancellation cancellation_ = Cancellation::make();
+  std::list<Begin> entering_;
 };
 
 // The beginning of every reply.

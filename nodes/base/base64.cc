@@ -1,5 +1,6 @@
 #include "nodes/base/base64.h"
 
+#include <array>
 #include <cstdint>
 
 namespace plumbline {
@@ -8,13 +9,21 @@ namespace {
 constexpr BytesView kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 // 64 and more for characters that are not of the alphabet.
-std::size_t digit_of(char c) {
+constexpr std::size_t digit_of(char c) {
   if (c >= 'A' && c <= 'Z') return static_cast<std::size_t>(c - 'A');
   if (c >= 'a' && c <= 'z') return static_cast<std::size_t>(c - 'a') + 26;
   if (c >= '0' && c <= '9') return static_cast<std::size_t>(c - '0') + 52;
   if (c == '+' || c == '-') return 62;
   return c == '/' || c == '_' ? 63 : 64;
 }
+
+// The branches above are unpredictable for binary data.
+constexpr auto kDigitOfByte = [] {
+  std::array<std::uint8_t, 256> digits{};
+  for (std::size_t c = 0; c < digits.size(); ++c)
+    digits[c] = static_cast<std::uint8_t>(digit_of(static_cast<char>(c)));
+  return digits;
+}();
 
 }  // namespace
 
@@ -39,18 +48,18 @@ std::optional<Bytes> decode_base64(BytesView text) {
     text.remove_suffix(text.ends_with("==") ? 2 : 1);
   }
   if (text.size() % 4 == 1) return std::nullopt;
-  Bytes bytes;
-  bytes.reserve(text.size() / 4 * 3 + 2);
+  Bytes bytes(text.size() * 3 / 4, '\0');
+  char* next = bytes.data();
   std::uint32_t bits = 0;  // those of `count` are not in a byte yet
   int count = 0;
   for (const char c : text) {
-    const std::size_t digit = digit_of(c);
+    const std::size_t digit = kDigitOfByte[static_cast<unsigned char>(c)];
     if (digit >= 64) return std::nullopt;
     bits = bits << 6 | static_cast<std::uint32_t>(digit);
     count += 6;
     if (count < 8) continue;
     count -= 8;
-    bytes += static_cast<char>(bits >> count);
+    *next++ = static_cast<char>(bits >> count);
     bits &= (1U << count) - 1;
   }
   if (bits != 0) return std::nullopt;  // another text has the same bytes

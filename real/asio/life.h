@@ -2,7 +2,9 @@
 
 #include <atomic>
 #include <boost/asio/io_context.hpp>
+#include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 
 #include "nodes/fiber/fiber.h"
@@ -22,6 +24,11 @@ class Life : public std::enable_shared_from_this<Life> {
   bool alive() const { return alive_; }
   void count_stream_read() { ++stream_reads_; }
   std::uint64_t stream_reads() const { return stream_reads_; }
+  // All clients together get a limited number of bytes read in one turn of the loop, so that peers,
+  // timers and the disk have their turn soon. The other readers rest, and are woken in order.
+  void count_client_bytes(std::size_t bytes);
+  bool has_read_enough() const;
+  void read_later(const fiber::Waker& reader);
   // Runs what is due on the loop, other fibers included, before this fiber goes on.
   void give_way(Yield& yield);
   // The node fell silent: no port has an effect any more, and no fiber runs on from its next wait.
@@ -31,10 +38,13 @@ class Life : public std::enable_shared_from_this<Life> {
 
  private:
   void pump_soon();
+  void wake_readers_soon();
 
   boost::asio::io_context& loop_;
   std::atomic<bool> alive_ = true;
   std::uint64_t stream_reads_ = 0;
+  std::size_t client_bytes_ = 0;
+  std::deque<fiber::Waker> later_readers_;
   fiber::Scheduler scheduler_;
 };
 

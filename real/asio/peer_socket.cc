@@ -2,6 +2,7 @@
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/write.hpp>
+#include <cstdint>
 #include <optional>
 #include <utility>
 
@@ -12,7 +13,7 @@ using boost::system::error_code;
 
 namespace {
 
-constexpr std::size_t kEncryptedBytes = 64u << 10;
+constexpr std::size_t kEncryptedBytes = 256u << 10;
 
 Error of_cipher(Error error) {
   error.reason = Error::Reason::kTls;
@@ -75,7 +76,9 @@ void PeerSocket::send(Bytes bytes, Done done) {
   has_begun_ = has_begun_ || !bytes.empty();
   auto kept = std::make_unique<Bytes>(std::move(bytes));
   const auto buffer = asio::buffer(*kept);
-  asio::async_write(socket_, buffer,
+  // By default, Asio writes only 64 KiB in each turn of the loop.
+  const auto all = [](error_code failed, std::size_t) { return failed ? 0 : SIZE_MAX; };
+  asio::async_write(socket_, buffer, all,
                     [self = shared_from_this(), kept = std::move(kept), done = std::move(done)](
                         error_code failed, std::size_t) mutable {
                       done(failed ? Status(Errc::kReset) : Status());

@@ -54,10 +54,17 @@ Result<std::size_t> AsioStream::read_or_rest(Yield& yield, std::span<char> into)
       wake_when(Tcp::socket::wait_read, yield.rest());
       return std::size_t{0};
     }
+    const bool is_client = origin_ != StreamOrigin::kNode;
+    has_waited_for_turn_ = is_client && !has_waited_for_turn_ && life_->has_read_enough();
+    if (has_waited_for_turn_) {
+      life_->read_later(yield.rest());
+      return std::size_t{0};
+    }
     error_code failed;
     const std::size_t got = socket_.read_some(asio::buffer(into.data(), into.size()), failed);
     drained_ = got < into.size();
     life_->count_stream_read();
+    if (is_client) life_->count_client_bytes(got);
     if (!failed) return got;
     if (failed == asio::error::eof) return std::size_t{0};
     if (!would_block(failed)) return broken("read", failed);

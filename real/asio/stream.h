@@ -46,6 +46,7 @@ class AsioStream : public Stream, public KnowsOrigin {
   bool broken_ = false;  // stays so: the kernel reports a reset only once
   bool finished_writing_ = false;
   bool drained_ = false;  // the last read has taken all that had arrived
+  bool has_waited_for_turn_ = false;
   int turns_without_wait_ = 0;
 };
 

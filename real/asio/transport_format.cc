@@ -69,7 +69,10 @@ void append_frame(Bytes& out, BytesView payload) {
 }
 
 std::span<char> FrameReader::room() {
-  buffer_.erase(0, taken_);
+  // A busy peer gets more of each turn of the loop than all clients together.
+  constexpr std::size_t kBusyRoomBytes = 1 << 20;
+  if (filled_ == buffer_.size() && filled_ < kBusyRoomBytes) buffer_.resize(2 * filled_);
+  if (taken_ != 0) std::copy(buffer_.data() + taken_, buffer_.data() + filled_, buffer_.data());
   filled_ -= taken_;
   taken_ = 0;
   // Doubling, never what a header asks for: memory is spent on bytes that came, not on a claim.

@@ -162,6 +162,8 @@ TEST_F(RealTransport, FullQueueDropsAndNeverBlocks) {
   const std::string message(100'000, 'q');
   ASSERT_TRUE(eventually([&] {
     send(*sender, 5, message);
+    // A blocked socket causes no event, and without one this would not be called again.
+    sender->world().tasks.call_at(sender->world().clock.now(), [] {});
     return sink_.saw("asio.queue_full");
   }));
   EXPECT_TRUE(sender->connected(NodeId(5)));

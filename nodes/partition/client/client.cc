@@ -232,6 +232,7 @@ Outcome Client::ask(Yield& yield, const Address& server, const char* method, con
   } else {
     outcome.fate = Fate::kAnswered;
     pin_.note_service();
+    last_served_ = {server, world_.clock.now()};
   }
   return outcome;
 }
@@ -252,6 +253,7 @@ Outcome Client::call(Yield& yield, const char* method, const Bytes& key, const B
                     .reserve = kLongestPause};
   Outcome outcome;
   retry.run(yield, world_, [&](Instant limit) -> Retry::Attempt {
+    const Instant began = world_.clock.now();
     outcome = ask(yield, server_for(key), method, request, limit);
     if (outcome.fate == Fate::kAnswered) return {Retry::kAnswered};
     if (outcome.is_invalid) return {Retry::kRefused};
@@ -261,7 +263,10 @@ Outcome Client::call(Yield& yield, const char* method, const Bytes& key, const B
     const mkv::Partition* const known = map_.find(key);
     if (knows_another && known != nullptr && known->leader() == 0) return {verdict};
     if (knows_another || outcome.response.status() == mkv::TRY_AGAIN) return {verdict, next_};
-    map_.forget_leader(key);
+    // A leader that serves other calls is only busy. A search for it would add to the load.
+    const bool is_busy = outcome.fate == Fate::kUnknown && last_served_.first == outcome.server &&
+                         last_served_.second > began;
+    if (!is_busy) map_.forget_leader(key);
     return {verdict};
   });
   return outcome;

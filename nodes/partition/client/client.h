@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "nodes/base/store_pin.h"
@@ -88,6 +89,7 @@ class Client {
   StorePin pin_{options_.servers.size(), options_.store};
   // Learned addresses that could not be reached. Until this time, a named server forwards instead.
   std::map<std::string, Instant> out_of_reach_;
+  std::pair<Address, Instant> last_served_;
 };
 
 }  // namespace plumbline::partition

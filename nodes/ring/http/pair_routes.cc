@@ -4,6 +4,7 @@
 
 #include "nodes/base/base64.h"
 #include "nodes/base/json/json.h"
+#include "nodes/base/plain_json.h"
 #include "nodes/base/quote_json.h"
 #include "nodes/ring/http/answers.h"
 #include "nodes/ring/http/routes.h"
@@ -78,7 +79,8 @@ Response get_pair(Yield& yield, Node& node, const Request& request) {
 Response put_pair(Yield& yield, Node& node, const Request& request) {
   // What lies deeper has no meaning here, and could take much memory.
   const auto keep = [](int depth, json::parse_event_t, json&) { return depth <= 1; };
-  const json object = parse_json_text(request.body, keep);
+  std::optional<json> plain = parse_plain_object<json>(request.body);
+  const json object = plain ? std::move(*plain) : parse_json_text(request.body, keep);
   const std::string* const key = text_in(object, "key");
   const std::string* const text = text_in(object, "value");
   std::optional<Bytes> value = text == nullptr ? std::nullopt : decode_base64(*text);

@@ -12,10 +12,10 @@ from .waiting import SECONDS_MAX
 
 
 def open_http(address, method, path, body=None, headers=None, tls=None):
-    """Sends `body` as JSON. Returns the response, which owns the connection."""
+    """Sends `body` as JSON, unless it is bytes. Returns the response, which owns the connection."""
     connection = (http.client.HTTPSConnection(address, timeout=SECONDS_MAX, context=tls) if tls
                   else http.client.HTTPConnection(address, timeout=SECONDS_MAX))
-    connection.request(method, path, None if body is None else json.dumps(body),
+    connection.request(method, path, body if isinstance(body, bytes | None) else json.dumps(body),
                        {"Connection": "close", **(headers or {})})
     return connection.getresponse()
 

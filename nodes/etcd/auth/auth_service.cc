@@ -150,11 +150,8 @@ GrpcStatus AuthService::authenticate(Yield& yield, http2::ServerCall& call) {
 
 GrpcStatus AuthService::run_bcrypt(Yield& yield, const http2::ServerCall& call,
                                    const std::function<void()>& work) {
-  if (passwords_.used() == kPasswordsMax) return failure_of({.how = replica::Ended::kOverloaded});
-  const Budget::Share place = passwords_.take();
-  const fiber::Lock turn(bcrypt_, yield);
-  const bool is_awaited = !call.over();
-  if (is_awaited) world_.workers.run(yield, [&] { work(); });
+  const bool is_awaited = world_.workers.run_for_client(yield, ClientWork::kPassword,
+                                                        call.cancellation(), [&] { work(); });
   return is_awaited ? GrpcStatus() : GrpcStatus{GrpcCode::kCancelled, "the client has left"};
 }
 

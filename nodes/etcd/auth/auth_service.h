@@ -5,12 +5,10 @@
 #include <string>
 
 #include "network/http2/server.h"
-#include "nodes/base/budget.h"
 #include "nodes/etcd/auth/account_options.h"
 #include "nodes/etcd/auth/account_requests.h"
 #include "nodes/etcd/auth/guard.h"
 #include "nodes/etcd/executor.h"
-#include "nodes/fiber/sync.h"
 #include "nodes/replica/group.h"
 #include "nodes/world/world.h"
 
@@ -20,8 +18,7 @@ namespace plumbline::etcd {
 // password enters the log, and signing in writes nothing.
 class AuthService {
  public:
-  // Calls that wait for bcrypt. It runs for one at a time, so that other workers stay free for
-  // reads.
+  // Deprecated: only the limit of open calls applies to those that wait for bcrypt.
   static constexpr std::size_t kPasswordsMax = 256;
 
   // REQUIRES: all of them live as long as the node, as this does.
@@ -44,8 +41,6 @@ class AuthService {
   Executor& executor_;
   const Guard& guard_;
   const AccountOptions& options_;
-  fiber::Mutex bcrypt_;
-  Budget passwords_;
 };
 
 }  // namespace plumbline::etcd

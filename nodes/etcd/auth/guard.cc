@@ -18,6 +18,7 @@
 #include "nodes/etcd/response.h"
 #include "nodes/service/access/secrets.h"
 #include "nodes/world/certified_stream.h"
+#include "nodes/world/memory_budget.h"
 #include "nodes/world/stream_origin.h"
 
 namespace plumbline::etcd {
@@ -140,12 +141,16 @@ Guard::Guard(World& world, const replica::Group& group, Executor& executor, http
       group_(group),
       executor_(executor),
       options_(options),
-      tokens_(world.clock, options) {
+      tokens_(world.clock, options, memory_of(world)->calls_max()) {
   server.wrap(
       [this](Yield& yield, http2::ServerCall& call, const std::function<GrpcStatus()>& next) {
         GrpcStatus admitted = admit(yield, call);
         return admitted.ok() ? next() : admitted;
       });
+  // Each message of a stream is a use of its token.
+  server.on_message([this](const http2::Metadata& metadata) {
+    if (accounts().enabled()) tokens_.prolong(token_in(metadata));
+  });
 }
 
 const access::Accounts& Guard::accounts() const { return machine_of(group_).accounts(); }

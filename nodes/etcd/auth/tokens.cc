@@ -66,10 +66,18 @@ std::optional<access::Caller> Tokens::verify(const Bytes& key, const std::string
     make_room();
     known = remembered_.emplace(token, std::move(*verified)).first;
   }
-  Instant& until = known->second.until;
-  if (clock_.now() >= until) return std::nullopt;
+  return use(known->second) ? std::optional(known->second.caller) : std::nullopt;
+}
+
+void Tokens::prolong(const std::string& token) {
+  if (const auto known = remembered_.find(token); known != remembered_.end()) use(known->second);
+}
+
+bool Tokens::use(Verified& token) const {
+  Instant& until = token.until;
+  if (clock_.now() >= until) return false;
   if (!options_.signer) until = std::max(until, clock_.now() + options_.token_ttl);
-  return known->second.caller;
+  return true;
 }
 
 // The algorithm that a token names counts for nothing, and its claims are parsed only after its
@@ -104,10 +112,11 @@ std::optional<Tokens::Verified> Tokens::read(BytesView token) const {
 
 // A token that is forgotten loses only the time by which its use has prolonged it.
 void Tokens::make_room() {
-  if (remembered_.size() < kRememberedMax) return;
+  if (remembered_.size() < sweep_at_) return;
   const Instant now = clock_.now();
   std::erase_if(remembered_, [now](const auto& one) { return one.second.until <= now; });
-  while (remembered_.size() > kRememberedMax * 9 / 10) remembered_.erase(remembered_.begin());
+  sweep_at_ = std::max(kRememberedMax, std::min(2 * remembered_.size(), remembered_max_));
+  while (remembered_.size() > sweep_at_ * 9 / 10) remembered_.erase(remembered_.begin());
 }
 
 }  // namespace plumbline::etcd

@@ -17,8 +17,10 @@ class Tokens {
  public:
   static constexpr std::size_t kRememberedMax = 10'000;
 
-  // REQUIRES: both outlive this.
-  Tokens(const Clock& clock, const AccountOptions& options) : clock_(clock), options_(options) {}
+  // REQUIRES: clock and options outlive this.
+  Tokens(const Clock& clock, const AccountOptions& options,
+         std::size_t remembered_max = kRememberedMax)
+      : clock_(clock), options_(options), remembered_max_(remembered_max) {}
 
   // For a client. Nothing when this member cannot sign.
   std::optional<std::string> issue(const Bytes& key, const access::Caller& caller) const;
@@ -26,6 +28,8 @@ class Tokens {
   std::string issue_for_self(const Bytes& key, const access::Caller& caller) const;
   // Nothing for a token that is forged or has expired.
   std::optional<access::Caller> verify(const Bytes& key, const std::string& token);
+  // Counts as a use of a token that was verified before, unless it has expired.
+  void prolong(const std::string& token);
 
  private:
   struct Verified {
@@ -36,10 +40,14 @@ class Tokens {
   std::string unsigned_token(const std::string& algorithm, const access::Caller& caller,
                              Duration ttl) const;
   std::optional<Verified> read(BytesView token) const;
+  // False: it has expired.
+  bool use(Verified& token) const;
   void make_room();
 
   const Clock& clock_;
   const AccountOptions& options_;
+  const std::size_t remembered_max_;
+  std::size_t sweep_at_ = kRememberedMax;
   Bytes key_;  // of those that are remembered
   std::map<std::string, Verified> remembered_;
 };

@@ -25,6 +25,8 @@ namespace {
 namespace pb = etcdserverpb;
 
 constexpr std::int64_t kNoWatcher = -1;
+// Enough for the streams that the smallest budget allows.
+constexpr std::size_t kWatchersBytesMin = 32 << 20;
 
 watch::Request from_wire(pb::WatchCreateRequest&& message) {
   watch::Request request;
@@ -55,7 +57,9 @@ const char* text_of(watch::Response::Refusal refusal) {
     case watch::Response::Refusal::kEmptyRange: return "mvcc: watcher range is empty";
     case watch::Response::Refusal::kDuplicateId:
       return "mvcc: duplicate watch ID provided on the WatchStream";
-    case watch::Response::Refusal::kTooManyWatchers: return "too many watchers on this stream";
+    case watch::Response::Refusal::kTooManyWatchers:
+      return "too many watchers for the memory of this member; cancel some, or raise "
+             "--memory-mib-max";
     case watch::Response::Refusal::kNotPermitted:
       return "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
   }
@@ -67,6 +71,8 @@ const char* text_of(watch::Response::Refusal refusal) {
 WatchService::WatchService(World& world, replica::Group& group, LiveState& live, Executor& executor,
                            http2::Server& server, Duration progress_interval)
     : world_(world), group_(group), live_(live), executor_(executor), pages_(world, group) {
+  if (const std::size_t budget = memory_of(world)->limit(); budget != 0)
+    live.watches.limit_memory(std::max(budget / 4, kWatchersBytesMin));
   server.add("/etcdserverpb.Watch/Watch",
              [this](Yield& yield, http2::ServerCall call) { return serve(yield, call); });
   world_.tasks.spawn("watch.wake", [this](Yield& yield) { wake_streams(yield); });

@@ -14,6 +14,9 @@ std::size_t bytes_of(const KeyRange& keys) {
   return kWatcherBytes + keys.key.size() + keys.end.size();
 }
 
+// The watcher and the index each have the range, and a watcher is in several trees.
+std::size_t memory_for(const KeyRange& keys) { return 384 + 2 * bytes_of(keys); }
+
 }  // namespace
 
 Watches::Watches(const Options& options, Revision revision)
@@ -110,7 +113,8 @@ Response::Refusal Watches::refusal_of(const Stream& stream, const Request& reque
     return Response::Refusal::kEmptyRange;
   }
   if (request.id && stream.watchers.contains(request.id)) return Response::Refusal::kDuplicateId;
-  if (stream.range_bytes + bytes_of(keys) > options_.stream_bytes) {
+  if (stream.range_bytes + bytes_of(keys) > options_.stream_bytes ||
+      memory_ + memory_for(keys) > memory_max_) {
     return Response::Refusal::kTooManyWatchers;
   }
   return Response::Refusal::kNone;
@@ -142,6 +146,7 @@ void Watches::create(StreamId stream_id, Request request) {
   }
   const Number number = ++last_watcher_;
   stream.watchers.emplace(request.id, number);
+  memory_ += memory_for(request.selection.keys);
   stream.range_bytes += bytes_of(request.selection.keys);
   ranges_.add(request.selection.keys, number);
   if (from <= recent_.last()) stream.behind.insert(number);
@@ -185,6 +190,7 @@ void Watches::remove(Stream& stream, Number number) {
   const auto found = watchers_.find(number);
   const Watcher& watcher = found->second;
   ranges_.remove(watcher.selection.keys, number);
+  memory_ -= memory_for(watcher.selection.keys);
   stream.range_bytes -= bytes_of(watcher.selection.keys);
   stream.watchers.erase(watcher.id);
   PLUMB_ASSERT(!stream.watchers.empty() || stream.range_bytes == 0);

@@ -75,13 +75,15 @@ class Watches {
   struct Options {
     std::size_t shared_bytes = 16 << 20;   // of events in memory
     std::size_t response_bytes = 1 << 20;  // of events, unless one revision has more
-    std::size_t stream_bytes = 4 << 20;    // of the ranges of a stream's watchers
+    std::size_t stream_bytes = SIZE_MAX;   // of the ranges of a stream's watchers
   };
   // Unsent answers of a stream, beyond which its shell reads no further requests.
   static constexpr std::size_t kAnswersMax = 1000;
 
   // `revision` is that of the store.
   Watches(const Options& options, Revision revision);
+  // Further watchers are refused when all together take about this much memory.
+  void limit_memory(std::size_t bytes) { memory_max_ = bytes; }
 
   // The store. The events of one revision, in their order.
   void changed(std::vector<Event> events);
@@ -182,6 +184,8 @@ class Watches {
   std::vector<StreamId> woken_;
   std::set<StreamId> held_back_;  // their answer about progress waits for a later revision
   std::set<std::pair<Revision, Number>> endings_;  // by Watcher::last, until the store has that
+  std::size_t memory_ = 0;                         // of all watchers
+  std::size_t memory_max_ = SIZE_MAX;
   Number last_watcher_ = 0;
   StreamId last_stream_;
 };

@@ -156,6 +156,39 @@ class EtcdAccounts : public ::testing::Test {
   Metadata ann_;
 };
 
+TEST_F(EtcdAccounts, FiveHundredLoginsAtOnceAreServed) {
+  enable();
+  int served = 0;
+  cluster_.run_client([&](Yield& yield, World& world) {
+    http2::Client client(world, cluster_.server(follower_).address);
+    std::vector<http2::ClientCall> calls;
+    for (int i = 0; i < 500; ++i) {
+      calls.push_back(client.begin(yield, "/etcdserverpb.Auth/Authenticate"));
+      calls.back().write(yield, credentials("ann", "password of ann").SerializeAsString());
+    }
+    for (http2::ClientCall& one : calls) served += one.wait_for_status(yield).ok() ? 1 : 0;
+  });
+  EXPECT_EQ(served, 500);
+}
+
+TEST_F(EtcdAccounts, MessagesOfAStreamCountAsUseOfItsToken) {
+  enable();
+  for (const std::string method : {"Lease/LeaseKeepAlive", "Watch/Watch"}) {
+    const Metadata token = sign_in("ann");
+    cluster_.run_client([&](Yield& yield, World& world) {
+      http2::Client client(world, cluster_.server(follower_).address);
+      http2::ClientCall stream =
+          client.begin(yield, "/etcdserverpb." + method, {.metadata = token});
+      for (int i = 0; i < 5; ++i) {
+        stream.write(yield, {});
+        world.tasks.sleep_until(yield, world.clock.now() + seconds(5));
+      }
+    });
+    EXPECT_EQ(code_of("KV/Range", range("a"), token), GrpcCode::kOk) << method;
+    EXPECT_EQ(code_of("KV/Range", range("a"), root_), GrpcCode::kUnauthenticated);
+  }
+}
+
 TEST_F(EtcdAccounts, EachPartOfARequestNeedsItsPermission) {
   enable();
   EXPECT_EQ(code_of("KV/Range", range("a", "c"), ann_), GrpcCode::kOk);

@@ -307,6 +307,7 @@ void ReplicaProcess::read_peers_again() {
 Result<bool> ReplicaProcess::serve() {
   ::signal(SIGPIPE, SIG_IGN);
   if (const Status started = member_.start(); !started) return started.error();
+  if (settings_.release_backup) settings_.release_backup();
   std::vector<int> signals{SIGTERM, SIGINT};
   // Else it ends the process, as it does everywhere.
   if (!settings_.peers_file.empty() || settings_.tls.has_files()) signals.push_back(SIGHUP);

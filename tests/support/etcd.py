@@ -76,11 +76,14 @@ class Etcd(Cluster):
         if self.kind != "etcd":
             self.start(flags=(f"--restore={file}", *flags))
             return
+        self.restore_directories(file, *flags)
+        self.start()
+
+    def restore_directories(self, file, *flags):
         for member in self:
             done = self.run(UTILITY, "snapshot", "restore", file, f"--data-dir={member.data}",
                             *member.first_flags(), *flags)
             assert done.returncode == 0, done.stderr
-        self.start()
 
     def found(self):
         """Starts all members, and makes the first one lead."""

@@ -69,7 +69,10 @@ Result<CheckedBackup> check_backup(machine::Snapshot& backup) {
   const bool has_hash = tail == FileHash::kBytes;
   if (!has_hash && (tail != 0 || !is_bolt)) return incomplete(backup);
   FileHash hash;
-  const Result<Bytes> stated = hash_up_to(backup, backup.bytes() - tail, hash);
+  const Bytes content = backup.content_hash();
+  if (!content.empty()) hash.add(content);
+  const Result<Bytes> stated =
+      content.empty() ? hash_up_to(backup, backup.bytes() - tail, hash) : content;
   if (!stated) return stated.error();
   if (has_hash && *stated != hash.value()) {
     return Error{Errc::kInvalid,
@@ -81,7 +84,7 @@ Result<CheckedBackup> check_backup(machine::Snapshot& backup) {
   if (!is_bolt) return checked;
   Result<bolt::Reader> file = bolt::Reader::open(backup);
   if (!file) return file.error();
-  if (!has_hash && etcd_file::time_in(file->note())) return incomplete(backup);
+  if (!has_hash && content.empty() && etcd_file::time_in(file->note())) return incomplete(backup);
   checked.file = std::move(*file);
   return checked;
 }

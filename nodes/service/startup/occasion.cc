@@ -23,6 +23,7 @@ constexpr int kElectionsForCallers = 6;
 constexpr Duration kLookAtCallersEvery = milliseconds(20);
 
 Result<std::uint64_t> hash_backup(machine::Snapshot& backup) {
+  if (const Bytes content = backup.content_hash(); !content.empty()) return hash_bytes(content) | 1;
   std::uint64_t hash = 0;
   for (std::uint64_t at = 0; at < backup.bytes();) {
     const Result<Bytes> piece = backup.read(Yield::never(), at, kHashedAtOnce);

@@ -2,6 +2,7 @@
 
 #include <any>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -43,6 +44,7 @@ struct ReplicaSettings {
   controller::Options controller;
   console::Options console;
   std::shared_ptr<machine::Snapshot> backup;  // from which a new store starts, if any
+  std::function<void()> release_backup;       // called when the store no longer needs it
   std::string discovery_api_key;
   std::optional<Naming> naming;             // of a member that etcd's flags describe
   std::vector<std::string> without_effect;  // flags that were given

@@ -178,6 +178,36 @@ class Move(unittest.TestCase):
         copy.call("lease/revoke", ID=7)
         self.assertNotIn("kvs", copy.call("kv/range", key=b"k"))
 
+    def test_members_import_the_directories_that_etcd_has_restored(self):
+        for kind in THEIRS, OURS:
+            member, store = self.start(kind)
+            write_history(store, random.Random(4), 30)
+            keys = store.call("kv/range", **ALL_KEYS)["kvs"]
+            cluster = self.prepare(OURS, NODES)
+            cluster.restore_directories(self.save(member))
+            for one in cluster:  # as in etcd's manual, only the directories name the members
+                one.first_flags = lambda one=one: [f"--name={one.name}"]
+            cluster.start(1, 2)
+            cluster.start(3)
+            self.assertEqual(Gateway(cluster[3].address).call("kv/range", **ALL_KEYS)["kvs"], keys)
+            Gateway(cluster[1].address).call("kv/put", key=b"later")
+            cluster.kill()
+            cluster.start()
+            self.assertIn("kvs", Gateway(cluster[3].address).call("kv/range", key=b"later"))
+            cluster.kill()
+            (cluster[1].data / "member.imported").rename(cluster[1].data / "member")
+            self.assertIn("has a store", cluster[1].execute(*cluster[1].command()).await_exit(2))
+
+    def test_a_restored_directory_is_refused_for_other_members_or_after_etcd_has_run(self):
+        cluster = self.prepare(THEIRS)
+        cluster.restore_directories(self.save(self.start(THEIRS)[0]))
+        member = cluster[1]
+        words = Node.command(member, kind=OURS, scheme="http")
+        two = f"--initial-cluster=default=http://{member.peer},b=http://{cluster.peer(2)}"
+        self.assertIn("was restored for the members", member.execute(*words, two).await_exit(2))
+        member.start().kill()
+        self.assertIn("the files of etcd itself", member.execute(*words).await_exit(2))
+
     def test_a_damaged_file_is_refused_and_leaves_no_key(self):
         member, store = self.start(THEIRS)
         last = write_history(store, random.Random(3), 30)

@@ -16,6 +16,7 @@
 #include "real/process/node_flags.h"
 #include "real/process/stores/etcd/membership_file.h"
 #include "real/process/stores/etcd/named_member.h"
+#include "real/process/stores/etcd/restored_directory.h"
 
 namespace plumbline::process {
 namespace {
@@ -200,8 +201,12 @@ Result<Naming> name_member(const CLI::App& command, const EtcdFlags& etcd,
     if (const Status same = check_restart(command, etcd, data, *stored); !same) return same.error();
     return Naming{.membership = *stored, .other_urls = {}};
   }
-  if (const Status own = check_is_not_of_etcd(data); !own) return own.error();
   const bool joins = command.count("--join-to") != 0;
+  if (!joins && is_restored_by_etcd(data)) {
+    const Result<EtcdFlags> restored = with_restored_members(etcd, data);
+    return restored ? name_new_member(*restored, joins) : restored.error();
+  }
+  if (const Status own = check_is_not_of_etcd(data); !own) return own.error();
   const auto view = real::DirectoryView::open(data, log::read_owner);
   if (!view && view.error().code == Errc::kNotFound) return name_new_member(etcd, joins);
   const auto found = view ? directory::read_contents(view->place()) : view.error();

@@ -12,6 +12,7 @@
 #include "real/process/stores/etcd/feature_gates.h"
 #include "real/process/stores/etcd/go_flags.h"
 #include "real/process/stores/etcd/kind.h"
+#include "real/process/stores/etcd/restored_directory.h"
 
 namespace plumbline::process {
 namespace {
@@ -176,6 +177,8 @@ Result<ReplicaSettings> with_maintenance(Result<ReplicaSettings> settings,
     return with_backup_for_one(std::move(settings), flags.restore);
   if (done && flags.restore && !is_left_over(*flags.restore, settings->data))
     done = set_snapshot(*flags.restore, *settings);
+  if (done && !settings->backup && settings->naming && is_restored_by_etcd(settings->data))
+    done = import_restored_directory(*settings);
   return done ? settings : done.error();
 }
 

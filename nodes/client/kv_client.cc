@@ -1,6 +1,5 @@
 #include "nodes/client/kv_client.h"
 
-#include <algorithm>
 #include "network/wire/frame.h"
 #include "nodes/base/retry.h"
 
@@ -187,12 +186,7 @@ Outcome KvClient::attempt_until(Yield& yield, wire::ClientRequest request, bool 
     if (channel_ == nullptr)
       channel_ = std::make_unique<Channel>(world_, options_.servers[current_]);
     request.set_store(pin_.required_at(current_));
-    const Duration wait = limit - world_.clock.now();
-    route_.prepare(request, wait);
-    if (options_.sends_timeout && request.forward_ms() == 0) {
-      request.set_forward_ms(static_cast<std::uint32_t>(
-          std::clamp<std::int64_t>(wait.ns / milliseconds(1).ns, 1, UINT32_MAX)));
-    }
+    route_.prepare(request, limit - world_.clock.now());
     Attempt attempt = channel_->call(yield, request, limit);
     follow_store(request, attempt);
     const Retry::Verdict verdict = verdict_on(attempt);

@@ -63,9 +63,6 @@ struct Options {
   std::string token;
   // The identity of the store. Zero: the servers decide, as StorePin describes.
   std::uint64_t store = 0;
-  // Requests name their timeout, and an overloaded server answers just before it. Otherwise each
-  // timeout costs new connections, which can keep the servers overloaded.
-  bool sends_timeout = false;
 };
 
 // A client of a replicated store. It handles one operation at a time. Each operation ends by its

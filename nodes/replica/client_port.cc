@@ -1,7 +1,6 @@
 #include "nodes/replica/client_port.h"
 
 #include <algorithm>
-#include <functional>
 #include <optional>
 #include <utility>
 
@@ -143,19 +142,6 @@ void run_request(const std::shared_ptr<const KeyRequest>& request, Room room = n
   request->group->read(request->read, request->from_here, std::move(done));
 }
 
-// Drops the command a little before its client gives up, so that the client keeps its connection.
-void enter_within(World& world, WriteWindow& window, std::size_t bytes, Duration timeout,
-                  UniqueFunction<void(WriteWindow::Pass)> begin) {
-  const Cancellation late = Cancellation::make();
-  const TimerId timer =
-      world.tasks.call_at(world.clock.now() + timeout * 3 / 4, [late] { late.cancel(); });
-  window.enter(late, bytes,
-               [&world, timer, begin = std::move(begin)](WriteWindow::Pass pass) mutable {
-                 world.tasks.cancel_timer(timer);
-                 begin(std::move(pass));
-               });
-}
-
 }  // namespace
 
 void ClientPort::start() {
@@ -232,16 +218,12 @@ void ClientPort::handle(const std::shared_ptr<Connection>& client, BytesView byt
   // A forwarded command has passed the window of its first node.
   if (!request.has_command() || request.is_forwarded())
     return execute(client, group, request, client->room_of_request());
-  const Duration timeout = milliseconds(request.forward_ms());
   auto begin = [this, group, request = std::move(request), room = client->room_of_request()](
                    const std::shared_ptr<Connection>& same, WriteWindow::Pass pass) mutable {
-    // After a refusal, a client would send the command to the next server at once.
-    if (!pass) return same->reply(to_wire(request.id(), {.how = Ended::kUnknown}));
+    if (!pass) return same->reply(to_wire(request.id(), {.how = Ended::kOverloaded}));
     execute(same, group, request, std::move(room), std::move(pass));
   };
-  if (timeout == Duration())
-    return Connection::enter(client, window_, bytes.size(), std::move(begin));
-  enter_within(world_, window_, bytes.size(), timeout, std::bind_front(std::move(begin), client));
+  Connection::enter(client, window_, bytes.size(), std::move(begin));
 }
 
 // The machine decides again on each command. But it never sees a change of members or of the

@@ -52,7 +52,7 @@ struct Cluster {
 };
 
 Ask map_client(Cluster& cluster, std::size_t /*number*/) {
-  client::Options options{.attempt_timeout = kTimeout, .sends_timeout = true};
+  client::Options options{.attempt_timeout = kTimeout};
   for (const Address& server : cluster.servers.addresses())
     options.servers.push_back({NodeId(options.servers.size() + 1), server});
   return [client = std::make_shared<client::KvClient>(cluster.world, options)](

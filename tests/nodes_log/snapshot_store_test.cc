@@ -254,6 +254,16 @@ TEST_F(Snapshots, OlderOnesGoOnlyForANewerOneThatIsGood) {
 }
 
 // What a failed sync dropped is not found in the cache by whoever resumes.
+TEST_F(Snapshots, OnlyTheLastReceivedPartStays) {
+  MemoryDisk disk;
+  SnapshotStore store = open_store(disk);
+  for (const std::uint64_t index : {2, 3, 2}) {
+    const auto writer = store.resume(now(), header_of(index, 3 * kSnapshotChunkBytes));
+    EXPECT_EQ((*writer)->bytes(), 0U);
+    ASSERT_TRUE(write_chunks(**writer, kSnapshotChunkBytes));
+  }
+}
+
 TEST_F(Snapshots, AFailedSyncIsNotResumed) {
   MemoryDisk disk;
   SnapshotStore store = open_store(disk);

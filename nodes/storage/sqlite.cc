@@ -142,6 +142,7 @@ void Sqlite::run(const char* sql, std::initializer_list<SqlValue> values, const 
 void Sqlite::stop_on(const Cancellation& cancellation) {
   constexpr int kInstructionsPerSlice = 200;
   cancellation_ = cancellation;
+  if (!cancellation.has_client()) return;
   sqlite3_progress_handler(
       database_.get(), kInstructionsPerSlice,
       [](void* asked) { return static_cast<Cancellation*>(asked)->is_cancelled() ? 1 : 0; },

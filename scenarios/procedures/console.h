@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -15,6 +16,7 @@ struct Overview {
   diagnosis::Diagnosis diagnosis;
   Machine* best = nullptr;  // the leader, or the member that knows most
   std::set<NodeId> members;
+  std::map<NodeId, decltype(diagnosis::Report::progress)> progress;  // by machine
   bool exits_with_0 = false;
   bool is_changing = false;  // its members or partitions
 

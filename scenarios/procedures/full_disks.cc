@@ -12,7 +12,6 @@
 #include "nodes/base/json/json.h"
 #include "nodes/client/channel.h"
 #include "nodes/partition/client/connections.h"
-#include "nodes/replica/replica.h"
 #include "scenarios/procedures/advisee.h"
 
 namespace plumbline::procedures {
@@ -215,12 +214,10 @@ class FullDisks {
   // Clients go on writing, which must not use up the reserves of the nodes that are still small.
   void replace_disks() {
     // As the manual says, a node that lags comes first.
-    const auto end_of_log = [this](const Machine* one) {
-      const auto* const member = replica::replica_in(site_.simulation.node(one->id));
-      return member && member->core() ? member->core()->last_index() : LogIndex();
-    };
     for (std::vector<Machine*> small = smallest_first(); !small.empty();) {
-      const auto next = std::ranges::min_element(small, {}, end_of_log);
+      Overview overview = console_.status();
+      const auto next = std::ranges::min_element(
+          small, {}, [&](const Machine* one) { return overview.progress[one->id]; });
       start_empty(**next, kLargeDiskFactor * small_bytes_);
       small.erase(next);
       fill();

@@ -37,7 +37,7 @@ Overview Console::status() {
     if (!site.is_up(machine) || &machine == site.discovery || machine.is_staging) continue;
     if (auto report = ask_report(machine, overview.is_changing)) {
       report->is_named = chosen == 0 || report->store == chosen;
-      overview.progress[machine.id] = report->progress;
+      overview.last_index[machine.id] = std::get<2>(report->progress);
       reports.push_back(std::move(*report));
       answering.push_back(&machine);
     }

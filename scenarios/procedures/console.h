@@ -16,7 +16,7 @@ struct Overview {
   diagnosis::Diagnosis diagnosis;
   Machine* best = nullptr;  // the leader, or the member that knows most
   std::set<NodeId> members;
-  std::map<NodeId, decltype(diagnosis::Report::progress)> progress;  // by machine
+  std::map<NodeId, std::uint64_t> last_index;  // by machine
   bool exits_with_0 = false;
   bool is_changing = false;  // its members or partitions
 

@@ -217,7 +217,7 @@ class FullDisks {
     for (std::vector<Machine*> small = smallest_first(); !small.empty();) {
       Overview overview = console_.status();
       const auto next = std::ranges::min_element(
-          small, {}, [&](const Machine* one) { return overview.progress[one->id]; });
+          small, {}, [&](const Machine* one) { return overview.last_index[one->id]; });
       start_empty(**next, kLargeDiskFactor * small_bytes_);
       small.erase(next);
       fill();

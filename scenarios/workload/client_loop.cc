@@ -1,5 +1,7 @@
 #include "scenarios/workload/client_loop.h"
 
+#include <algorithm>
+
 namespace plumbline::scenarios {
 namespace {
 
@@ -7,6 +9,7 @@ constexpr Duration kPollFaultsOver = milliseconds(100);
 // In peace a client that was held up does not catch up on everything: a few operations show that
 // all is well again.
 constexpr int kOperationsInPeace = 3;
+constexpr Duration kPauseInPeaceMax = seconds(1);
 constexpr Duration kDrawFor = seconds(1);
 constexpr std::int64_t kValuesPerClient = 1'000'000;
 
@@ -78,6 +81,9 @@ void ClientLoop::run(Yield& yield, Pace pace) {
         context_.random.between(key_for("workload.think", n), milliseconds(slot.spec.think_ms.low),
                                 milliseconds(slot.spec.think_ms.high));
     next = (pace == Pace::kSchedule ? next : world.clock.now()) + think;
+    // The quiet time is for the system's recovery, so a client must not spend it on pauses.
+    if (context_.faults_over && context_.scenario.strict)
+      next = std::min(next, world.clock.now() + kPauseInPeaceMax);
     world.tasks.sleep_until(yield, next);
     run_operation(yield, n);
   }

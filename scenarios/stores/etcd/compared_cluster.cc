@@ -9,6 +9,7 @@
 #include "scenarios/stores/etcd/workloads/snapshots_workload.h"
 #include "scenarios/stores/etcd/workloads/workloads.h"
 #include "scenarios/stores/raft/replica_of.h"
+#include "sim/disk_state.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -49,7 +50,12 @@ std::unique_ptr<Node> ComparedCluster::make_node(World& world) {
   const bool is_late = now() >= TrueTime() + milliseconds(scenario().duration_ms / 2);
   const bool may_forge = scenario().option("forgery") != 0 && scenario().option("engine") != 0;
   if (may_forge && is_late && world.self == kForgedNode && !is_forged_) {
+    // The limit of a fault is for the node, and not for the forger.
+    const bool is_limited = has_limited_disk(kForgedNode);
+    if (is_limited) simulation().set_disk_capacity(kForgedNode, UINT64_MAX);
     forge_lease(world);
+    if (is_limited)
+      simulation().set_disk_capacity(kForgedNode, simulation().disk(kForgedNode).reserved());
     is_forged_ = true;
     snapshots_ = snapshots_installed(simulation());
   }

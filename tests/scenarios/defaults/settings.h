@@ -90,7 +90,7 @@ class Settings {
                settle_time, round)
   PLUMB_FIELDS(partition::Options, split_at, policy, stages, replicas, gateway, token, queue_max,
                data_rate, control_rate, patience, functions, stage_kinds, make_store, on_apply,
-               origins, proxy_time, has_planner, planner, zone, free_bytes)
+               origins, proxy_time, has_planner, planner, zone, free_bytes, on_plan)
   PLUMB_FIELDS(quorum::Quorums, read, write)
   PLUMB_FIELDS(ring::Options, self, addresses, founders, book, replaces, copies, quorums, points,
                hash, merger, timeout, tombstone_ttl, interval, page_bytes, requests_max,

@@ -71,6 +71,8 @@ TEST(Swarm, TwoThousandDrawsAreGoodScenarioFiles) {
 
 TEST(Swarm, RangesAreFixedWithinTheirBoundsAndSpreadsStayWithin) {
   Scenario scenario = suite("default/general");
+  // A workload that is off would change the paths of the later ones.
+  for (WorkloadSpec& workload : scenario.workloads) workload.on_ppm = 1'000'000;
   std::map<std::string, Range> allowed;
   for_each_range(scenario,
                  [&](const std::string& path, Range& range, Drawn) { allowed[path] = range; });
@@ -197,7 +199,8 @@ TEST(Swarm, FaultsEndBeforeTheQuietTimeAndIdsAreUnique) {
       EXPECT_LE(static_cast<std::int64_t>(one.faults.size()),
                 static_cast<std::int64_t>(scenario.faults.size()) + scenario.swarm->count.high +
                     scenario.swarm->moments.value_or(kDefaultMoments).high +
-                    scenario.swarm->stay.high + single_damages);
+                    scenario.swarm->stay.high + single_damages +
+                    (scenario.swarm->extras_ppm ? 2 : 0));
       EXPECT_TRUE(std::is_sorted(one.faults.begin(), one.faults.end(),
                                  [](const Fault& a, const Fault& b) { return a.at < b.at; }));
     }
@@ -390,6 +393,7 @@ TEST(Swarm, NoKillOfANodeThatAnotherKillHoldsDown) {
   scenario.swarm->kinds = {FaultKind::kKill, FaultKind::kPause, FaultKind::kKillAll};
   scenario.swarm->count = 30;
   scenario.swarm->moments = 0;
+  scenario.swarm->extras_ppm.reset();
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
     std::map<std::uint32_t, Duration> down_until;
     for (const Fault& fault : drawn(scenario, seed).faults) {

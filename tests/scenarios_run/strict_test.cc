@@ -187,7 +187,7 @@ TEST_F(StrictRuns, AClientRestartsToRepeatWhatItSendsOnlyAtItsStart) {
   system.workloads.front().make_client = [](ClientContext context) {
     return std::make_unique<GreetingClient>(context);
   };
-  EXPECT_EQ(result().verdict, RunVerdict::kPass);
+  EXPECT_TRUE(result().skipped.contains("the last round lacks hello"));
   system.repeats_choices = true;
   EXPECT_THAT(result().sentence, HasSubstr("sent hello to n1"));
 }

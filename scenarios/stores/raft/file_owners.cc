@@ -36,6 +36,13 @@ bool was_interrupted(const SimCluster& cluster, NodeId node) {
          cluster.disk_was_damaged(node) || may_have_been_full(cluster, node);
 }
 
+// Exports, and what a node has quarantined. A ring then goes on in its next folder of copies.
+bool is_for_operator(const sim::DiskState& disk, const std::string& path) {
+  const std::string copies = "copies-";
+  if (!path.starts_with(copies)) return has_any_of(path, {"exports/", "aside/"});
+  return disk.names().contains(copies + std::to_string(std::stoul(path.substr(copies.size())) + 1));
+}
+
 // The number of a segment may end with "r".
 std::string form_of_path(std::string_view path) {
   std::string form;
@@ -132,8 +139,7 @@ Finding find_unowned_file(SimCluster& cluster, NodeId node) {
   if (std::ranges::any_of(cluster.scenario().faults, &Fault::stays)) return {};
   std::map<std::pair<std::string, std::string>, Paths> by_folder_and_form;
   for (const auto& [path, name] : cluster.simulation().disk(node).names()) {
-    // Only an operator removes these.
-    if (name.is_directory() || has_any_of(path, {"exports/", "aside/"})) continue;
+    if (name.is_directory() || is_for_operator(cluster.simulation().disk(node), path)) continue;
     const std::size_t top = path.find('/') + 1;
     by_folder_and_form[{path.substr(0, top), form_of_path(path.substr(top))}].push_back(path);
   }

@@ -6,6 +6,7 @@
 #include "nodes/base/little_endian.h"
 #include "nodes/base/marks.h"
 #include "nodes/base/parse_number.h"
+#include "nodes/fiber/fiber.h"
 #include "nodes/log/log.h"
 #include "nodes/log/segment.h"
 #include "nodes/ring/codec.h"

@@ -17,7 +17,29 @@ void Ledger::end(const void* handle, TrueTime now, marks::Answer answer, std::st
   Request& request = requests_[found.mapped()];
   request.ended = now;
   request.answer = answer;
-  if (answer != marks::Answer::kServed) request.detail = detail.substr(0, kDetailBytes);
+  if (answer == marks::Answer::kServed) return;
+  request.detail = detail.substr(0, kDetailBytes);
+  if (answer == marks::Answer::kNone) return;
+  for (const auto& [text, reasons] : reasons_) {
+    if (detail.find(text) != std::string_view::npos)
+      request.reasons.insert(reasons.begin(), reasons.end());
+  }
+}
+
+void Ledger::give_reason(const void* handle, Why why) {
+  const auto found = open_.find(std::bit_cast<std::uintptr_t>(handle));
+  if (found != open_.end()) requests_[found->second].reasons.insert(why);
+}
+
+void Ledger::note_reason(Why why, std::string_view text) {
+  if (!first_client_ || text.empty()) return;
+  auto known = reasons_.find(text);
+  if (known == reasons_.end()) known = reasons_.try_emplace(std::string(text)).first;
+  known->second.insert(why);
+}
+
+void Ledger::begin_job(Job job) {
+  if (first_client_) jobs_.push_back(std::move(job));
 }
 
 void Ledger::note_end_of(NodeId client, TrueTime now) {

@@ -2,14 +2,18 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "nodes/base/ids.h"
 #include "nodes/base/ledger_marks.h"
 #include "nodes/base/time.h"
+#include "nodes/base/why.h"
 
 namespace plumbline::sim {
 
@@ -24,10 +28,17 @@ struct Request {
   TrueTime began;
   TrueTime ended = TrueTime::never();
   marks::Answer answer = marks::Answer::kNone;
-  std::string detail = {};  // of a failure
+  std::string detail = {};     // of a failure
+  std::set<Why> reasons = {};  // that the server or the client has given for it
 };
 
-// Keeps the requests that nodes/base/ledger_marks.h reports.
+struct Job {
+  NodeId node;
+  std::string name;
+  Why why;
+};
+
+// Keeps the requests and jobs that nodes/base/ledger_marks.h and why.h report.
 class Ledger {
  public:
   // Without this call, it keeps none.
@@ -36,14 +47,23 @@ class Ledger {
 
   void begin(const void* handle, Request request);
   void end(const void* handle, TrueTime now, marks::Answer answer, std::string_view detail);
+  void give_reason(const void* handle, Why why);
+  // From now on, a request that fails with this text has this reason.
+  void note_reason(Why why, std::string_view text);
   // Its open requests end without an answer. Others may get their addresses.
   void note_end_of(NodeId client, TrueTime now);
   // In the order of their beginnings.
   const std::vector<Request>& requests() const { return requests_; }
 
+  void begin_job(Job job);
+  // Those that have begun since the last call.
+  std::vector<Job> take_jobs() { return std::exchange(jobs_, {}); }
+
  private:
   NodeId first_client_;
   std::vector<Request> requests_;
+  std::vector<Job> jobs_;
+  std::map<std::string, std::set<Why>, std::less<>> reasons_;  // by their texts
   std::map<std::uintptr_t, std::size_t> open_;  // their order varies, and must not matter
 };
 

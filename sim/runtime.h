@@ -73,6 +73,7 @@ class Runtime final : private Clock,
   void name_call(std::string_view host, std::string_view kind);
   void begin_request(const void* request, std::string_view host, std::string_view form);
   void end_request(const void* request, marks::Answer answer, std::string_view detail);
+  Ledger& ledger() { return engine_.ledger; }
   marks::Holding hold(std::string_view name);
   Holdings holdings() const;
   // The next random number for rand() and its relatives.

@@ -4,6 +4,7 @@
 
 #include "nodes/base/assert.h"
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 #include "sim/engine.h"
 #include "sim/machine.h"
 #include "sim/runtime.h"
@@ -136,6 +137,19 @@ void begin_request(const void* request, std::string_view host, std::string_view 
 
 void end_request(const void* request, Answer answer, std::string_view detail) {
   if (simulated) running_machine->runtime->end_request(request, answer, detail);
+}
+
+void note_reason(Why why, std::string_view text) {
+  if (simulated) running_machine->runtime->ledger().note_reason(why, text);
+}
+
+void give_reason(const void* request, Why why) {
+  if (simulated) running_machine->runtime->ledger().give_reason(request, why);
+}
+
+void begin_job(std::string_view name, Why why) {
+  if (simulated && running_machine->up())
+    running_machine->runtime->ledger().begin_job({running_machine->id, std::string(name), why});
 }
 
 Holding hold(std::string_view name) {

@@ -11,6 +11,7 @@
 #include "nodes/base/ledger_marks.h"
 #include "nodes/base/marks.h"
 #include "nodes/base/parse_number.h"
+#include "nodes/base/why.h"
 #include "nodes/world/address.h"
 #include "nodes/world/time_limit.h"
 
@@ -81,6 +82,9 @@ void mark_end(const Client* client, int status, const Bytes& body) {
   // 501 and 505 answer a request that the server does not know.
   const bool has_failed = status == 429 || (status >= 500 && status != 501 && status != 505);
   if (status < 400) return marks::end_request(client, marks::Answer::kServed);
+  if (status == 401 || status == 403) marks::give_reason(client, why::kDenied);
+  if (status == 404) marks::give_reason(client, why::kNotFound);
+  if (status == 410 || status == 412) marks::give_reason(client, why::kOutdated);
   marks::end_request(client, has_failed ? marks::Answer::kFailed : marks::Answer::kDeclined,
                      std::to_string(status) + " " + body);
 }
@@ -186,7 +190,9 @@ Reply Client::ask(Yield& yield, const Request& request, Instant deadline) {
   if (marks::are_read()) marks::begin_request(this, server_.host, form_of(request));
   if (!connect(yield, deadline)) {
     std::string problem = std::move(connection_->problem);
-    if (problem.empty()) problem = "no connection to " + text_of(server_) + " in time";
+    marks::give_reason(this, why::kUnreachable);
+    if (problem.empty())
+      problem = because(why::kLate, "no connection to " + text_of(server_) + " in time");
     return fail(std::move(reply), std::move(problem));
   }
   reply.fate = Reply::Fate::kSilent;
@@ -196,8 +202,9 @@ Reply Client::ask(Yield& yield, const Request& request, Instant deadline) {
     const TimeLimit limit(world_.tasks, deadline, *connection_->stream);
     if (!connection_->stream->write(yield, encode(request, server_))) {
       const bool is_late = world_.clock.now() >= deadline;
-      return fail(std::move(reply),
-                  is_late ? "the request was not sent in time" : "the connection has broken");
+      return fail(std::move(reply), is_late
+                                        ? because(why::kLate, "the request was not sent in time")
+                                        : because(why::kDisconnected, "the connection has broken"));
     }
   }
   return read_head(yield, deadline);
@@ -212,8 +219,9 @@ Reply Client::read_head(Yield& yield, Instant deadline) {
     if (size == 0) {
       if (received.size() >= room) return fail(std::move(reply), "endless headers");
       if (wait_for_bytes(yield, deadline)) continue;
-      return fail(std::move(reply),
-                  connection_->ended ? connection_->problem : "no answer in time");
+      return fail(std::move(reply), connection_->ended
+                                        ? because(why::kDisconnected, connection_->problem)
+                                        : because(why::kLate, "no answer in time"));
     }
     if (!parse_reply_head(BytesView(received).substr(0, size), reply))
       return fail(std::move(reply), "the answer is no HTTP/1.1");
@@ -228,7 +236,7 @@ Reply Client::call(Yield& yield, const Request& request, Instant deadline) {
   if (reply.status == 0) return reply;
   if (!expect_body(request, reply, limits_, connection_->body) ||
       !read_body(yield, reply, deadline)) {
-    return fail(std::move(reply), "the answer is incomplete");
+    return fail(std::move(reply), because(why::kCutOff, "the answer is incomplete"));
   }
   mark_end(this, reply.status, reply.body);
   if (lists(reply.headers, "connection", "close")) drop();

@@ -5,6 +5,7 @@
 #include "network/http2/connection.h"
 #include "nodes/base/ledger_marks.h"
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 
 namespace plumbline::http2 {
 namespace {
@@ -44,6 +45,9 @@ void mark_end(const void* call, const GrpcStatus& status) {
                                     kUnimplemented, kInternal,         kUnavailable,
                                     kDataLoss};
   const bool has_failed = std::ranges::count(kFailures, status.code) != 0;
+  if (status.code == kUnauthenticated || status.code == kPermissionDenied)
+    marks::give_reason(call, why::kDenied);
+  if (status.code == kNotFound) marks::give_reason(call, why::kNotFound);
   marks::end_request(call,
                      status.ok()  ? marks::Answer::kServed
                      : has_failed ? marks::Answer::kFailed
@@ -77,7 +81,8 @@ void ClientCall::finish_writing() {
 
 void ClientCall::cancel() {
   if (over()) return;
-  connection_->session().abort(state_->id, {GrpcCode::kCancelled, "the caller has cancelled"});
+  connection_->session().abort(
+      state_->id, {GrpcCode::kCancelled, because(why::kByModel, "the caller has cancelled")});
   connection_->update();
 }
 
@@ -117,7 +122,7 @@ std::shared_ptr<Connection> Client::connect(Yield& yield, Instant deadline, std:
   }
   const std::shared_ptr<Attempt> attempt = attempt_;
   if (!attempt->ended.wait_until(yield, world_.tasks, deadline)) {
-    problem = "no connection within the call's time limit";
+    problem = because(why::kLate, "no connection within the call's time limit");
     return nullptr;
   }
   problem = attempt->problem;
@@ -145,6 +150,7 @@ ClientCall Client::begin(Yield& yield, const std::string& method, const CallOpti
     return call;
   }
   if (problem.empty()) problem = "the connection has ended";
+  marks::give_reason(&problem, connection == nullptr ? why::kUnreachable : why::kDisconnected);
   marks::end_request(&problem, marks::Answer::kFailed, problem);
   return ClientCall(GrpcStatus{GrpcCode::kUnavailable, std::move(problem)});
 }

@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "nodes/base/why.h"
 #include "nodes/world/stream_origin.h"
 
 namespace plumbline::http2 {
@@ -113,7 +114,7 @@ void Connection::probe_after(Duration pause) {
 }
 
 void Connection::lose() {
-  session_.lose({GrpcCode::kUnavailable, "the connection has broken"});
+  session_.lose({GrpcCode::kUnavailable, because(why::kDisconnected, "the connection has broken")});
   update();
 }
 
@@ -159,7 +160,7 @@ void Connection::close() {
   closing_ = true;
   // It may be set for the deadline of a call, which a client can put hours ahead.
   if (timer_) world_.tasks.cancel_timer(std::exchange(timer_, {}));
-  session_.lose({GrpcCode::kUnavailable, "the connection has ended"});
+  session_.lose({GrpcCode::kUnavailable, because(why::kDisconnected, "the connection has ended")});
   world_.tasks.call_at(world_.clock.now() + kLinger, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->stream_->reset();
   });
@@ -245,7 +246,7 @@ void Connection::shut_down() {
   session_.shut_down();
   for (const auto& [id, state] : calls_) {
     if (!state->is_awaited) continue;
-    session_.abort(id, {GrpcCode::kUnavailable, "the server is stopping"});
+    session_.abort(id, {GrpcCode::kUnavailable, because(why::kStopping, "the server is stopping")});
   }
   update();
 }

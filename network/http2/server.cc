@@ -5,6 +5,7 @@
 #include "network/http2/connection.h"
 #include "nodes/base/assert.h"
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 
 namespace plumbline::http2 {
 namespace {
@@ -145,8 +146,9 @@ GrpcStatus Server::admit(ServerCall& call, const OfferedMethod* method) {
   const std::size_t most = memory_of(world_)->calls_max();
   if (method->open_calls < most) return {};
   world_.trace.reached(kCallRefused);
-  const std::string why = "has " + std::to_string(most) + " open calls of " + call.method() +
-                          ", which is its limit; end some, or raise --memory-mib-max";
+  const std::string why =
+      "has " + std::to_string(most) + " open calls of " + call.method() +
+      because(why::kCallLimit, ", which is its limit; end some, or raise --memory-mib-max");
   place->warn("refuses further calls: it " + why, world_.clock.now());
   return {GrpcCode::kResourceExhausted, "the server " + why};
 }

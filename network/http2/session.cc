@@ -6,6 +6,7 @@
 
 #include "network/http2/session_call.h"
 #include "nodes/base/assert.h"
+#include "nodes/base/why.h"
 
 namespace plumbline::http2 {
 namespace {
@@ -91,7 +92,8 @@ void Session::tick(Instant now) {
   if (now >= check_at_) check_stalls();
   while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
     abort(deadlines_.begin()->second,
-          {GrpcCode::kDeadlineExceeded, "the call has taken longer than its time limit"});
+          {GrpcCode::kDeadlineExceeded,
+           because(why::kLate, "the call has taken longer than its time limit")});
   }
   if (now >= headers_by_) {
     headers_by_ = Instant::never();
@@ -99,7 +101,8 @@ void Session::tick(Instant now) {
   }
   if (end_by_ && now >= *end_by_) broken_ = true;
   if (ping_answer_by_ && now >= *ping_answer_by_) {
-    lose({GrpcCode::kUnavailable, "the connection has broken: the peer does not answer"});
+    lose({GrpcCode::kUnavailable,
+          because(why::kDisconnected, "the connection has broken: the peer does not answer")});
   } else if (!ping_answer_by_ && now >= heard_ + limits_.silence) {
     // Servers object to the pings of a client without calls.
     const bool idle = side_ == Side::kClient && calls_.empty();
@@ -120,7 +123,8 @@ void Session::lose(const GrpcStatus& status) {
 }
 
 void Session::receive_end() {
-  const GrpcStatus status{GrpcCode::kUnavailable, "the peer has closed the connection"};
+  const GrpcStatus status{GrpcCode::kUnavailable,
+                          because(why::kDisconnected, "the peer has closed the connection")};
   if (side_ == Side::kClient) return lose(status);
   shut_down();
   for (const auto& [id, call] : calls_) {
@@ -145,7 +149,8 @@ void Session::end_connection(std::uint32_t error, std::string_view reason) {
   go_away(error, reason);
   nghttp2_session_terminate_session(session_, error);
   for (const auto& [id, call] : calls_) {
-    end(*call, {GrpcCode::kUnavailable, "the connection has ended: " + std::string(reason)});
+    end(*call, {GrpcCode::kUnavailable,
+                because(why::kDisconnected, "the connection has ended: ") + std::string(reason)});
   }
 }
 

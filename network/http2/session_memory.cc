@@ -3,14 +3,16 @@
 #include <utility>
 
 #include "network/http2/session_call.h"
+#include "nodes/base/why.h"
 #include "nodes/world/client_wait.h"
 
 namespace plumbline::http2 {
 
 GrpcStatus no_memory_for_request() {
   return {GrpcCode::kResourceExhausted,
-          "too many requests wait for the server's memory; send fewer at a time, "
-          "or raise --memory-mib-max"};
+          because(why::kMemoryFull,
+                  "too many requests wait for the server's memory; send fewer at a time, "
+                  "or raise --memory-mib-max")};
 }
 
 // Flow control cannot hold these bytes back, because each call begins with an open window. Nor can

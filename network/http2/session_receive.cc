@@ -5,6 +5,7 @@
 
 #include "network/http2/session_call.h"
 #include "nodes/base/assert.h"
+#include "nodes/base/why.h"
 
 namespace plumbline::http2 {
 namespace {
@@ -29,7 +30,8 @@ GrpcStatus status_of_http(std::string_view http) {
 
 GrpcStatus status_of_reset(std::uint32_t error) {
   const std::string message =
-      std::string("the server has reset the call: ") + nghttp2_http2_strerror(error);
+      because(why::kCutOff, std::string("the server has reset the call: ")) +
+      nghttp2_http2_strerror(error);
   switch (error) {
     case NGHTTP2_REFUSED_STREAM: return {GrpcCode::kUnavailable, message};
     case NGHTTP2_CANCEL: return {GrpcCode::kCancelled, message};

@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "nodes/base/percent.h"
+#include "nodes/base/why.h"
 
 namespace plumbline::http2 {
 namespace {
@@ -34,6 +35,10 @@ std::optional<std::int64_t> parse_number(std::string_view text) {
 }
 
 }  // namespace
+
+GrpcStatus malformed_request() {
+  return {GrpcCode::kInternal, because(why::kMalformed, "the request is no message of its method")};
+}
 
 Metadata to_metadata(const GrpcStatus& status) {
   Metadata metadata{{"grpc-status", std::to_string(static_cast<int>(status.code))}};

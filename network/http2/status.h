@@ -41,6 +41,9 @@ struct GrpcStatus {
   friend bool operator==(const GrpcStatus&, const GrpcStatus&) = default;
 };
 
+// For a request that is missing, or cannot be parsed.
+GrpcStatus malformed_request();
+
 // What stands beside the messages of a call, in the order of its arrival. Names are lower case.
 // Values are printable ASCII; those whose names end in "-bin" are bytes in Base64.
 using Metadata = std::vector<std::pair<std::string, std::string>>;

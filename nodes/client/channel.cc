@@ -6,6 +6,7 @@
 #include "network/wire/frame.h"
 #include "nodes/base/ledger_marks.h"
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 
 namespace plumbline::client {
 namespace {
@@ -33,6 +34,24 @@ marks::Answer class_of(const wire::ClientReply& reply) {
   return redirects ? marks::Answer::kNone : marks::Answer::kFailed;
 }
 
+// One result can stand for several reasons.
+std::vector<Why> reasons_of(wire::ClientReply::Result result) {
+  using Reply = wire::ClientReply;
+  switch (result) {
+    case Reply::NOT_LEADER:
+    case Reply::NOT_COMMITTED:
+    case Reply::TRANSFERRING: return {why::kNoLeader};
+    case Reply::NOT_READY: return {why::kNoLeader, why::kMembersChanging};
+    case Reply::NOT_CAUGHT_UP: return {why::kNoLeader, why::kLaggard};
+    case Reply::CHANGE_PENDING: return {why::kMembersChanging};
+    case Reply::OVERLOADED: return {why::kBacklog};
+    case Reply::NO_SPACE: return {why::kDiskFull};
+    case Reply::UNKNOWN: return {why::kUnknownOutcome};
+    case Reply::SESSION_UNKNOWN: return {why::kByModel};
+    default: return {};
+  }
+}
+
 }  // namespace
 
 void mark_request(const void* handle, const Server& server, const wire::ClientRequest& request) {
@@ -43,6 +62,7 @@ void mark_reply(const void* handle, const wire::ClientReply& reply) {
   if (!marks::are_read()) return;
   std::string answer = wire::ClientReply::Result_Name(reply.result());
   if (!reply.detail().empty()) answer += ": " + reply.detail();
+  for (const Why why : reasons_of(reply.result())) marks::give_reason(handle, why);
   marks::end_request(handle, class_of(reply), answer);
 }
 
@@ -117,8 +137,10 @@ Attempt Channel::call(Yield& yield, const wire::ClientRequest& request, Instant 
                       Instant connect_by) {
   mark_request(this, server_, request);
   if (!healthy() && !connect(yield, std::min(deadline, connect_by))) {
-    marks::end_request(this, marks::Answer::kFailed,
-                       state_->broken ? "no connection" : "no connection in time");
+    marks::give_reason(this, why::kUnreachable);
+    marks::end_request(
+        this, marks::Answer::kFailed,
+        state_->broken ? "no connection" : because(why::kLate, "no connection in time"));
     Attempt attempt{.result = Attempt::Result::kNotSent, .problem = std::move(state_->problem)};
     drop();
     return attempt;
@@ -139,6 +161,7 @@ Attempt Channel::call(Yield& yield, const wire::ClientRequest& request, Instant 
     if (state->broken || !state->changed.wait_until(yield, world_.tasks, deadline)) break;
     state->changed.clear();
   }
+  marks::give_reason(this, state->broken ? why::kDisconnected : why::kLate);
   marks::end_request(this, marks::Answer::kFailed,
                      state->broken ? "the connection has broken" : "no answer in time");
   drop();

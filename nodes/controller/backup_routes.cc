@@ -3,6 +3,7 @@
 #include <string>
 
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 #include "nodes/controller/routes.h"
 #include "nodes/service/backup/places.h"
 
@@ -29,7 +30,9 @@ http1::Response begin_backup(Yield& yield, Store& store, const Access& access,
   if (const auto refusal = store.guard().check(access)) return refuse(*refusal);
   const auto file = store.machine().back_up(yield);
   if (!file && file.error().code == Errc::kNoSpace) {
-    return refuse({507, "the disk of this member is too full to begin a backup; ask another one"});
+    return refuse(
+        {507, because(why::kNoRoomForBackup,
+                      "the disk of this member is too full to begin a backup; ask another one")});
   }
   if (!file) return refuse(store.report_damage(file.error()));
   http1::Response response{.content_type = kSqliteType,
@@ -53,7 +56,7 @@ void add_backup_route(Router& router, Store& store) {
                                                                                 const Call& call) {
                if (auto place = places->take(yield, call.request))
                  return begin_backup(yield, store, call.access, std::move(place));
-               return refuse({503, backup::Places::kRefusal});
+               return refuse({503, because(why::kBackupLimit, backup::Places::kRefusal)});
              });
 }
 

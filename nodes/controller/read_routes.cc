@@ -4,6 +4,7 @@
 
 #include "network/http1/events.h"
 #include "nodes/base/parse_number.h"
+#include "nodes/base/why.h"
 #include "nodes/controller/json.h"
 #include "nodes/controller/long_list.h"
 #include "nodes/controller/routes.h"
@@ -124,7 +125,9 @@ Response read_list(Store& store, bool values, Yield& yield, const Call& call) {
   Response response = respond_with(
       yield, call, within_budget(store.world(), {head, values ? "]" : "]}", listing.at, read}));
   if (response.status != 410 || call.revision("revision")) return response;
-  return refuse({503, "keys change faster than the history keeps them; repeat the request"});
+  return refuse(
+      {503, because(why::kHistoryGone,
+                    "keys change faster than the history keeps them; repeat the request")});
 }
 
 Response get_key(Store& store, Feed& feed, Yield& yield, const Call& call) {

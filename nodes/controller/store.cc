@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 #include "nodes/trace/trace.h"
 #include "nodes/world/address.h"
 
@@ -23,16 +24,22 @@ Refusal failure_of(const replica::Reply& reply) {
   switch (reply.how) {
     case replica::Ended::kNotLeader:
       if (reply.cause == replica::Cause::kConnection)
-        return {503, "this member cannot reach the leader; ask another one"};
+        return {503, because(why::kNodesMissing,
+                             "this member cannot reach the leader; ask another one")};
       if (reply.cause == replica::Cause::kTime)
-        return {503, "the leader is not ready yet; repeat the request"};
-      return {503, "this member reaches no leader; ask another one, or repeat the request"};
+        return {503, because(why::kHindered, "the leader is not ready yet; repeat the request")};
+      return {503,
+              because(why::kNoLeader,
+                      "this member reaches no leader; ask another one, or repeat the request")};
     case replica::Ended::kNotCommitted:
-    case replica::Ended::kTransferring: return {503, "the leader has changed; repeat the request"};
-    case replica::Ended::kOverloaded: return {503, "too many requests; repeat this one later"};
+    case replica::Ended::kTransferring:
+      return {503, because(why::kNoLeader, "the leader has changed; repeat the request")};
+    case replica::Ended::kOverloaded:
+      return {503, because(why::kBacklog, "too many requests; repeat this one later")};
     case replica::Ended::kNotReady:
       return {503, "the leader refuses this member; all need the same administrator's token"};
-    case replica::Ended::kNoSpace: return {507, "the disk of the server is full"};
+    case replica::Ended::kNoSpace:
+      return {507, because(why::kDiskFull, "the disk of the server is full")};
     case replica::Ended::kInvalid: return {400, reply.detail};
     case replica::Ended::kDone:
     case replica::Ended::kUnknown:
@@ -40,16 +47,18 @@ Refusal failure_of(const replica::Reply& reply) {
     case replica::Ended::kNotCaughtUp:
     case replica::Ended::kMembersDiffer: break;
   }
-  return {504, "the outcome is unknown: a write may have taken effect, or may yet"};
+  return {504, because(why::kUnknownOutcome,
+                       "the outcome is unknown: a write may have taken effect, or may yet")};
 }
 
 // A read has no outcome that could be unknown.
 std::optional<Refusal> failure_of_read(const replica::Reply& reply) {
   if (reply.how == replica::Ended::kDone) return std::nullopt;
   if (reply.how != replica::Ended::kUnknown) return failure_of(reply);
-  return Refusal{503, reply.cause == replica::Cause::kTime
-                          ? "this member has not caught up in time; repeat the request"
-                          : "no leader has answered in time"};
+  return Refusal{
+      503, because(why::kLate, reply.cause == replica::Cause::kTime
+                                   ? "this member has not caught up in time; repeat the request"
+                                   : "no leader has answered in time")};
 }
 
 // Whether the guard's consent depends on the stored tokens. Requests that any token may make show
@@ -160,7 +169,7 @@ std::optional<Refusal> Store::expire(Yield& yield, std::optional<Duration> first
   std::optional<Duration> now;
   while (first && (!now || first <= now)) {
     if (world_.clock.now() > limit)
-      return Refusal{503, "many keys are expiring; repeat the request"};
+      return Refusal{503, because(why::kHindered, "many keys are expiring; repeat the request")};
     const replica::Reply reply = timekeeper_.tick_if_due(yield, *first);
     // While the log takes no entry, keys stay. No client can replace them meanwhile either.
     if (reply.how == replica::Ended::kNoSpace) return std::nullopt;
@@ -179,7 +188,7 @@ std::optional<Refusal> Store::catch_up(Yield& yield) {
 
 Refusal Store::report_damage(const Error& error) {
   group_.report_damage(error);
-  return {500, "the database cannot be read: " + error.message()};
+  return {500, because(why::kDiskFailed, "the database cannot be read: ") + error.message()};
 }
 
 std::optional<Refusal> Store::show(Yield& yield, const Access& access,

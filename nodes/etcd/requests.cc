@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/why.h"
 #include "nodes/etcd/auth/account_requests.h"
 #include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/convert.h"
@@ -112,7 +113,7 @@ Parsed parse(const Request& request, std::size_t txn_operations_max = SIZE_MAX) 
   Parsed parsed;
   parsed.txn_operations_max = txn_operations_max;
   if (!parse(request, parsed)) {
-    parsed.review.refusal = {http2::GrpcCode::kInternal, "the request is no message of its method"};
+    parsed.review.refusal = http2::malformed_request();
   }
   return parsed;
 }
@@ -237,9 +238,12 @@ http2::GrpcStatus status_of(const machine::Answer& answer) {
   if (answer.outcome == machine::Outcome::kOk) return {};
   if (const access::Denied denial = denial_in(answer)) return grpc_status(*denial);
   if (answer.outcome == machine::Outcome::kSessionUnknown) {
-    return {http2::GrpcCode::kAborted,
+    return {
+        http2::GrpcCode::kAborted,
+        because(
+            why::kByModel,
             "the store no longer knows this client-id, or the answer to this client-sequence; an "
-            "earlier attempt may have taken effect"};
+            "earlier attempt may have taken effect")};
   }
   return grpc_status(static_cast<mvcc::Refusal>(answer.value->front()));
 }

@@ -7,6 +7,7 @@
 
 #include "network/etcd/admin.pb.h"
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 #include "nodes/etcd/convert.h"
 #include "nodes/etcd/field_writer.h"
 #include "nodes/etcd/range_response.h"
@@ -82,7 +83,10 @@ Executor::Answer Responder::read_whole(Yield& yield, http2::Call& call, BytesVie
     bytes = next_response_limit(budget, bytes, most);
     answer.room.reset();
     room = call.wait_for_room(yield, bytes);
-    if (!room) return {.status = failure_of({.how = replica::Ended::kOverloaded})};
+    if (!room) {
+      const http2::GrpcStatus busy = failure_of({.how = replica::Ended::kOverloaded});
+      return {.status = {busy.code, because(why::kMemoryFull, busy.message)}};
+    }
   }
 }
 
@@ -102,7 +106,7 @@ http2::GrpcStatus Responder::stream(Yield& yield, http2::ServerCall& call, Bytes
                                     const Ask& ask) {
   etcdserverpb::RangeRequest rest;
   if (!rest.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
-    return {http2::GrpcCode::kInternal, "the request is no message of its method"};
+    return http2::malformed_request();
   }
   const bool has_pages = from_wire(etcdserverpb::RangeRequest(rest)).in_order_of_keys();
   Revision revision;  // of the store at the first page

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "network/etcd/messages.pb.h"
+#include "nodes/base/why.h"
 #include "nodes/etcd/field_writer.h"
 #include "nodes/etcd/mvcc/request.h"
 #include "nodes/etcd/state/machine.h"
@@ -15,18 +16,21 @@ namespace {
 
 constexpr char kTimedOut[] = "etcdserver: request timed out";
 
+std::string timed_out() { return because(why::kLate, kTimedOut); }
+
 std::string describe_cause(const replica::Reply& reply) {
   const bool is_unknown = reply.how == replica::Ended::kUnknown;
   switch (reply.cause) {
     case replica::Cause::kLeadership:
-      return is_unknown ? std::string(kTimedOut) + ", possibly due to previous leader failure"
-                        : "etcdserver: no leader";
+      return is_unknown ? timed_out() + ", possibly due to previous leader failure"
+                        : because(why::kNoLeader, "etcdserver: no leader");
     case replica::Cause::kConnection:
-      return is_unknown ? std::string(kTimedOut) + ", possibly due to connection lost"
-                        : "etcdserver: this member cannot reach the leader";
+      return is_unknown
+                 ? timed_out() + ", possibly due to connection lost"
+                 : because(why::kNodesMissing, "etcdserver: this member cannot reach the leader");
     case replica::Cause::kTime: break;
   }
-  return kTimedOut;
+  return timed_out();
 }
 
 }  // namespace
@@ -55,11 +59,13 @@ http2::GrpcStatus failure_of(const replica::Reply& reply) {
     case replica::Ended::kNotLeader: return {GrpcCode::kUnavailable, describe_cause(reply)};
     case replica::Ended::kNotCommitted:
     case replica::Ended::kTransferring:
-      return {GrpcCode::kUnavailable, "etcdserver: leader changed"};
+      return {GrpcCode::kUnavailable, because(why::kNoLeader, "etcdserver: leader changed")};
     case replica::Ended::kOverloaded:
-      return {GrpcCode::kResourceExhausted, "etcdserver: too many requests"};
+      return {GrpcCode::kResourceExhausted,
+              because(why::kBacklog, "etcdserver: too many requests")};
     case replica::Ended::kNoSpace:
-      return {GrpcCode::kResourceExhausted, "etcdserver: mvcc: database space exceeded"};
+      return {GrpcCode::kResourceExhausted,
+              because(why::kDiskFull, "etcdserver: mvcc: database space exceeded")};
     case replica::Ended::kInvalid: return {GrpcCode::kInvalidArgument, reply.detail};
     case replica::Ended::kDone:
     case replica::Ended::kChangePending:
@@ -67,7 +73,7 @@ http2::GrpcStatus failure_of(const replica::Reply& reply) {
     case replica::Ended::kNotCaughtUp:
     case replica::Ended::kMembersDiffer: break;
   }
-  return {GrpcCode::kUnavailable, kTimedOut};
+  return {GrpcCode::kUnavailable, timed_out()};
 }
 
 http2::GrpcStatus failure_to_begin(const replica::Reply& reply) {

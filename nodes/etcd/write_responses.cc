@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "nodes/base/why.h"
 #include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/auth/permissions.h"
 #include "nodes/etcd/mvcc/memory_backend.h"
@@ -19,10 +20,10 @@ namespace {
 constexpr std::uint64_t kCopiesOfKeyMax = 4;
 
 // Clients repeat no call after this code, and do not take it for a refusal.
-WriteResponses::Filled without_response(const replica::Reply& reply, const char* why) {
-  return {{http2::GrpcCode::kUnknown, "the write has taken effect at revision " +
-                                          std::to_string(reply.answer.revision.value) +
-                                          ", but its response " + why}};
+WriteResponses::Filled without_response(const replica::Reply& reply, const char* problem) {
+  return {{http2::GrpcCode::kUnknown,
+           "the write has taken effect at revision " + std::to_string(reply.answer.revision.value) +
+               because(why::kHindered, ", but its response ") + problem}};
 }
 
 }  // namespace
@@ -50,7 +51,7 @@ http2::GrpcStatus WriteResponses::check(Yield& yield, const Request& request) co
   });
   if (!shown) {
     group_.report_damage(shown.error());
-    return {http2::GrpcCode::kUnavailable, "the history cannot be read"};
+    return {http2::GrpcCode::kUnavailable, because(why::kDiskFailed, "the history cannot be read")};
   }
   if (bytes <= most) return {};
   http2::GrpcStatus refusal = grpc_status(mvcc::Refusal::kResponseTooLarge);

@@ -4,6 +4,7 @@
 
 #include "nodes/base/little_endian.h"
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 #include "nodes/machine/memory_capture.h"
 #include "nodes/replica/attempts.h"
 #include "nodes/replica/first_log.h"
@@ -41,7 +42,8 @@ Result<backup::Downloads::AddPage> begin_backup(Yield& yield, World& world, repl
   // Without a leader, this member cannot know whether it has all acknowledged writes.
   if (!replica::catch_up(yield, world, group, world.clock.now() + kLeaderWait))
     return Error{Errc::kRefused,
-                 "this member has not caught up with a leader in time; ask another one"};
+                 because(why::kLate,
+                         "this member has not caught up with a leader in time; ask another one")};
   const auto state = std::dynamic_pointer_cast<replica::MapMachine>(group.machine());
   if (!state) return Error{Errc::kUnsupported, "this program has a state machine without backups"};
   FrozenPages pages{state, state->freeze()};

@@ -14,6 +14,7 @@
 
 #include "nodes/base/hex.h"
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 #include "nodes/partition/pins.h"
 #include "nodes/service/backup/downloads.h"
 
@@ -73,7 +74,8 @@ class WholeBackup {
       if (is_one_instant && has_all_keys(pins_)) return {};
       marks::may_stall(yield, "partition.backup_round");
     }
-    return Error{Errc::kRefused, "the partitions are changing; repeat the request"};
+    const Why why = pins_.empty() ? why::kNoPartition : why::kPartitionsChanging;
+    return Error{Errc::kRefused, because(why, "the partitions are changing; repeat the request")};
   }
 
   Result<std::vector<mkv::Reply>> ask_groups(Yield& yield, mkv::Call::Kind kind) {
@@ -86,8 +88,8 @@ class WholeBackup {
       const std::string& why = replies[i].detail();
       return Error{
           Errc::kRefused,
-          "cannot read " + placement::describe(range_of(ranges[i])) + ": " +
-              (why.empty() ? "no leader has answered in time; see `plumbctl status`" : why)};
+          because(why::kHindered, "cannot read " + placement::describe(range_of(ranges[i]))) +
+              ": " + (why.empty() ? "no leader has answered in time; see `plumbctl status`" : why)};
     }
     return replies;
   }

@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "nodes/base/why.h"
+
 namespace plumbline::partition {
 namespace {
 
@@ -34,8 +36,9 @@ Service::Answer no_member(std::uint32_t node) {
 }
 
 Service::Answer needs_upgrade() {
-  return {GrpcCode::kFailedPrecondition,
-          "a member runs a release that cannot do this; upgrade all nodes"};
+  return {
+      GrpcCode::kFailedPrecondition,
+      because(why::kOldProtocol, "a member runs a release that cannot do this; upgrade all nodes")};
 }
 
 Service::Answer ControlJobs::run(Yield& yield, mkv::Job job, Instant deadline,
@@ -47,9 +50,10 @@ Service::Answer ControlJobs::run(Yield& yield, mkv::Job job, Instant deadline,
   }
   if (auto problem = placement::problem_of(job)) return Service::invalid(*problem);
   if (const auto stuck = find_leaderless(yield, job, deadline)) {
-    return {GrpcCode::kFailedPrecondition, placement::name_of(*stuck) +
-                                               " has no majority; start its nodes, or promote a "
-                                               "replica, or reset it if none is left"};
+    return {GrpcCode::kFailedPrecondition,
+            placement::name_of(*stuck) + because(why::kNoMajority,
+                                                 " has no majority; start its nodes, or promote a "
+                                                 "replica, or reset it if none is left")};
   }
   if (auto problem = is_forced ? std::nullopt : find_lost_quorum(yield, job))
     return {GrpcCode::kAborted, std::move(*problem)};
@@ -68,7 +72,8 @@ Service::Answer ControlJobs::run(Yield& yield, mkv::Job job, Instant deadline,
     if (!context_.registry_changed.wait(yield, context_.world, deadline,
                                         [&] { return find() != nullptr; })) {
       return {GrpcCode::kDeadlineExceeded,
-              "the change has begun and goes on; the list of partitions shows it"};
+              because(why::kStillRunning,
+                      "the change has begun and goes on; the list of partitions shows it")};
     }
     ending = *find();
   }
@@ -99,7 +104,8 @@ std::optional<std::string> ControlJobs::find_lost_quorum(Yield& yield, const mkv
   const auto first = std::find_if(before.replicas().begin(), before.replicas().end(), is_silent);
   return placement::name_of(before.shape()) + " would have no quorum, because node " +
          std::to_string(first->node()) +
-         " does not answer; start or drain that node first, or add --force";
+         because(why::kNoMajority,
+                 " does not answer; start or drain that node first, or add --force");
 }
 
 // A job cannot end without the majority of its group, and would be in the way of a promotion.

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "nodes/base/why.h"
 #include "nodes/partition/survivors.h"
 
 namespace plumbline::partition {
@@ -14,10 +15,13 @@ using http2::GrpcCode;
 constexpr Duration kLookAtMembersEvery = milliseconds(50);
 
 Service::Answer needs_other_nodes(const mkv::Shape& shape) {
-  return {GrpcCode::kFailedPrecondition,
-          placement::name_of(shape) + (shape.id() == 0 ? "" : ", which has an unfinished change,") +
+  return {
+      GrpcCode::kFailedPrecondition,
+      placement::name_of(shape) + (shape.id() == 0 ? "" : ", which has an unfinished change,") +
+          because(
+              why::kHindered,
               " needs its other nodes; start them, with empty directories if their data is lost, "
-              "and try again"};
+              "and try again")};
 }
 
 Service::Answer has_replica(const mkv::Shape& shape, const std::string& node) {
@@ -84,7 +88,8 @@ Service::Answer ControlRescue::reset(Yield& yield, mkv::ResetRequest& request, I
     const std::string node = std::to_string(calls[i].node());
     if (replies[i].standing().has_range()) return has_replica(shape, node);
     if (replies[i].fate() != mkv::Reply::DONE && !returning.contains(NodeId(calls[i].node())))
-      silent += "; node " + node + " does not answer, and may still have them";
+      silent +=
+          "; node " + node + because(why::kNoMajority, " does not answer, and may still have them");
   }
   // A replica that returns could have applied half of the unfinished step.
   if (!silent.empty() && context_.registry().find_job(shape.start()) != nullptr)
@@ -99,8 +104,10 @@ Service::Answer ControlRescue::reset(Yield& yield, mkv::ResetRequest& request, I
   mkv::Job job = placement::job_about(mkv::Job::RESET, shape);
   choose_running(yield, job, placement::is_unlogged(shape) ? 1 : context_.options.replicas);
   if (is_overtaken(context_.registry(), shape)) {
-    return {GrpcCode::kResourceExhausted,
-            "another change is in progress, or has just changed " + name + "; try again"};
+    return {
+        GrpcCode::kResourceExhausted,
+        because(why::kPartitionsChanging, "another change is in progress, or has just changed ") +
+            name + "; try again"};
   }
   // With this number, the registry refuses the job if it is overtaken on its way.
   job.set_planned_at(context_.registry().state().last_number());

@@ -2,6 +2,7 @@
 #include <string>
 #include <utility>
 
+#include "nodes/base/why.h"
 #include "nodes/partition/control_jobs.h"
 #include "nodes/partition/control_rescue.h"
 #include "nodes/partition/control_steering.h"
@@ -75,10 +76,13 @@ class ControlService final : public Service {
     const mkv::Placement* const parent = context_.registry().find_partition(request.id());
     if (parent != nullptr &&
         2 * context_.committed_members().count_lost(parent->replicas()) > parent->replicas_size()) {
-      return {GrpcCode::kFailedPrecondition,
-              placement::name_of(parent->shape()) +
+      return {
+          GrpcCode::kFailedPrecondition,
+          placement::name_of(parent->shape()) +
+              because(
+                  why::kHindered,
                   " is missing most of its replicas; wait until they are rebuilt, or move it to "
-                  "the nodes that are left"};
+                  "the nodes that are left")};
     }
     mkv::Job job = make_job(mkv::Job::SPLIT, request.id(), mkv::CUT);
     *job.mutable_keys() = request.keys();

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "nodes/base/why.h"
 #include "nodes/partition/departures.h"
 
 namespace plumbline::partition {
@@ -101,8 +102,10 @@ std::optional<Service::Answer> ControlSteering::refuse_without_planner(Yield& yi
   if (!jobs_.catch_up(yield, deadline))
     return Service::failure_of(make_reply(mkv::Reply::ELSEWHERE));
   if (context_.has_protocol_2()) return std::nullopt;
-  return Answer(GrpcCode::kFailedPrecondition,
-                "the planner begins when all members have run 0.3.0; start or upgrade them");
+  return Answer(
+      GrpcCode::kFailedPrecondition,
+      because(why::kOldProtocol,
+              "the planner begins when all members have run 0.3.0; start or upgrade them"));
 }
 
 std::vector<const mkv::Placement*> ControlSteering::groups_of(std::uint32_t node) const {

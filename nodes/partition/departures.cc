@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/base/why.h"
 #include "nodes/raft/membership.h"
 
 namespace plumbline::partition {
@@ -91,8 +92,9 @@ std::optional<mkv::Reply> refuse_job(const Context& context, const mkv::Job& job
     const bool exists = replica.id() != 0;
     if (exists || (member != members.end() && member->second.member() == replica.member()))
       continue;
-    return make_reply(mkv::Reply::EXHAUSTED, "node " + std::to_string(replica.node()) +
-                                                 " has just been removed or replaced; try again");
+    return make_reply(mkv::Reply::EXHAUSTED,
+                      "node " + std::to_string(replica.node()) +
+                          because(why::kHindered, " has just been removed or replaced; try again"));
   }
   return std::nullopt;
 }

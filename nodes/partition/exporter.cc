@@ -8,6 +8,7 @@
 
 #include "nodes/base/crc32c.h"
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 #include "nodes/partition/host/reader.h"
 #include "nodes/partition/state_store/files.h"
 #include "nodes/storage/states.h"
@@ -71,7 +72,7 @@ mkv::Reply Exporter::begin_writing(Yield& yield, Reading at, const std::string& 
   const std::string node = "node " + std::to_string(context_.world.self.value);
   if (open_.size() >= kExportsMax)
     return make_reply(mkv::Reply::EXHAUSTED, node + " is writing " + std::to_string(kExportsMax) +
-                                                 " snapshots; try again");
+                                                 because(why::kHindered, " snapshots; try again"));
   if (open_.contains(name) || context_.world.disk.list(yield, export_path(name)) ||
       !open_.emplace(name, marks::hold("open exports")).second) {
     return make_reply(mkv::Reply::INVALID, node + " has a snapshot " + placement::quote(name) +

@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "nodes/base/why.h"
+
 namespace plumbline::partition {
 namespace {
 
@@ -121,6 +123,7 @@ void Healer::rebuild(Yield& yield, GroupId group) {
   if (!job) return;
   ++load_.replicas[job->replicas().rbegin()->node()];
   context_.world.trace.reached(kRebuilds);
+  marks::begin_job("a rebuild", why::kReplicaLost);
   mkv::Call call;
   call.set_group(kRegistryGroup.value);
   call.mutable_command()->set_kind(mkv::Command::BEGIN_JOB);

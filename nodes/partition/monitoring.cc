@@ -7,6 +7,7 @@
 #include <tuple>
 #include <vector>
 
+#include "nodes/base/why.h"
 #include "nodes/replica/hosted_groups.h"
 
 namespace plumbline::partition {
@@ -39,9 +40,10 @@ std::map<Kin, Sampled> sample_partitions(const Context& context, const Directory
 service::Problem check_partitions(Yield& yield, const Context& context, const Directory& directory,
                                   Router& router) {
   const mkv::RegistryState& state = context.registry().state();
-  if (state.endings().empty() && !state.jobs().empty()) return "the store is being created";
+  if (state.endings().empty() && !state.jobs().empty())
+    return because(why::kPartitionsChanging, "the store is being created");
   const std::map<Kin, Sampled> samples = sample_partitions(context, directory);
-  if (samples.empty()) return "the store has no partitions";
+  if (samples.empty()) return because(why::kNoPartition, "the store has no partitions");
   std::vector<mkv::Call> pings;
   for (const auto& [kin, sample] : samples) pings.push_back(ping_of(GroupId(sample.first.group())));
   const std::vector<mkv::Reply> replies = router.send_all(yield, pings);
@@ -54,7 +56,8 @@ service::Problem check_partitions(Yield& yield, const Context& context, const Di
     if (sample.count > 1)
       names += " and " + std::to_string(sample.count - 1) + " more on its nodes";
   }
-  return names.empty() ? service::Problem() : "no leader with a quorum answers for " + names;
+  return names.empty() ? service::Problem()
+                       : because(why::kHindered, "no leader with a quorum answers for ") + names;
 }
 
 // After a start, each replica must have caught up once. Later lags show in `plumbctl status`.
@@ -68,14 +71,16 @@ service::Problem check_own_replicas(Yield& yield, Context& context) {
   while (!behind.empty()) {
     const GroupId group = *behind.begin();
     if (context.parts->has_group(group) && !context.catch_up(yield, group, end))
-      return "its replicas have not caught up; " + std::to_string(behind.size()) + " are left";
+      return because(why::kHindered, "its replicas have not caught up; ") +
+             std::to_string(behind.size()) + " are left";
     behind.erase(group);
   }
   const placement::Members members = context.committed_members();
   for (const auto& [start, one] : context.registry().placements()) {
     for (const mkv::Replica& replica : one.replicas()) {
       if (replica.node() == context.world.self.value && members.is_missing(replica))
-        return "its replica of " + placement::name_of(one.shape()) + " is not rebuilt yet";
+        return "its replica of " + placement::name_of(one.shape()) +
+               because(why::kHindered, " is not rebuilt yet");
     }
   }
   return std::nullopt;

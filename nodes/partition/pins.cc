@@ -1,5 +1,6 @@
 #include "nodes/partition/pins.h"
 
+#include "nodes/base/why.h"
 #include "nodes/partition/host/reader.h"
 
 namespace plumbline::partition {
@@ -37,7 +38,8 @@ mkv::Reply Pins::answer(Yield& yield, GroupId group, const mkv::Call& call, Inst
 mkv::Reply Pins::pin(Yield& yield, GroupId group, const std::string& name, Instant deadline) {
   if (!context_.parts->leads(group)) return make_reply(mkv::Reply::ELSEWHERE);
   if (!backups_.contains(name) && backups_.size() >= kPinnedBackupsMax)
-    return make_reply(mkv::Reply::EXHAUSTED, "too many backups are open; try again later");
+    return make_reply(mkv::Reply::EXHAUSTED,
+                      because(why::kHindered, "too many backups are open; try again later"));
   // The pause ends by itself if the node that makes the backup fails.
   writer_.pause(name, context_.after(context_.options.patience));
   // A prepared transaction may be visible in another group already.

@@ -2,6 +2,8 @@
 
 #include <vector>
 
+#include "nodes/base/why.h"
+
 namespace plumbline::partition {
 namespace {
 
@@ -102,7 +104,8 @@ mkv::Reply PlannerLoop::answer(Yield& yield, Instant deadline) {
     return make_reply(mkv::Reply::ELSEWHERE);
   watched_until_ = context_.after(kWatchTime);
   if (!observed_.wait(yield, context_.world, deadline, [this] { return observer_.has_value(); }))
-    return make_reply(mkv::Reply::EXHAUSTED, "the nodes have not reported yet; try again");
+    return make_reply(mkv::Reply::EXHAUSTED,
+                      because(why::kHindered, "the nodes have not reported yet; try again"));
   // A step that only waits for the rate is among the next ones.
   planner::Survey survey = observer_->survey(context_.world.clock.now());
   for (planner::NodeReport& node : survey.nodes) node.credit_bytes = INT64_MAX;

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 #include "nodes/fiber/read_in_room.h"
 #include "nodes/partition/host/reader.h"
 #include "nodes/partition/pipeline/lineage.h"
@@ -74,12 +75,14 @@ Result<mkv::Reply> read_binlog(Yield& yield, const Reading& at, const mkv::Binlo
   const auto& [log, stored] = *found;
   const std::string name = "partition " + std::to_string(request.partition());
   if (pipeline::binlog_length(at.record->state().shape()) == 0)
-    return make_reply(mkv::Reply::INVALID, name + " was added without the stage binlog");
+    return make_reply(mkv::Reply::INVALID,
+                      name + because(why::kByModel, " was added without the stage binlog"));
   const std::uint64_t from = request.position() == 0 ? log.dropped() + 1 : request.position();
   const std::uint64_t last = log.last().position();
   if (from <= log.dropped() || from > last + 1) {
     return make_reply(mkv::Reply::INVALID,
-                      "the binlog of " + name + " can be read from position " +
+                      "the binlog of " + name +
+                          because(why::kByModel, " can be read from position ") +
                           std::to_string(log.dropped() + 1) + " to " + std::to_string(last + 1) +
                           ", not from " + std::to_string(from) + "; begin again with a snapshot");
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "nodes/base/why.h"
 #include "nodes/fiber/wait_for_room.h"
 
 namespace plumbline::partition {
@@ -59,14 +60,15 @@ Service::Answer Service::admit(Yield& yield, http2::ServerCall& call, const Meth
   if (!counted.allow(context_.world.clock.now())) {
     return {GrpcCode::kResourceExhausted, rules_.name + " takes " +
                                               std::to_string(rules_.rate.per_second) +
-                                              " calls a second; try again"};
+                                              because(why::kRate, " calls a second; try again")};
   }
   rate_ = counted;
   const std::optional<Bytes> message = call.read(yield);
   if (!message) return invalid("the call has no request");
   if (message->size() > pipeline::kRequestBytesMax) {
-    return invalid("the request has " + std::to_string(message->size()) + " bytes; the limit is " +
-                   std::to_string(pipeline::kRequestBytesMax));
+    return invalid(because(why::kByModel, "the request has " + std::to_string(message->size()) +
+                                              " bytes; the limit is " +
+                                              std::to_string(pipeline::kRequestBytesMax)));
   }
   Room room;
   if (const std::size_t bytes = bytes_of_items(call, *message)) {
@@ -79,8 +81,11 @@ Service::Answer Service::admit(Yield& yield, http2::ServerCall& call, const Meth
 }
 
 Service::Answer Service::no_room() {
-  return {GrpcCode::kResourceExhausted,
-          "nothing was done, because the requests of other clients fill the memory; try again"};
+  return {
+      GrpcCode::kResourceExhausted,
+      because(
+          why::kMemoryFull,
+          "nothing was done, because the requests of other clients fill the memory; try again")};
 }
 
 Service::Answer Service::failure_of(const mkv::Reply& reply) {
@@ -88,11 +93,17 @@ Service::Answer Service::failure_of(const mkv::Reply& reply) {
     case mkv::Reply::INVALID: return invalid(reply.detail());
     case mkv::Reply::EXHAUSTED: return {GrpcCode::kResourceExhausted, reply.detail()};
     case mkv::Reply::ELSEWHERE:
-      return {GrpcCode::kFailedPrecondition,
-              "nothing was done, because the node or the majority that is needed does not answer"};
+      return {
+          GrpcCode::kFailedPrecondition,
+          because(
+              why::kNoMajority,
+              "nothing was done, because the node or the majority that is needed does not answer")};
     default:
-      return {GrpcCode::kDeadlineExceeded,
-              "the request was not confirmed in time; a change may have taken effect, or may yet"};
+      return {
+          GrpcCode::kDeadlineExceeded,
+          because(
+              why::kLate,
+              "the request was not confirmed in time; a change may have taken effect, or may yet")};
   }
 }
 

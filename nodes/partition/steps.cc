@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "nodes/base/why.h"
 #include "nodes/partition/host/batch.h"
 #include "nodes/partition/pipeline/lineage.h"
 #include "nodes/raft/membership.h"
@@ -22,7 +23,8 @@ mkv::Reply in_progress() { return make_reply(mkv::Reply::EXHAUSTED); }
 mkv::Reply given_up(const std::string& reason) {
   mkv::Reply reply = make_reply(mkv::Reply::DONE);
   reply.mutable_ending()->set_kind(mkv::Ending::GIVEN_UP);
-  reply.mutable_ending()->set_detail("the move was given up, because " + reason);
+  reply.mutable_ending()->set_detail(because(why::kNoMajority, "the move was given up, because ") +
+                                     reason);
   return reply;
 }
 

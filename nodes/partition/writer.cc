@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 #include "nodes/partition/host/batch.h"
 #include "nodes/partition/placement/policy.h"
 #include "nodes/raft/membership.h"
@@ -38,9 +39,11 @@ mkv::Reply reply_of(replica::Reply ended) {
     case Ended::kTransferring: return make_reply(mkv::Reply::ELSEWHERE);
     case Ended::kInvalid: return make_reply(mkv::Reply::INVALID, std::move(ended.detail));
     case Ended::kOverloaded:
-      return make_reply(mkv::Reply::EXHAUSTED, "too many requests wait for the log; try again");
+      return make_reply(mkv::Reply::EXHAUSTED,
+                        because(why::kBacklog, "too many requests wait for the log; try again"));
     case Ended::kNoSpace:
-      return make_reply(mkv::Reply::EXHAUSTED, "the leader's disk is full; free space there");
+      return make_reply(mkv::Reply::EXHAUSTED,
+                        because(why::kDiskFull, "the leader's disk is full; free space there"));
     default: return make_reply(mkv::Reply::UNKNOWN);
   }
 }
@@ -74,7 +77,8 @@ std::optional<mkv::Reply> Writer::Place::refusal() const {
   const std::size_t most = writer_.context_.options.queue_max;
   if (queue_.places <= most) return std::nullopt;
   return make_reply(mkv::Reply::EXHAUSTED,
-                    "the partition has " + std::to_string(most) + " open requests; try again");
+                    "the partition has " + std::to_string(most) +
+                        because(why::kQueueFull, " open requests; try again"));
 }
 
 mkv::Reply Writer::write(Yield& yield, GroupId group, mkv::Command command, Instant deadline) {

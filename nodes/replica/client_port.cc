@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "network/wire/frame.h"
+#include "nodes/base/why.h"
 #include "nodes/fiber/accept.h"
 #include "nodes/replica/codec.h"
 #include "nodes/replica/operator_changes.h"
@@ -109,8 +110,10 @@ wire::ClientReply to_wire(std::uint64_t request, const Group& group, Reply reply
 }
 
 wire::ClientReply refuse_other_client(std::uint64_t request, const Group& group) {
-  wire::ClientReply reply = to_wire(
-      request, group, {.how = Ended::kNotLeader, .detail = "this server has another store"});
+  wire::ClientReply reply =
+      to_wire(request, group,
+              {.how = Ended::kNotLeader,
+               .detail = because(why::kOtherStore, "this server has another store")});
   reply.set_is_on_purpose(group.is_on_purpose());
   return reply;
 }

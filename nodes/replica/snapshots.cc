@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 #include "nodes/replica/group.h"
 #include "nodes/replica/snapshot_file.h"
 #include "nodes/replica/snapshot_meta.h"
@@ -135,6 +136,8 @@ void Snapshots::snapshot_loop(Yield& yield) {
   for (;;) {
     wanted_.wait(yield);
     wanted_.clear();
+    const bool is_forced = for_space_ || for_segment_ || core().snapshot().index < for_stop_;
+    if (is_due() && !is_forced) marks::begin_job("a snapshot", why::kLongLog);
     const bool due = is_due() || std::exchange(renew_, false);
     const Status taken = due ? take_snapshot(yield) : Status();
     if (taken) {

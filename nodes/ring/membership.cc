@@ -15,6 +15,7 @@
 
 #include "nodes/base/hex.h"
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 
 namespace plumbline::ring {
 namespace {
@@ -313,7 +314,7 @@ Status Membership::propose(Yield& yield, const Record& next) {
   // proposed a different one for this epoch.
   Status stored = discovery_->propose(yield, next);
   if (marks::loses_answer(yield, "ring.proposal"))
-    return Error{Errc::kReset, "the discovery has not answered in time"};
+    return Error{Errc::kReset, because(why::kLate, "the discovery has not answered in time")};
   if (!stored) return stored;
   marks::may_stall(yield, "ring.record_accepted");
   adopt(yield, {next});
@@ -348,7 +349,8 @@ Status Membership::fetch_for_change(Yield& yield) {
   if (discovery_ == nullptr) {
     return Error{Errc::kInvalid, "the members of this ring are fixed; changes need a discovery"};
   }
-  if (local_.stamp() == 0) return Error{Errc::kRefused, "this node does not know the ring yet"};
+  if (local_.stamp() == 0)
+    return Error{Errc::kRefused, because(why::kNoRing, "this node does not know the ring yet")};
   if (const Status fetched = fetch(yield); !fetched)
     return Error{Errc::kRefused, fetched.error().detail};
   return {};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "nodes/base/why.h"
 #include "nodes/ring/codec.h"
 
 namespace plumbline::ring {
@@ -26,7 +27,9 @@ Result<Scanned> Scanner::scan(Yield& yield, const Bytes& after, Instant deadline
     if (!span || !fetch(yield, from, *span) || !resolve_gaps(yield, *span)) {
       turn = nullptr;
       if (world_.clock.now() + kScanPause >= deadline)
-        return Error{Errc::kRefused, "too few nodes of some keys answer; see `plumbctl status`"};
+        return Error{Errc::kRefused,
+                     because(why::kNodesMissing,
+                             "too few nodes of some keys answer; see `plumbctl status`")};
       world_.tasks.sleep_until(yield, world_.clock.now() + kScanPause);
       continue;
     }

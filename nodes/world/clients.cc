@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "nodes/base/why.h"
 #include "nodes/world/client_wait.h"
 
 namespace plumbline {
@@ -48,7 +49,8 @@ std::unique_ptr<ClientPlace> Clients::admit(Instant now, UniqueFunction<void()> 
 
 std::string Clients::describe_limit() const {
   return "has " + std::to_string(limits_.connections) +
-         " connections, which is its limit; close some, or raise --clients-max";
+         because(why::kConnectionLimit,
+                 " connections, which is its limit; close some, or raise --clients-max");
 }
 
 void Clients::disconnect_unread() {

@@ -1,6 +1,7 @@
 #include "scenarios/run/cause_check.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "nodes/base/quote_json.h"
@@ -33,14 +34,15 @@ const ClientSlot& client_of(const SimCluster& cluster, const sim::Request& reque
 bool has_hardly_waited(const sim::Request& failed, const Scenario& scenario) {
   const Duration step = microseconds(scenario.network.latency_us.high + scenario.disk.sync_us.high +
                                      scenario.cluster.apply_pause_us.low);
-  return has_any_of(failed.detail, {"in time", "time limit", "timed out"}) &&
+  return failed.reasons.contains(why::kLate) &&
          failed.ended - failed.began < milliseconds(100) + step * kStepsOfRequest;
 }
 
 // At its limit, a node closes the connection that has been idle longest, and a request may cross
 // that.
 bool has_crossed_a_closing(const sim::Request& failed, const SimCluster& cluster) {
-  if (cluster.scenario().cluster.clients_max.low == 0 || !has_any_of(failed.detail, {"has broken"}))
+  if (cluster.scenario().cluster.clients_max.low == 0 ||
+      !failed.reasons.contains(why::kDisconnected))
     return false;
   return std::ranges::none_of(
       cluster.simulation().ledger().requests(), [&](const sim::Request& one) {
@@ -59,6 +61,16 @@ bool is_left_to_chance(const sim::Request& failed, const SimCluster& cluster) {
   // What was delayed before the end may still be on its way.
   return failed.began <= end + microseconds(scenario.network.slow_latency_us.low) &&
          (scenario.network.loss_ppm.low != 0 || scenario.network.slow_ppm.low != 0);
+}
+
+// The note of an operation has only words, and so has an attempt that a user's own client reports.
+sim::Request with_silence_from_words(sim::Request failed) {
+  if (has_any_of(failed.detail, {"in time", "time limit", "timed out"}))
+    failed.reasons.insert(why::kLate);
+  if (has_any_of(failed.detail,
+                 {"no connection", "connection refused", "connection reset", "the connection"}))
+    failed.reasons.insert(why::kDisconnected);
+  return failed;
 }
 
 // The failed operations that no attempt explains.
@@ -86,8 +98,8 @@ std::vector<sim::Request> bare_failures_of(const SimCluster& cluster) {
         std::ranges::any_of(attempts, explains))
       continue;
     if (whole.detail.empty()) whole.detail = is_refused ? "refused" : "outcome unknown";
-    if (!is_refused && !is_unanswered(whole)) whole.detail += "; outcome unknown";
-    all.push_back(std::move(whole));
+    if (!is_refused) whole.reasons.insert(why::kUnknownOutcome);
+    all.push_back(with_silence_from_words(std::move(whole)));
   }
   return all;
 }
@@ -113,9 +125,26 @@ void CauseCheck::note_facts(NodeId node) {
   Facts now;
   if (cluster_.simulation().node(node) != nullptr) {
     for (const auto& observe : reasons->observers) observe(cluster_, node, now);
+  } else {
+    last_jobs_.erase(node);
   }
   auto& changes = facts_[node];
   if (changes.empty() || changes.rbegin()->second != now) changes.emplace(cluster_.now(), now);
+  for (const sim::Job& job : cluster_.simulation().ledger().take_jobs()) judge_job(job);
+}
+
+// A job counts as a request of its node to itself, which has been open since the last such job.
+void CauseCheck::judge_job(const sim::Job& job) {
+  if (cluster_.simulation().node(job.node) == nullptr) return;
+  const TrueTime since = std::exchange(last_jobs_[job.node][job.name], cluster_.now());
+  const sim::Request request{job.node, job.node, job.name, since, cluster_.now()};
+  const auto explains = [&](const Reason& one) {
+    return one.why == job.why && one.was_true({request, cluster_, *this, facts_});
+  };
+  if (std::ranges::any_of(cluster_.system().reasons->all, explains)) return;
+  cluster_.recorder().object("work-has-cause", name_of(job.node) + " begins " + job.name +
+                                                   ", but it is not true that " +
+                                                   std::string(job.why.claim));
 }
 
 // Its server and all that it needs were healthy, also in the settling time before.
@@ -155,6 +184,7 @@ bool CauseCheck::was_out_of_service(const sim::Request& failed) const {
 bool CauseCheck::is_allowed(const sim::Request& failed, const Allowance& allowance) const {
   if (!has_any_of(failed.form, allowance.forms) || !has_any_of(failed.detail, allowance.answers))
     return false;
+  if (!allowance.reasons.empty() && !has_any_reason(failed, allowance.reasons)) return false;
   if (allowance.applies && !allowance.applies(cluster_.scenario())) return false;
   if (allowance.needs_fault && !is_near_fault(failed)) return false;
   // Failed requests must not explain each other. Otherwise all of them could fail.
@@ -221,9 +251,9 @@ std::optional<std::string> CauseCheck::find_objection(const sim::Request& failed
   const Refused refused{failed, cluster_, *this, facts_};
   std::optional<std::string> untrue;
   for (const Reason& reason : reasons.all) {
-    if (!failed.server || !has_any_of(failed.detail, reason.answers)) continue;
+    if (!failed.server || !failed.reasons.contains(reason.why)) continue;
     if (reason.was_true(refused)) return std::nullopt;
-    untrue = "but it is not true that " + reason.claim;
+    untrue = "but it is not true that " + std::string(reason.why.claim);
   }
   if (untrue) return untrue;
   const bool is_silence = is_unanswered(failed) || (reasons.has_model && !failed.server);
@@ -231,8 +261,10 @@ std::optional<std::string> CauseCheck::find_objection(const sim::Request& failed
     if (reasons.has_model(refused)) return std::nullopt;
     return "which is no reason that a model judges";
   }
+  // A complete list of reasons leaves nothing to guess.
+  const sim::Request& judged = reasons.has_model ? failed : with_silence_from_words(failed);
   if (failed.answer == Answer::kDeclined ||
-      (is_silence ? may_be_unavailable(failed) : may_lack_nodes(failed)))
+      (is_silence || is_unanswered(judged) ? may_be_unavailable(judged) : may_lack_nodes(judged)))
     return std::nullopt;
   return "although no fault explains that";
 }

@@ -19,7 +19,7 @@ class CauseCheck {
  public:
   explicit CauseCheck(SimCluster& cluster) : cluster_(cluster) {}
 
-  // These only look, and so change no run.
+  // These change no run, unless a background job lacks its reason (`work-has-cause`).
   void after_event();
   void note_facts(NodeId node);
   // Called once, after the run.
@@ -31,6 +31,7 @@ class CauseCheck {
   bool may_lack_nodes(const sim::Request& failed) const;
 
  private:
+  void judge_job(const sim::Job& job);
   // The end of a sentence, or nothing if the failure is right.
   std::optional<std::string> find_objection(const sim::Request& failed) const;
   bool count(const std::string& excuse) const;
@@ -46,6 +47,7 @@ class CauseCheck {
   std::map<TrueTime, Needs> needs_;              // from that time on
   std::map<TrueTime, std::set<NodeId>> absent_;  // from that time on
   FactHistory facts_;
+  std::map<NodeId, std::map<std::string, TrueTime>> last_jobs_;  // since the start of each node
 };
 
 }  // namespace plumbline::scenarios

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <string_view>
 
 namespace plumbline::scenarios {
 
@@ -12,22 +11,14 @@ bool has_any_of(const std::string& text, const std::vector<std::string>& parts) 
          });
 }
 
+bool has_any_reason(const sim::Request& request, const std::vector<Why>& reasons) {
+  return std::ranges::any_of(reasons, [&](Why one) { return request.reasons.contains(one); });
+}
+
 bool is_unanswered(const sim::Request& request) {
-  constexpr std::string_view kSigns[] = {"no connection",
-                                         "connection refused",
-                                         "connection reset",
-                                         "the connection",
-                                         "in time",
-                                         "time limit",
-                                         "timed out",
-                                         "is incomplete",
-                                         "has reset the call",
-                                         "outcome unknown",
-                                         "UNKNOWN"};
   return request.answer == marks::Answer::kFailed &&
-         std::ranges::any_of(kSigns, [&](std::string_view sign) {
-           return request.detail.find(sign) != std::string::npos;
-         });
+         has_any_reason(request, {why::kUnreachable, why::kDisconnected, why::kCutOff, why::kLate,
+                                  why::kUnknownOutcome});
 }
 
 std::vector<Facts> Refused::facts(NodeId node) const {

@@ -6,10 +6,11 @@
 #include <string>
 #include <vector>
 
+#include "nodes/base/why.h"
 #include "scenarios/run/sim_cluster.h"
 
 // The model of a system's refusals: a refusal passes only if its reason was true at some moment of
-// the request.
+// the request. The same predicates judge background jobs.
 namespace plumbline::scenarios {
 
 class CauseCheck;
@@ -43,8 +44,7 @@ struct Refused {
 };
 
 struct Reason {
-  std::string claim;                 // "a disk was full"
-  std::vector<std::string> answers;  // how the protocols spell it; one occurs in the answer
+  Why why;  // as the server has named it (nodes/base/why.h)
   std::function<bool(const Refused&)> was_true;
 };
 
@@ -59,6 +59,7 @@ struct Reasons {
 
 // Whether one of `parts` occurs in the text. An empty list matches all.
 bool has_any_of(const std::string& text, const std::vector<std::string>& parts);
+bool has_any_reason(const sim::Request& request, const std::vector<Why>& reasons);
 // Whether the client has no definite answer: after a timeout, or a failure of its connection.
 bool is_unanswered(const sim::Request& request);
 

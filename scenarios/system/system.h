@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "checker/check.h"
+#include "nodes/base/why.h"
 #include "nodes/world/world.h"
 #include "scenarios/cluster/group.h"
 #include "scenarios/spec/scenario.h"
@@ -144,6 +145,7 @@ struct Allowance {
   bool needs_fault = false;  // on any node, for a request that needs all of them
   // It covers missing answers and true outages, but makes no reason of a refusal true.
   bool only_outages = false;
+  std::vector<Why> reasons = {};  // if there are any: the request has failed with one of them
 };
 
 // Work that a node does by itself when a condition holds. The functions get a node that is up and

@@ -10,6 +10,7 @@
 
 #include "nodes/base/budget.h"
 #include "nodes/base/ledger_marks.h"
+#include "nodes/base/why.h"
 #include "nodes/fiber/sync.h"
 #include "scenarios/run/reasons.h"
 #include "scenarios/workload/client_loop.h"
@@ -62,10 +63,13 @@ class StrictRuns : public testing::Test {
     succeeds_at = [](Duration now) { return now < seconds(5) || now > seconds(6); };
   }
 
-  void answer_in_the_sixth_second(marks::Answer answer, const char* detail) {
+  // `named` are the reasons that a server gives to its texts meanwhile.
+  void answer_in_the_sixth_second(marks::Answer answer, const char* detail,
+                                  const std::map<Why, const char*>& named = {}) {
     succeeds_at = [=, this](Duration now) {
       if (now < seconds(5) || now > seconds(6)) return true;
       marks::begin_request(this, "n2", "PUT /k");
+      for (const auto& [why, text] : named) because(why, text);
       marks::end_request(this, answer, detail);
       return true;
     };
@@ -114,13 +118,13 @@ TEST_F(StrictRuns, AFaultExcusesOnlyRequestsThatNeedItsNodes) {
 }
 
 TEST_F(StrictRuns, ARefusalPassesOnlyIfItsReasonWasTrue) {
+  constexpr Why kFull{"its disk was full"};
   const auto observe = [](const SimCluster& cluster, NodeId node, Facts& facts) {
     facts.flags = cluster.simulation().disk_faults(node).full ? 1 : 0;
   };
   const auto was_full = [](const Refused& one) { return one.had(1, one.request.server); };
-  system.reasons = std::make_shared<Reasons>(
-      Reasons{{observe}, {{"its disk was full", {"no space"}, was_full}}});
-  answer_in_the_sixth_second(marks::Answer::kFailed, "no space");
+  system.reasons = std::make_shared<Reasons>(Reasons{{observe}, {{kFull, was_full}}});
+  answer_in_the_sixth_second(marks::Answer::kFailed, "507 no space", {{kFull, "no space"}});
   scenario.faults = {fault(1, FaultKind::kDiskFull, seconds(3), seconds(4), {2})};
   EXPECT_EQ(result().verdict, RunVerdict::kPass);
   scenario.faults.front().kind = FaultKind::kPause;
@@ -131,12 +135,41 @@ TEST_F(StrictRuns, ARefusalPassesOnlyIfItsReasonWasTrue) {
   EXPECT_EQ(result().verdict, RunVerdict::kPass);
 }
 
+TEST_F(StrictRuns, AJobPassesOnlyIfItsReasonWasTrueSinceTheLastOne) {
+  const auto observe = [](const SimCluster& cluster, NodeId node, Facts& facts) {
+    facts.flags = cluster.simulation().disk_faults(node).full ? 1 : 0;
+  };
+  const auto was_full = [](const Refused& job) { return job.had(1, job.request.server); };
+  system.reasons = std::make_shared<Reasons>(Reasons{{observe}, {{why::kDiskFull, was_full}}});
+  scenario.faults = {fault(1, FaultKind::kDiskFull, seconds(1), seconds(1), {2})};
+  int jobs_left = 1;
+  each_second = [&](World& world, Hoarder&) {
+    if (world.self == NodeId(2) && world.clock.now() - Instant() > seconds(4) && jobs_left-- > 0)
+      marks::begin_job("to free space", why::kDiskFull);
+  };
+  EXPECT_EQ(result().verdict, RunVerdict::kPass);
+  jobs_left = 2;
+  EXPECT_THAT(result().sentence,
+              HasSubstr("n2 begins to free space, but it is not true that a disk was full"));
+}
+
 TEST_F(StrictRuns, ADeclinedRequestNeedsAModel) {
   answer_in_the_sixth_second(marks::Answer::kDeclined, "no");
   EXPECT_EQ(result().verdict, RunVerdict::kPass);
   system.reasons =
       std::make_shared<Reasons>(Reasons{.has_model = [](const Refused&) { return false; }});
   EXPECT_THAT(result().sentence, HasSubstr("no reason that a model judges"));
+}
+
+TEST_F(StrictRuns, WordsGiveARefusalNoReason) {
+  system.reasons =
+      std::make_shared<Reasons>(Reasons{.has_model = [](const Refused&) { return false; }});
+  scenario.faults = {fault(1, FaultKind::kPause, seconds(4), seconds(3), {2})};
+  const char* const answer = "500 the parser has timed out";
+  answer_in_the_sixth_second(marks::Answer::kFailed, answer, {{why::kLate, "request timed out"}});
+  EXPECT_THAT(result().sentence, HasSubstr("no reason that a model judges"));
+  answer_in_the_sixth_second(marks::Answer::kFailed, "504 too slow", {{why::kLate, "too slow"}});
+  EXPECT_EQ(result().verdict, RunVerdict::kPass);
 }
 
 TEST_F(StrictRuns, SilenceIsJudgedOnlyBeforeAndAfterTheFaults) {

@@ -169,8 +169,7 @@ Review review_account_request(BytesView request) {
   const auto ignore = [](const auto& /*message*/) {};
   if (!request.empty() && visit_change(request, ignore)) return {};
   if (!request.empty() && visit_read(request, ignore)) return {.read_only = true};
-  return {.refusal = http2::GrpcStatus{http2::GrpcCode::kInternal,
-                                       "the request is no message of its method"}};
+  return {.refusal = http2::malformed_request()};
 }
 
 Denied change_accounts(Accounts& accounts, const Caller& caller, BytesView request) {

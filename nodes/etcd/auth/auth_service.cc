@@ -5,6 +5,7 @@
 
 #include "network/etcd/auth.pb.h"
 #include "nodes/base/base64.h"
+#include "nodes/base/why.h"
 #include "nodes/etcd/response.h"
 #include "nodes/service/access/secrets.h"
 
@@ -17,8 +18,6 @@ using http2::GrpcCode;
 using http2::GrpcStatus;
 
 const trace::Probe kAccountsChanged{"auth.accounts_changed", trace::Probe::Need::kOptional};
-
-const GrpcStatus kNoAuthMessage{GrpcCode::kInternal, "the request is no message of its method"};
 
 bool wants_password(const pb::AuthUserAddRequest& request) {
   return !request.options().no_password();
@@ -57,7 +56,7 @@ AuthService::AuthService(World& world, const replica::Group& group, Executor& ex
 
 GrpcStatus AuthService::answer(Yield& yield, http2::ServerCall& call, AccountMethod method) {
   std::optional<Bytes> message = call.read(yield);
-  if (!message) return kNoAuthMessage;
+  if (!message) return http2::malformed_request();
   if (GrpcStatus status = prepare(yield, call, method, *message); !status.ok()) return status;
   const Executor::Answer answer = executor_.answer(
       yield, {Method::kAccounts, account_request(method, *message), origin_in(call.metadata())},
@@ -92,7 +91,7 @@ GrpcStatus AuthService::prepare(Yield& yield, const http2::ServerCall& call, Acc
 template <class Request>
 GrpcStatus AuthService::hash_password(Yield& yield, const http2::ServerCall& call, Bytes& message) {
   Request request;
-  if (!request.ParseFromString(message)) return kNoAuthMessage;
+  if (!request.ParseFromString(message)) return http2::malformed_request();
   if (!wants_password(request)) {
     request.clear_hashedpassword();
   } else if (request.password().empty() && !request.hashedpassword().empty()) {
@@ -119,7 +118,7 @@ GrpcStatus AuthService::hash_password(Yield& yield, const http2::ServerCall& cal
 GrpcStatus AuthService::authenticate(Yield& yield, http2::ServerCall& call) {
   const std::optional<Bytes> message = call.read(yield);
   pb::AuthenticateRequest request;
-  if (!message || !request.ParseFromString(*message)) return kNoAuthMessage;
+  if (!message || !request.ParseFromString(*message)) return http2::malformed_request();
   // A member that lags could accept a password that has been changed.
   const replica::Reply reply = executor_.catch_up(yield, call.deadline());
   if (reply.how != replica::Ended::kDone) return failure_of(reply);
@@ -140,7 +139,8 @@ GrpcStatus AuthService::authenticate(Yield& yield, http2::ServerCall& call) {
   std::optional<std::string> token = guard_.tokens().issue(key, caller);
   if (!token) {
     return {GrpcCode::kFailedPrecondition,
-            "this member cannot sign tokens; ask one that has priv-key in --auth-token"};
+            because(why::kByModel,
+                    "this member cannot sign tokens; ask one that has priv-key in --auth-token")};
   }
   pb::AuthenticateResponse response;
   response.set_token(std::move(*token));

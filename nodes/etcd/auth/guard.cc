@@ -15,6 +15,7 @@
 #include "nodes/base/marks.h"
 #include "nodes/base/parse_number.h"
 #include "nodes/base/utf8.h"
+#include "nodes/base/why.h"
 #include "nodes/etcd/response.h"
 #include "nodes/service/access/secrets.h"
 #include "nodes/world/certified_stream.h"
@@ -197,7 +198,8 @@ GrpcStatus Guard::wait_for_accounts(Yield& yield, const http2::ServerCall& call,
                                       : executor_.catch_up_once(yield, call.deadline());
   if (reply.how == replica::Ended::kDone) return {};
   // etcdctl would repeat this call for ever after UNAVAILABLE.
-  if (call.method() == kSnapshotMethod) return {GrpcCode::kFailedPrecondition, kNoSnapshot};
+  if (call.method() == kSnapshotMethod)
+    return {GrpcCode::kFailedPrecondition, because(why::kHindered, kNoSnapshot)};
   return failure_to_begin(reply);
 }
 
@@ -270,7 +272,9 @@ Result<Bytes> Guard::authorize(const Stream& client, BytesView token, replica::S
     identity.denied = accounts().check_role(identity.caller, access::kRoot);
   }
   if (identity.denied == Denial::kNoUserName) {
-    return Error{Errc::kInvalid, "the store has accounts; name a user, as with plumbctl --user"};
+    return Error{
+        Errc::kInvalid,
+        because(why::kByModel, "the store has accounts; name a user, as with plumbctl --user")};
   }
   if (identity.denied) return Error{Errc::kInvalid, grpc_status(*identity.denied).message};
   return identity.caller.user.empty() ? Bytes() : encode(origin_for(std::move(identity.caller)));

@@ -76,7 +76,7 @@ void Dkv::add(http2::Server& grpc, const char* name, Run<Request, Reply> run) {
     const std::optional<Bytes> message = call.read(yield);
     Request request;
     if (!message || !request.ParseFromString(*message)) {
-      return {GrpcCode::kInternal, "the request is no message of its method"};
+      return http2::malformed_request();
     }
     const Caller caller{Bytes(origin_in(call.metadata())), call.deadline()};
     GrpcStatus status;

@@ -24,8 +24,7 @@ std::optional<Message> parsed(const Request& request) {
 template <class Message>
 Review reviewed(const Request& request, bool read_only) {
   if (parsed<Message>(request)) return {.read_only = read_only};
-  return {.refusal = http2::GrpcStatus{http2::GrpcCode::kInternal,
-                                       "the request is no message of its method"}};
+  return {.refusal = http2::malformed_request()};
 }
 
 Review review_grant(const Request& request) {

@@ -30,8 +30,6 @@ constexpr char kAskLeader[] = "/plumbline.Member/Lease";
 constexpr std::size_t kUnansweredMax = 4096;
 constexpr Duration kAnswerWithin = seconds(7);
 
-const GrpcStatus kNoMessage{http2::GrpcCode::kInternal, "the request is no message of its method"};
-
 std::int64_t seconds_of(Duration span) { return span.ns / seconds(1).ns; }
 
 // The keep-alives of a stream that are read and not answered yet.
@@ -43,7 +41,7 @@ struct KeepAlives {
       const std::optional<Bytes> message = call.read_or_rest(yield);
       if (yield.rests()) return;
       if (!message) return finish({});
-      if (!request.ParseFromString(*message)) return finish(kNoMessage);
+      if (!request.ParseFromString(*message)) return finish(http2::malformed_request());
       leases.emplace_back(request.id());
       arrived.set();
     }
@@ -154,7 +152,7 @@ GrpcStatus LeaseService::answer_member(Yield& yield, http2::ServerCall& call) {
   forward::LeaseQuestion question;
   if (!message || !question.ParseFromString(*message) ||
       static_cast<std::size_t>(question.more_size()) >= kUnansweredMax) {
-    return kNoMessage;
+    return http2::malformed_request();
   }
   // Executor::admit_member() could wait for a large command.
   if (!are_member_credentials(machine_of(group_).accounts(), call.metadata())) {
@@ -224,7 +222,7 @@ GrpcStatus LeaseService::renew(Yield& yield, http2::ServerCall& call,
 GrpcStatus LeaseService::look_up(Yield& yield, http2::ServerCall& call) {
   const std::optional<Bytes> message = call.read(yield);
   pb::LeaseTimeToLiveRequest request;
-  if (!message || !request.ParseFromString(*message)) return kNoMessage;
+  if (!message || !request.ParseFromString(*message)) return http2::malformed_request();
   const Answer answer = ask(yield, {LeaseId(request.id())}, false);
   if (answer.reply.how != replica::Ended::kDone) return failure_of(answer.reply);
   const Standing standing = *answer.standings[0];

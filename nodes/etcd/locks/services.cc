@@ -133,7 +133,7 @@ struct Methods {
       const auto open = std::make_shared<OpenCall<Request>>(
           OpenCall<Request>{call, Caller(all.world, all.own, call)});
       if (!message || !open->request.ParseFromString(*message)) {
-        return {GrpcCode::kInternal, "the request is no message of its method"};
+        return http2::malformed_request();
       }
       return call.continue_with(
           [open, steps = begin(*open)](Yield& its, http2::ServerCall&) mutable {

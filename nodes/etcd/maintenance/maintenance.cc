@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "network/etcd/admin.pb.h"
+#include "nodes/base/why.h"
 #include "nodes/etcd/auth/guard.h"
 #include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/maintenance/backup.h"
@@ -106,7 +107,7 @@ GrpcStatus Maintenance::answer_status(Yield& yield, http2::ServerCall& call) {
 GrpcStatus Maintenance::unreadable(const Error& error) {
   if (is_abandoned(error)) return {GrpcCode::kCancelled, error.detail};
   group_.report_damage(error);
-  return {GrpcCode::kUnavailable, "the history cannot be read"};
+  return {GrpcCode::kUnavailable, because(why::kDiskFailed, "the history cannot be read")};
 }
 
 // Of what this member has, as the next one.
@@ -128,7 +129,7 @@ GrpcStatus Maintenance::answer_hash_kv(Yield& yield, http2::ServerCall& call) {
   const std::optional<Bytes> message = call.read(yield);
   pb::HashKVRequest request;
   if (!message || !request.ParseFromString(*message)) {
-    return {GrpcCode::kInternal, "the request is no message of its method"};
+    return http2::malformed_request();
   }
   std::optional<Refusal> refusal;
   Revision last;
@@ -155,7 +156,7 @@ GrpcStatus Maintenance::answer_alarm(Yield& yield, http2::ServerCall& call) {
   const std::optional<Bytes> message = call.read(yield);
   pb::AlarmRequest request;
   if (!message || !request.ParseFromString(*message)) {
-    return {GrpcCode::kInternal, "the request is no message of its method"};
+    return http2::malformed_request();
   }
   const bool lists = request.action() == pb::AlarmRequest::GET;
   replica::Reply reply = executor_.catch_up(yield, call.deadline());
@@ -175,7 +176,8 @@ GrpcStatus Maintenance::answer_alarm(Yield& yield, http2::ServerCall& call) {
 
 GrpcStatus Maintenance::answer_snapshot(Yield& yield, http2::ServerCall& call) {
   const auto place = snapshots_.take(yield, [&call] { call.drop(); });
-  if (!place) return {GrpcCode::kResourceExhausted, backup::Places::kRefusal};
+  if (!place)
+    return {GrpcCode::kResourceExhausted, because(why::kBackupLimit, backup::Places::kRefusal)};
   // The guard has waited until this member had applied all acknowledged writes.
   storage::Engine* const engine = machine().engine();
   if (engine == nullptr) return {GrpcCode::kUnimplemented, "this member has no storage engine"};
@@ -185,7 +187,8 @@ GrpcStatus Maintenance::answer_snapshot(Yield& yield, http2::ServerCall& call) {
   const Status sent = file ? send_backup(yield, world_, **file, call, *place) : file.error();
   if (sent) return {};
   if (sent.error().code == Errc::kCorrupt) return unreadable(sent.error());
-  return {GrpcCode::kUnavailable, "the snapshot cannot be read: " + sent.error().message()};
+  return {GrpcCode::kUnavailable,
+          because(why::kDiskFailed, "the snapshot cannot be read: ") + sent.error().message()};
 }
 
 // It goes on when its client gives up, as etcdctl does after five seconds.
@@ -217,7 +220,9 @@ GrpcStatus Maintenance::defragment(Yield& yield, const Bytes& origin) {
     }
     // After a failed sync, the engine stays stopped until the next start.
     if (!next && next.error().code == Errc::kIo) group_.report_damage(next.error());
-    if (!next) return {GrpcCode::kUnavailable, "cannot defragment: " + next.error().message()};
+    if (!next)
+      return {GrpcCode::kUnavailable,
+              because(why::kDiskFailed, "cannot defragment: ") + next.error().message()};
     from = std::move(*next);
     group_.renew_snapshot();
   }

@@ -48,8 +48,7 @@ bool is_about_maintenance(Method method) {
 
 Review review_maintenance_request(const Request& request) {
   if (is_maintenance_message(request)) return {};
-  return {.refusal = http2::GrpcStatus{http2::GrpcCode::kInternal,
-                                       "the request is no message of its method"}};
+  return {.refusal = http2::malformed_request()};
 }
 
 Bytes sweep_command(mvcc::Position from) { return encode({Method::kSweep, encode_sweep(from)}); }

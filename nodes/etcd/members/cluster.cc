@@ -26,10 +26,6 @@ bool read_cluster_request(Yield& yield, http2::ServerCall& call, Request& reques
   return message && request.ParseFromString(*message);
 }
 
-http2::GrpcStatus no_cluster_request() {
-  return {http2::GrpcCode::kInternal, "the request is no message of its method"};
-}
-
 membership::Change change_by(membership::Change::Kind kind, std::uint64_t member) {
   membership::Change change;
   change.set_kind(kind);
@@ -151,7 +147,7 @@ pb::Member Cluster::describe_self() const {
 
 http2::GrpcStatus Cluster::list(Yield& yield, http2::ServerCall& call) {
   pb::MemberListRequest request;
-  if (!read_cluster_request(yield, call, request)) return no_cluster_request();
+  if (!read_cluster_request(yield, call, request)) return http2::malformed_request();
   // etcd serves no client before it has published, so its clients expect the member's own URLs.
   if (!options_.named.empty()) {
     published_.wait_until(yield, world_.tasks, world_.clock.now() + kPublishWithin);
@@ -174,7 +170,7 @@ http2::GrpcStatus Cluster::list(Yield& yield, http2::ServerCall& call) {
 template <class Request, class Response>
 http2::GrpcStatus Cluster::change(Yield& yield, http2::ServerCall& call) {
   Request request;
-  if (!read_cluster_request(yield, call, request)) return no_cluster_request();
+  if (!read_cluster_request(yield, call, request)) return http2::malformed_request();
   membership::Change wanted = change_by(request);
   wanted.set_origin(Bytes(origin_in(call.metadata())));
   const membership::Outcome outcome = changes_.change(yield, std::move(wanted), call.deadline());
@@ -193,7 +189,7 @@ http2::GrpcStatus Cluster::change(Yield& yield, http2::ServerCall& call) {
 
 http2::GrpcStatus Cluster::move_leader(Yield& yield, http2::ServerCall& call) {
   pb::MoveLeaderRequest request;
-  if (!read_cluster_request(yield, call, request)) return no_cluster_request();
+  if (!read_cluster_request(yield, call, request)) return http2::malformed_request();
   http2::GrpcStatus status = check_root(group_, origin_in(call.metadata()));
   if (status.ok()) status = changes_.move_leader(yield, request.targetid(), call.deadline());
   if (status.ok()) call.write(yield, header_at(group_, group_.state().revision()));

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 #include "nodes/etcd/auth/guard.h"
 #include "nodes/etcd/members/member_list.h"
 #include "nodes/etcd/members/url.h"
@@ -152,7 +153,7 @@ http2::GrpcStatus MemberChanges::answer_member(Yield& yield, http2::ServerCall& 
   if (!message || !change.ParseFromString(*message) ||
       !membership::Change::Kind_IsValid(change.kind()) ||
       origin_bytes(change.origin()) != change.origin().size()) {
-    return {http2::GrpcCode::kInternal, "the request is no message of its method"};
+    return http2::malformed_request();
   }
   const replica::Ended admitted = executor_.admit_member(yield, call);
   if (admitted == replica::Ended::kInvalid) return forward::only_for_members();
@@ -309,7 +310,9 @@ ReplicaId MemberChanges::unused_number() const {
 }
 
 http2::GrpcStatus MemberChanges::move_leader(Yield& yield, std::uint64_t to, Instant deadline) {
-  if (!executor_.leads()) return {http2::GrpcCode::kFailedPrecondition, "etcdserver: not leader"};
+  if (!executor_.leads())
+    return {http2::GrpcCode::kFailedPrecondition,
+            because(why::kNotLeader, "etcdserver: not leader")};
   const raft::Raft& core = *group_.core();
   const std::vector<etcdserverpb::Member> members = list_members(group_, core.configuration());
   const auto is_target = [to](const etcdserverpb::Member& member) {
@@ -323,7 +326,7 @@ http2::GrpcStatus MemberChanges::move_leader(Yield& yield, std::uint64_t to, Ins
   for (int transfers = 0; core.leader() != target;) {
     if (transfers == kTransfersMax || world_.clock.now() >= limit) {
       return {http2::GrpcCode::kUnknown,
-              "etcdserver: request timed out, leader transfer took too long"};
+              because(why::kLate, "etcdserver: request timed out, leader transfer took too long")};
     }
     const replica::Reply reply = replica::wait_for(yield, world_, limit, [&](replica::Done done) {
       group_.transfer_leadership(target, std::move(done));

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "nodes/base/why.h"
 #include "nodes/etcd/members/url.h"
 
 namespace plumbline::etcd {
@@ -26,7 +27,9 @@ ChangeVerdict refuse_as_unstarted() {
 }
 
 ChangeVerdict refuse_as_unhealthy() {
-  return {{http2::GrpcCode::kUnavailable, "etcdserver: unhealthy cluster"}, true};
+  return {
+      {http2::GrpcCode::kUnavailable, because(why::kUnhealthy, "etcdserver: unhealthy cluster")},
+      true};
 }
 
 // Members that vote, or will without a further request.
@@ -100,7 +103,8 @@ ChangeVerdict judge_promotion(const MemberState& member, const MemberStates& mem
   if (is_strict && 2 * (voters.started + 1) <= voters.all + 1) return refuse_as_unstarted();
   // A voter that lags may be needed for the quorum, and commits would wait until it has caught up.
   if (member.is_active && member.has_caught_up) return {};
-  return refuse_change_for_now("can only promote a learner member which is in sync with leader");
+  return refuse_change_for_now(
+      because(why::kUnhealthy, "can only promote a learner member which is in sync with leader"));
 }
 
 }  // namespace

@@ -1,8 +1,9 @@
 #include "nodes/etcd/monitor/health.h"
 
-#include <algorithm>
+#include <optional>
 #include <string>
 
+#include "nodes/base/why.h"
 #include "nodes/etcd/state/machine.h"
 #include "nodes/service/front/grpc_health.h"
 #include "nodes/service/raft_front/readiness.h"
@@ -10,14 +11,20 @@
 namespace plumbline::etcd {
 namespace {
 
-// A full disk counts as NOSPACE.
-std::vector<std::string> names_of_alarms(const replica::Group& group) {
-  std::vector<std::string> names;
-  if (group.disk_is_full()) names.emplace_back("NOSPACE");
+Why reason_of(etcdserverpb::AlarmType alarm) {
+  return alarm == etcdserverpb::NOSPACE ? why::kSpaceAlarm : why::kCorruptAlarm;
+}
+
+// The first one that the request does not exclude. A full disk counts as NOSPACE.
+std::optional<Why> find_alarm(const replica::Group& group, const http1::Request& request) {
+  const auto counts = [&](etcdserverpb::AlarmType alarm) {
+    return !service::query_has(request, "exclude", etcdserverpb::AlarmType_Name(alarm));
+  };
+  if (group.disk_is_full() && counts(etcdserverpb::NOSPACE)) return why::kDiskFull;
   for (const Alarm& alarm : machine_of(group).alarms().all()) {
-    names.push_back(etcdserverpb::AlarmType_Name(alarm.type));
+    if (counts(alarm.type)) return reason_of(alarm.type);
   }
-  return names;
+  return std::nullopt;
 }
 
 }  // namespace
@@ -26,14 +33,14 @@ std::vector<service::Check> state_checks(replica::Group& group) {
   const auto alarm = [&group](etcdserverpb::AlarmType type) {
     return [&group, type](Yield&) -> service::Problem {
       if (!machine_of(group).alarms().has(type)) return std::nullopt;
-      return "alarm activated: " + etcdserverpb::AlarmType_Name(type);
+      return because(reason_of(type), "alarm activated: " + etcdserverpb::AlarmType_Name(type));
     };
   };
   // Needs no leader, because a restart would not help a member that has none.
   const auto read_here = [&group](Yield& yield) {
     const Status read =
         machine_of(group).show(yield, [](const mvcc::Store&, const mvcc::Backend&) {});
-    return read ? service::Problem() : read.error().message();
+    return read ? service::Problem() : because(why::kDiskFailed, read.error().message());
   };
   return {{.name = "data_corruption", .run = alarm(etcdserverpb::CORRUPT)},
           {.name = "serializable_read", .run = read_here, .probe = service::Probe::kLive},
@@ -42,19 +49,16 @@ std::vector<service::Check> state_checks(replica::Group& group) {
 
 void add_health_route(http1::Server& http, replica::Group& group, const service::Probes& probes) {
   http.add("GET", "/health", [&group, &probes](Yield& yield, const http1::Request& request) {
-    const auto is_excluded = [&](const std::string& alarm) {
-      return service::query_has(request, "exclude", alarm);
-    };
     const bool is_local = service::query_has(request, "serializable", "true");
     const auto is_needed = [is_local](const service::Check& check) {
       return is_local ? check.probe == service::Probe::kLive
                       : check.name == "linearizable_read" || check.name == "forwarding";
     };
-    if (std::ranges::all_of(names_of_alarms(group), is_excluded) &&
-        !probes.find_problem(yield, is_needed)) {
+    const std::optional<Why> alarm = find_alarm(group, request);
+    if (!alarm && !probes.find_problem(yield, is_needed))
       return http1::Response{.body = R"({"health":"true"})"};
-    }
-    return http1::Response{.status = 503, .body = "{\"health\":\"false\"}\n"};
+    return http1::Response{
+        .status = 503, .body = because(alarm.value_or(why::kHindered), "{\"health\":\"false\"}\n")};
   });
 }
 

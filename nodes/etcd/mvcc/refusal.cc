@@ -1,6 +1,7 @@
 #include "nodes/etcd/mvcc/refusal.h"
 
 #include "nodes/base/assert.h"
+#include "nodes/base/why.h"
 
 namespace plumbline::mvcc {
 namespace {
@@ -33,10 +34,13 @@ RefusalStatus status_of(Refusal refusal) {
     case Refusal::kLeaseExists: return {kFailedPrecondition, "etcdserver: lease already exists"};
     case Refusal::kLeaseTooLong: return {kOutOfRange, "etcdserver: too large lease TTL"};
     case Refusal::kNoSpace:
-      return {kResourceExhausted, "etcdserver: mvcc: database space exceeded"};
-    case Refusal::kCorrupt: return {kDataLoss, "etcdserver: corrupt cluster"};
+      return {kResourceExhausted,
+              because(why::kSpaceAlarm, "etcdserver: mvcc: database space exceeded")};
+    case Refusal::kCorrupt:
+      return {kDataLoss, because(why::kCorruptAlarm, "etcdserver: corrupt cluster")};
     case Refusal::kResponseTooLarge:
-      return {kResourceExhausted, "etcdserver: response is too large"};
+      return {kResourceExhausted,
+              because(why::kLargeResponse, "etcdserver: response is too large")};
   }
   assert_failed("refusal", __FILE__, __LINE__);
 }

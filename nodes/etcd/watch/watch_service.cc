@@ -13,6 +13,7 @@
 #include "network/http2/connection.h"
 #include "network/http2/message_reader.h"
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 #include "nodes/etcd/auth/origin.h"
 #include "nodes/etcd/range_response.h"
 #include "nodes/etcd/response.h"
@@ -138,7 +139,7 @@ void WatchService::read_requests(Yield& yield, http2::ServerCall& call, Stream& 
     if (!message) return stream.end();
     pb::WatchRequest request;
     if (!request.ParseFromString(*message)) {
-      return stream.end({http2::GrpcCode::kInternal, "the request is no message of its method"});
+      return stream.end(http2::malformed_request());
     }
     if (request.has_create_request()) {
       create(yield, stream, from_wire(std::move(*request.mutable_create_request())));
@@ -224,9 +225,11 @@ void WatchService::send_pages(Yield& yield, http2::Call& call, Stream& stream, c
   MemoryBudget& budget = *memory_of(world_);
   const std::uint64_t relayed_max = stream.is_relayed ? budget.share(MemoryUse::kRelayed) : bytes;
   if (pages.size() > 1 && bytes > std::min(kResponseBytesMax, relayed_max)) {
-    return stream.end({http2::GrpcCode::kResourceExhausted,
-                       "the events of one revision have " + std::to_string(bytes) +
-                           " bytes, too many for one message; watch with the option fragment"});
+    return stream.end(
+        {http2::GrpcCode::kResourceExhausted,
+         "the events of one revision have " + std::to_string(bytes) +
+             because(why::kLargeResponse,
+                     " bytes, too many for one message; watch with the option fragment")});
   }
   if (!call.write_part(yield, shared(http2::message_prefix(bytes) + head))) return stream.end();
   for (auto& [extent, events] : pages) {
@@ -256,7 +259,8 @@ void WatchService::send_pages(Yield& yield, http2::Call& call, Stream& stream, c
 
 void WatchService::end_by_damage(Stream& stream, const Error& error) {
   group_.report_damage(error);
-  stream.end({http2::GrpcCode::kUnavailable, "the history cannot be read"});
+  stream.end(
+      {http2::GrpcCode::kUnavailable, because(why::kDiskFailed, "the history cannot be read")});
 }
 
 void WatchService::count(Stream& stream, const watch::Response& response) {

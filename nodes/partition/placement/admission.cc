@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "nodes/base/why.h"
 #include "nodes/partition/placement/policy.h"
 #include "nodes/partition/placement/registry.h"
 #include "nodes/partition/placement/shape.h"
@@ -56,8 +57,8 @@ std::optional<std::string> problem_of_keys(const mkv::Job& job) {
     before = key;
   }
   if (longest <= kKeyBytesMax) return std::nullopt;
-  return "a key has " + std::to_string(longest) + " bytes; the limit is " +
-         std::to_string(kKeyBytesMax);
+  return because(why::kByModel, "a key has " + std::to_string(longest) + " bytes; the limit is " +
+                                    std::to_string(kKeyBytesMax));
 }
 
 std::optional<mkv::Ending> check_merge(const mkv::Placement& target, const mkv::Placement& source) {
@@ -104,7 +105,9 @@ mkv::Ending Registry::begin(mkv::Job job) {
     if (!placements_.empty()) return refuse(mkv::Ending::EXISTS, "the store exists already");
     found(job);
   }
-  if (placements_.empty()) return refuse(mkv::Ending::BUSY, "the store is being created");
+  if (placements_.empty())
+    return refuse(mkv::Ending::BUSY,
+                  because(why::kPartitionsChanging, "the store is being created"));
   if (Refusal refusal = find_range(job)) return *refusal;
   if (job.kind() == mkv::Job::RESET)
     end_job_that_needs(GroupId(find(job.start())->shape().group()));
@@ -118,7 +121,9 @@ mkv::Ending Registry::begin(mkv::Job job) {
   // Steering has no steps, but a pin needs a range that stays.
   const bool passes = job.kind() == mkv::Job::STEER && job.shape().id() == 0;
   if ((must_wait && !passes) || is_outdated(job)) {
-    return refuse(mkv::Ending::BUSY, "another change is in progress; try again when it has ended");
+    return refuse(mkv::Ending::BUSY,
+                  because(why::kPartitionsChanging,
+                          "another change is in progress; try again when it has ended"));
   }
   if (Refusal refusal = check(job)) return *refusal;
 
@@ -160,8 +165,10 @@ void Registry::end_job_that_needs(GroupId group) {
     const mkv::Step& step = state_.jobs(job).step();
     const bool is_source = step.kind() == mkv::Step::MERGE && step.others(0).group() == group.value;
     if (step.shape().group() != group.value && !is_source) continue;
-    return advance(job, refuse(mkv::Ending::GIVEN_UP,
-                               "the change was given up, because its partition was reset"));
+    return advance(job,
+                   refuse(mkv::Ending::GIVEN_UP,
+                          because(why::kNoMajority,
+                                  "the change was given up, because its partition was reset")));
   }
 }
 

@@ -14,6 +14,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/why.h"
+
 namespace plumbline::placement {
 namespace {
 
@@ -108,9 +110,10 @@ bool StepRun::take_merge(const std::vector<mkv::Reply>& replies) {
     case Phase::kFreeze: phase_ = Phase::kConfirm; break;
     case Phase::kConfirm: phase_ = Phase::kAbsorb; break;
     default:
-      end(mkv::Ending::GIVEN_UP,
-          "the merge was given up, because a replica did not answer in time; try again when all "
-          "are running");
+      end(mkv::Ending::GIVEN_UP, because(why::kNoMajority,
+                                         "the merge was given up, because a replica did not answer "
+                                         "in time; try again when all "
+                                         "are running"));
   }
   return true;
 }
@@ -123,7 +126,7 @@ void StepRun::give_up() {
 
 void StepRun::lose_new_replica() {
   if (step_.kind() != mkv::Step::PROMOTE) return give_up();
-  end(mkv::Ending::GIVEN_UP, "the change was given up, because node " +
+  end(mkv::Ending::GIVEN_UP, because(why::kNoMajority, "the change was given up, because node ") +
                                  std::to_string(step_.add().node()) + " has lost its disk");
 }
 

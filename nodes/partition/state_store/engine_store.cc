@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "nodes/base/why.h"
 #include "nodes/partition/state_store/stores.h"
 #include "nodes/world/space.h"
 
@@ -101,6 +102,7 @@ class EngineStore final : public StateStore {
 
   void free_space(const std::function<bool()>& is_wanted) override {
     if (!is_wanted() || std::exchange(is_rewriting_, true)) return;
+    marks::begin_job("to rewrite its tables", why::kDiskFull);
     world_.tasks.spawn("rewrite tables", [this, is_wanted](Yield& yield) {
       while ((rewrite_from_ || has_erased_) && is_wanted()) {
         if (rewrite_next_table(yield) && rewrite_from_) continue;

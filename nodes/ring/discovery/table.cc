@@ -1,6 +1,7 @@
 #include "nodes/ring/discovery/table.h"
 
 #include "network/etcd/messages.pb.h"
+#include "nodes/base/why.h"
 
 namespace plumbline::discovery {
 namespace {
@@ -11,7 +12,8 @@ constexpr Duration kRequestTime = milliseconds(1500);
 constexpr std::uint64_t kRevisionsPerCompaction = 64;  // no request reads the history
 
 Error no_majority() {
-  return {Errc::kReset, "a majority of the discovery's members has not answered in time"};
+  return {Errc::kReset,
+          because(why::kLate, "a majority of the discovery's members has not answered in time")};
 }
 
 }  // namespace

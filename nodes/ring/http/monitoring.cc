@@ -4,6 +4,8 @@
 #include <set>
 #include <string>
 
+#include "nodes/base/why.h"
+
 namespace plumbline::ring {
 namespace {
 
@@ -12,7 +14,7 @@ constexpr Duration kLookAtReportsEvery = milliseconds(20);
 // A write first reads the versions, from owners that are whole.
 service::Problem find_missing_quorum(const Node& node) {
   const LocalKVRepo& local = node.local();
-  if (local.stamp() == 0) return "this node does not know the ring yet";
+  if (local.stamp() == 0) return because(why::kNoRing, "this node does not know the ring yet");
   std::set<NodeId> reachable;
   std::set<NodeId> whole;
   std::string missing;
@@ -35,7 +37,7 @@ service::Problem find_missing_quorum(const Node& node) {
            can_write(readers) && can_write(range.plan.others);
   };
   if (std::ranges::all_of(local.layout().ranges(), has_quorums)) return std::nullopt;
-  return "keys have no quorum" + missing;
+  return because(why::kNodesMissing, "keys have no quorum") + missing;
 }
 
 // With each new view of the ring, a node forgets the reports of the others until the next arrive.
@@ -49,10 +51,11 @@ service::Problem check_quorum(Yield& yield, World& world, const Node& node) {
 }
 
 service::Problem check_disks(const Node& node) {
-  if (node.local().is_full()) return "the disk is full";
+  if (node.local().is_full()) return because(why::kDiskFull, "the disk is full");
   if (node.local().stamp() == 0) return std::nullopt;
   for (const hash_ring::Range& range : node.local().layout().ranges()) {
-    if (node.remote().lacks_space(range.plan)) return "the disks of too many other nodes are full";
+    if (node.remote().lacks_space(range.plan))
+      return because(why::kDiskFull, "the disks of too many other nodes are full");
   }
   return std::nullopt;
 }

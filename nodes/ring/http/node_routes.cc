@@ -5,6 +5,7 @@
 #include "nodes/base/hex.h"
 #include "nodes/base/json/json.h"
 #include "nodes/base/parse_number.h"
+#include "nodes/base/why.h"
 #include "nodes/ring/codec.h"
 #include "nodes/ring/http/answers.h"
 #include "nodes/ring/http/routes.h"
@@ -15,7 +16,8 @@ namespace {
 using nlohmann::json;
 
 constexpr std::size_t kListChunkBytes = 64u << 10;
-constexpr const char* kNoRingYet = "this node does not know the ring yet";
+
+const char* no_ring_yet() { return because(why::kNoRing, "this node does not know the ring yet"); }
 
 bool is_whole(const LocalKVRepo& local) { return local.is_trusted() && local.state().whole; }
 
@@ -87,9 +89,9 @@ int status_of(Errc code) {
 Response get_status(Yield& /*yield*/, Node& node, const Request& /*request*/) {
   const LocalKVRepo& local = node.local();
   if (local.stamp() == 0) {
-    Response refusal = refuse(503, kNoRingYet);
-    refusal.body =
-        dump_json(json{{"message", kNoRingYet}, {"waiting_node", node.options().self.node.value}});
+    Response refusal = refuse(503, no_ring_yet());
+    refusal.body = dump_json(
+        json{{"message", no_ring_yet()}, {"waiting_node", node.options().self.node.value}});
     return refusal;
   }
   const quorum::Owners& owners = local.layout().ranges().front().plan.readers;
@@ -119,7 +121,7 @@ Response get_metrics(Yield& /*yield*/, Node& node, const Request& /*request*/) {
 }
 
 Response get_record(Yield& /*yield*/, Node& node, const Request& /*request*/) {
-  if (node.local().stamp() == 0) return refuse(503, kNoRingYet);
+  if (node.local().stamp() == 0) return refuse(503, no_ring_yet());
   return {.content_type = "application/x-protobuf", .body = encode(node.local().record())};
 }
 
@@ -140,7 +142,7 @@ Response list_copies(Yield& /*yield*/, Node& node, const Request& /*request*/) {
 Response refill(Yield& /*yield*/, Node& node, const Request& request) {
   if (parameter_of(request, "accept_loss") != "true")
     return refuse(400, "write it as /refill?accept_loss=true");
-  if (node.local().stamp() == 0) return refuse(503, kNoRingYet);
+  if (node.local().stamp() == 0) return refuse(503, no_ring_yet());
   return node.repair().accept_loss() ? Response() : refuse(409, "this node waits for no lost data");
 }
 

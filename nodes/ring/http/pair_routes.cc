@@ -6,6 +6,7 @@
 #include "nodes/base/json/json.h"
 #include "nodes/base/plain_json.h"
 #include "nodes/base/quote_json.h"
+#include "nodes/base/why.h"
 #include "nodes/ring/http/answers.h"
 #include "nodes/ring/http/routes.h"
 
@@ -17,18 +18,22 @@ using nlohmann::json;
 // Nothing when the operation was done.
 std::optional<Response> refusal_of(const Answer& answer) {
   if (answer.is_overloaded) {
-    return refuse(503,
-                  "this node has too many open requests; nothing was changed. Ask another node, or "
-                  "repeat the request later");
+    return refuse(
+        503,
+        because(why::kQueueFull,
+                "this node has too many open requests; nothing was changed. Ask another node, or "
+                "repeat the request later"));
   }
   switch (answer.outcome) {
     case quorum::Outcome::kDone: return std::nullopt;
     case quorum::Outcome::kFailed:
-      return refuse(503, "too few of the key's nodes have answered; nothing was changed");
+      return refuse(503, because(why::kNodesMissing,
+                                 "too few of the key's nodes have answered; nothing was changed"));
     default:
-      return refuse(504,
-                    "the write was begun, but too few of the key's nodes have confirmed it: it"
-                    " may have taken effect, or may yet");
+      return refuse(
+          504, because(why::kNodesMissing,
+                       "the write was begun, but too few of the key's nodes have confirmed it: it"
+                       " may have taken effect, or may yet"));
   }
 }
 
@@ -42,8 +47,8 @@ bool has_visited(const Request& request, const Node& node) {
 
 std::optional<Response> check_request(const Request& request, const Node& node, const Bytes& key) {
   if (has_visited(request, node)) {
-    return refuse(
-        508, "the request has returned to " + node.options().self.name + "; nothing was changed");
+    return refuse(508, because(why::kCycle, "the request has returned to ") +
+                           node.options().self.name + "; nothing was changed");
   }
   if (key.empty()) return refuse(400, "the key is empty; write it after /kv/");
   if (key.size() <= kKeyBytesMax) return std::nullopt;
@@ -57,7 +62,7 @@ const std::string* text_in(const json& object, const char* name) {
 }
 
 Response answer_with(const Request& request, const quorum::Copy& copy) {
-  if (!copy.value) return refuse(404, "the key has no value");
+  if (!copy.value) return refuse(404, because(why::kByModel, "the key has no value"));
   std::string text = R"({"key":)" + quote_json(request.arguments[0]) + R"(,"modified":)" +
                      std::to_string(copy.version.time / seconds(1).ns);
   if (parameter_of(request, "no-value") != "true") {
@@ -93,9 +98,9 @@ Response put_pair(Yield& yield, Node& node, const Request& request) {
   }
   const Answer answer = node.processor().add_or_update(yield, *key, std::move(*value));
   if (answer.lacks_space && answer.outcome == quorum::Outcome::kFailed) {
-    return refuse(
-        507,
-        "the disks of the key's nodes are full; nothing was changed. Delete keys, or free space");
+    return refuse(507, because(why::kDiskFull,
+                               "the disks of the key's nodes are full; nothing was changed. Delete "
+                               "keys, or free space"));
   }
   return refusal_of(answer).value_or(Response());
 }
@@ -109,7 +114,8 @@ Response remove_pair(Yield& yield, Node& node, const Request& request) {
 Response get_copy(Yield& yield, Node& node, const Request& request) {
   const Bytes& key = request.arguments[0];
   if (const auto removed = node.local().check_tombstone(yield, key)) {
-    return refuse(404, "the key was deleted at " + std::to_string(removed->time / seconds(1).ns));
+    return refuse(404, because(why::kByModel, "the key was deleted at ") +
+                           std::to_string(removed->time / seconds(1).ns));
   }
   return answer_with(request, node.local().get(yield, key));
 }

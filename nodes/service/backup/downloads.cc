@@ -2,6 +2,7 @@
 
 #include "network/http1/effect.h"
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 #include "nodes/fiber/fiber.h"
 
 namespace plumbline::backup {
@@ -24,7 +25,7 @@ http1::Response Downloads::answer(Yield& yield, const http1::Request& request, c
 }
 
 http1::Response Downloads::answer_at(const std::shared_ptr<Place>& place, const Begin& begin) {
-  if (!place) return refuse(Places::kRefusal);
+  if (!place) return refuse(because(why::kBackupLimit, Places::kRefusal));
   Result<AddPage> begun = begin();
   if (!begun) return refuse(begun.error().detail);
   return {.content_type = "application/octet-stream",

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "nodes/base/marks.h"
+#include "nodes/base/why.h"
 #include "nodes/fiber/sync.h"
 #include "nodes/raft/membership.h"
 #include "nodes/replica/attempts.h"
@@ -405,7 +406,7 @@ void Executor::test_route(Yield& yield) {
     if (world_.clock.now() < since + patience) continue;
     const bool is_refused = reply.status.code == http2::GrpcCode::kUnauthenticated;
     const bool is_new = !problem_;
-    problem_ = "cannot forward requests to the leader, node " +
+    problem_ = because(why::kNodesMissing, "cannot forward requests to the leader, node ") +
                std::to_string(group_.leader_node().value) + ": " + reply.status.message +
                (is_refused ? "; give all members the same credentials"
                            : "; check its peer port, or its client address if it runs 0.2.0");
@@ -440,7 +441,7 @@ http2::GrpcStatus Executor::answer_member(Yield& yield, http2::ServerCall& call)
   const std::optional<Bytes> message = call.read(yield);
   Commands commands;
   if (!message || !commands.ParseFromString(*message)) {
-    return {http2::GrpcCode::kInternal, "the request is no message of its method"};
+    return http2::malformed_request();
   }
   // The address of a member may be that of another server by now.
   const bool is_addressee = commands.cluster() == group_.options().log.identity.cluster &&

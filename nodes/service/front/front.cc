@@ -5,6 +5,7 @@
 #include "network/http1/effect.h"
 #include "nodes/base/hex.h"
 #include "nodes/base/quote_json.h"
+#include "nodes/base/why.h"
 #include "nodes/fiber/accept.h"
 #include "nodes/service/front/grpc_over_http1.h"
 #include "nodes/service/front/reflection.h"
@@ -31,7 +32,11 @@ Front::Front(World& world, std::string store, FrontOptions options)
   add_port();
   for (const Check& check : options_.checks) probes_.add(check);
   probes_.add({.name = "shutdown",
-               .run = [this](Yield&) { return is_stopping_ ? "the node is stopping" : Problem(); },
+               .run =
+                   [this](Yield&) {
+                     return is_stopping_ ? because(why::kStopping, "the node is stopping")
+                                         : Problem();
+                   },
                .is_quiet = true});
 }
 
@@ -110,8 +115,9 @@ std::optional<http1::Response> Front::refuse_origin(const http1::Request& reques
 std::optional<http1::Response> Front::refuse_other_store(const http1::Request& request) const {
   const std::uint64_t named = http1::store_in(request.headers).identity;
   if (named == 0 || named == identity_().identity) return std::nullopt;
-  http1::Response response = refuse(503, "this server does not have the client's store " +
-                                             hex16(named) + "; see `plumbctl status`");
+  http1::Response response =
+      refuse(503, because(why::kOtherStore, "this server does not have the client's store ") +
+                      hex16(named) + "; see `plumbctl status`");
   http1::mark_as_not_executed(response);
   return response;
 }

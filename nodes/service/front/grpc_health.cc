@@ -29,7 +29,7 @@ struct HealthMethod {
     const std::optional<Bytes> message = call.read(yield);
     grpc_wire::HealthRequest request;
     if (!message || !request.ParseFromString(*message)) {
-      return {http2::GrpcCode::kInternal, "the request is no message of its method"};
+      return http2::malformed_request();
     }
     return call.continue_with(
         [this, name = request.service(), sent = HealthResponse()](

@@ -6,11 +6,19 @@
 namespace plumbline::service {
 namespace {
 
+constexpr const char* kFailed = " failed: ";
+
 Probes::Choice checks_of(Probe probe) {
   return [probe](const Check& check) { return check.probe <= probe && !check.is_apart; };
 }
 
 }  // namespace
+
+Problem problem_because(Why why, const std::string& text) {
+  because(why, kFailed + text);
+  because(why, quote_json(text));
+  return text;
+}
 
 bool query_has(const http1::Request& request, std::string_view name,
                std::optional<std::string_view> value) {
@@ -58,7 +66,7 @@ http1::Response Probes::list(Yield& yield, const http1::Request& request,
     if (!is_chosen(check) || query_has(request, "exclude", check.name)) continue;
     if (const Problem problem = check.run(yield)) {
       has_failed = true;
-      lines += "[-]" + check.name + " failed: " + *problem + "\n";
+      lines += "[-]" + check.name + kFailed + *problem + "\n";
     } else if (!check.is_quiet) {
       lines += "[+]" + check.name + " ok\n";
     }

@@ -9,11 +9,14 @@
 #include <vector>
 
 #include "network/http1/server.h"
+#include "nodes/base/why.h"
 
 namespace plumbline::service {
 
 // What is wrong, for a person. None: the check has passed.
 using Problem = std::optional<std::string>;
+// As because(), for a text that is so short that other answers contain it too.
+Problem problem_because(Why why, const std::string& text);
 
 enum class Probe : std::uint8_t {
   kLive,   // a restart may help a node that fails it

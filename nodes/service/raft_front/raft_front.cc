@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "nodes/base/why.h"
 #include "nodes/service/raft_front/frame_counter.h"
 #include "nodes/service/raft_front/readiness.h"
 
@@ -36,7 +37,8 @@ void RaftFront::attach(replica::Replica& node) {
     replica::Group* const other = group.get();
     if (other == &group_) continue;
     probes().add({"group_" + std::to_string(id.value), [this, other](Yield& yield) {
-                    return check_linearizable_read(yield, world_, *other);
+                    const Problem problem = check_linearizable_read(yield, world_, *other);
+                    return problem ? problem_because(why::kHindered, *problem) : problem;
                   }});
   }
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "nodes/base/why.h"
 #include "nodes/raft/membership.h"
 #include "nodes/replica/attempts.h"
 
@@ -19,7 +20,8 @@ Problem check_commit(Yield& yield, World& world, const replica::Group& group) {
   const LogIndex before = core.commit();
   const Instant end = world.clock.now() + kReadyWithin;
   while (core.leader() && core.commit() == before && core.last_index() > before) {
-    if (world.clock.now() >= end) return "no quorum stores new entries; check the members' disks";
+    if (world.clock.now() >= end)
+      return because(why::kNodesMissing, "no quorum stores new entries; check the members' disks");
     world.tasks.sleep_until(yield, world.clock.now() + replica::kAgainEvery);
   }
   return std::nullopt;
@@ -31,8 +33,12 @@ bool is_learner(const replica::Group& group) {
   return raft::find_learner(group.core()->configuration(), group.options().self) != nullptr;
 }
 
-Problem check_linearizable_read(Yield& yield, World& world, replica::Group& group) {
-  if (!group.core()->leader()) return "no leader";
+Problem check_linearizable_read(Yield& yield, World& world, replica::Group& group,
+                                const std::string& error_prefix) {
+  const auto no_leader = [&] {
+    return problem_because(why::kNoLeader, error_prefix + "no leader");
+  };
+  if (!group.core()->leader()) return no_leader();
   const Instant began = world.clock.now();
   const replica::Reply reply = replica::try_until(yield, world, began + kElectionPatience, [&] {
     return replica::wait_for(yield, world, began + kReadyWithin, [&](replica::Done done) {
@@ -40,20 +46,20 @@ Problem check_linearizable_read(Yield& yield, World& world, replica::Group& grou
     });
   });
   if (reply.how == replica::Ended::kDone) return std::nullopt;
-  return group.core()->leader() ? "request timed out" : "no leader";
+  if (!group.core()->leader()) return no_leader();
+  return problem_because(why::kLate, error_prefix + "request timed out");
 }
 
 void add_raft_checks(Probes& probes, World& world, replica::Group& group,
                      const std::string& error_prefix) {
   const auto read = [&world, &group, error_prefix](Yield& yield) {
-    const Problem problem = check_linearizable_read(yield, world, group);
-    return problem ? error_prefix + *problem : problem;
+    return check_linearizable_read(yield, world, group, error_prefix);
   };
   const auto voter = [&group](Yield&) {
-    return is_learner(group) ? "not supported for learner" : Problem();
+    return is_learner(group) ? because(why::kLearner, "not supported for learner") : Problem();
   };
   const auto space = [&group](Yield&) {
-    return group.disk_is_full() ? "the disk is full" : Problem();
+    return group.disk_is_full() ? because(why::kDiskFull, "the disk is full") : Problem();
   };
   const auto commit = [&world, &group](Yield& yield) { return check_commit(yield, world, group); };
   probes.add({.name = "linearizable_read", .run = read});

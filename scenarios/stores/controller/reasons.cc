@@ -24,18 +24,12 @@ std::shared_ptr<const Reasons> controller_reasons() {
   Reasons own;
   own.observers = {observe_history};
   own.all = {
-      {"the history has lost revisions",
-       {"keys change faster"},
+      {why::kHistoryGone,
        [](const Refused& one) { return one.had(kHasShortenedHistory, one.request.server); }},
-      {"the server's disk was limited",
-       {"too full to begin a backup"},
+      {why::kNoRoomForBackup,
        [](const Refused& one) { return may_have_been_full(one.cluster, one.request.server); }},
-      {"a fault or a change has hindered the server",
-       {"the leader is not ready yet", "many keys are expiring"},
-       was_unavailable},
   };
-  own.has_model = judged_by_models(
-      {"api"}, {"401 ", "403 ", "404 ", "410 ", "412 ", "token", "has no such key"});
+  own.has_model = judged_by_models({"api"}, {why::kDenied, why::kNotFound, why::kOutdated});
   return with_shared_reasons(std::move(own));
 }
 

@@ -13,12 +13,15 @@ namespace {
 
 constexpr std::uint32_t kHasSpaceAlarm = kFirstFlagOfStore;
 constexpr std::uint32_t kHasCorruptAlarm = kFirstFlagOfStore << 1;
+constexpr std::uint32_t kHasGarbage = kFirstFlagOfStore << 2;
 
 // duties.cc demands a cause for each alarm.
-void observe_alarms(const SimCluster& cluster, NodeId node, Facts& facts) {
+void observe_state(const SimCluster& cluster, NodeId node, Facts& facts) {
   const auto* const member = dynamic_cast<replica::Replica*>(cluster.simulation().node(node));
   if (member == nullptr || member->core() == nullptr) return;
-  const auto& alarms = etcd::machine_of(*member->group(GroupId(1))).alarms();
+  const etcd::Machine& machine = etcd::machine_of(*member->group(GroupId(1)));
+  if (machine.store().has_compacted_changes()) facts.flags |= kHasGarbage;
+  const auto& alarms = machine.alarms();
   if (alarms.has(etcdserverpb::NOSPACE)) facts.flags |= kHasSpaceAlarm;
   if (alarms.has(etcdserverpb::CORRUPT)) facts.flags |= kHasCorruptAlarm;
 }
@@ -48,45 +51,38 @@ bool is_refusal_of_queue(const sim::Request& one) {
                                  "invalid auth token", "revision of auth store is old"});
 }
 
-// The referee has a model of these for all workloads.
-bool is_refusal_of_accounts(const sim::Request& one) {
-  return one.answer == marks::Answer::kDeclined && has_any_of(one.form, {".Auth/", "/auth/"});
+// The referee has a model of these for all workloads. etcd's clients know them by their fixed
+// texts.
+bool is_refereed(const sim::Request& one) {
+  return one.answer == marks::Answer::kDeclined &&
+         (has_any_of(one.form, {".Auth/", "/auth/"}) ||
+          has_any_of(one.detail,
+                     {"auth token", "auth store is old", "authentication", "permission denied",
+                      "user name", "required revision", "key not found", "lease not found",
+                      "lease already exists", "duplicate key", "bad leader transferee"}));
 }
 
 }  // namespace
 
 std::shared_ptr<const Reasons> mvcc_reasons() {
   Reasons own;
-  own.observers = {observe_alarms};
+  own.observers = {observe_state};
   own.all = {
-      {"the alarm NOSPACE was active",
-       {"database space exceeded", "activated: NOSPACE", R"("health":"false")"},
-       [](const Refused& one) { return had_alarm(one, kHasSpaceAlarm); }},
-      {"the alarm CORRUPT was active",
-       {"corrupt cluster", "activated: CORRUPT", R"("health":"false")"},
-       [](const Refused& one) { return had_alarm(one, kHasCorruptAlarm); }},
-      {"the limit on responses was small",
-       {"response is too large", "too many for one message"},
+      {why::kSpaceAlarm, [](const Refused& one) { return had_alarm(one, kHasSpaceAlarm); }},
+      {why::kCorruptAlarm, [](const Refused& one) { return had_alarm(one, kHasCorruptAlarm); }},
+      {why::kLargeResponse,
        [](const Refused& one) { return one.cluster.scenario().option("limits") >= 2; }},
-      {"the request was malformed",
-       {"no message of its method"},
-       [](const Refused& one) { return one.workload() == "limits"; }},
-      {"a member was lagging or had a fault",
-       {"unhealthy cluster", "in sync with leader"},
+      {why::kMalformed, [](const Refused& one) { return one.workload() == "limits"; }},
+      // A sweep whose answer was lost begins again.
+      {why::kCompacted,
+       [](const Refused& job) { return job.had(kHasGarbage) || was_unavailable(job); }},
+      {why::kUnhealthy,
        [](const Refused& one) { return one.had(kHasLaggard) || has_lacked_nodes(one); }},
-      {"a fault or a change has hindered the server",
-       {"reaches no leader, so", "but its response"},
-       was_unavailable},
   };
-  const auto is_judged = judged_by_models(
-      {"accounts", "lease-calls", "limits", "members", "permissions"},
-      {"auth token", "auth store is old", "authentication", "permission denied", "user name",
-       "the store has accounts", "cannot sign tokens", "required revision", "key not found",
-       "lease not found", "lease already exists", "duplicate key", "no longer knows this client-id",
-       "SESSION_UNKNOWN", "bad leader transferee"});
+  const auto is_judged =
+      judged_by_models({"accounts", "lease-calls", "limits", "members", "permissions"});
   own.has_model = [is_judged](const Refused& one) {
-    return is_judged(one) || is_refusal_of_queue(one.request) ||
-           is_refusal_of_accounts(one.request);
+    return is_judged(one) || is_refusal_of_queue(one.request) || is_refereed(one.request);
   };
   return with_shared_reasons(std::move(own));
 }

@@ -106,8 +106,7 @@ System map_system() {
                                                                         std::move(options));
   };
   map.description = "a map in memory, replicated by Raft";
-  map.reasons =
-      with_shared_reasons({.has_model = judged_by_models({"own-keys"}, {"SESSION_UNKNOWN"})});
+  map.reasons = with_shared_reasons({.has_model = judged_by_models({"own-keys"})});
   map.repeats_choices = true;
   map.memory = memory_of_map;
   map.restorable = restorable_map();

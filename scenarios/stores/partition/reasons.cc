@@ -6,6 +6,7 @@
 
 #include "nodes/partition/node.h"
 #include "nodes/replica/hosted_groups.h"
+#include "scenarios/stores/partition/step_reasons.h"
 #include "scenarios/stores/raft/duties.h"
 #include "scenarios/stores/raft/reasons.h"
 
@@ -39,8 +40,7 @@ void observe_registry(const SimCluster& cluster, NodeId node, Facts& facts) {
 bool has_exceeded_rate(const Refused& refused) {
   const bool is_control = refused.request.form.starts_with("/mkv.ControlPlane/");
   const auto was_admitted = [&](const sim::Request& one) {
-    return !one.detail.ends_with("a second; try again") &&
-           !one.detail.ends_with("connection refused") &&
+    return !has_any_reason(one, {why::kRate, why::kUnreachable}) &&
            one.form.starts_with(is_control ? "/mkv.ControlPlane/" : "/mkv.DataPlane/");
   };
   const std::int64_t rate =
@@ -60,11 +60,17 @@ bool may_fill_log(const Refused& refused) {
          drawn.cluster.uncommitted_bytes != ClusterSpec().uncommitted_bytes;
 }
 
+bool may_have_lost_member(const Refused& job) {
+  return may_have_replaced_member(job.cluster) ||
+         std::ranges::any_of(job.cluster.simulation().ledger().requests(),
+                             [](const sim::Request& one) { return one.form == "change-members"; });
+}
+
 // The client of backups asks for the partitions of a list, which may lag.
 bool had_old_list(const Refused& refused) {
   sim::Request so_far = refused.request;
   so_far.began = {};
-  return refused.workload() == "backups" && so_far.detail.starts_with("there is no partition ") &&
+  return refused.workload() == "backups" && so_far.reasons.contains(why::kNotFound) &&
          Refused{so_far, refused.cluster, refused.check, refused.history}.had(kEndsPartition);
 }
 
@@ -74,29 +80,18 @@ std::shared_ptr<const Reasons> partition_reasons() {
   Reasons own;
   own.observers = {observe_registry};
   own.all = {
-      {"the clients exceeded the rate", {"calls a second"}, has_exceeded_rate},
-      {"the queue was short", {"open requests"}, may_fill_queue},
-      {"a limit of the log was small", {"wait for the log"}, may_fill_log},
-      {"the partitions were changing",
-       {"another change is in progress", "the partitions are changing", "is being created"},
-       [](const Refused& one) { return one.had(kHasJob); }},
-      {"the server knew no partition",
-       {"the store has no partitions", "the partitions are changing"},
+      {why::kRate, has_exceeded_rate},
+      {why::kQueueFull, may_fill_queue},
+      {why::kReplicaLost, may_have_lost_member},
+      {why::kBacklog, may_fill_log},
+      {why::kPartitionsChanging, [](const Refused& one) { return one.had(kHasJob); }},
+      {why::kNoPartition,
        [](const Refused& one) { return one.had(kHasNoPartition, one.request.server); }},
-      {"a member had the first protocol",
-       {"the planner begins when", "upgrade all nodes"},
-       [](const Refused& one) { return one.had(kHasFirstProtocol); }},
-      {"a fault or a change has hindered the server",
-       {"has begun and goes on", "does not answer", "has no majority", "was given up",
-        "needs its other nodes", "missing most of its replicas", "no leader with a quorum",
-        "own_replicas failed", "have not reported yet", "has just been removed", "too many backups",
-        "snapshots; try again", "503 cannot read"},
-       was_unavailable},
+      {why::kOldProtocol, [](const Refused& one) { return one.had(kHasFirstProtocol); }},
   };
-  const auto is_judged = judged_by_models(
-      {"partition-admin", "partition-exports", "partition-operator", "partition-requests",
-       "partition-steerer"},
-      {"bytes; the limit is", "can be read from position", "without the stage binlog"});
+  const auto is_judged =
+      judged_by_models({"partition-admin", "partition-exports", "partition-operator",
+                        "partition-requests", "partition-steerer"});
   own.has_model = [is_judged](const Refused& one) { return is_judged(one) || had_old_list(one); };
   return with_shared_reasons(std::move(own));
 }

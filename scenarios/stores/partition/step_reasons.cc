@@ -23,14 +23,8 @@ bool may_have_died(SimCluster& cluster, NodeId node) {
   const TrueTime then{cluster.now().ns - milliseconds(drawn.option("rebuild_ms")).ns / 2};
   const bool loses_messages = drawn.network.loss_ppm.low + drawn.network.slow_ppm.low != 0 &&
                               then < TrueTime{} + final_phase_of(drawn) + settling_time(drawn);
-  const auto may_replace_member = [](const FaultPeriod& period) {
-    const FaultKind kind = period.fault.kind;
-    return may_cost_the_node(kind) || family_of(kind) == FaultFamily::kMembership ||
-           family_of(kind) == FaultFamily::kOperator;
-  };
   return loses_messages || cluster.excuses().is_among_faults(then, then) ||
-         !cluster.is_in_service(node) ||
-         std::ranges::any_of(cluster.fault_periods(), may_replace_member);
+         !cluster.is_in_service(node) || may_have_replaced_member(cluster);
 }
 
 bool leaves_crowded_zone(const ClusterSpec& drawn, const mkv::Placement& group,
@@ -81,6 +75,14 @@ bool is_true(SimCluster& cluster, const placement::Registry& registry, const pla
 }
 
 }  // namespace
+
+bool may_have_replaced_member(const SimCluster& cluster) {
+  return std::ranges::any_of(cluster.fault_periods(), [](const FaultPeriod& period) {
+    const FaultKind kind = period.fault.kind;
+    return may_cost_the_node(kind) || family_of(kind) == FaultFamily::kMembership ||
+           family_of(kind) == FaultFamily::kOperator;
+  });
+}
 
 void judge_reasons(SimCluster& cluster, const placement::Registry& registry,
                    const planner::Plan& plan) {

@@ -10,4 +10,7 @@ namespace plumbline::scenarios {
 void judge_reasons(SimCluster& cluster, const placement::Registry& registry,
                    const planner::Plan& plan);
 
+// By one of the faults so far.
+bool may_have_replaced_member(const SimCluster& cluster);
+
 }  // namespace plumbline::scenarios

@@ -11,11 +11,10 @@
 #include "nodes/service/backup/places.h"
 #include "scenarios/run/cause_check.h"
 #include "scenarios/stores/raft/duties.h"
+#include "sim/disk_state.h"
 
 namespace plumbline::scenarios {
 namespace {
-
-constexpr const char* kUnforeseen = "a refusal that the listed members do not explain: ";
 
 void observe_machine(const SimCluster& cluster, NodeId node, Facts& facts) {
   const sim::Simulation& simulation = cluster.simulation();
@@ -124,72 +123,69 @@ bool had_open_calls(const Refused& refused, std::int64_t most) {
              seconds(1));
 }
 
+// The segments on the disk have at least the bytes of all entries since a snapshot.
+bool has_long_log(const Refused& job) {
+  const sim::Simulation& simulation = job.cluster.simulation();
+  const auto& member = dynamic_cast<const replica::Replica&>(*simulation.node(job.request.server));
+  std::uint64_t bytes = 0;
+  for (const auto& [path, name] : simulation.disk(job.request.server).names()) {
+    if (path.starts_with("log/") && !name.is_directory()) bytes += name.file->reserved();
+  }
+  return std::ranges::any_of(member.fixed_groups(), [bytes](const auto& one) {
+    const replica::Group& group = *one.second;
+    const replica::ReplicaOptions& limits = group.options();
+    const auto exceeds = [](std::uint64_t amount, std::uint64_t most) {
+      return most != 0 && amount >= most;
+    };
+    return group.core() != nullptr &&
+           (exceeds(group.applied().value -
+                        std::min(group.core()->snapshot().index, group.applied()).value,
+                    limits.snapshot_log_entries) ||
+            exceeds(bytes, limits.snapshot_log_bytes) || exceeds(bytes, limits.log_bytes_max / 4));
+  });
+}
+
 std::vector<Reason> reasons_of_machines() {
   return {
-      {"a disk was full",
-       {"NO_SPACE", "database space exceeded", "disk is full", "the disk of the server is full",
-        "nodes are full"},
-       was_disk_full},
-      {"the request has waited for limited memory",
-       {"fill the memory", "etcdserver: too many requests"},
+      {why::kDiskFull, was_disk_full},
+      {why::kMemoryFull,
        [](const Refused& one) {
          return one.cluster.scenario().cluster.memory_kib.low != 0 && was_unavailable(one);
        }},
-      {"the server's disk has failed",
-       {"cannot be read", "cannot defragment", "serializable_read failed"},
+      {why::kDiskFailed,
        [](const Refused& one) {
          return (one.cluster.disk_was_damaged(one.request.server) ||
                  one.cluster.disk_was_tormented(one.request.server)) &&
                 was_unavailable(one);
        }},
-      {"the server had all its connections",
-       {"connections, which is its limit"},
+      {why::kConnectionLimit,
        [](const Refused& one) { return one.had(kAtConnectionLimit, one.request.server); }},
-      {"the server had all its open calls",
-       {"open calls of"},
+      {why::kCallLimit,
        [](const Refused& one) {
          return had_open_calls(one, one.cluster.scenario().cluster.calls_max.low);
        }},
-      {"the server was sending other backups",
-       {backup::Places::kRefusal},
+      {why::kBackupLimit,
        [](const Refused& one) { return had_open_calls(one, backup::Places::kCount); }},
-      {"the server had another store",
-       {"has another store", "not have the client's store"},
-       was_other_store},
-      {"the server was stopping",
-       {"is stopping", "shutdown failed", "shutting down"},
-       [](const Refused& one) { return one.had(kIsStopping, one.request.server); }},
+      {why::kOtherStore, was_other_store},
+      {why::kStopping, [](const Refused& one) { return one.had(kIsStopping, one.request.server); }},
   };
 }
 
 std::vector<Reason> reasons_of_groups() {
   return {
-      {"a fault or a change has left the server without a leader",
-       {"NOT_LEADER", "NOT_COMMITTED", "TRANSFERRING", "NOT_READY", "NOT_CAUGHT_UP",
-        "etcdserver: no leader", "read failed: no leader", "reaches no leader;", "leader changed",
-        "leader has changed"},
-       has_lacked_leader},
-      {"the server did not lead",
-       {"etcdserver: not leader"},
-       [](const Refused& one) { return has_lacked(one, kIsLeader); }},
-      {"the server was a learner",
-       {"not supported for learner"},
-       [](const Refused& one) { return has_lacked(one, kIsVoter); }},
-      {"too many commands were waiting", {"OVERLOADED", "too many requests"}, was_overloaded},
-      {"the members were changing",
-       {"CHANGE_PENDING", "NOT_READY"},
+      {why::kNoLeader, has_lacked_leader},
+      {why::kNotLeader, [](const Refused& one) { return has_lacked(one, kIsLeader); }},
+      {why::kLearner, [](const Refused& one) { return has_lacked(one, kIsVoter); }},
+      {why::kBacklog, was_overloaded},
+      {why::kMembersChanging,
        [](const Refused& one) { return one.had(kChangesMembers, one.request.server); }},
-      {"the members have changed", {kUnforeseen}, have_members_changed},
-      {"a member was lagging",
-       {"NOT_CAUGHT_UP"},
-       [](const Refused& one) { return one.had(kHasLaggard, one.request.server); }},
-      {"a node that it needs had a fault",
-       {"cannot reach the leader", "cannot forward requests", "no quorum stores"},
-       has_lacked_nodes},
-      // These answers stand for a timeout, or sum up several checks.
-      {"a fault or a change has hindered the server",
-       {"outcome is unknown", R"("health":"false")", "[-]group_"},
-       was_unavailable},
+      {why::kMembersChanged, have_members_changed},
+      {why::kLaggard, [](const Refused& one) { return one.had(kHasLaggard, one.request.server); }},
+      {why::kNodesMissing, has_lacked_nodes},
+      {why::kNoMajority, was_unavailable},
+      {why::kStillRunning, was_unavailable},
+      {why::kHindered, was_unavailable},
+      {why::kLongLog, has_long_log},
   };
 }
 
@@ -213,19 +209,21 @@ bool has_lacked_nodes(const Refused& refused) {
 }
 
 std::function<bool(const Refused&)> judged_by_models(std::vector<std::string> workloads,
-                                                     std::vector<std::string> answers) {
+                                                     std::vector<Why> reasons) {
   workloads.insert(workloads.end(), {"monitor", "operator", "unauthorised"});
-  answers.emplace_back("the caller has cancelled");
-  return [workloads = std::move(workloads), answers = std::move(answers)](const Refused& one) {
+  reasons.push_back(why::kByModel);
+  return [workloads = std::move(workloads), reasons = std::move(reasons)](const Refused& one) {
     return one.request.answer == marks::Answer::kDeclined &&
            (std::ranges::count(workloads, one.workload()) != 0 ||
-            has_any_of(one.request.detail, answers));
+            has_any_reason(one.request, reasons));
   };
 }
 
 void report_unforeseen_refusal(const Server& server, const std::string& answer) {
   marks::begin_request(&answer, server.address.host, "a change of members");
-  marks::end_request(&answer, marks::Answer::kDeclined, kUnforeseen + answer);
+  marks::give_reason(&answer, why::kMembersChanged);
+  marks::end_request(&answer, marks::Answer::kDeclined,
+                     "a refusal that the listed members do not explain: " + answer);
 }
 
 std::shared_ptr<const Reasons> with_shared_reasons(Reasons own) {

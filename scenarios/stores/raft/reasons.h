@@ -35,9 +35,9 @@ bool was_unavailable(const Refused& refused);
 bool has_lacked_nodes(const Refused& refused);
 
 // For Reasons::has_model. These workloads compare each declined request with their own models. In
-// the others, only these answers reach a checker or a referee.
+// the others, only why::kByModel and these reasons reach a checker or a referee.
 std::function<bool(const Refused&)> judged_by_models(std::vector<std::string> workloads,
-                                                     std::vector<std::string> answers);
+                                                     std::vector<Why> reasons = {});
 
 // A client calls this if a change was refused, although the members that it has just listed allow
 // it. The members must then have changed.

@@ -40,22 +40,22 @@ std::shared_ptr<const Reasons> ring_reasons() {
   Reasons own;
   own.observers = {observe_ring_node};
   own.all = {
-      {"the server had all its open requests", {"too many open requests"}, had_all_requests},
-      {"the server was waiting for its ring",
-       {"does not know the ring yet"},
+      {why::kQueueFull, had_all_requests},
+      {why::kNoRing,
        [](const Refused& one) {
          return one.had(kLacksRing, one.request.server) && was_unavailable(one);
        }},
-      {"a node that it needs had a fault",
-       {"too few of the key's nodes", "too few nodes of some keys", "keys have no quorum"},
-       has_lacked_nodes},
-      {"the request had a cycle",
-       {"the request has returned to"},
-       [](const Refused& one) { return one.workload() == "routes"; }},
+      {why::kUnconfirmed,
+       [](const Refused& job) {
+         return may_have_been_full(job.cluster, NodeId()) || was_unavailable(job);
+       }},
+      {why::kCycle, [](const Refused& one) { return one.workload() == "routes"; }},
   };
-  own.has_model = judged_by_models(
-      {"registry", "routes"},
-      {"the key has no value", "the key was deleted", "unknown request GET /v1/backup"});
+  // The client of backups also asks the members of the discovery, which have none.
+  own.has_model = [is_judged = judged_by_models({"registry", "routes"})](const Refused& one) {
+    return is_judged(one) ||
+           (one.request.form == "GET /v1/backup" && one.request.reasons.contains(why::kNotFound));
+  };
   return with_shared_reasons(std::move(own));
 }
 

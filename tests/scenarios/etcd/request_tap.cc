@@ -80,8 +80,13 @@ void note_request(Yield& yield, const http1::Server* server, const std::string& 
   tap->parts.served.merge(fields_in_openapi(response.body));
 }
 
+std::string word_refusal() {
+  const Sabotage& own = tap->sabotage;
+  return own.why ? because(*own.why, own.reason.message) : own.reason.message;
+}
+
 http2::GrpcStatus sabotage_call(Yield& yield, http2::ServerCall& call) {
-  if (tap->sabotage.refuses) return tap->sabotage.reason;
+  if (tap->sabotage.refuses) return {tap->sabotage.reason.code, word_refusal()};
   while (call.read(yield)) call.write(yield, "");
   return {};
 }
@@ -132,7 +137,7 @@ void tap_add_route(http1::Server* server, std::string method, const std::string&
   if (route == "route GET /openapi.json") tap->openapi[server] = handler;
   real_add_route(server, std::move(method), path, [=](Yield& yield, const http1::Request& request) {
     if (const Sabotage& own = tap->sabotage; own.breaks(route))
-      return own.refuses ? http1::Response{.status = own.status, .body = own.reason.message}
+      return own.refuses ? http1::Response{.status = own.status, .body = word_refusal()}
                          : http1::Response();
     http1::Response response = (*handler)(yield, request);
     if (response.status != 401 && response.status != 403)

@@ -1,9 +1,11 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "network/http2/status.h"
+#include "nodes/base/why.h"
 #include "tests/scenarios/etcd/proto_fields.h"
 
 namespace plumbline::scenarios {
@@ -22,6 +24,7 @@ struct Sabotage {
   // The refusal, by gRPC and by HTTP.
   http2::GrpcStatus reason = {http2::GrpcCode::kUnavailable, "try again"};
   int status = 503;
+  std::optional<Why> why = {};  // absent: the refusal has no typed reason
   std::function<bool()> is_active = [] { return true; };
 
   bool breaks(const std::string& name) const { return name == part && is_active(); }

@@ -140,29 +140,31 @@ std::string verdict_with(const std::string& run, const Trial& trial) {
 // One of the store's own refusals. A frame is refused as one for another store.
 void give_untrue_reason(Trial& trial) {
   using enum http2::GrpcCode;
-  const std::map<std::string, std::vector<std::pair<int, http2::GrpcStatus>>> of_stores{
+  const std::map<std::string, std::vector<std::tuple<int, http2::GrpcStatus, Why>>> of_stores{
       {"map",
-       {{503, {kUnavailable, "the disk is full"}},
-        {503, {kUnavailable, "this member reaches no leader; ask another one"}}}},
+       {{503, {kUnavailable, "the disk is full"}, why::kDiskFull},
+        {503, {kUnavailable, "this member reaches no leader; ask another one"}, why::kNoLeader}}},
       {"mvcc",
-       {{429, {kResourceExhausted, "etcdserver: mvcc: database space exceeded"}},
-        {429, {kResourceExhausted, "etcdserver: too many requests"}},
-        {500, {kDataLoss, "etcdserver: corrupt cluster"}},
-        {503, {kUnavailable, "etcdserver: no leader"}}}},
+       {{429, {kResourceExhausted, "etcdserver: mvcc: database space exceeded"}, why::kDiskFull},
+        {429, {kResourceExhausted, "etcdserver: too many requests"}, why::kBacklog},
+        {500, {kDataLoss, "etcdserver: corrupt cluster"}, why::kCorruptAlarm},
+        {503, {kUnavailable, "etcdserver: no leader"}, why::kNoLeader}}},
       {"controller",
-       {{507, {kResourceExhausted, "the disk of the server is full"}},
-        {503, {kUnavailable, "too many requests; repeat this one later"}},
-        {503, {kUnavailable, "the leader has changed; repeat the request"}}}},
+       {{507, {kResourceExhausted, "the disk of the server is full"}, why::kDiskFull},
+        {503, {kUnavailable, "too many requests; repeat this one later"}, why::kBacklog},
+        {503, {kUnavailable, "the leader has changed; repeat the request"}, why::kNoLeader}}},
       {"partition",
-       {{503, {kResourceExhausted, "the leader's disk is full; free space there"}},
-        {503, {kResourceExhausted, "the service takes 20 calls a second; try again"}},
-        {503, {kResourceExhausted, "another change is in progress; try again"}}}},
+       {{503, {kResourceExhausted, "the leader's disk is full; free space there"}, why::kDiskFull},
+        {503, {kResourceExhausted, "the service takes 20 calls a second; try again"}, why::kRate},
+        {503,
+         {kResourceExhausted, "another change is in progress; try again"},
+         why::kPartitionsChanging}}},
       {"ring",
-       {{507, {kResourceExhausted, "the disks of the key's nodes are full"}},
-        {503, {kUnavailable, "this node has too many open requests"}},
-        {503, {kUnavailable, "this node does not know the ring yet"}}}}};
+       {{507, {kResourceExhausted, "the disks of the key's nodes are full"}, why::kDiskFull},
+        {503, {kUnavailable, "this node has too many open requests"}, why::kQueueFull},
+        {503, {kUnavailable, "this node does not know the ring yet"}, why::kNoRing}}}};
   const auto& own = of_stores.at(trial.name.substr(0, trial.name.find(' ')));
-  std::tie(trial.sabotage.status, trial.sabotage.reason) =
+  std::tie(trial.sabotage.status, trial.sabotage.reason, trial.sabotage.why) =
       own[hash_name(trial.name.c_str()) % own.size()];
   trial.needs_fault = true;
 }

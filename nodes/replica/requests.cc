@@ -69,6 +69,17 @@ bool Requests::disk_is_behind() const {
   return log_.bytes_buffered() > std::max(options_.raft.uncommitted_bytes_max, lot);
 }
 
+// Entries that are committed and not on this disk are on a quorum of the others. Otherwise the
+// others are as slow. In a burst of writes, any disk is the last one for a moment, and a new leader
+// would only have all clients connect again. So the disk gets as long as a silent leader.
+bool Requests::disk_stays_behind() {
+  auto& [entry, since] = lag_of_disk_;
+  const Instant now = world_.clock.now();
+  if (core().durable_index() >= entry) lag_of_disk_ = {core().commit(), now};
+  return core().durable_index() < entry &&
+         now - since >= options_.raft.election_timeout + options_.raft.grace();
+}
+
 // Hands leadership over, but not again and again: another member's disk may accept what this one
 // refuses. A replica whose disk writes nothing does not vote for anybody either. REQUIRES: it
 // leads.
@@ -155,9 +166,7 @@ void Requests::admit(Proposal proposal, std::vector<Proposal>& admitted) {
     return done({.how = Ended::kOverloaded});
   }
   if (disk_is_behind()) {
-    // Entries that are committed and not on this disk are on a quorum of the others. Otherwise the
-    // others are as slow.
-    if (core().commit() > core().durable_index()) make_way();
+    if (disk_stays_behind()) make_way();
     return done({.how = Ended::kOverloaded});
   }
   admitted.push_back(std::move(proposal));

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "nodes/raft/raft.h"
@@ -79,6 +80,7 @@ class Requests {
   const raft::Raft& core() const;
   void admit(Proposal proposal, std::vector<Proposal>& admitted);
   bool disk_is_behind() const;
+  bool disk_stays_behind();
   void make_way();
   Reply no_space();
   Reply refused(raft::Refusal why) const;
@@ -99,6 +101,8 @@ class Requests {
   std::uint64_t next_cookie_ = 1;
   std::uint32_t reads_in_machine_ = 0;  // that it has not answered yet
   Instant make_way_again_at_;
+  // An entry that only other disks had when this one was last found behind, and since when.
+  std::pair<LogIndex, Instant> lag_of_disk_;
   bool needs_space_ = false;  // as a leader it has refused a write, and still leads
 };
 

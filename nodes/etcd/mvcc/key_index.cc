@@ -49,6 +49,17 @@ struct KeyIndex::Node {
     return (sizeof(Node) + of_entries + groups.size()) / 8 * 9;
   }
 
+  // A search in a node that is not cached would otherwise wait for ten loads, one after the other.
+  void prefetch() const {
+    constexpr std::size_t kLineBytes = 64;
+    constexpr std::size_t kGroupBytesMax = 2048;
+    for (const Entry& entry : entries) __builtin_prefetch(&entry);
+    for (std::size_t at = 0; at < std::min(groups.size(), kGroupBytesMax); at += kLineBytes)
+      __builtin_prefetch(&groups[at]);
+    for (std::size_t i = 0; i < children.size(); i += kLineBytes / sizeof(children[0]))
+      __builtin_prefetch(&children[i]);
+  }
+
   // In a leaf, the first entry that is not before this version. Otherwise the child for it.
   std::size_t find(BytesView group, Position at = {kNever, kLastSub}) const {
     const auto is_before = [&](const Entry& entry) {
@@ -145,7 +156,10 @@ std::uint64_t KeyIndex::keys() const { return root_->present; }
 
 std::optional<Head> KeyIndex::head_of(BytesView group) const {
   const Node* node = root_.get();
-  while (!node->is_leaf()) node = node->children[node->find(group)].get();
+  while (!node->is_leaf()) {
+    node = node->children[node->find(group)].get();
+    node->prefetch();
+  }
   const std::size_t place = node->find(group);
   if (!node->has_head_at(place, group)) return std::nullopt;
   return node->entries[place].head();

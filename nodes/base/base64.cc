@@ -50,6 +50,14 @@ std::optional<Bytes> decode_base64(BytesView text) {
   if (text.size() % 4 == 1) return std::nullopt;
   Bytes bytes(text.size() * 3 / 4, '\0');
   char* next = bytes.data();
+  for (; text.size() >= 4; text.remove_prefix(4)) {
+    const auto digit = [text](int i) -> std::uint32_t {
+      return kDigitOfByte[static_cast<unsigned char>(text[i])];
+    };
+    if ((digit(0) | digit(1) | digit(2) | digit(3)) >= 64) return std::nullopt;
+    const std::uint32_t group = digit(0) << 18 | digit(1) << 12 | digit(2) << 6 | digit(3);
+    for (const int shift : {16, 8, 0}) *next++ = static_cast<char>(group >> shift);
+  }
   std::uint32_t bits = 0;  // those of `count` are not in a byte yet
   int count = 0;
   for (const char c : text) {

@@ -1,13 +1,14 @@
 // The time of the event loop for a request, which limits a node however many cores it has:
 //
 //   loop_bench          about ten minutes
+//   loop_bench PART     only "one" or "three" nodes with gets and puts, or "k8s"
 //   loop_bench --quick  whether it works, in seconds; its figures mean nothing
 //
 // The MVCC store runs beside etcd and floor_server.cc, and beside the plumbd that the variable
 // FORMER_PLUMBD names. The servers take turns. Nothing is judged here.
 #include <cinttypes>
-#include <cstring>
 #include <list>
+#include <string_view>
 
 #include "tests/bench/measured_store.h"
 
@@ -30,15 +31,16 @@ class Rivals {
  public:
   using Work = MeasuredStore::Work;
 
-  Rivals(std::uint32_t nodes, const Scale& scale) : scale_(scale) {
-    stores_.emplace_back("plumbd", clients_, Product::kPlumbd, nodes);
+  Rivals(std::uint32_t nodes, const Scale& scale, bool tls = false)
+      : scale_(scale), tls_(tls), clients_(tls) {
+    stores_.emplace_back("plumbd", clients_, Product::kPlumbd, nodes, tls);
     if (!program_of(Product::kFormerPlumbd).empty())
-      stores_.emplace_back("former", clients_, Product::kFormerPlumbd, nodes);
-    stores_.emplace_back("etcd", clients_, Product::kEtcd, nodes);
+      stores_.emplace_back("former", clients_, Product::kFormerPlumbd, nodes, tls);
+    stores_.emplace_back("etcd", clients_, Product::kEtcd, nodes, tls);
     std::printf("\n%" PRIu32 " node%s; etcd %s\n%-30s %15s %15s %15s %15s\n", nodes,
                 nodes == 1 ? "" : "s", stores_.back().store.version().c_str(), "", "per second",
                 "loop us", "processor us", "p99 ms");
-    stores_.emplace_back("floor", clients_, Product::kFloor, nodes);
+    if (!tls) stores_.emplace_back("floor", clients_, Product::kFloor, nodes, tls);
   }
 
   void compare_requests(std::uint64_t keys) {
@@ -53,24 +55,24 @@ class Rivals {
     compare_figure("p99 to watchers, ms", [this](MeasuredStore& store) {
       return store.watch(scale_.clients, scale_.watched_puts).slow_ms;
     });
-    compare_figure("memory, MiB", [](MeasuredStore& one) { return one.servers().memory_mib(); });
+    compare_figure("memory, MiB", memory_of);
     compare_figure("restart, s", &MeasuredStore::restart);
   }
 
   void compare_kubernetes() {
     for (const std::uint32_t clients : {100u, scale_.clients}) {
-      compare_rounds("k8s", clients, with_data(), [&](MeasuredStore& store) {
+      compare_rounds(tls_ ? "k8s_tls" : "k8s", clients, with_data(), [&](MeasuredStore& store) {
         return store.serve_kubernetes(clients, scale_.objects, scale_.seconds);
       });
     }
+    if (!tls_) compare_figure("k8s memory, MiB", memory_of);
   }
 
  private:
   struct Rival {
-    Rival(const char* its_name, StoreClients& clients, Product its_product, std::uint32_t nodes)
-        : name(its_name),
-          product(its_product),
-          store(clients, product, data.path(), nodes, false) {}
+    Rival(const char* its_name, StoreClients& clients, Product its_product, std::uint32_t nodes,
+          bool tls)
+        : name(its_name), product(its_product), store(clients, product, data.path(), nodes, tls) {}
 
     const char* name;
     Product product;
@@ -78,6 +80,8 @@ class Rivals {
     MeasuredStore store;
   };
   using Some = std::vector<Rival*>;
+
+  static double memory_of(MeasuredStore& store) { return store.servers().memory_mib(); }
 
   Some all() {
     Some rivals;
@@ -134,14 +138,17 @@ class Rivals {
   }
 
   const Scale scale_;
+  const bool tls_;
   StoreClients clients_;
   std::list<Rival> stores_;
 };
 
 int run(int argc, char** argv) {
-  const bool quick = argc == 2 && std::strcmp(argv[1], "--quick") == 0;
-  if (argc != 1 && !quick) {
-    std::fprintf(stderr, "usage: loop_bench [--quick]\n");
+  const std::string_view word = argc > 1 ? argv[1] : "";
+  const bool quick = word == "--quick";
+  const auto runs = [&](std::string_view part) { return argc == 1 || quick || word == part; };
+  if (argc > 2 || !(runs("one") || runs("three") || runs("k8s"))) {
+    std::fprintf(stderr, "usage: loop_bench [--quick | one | three | k8s]\n");
     return 2;
   }
   const Scale scale = quick ? kQuick : Scale();
@@ -154,9 +161,11 @@ int run(int argc, char** argv) {
       " keys.\n",
       program_of(Product::kPlumbd).c_str(), scale.keys, scale.rounds, scale.seconds,
       std::min(kHotKeys, scale.keys));
-  Rivals(1, scale).compare_requests(scale.keys);
-  Rivals(3, scale).compare_requests(scale.keys / 10);
+  if (runs("one")) Rivals(1, scale).compare_requests(scale.keys);
+  if (runs("three")) Rivals(3, scale).compare_requests(scale.keys / 10);
+  if (!runs("k8s")) return 0;
   for (const std::uint32_t nodes : {1, 3}) Rivals(nodes, scale).compare_kubernetes();
+  Rivals(3, scale, /*tls=*/true).compare_kubernetes();
   return 0;
 }
 

@@ -202,6 +202,8 @@ MeasuredStore::Work MeasuredStore::serve_kubernetes(std::uint32_t clients, std::
   kubernetes.begin_watches(addresses_);
   Load load =
       start_load(clients, Load::kEndless, std::bind_front(&KubernetesMix::operate, &kubernetes));
+  load.wait_until_all_have_begun();
+  load.take();
   return measure(load, [&] {
     clients_.pass(seconds);
     load.wait_for(clients);

@@ -15,6 +15,7 @@ hot get    100 clients  plumbd    67163 (1.00)     13.5 (1.00)     13.5 (1.00)  
 p99 to watchers, ms     etcd      25.10 (0.93)
 memory, MiB             former   440.20 (1.08)
 memory, MiB             etcd    2364.59 (0.20)
+k8s memory, MiB         etcd     300.00 (0.75)
 restart, s              etcd       6.56 (0.05)
 """
 
@@ -25,7 +26,8 @@ class Tables(unittest.TestCase):
         text = tables.mvcc(LOOP + three)
         self.assertIn("| get | 1 | 100 | 2.00× | 0.50× | 0.25× | 19 µs |\n"
                       "| get | 3 | 100 | 0.50× |", text)
-        self.assertIn("| memory | 0.20× | 0.3× |", text)
+        self.assertIn("| memory after the puts | 0.20× | 0.3× |", text)
+        self.assertIn("| memory under the load Kubernetes | 0.75× | 0.75× |", text)
         self.assertIn("needs 6.1 µs", text)
 
     def test_output_of_another_form_gives_no_empty_table(self):

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from tools.suites import markdown_table
 
-LOADS = {"get": "get", "put": "put", "k8s": "Kubernetes"}
+LOADS = {"get": "get", "put": "put", "k8s": "Kubernetes", "k8s_tls": "Kubernetes, mTLS"}
 
 
 class Load(NamedTuple):
@@ -64,7 +64,9 @@ def mvcc(text: str) -> str:
                      ratio(own.p99_ms, etcd.p99_ms), f"{number(own.loop_us)} µs"])
     others = [[title, *(f"{one}×" for one, in find_rows(rf"^{name}, .* etcd .*\((.*)\)", text))]
               for name, title in (("p99 to watchers", "p99 from a put to 1,000 watchers"),
-                                  ("memory", "memory"), ("restart", "time of a restart"))]
+                                  ("memory", "memory after the puts"),
+                                  ("k8s memory", "memory under the load Kubernetes"),
+                                  ("restart", "time of a restart"))]
     version = find_rows(r"; etcd (.+)", text)[0][0]
     floor = number(loads[Load(1, "get", 100)]["floor"].loop_us)
     return "\n\n".join([

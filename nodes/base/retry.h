@@ -23,6 +23,9 @@ struct Retry {
   struct Attempt {
     Verdict verdict;
     std::optional<std::size_t> hint = {};  // the position of the server to ask next
+    // The server has refused it as overloaded. The longer that took, the longer is its queue, so
+    // the next pause lasts at least four times as long, up to a second.
+    bool is_overloaded = false;
   };
   // Returns the time to wait after a failure, given the number of failures before that one. If it
   // returns nothing, the next attempt begins at once.
@@ -55,7 +58,11 @@ struct Retry {
     bool in_doubt = false;
     for (int failures = 0; !waits_for_deadline || world.clock.now() < deadline; ++failures) {
       const std::size_t asked = server;
-      const Attempt attempt = ask(patience ? limit.begin(world.clock.now()) : deadline);
+      const Instant began = world.clock.now();
+      const Attempt attempt = ask(patience ? limit.begin(began) : deadline);
+      const Duration rest = attempt.is_overloaded
+                                ? std::min((world.clock.now() - began) * 4, seconds(1))
+                                : Duration();
       if (patience_grows) limit.end(world.clock.now());
       if (attempt.verdict == kAnswered) return kAnswered;
       // One server's refusal does not undo an earlier attempt that another server may have taken.
@@ -63,18 +70,18 @@ struct Retry {
       in_doubt = in_doubt || attempt.verdict == kUnknown;
       // Concurrent requests that fail at the same server must advance the position only once.
       server = attempt.hint.value_or(server == asked ? (asked + 1) % servers : server);
-      if ((in_doubt && !may_repeat) || !wait_for_next(yield, world, failures)) break;
+      if ((in_doubt && !may_repeat) || !wait_for_next(yield, world, failures, rest)) break;
     }
     return in_doubt ? kUnknown : kFailed;
   }
 
  private:
   // Returns false if the client gives up.
-  bool wait_for_next(auto& yield, auto& world, int failures) const {
+  bool wait_for_next(auto& yield, auto& world, int failures, Duration rest) const {
     if (!pause) return static_cast<std::size_t>(failures) + 1 < servers;
     const std::optional<Duration> length = pause(failures);
-    if (!length) return world.clock.now() < deadline;
-    const Instant end = world.clock.now() + *length;
+    if (!length && rest == Duration()) return world.clock.now() < deadline;
+    const Instant end = world.clock.now() + std::max(length.value_or(rest), rest);
     if (!waits_for_deadline && end + reserve >= deadline) return false;
     world.tasks.sleep_until(yield, std::min(end, deadline));
     return true;

@@ -35,6 +35,13 @@ Outcome final_outcome(const wire::ClientReply& reply, NodeId server) {
   return outcome;
 }
 
+// Another server would only send the client back, and a new connection would add to the load.
+bool is_from_busy_leader(const Attempt& attempt, const Server& server) {
+  return attempt.result == Attempt::Result::kReplied &&
+         attempt.reply.result() == wire::ClientReply::OVERLOADED &&
+         NodeId(attempt.reply.leader()) == server.node;
+}
+
 Retry::Verdict verdict_on(const Attempt& attempt) {
   if (attempt.result == Attempt::Result::kNotSent) return Retry::kFailed;
   if (attempt.result == Attempt::Result::kSilent) return Retry::kUnknown;
@@ -190,6 +197,10 @@ Outcome KvClient::attempt_until(Yield& yield, wire::ClientRequest request, bool 
     Attempt attempt = channel_->call(yield, request, limit);
     follow_store(request, attempt);
     const Retry::Verdict verdict = verdict_on(attempt);
+    if (is_from_busy_leader(attempt, channel_->server())) {
+      last = std::move(attempt.reply);
+      return {verdict, current_, /*is_overloaded=*/true};
+    }
     std::optional<std::size_t> hint;
     if (verdict == Retry::kFailed)
       hint = route_.follow_failure(attempt, options_.servers, current_);

@@ -35,7 +35,8 @@ Refusal failure_of(const replica::Reply& reply) {
     case replica::Ended::kTransferring:
       return {503, because(why::kNoLeader, "the leader has changed; repeat the request")};
     case replica::Ended::kOverloaded:
-      return {503, because(why::kBacklog, "too many requests; repeat this one later")};
+      return {503, because(reply.is_shed ? why::kHindered : why::kBacklog,
+                           "too many requests; repeat this one later")};
     case replica::Ended::kNotReady:
       return {503, "the leader refuses this member; all need the same administrator's token"};
     case replica::Ended::kNoSpace:

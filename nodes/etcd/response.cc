@@ -61,8 +61,8 @@ http2::GrpcStatus failure_of(const replica::Reply& reply) {
     case replica::Ended::kTransferring:
       return {GrpcCode::kUnavailable, because(why::kNoLeader, "etcdserver: leader changed")};
     case replica::Ended::kOverloaded:
-      return {GrpcCode::kResourceExhausted,
-              because(why::kBacklog, "etcdserver: too many requests")};
+      return {GrpcCode::kResourceExhausted, because(reply.is_shed ? why::kHindered : why::kBacklog,
+                                                    "etcdserver: too many requests")};
     case replica::Ended::kNoSpace:
       return {GrpcCode::kResourceExhausted,
               because(why::kDiskFull, "etcdserver: mvcc: database space exceeded")};

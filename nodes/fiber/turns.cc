@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "nodes/base/assert.h"
+
 namespace plumbline::fiber {
 
 struct Turns::Queue {
@@ -71,6 +73,11 @@ Turns::Turn::~Turn() {
   if (is_waiting_) queue_->drop(*this);
   if (is_granted_) queue_->running -= weight_;
   queue_->advance();
+}
+
+void Turns::Turn::drop() {
+  PLUMB_ASSERT(is_waiting_);
+  queue_->drop(*this);
 }
 
 Turns::Turns(std::size_t capacity) : queue_(std::make_shared<Queue>()) { set_capacity(capacity); }

@@ -27,6 +27,8 @@ class Turns {
 
     bool is_waiting() const { return is_waiting_; }
     bool is_granted() const { return is_granted_; }
+    // REQUIRES: it waits.
+    void drop();
     Event decided;  // set when it is granted or dropped
 
    private:

@@ -11,22 +11,33 @@ namespace plumbline {
 // cannot be taken back, so the excess of an overload must wait here, in the order of turns.h.
 //
 // The window grows while writes finish quickly, and shrinks while they are slow.
+//
+// After a client has given up in the queue, the window sheds load for some seconds: it refuses each
+// write that has waited for a quarter of a second. Otherwise the queue would hold all writes until
+// their timeouts, and each of those would cost its client's connection.
 class WriteWindow {
  public:
-  // Held until the write has finished. Null: the write must not begin.
+  // Held until the write has finished. Null: the write must not begin, and is refused.
   using Pass = std::shared_ptr<void>;
 
   // REQUIRES: this lives as long as its node.
   explicit WriteWindow(World& world);
 
-  // Suspends until the write may begin, the task's request is cancelled, or the time is over.
+  // Suspends until the write may begin, is shed or cancelled, or the time is over.
   Pass enter(Yield& yield, std::size_t bytes, Instant deadline);
   // The same without a stack. Calls `then` at once, or later from another task.
   void enter(const Cancellation& cancellation, std::size_t bytes, UniqueFunction<void(Pass)> then);
+
+  // The log has refused this write as overloaded. Its place stays taken for a while, or else the
+  // whole queue would follow at once, and be refused too. `pass` may be null.
+  static void note_refusal(Pass pass);
 
  private:
   class Window;
   std::shared_ptr<Window> window_;
 };
+
+// The reason for a client whose write got no pass.
+const char* shed_write();
 
 }  // namespace plumbline

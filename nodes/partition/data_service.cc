@@ -159,7 +159,10 @@ class DataService final : public Service {
     call.set_key(call.command().operations(0).key());
     if (pipeline::only_reads(call.command())) return route(yield, call, deadline);
     const WriteWindow::Pass pass = window_.enter(yield, call.ByteSizeLong(), deadline);
-    return pass ? route(yield, call, deadline) : make_reply(mkv::Reply::UNKNOWN);
+    if (!pass) return make_reply(mkv::Reply::EXHAUSTED, shed_write());
+    mkv::Reply reply = route(yield, call, deadline);
+    if (reply.fate() == mkv::Reply::EXHAUSTED) WriteWindow::note_refusal(pass);
+    return reply;
   }
 
   mkv::Reply route(Yield& yield, const mkv::Call& call, Instant deadline) {

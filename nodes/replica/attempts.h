@@ -37,7 +37,8 @@ Reply try_until(Yield& yield, World& world, Instant limit, const Attempt& attemp
   constexpr Duration kPauseStep = milliseconds(1);
   for (Duration pause = kPauseStep;; pause = std::min(pause + kPauseStep, kAgainEvery)) {
     Reply reply = attempt();
-    if (reply.how == Ended::kOverloaded && yield.cancellation().is_cancelled()) return reply;
+    if (reply.how == Ended::kOverloaded && (reply.is_shed || yield.cancellation().is_cancelled()))
+      return reply;
     if (reply.how == Ended::kOverloaded) pause = kAgainEvery;
     const bool may_try_again = reply.how == Ended::kNotLeader ||
                                reply.how == Ended::kNotCommitted ||

@@ -104,6 +104,8 @@ wire::ClientReply to_wire(std::uint64_t request, const Group& group, Reply reply
     reply.detail = group.options().reason_of(reply.answer);
     reply.answer.value.reset();
   }
+  // A client then stays with the leader.
+  if (reply.how == Ended::kOverloaded) reply.leader = group.leader_node();
   wire::ClientReply message = to_wire(request, std::move(reply));
   message.set_store(group.identity().value);
   return message;
@@ -134,6 +136,7 @@ void run_request(const std::shared_ptr<const KeyRequest>& request, Room room = n
                  WriteWindow::Pass pass = {}) {
   Done done = [request, pass = std::move(pass), client = request->client.lock(),
                room = std::move(room)](Reply reply) mutable {
+    if (reply.how == Ended::kOverloaded) WriteWindow::note_refusal(pass);
     const bool may_repeat =
         !request->command || reply.answer.outcome == machine::Outcome::kMismatch;
     UniqueFunction<void(Room)> repeat;
@@ -223,7 +226,9 @@ void ClientPort::handle(const std::shared_ptr<Connection>& client, BytesView byt
     return execute(client, group, request, client->room_of_request());
   auto begin = [this, group, request = std::move(request), room = client->room_of_request()](
                    const std::shared_ptr<Connection>& same, WriteWindow::Pass pass) mutable {
-    if (!pass) return same->reply(to_wire(request.id(), {.how = Ended::kOverloaded}));
+    if (!pass)
+      return same->reply(
+          to_wire(request.id(), *group, {.how = Ended::kOverloaded, .detail = shed_write()}));
     execute(same, group, request, std::move(room), std::move(pass));
   };
   Connection::enter(client, window_, bytes.size(), std::move(begin));

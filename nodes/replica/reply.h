@@ -44,6 +44,7 @@ struct Reply {
   NodeId leader = {};           // kNotLeader, and after a transfer; zero: not known
   std::string detail = {};      // for a person; may be empty
   Cause cause = Cause::kLeadership;
+  bool is_shed = false;  // kOverloaded: the write window has refused it, so a repeat would add load
 };
 
 // Called once for each request, before the call that makes the request returns or later. It must

@@ -78,8 +78,8 @@ Answer Processor::run(Yield& yield, const Bytes& key, Operation operation, std::
   const Instant end = begin + options_.timeout;
   const WriteWindow::Pass pass = operation.writes() ? window_.enter(yield, bytes, end) : nullptr;
   const bool is_overloaded = open_.size() >= options_.requests_max;
-  if (!is_overloaded && (pass || !operation.writes()))
-    has_space = coordinate(yield, key, operation, end);
+  const bool is_shed = operation.writes() && !pass;
+  if (!is_overloaded && !is_shed) has_space = coordinate(yield, key, operation, end);
   // An operation that is still open fails here, or its outcome is unknown if it may be stored.
   operation.give_up();
   const std::optional<Bytes>& value = operation.copy().value;
@@ -91,7 +91,7 @@ Answer Processor::run(Yield& yield, const Bytes& key, Operation operation, std::
     if (done) done(operation.copy());
   }
   counts_.time = counts_.time + (world_.clock.now() - begin);
-  return {operation.outcome(), operation.copy(), !has_space, is_overloaded};
+  return {operation.outcome(), operation.copy(), !has_space, is_overloaded, is_shed};
 }
 
 bool Processor::coordinate(Yield& yield, const Bytes& key, Operation& operation, Instant end) {

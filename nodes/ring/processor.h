@@ -20,6 +20,7 @@ struct Answer {
   quorum::Copy copy;                                    // when done: what was read or written
   bool lacks_space = false;                             // why a write was not done
   bool is_overloaded = false;  // it has failed at the limit of open requests
+  bool is_shed = false;        // the write window has refused it
 };
 
 // Reads and writes keys for clients on the nodes that have their copies. Each node can do it for

@@ -1,3 +1,4 @@
+#include "nodes/fiber/write_window.h"
 #include "nodes/ring/http/answers.h"
 #include "nodes/ring/node.h"
 #include "real/browse/plain_stores.h"
@@ -8,6 +9,7 @@ namespace {
 std::optional<Refusal> refusal_in(const ring::Answer& answer) {
   if (answer.outcome == quorum::Outcome::kDone) return std::nullopt;
   if (answer.outcome != quorum::Outcome::kFailed) return unknown_outcome();
+  if (answer.is_shed) return Refusal{503, shed_write()};
   if (answer.is_overloaded) return Refusal{503, "this node has too many open requests; try again"};
   if (answer.lacks_space) return Refusal{507, "the disks of the key's nodes are full"};
   return Refusal{503, "too few of the key's nodes have answered"};

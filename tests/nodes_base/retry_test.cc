@@ -79,6 +79,15 @@ TEST_F(RetryTest, ClientThatWaitsForTheDeadlineSendsNothingAfterIt) {
   EXPECT_EQ(asked, "");
 }
 
+TEST_F(RetryTest, ASlowRefusalOfAnOverloadedServerLengthensThePause) {
+  retry.run(yield, world, [&](Instant) {
+    asked += std::to_string(time.at.ns) + " ";
+    time.at = time.at + nanoseconds(time.at.ns == 0 ? 1 : 10);
+    return Retry::Attempt{Retry::kFailed, 0, /*is_overloaded=*/true};
+  });
+  EXPECT_EQ(asked, "0 11 61 ");
+}
+
 TEST_F(RetryTest, WithoutAPauseEachServerIsAskedOnce) {
   retry.pause = nullptr;
   run({{Retry::kFailed}});

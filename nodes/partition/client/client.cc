@@ -219,6 +219,7 @@ Outcome Client::ask(Yield& yield, const Address& server, const char* method, con
     outcome.fate = has_done_nothing(reply) ? Fate::kFailed : Fate::kUnknown;
     outcome.detail = reply.status.message;
     outcome.is_invalid = reply.status.code == GrpcCode::kInvalidArgument;
+    outcome.is_overloaded = reply.status.code == GrpcCode::kResourceExhausted;
     return outcome;
   }
   outcome.store = outcome.response.store();
@@ -264,10 +265,10 @@ Outcome Client::call(Yield& yield, const char* method, const Bytes& key, const B
     if (knows_another && known != nullptr && known->leader() == 0) return {verdict};
     if (knows_another || outcome.response.status() == mkv::TRY_AGAIN) return {verdict, next_};
     // A leader that serves other calls is only busy. A search for it would add to the load.
-    const bool is_busy = outcome.fate == Fate::kUnknown && last_served_.first == outcome.server &&
-                         last_served_.second > began;
+    const bool is_busy = (outcome.fate == Fate::kUnknown || outcome.is_overloaded) &&
+                         last_served_.first == outcome.server && last_served_.second > began;
     if (!is_busy) map_.forget_leader(key);
-    return {verdict};
+    return {verdict, std::nullopt, outcome.is_overloaded};
   });
   return outcome;
 }

@@ -23,10 +23,11 @@ struct Outcome {
   };
   Fate fate = Fate::kFailed;
   mkv::Response response;
-  std::string detail;       // unless answered
-  bool is_invalid = false;  // it has failed, and would fail again
-  Address server;           // the one that was asked last
-  std::uint64_t store = 0;  // the identity of its store; 0: not known
+  std::string detail;          // unless answered
+  bool is_invalid = false;     // it has failed, and would fail again
+  Address server;              // the one that was asked last
+  std::uint64_t store = 0;     // the identity of its store; 0: not known
+  bool is_overloaded = false;  // that server has refused it at one of its limits
 };
 
 // Sends each request to the node that serves its key (R-mkv-16). It learns where that is from the

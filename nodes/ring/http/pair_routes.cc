@@ -7,6 +7,7 @@
 #include "nodes/base/plain_json.h"
 #include "nodes/base/quote_json.h"
 #include "nodes/base/why.h"
+#include "nodes/fiber/write_window.h"
 #include "nodes/ring/http/answers.h"
 #include "nodes/ring/http/routes.h"
 
@@ -17,6 +18,7 @@ using nlohmann::json;
 
 // Nothing when the operation was done.
 std::optional<Response> refusal_of(const Answer& answer) {
+  if (answer.is_shed) return refuse(503, shed_write());
   if (answer.is_overloaded) {
     return refuse(
         503,

@@ -214,8 +214,9 @@ replica::Reply Executor::catch_up(Yield& yield, Instant deadline) {
 void Executor::admit(const Cancellation& cancellation, const Blob& command, replica::Done done) {
   if (!cancellation.has_client() || !leader()) return submit(command, std::move(done));
   auto begin = [this, command, done = std::move(done)](WriteWindow::Pass pass) mutable {
-    if (!pass) return done({.how = replica::Ended::kOverloaded});
+    if (!pass) return done({.how = replica::Ended::kOverloaded, .is_shed = true});
     submit(command, [pass = std::move(pass), done = std::move(done)](replica::Reply reply) mutable {
+      if (reply.how == replica::Ended::kOverloaded) WriteWindow::note_refusal(pass);
       pass = nullptr;
       done(std::move(reply));
     });

@@ -93,5 +93,53 @@ TEST(Overload, WritesBeyondTheWindowWaitAndAreDroppedWithTheirClient) {
   }));
 }
 
+TEST(Overload, RefusalsOfTheLogDoNotDrainTheQueue) {
+  EXPECT_TRUE(OneEngine().run([](Yield& yield, World& world) {
+    WriteWindow window(world);
+    int refused = 0;
+    for (int i = 0; i < 100; ++i) {
+      window.enter({}, 1 << 20, [&](WriteWindow::Pass pass) {
+        WriteWindow::note_refusal(std::move(pass));
+        ++refused;
+      });
+    }
+    world.tasks.sleep_until(yield, world.clock.now() + milliseconds(150));
+    expect_eq(refused, 32);
+    world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
+    expect_eq(refused, 100);
+  }));
+}
+
+TEST(Overload, WritesAreShedOnlyForAWhileAfterAClientHasGivenUp) {
+  EXPECT_TRUE(OneEngine().run([](Yield& yield, World& world) {
+    WriteWindow window(world);
+    std::vector<WriteWindow::Pass> begun;
+    int refused = 0;
+    // Each 100 ms, more writes arrive than a stuck window admits.
+    const auto offer = [&](int steps, const Cancellation& cancellation) {
+      refused = 0;
+      for (int step = 0; step < steps; ++step) {
+        for (int i = 0; i < 20; ++i) {
+          window.enter(cancellation, 1 << 20, [&](WriteWindow::Pass pass) {
+            refused += pass ? 0 : 1;
+            if (pass) begun.push_back(std::move(pass));
+          });
+        }
+        world.tasks.sleep_until(yield, world.clock.now() + milliseconds(100));
+      }
+      return refused;
+    };
+    const Cancellation impatient = Cancellation::make();
+    expect_eq(offer(5, impatient), 0);
+    impatient.cancel();
+    expect_eq(offer(1, {}), 84);
+    // Only those of the last 300 ms still wait, and the window has grown by 16 once.
+    expect_eq(offer(8, {}), 9 * 20 - 3 * 20 - 16);
+    offer(100, {});
+    expect_eq(offer(20, {}), 0);
+    begun.clear();
+  }));
+}
+
 }  // namespace
 }  // namespace plumbline::storage

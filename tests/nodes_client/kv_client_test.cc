@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -114,6 +115,23 @@ TEST(KvClient, TriesAgainAfterADefiniteRefusal) {
     EXPECT_EQ(put(bench).fate, Fate::kOk);
     EXPECT_EQ(bench.seen().size(), 4U);
   }
+}
+
+TEST(KvClient, KeepsItsConnectionToAnOverloadedLeaderAndPauses) {
+  Bench bench(2);
+  std::vector<Instant> arrivals;
+  std::set<Stream*> streams;
+  bench.all_answer([&](Yield& yield, World& world, Stream& stream,
+                       const wire::ClientRequest& request) {
+    arrivals.push_back(world.clock.now());
+    streams.insert(&stream);
+    world.tasks.sleep_until(yield, in(world, milliseconds(100)));
+    always(arrivals.size() < 3 ? Reply::OVERLOADED : Reply::OK, 1)(yield, world, stream, request);
+  });
+  EXPECT_EQ(put(bench).fate, Fate::kOk);
+  ASSERT_EQ(bench.server(1).seen.size(), 3U);
+  EXPECT_EQ(streams.size(), 1U);
+  EXPECT_GE(arrivals[1] - arrivals[0], milliseconds(500));
 }
 
 TEST(KvClient, RefusedToTheEndItHasFailed) {

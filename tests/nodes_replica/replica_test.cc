@@ -518,6 +518,23 @@ TEST(Replica, ALeaderWhoseDiskStallsHandsLeadershipOver) {
   EXPECT_NE(*cluster.leader(), stalled);
 }
 
+TEST(Replica, ALeaderWhoseDiskLagsForLessThanTheSilenceTimeoutStays) {
+  Cluster cluster({.tune = [](ReplicaOptions& options) {
+    options.raft.uncommitted_bytes_max = 64 * 1024;
+    options.raft.silence_timeout = seconds(20);
+  }});
+  const NodeId slow = cluster.elect();
+  const Term term = cluster.replica(slow).core()->term();
+  cluster.simulation.set_disk_faults(slow, {.slow_percent = 10'000});
+  cluster.call([](Yield& yield, World& world, KvClient& store) {
+    for (int i = 0; i < 40; ++i) {
+      const Instant deadline = in(world, seconds(20));
+      ASSERT_EQ(store.put(yield, "k", Bytes(10'000, 'v'), deadline).fate, Fate::kOk) << i;
+    }
+  });
+  EXPECT_EQ(cluster.replica(slow).core()->term(), term);
+}
+
 TEST(Replica, ALogThatCannotBeReadHaltsTheNode) {
   Cluster cluster({.nodes = 1});
   const NodeId node = cluster.elect();

@@ -296,8 +296,11 @@ void Requests::answer_changes(LogIndex applied) {
 void Requests::abandon_changes() {
   const LogIndex commit = core().commit();
   for (Change& change : std::exchange(changes_, {})) {
-    const bool committed = change.index > core().base().index && change.index <= commit &&
-                           core().term_at(change.index) == group_.leading_term();
+    // Within its term, the log has only its own entries, also those that a snapshot has replaced.
+    const bool committed =
+        change.index <= commit && (core().term() == group_.leading_term() ||
+                                   (change.index > core().base().index &&
+                                    core().term_at(change.index) == group_.leading_term()));
     const bool made = committed && !core().meta_at(commit).configuration.joint();
     change.done({.how = made ? Ended::kDone : Ended::kUnknown});
   }

@@ -161,9 +161,12 @@ http2::GrpcStatus MemberChanges::answer_member(Yield& yield, http2::ServerCall& 
   const bool is_meant = change.cluster() == group_.options().log.identity.cluster &&
                         change.to() == group_.options().self.value &&
                         admitted == replica::Ended::kDone;
+  // A leader is not admitted while it has not applied the entries of earlier terms.
+  const replica::Cause cause =
+      executor_.leads() ? replica::Cause::kTime : replica::Cause::kLeadership;
   const membership::Outcome outcome = is_meant
                                           ? change_here(yield, change, limit_for(call.deadline()))
-                                          : outcome_to_repeat(replica::Ended::kNotLeader);
+                                          : outcome_to_repeat(replica::Ended::kNotLeader, cause);
   if (is_meant) group_.send_commit_index(ReplicaId(change.from()));
   call.write(yield, outcome.SerializeAsString());
   return {};

@@ -9,6 +9,7 @@
 #include "nodes/fiber/sync.h"
 #include "nodes/partition/state_store/engine_store.h"
 #include "nodes/partition/state_store/stores.h"
+#include "nodes/world/space.h"
 
 namespace plumbline::state_store {
 namespace {
@@ -16,8 +17,11 @@ namespace {
 const trace::Probe kCacheKept{"partition.cache_kept", trace::Probe::Need::kOptional};
 const trace::Probe kCacheHit{"partition.cache_hit", trace::Probe::Need::kOptional};
 
+constexpr Duration kRenewCacheEvery = seconds(1);
+constexpr std::uint64_t kEmptyCacheBytes = 64 << 10;  // at most
+
 // Each key of the cache has the value that the durable store had at the cache's version. After an
-// error of the cache, the store goes on without it until the next start.
+// error of the cache, the store goes on without it until it can create an empty one.
 class CachedStore final : public StateStore {
  public:
   CachedStore(World& world, std::unique_ptr<StateStore> durable, std::uint64_t bytes_max,
@@ -60,8 +64,9 @@ class CachedStore final : public StateStore {
   Status flush(Yield& yield) override {
     const Status flushed = durable_->flush(yield);
     // A cache that is not flushed has another version at the next start.
-    if (const auto cache = cache_; flushed && cache != nullptr)
-      static_cast<void>(cache->flush(yield));
+    if (const auto cache = cache_; flushed && cache != nullptr) {
+      if (!cache->flush(yield) && cache == cache_) give_up_cache();
+    }
     return flushed;
   }
 
@@ -111,11 +116,27 @@ class CachedStore final : public StateStore {
     cache_ = nullptr;
     if (auto made = storage::Engine::create(yield, world_, kCacheFolder, options_))
       cache_ = std::move(*made);
+    if (cache_ == nullptr) give_up_cache();
+  }
+
+  // Only a new cache removes the files of a failed one.
+  void give_up_cache() {
+    cache_ = nullptr;
+    if (std::exchange(is_renewing_, true)) return;
+    world_.tasks.spawn("renew cache", [this](Yield& yield) {
+      while (cache_ == nullptr) {
+        world_.tasks.sleep_until(yield, world_.clock.now() + kRenewCacheEvery);
+        if (!check_space(yield, world_.disk, kEmptyCacheBytes)) continue;
+        const fiber::Lock lock(writing_, yield);
+        empty_cache(yield);
+      }
+      is_renewing_ = false;
+    });
   }
 
   void write_cache(Yield& yield, const Writes& writes) {
     if (cache_ != nullptr && cache_->bytes() > bytes_max_) empty_cache(yield);
-    if (cache_ != nullptr && !commit_to(yield, *cache_, writes)) cache_ = nullptr;
+    if (const auto cache = cache_; cache && !commit_to(yield, *cache, writes)) give_up_cache();
   }
 
   World& world_;
@@ -126,6 +147,7 @@ class CachedStore final : public StateStore {
   std::shared_ptr<storage::Engine> cache_;
   fiber::Mutex writing_;
   std::uint64_t commits_ = 0;
+  bool is_renewing_ = false;
   bool lags_ = false;  // the durable store may have a commit that the cache lacks
 };
 

@@ -83,7 +83,7 @@ void mark_end(const Client* client, int status, const Bytes& body) {
   const bool has_failed = status == 429 || (status >= 500 && status != 501 && status != 505);
   if (status < 400) return marks::end_request(client, marks::Answer::kServed);
   if (status == 401 || status == 403) marks::give_reason(client, why::kDenied);
-  if (status == 404) marks::give_reason(client, why::kNotFound);
+  if (status == 404 || status == 501) marks::give_reason(client, why::kNotFound);
   if (status == 410 || status == 412) marks::give_reason(client, why::kOutdated);
   marks::end_request(client, has_failed ? marks::Answer::kFailed : marks::Answer::kDeclined,
                      std::to_string(status) + " " + body);
@@ -190,10 +190,9 @@ Reply Client::ask(Yield& yield, const Request& request, Instant deadline) {
   if (marks::are_read()) marks::begin_request(this, server_.host, form_of(request));
   if (!connect(yield, deadline)) {
     std::string problem = std::move(connection_->problem);
-    marks::give_reason(this, why::kUnreachable);
     if (problem.empty())
       problem = because(why::kLate, "no connection to " + text_of(server_) + " in time");
-    return fail(std::move(reply), std::move(problem));
+    return fail(std::move(reply), because(why::kUnreachable, std::move(problem)));
   }
   reply.fate = Reply::Fate::kSilent;
   // The rest of the path may be a key.

@@ -150,7 +150,7 @@ ClientCall Client::begin(Yield& yield, const std::string& method, const CallOpti
     return call;
   }
   if (problem.empty()) problem = "the connection has ended";
-  marks::give_reason(&problem, connection == nullptr ? why::kUnreachable : why::kDisconnected);
+  because(connection == nullptr ? why::kUnreachable : why::kDisconnected, problem);
   marks::end_request(&problem, marks::Answer::kFailed, problem);
   return ClientCall(GrpcStatus{GrpcCode::kUnavailable, std::move(problem)});
 }

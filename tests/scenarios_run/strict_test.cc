@@ -4,7 +4,9 @@
 #include <gtest/gtest.h>
 
 #include <functional>
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -141,14 +143,16 @@ TEST_F(StrictRuns, AJobPassesOnlyIfItsReasonWasTrueSinceTheLastOne) {
   };
   const auto was_full = [](const Refused& job) { return job.had(1, job.request.server); };
   system.reasons = std::make_shared<Reasons>(Reasons{{observe}, {{why::kDiskFull, was_full}}});
-  scenario.faults = {fault(1, FaultKind::kDiskFull, seconds(1), seconds(1), {2})};
-  int jobs_left = 1;
+  scenario.faults = {fault(1, FaultKind::kDiskFull, seconds(1), seconds(2), {2})};
+  int second = 0;
+  std::set<int> with_job{5};
   each_second = [&](World& world, Hoarder&) {
-    if (world.self == NodeId(2) && world.clock.now() - Instant() > seconds(4) && jobs_left-- > 0)
+    if (world.self == NodeId(2) && with_job.contains(++second))
       marks::begin_job("to free space", why::kDiskFull);
   };
   EXPECT_EQ(result().verdict, RunVerdict::kPass);
-  jobs_left = 2;
+  second = 0;
+  with_job.insert(6);
   EXPECT_THAT(result().sentence,
               HasSubstr("n2 begins to free space, but it is not true that a disk was full"));
 }

@@ -130,14 +130,17 @@ TEST(Overload, WritesAreShedOnlyForAWhileAfterAClientHasGivenUp) {
       return refused;
     };
     const Cancellation impatient = Cancellation::make();
+    const Cancellation patient = Cancellation::make();
     expect_eq(offer(5, impatient), 0);
     impatient.cancel();
-    expect_eq(offer(1, {}), 84);
+    expect_eq(offer(1, patient), 84);
     // Only those of the last 300 ms still wait, and the window has grown by 16 once.
-    expect_eq(offer(8, {}), 9 * 20 - 3 * 20 - 16);
-    offer(100, {});
-    expect_eq(offer(20, {}), 0);
+    expect_eq(offer(8, patient), 9 * 20 - 3 * 20 - 16);
+    offer(100, patient);
+    expect_eq(offer(20, patient), 0);
+    patient.cancel();
     begun.clear();
+    world.tasks.sleep_until(yield, world.clock.now() + seconds(1));
   }));
 }
 

@@ -25,9 +25,13 @@ mkv::Reply Pins::answer(Yield& yield, GroupId group, const mkv::Call& call, Inst
   const std::string& name = call.path();
   if (call.kind() == mkv::Call::PIN) return pin(yield, group, name, deadline);
   writer_.pause(name, context_.world.clock.now());
-  if (call.kind() == mkv::Call::DROP_PINS) backups_.erase(name);
   const auto found = backups_.find(name);
   if (found == backups_.end()) return make_reply(mkv::Reply::INVALID);
+  if (call.kind() == mkv::Call::DROP_PINS) {
+    context_.world.tasks.cancel_timer(found->second.timer);
+    backups_.erase(found);
+    return make_reply(mkv::Reply::INVALID);
+  }
   found->second.end = context_.after(kKeptFor);
   if (call.kind() == mkv::Call::KEEP_PINS) return make_reply(mkv::Reply::DONE);
   if (!found->second.groups.contains(group)) return make_reply(mkv::Reply::INVALID);
@@ -72,7 +76,8 @@ void Pins::drop_when_due(const std::string& name) {
   if (found->second.end <= context_.world.clock.now()) {
     backups_.erase(found);
   } else {
-    context_.world.tasks.call_at(found->second.end, [this, name] { drop_when_due(name); });
+    found->second.timer =
+        context_.world.tasks.call_at(found->second.end, [this, name] { drop_when_due(name); });
   }
 }
 

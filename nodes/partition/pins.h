@@ -23,6 +23,7 @@ class Pins {
   struct Backup {
     std::map<GroupId, Reading> groups;
     Instant end;
+    TimerId timer;
   };
 
   mkv::Reply pin(Yield& yield, GroupId group, const std::string& name, Instant deadline);

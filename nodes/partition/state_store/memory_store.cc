@@ -53,6 +53,10 @@ class MemoryStore final : public StateStore {
     if (Status made = ensure_folder(yield, disk, kBackupFolder); !made) return made;
     // The last process may have ended before the name of its backup was durable.
     if (Status synced = disk.sync_directory(yield, kBackupFolder); !synced) return synced;
+    // It may also have left most of a further one.
+    if (Status removed = disk.remove(yield, kNextBackupFile);
+        !removed && removed.error().code != Errc::kNotFound)
+      return removed;
     Result<Bytes> backup = Errc::kCrashed;
     world_.workers.run(yield, [&] { backup = storage::read_file(disk, kBackupFile); });
     if (!backup) return backup.error().code == Errc::kNotFound ? Status() : backup.error();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "network/http2/large_message.h"
 #include "nodes/base/assert.h"
 
 namespace plumbline::http2 {
@@ -37,8 +38,8 @@ void MessageReader::read_prefix() {
     problem_ = {GrpcCode::kInternal,
                 "a message is marked as compressed, but grpc-encoding names no compression"};
   } else if (length > length_max_) {
-    problem_ = {GrpcCode::kResourceExhausted, "received a message of " + std::to_string(length) +
-                                                  " bytes; the limit is " +
+    problem_ = {GrpcCode::kResourceExhausted, because(kLargeMessage, "received a message of ") +
+                                                  std::to_string(length) + " bytes; the limit is " +
                                                   std::to_string(length_max_)};
   }
   length_ = length;

@@ -30,12 +30,18 @@ const ClientSlot& client_of(const SimCluster& cluster, const sim::Request& reque
   return cluster.clients().at(request.client.value - SimCluster::kFirstClient);
 }
 
-// As at the last attempt of an operation, which gets what is left of its time.
-bool has_hardly_waited(const sim::Request& failed, const Scenario& scenario) {
+// As at the last attempt of an operation, which gets what is left of its time. Each request of a
+// burst may come first, and take a step.
+bool has_hardly_waited(const sim::Request& failed, const SimCluster& cluster) {
+  const Scenario& scenario = cluster.scenario();
+  const std::int64_t burst =
+      std::ranges::count_if(cluster.simulation().ledger().requests(), [&](const sim::Request& one) {
+        return one.began <= failed.began && one.ended > failed.began;
+      });
   const Duration step = microseconds(scenario.network.latency_us.high + scenario.disk.sync_us.high +
                                      scenario.cluster.apply_pause_us.low);
   return failed.reasons.contains(why::kLate) &&
-         failed.ended - failed.began < milliseconds(100) + step * kStepsOfRequest;
+         failed.ended - failed.began < milliseconds(100) + step * (kStepsOfRequest + burst);
 }
 
 // At its limit, a node closes the connection that has been idle longest, and a request may cross
@@ -56,7 +62,8 @@ bool has_crossed_a_closing(const sim::Request& failed, const SimCluster& cluster
 bool is_left_to_chance(const sim::Request& failed, const SimCluster& cluster) {
   const Scenario& scenario = cluster.scenario();
   const TrueTime end = TrueTime{} + final_phase_of(scenario);
-  if (client_of(cluster, failed).spec.stall_ppm.low != 0)
+  const bool is_job = failed.client.value < SimCluster::kFirstClient;
+  if (!is_job && client_of(cluster, failed).spec.stall_ppm.low != 0)
     return failed.began < end + settling_time(scenario);
   // What was delayed before the end may still be on its way.
   return failed.began <= end + microseconds(scenario.network.slow_latency_us.low) &&
@@ -221,8 +228,7 @@ bool CauseCheck::has_excuse_without_fault(const sim::Request& failed) const {
   if (has_allowance(failed, /*only_outages=*/true)) return true;
   if (has_crossed_a_closing(failed, cluster_))
     return count("a full node closes an idle connection");
-  return has_hardly_waited(failed, cluster_.scenario()) &&
-         count("a client gives up within a few round trips");
+  return has_hardly_waited(failed, cluster_) && count("a client gives up within a few round trips");
 }
 
 bool CauseCheck::may_lack_nodes(const sim::Request& failed) const {

@@ -247,8 +247,10 @@ void WatchService::send_pages(Yield& yield, http2::Call& call, Stream& stream, c
               : pages_.read(yield, same);
       if (!again) return end_by_damage(stream, again.error());
       if (again->extent->bytes != extent->bytes || again->extent->events != extent->events) {
-        return stream.end({http2::GrpcCode::kUnavailable,
-                           "the history was compacted while its events were sent; watch again"});
+        return stream.end(
+            {http2::GrpcCode::kUnavailable,
+             because(why::kHistoryGone,
+                     "the history was compacted while its events were sent; watch again")});
       }
       events = std::move(again->bytes);
     }

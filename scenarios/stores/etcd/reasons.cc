@@ -76,6 +76,7 @@ std::shared_ptr<const Reasons> mvcc_reasons() {
       // A sweep whose answer was lost begins again.
       {why::kCompacted,
        [](const Refused& job) { return job.had(kHasGarbage) || was_unavailable(job); }},
+      {why::kHistoryGone, [](const Refused& one) { return one.had(kHasGarbage); }},
       {why::kUnhealthy,
        [](const Refused& one) { return one.had(kHasLaggard) || has_lacked_nodes(one); }},
   };

@@ -364,7 +364,10 @@ class OwnKeysClient : public ChoosingLoop {
     const std::vector<ClientRequest> requests = invalid_commands(one_in(100));
     const std::vector<ClientReply> replies = ask(yield, server, requests);
     for (std::size_t i = 0; i < replies.size(); ++i) {
-      if (replies[i].result() == ClientReply::UNSPECIFIED) continue;
+      // An overloaded node sheds a command before it examines it.
+      if (replies[i].result() == ClientReply::UNSPECIFIED ||
+          replies[i].result() == ClientReply::OVERLOADED)
+        continue;
       expect(replies[i].result() == ClientReply::INVALID && !replies[i].detail().empty(),
              "invalid-request", requests[i], replies[i],
              "it must refuse invalid request " + std::to_string(i + 1) + " with a reason");

@@ -9,6 +9,7 @@
 #include "scenarios/stores/partition/step_reasons.h"
 #include "scenarios/stores/raft/duties.h"
 #include "scenarios/stores/raft/reasons.h"
+#include "sim/disk_state.h"
 
 namespace plumbline::scenarios {
 namespace {
@@ -17,8 +18,10 @@ constexpr std::uint32_t kHasJob = kFirstFlagOfStore;
 constexpr std::uint32_t kHasNoPartition = kFirstFlagOfStore << 1;
 constexpr std::uint32_t kHasFirstProtocol = kFirstFlagOfStore << 2;
 constexpr std::uint32_t kEndsPartition = kFirstFlagOfStore << 3;
+constexpr std::uint32_t kHasSetAside = kFirstFlagOfStore << 4;
 
 void observe_registry(const SimCluster& cluster, NodeId node, Facts& facts) {
+  if (cluster.simulation().disk(node).names().contains("aside")) facts.flags |= kHasSetAside;
   const auto* const own = dynamic_cast<const partition::Node*>(cluster.simulation().node(node));
   if (own == nullptr || own->core() == nullptr) return;
   for (const mkv::Job& job : own->registry().state().jobs()) {
@@ -60,8 +63,12 @@ bool may_fill_log(const Refused& refused) {
          drawn.cluster.uncommitted_bytes != ClusterSpec().uncommitted_bytes;
 }
 
+// The invariant `healthy-member-stays` demands a cause if a node gives up its data.
 bool may_have_lost_member(const Refused& job) {
-  return may_have_replaced_member(job.cluster) ||
+  sim::Request so_far = job.request;
+  so_far.began = {};
+  return Refused{so_far, job.cluster, job.check, job.history}.had(kHasSetAside) ||
+         may_have_replaced_member(job.cluster) ||
          std::ranges::any_of(job.cluster.simulation().ledger().requests(),
                              [](const sim::Request& one) { return one.form == "change-members"; });
 }

@@ -91,7 +91,8 @@ Finding find_dead_table(SimCluster& cluster, NodeId node, const Paths& tables) {
 
 Finding find_dead_segment(SimCluster& cluster, NodeId node, const Paths& segments) {
   const auto* const member = replica::replica_in(cluster.simulation().node(node));
-  if (member == nullptr || member->log_segments() >= segments.size()) return {};
+  if (member == nullptr || member->core() == nullptr || member->log_segments() >= segments.size())
+    return {};
   return "keeps " + std::to_string(segments.size()) + " segments, but its log has " +
          std::to_string(member->log_segments());
 }

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "network/http2/large_message.h"
 #include "nodes/base/ledger_marks.h"
 #include "nodes/raft/describe.h"
 #include "nodes/raft/membership.h"
@@ -23,6 +24,8 @@ void observe_machine(const SimCluster& cluster, NodeId node, Facts& facts) {
     facts.flags |= kAtConnectionLimit;
   if (!simulation.has_own_disk(node)) facts.flags |= kHasOtherDisk;
   if (!cluster.is_up(node)) facts.flags |= kIsStopping;
+  if (cluster.disk_was_damaged(node) || cluster.disk_was_tormented(node))
+    facts.flags |= kHasBadDisk;
 }
 
 void observe_leader(const SimCluster& cluster, replica::Group& group, Facts& facts) {
@@ -123,6 +126,13 @@ bool had_open_calls(const Refused& refused, std::int64_t most) {
              seconds(1));
 }
 
+// Several such values can exceed the limit of a message.
+bool has_long_values(const Refused& refused) {
+  return std::ranges::any_of(refused.cluster.scenario().workloads, [](const WorkloadSpec& one) {
+    return one.value_bytes.low >= 256 << 10;
+  });
+}
+
 // The segments on the disk have at least the bytes of all entries since a snapshot.
 bool has_long_log(const Refused& job) {
   const sim::Simulation& simulation = job.cluster.simulation();
@@ -154,9 +164,7 @@ std::vector<Reason> reasons_of_machines() {
        }},
       {why::kDiskFailed,
        [](const Refused& one) {
-         return (one.cluster.disk_was_damaged(one.request.server) ||
-                 one.cluster.disk_was_tormented(one.request.server)) &&
-                was_unavailable(one);
+         return one.had(kHasBadDisk, one.request.server) && was_unavailable(one);
        }},
       {why::kConnectionLimit,
        [](const Refused& one) { return one.had(kAtConnectionLimit, one.request.server); }},
@@ -166,6 +174,7 @@ std::vector<Reason> reasons_of_machines() {
        }},
       {why::kBackupLimit,
        [](const Refused& one) { return had_open_calls(one, backup::Places::kCount); }},
+      {http2::kLargeMessage, has_long_values},
       {why::kOtherStore, was_other_store},
       {why::kStopping, [](const Refused& one) { return one.had(kIsStopping, one.request.server); }},
   };

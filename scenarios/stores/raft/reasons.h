@@ -23,6 +23,7 @@ enum FactFlag : std::uint32_t {
   kChangesMembers = 1 << 7,
   kHasLaggard = 1 << 8,
   kIsStopping = 1 << 9,
+  kHasBadDisk = 1 << 10,
   kFirstFlagOfStore = 1 << 16,
 };
 

@@ -51,6 +51,12 @@ struct Tap {
 
 Tap* tap = nullptr;
 
+bool breaks(const std::string& part) {
+  if (!tap->sabotage.is_active()) return false;
+  tap->parts.met_while_active.insert(part);
+  return part == tap->sabotage.part;
+}
+
 // A call also counts if its node dies first, because a stream may have no other end.
 class TappedCall {
  public:
@@ -100,7 +106,7 @@ void sabotage_frame(wire::ClientRequest& request) {
                   : request.has_transfer() ? "Transfer"
                                            : "Status");
   tap->parts.tasks_and_frames.insert(frame);
-  if (!tap->sabotage.breaks(frame)) return;
+  if (!breaks(frame)) return;
   request.set_store(1);
   if (tap->sabotage.refuses) {
     request.mutable_get();
@@ -116,7 +122,7 @@ TaskId tap_spawn_task(fiber::Scheduler* scheduler, const char* name,
   if (tap != nullptr && sim::running_context().starts_with("[n")) {
     const std::string task = std::string("task ") + name;
     tap->parts.tasks_and_frames.insert(task);
-    if (tap->sabotage.breaks(task)) body = [](Yield&) {};
+    if (breaks(task)) body = [](Yield&) {};
   }
   return real_spawn_task(scheduler, name, std::move(body));
 }
@@ -136,7 +142,7 @@ void tap_add_route(http1::Server* server, std::string method, const std::string&
   const auto handler = std::make_shared<http1::Server::Handler>(std::move(run));
   if (route == "route GET /openapi.json") tap->openapi[server] = handler;
   real_add_route(server, std::move(method), path, [=](Yield& yield, const http1::Request& request) {
-    if (const Sabotage& own = tap->sabotage; own.breaks(route))
+    if (const Sabotage& own = tap->sabotage; breaks(route))
       return own.refuses ? http1::Response{.status = own.status, .body = word_refusal()}
                          : http1::Response();
     http1::Response response = (*handler)(yield, request);
@@ -151,7 +157,7 @@ void tap_add_method(http2::Server* server, std::string method, http2::Server::Me
   tap->parts.served.insert("method " + method);
   tap->fields.add_declared(tap->fields.request_of(method), tap->parts.served);
   auto observed = [run = std::move(run)](Yield& yield, http2::ServerCall call) mutable {
-    if (tap->sabotage.breaks("method " + call.method())) return sabotage_call(yield, call);
+    if (breaks("method " + call.method())) return sabotage_call(yield, call);
     const auto tapped = std::make_shared<TappedCall>(call);
     return call.when_ended(run(yield, call),
                            [tapped](const auto&, const http2::GrpcStatus& status) {

@@ -15,6 +15,7 @@ struct RequestParts {
   Names served;
   Names sent;  // those of `served` that reached a handler, and were not refused for lack of rights
   Names tasks_and_frames;  // that servers have begun or received
+  Names met_while_active;  // see Sabotage::is_active
 };
 
 // Breaks one method, route, frame or task at all servers.
@@ -26,8 +27,6 @@ struct Sabotage {
   int status = 503;
   std::optional<Why> why = {};  // absent: the refusal has no typed reason
   std::function<bool()> is_active = [] { return true; };
-
-  bool breaks(const std::string& name) const { return name == part && is_active(); }
 };
 
 // Observes all servers that `simulate` creates and destroys. The linker puts the tap between the

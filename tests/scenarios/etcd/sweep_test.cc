@@ -10,6 +10,7 @@
 #include <regex>
 #include <sstream>
 #include <tuple>
+#include <utility>
 
 #include "nodes/base/hash.h"
 #include "scenarios/explore/fork_pool.h"
@@ -34,18 +35,32 @@ std::vector<JobEnd> run_forked(const std::vector<ForkPool::Job>& jobs) {
   return ForkPool({.jobs = usable_processors(), .wall_seconds_max = 20}).run_all(jobs);
 }
 
-RunResult run_and_judge(const RunRequest& request) {
-  SimRun one(request);
-  one.run();
-  return one.judge();
+// The sabotage is active all the time, or only during faults.
+std::pair<RunResult, RequestParts> run_with(RunRequest request, Sabotage sabotage,
+                                            bool needs_fault) {
+  const SimCluster* cluster = nullptr;
+  request.before_start = [&](SimRun& one) { cluster = &one.cluster(); };
+  sabotage.is_active = [&] {
+    return !needs_fault ||
+           (cluster != nullptr && std::ranges::count(cluster->fault_periods(), TrueTime::never(),
+                                                     &FaultPeriod::ended) != 0);
+  };
+  RunResult result;
+  RequestParts parts = tap_requests(
+      [&] {
+        SimRun one(request);
+        one.run();
+        result = one.judge();
+      },
+      sabotage);
+  return {std::move(result), std::move(parts)};
 }
 
 // Lines such as "+mvcc task quota" for what the run uses, and with "-" for what it only serves.
-// Lines with "=" name its probes and faults.
+// Lines with "=" name its probes and faults, and those with "!" what it uses during a fault.
 std::string survey_run(const std::string& run) {
   const RunRequest request = request_named(run);
-  RunResult result;
-  RequestParts parts = tap_requests([&] { result = run_and_judge(request); });
+  auto [result, parts] = run_with(request, {}, /*needs_fault=*/true);
   parts.sent.merge(parts.tasks_and_frames);
   Names lines;
   for (const auto& [probe, count] : result.probes) {
@@ -58,6 +73,8 @@ std::string survey_run(const std::string& run) {
     lines.insert("-" + request.scenario.system + " " + part);
   for (const std::string& part : parts.sent)
     lines.insert("+" + request.scenario.system + " " + part);
+  for (const std::string& part : parts.met_while_active)
+    lines.insert("!" + request.scenario.system + " " + part);
   return as_text(lines);
 }
 
@@ -81,7 +98,7 @@ std::vector<std::string> choose_varied(std::vector<std::string> runs,
   return chosen;
 }
 
-std::vector<Trial> list_trials() {
+std::vector<Trial> list_trials(bool needs_fault) {
   Names runs = runs_of_round(scenario_files(), 0);
   runs.merge(lines_in(std::ifstream("senders.txt")));
   std::vector<ForkPool::Job> jobs;
@@ -89,11 +106,16 @@ std::vector<Trial> list_trials() {
   // Fields are no parts of their own. The routes of etcd's gateway share one handler.
   const std::regex is_part(R"(\w+ ((method|task|frame) .*|route \w+ (?!/v3/\w)(\(.*|\S+)))");
   std::map<std::string, std::vector<std::string>> users;
+  std::map<std::string, std::vector<std::string>> users_in_faults;
   std::map<std::string, Names> traits;
   auto run = runs.begin();
   for (const JobEnd& end : run_forked(jobs)) {
     for (const std::string& line : lines_in(std::istringstream(end.answer))) {
       if (line.front() != '=' && !std::regex_match(line.substr(1), is_part)) continue;
+      if (line.front() == '!') {
+        users_in_faults[line.substr(1)].push_back(*run);
+        continue;
+      }
       if (line.front() != '-') traits[*run].insert(line);
       if (line.front() == '=') continue;
       std::vector<std::string>& own = users[line.substr(1)];
@@ -107,9 +129,11 @@ std::vector<Trial> list_trials() {
       "Leader|TimeToLive|Leases|Scan|Locate|Binlog|/Plan|/grpc[.]");
   std::vector<Trial> trials;
   for (auto& [name, its_users] : users) {
+    if (needs_fault && users_in_faults.contains(name)) its_users = users_in_faults.at(name);
     its_users = choose_varied(its_users, traits);
     const std::string part = name.substr(name.find(' ') + 1);
-    if (!part.starts_with("task ")) trials.push_back({name + " refuses", {part, true}, its_users});
+    if (!part.starts_with("task "))
+      trials.push_back({name + " refuses", {part, true}, its_users, needs_fault});
     if (!std::regex_search(part, only_reads))
       trials.push_back({name + " does nothing", {part}, its_users});
   }
@@ -124,17 +148,7 @@ std::string run_for(const Trial& trial, std::size_t seed) {
 }
 
 std::string verdict_with(const std::string& run, const Trial& trial) {
-  RunRequest request = request_named(run);
-  const SimCluster* cluster = nullptr;
-  request.before_start = [&](SimRun& one) { cluster = &one.cluster(); };
-  Sabotage sabotage = trial.sabotage;
-  sabotage.is_active = [&] {
-    return !trial.needs_fault || std::ranges::count(cluster->fault_periods(), TrueTime::never(),
-                                                    &FaultPeriod::ended) != 0;
-  };
-  RunVerdict verdict{};
-  tap_requests([&] { verdict = run_and_judge(request).verdict; }, sabotage);
-  return name_of(verdict);
+  return name_of(run_with(request_named(run), trial.sabotage, trial.needs_fault).first.verdict);
 }
 
 // One of the store's own refusals. A frame is refused as one for another store.
@@ -166,7 +180,6 @@ void give_untrue_reason(Trial& trial) {
   const auto& own = of_stores.at(trial.name.substr(0, trial.name.find(' ')));
   std::tie(trial.sabotage.status, trial.sabotage.reason, trial.sabotage.why) =
       own[hash_name(trial.name.c_str()) % own.size()];
-  trial.needs_fault = true;
 }
 
 bool has_failed(const JobEnd& end) { return end.answer != "pass" && end.answer != "indeterminate"; }
@@ -213,11 +226,11 @@ void expect_only_known_gaps(std::vector<Trial> trials, const char* file) {
 }
 
 TEST(Sweep, SuitesNoticeEachSabotageExceptTheKnownGaps) {
-  expect_only_known_gaps(list_trials(), "unnoticed.txt");
+  expect_only_known_gaps(list_trials(/*needs_fault=*/false), "unnoticed.txt");
 }
 
 TEST(Sweep, SuitesNoticeUntrueReasonsDuringFaultsExceptTheKnownGaps) {
-  std::vector<Trial> trials = list_trials();
+  std::vector<Trial> trials = list_trials(/*needs_fault=*/true);
   std::erase_if(trials, [](const Trial& one) { return !one.sabotage.refuses; });
   for (Trial& one : trials) give_untrue_reason(one);
   expect_only_known_gaps(trials, "unnoticed_reasons.txt");

@@ -123,7 +123,7 @@ class WriteWindow::Window : public std::enable_shared_from_this<Window> {
 
 const char* shed_write() {
   return because(why::kHindered,
-                 "the node is overloaded, and has changed nothing; repeat the write in a second");
+                 "the node is overloaded, and has changed nothing; repeat the request in a second");
 }
 
 WriteWindow::WriteWindow(World& world) : window_(std::make_shared<Window>(world)) {}

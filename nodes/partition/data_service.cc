@@ -17,6 +17,7 @@ const trace::Probe kForwarded{"partition.forwarded", trace::Probe::Need::kOption
 
 constexpr int kTxnOperationsMax = 128;
 constexpr int kLocatedMax = 1000;
+constexpr std::size_t kScanWeightBytes = 8 << 10;  // so at least 64 run at a time
 
 std::size_t result_bytes_max(const mkv::Command& command) {
   std::size_t bytes = 0;
@@ -98,6 +99,8 @@ class DataService final : public Service {
     call.set_kind(mkv::Call::SCAN);
     call.set_key(request.start());
     *call.mutable_scan() = request;
+    const WriteWindow::Pass pass = scans_.enter(yield, kScanWeightBytes, deadline);
+    if (!pass) return failure_of(make_reply(mkv::Reply::EXHAUSTED, shed_write()));
     return read(yield, deadline, [&](Instant end) { return answer_of(route(yield, call, end)); });
   }
 
@@ -200,6 +203,9 @@ class DataService final : public Service {
   }
 
   WriteWindow window_{context_.world};
+  // An excess of scans would otherwise fill the partition's queue, which serves the oldest first
+  // and refuses the rest so quickly that their clients repeat them many times.
+  WriteWindow scans_{context_.world};
 };
 
 }  // namespace

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "network/http2/large_message.h"
 #include "nodes/base/assert.h"
+#include "nodes/base/why.h"
 
 namespace plumbline::http2 {
 
@@ -38,9 +38,9 @@ void MessageReader::read_prefix() {
     problem_ = {GrpcCode::kInternal,
                 "a message is marked as compressed, but grpc-encoding names no compression"};
   } else if (length > length_max_) {
-    problem_ = {GrpcCode::kResourceExhausted, because(kLargeMessage, "received a message of ") +
-                                                  std::to_string(length) + " bytes; the limit is " +
-                                                  std::to_string(length_max_)};
+    problem_ = {GrpcCode::kResourceExhausted,
+                because(why::kLargeMessage, "received a message of ") + std::to_string(length) +
+                    " bytes; the limit is " + std::to_string(length_max_)};
   }
   length_ = length;
   message_.clear();

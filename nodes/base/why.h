@@ -52,6 +52,7 @@ inline constexpr Why kBackupLimit{"the server was sending other backups"};
 inline constexpr Why kQueueFull{"the queue of requests was full"};
 inline constexpr Why kBacklog{"too many commands were waiting"};
 inline constexpr Why kRate{"the clients exceeded the rate"};
+inline constexpr Why kLargeMessage{"the values were long"};
 inline constexpr Why kLargeResponse{"the limit on responses was small"};
 
 // A cluster.

@@ -10,7 +10,8 @@ namespace plumbline {
 // Limits the writes of clients that a node has begun and not finished. A write that has begun
 // cannot be taken back, so the excess of an overload must wait here, in the order of turns.h.
 //
-// The window grows while writes finish quickly, and shrinks while they are slow.
+// The window grows while writes finish quickly, and shrinks while they are slow. The scans of
+// partitions cannot be taken back either, so they wait in a window of their own.
 //
 // After a client has given up in the queue, the window sheds load for some seconds: it refuses each
 // write that has waited for a quarter of a second. Otherwise the queue would hold all writes until

@@ -4,7 +4,6 @@
 #include <set>
 #include <utility>
 
-#include "network/http2/large_message.h"
 #include "nodes/base/ledger_marks.h"
 #include "nodes/raft/describe.h"
 #include "nodes/raft/membership.h"
@@ -174,7 +173,7 @@ std::vector<Reason> reasons_of_machines() {
        }},
       {why::kBackupLimit,
        [](const Refused& one) { return had_open_calls(one, backup::Places::kCount); }},
-      {http2::kLargeMessage, has_long_values},
+      {why::kLargeMessage, has_long_values},
       {why::kOtherStore, was_other_store},
       {why::kStopping, [](const Refused& one) { return one.had(kIsStopping, one.request.server); }},
   };

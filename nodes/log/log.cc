@@ -1,7 +1,6 @@
 #include "nodes/log/log.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "nodes/base/assert.h"
@@ -11,6 +10,7 @@
 #include "nodes/log/directory.h"
 #include "nodes/log/newest.h"
 #include "nodes/log/segment.h"
+#include "nodes/log/waiting.h"
 #include "nodes/world/space.h"
 
 namespace plumbline::log {
@@ -71,47 +71,6 @@ std::uint64_t count_frames(const Bytes& frames) {
   for (std::uint64_t done = 0; done < frames.size(); ++count)
     done += frame_bytes_at(frames.data() + done);
   return count;
-}
-
-// Where the last base of a group lies that keeps nothing of what was before it.
-std::map<GroupId, std::uint64_t> last_restarts(const Bytes& frames) {
-  std::map<GroupId, std::uint64_t> restarts;
-  for (std::uint64_t done = 0; done < frames.size();) {
-    const Record record = record_at(frames.data() + done);
-    if (record.kind == RecordKind::kBase && !record.keep_tail) restarts[record.group] = done;
-    done += frame_bytes_at(frames.data() + done);
-  }
-  return restarts;
-}
-
-// A base that keeps what lies behind it, and has nothing to do with the entries in front of it,
-// means the same ahead of them. Before one that keeps nothing only hard states mean anything, and
-// they stay there: no base is of a later term than the hard state beside it.
-Bytes bases_first(const Bytes& frames) {
-  const std::map<GroupId, std::uint64_t> restarts = last_restarts(frames);
-  Bytes bases;
-  Bytes others;
-  std::map<GroupId, LogIndex> lowest;  // of the entries in front
-  for (std::uint64_t done = 0; done < frames.size();) {
-    const std::uint64_t bytes = frame_bytes_at(frames.data() + done);
-    const Record record = record_at(frames.data() + done);
-    const auto restart = restarts.find(record.group);
-    if (restart != restarts.end() && done < restart->second) {
-      if (record.kind == RecordKind::kHardState) bases.append(frames, done, bytes);
-      done += bytes;
-      continue;
-    }
-    const auto in_front = lowest.find(record.group);
-    const bool base = record.kind == RecordKind::kBase &&
-                      (in_front == lowest.end() || record.index < in_front->second);
-    (base ? bases : others).append(frames, done, bytes);
-    done += bytes;
-    if (base || record.kind == RecordKind::kHardState) continue;
-    // Over a base that stays where it is none goes.
-    LogIndex& least = lowest.emplace(record.group, record.index).first->second;
-    least = record.kind == RecordKind::kBase ? LogIndex() : std::min(least, record.index);
-  }
-  return bases.append(others);
 }
 
 std::uint64_t longest_frame(const Bytes& frames) {
@@ -181,7 +140,7 @@ Status Log::flush(Yield& yield) {
   if (failed_) return *failed_;
   if (records_buffered_ == 0 && !unwritten_) return {};
   flushing_ = true;
-  if (std::exchange(full_, false)) buffer_ = bases_first(buffer_);
+  if (std::exchange(full_, false)) buffer_ = order_for_space(buffer_);
   Bytes frames = std::exchange(buffer_, {});
   const std::uint64_t records = std::exchange(records_buffered_, 0);
   std::uint64_t done = 0;

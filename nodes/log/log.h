@@ -64,8 +64,7 @@ class Log {
   // segment fills up). Records appended meanwhile belong to the next flush: group commit. A failure
   // is final, the node must stop; but for kNoSpace with is_full() afterwards: then some of the
   // records are perhaps durable, the others wait in the buffer, and flush() may be called again.
-  // It then writes bases ahead of the entries that wait behind them, for these may have to wait
-  // until the bases have made room.
+  // It then writes bases first, because they make room, and leaves out the entries that they cover.
   Status flush(Yield& yield);
   // For idle moments: makes it durable that the last flush was synced, so that damage to it is told
   // from a torn tail also after a loss of power (FORMAT.md, "What cannot be told"). A sync when

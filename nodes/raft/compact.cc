@@ -14,8 +14,9 @@ const trace::Probe kCompacts{"raft.log_compacted", trace::Probe::Need::kOptional
 
 }  // namespace
 
-// Thesis 5.1. Some entries stay behind the snapshot, for followers that lag less than that. What is
-// not on this disk stays as well: a restart must find the base in its log.
+// Thesis 5.1. Some entries stay behind the snapshot, for followers that lag less than that. Those
+// that are not durable yet go too: their batches precede the base, and a full disk may never have
+// space for them.
 void Raft::snapshot_taken(Step& s, const SnapshotTaken& taken) {
   const SnapshotMeta& meta = taken.meta;
   const LogIndex known = volatile_.snapshot.index;
@@ -23,8 +24,7 @@ void Raft::snapshot_taken(Step& s, const SnapshotTaken& taken) {
   PLUMB_ASSERT(meta.index <= commit());
   if (meta.index > known) s.sink.emit(kTaken, meta.index.value, meta.term.value);
   volatile_.snapshot = meta;
-  const LogIndex end = taken.keep_trailing ? end_of_compaction(meta.index) : meta.index;
-  const LogIndex upto = std::min(end, durable_index());
+  const LogIndex upto = taken.keep_trailing ? end_of_compaction(meta.index) : meta.index;
   if (upto <= base().index) return;
   s.sink.reached(kCompacts);
   s.sink.emit(kCompacted, upto.value, term_at(upto).value, upto.value - base().index.value);

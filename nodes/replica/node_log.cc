@@ -172,11 +172,13 @@ Status NodeLog::keep_reserve(Yield& yield) {
   if (!kept && kept.error().code != Errc::kNoSpace) return kept;
   if (!kept) {
     ask_for_space_at_ = world_.clock.now() + kAskForSpaceEvery;
-    if (Status looked = look_for_some_space(yield); !looked) return looked;
+    // A delete that cannot be logged or applied would hold up all reads after it.
+    has_some_space_ = world_.disk.free_bytes(yield) >= reserve_bytes() / kReservePerDeletes;
     if (!full_) return free_space(yield);
     ports_.stays_full();
     ports_.shorten();
-    return {};
+    // One more segment, unless it could take the space of a snapshot.
+    return has_some_space_ && !ports_.is_shortening() ? log_->release(yield) : Status();
   }
   const bool is_first = std::exchange(segments_at_reserve_, segments) == UINT64_MAX;
   has_some_space_ = false;
@@ -193,12 +195,6 @@ Status NodeLog::keep_reserve(Yield& yield) {
 
 std::uint64_t NodeLog::reserve_bytes() {
   return space_mark(ports_.snapshot_bytes(), options_.segment_bytes);
-}
-
-// A delete that cannot be logged or applied would hold up all reads after it.
-Status NodeLog::look_for_some_space(Yield& yield) {
-  has_some_space_ = world_.disk.free_bytes(yield) >= reserve_bytes() / kReservePerDeletes;
-  return has_some_space_ ? log_->release(yield) : Status();  // this allows one more segment
 }
 
 // Gives up the reserve, and uses it to make the log shorter.

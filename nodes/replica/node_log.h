@@ -89,7 +89,7 @@ class NodeLog {
   Status wait_for_space(Yield& yield);
   Status keep_reserve(Yield& yield);
   Status free_space(Yield& yield);
-  Status look_for_some_space(Yield& yield);
+
   std::uint64_t reserve_bytes();
   void accept_no_writes();
 

@@ -131,7 +131,7 @@ TEST(LogReserve, ABaseIsWrittenBeforeWhatWaitsForIt) {
   const Records synced = {hard_state(1, 1, 0), entry(1, 900), entry(2, 900)};
   ASSERT_TRUE(write_batches(*log, {synced}, written));
   disk.fail_allocations = true;
-  const Records waiting = {entry(3, 6000), entry(1, 20, 2), base(1), entry(2, 30), base(2)};
+  const Records waiting = {entry(3, 6000), entry(1, 20, 2), base(1), entry(2, 30)};
   ASSERT_FALSE(write_batches(*log, {waiting}, written));
   ASSERT_TRUE(log->is_full());
   disk.fail_allocations = false;
@@ -165,6 +165,33 @@ TEST(LogReserve, WhatALaterBaseReplacesIsNotWrittenBeforeIt) {
   ASSERT_TRUE(log->flush(now()));
   must_open(disk, replayed);
   EXPECT_EQ(replayed, outcome(written.appended));
+}
+
+// A node's own snapshot can be ahead of its log, if its state is in memory and its disk is slow.
+TEST(LogReserve, EntriesThatABaseCoversAreNotWrittenBeforeIt) {
+  const Records synced = {hard_state(3, 1, 0), entry(1, 900), entry(2, 900)};
+  const std::vector<Records> cases = {
+      {entry(3, 6000), entry(4, 6000), base(4)},
+      {entry(3, 6000), entry(1, 20, 2), base(1), entry(2, 30), base(2)},
+      {entry(3, 6000), entry(4, 6000), hard_state(9, 2, 0), entry(5, 30), base(3), base(4)},
+      {entry(2, 6000), entry(3, 6000), entry(3, 5000), entry(4, 30), base(3), entry(5, 30),
+       base(3)},
+      {entry(3, 6000), entry(1, 20, 2), base(7, false), entry(8, 6000), entry(9, 30), base(8)}};
+  for (const Records& waiting : cases) {
+    MemoryDisk disk;
+    Records replayed;
+    Written written;
+    const auto log = must_open(disk, replayed);
+    ASSERT_TRUE(write_batches(*log, {synced}, written));
+    disk.fail_allocations = true;
+    ASSERT_FALSE(write_batches(*log, {waiting}, written));
+    disk.fail_allocations = false;
+    // Room for little.
+    ASSERT_TRUE(log->release(now()));
+    ASSERT_TRUE(log->flush(now()));
+    must_open(disk, replayed);
+    EXPECT_EQ(replayed, outcome(written.appended));
+  }
 }
 
 // Whatever call fails: either the log says so from then on, or nothing was lost.

@@ -19,19 +19,18 @@ Finding find_due_snapshot(SimCluster& /*cluster*/, NodeId /*node*/, replica::Gro
          " entries since its last snapshot";
 }
 
-// Entries that were not durable yet at a snapshot stay until the next one. So do all since the
-// snapshot before, if the node has crashed before it could cut its log. A leader can apply a whole
-// batch that only its followers have synced.
+// The entries since the snapshot before stay until the next one, if the node has crashed before it
+// could cut its log.
 Finding find_long_log(SimCluster& cluster, NodeId node, replica::Group& group) {
   const raft::Raft& core = *group.core();
   const replica::ReplicaOptions& options = group.options();
   const std::uint64_t kept = core.snapshot().index.value - core.base().index.value;
   // A snapshot waits for the end of a batch.
-  const bool may_lag =
-      cluster.simulation().incarnation(node).value > 1 || core.leading() != nullptr;
   const std::uint64_t interval =
-      options.snapshot_log_entries + (may_lag ? cluster.scenario().cluster.apply_batch.low : 0);
-  if (kept <= options.raft.trailing_entries + options.raft.catch_up_entries + interval) return {};
+      options.snapshot_log_entries + cluster.scenario().cluster.apply_batch.low;
+  const bool has_restarted = cluster.simulation().incarnation(node).value > 1;
+  const std::uint64_t trailing = options.raft.trailing_entries + options.raft.catch_up_entries;
+  if (kept <= trailing + (has_restarted ? interval : 0)) return {};
   return "keeps " + std::to_string(kept) + " entries that its snapshot covers";
 }
 

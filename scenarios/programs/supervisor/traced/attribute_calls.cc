@@ -1,5 +1,4 @@
 #include <fcntl.h>
-#include <linux/fs.h>
 #include <sys/syscall.h>
 
 #include <algorithm>
@@ -10,6 +9,7 @@
 #include "scenarios/programs/supervisor/traced/calls.h"
 #include "scenarios/programs/supervisor/traced/file_model.h"
 #include "scenarios/programs/supervisor/traced/filter.h"
+#include "scenarios/programs/supervisor/traced/linux_fs.h"
 
 namespace plumbline::programs::supervisor {
 namespace {

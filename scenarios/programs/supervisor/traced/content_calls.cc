@@ -1,6 +1,5 @@
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <linux/fs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -13,6 +12,7 @@
 #include "scenarios/programs/supervisor/traced/calls.h"
 #include "scenarios/programs/supervisor/traced/disk_mounts.h"
 #include "scenarios/programs/supervisor/traced/file_model.h"
+#include "scenarios/programs/supervisor/traced/linux_fs.h"
 #include "scenarios/programs/supervisor/traced/transfer.h"
 
 namespace plumbline::programs::supervisor {

@@ -1,5 +1,4 @@
 #include <fcntl.h>
-#include <linux/fs.h>
 #include <sys/syscall.h>
 
 #include <cerrno>
@@ -9,6 +8,7 @@
 
 #include "scenarios/programs/supervisor/traced/calls.h"
 #include "scenarios/programs/supervisor/traced/file_model.h"
+#include "scenarios/programs/supervisor/traced/linux_fs.h"
 
 namespace plumbline::programs::supervisor {
 namespace {

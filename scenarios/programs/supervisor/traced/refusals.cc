@@ -9,6 +9,7 @@
 
 #include "scenarios/programs/supervisor/traced/calls.h"
 #include "scenarios/programs/supervisor/traced/filter.h"
+#include "scenarios/programs/supervisor/traced/linux_numbers.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -70,7 +71,7 @@ void refuse_call(Program& program, Thread& thread, const Call& call) {
     return std::find(numbers.begin(), numbers.end(), call.number) != numbers.end();
   };
   const std::string name = name_of_call(call.number);
-  if (is_any({SYS_rseq, SYS_clone3})) {
+  if (is_any({SYS_rseq, kClone3})) {
     thread.answer(-ENOSYS);  // the C library hides this from the program
     program.scheduler.count_glance();
   } else if (call.number >= SYS_pidfd_send_signal ||

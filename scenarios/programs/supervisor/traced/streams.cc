@@ -13,6 +13,7 @@
 #include <filesystem>
 
 #include "scenarios/programs/supervisor/lines.h"
+#include "scenarios/programs/supervisor/traced/linux_numbers.h"
 
 namespace plumbline::programs::supervisor {
 namespace {
@@ -67,8 +68,8 @@ OpenFile Streams::look_up(pid_t thread, int descriptor) const {
 std::shared_ptr<Descriptor> Streams::copy_of(pid_t process, int descriptor) {
   std::shared_ptr<Descriptor>& copy = copies_[{process, descriptor}];
   if (copy && copy->get() >= 0) return copy;
-  const Descriptor owner(static_cast<int>(::syscall(SYS_pidfd_open, process, 0)));
-  const long number = ::syscall(SYS_pidfd_getfd, owner.get(), descriptor, 0);
+  const Descriptor owner(static_cast<int>(::syscall(kPidfdOpen, process, 0)));
+  const long number = ::syscall(kPidfdGetfd, owner.get(), descriptor, 0);
   if (number < 0 && (errno != EBADF || owner.get() < 0))
     throw cannot_trace(fmt::format("pidfd_getfd: {}", std::strerror(errno)));
   return copy = std::make_shared<Descriptor>(static_cast<int>(number));

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "scenarios/programs/supervisor/traced/filter.h"
+#include "scenarios/programs/supervisor/traced/linux_numbers.h"
 #include "scenarios/programs/supervisor/traced/sockets/socket_call.h"
 
 namespace plumbline::programs::supervisor {
@@ -59,7 +60,7 @@ const std::map<Name, Option> kOptions = {{{SOL_SOCKET, SO_REUSEADDR}, {}},
                                          {{SOL_IPV6, IPV6_TCLASS}, {0, -1, 255}},
                                          {{SOL_IPV6, IPV6_UNICAST_HOPS}, {64, -1, 255}},
                                          {{SOL_IPV6, IPV6_MULTICAST_HOPS}, {1, -1, 255}},
-                                         {{SOL_IPV6, IPV6_MULTICAST_ALL}, {1}},
+                                         {{SOL_IPV6, kIpv6MulticastAll}, {1}},
                                          {{SOL_IPV6, IPV6_RECVERR}, {}},
                                          {{SOL_NETLINK, NETLINK_EXT_ACK}, {}}};
 

@@ -133,17 +133,16 @@ bool Snapshots::save_machine() {
 }
 
 void Snapshots::snapshot_loop(Yield& yield) {
-  for (;;) {
+  for (bool uses_reserve = false;;) {
     wanted_.wait(yield);
     wanted_.clear();
     const bool is_forced = for_space_ || for_segment_ || core().snapshot().index < for_stop_;
     if (is_due() && !is_forced) marks::begin_job("a snapshot", why::kLongLog);
-    const bool due = is_due() || std::exchange(renew_, false);
-    const Status taken = due ? take_snapshot(yield) : Status();
-    if (taken) {
-      for_space_ = false;
-      continue;
-    }
+    const bool renews = !is_due() && std::exchange(renew_, false);
+    const Status taken = is_due() || renews ? take_snapshot(yield) : Status();
+    const bool had_reserve = std::exchange(uses_reserve, false);
+    if (taken || had_reserve) for_space_ = false;
+    if (taken) continue;
     if (is_discarded_) return;
     const Errc code = taken.error().code;
     if (code != Errc::kNoSpace && code != Errc::kCorrupt) {
@@ -157,6 +156,9 @@ void Snapshots::snapshot_loop(Yield& yield) {
                                  removed.error().message());
       inbox_->partial_removed();
       if (log_.is_full()) drop_checkpoint();
+      // A follower waits for this one. The log must not take its reserve back before the next
+      // attempt.
+      if (renews && !log_.is_full()) uses_reserve = for_space_ = renew_ = true;
       log_.want_space();
       if (log_.waits_for_space() && must_log_before_snapshot(group_)) for_space_ = false;
     }

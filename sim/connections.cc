@@ -394,7 +394,8 @@ std::vector<NodeId> Connections::peers_of(const Machine& machine) const {
     for (const int side : {0, 1}) {
       const ConnectionEnd& end = connection->ends[side];
       const bool is_own = end.owner.machine == machine.index && alive(end.owner);
-      if (is_own && end.attached && connection->state == Connection::State::kOpen)
+      // A server holds its end before the client has heard of that.
+      if (is_own && end.attached && (side == 1 || connection->state == Connection::State::kOpen))
         peers.push_back(machines_[connection->ends[1 - side].owner.machine]->id);
     }
   }

@@ -148,7 +148,7 @@ void LocalKVRepo::get_all_no_value(Yield& yield,
 void LocalKVRepo::add_or_update(std::uint64_t stamp, quorum::Origin origin,
                                 std::vector<Entry> entries, Done done) {
   ++counts_.requests;
-  if (waiting_bytes_.used() > options_.waiting_bytes_max) {
+  if (has_long_queue()) {
     ++counts_.errors;
     return done(false);
   }

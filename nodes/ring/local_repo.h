@@ -74,6 +74,8 @@ class LocalKVRepo {
   bool is_trusted() const { return is_trusted_; }
   void set_trusted(bool is_trusted);
   bool is_full() const { return storage_.is_full(); }
+  // Further copies are refused.
+  bool has_long_queue() const { return waiting_bytes_.used() > options_.waiting_bytes_max; }
   // `listener` is called when the stamp has changed, or when the digests have become complete
   // or trusted.
   void on_view(std::function<void()> listener) { view_listeners_.push_back(std::move(listener)); }

@@ -45,7 +45,9 @@ sim::Holdings read_books(const SimCluster& cluster, NodeId node) {
         path.ends_with(".sst") ||
         (path.ends_with(".log") && !name.is_directory() && name.file->size() == 0);
     ++held[is_table ? "tables" : "files"];
-    if (!is_table && !name.is_directory()) held["bytes on its disk"] += name.file->reserved();
+    // The reserve of a log is for the largest state since the start. A full disk gets it back.
+    if (!is_table && !name.is_directory() && !path.ends_with("/reserve"))
+      held["bytes on its disk"] += name.file->reserved();
   }
   return held;
 }

@@ -39,7 +39,8 @@ bool had_alarm(const Refused& refused, std::uint32_t alarm) {
       whole.began = refused.request.began;
   }
   // That workload also repeats puts that were answered.
-  if (refused.workload() == "permissions" && whole.form.ends_with("/Put")) whole.began = {};
+  if (refused.workload() == "permissions" && has_any_of(whole.form, {"/Put", "/kv/put"}))
+    whole.began = {};
   return Refused{whole, refused.cluster, refused.check, refused.history}.had(alarm);
 }
 

@@ -73,12 +73,14 @@ bool may_have_lost_member(const Refused& job) {
                              [](const sim::Request& one) { return one.form == "change-members"; });
 }
 
-// The client of backups asks for the partitions of a list, which may lag.
-bool had_old_list(const Refused& refused) {
+// The client of backups asks for the partitions of a list, which may lag behind the registry.
+// During a split, it may also be ahead.
+bool had_other_list(const Refused& refused) {
   sim::Request so_far = refused.request;
   so_far.began = {};
   return refused.workload() == "backups" && so_far.reasons.contains(why::kNotFound) &&
-         Refused{so_far, refused.cluster, refused.check, refused.history}.had(kEndsPartition);
+         (refused.had(kHasJob) ||
+          Refused{so_far, refused.cluster, refused.check, refused.history}.had(kEndsPartition));
 }
 
 }  // namespace
@@ -99,7 +101,7 @@ std::shared_ptr<const Reasons> partition_reasons() {
   const auto is_judged =
       judged_by_models({"partition-admin", "partition-exports", "partition-operator",
                         "partition-requests", "partition-steerer"});
-  own.has_model = [is_judged](const Refused& one) { return is_judged(one) || had_old_list(one); };
+  own.has_model = [is_judged](const Refused& one) { return is_judged(one) || had_other_list(one); };
   return with_shared_reasons(std::move(own));
 }
 

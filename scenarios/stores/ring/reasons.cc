@@ -12,11 +12,13 @@ namespace plumbline::scenarios {
 namespace {
 
 constexpr std::uint32_t kLacksRing = kFirstFlagOfStore;
+constexpr std::uint32_t kHasLongQueue = kFirstFlagOfStore << 1;
 
 void observe_ring_node(const SimCluster& cluster, NodeId node, Facts& facts) {
   const auto* const own = dynamic_cast<const ring::Node*>(cluster.simulation().node(node));
   if (own == nullptr) return;
   if (own->local().is_full()) facts.flags |= kLacksSpace;
+  if (own->local().has_long_queue()) facts.flags |= kHasLongQueue;
   if (own->local().stamp() == 0) facts.flags |= kLacksRing;
   if (own->local().record().identity != 0) facts.flags |= kHasIdentity;
   // A node goes by the last report of another one.
@@ -34,6 +36,16 @@ bool had_all_requests(const Refused& refused) {
       [&](const sim::Request& one) { return one.server == refused.request.server; });
 }
 
+// A hint is stored one interval after its write has ended.
+bool may_have_missed_write(const Refused& job) {
+  const Scenario& scenario = job.cluster.scenario();
+  sim::Request longer = job.request;
+  longer.began.ns -=
+      milliseconds(scenario.option("interval_ms") + scenario.option("timeout_ms")).ns;
+  return Refused{longer, job.cluster, job.check, job.history}.had(kHasLongQueue) ||
+         may_have_been_full(job.cluster, NodeId()) || was_unavailable(job);
+}
+
 }  // namespace
 
 std::shared_ptr<const Reasons> ring_reasons() {
@@ -45,10 +57,7 @@ std::shared_ptr<const Reasons> ring_reasons() {
        [](const Refused& one) {
          return one.had(kLacksRing, one.request.server) && was_unavailable(one);
        }},
-      {why::kUnconfirmed,
-       [](const Refused& job) {
-         return may_have_been_full(job.cluster, NodeId()) || was_unavailable(job);
-       }},
+      {why::kUnconfirmed, may_have_missed_write},
       {why::kCycle, [](const Refused& one) { return one.workload() == "routes"; }},
   };
   // The client of backups also asks the members of the discovery, which have none.
